@@ -35,7 +35,10 @@ const FROM_EACH_MEMBER: ReadonlySet<MessageType | Input['type']> = new Set([
   'unreachable',
 ])
 
-/** Call it before the input is taken: for how long its walk may wait, ms. */
+/**
+ * Returns how long the pass over all members that follows this input may be put off, in ms; 0 in a small run, and infinity for a ping
+ * without news. Call it before the input is taken.
+ */
 export function walkDelayMs(step: Step, input: Input): number {
   const { state } = step
   if (!isLarge(state) || input.type === 'leave' || input.type === 'join' || input.type === 'ready') return 0
@@ -45,7 +48,9 @@ export function walkDelayMs(step: Step, input: Input): number {
   return isRepeat ? Number.POSITIVE_INFINITY : sizeOf(state) * limits.walkEachMs
 }
 
-/** Call it after the input is taken: true if it may have been the last one that a decision lacked. */
+/**
+ * Tells whether this input may have been the last report or accept that the leader lacked for a decision. Call it after the input is taken.
+ */
 export function completesCount(state: CoreState, input: Input): boolean {
   const { lead } = state
   const plan = openPlan(state)

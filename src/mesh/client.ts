@@ -17,17 +17,19 @@ export interface ChannelOptions {
   readonly onRefused?: (expected: string, got: string) => void
 }
 
-/** For requests that a node receives. */
+/** Returns a new rate limit for the documents that a client sends to a node in one request. */
 export function requestBudget(): Budget {
   return new Budget(limits.clientDocumentsPerSecond, limits.clientDocumentBurst)
 }
 
-/** Such a connection can't be replaced without ending the request. */
+/** Tells whether a client's request is open on the connection. Such a connection can't be replaced without ending the request. */
 export function carriesRequest({ streams }: Connection): boolean {
   return streams.some(({ protocol }) => protocol === protocols.client)
 }
 
-/** Wraps a stream. Anything but a document from the other side ends the channel. */
+/**
+ * Wraps a libp2p stream as a channel that sends and receives JSON documents. Anything but a document from the other side ends the channel.
+ */
 export function clientChannel(stream: Stream, options: ChannelOptions): ClientChannel {
   const { peer } = options
   return {

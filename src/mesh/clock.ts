@@ -5,7 +5,10 @@ export function now(): number {
   return performance.timeOrigin + performance.now()
 }
 
-/** Waits for something, at most `ms`; undefined if it is late. Leaves no timer that would keep the process running. */
+/**
+ * Waits for a promise for at most `ms`, and returns its value; undefined if it is late. Leaves no timer that would keep the process
+ * running.
+ */
 export async function atMost<T>(ms: number, something: Promise<T> | T): Promise<T | undefined> {
   const over = new AbortController()
   try {

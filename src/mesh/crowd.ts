@@ -4,6 +4,7 @@ import { availableParallelism } from 'node:os'
 import type { Input } from '../barrier/mod.ts'
 import { limits } from './limits.ts'
 
+/** Keeps the IDs of the run's other peers on this host, and gives the core a `crowd` input at each change. */
 export class CrowdWatch {
   readonly #peers = new Set<string>()
   readonly #cores = availableParallelism()

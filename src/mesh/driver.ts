@@ -13,6 +13,7 @@ export interface Carrier {
   fault(error: Error): void
 }
 
+/** Runs a BarrierCore in real time: feeds it the queued inputs and its timer's ticks, and hands its outputs to the carrier. */
 export class Driver {
   readonly #core: BarrierCore
   readonly #carrier: Carrier
@@ -54,7 +55,10 @@ export class Driver {
     return this.#core.slowness()
   }
 
-  /** `at`: when it happened, on this process's clock. For messages that is their arrival, not the time they are handled. */
+  /**
+   * Queues an input for the core, and handles it at once if the driver is started and idle. `at`: when it happened, on this process's
+   * clock. For messages that is their arrival, not the time they are handled.
+   */
   feed(input: Input, at = now()): void {
     if (this.#stopped) return
     this.#inbox.push({ input, at })

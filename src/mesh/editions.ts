@@ -6,6 +6,10 @@ import { limits } from './limits.ts'
 import { checkOwn } from './messages/wire.ts'
 import type { Deposit, EditionSource, Editions } from './types.ts'
 
+/**
+ * Answers the core's requests for editions (partial results) from the agent's store, and deposits the last report of a process that is
+ * about to end.
+ */
 export class EditionDesk implements Editions {
   readonly #feed: (input: Input) => void
   #source: EditionSource = () => undefined

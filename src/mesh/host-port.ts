@@ -11,7 +11,7 @@ export function toMultiaddr(text: string): string | null {
   return /^[0-9.]+$/.test(host) ? `/ip4/${host}/tcp/${port}` : `/dns/${host}/tcp/${port}`
 }
 
-/** Reads "HOST:PORT", "[V6]:PORT", ":PORT" or "PORT". The default host is loopback. */
+/** Splits "HOST:PORT", "[V6]:PORT", ":PORT" or "PORT" into host and port; null for anything else. The default host is loopback. */
 export function splitHostPort(text: string): { host: string; port: number } | null {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]:|([A-Za-z0-9._-]*):)?([0-9]{1,5})$/.exec(text)
   if (match === null) return null
@@ -21,7 +21,7 @@ export function splitHostPort(text: string): { host: string; port: number } | nu
   return { host, port }
 }
 
-/** As people write it: "10.0.0.7:4001". */
+/** Returns a TCP multiaddr as people write it: "10.0.0.7:4001". Any other address stays as it is. */
 export function shortAddress(address: string): string {
   const [, family, host, port] = /^\/(ip4|ip6|dns[46]?)\/([^/]+)\/tcp\/([0-9]+)/.exec(address) ?? []
   if (host === undefined) return address

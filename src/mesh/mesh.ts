@@ -66,6 +66,7 @@ export async function createMesh(options: MeshOptions): Promise<Mesh> {
   return mesh
 }
 
+/** Implements `Mesh`: passes the peers' messages to the core, and the core's outputs to the peers and to the listeners. */
 class RunningMesh implements Mesh {
   readonly peerId: string
   readonly name: string
@@ -78,13 +79,15 @@ class RunningMesh implements Mesh {
   readonly #successors: Successors
   readonly #book: AddressBook
   #connectingTimer: NodeJS.Timeout | undefined
+  /** The driver of the barrier core; undefined in a client. */
   readonly #driver: Driver | undefined
   #gossip: GossipTopic | undefined
   readonly #listeners = new Set<(event: MeshEvent) => void>()
   #clientHandler: ((channel: ClientChannel) => void) | undefined
   #proposedHandler: (start: StartDecision) => Promise<void> = async () => undefined
+  /** The number of open requests of clients. */
   #clients = 0
-  /** After a plan, clients only collect results. */
+  /** Whether the last plan has ended. Clients then only collect results, and need no progress. */
   #isAfterPlan = false
   readonly #coreLinks: CoreLinks
   readonly #finder: Finder
@@ -103,6 +106,7 @@ class RunningMesh implements Mesh {
     slowness: () => this.#peers.directory.slowness(),
   })
   readonly #closing = new AbortController()
+  /** When a refusal was last reported, by reason and sender. */
   readonly #refusedAt = new Map<string, number>()
   /** Resolves when the core has left the run cleanly. */
   readonly #left = Promise.withResolvers<void>()
@@ -152,6 +156,7 @@ class RunningMesh implements Mesh {
     if (role === 'agent') this.#driver = new Driver(member, carrier)
   }
 
+  /** Starts to accept and find peers, and in an agent starts the core. `warning` is reported as `trouble`. */
   async open(warning: MeshError | undefined): Promise<void> {
     if (warning !== undefined) this.#emit({ type: 'trouble', error: warning })
     if (this.#driver !== undefined) {
@@ -170,7 +175,7 @@ class RunningMesh implements Mesh {
     }
   }
 
-  /** A peer that hasn't answered yet may have a leader, or be a busy member of a running group. */
+  /** Keeps telling the core whether a peer is still connecting. That peer may have a leader, or be a busy member of a running group. */
   #watchConnecting(driver: Driver): void {
     let wasConnecting = false
     const look = (): void => {
@@ -332,6 +337,7 @@ class RunningMesh implements Mesh {
     await atMost(limits.leaveMs, this.#node.stop())
   }
 
+  /** Starts what only an agent has: the gossip topic, and the protocol for clients. */
   async #openAgent(): Promise<void> {
     this.#gossip = new GossipTopic(this.#node, this.#options.runId, this.incarnation, {
       onMessage: (from, incarnation, message, at) => this.#take(from, incarnation, message, at),
@@ -350,6 +356,7 @@ class RunningMesh implements Mesh {
     )
   }
 
+  /** Gives a client's new stream to the handler, or aborts it if there is no handler or too many clients. */
   #openChannel(stream: Stream, peer: string): void {
     // The client gave up while the protocol was negotiated.
     if (stream.status !== 'open') return
@@ -368,6 +375,7 @@ class RunningMesh implements Mesh {
     handler(clientChannel(stream, { peer, bytesMax: limits.requestBytesMax, budget: requestBudget(), onRefused }))
   }
 
+  /** Carries out one output of the core. */
   #carry(output: Output): void {
     if (output.type === 'send') {
       const { to, message } = output
@@ -382,6 +390,7 @@ class RunningMesh implements Mesh {
     this.#coreLinks.hear(output)
   }
 
+  /** Reports an output that isn't for the network to the listeners, and updates the mesh's own state. */
   #act(output: Exclude<Output, { type: 'send' | 'broadcast' | 'probe' }>): void {
     // Listeners may take long or wait for a start, so first send what others are waiting for.
     this.#peers.writeOut()
@@ -401,6 +410,7 @@ class RunningMesh implements Mesh {
     if (output.type === 'left') this.#left.resolve()
   }
 
+  /** Prepares for a proposed plan: waits for the handler, and in a large run for the links, and then tells the core `armed`. */
   async #arm(start: StartDecision): Promise<void> {
     await Promise.allSettled([this.#proposedHandler(start)])
     const { directory, kept } = this.#peers
@@ -421,7 +431,10 @@ class RunningMesh implements Mesh {
     this.#driver?.feed({ type: 'peer_up', member: { peer: peerId, name, incarnation } })
   }
 
-  /** Another release may measure differently, so this process doesn't ask its leader for a place in the running plan. */
+  /**
+   * Tells whether the leader has another release of Paceline, and reports that. Another release may measure differently, so this process
+   * doesn't ask for a place in its running plan.
+   */
   #refusesRelease(leader: string): boolean {
     const own = this.#options.version
     const theirs = this.#peers.list().find(({ peerId }) => peerId === leader)?.version ?? own
@@ -436,6 +449,7 @@ class RunningMesh implements Mesh {
     if (peer.role === 'agent') this.#driver?.feed({ type: 'peer_down', peer: peer.peerId })
   }
 
+  /** Warns that the connection to a peer keeps failing and recovering. */
   #onBadLine({ name }: PeerInfo, dropouts: number): void {
     const message =
       `The connection between ${this.name} and ${name} is unreliable: it failed ${dropouts} times within 5 minutes and recovered. ` +
@@ -443,6 +457,7 @@ class RunningMesh implements Mesh {
     this.#emit({ type: 'trouble', error: new MeshError('MESH_BAD_LINE', message) })
   }
 
+  /** Checks a document from a linked peer, and passes it on as progress, posts or a message for the core. */
   #onFrame(peer: PeerInfo, document: unknown, at: number, bytes: number): void {
     if (peer.role === 'agent' && isOfType(document, 'progress')) return this.#onDirectProgress(peer, document, bytes)
     if (peer.role === 'agent' && isOfType(document, 'posts')) return this.posts.receive(peer, document, bytes)
@@ -452,7 +467,7 @@ class RunningMesh implements Mesh {
     else this.#peers.refuse(peer.peerId, 'role', 'agreement messages of agents', `${checked.value.type} of a client`)
   }
 
-  /** It has the same limits as by gossip. */
+  /** Checks progress that an agent has sent directly, with the same limits as by gossip, and reports it. */
   #onDirectProgress({ peerId, incarnation }: PeerInfo, document: unknown, bytes: number): void {
     const checked = checkProgress(document)
     if (!checked.ok || bytes > limits.gossipBytesMax) {
@@ -462,6 +477,7 @@ class RunningMesh implements Mesh {
     } else this.#onProgress(peerId, incarnation, checked.value.data)
   }
 
+  /** Gives a checked message to the core. `at` is when it arrived. */
   #take(from: string, incarnation: string, message: Message, at: number): void {
     this.#driver?.feed({ type: 'message', from, incarnation, message }, at)
   }
@@ -471,7 +487,7 @@ class RunningMesh implements Mesh {
     if (name !== undefined) this.#emit({ type: 'agent_progress', from, name, data })
   }
 
-  /** Reports at most one per second, reason and sender: a flood of messages must not become a flood of log lines. */
+  /** Reports a refusal, at most one per second, reason and sender: a flood of messages must not become a flood of log lines. */
   #refused(reason: RefuseReason, from: string, expected: string, got: string, agent?: string): void {
     const key = `${reason} ${from}`
     const at = now()
@@ -486,6 +502,7 @@ class RunningMesh implements Mesh {
     for (const listener of this.#listeners) listener(event)
   }
 
+  /** Returns the driver of the core. Throws MeshError in a client, which has none. */
   #agent(): Driver {
     if (this.#driver === undefined) throw new MeshError('MESH_CLOSED', 'A client cannot take part in plans')
     return this.#driver

@@ -5,7 +5,7 @@ import { namePattern } from '../barrier/mod.ts'
 import { MeshError } from './errors.ts'
 import type { MeshOptions } from './types.ts'
 
-/** Throws MeshError. */
+/** Throws MeshError if the peer's name, the run ID, or an address in `listen` or `join` is invalid. */
 export function checkOptions(options: MeshOptions): void {
   if (!namePattern.test(options.name)) {
     throw new MeshError(

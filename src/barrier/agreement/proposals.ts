@@ -96,10 +96,7 @@ export function onRemind(step: Step, from: PeerId, message: Of<'remind'>): void 
   else askDecisions(step, plan, from, sequence + 1)
 }
 
-/**
- * Passes on a value that this peer has accepted to the members that the leader names. If this peer has moved on since, the leader asks
- * another member.
- */
+/** Passes on an accepted value to the members that the leader names. If this peer has moved on since, the leader asks another member. */
 export function onPass(step: Step, from: PeerId, { ballot, plan: ref, sequence, to }: Of<'pass'>): void {
   const { state } = step
   const plan = planFor(step, from, ref, 'pass')

@@ -25,6 +25,7 @@ interface Experience {
 /** Lower is better. They are two apart, because within each the address of the first meeting wins. */
 const PREFERENCE = { namedHost: 0, namedNetwork: 2, other: 4, losesLargePackets: 6 } as const
 
+/** Remembers which addresses of peers have worked, have failed or lose large packets, and orders them for dialling. */
 export class AddressBook {
   readonly named: NamedNetworks = new NamedNetworks()
   /** By address without the peer ID, the oldest first. */
@@ -41,16 +42,20 @@ export class AddressBook {
     this.#note(address, { failure: reason })
   }
 
-  /** Its host has just connected to us from this address, so it's a better guess than the others. */
+  /** Notes that the address is a better guess than the peer's others, because its host has just connected to us from there. */
   isLikely(address: string): void {
     this.#note(address, {})
   }
 
+  /** Notes that its peer says that the address is on a network that a person has named. */
   isOnNamedNetwork(address: string): void {
     this.#note(address, { isOnNamedNetwork: true })
   }
 
-  /** Between routed subnets, only this tells which network the names meant. `all`: the addresses of the same peer. */
+  /**
+   * Notes the address at which a peer was first met, unless one of `all`, the addresses of the same peer, is noted already. Between routed
+   * subnets, only this tells which network the names meant.
+   */
   metAt(address: string, all: readonly string[]): void {
     if (!all.some((one) => this.#of(one)?.isFirst)) this.#note(address, { isFirst: true })
   }
@@ -63,7 +68,7 @@ export class AddressBook {
     return this.#of(address)?.losesLargePackets === true
   }
 
-  /** Where a link belongs; lower is better. An outage doesn't change it, so the link returns afterwards. */
+  /** Returns how suitable the address is for a link; lower is better. An outage doesn't change it, so the link returns afterwards. */
   preference(address: string): number {
     const { losesLargePackets, isOnNamedNetwork, isFirst } = this.#of(address) ?? {}
     if (losesLargePackets) return PREFERENCE.losesLargePackets

@@ -8,7 +8,7 @@ export interface Endpoint {
   readonly port: number
 }
 
-/** Undefined for an address without an IP and a TCP port of its own, such as a name or a relayed address. */
+/** Returns the IP and TCP port of a multiaddr. Undefined if it has none of its own, as with a name or a relayed address. */
 export function endpointOf(address: string | Multiaddr): Endpoint | undefined {
   const [host, port, ...rest] = multiaddr(address).getComponents()
   const isDirect = (host?.name === 'ip4' || host?.name === 'ip6') && port?.name === 'tcp'
@@ -18,18 +18,21 @@ export function endpointOf(address: string | Multiaddr): Endpoint | undefined {
 
 const TCP_ADDRESS = /^\/(?:ip|dns)([46]?)\/([^/]+)\/tcp\/([0-9]+)/
 
-/** Also for a name. `family` is 4 or 6, or 0 for any. */
+/** Returns the host and TCP port of a multiaddr, also if the host is a name; undefined if it has none. `family` is 4 or 6, or 0 for any. */
 export function hostAndPortOf(address: string): (Endpoint & { readonly family: number }) | undefined {
   const [, family, host, port] = TCP_ADDRESS.exec(address) ?? []
   return host === undefined ? undefined : { host, port: Number(port), family: Number(family) }
 }
 
-/** The IP or the name. */
+/** Returns the IP or the host name of a TCP multiaddr; undefined for any other address. */
 export function hostOf(address: string): string | undefined {
   return hostAndPortOf(address)?.host
 }
 
-/** The same address with each IP of its name; none if the name isn't found. */
+/**
+ * Looks up the host name in a multiaddr, and returns one address for each of its IPs; none if the name isn't found. An address without a
+ * name is returned as it is.
+ */
 export async function resolveAddress(address: string): Promise<string[]> {
   const target = hostAndPortOf(address)
   if (target === undefined || ipOf(address) !== undefined) return [address]
@@ -47,16 +50,17 @@ export function isLoopback(address: string): boolean {
   return /^\/ip4\/127\.|^\/ip6\/::1\//.test(address)
 }
 
+/** Returns the multiaddr without the peer ID at its end. */
 export function withoutPeer(address: string): string {
   return address.replace(/\/p2p\/[^/]+$/, '')
 }
 
-/** With the ID of the peer that is expected there. */
+/** Returns the multiaddr with the ID of the peer that is expected there, unless it has an ID already. */
 export function withPeer(address: string, peer: string): string {
   return address.includes('/p2p/') ? address : `${address}/p2p/${peer}`
 }
 
-/** Whatever peer is expected there. */
+/** Tells whether two multiaddrs are equal, apart from their peer IDs. */
 export function isSameAddress(a: string, b: string): boolean {
   return withoutPeer(a) === withoutPeer(b)
 }

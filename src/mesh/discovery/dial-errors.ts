@@ -63,7 +63,7 @@ const kinds: readonly { readonly kind: UnreachedKind; readonly pattern: RegExp; 
   },
 ]
 
-/** Reads the message of one attempt. */
+/** Classifies the error of one failed connection attempt by its message, and returns the cause as a kind and in words for people. */
 export function whyUnreached(error: unknown): Unreached {
   const text = allMessages(error)
   const known = kinds.find(({ pattern }) => pattern.test(text))
@@ -79,21 +79,24 @@ const cures: Readonly<Partial<Record<UnreachedKind, string>>> = {
   large_packets: 'Small packets arrive. Give the hosts and the switches between them the same MTU',
 }
 
-/** A warning with the cause and the cure; undefined if the network isn't the cause. `name`: of the peer there. */
+/**
+ * Returns a warning that an address can't be reached, with the cause and the cure; undefined if the network isn't the cause. `name` is that
+ * of the peer there.
+ */
 export function describeUnreached(address: string, { kind, words }: Unreached, name?: string): string | undefined {
   const cure = cures[kind]
   const where = name === undefined ? shortAddress(address) : `${name} at ${shortAddress(address)}`
   return cure === undefined ? undefined : `Cannot reach ${where} (${words}). ${cure}`
 }
 
-/** The other side closed the connection before we had greeted it, such as a client that had finished. */
+/** Tells whether the error says that the other side closed or reset the connection, as a client does that has finished before our hello. */
 export function isGone(error: unknown): boolean {
   return /closed|reset/i.test(allMessages(error))
 }
 
 /**
- * Nothing listens at any of the addresses, or somebody else does: the process that was there is gone. One address without
- * an answer leaves it open.
+ * Tells whether a dial's error proves that the process is gone: at each address, nothing listens or another peer does. One address without
+ * an answer leaves that open.
  */
 export function isRefusal(error: unknown): boolean {
   if (error instanceof AggregateError && error.errors.length > 0) return error.errors.every(isRefusal)

@@ -30,6 +30,10 @@ export interface DialerParts {
   readonly book: AddressBook
 }
 
+/**
+ * Opens connections to peers, a limited number at a time and at the best address that answers. It also checks whether a lost peer still
+ * runs.
+ */
 export class Dialer {
   readonly #node: Node
   readonly #book: AddressBook
@@ -54,7 +58,10 @@ export class Dialer {
     this.#closed = true
   }
 
-  /** Connections that are in use come first, because others may be on a dead network. */
+  /**
+   * Returns an open connection to the peer, if there is one. Connections that are in use come first, because others may be on a dead
+   * network.
+   */
   openTo(record: PeerRecord): Connection | undefined {
     const all = [record.linkedOver, record.heardOver, ...this.connectionsTo(record)]
     return all.find((connection) => connection?.status === 'open' && !this.parted.has(connection))
@@ -78,12 +85,15 @@ export class Dialer {
     return this.openTo(record) !== undefined
   }
 
-  /** Of two peers, the one with the lower ID dials first. */
+  /** Tells whether this peer dials before the other one does. Of two peers, the one with the lower ID dials first. */
   goesFirst({ peer }: PeerRecord): boolean {
     return this.#node.peerId.toString() < peer
   }
 
-  /** `isOneSided`: the other peer has no reason to dial at the same time. */
+  /**
+   * Queues a dial to the peer, unless it is connected, banned or being dialled. `isOneSided`: the other peer has no reason to dial at the
+   * same time.
+   */
   dialSoon(record: PeerRecord, isOneSided = false): void {
     if (this.#closed || record.dialing || record.guard.banned || this.isConnected(record)) return
     record.dialing = true
@@ -103,7 +113,10 @@ export class Dialer {
     }
   }
 
-  /** Dials an address given by a person. Throws if nobody answers there. With `onSlow`, the dial goes on beyond the usual time. */
+  /**
+   * Dials an address given by a person, and returns the ID of the peer there. Throws if nobody answers. With `onSlow`, the dial goes on
+   * beyond the usual time.
+   */
   async join(address: string, onSlow?: (error: Error) => void): Promise<string> {
     // Hundreds may join one peer at once. A client's address may be a tunnel, which must first start an ssh, and perhaps log in.
     const signal = AbortSignal.timeout(onSlow === undefined ? limits.dialMs : limits.patientDialMs)
@@ -131,7 +144,7 @@ export class Dialer {
     return await this.#open(record, { signal, force: true })
   }
 
-  /** The same, for a peer that may be gone, or out of reach. */
+  /** Opens a new connection beside the old ones. Returns `gone` if the peer's process has ended, and `silent` if it doesn't answer. */
   async connectAgain(record: PeerRecord): Promise<Connection | 'gone' | 'silent'> {
     try {
       return await this.connectBeside(record, patience(record, limits.dialMs))
@@ -285,7 +298,10 @@ export class Dialer {
   }
 }
 
-/** For a process of this host, this needs no connection, and can't time out while the host is busy. */
+/**
+ * Tells whether the peer is a process of this host that no longer runs. This needs no connection, and can't time out while the host is
+ * busy.
+ */
 export function hasEnded({ near, pid }: PeerRecord): boolean {
   return near && pid !== undefined && !isAlive(pid)
 }

@@ -33,6 +33,10 @@ export interface DirectoryEvents {
   onHearsay(peer: string): void
 }
 
+/**
+ * Tracks which peers are in the run, from introductions, multicast DNS and this host's rendezvous folder. It dials them, or in a large run
+ * only notes them as present.
+ */
 export class Directory {
   readonly #parts: DirectoryParts
   readonly #events: DirectoryEvents
@@ -51,12 +55,12 @@ export class Directory {
     this.#closing.abort()
   }
 
-  /** `more`: agents that will be here in a moment. */
+  /** Tells whether the run has too many agents to link them all to each other. `more`: agents that will be here in a moment. */
   isLarge(more = 0): boolean {
     return this.agents.size + more + Number(this.#parts.self.role === 'agent') > barrierLimits.smallRunMax
   }
 
-  /** Above 256 agents, the mesh's timers grow as the heartbeats do. */
+  /** Returns the factor for the mesh's timers. Above 256 agents, they grow as the heartbeats do. */
   slowness(): number {
     return Math.max(1, this.agents.size / barrierLimits.usualPaceMax)
   }
@@ -78,12 +82,15 @@ export class Directory {
     if (record !== undefined && !record.present) this.#parts.dialer.dialSoon(record)
   }
 
-  /** A peer that multicast DNS has found. If hundreds start at once, they must not all dial each other. */
+  /**
+   * Dials a peer that multicast DNS has found, unless several unknown peers are being dialled. If hundreds start at once, they must not all
+   * dial each other.
+   */
   discover(peer: string, addrs: readonly string[]): void {
     if (this.#dialledStrangers() < limits.discoveredDialsMax) this.meet(peer, addrs)
   }
 
-  /** A peer on this host, one of `count`. */
+  /** Dials a peer from this host's rendezvous folder, which has `count` entries. In a large run it only notes the peer as present. */
   meetHere({ peer, addrs, who, pid }: Omit<Entry, 'seal'>, count: number): void {
     const { wire, run, role, ...identity } = who
     const record = this.#recordOf(peer, addrs)
@@ -97,7 +104,10 @@ export class Directory {
     else this.meet(peer, addrs)
   }
 
-  /** Returns the first fault of the introduction, if it has one. */
+  /**
+   * Takes in the peers that `teller` introduces, and checks those that it has lost. Returns the first fault of the introduction, if it has
+   * one.
+   */
   hear(teller: string, { peers, lost = [] }: Introduction): string | undefined {
     const { records, peerId } = this.#parts
     const news = peers.filter(({ peer }) => peer !== peerId && records.get(peer)?.isHere !== true)

@@ -26,6 +26,10 @@ export interface FinderEvents {
   onRefused(reason: RefuseReason, from: string, expected: string, got: string): void
 }
 
+/**
+ * Starts and stops the three ways to discover peers (rendezvous folder, multicast DNS, `join` addresses), and warns of addresses that don't
+ * answer.
+ */
 export class Finder {
   readonly crowd: CrowdWatch
   /** Addresses of `join` that don't answer. */
@@ -60,7 +64,7 @@ export class Finder {
     await Promise.allSettled([this.#rendezvous?.close(), this.#multicast?.close()])
   }
 
-  /** Another peer has named this one, which may be on this host. */
+  /** Looks in the rendezvous folder for a peer that another one has named, because it may be on this host. */
   lookFor(peer: string): void {
     this.#rendezvous?.lookFor(peer)
   }

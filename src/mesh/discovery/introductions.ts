@@ -28,10 +28,12 @@ interface News {
   readonly teller: string | undefined
 }
 
+/** Joins the last 8 characters of each peer ID into one string, which is a compact list of peers. */
 export function shortIds(peers: readonly string[]): string {
   return peers.map((peer) => peer.slice(-SHORT_ID_CHARS)).join('')
 }
 
+/** Tells the peers that listen which agents have come or are lost, in batches. */
 export class Introductions {
   readonly #acts: IntroductionActs
   readonly #listeners = new Set<string>()
@@ -43,7 +45,7 @@ export class Introductions {
     this.#acts = acts
   }
 
-  /** `known`: the `shortIds` of the peers that it knows. */
+  /** Adds a listener, and sends it the agents that it doesn't know. `known`: the `shortIds` of the peers that it knows. */
   add(listener: string, known: string): void {
     const ids = new Set<string>()
     for (let at = 0; at < known.length; at += SHORT_ID_CHARS) ids.add(known.slice(at, at + SHORT_ID_CHARS))
@@ -57,7 +59,7 @@ export class Introductions {
     this.#listeners.delete(listener)
   }
 
-  /** An agent has come, or is lost. The listeners hear it in a moment, together with other news. */
+  /** Queues the news that an agent has come, or is lost. The listeners hear it in a moment, together with other news. */
   note(info: PeerInfo, isLost: boolean, teller?: string): void {
     this.#news.set(info.peerId, { info, isLost, teller })
     this.#timer ??= setTimeout(() => this.flush(), limits.introductionMs * this.#acts.slowness())

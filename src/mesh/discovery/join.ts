@@ -17,6 +17,7 @@ export interface JoinEvents {
   onFailure(address: string, error: unknown): void
 }
 
+/** Dials each address of `--join`, and dials it again with growing pauses whenever its peer isn't connected. */
 export class Joiner {
   readonly #events: JoinEvents
   readonly #signal: AbortSignal
@@ -36,6 +37,7 @@ export class Joiner {
     for (const end of this.#pauses) end()
   }
 
+  /** Keeps a connection to the address until the signal is aborted, or the address turns out to be this peer's own. */
   async keep(address: string): Promise<void> {
     const events = this.#events
     let waitMs: number = limits.joinRetryMs

@@ -15,7 +15,7 @@ export type Knock =
   /** No answer in time, no route, or addresses that only libp2p can dial. */
   | 'unknown'
 
-/** Tries all addresses at the same time. Never rejects. */
+/** Finds out with plain TCP connections whether anything listens at one of the addresses. Tries all at the same time. Never rejects. */
 export async function knock(addresses: readonly string[], timeoutMs: number): Promise<Knock> {
   if (addresses.length === 0 || addresses.some((address) => endpointOf(address) === undefined)) return 'unknown'
 
@@ -31,8 +31,8 @@ export async function knock(addresses: readonly string[], timeoutMs: number): Pr
 }
 
 /**
- * The address that accepts a connection first; undefined if none does. The first one has a head start, and then all others are tried
- * at once: a dead network with eight subnets costs no more time than one address.
+ * Returns the address that accepts a TCP connection first; undefined if none does. The first one has a head start, and then all others are
+ * tried at once: a dead network with eight subnets costs no more time than one address.
  */
 export async function firstOpen(
   [best, ...others]: readonly string[],
@@ -60,7 +60,7 @@ export async function firstOpen(
   }
 }
 
-/** A plain TCP connection that lasts until `signal` is aborted. Rejects with the system's error, or with NoAnswerError. */
+/** Opens a plain TCP connection that lasts until `signal` is aborted. Rejects with the system's error, or with NoAnswerError. */
 export function openSocket(address: string, timeoutMs: number, signal: AbortSignal): Promise<Socket> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted()

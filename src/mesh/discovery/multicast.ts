@@ -36,6 +36,7 @@ export interface MulticastActs {
   onFound(peer: string, addrs: readonly string[]): void
 }
 
+/** Finds peers of the run on the local network by multicast DNS, and answers their questions. */
 export class Multicast {
   readonly #acts: MulticastActs
   readonly #tag: string
@@ -50,7 +51,7 @@ export class Multicast {
     this.#tag = `_pl-${createHash('sha256').update(runId).digest('hex').slice(0, 16)}._udp.local`
   }
 
-  /** If a version of the package lacks these members, it only asks once; a test then fails. */
+  /** Starts to ask and to answer. If a version of the package lacks the members of `Responder`, it only asks once; a test then fails. */
   async open({ logger }: Node): Promise<void> {
     const { mdns } = await import('@libp2p/mdns')
     // An answer has to fit into one packet.

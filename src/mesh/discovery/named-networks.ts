@@ -4,6 +4,7 @@ import { BlockList, isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { hostOf, isLoopback } from './addresses.ts'
 
+/** Keeps the hosts that a person has named and the local subnets that contain them, and tells whether an address is among these. */
 export class NamedNetworks {
   readonly #hosts = new Set<string>()
   readonly #subnets = new Map<string, BlockList>()

@@ -23,7 +23,7 @@ export type Entry = z.infer<typeof entry>
 const fileBytesMax = 16 * 1024
 const ANNOUNCE_ATTEMPTS = 3
 
-/** Returns undefined if the text isn't an entry. */
+/** Parses the file that a peer has left in the rendezvous folder. Returns undefined if the text isn't an entry. */
 export function parseEntry(text: string): Entry | undefined {
   try {
     return entry.parse(JSON.parse(text))
@@ -32,7 +32,10 @@ export function parseEntry(text: string): Entry | undefined {
   }
 }
 
-/** Only processes that know the secret of the run can make this. Without a secret, any process on this host can. */
+/**
+ * Returns an HMAC of the peer ID, which proves that the writer of a rendezvous entry knows the secret of the run. Without a secret, any
+ * process on this host can make it.
+ */
 export function sealOf(secret: Uint8Array | null, peer: string): string {
   return createHmac('sha256', secret ?? '')
     .update(peer)
@@ -46,6 +49,7 @@ export interface RendezvousEvents {
   onGone(peer: string): void
 }
 
+/** Writes this peer's addresses into the run's folder on this host, and watches that folder for peers that come and go. */
 export class Rendezvous {
   readonly #folder: string
   readonly #own: string
@@ -66,7 +70,7 @@ export class Rendezvous {
     this.#events = events
   }
 
-  /** With `own` null it only reads, and writes nothing. */
+  /** Writes this peer's entry, and starts to watch the folder. With `own` null it only reads, and writes no entry. */
   async open(own: Omit<Entry, 'pid'> | null): Promise<void> {
     this.#text = own === null ? null : JSON.stringify({ pid: process.pid, ...own } satisfies Entry)
     await this.#announce()
@@ -226,7 +230,10 @@ function shuffled(names: readonly string[]): string[] {
     .map(({ name }) => name)
 }
 
-/** A refusal says nothing about the process: Deno needs --allow-run to ask. Only ESRCH means that it has ended. */
+/**
+ * Tells whether a process with this ID runs on this host. Only ESRCH means that it has ended. A refusal says nothing, and counts as alive:
+ * Deno needs --allow-run to ask.
+ */
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0)

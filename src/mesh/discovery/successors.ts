@@ -9,6 +9,7 @@ import { limits } from '../limits.ts'
 import type { Peers } from '../links/peers.ts'
 import { isLoopback, withoutPeer } from './addresses.ts'
 
+/** Dials the last addresses of a plan's lost members, to find the restarted processes that may take their places. */
 export class Successors {
   readonly #peers: Pick<Peers, 'list' | 'join' | 'where'>
   /** Names that are being dialled, or were a moment ago. */
@@ -18,7 +19,7 @@ export class Successors {
     this.#peers = peers
   }
 
-  /** `message`: what this peer tells all others. */
+  /** Dials the members that a heartbeat calls vacant. `message` is what this peer tells all others; other types are ignored. */
   seek(message: Message): void {
     if (message.type !== 'heartbeat' || message.vacant === undefined) return
     const agents = this.#peers.list().filter(({ role }) => role === 'agent')

@@ -8,6 +8,7 @@ import type { PeerInfo } from '../types.ts'
 import type { AddressBook, FailedAddress } from './address-book.ts'
 import { endpointOf, ipOf, isLoopback, isSameAddress } from './addresses.ts'
 
+/** Lists and orders the addresses of this peer and of others, and tells from their connections which peers share a host. */
 export class Whereabouts {
   readonly #node: Node
   readonly #book: AddressBook
@@ -37,7 +38,10 @@ export class Whereabouts {
     return own.some((one) => isSameAddress(one, address) || (isOwnName && hasSamePort(one)))
   }
 
-  /** What a peer says about itself, and what its connections show: where it was reached, and where it came from. */
+  /**
+   * Returns a peer's addresses, the best first: those that it has told, and the one at which it was reached. Notes in the address book
+   * which ones its connections use.
+   */
   ofPeer(id: PeerId, told: Pick<Hello, 'addrs' | 'named'>): readonly string[] {
     const addrs = [...told.addrs]
     for (const address of told.named ?? []) this.#book.isOnNamedNetwork(address)

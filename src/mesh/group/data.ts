@@ -8,7 +8,10 @@ import type { Meeting } from './types.ts'
 /** A decision repeats the label beside the data, and must still fit into one message. */
 const LABEL_CHARS_MAX = 64 * 1024
 
-/** `count` processes share the space in one decision. Throws `BAD_OPTION` or `TOO_LARGE`. */
+/**
+ * Encodes a member's label and data as its payload for a meeting. `count` processes share the space in one decision. Throws `BAD_OPTION` or
+ * `TOO_LARGE`.
+ */
 export function payloadOf(data: unknown, label: string | undefined, count: number): string {
   checkSize('label', label?.length ?? 0, LABEL_CHARS_MAX, 'characters')
   const payload = `${JSON.stringify(label ?? null)}\n${jsonOf(data)}`
@@ -56,7 +59,7 @@ function unfitKind(value: unknown): string | undefined {
   return kind === 'Object' || kind === 'Array' ? undefined : `of type ${kind}`
 }
 
-/** The meeting that a decision stands for, or `OUT_OF_STEP` if the member `name` came with another label. */
+/** Decodes the meeting that a decision stands for. Returns the error `OUT_OF_STEP` if the member `name` came with another label. */
 export function meetingOf({ group, reports }: ReleaseDecision, name: string): Meeting<unknown> | GroupError {
   const label = group?.meeting?.label ?? null
   if (group?.meeting == null || label === null) {

@@ -20,7 +20,10 @@ export type GroupErrorCode =
   /** This process has left the group. */
   | 'LEFT'
 
-/** `code` is stable. After any code but `BAD_OPTION`, `TOO_LARGE` and `OUT_OF_STEP`, the process is no longer in the group. */
+/**
+ * Says why a group can't be joined, or a meeting has failed. `code` is stable. After any code but `BAD_OPTION`, `TOO_LARGE` and
+ * `OUT_OF_STEP`, the process is no longer in the group.
+ */
 export class GroupError extends Error {
   override readonly name = 'GroupError'
   readonly code: GroupErrorCode

@@ -21,15 +21,18 @@ interface ClosedGroupOptions {
   readonly listenLater?: string | undefined
 }
 
-/** Resolves when `size` members are there, or when a running group has let this one in. Throws a GroupError or a MeshError. */
+/**
+ * Joins or founds the group of processes with this name, whose members wait for each other with `meet`. Resolves when `size` members are
+ * there, or when a running group has let this one in. Throws a GroupError or a MeshError.
+ */
 export async function joinGroup(name: string, options: GroupOptions): Promise<Group> {
   return await enter(settingsOf(name, options, true), options.signal)
 }
 
 /**
- * The same for a group that takes no newcomers. Processes that come later wait until it has ended, and found the next one. `data`
- * is checked before anybody counts on this process. `onWaiting` is told once why joining takes long. `listenLater` is an address
- * whose port is in use: this process takes it when it is free.
+ * Joins a group as `joinGroup` does, but one that takes no newcomers. Processes that come later wait until it has ended, and found the next
+ * one. `data` is checked before anybody counts on this process. `onWaiting` is told once why joining takes long. `listenLater` is an
+ * address whose port is in use: this process takes it when it is free.
  */
 export async function joinClosedGroup(
   name: string,

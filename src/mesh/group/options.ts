@@ -27,6 +27,10 @@ export interface Settings {
   readonly policy: 'majority' | 'all_or_nothing'
 }
 
+/**
+ * Checks the options of `joinGroup`, and returns the settings of the group's mesh, with defaults. `isOpen`: the group takes newcomers.
+ * Throws `BAD_OPTION`.
+ */
 export function settingsOf(group: string, options: GroupOptions, isOpen: boolean): Settings {
   check(typeof options === 'object' && options !== null, 'options', options, 'an object such as { size: 3 }')
   const { size, joinTimeoutMs = JOIN_TIMEOUT_MS, timeoutMs, policy = 'majority' } = options

@@ -3,6 +3,9 @@
 import { barrierLimits, type Output, type PeerId } from '../../barrier/mod.ts'
 import type { KeptLinks } from './kept-links.ts'
 
+/**
+ * Watches the core's outputs, and keeps links open to the leader, its successors, and the members that this peer passes proposals on to.
+ */
 export class CoreLinks {
   readonly #kept: KeptLinks
   readonly #successors: () => readonly PeerId[]
@@ -32,7 +35,10 @@ export class CoreLinks {
     }
   }
 
-  /** While peers still join, the successors change again and again, and each change would cost every peer a handshake. */
+  /**
+   * Keeps links to the leader's successors. Outside a plan it waits until they are the same twice in a row: while peers still join, they
+   * change again and again, and each change would cost every peer a handshake.
+   */
   look(): void {
     const successors = this.#successors()
     if (this.#isInPlan || successors.join() === this.#seen) this.#kept.keep('successors', successors)

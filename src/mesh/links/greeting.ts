@@ -15,7 +15,10 @@ export type Greeting =
       readonly agent?: string
     }
 
-/** `before`: what the sender, identified by its peer ID, said about itself earlier. */
+/**
+ * Checks a peer's first message, and returns the hello, or why it is refused: it is malformed, or has another wire version, run or
+ * identity. `before`: what the sender, identified by its peer ID, said about itself earlier.
+ */
 export function judgeHello(
   document: unknown,
   { run, version }: Pick<Identity, 'run' | 'version'>,
@@ -51,6 +54,7 @@ function showRelease(version: string, wire: number): string {
   return `Paceline ${showVersion(version)} (wire version ${wire})`
 }
 
+/** Returns another peer's version text with "?" for each unusual character, so that it is safe to print. */
 export function showVersion(version: string): string {
   return version.replace(/[^\w.+-]/g, '?')
 }

@@ -3,7 +3,7 @@
 import { now } from '../clock.ts'
 import { limits } from '../limits.ts'
 
-/** A token bucket. */
+/** Limits a rate with a token bucket that refills by `perSecond`, up to `burst`. */
 export class Budget {
   readonly #perSecond: number
   readonly #burst: number
@@ -16,7 +16,7 @@ export class Budget {
     this.#left = burst
   }
 
-  /** Returns false, and takes nothing, if too little is left. A negative amount is given back. */
+  /** Takes `amount` tokens. Returns false, and takes nothing, if too few are left. A negative amount is given back. */
   take(amount = 1): boolean {
     const at = now()
     this.#left = Math.min(this.#burst, this.#left + ((at - this.#filledAt) / 1000) * this.#perSecond)
@@ -27,6 +27,7 @@ export class Budget {
   }
 }
 
+/** Keeps the rate limits of one peer, and bans that peer for a while after too many refused messages. */
 export class Guard {
   /** Everything that the peer sends, including what it passes on for others. */
   readonly messages = new Budget(limits.messagesPerSecond, limits.messageBurst)

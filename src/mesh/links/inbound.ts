@@ -29,6 +29,10 @@ export interface InboundEvents {
   onEnd(): void
 }
 
+/**
+ * Reads the stream that another peer has opened, and passes on its hello and its documents. It refuses frames that are too large, too many
+ * or too slow.
+ */
 export class Inbound {
   readonly #stream: Stream
   readonly #guard: Guard
@@ -59,7 +63,10 @@ export class Inbound {
     return this.#reader.held
   }
 
-  /** Called regularly. Counting calls, not time, keeps a pause of this process from looking like silence of the other one. */
+  /**
+   * Ends the stream if its hello or an unfinished frame takes too long. Call it regularly. Counting calls, not time, keeps a pause of this
+   * process from looking like silence of the other one.
+   */
   look(): void {
     const { missing } = this.#reader
     if (this.#greeted && missing === 0) return

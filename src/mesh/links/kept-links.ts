@@ -26,6 +26,7 @@ export interface KeptParts {
   unlink(record: PeerRecord): void
 }
 
+/** Keeps open the links that this peer needs. In a large run, it closes unused ones if the other side agrees. */
 export class KeptLinks {
   readonly #parts: KeptParts
   readonly #kept = new Map<Reason, readonly string[]>()
@@ -66,7 +67,7 @@ export class KeptLinks {
     }
   }
 
-  /** Called regularly, with the peers that may have a connection. */
+  /** Dials the kept peers, and offers to close links that are unused. Call it regularly, with the peers that may have a connection. */
   look(records: readonly PeerRecord[]): void {
     const { dialer, tell } = this.#parts
     const kept = new Set(this.all())
@@ -85,7 +86,10 @@ export class KeptLinks {
     }
   }
 
-  /** The other side doesn't need the link. What it sends until it reads the answer still arrives. */
+  /**
+   * Agrees to end a link that the other side doesn't need, unless this peer needs it. What the other side sends until it reads the answer
+   * still arrives.
+   */
   onSpare(record: PeerRecord): void {
     if (!this.#isSpare(record, new Set(this.all()))) return
     this.#parts.tell(record, { type: 'parting' })

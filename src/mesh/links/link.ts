@@ -4,6 +4,7 @@ import { Buffer } from 'node:buffer'
 import type { Stream } from '@libp2p/interface'
 import { limits } from '../limits.ts'
 
+/** Queues frames for one peer, up to a limit, and writes them to its outgoing stream together and in order. */
 export class Link {
   readonly #stream: Stream
   #queue: Uint8Array[] = []

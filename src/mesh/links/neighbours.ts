@@ -27,6 +27,7 @@ export interface NeighbourParts {
   tell(record: PeerRecord, note: Note): void
 }
 
+/** Chooses the peers with which this one exchanges gossip and introductions: all agents in a small run, and up to four in a large one. */
 export class Neighbours {
   readonly #parts: NeighbourParts
   #chosen: ReadonlySet<PeerRecord> = new Set()
@@ -58,7 +59,7 @@ export class Neighbours {
     return record.info?.role === 'agent' && this.has(record) ? this.#parts.dialer.openTo(record) : undefined
   }
 
-  /** An agent has come or gone. */
+  /** Chooses the neighbours again in a moment. Call it when an agent has come or gone. */
   chooseSoon(): void {
     this.#timer ??= setTimeout(() => this.choose(), limits.neighboursMs * this.#parts.directory.slowness()).unref()
   }
@@ -79,7 +80,10 @@ export class Neighbours {
     for (const record of this.#told) if (!this.#chosen.has(record)) this.#tellDropped(record)
   }
 
-  /** Call it for each new stream to a peer that is up, because the old one may have lost its last messages. */
+  /**
+   * Tells the peer that it is a neighbour, if it is one. Call it for each new stream to a peer that is up, because the old one may have
+   * lost its last messages.
+   */
   onLinked(record: PeerRecord): void {
     const isWanted = this.#chosen.has(record) || this.#told.has(record) || !this.#parts.directory.isLarge()
     if (isWanted && record.info?.role === 'agent') this.#tellChosen(record)
@@ -128,7 +132,10 @@ function answers(record: PeerRecord): boolean {
   return !record.up || record.tending.silentLooks < limits.silentLooks
 }
 
-/** The agents before and after `self` in each ring. */
+/**
+ * Returns the agents before and after `self` in each of two rings, which are ordered by different parts of the peer IDs. An agent may
+ * appear more than once.
+ */
 export function inRings<Agent extends { readonly peer: string }>(self: string, agents: readonly Agent[]): Agent[] {
   return RINGS.flatMap((from) => {
     const own = self.slice(from)

@@ -27,6 +27,7 @@ export interface PathsActs {
   onUnreached(record: PeerRecord, address: string, why: Unreached): void
 }
 
+/** Tests the addresses of peers on other hosts with a large message, and moves each link to the best address that passes. */
 export class Paths {
   readonly #parts: PathsParts
   readonly #acts: PathsActs
@@ -79,7 +80,7 @@ export class Paths {
     return { peer, result: 'failed', address: withoutPeer(addresses[at] ?? best), problem: why.kind }
   }
 
-  /** Called regularly. */
+  /** Closes the peer's replaced connections, and now and then tries to move its link to a better address. Call it regularly. */
   look(record: PeerRecord): void {
     const { path } = record
     // The peer needs a moment to follow a new link.

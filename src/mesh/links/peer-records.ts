@@ -20,7 +20,10 @@ interface PathState {
   looks: number
 }
 
-/** In a large run most peers are only known, and never linked. So what a link needs is made when it is first used. */
+/**
+ * Holds all that the mesh knows about one peer: its identity, addresses, link and rate limits. In a large run most peers are only known,
+ * and never linked. So what a link needs is made when it is first used.
+ */
 export class PeerRecord implements Tended {
   readonly peer: string
   /** Undefined until it has had a connection. */
@@ -99,6 +102,7 @@ export class PeerRecord implements Tended {
 /** Base58, as in all peer IDs that Paceline makes. Parsing each ID would cost more than its record. */
 const PEER_ID = /^[1-9A-HJ-NP-Za-km-z]{46,64}$/
 
+/** Keeps a PeerRecord for each known peer, by its ID. Above a limit, it forgets peers that aren't connected. */
 export class Records {
   readonly #records = new Map<string, PeerRecord>()
   /** Peers that others named, and that were never met. */
@@ -150,7 +154,7 @@ export class Records {
     return this.of(peer)
   }
 
-  /** The peer has said hello itself. */
+  /** Notes that the peer has said hello itself. */
   met(record: PeerRecord): void {
     record.hasGreeted = true
     this.#hearsay.delete(record.peer)

@@ -45,6 +45,9 @@ import { dropPredecessors } from './predecessors.ts'
 import { Renewal } from './renewal.ts'
 import { Upkeep } from './upkeep.ts'
 
+/**
+ * Manages the links to the other peers of the run: opens and greets them, sends and receives their frames, and reports who comes and goes.
+ */
 export class Peers {
   readonly #node: Node
   readonly #gate: Gate
@@ -257,7 +260,9 @@ export class Peers {
     return record?.link?.open ? record.link.backlog : Number.POSITIVE_INFINITY
   }
 
-  /** If the peer isn't here, the message is lost, as on any network. */
+  /**
+   * Sends a document to a peer, and first dials one that is only present. If the peer isn't here, the message is lost, as on any network.
+   */
   send(peer: string, document: unknown): void {
     const record = this.#records.get(peer)
     if (record === undefined) return
@@ -272,7 +277,7 @@ export class Peers {
     if (record.link?.open) this.#outbox.send(record, document)
   }
 
-  /** The last message to a peer is one that it answers at once. If no answer comes, its connection is replaced. */
+  /** Replaces the peer's connection if no answer comes soon. Call it after a message that the peer answers at once. */
   expectAnswer(peer: string): void {
     const record = this.#records.get(peer)
     if (record?.up && !this.#sharesCrowdedHost(record)) this.#renewal.onAsked(record)
@@ -283,7 +288,7 @@ export class Peers {
     return near && this.#events.isCrowded?.() === true
   }
 
-  /** This peer doesn't lead any more, so it needn't connect to everybody. */
+  /** Drops the dials to present peers that still wait. Call it when this peer no longer leads, and so needn't connect to everybody. */
   stopGreeting(): void {
     this.#dialer.dropWaiting()
   }
@@ -332,7 +337,7 @@ export class Peers {
     if (record !== undefined) await this.#dialer.probe(record)
   }
 
-  /** A peer on this host has gone. For linked peers, the closed connection reports it. */
+  /** Marks a peer of this host as gone, if it was only present. For linked peers, the closed connection reports it. */
   goneHere(peer: string): void {
     const record = this.#records.get(peer)
     if (record?.present) this.#down(record)

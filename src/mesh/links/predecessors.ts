@@ -14,7 +14,10 @@ export interface PredecessorParts {
   hangUp(record: PeerRecord, why: string): void
 }
 
-/** `record`: the peer that has just said this hello. */
+/**
+ * Looks for earlier processes with the name of `record`, the peer that has just said this hello. Reports the evidence about their end, and
+ * closes the connections of those on its host that are gone.
+ */
 export async function dropPredecessors(record: PeerRecord, hello: Hello, parts: PredecessorParts): Promise<void> {
   const { records, where, onEvidence, reach, hangUp } = parts
   for (const old of [...records.all()]) {

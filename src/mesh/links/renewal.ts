@@ -9,7 +9,7 @@ import type { Connection } from '@libp2p/interface'
 import { now } from '../clock.ts'
 import { limits } from '../limits.ts'
 
-/** What is remembered about each peer. */
+/** Tracks for one peer whether an answer from it is awaited, and how often it has dropped out recently. */
 export class Answers {
   /** Set from the first question until the peer is heard. */
   wait: NodeJS.Timeout | undefined
@@ -17,7 +17,7 @@ export class Answers {
   /** When the peer didn't answer for a while and then did, during the last `limits.dropoutsForgottenMs`. */
   dropouts: number[] = []
 
-  /** Something arrived from the peer. */
+  /** Ends the wait for an answer, because something has arrived from the peer. */
   heard(): void {
     clearTimeout(this.wait)
     this.wait = undefined
@@ -49,6 +49,7 @@ export interface RenewalActs<T extends Answering> {
   slowness?(): number
 }
 
+/** Replaces the connection to a peer that doesn't answer in time, and reports peers for which that happens often. */
 export class Renewal<T extends Answering> {
   readonly #acts: RenewalActs<T>
   #closed = false

@@ -5,7 +5,10 @@
 
 import { limits } from '../limits.ts'
 
-/** What is remembered about each peer. Time counts in looks, ticks of one timer, so a pause of this process doesn't count. */
+/**
+ * Tracks for one peer how long its link has been silent or unused, and when to dial it again if it is lost. Time counts in looks, ticks of
+ * one timer, so a pause of this process doesn't count.
+ */
 export class Tending {
   /** Whether anything was received, or sent, since the last look. */
   heard = false
@@ -19,6 +22,7 @@ export class Tending {
   /** When to dial the lost peer again, in looks; undefined if nobody looks for it. */
   search: { left: number; wait: number; looks: number } | undefined
 
+  /** Starts the search for this lost peer, unless it has begun. */
   seek(): void {
     this.search ??= { left: 1, wait: 1, looks: 0 }
   }
@@ -46,6 +50,7 @@ export interface UpkeepActs<T extends Tended> {
   hangUp(peer: T, why: string): void
 }
 
+/** Checks all links on a timer: sends signs of life, renews or closes silent links, and dials lost peers less and less often. */
 export class Upkeep<T extends Tended> {
   readonly #acts: UpkeepActs<T>
   #timer: NodeJS.Timeout | undefined
@@ -54,7 +59,7 @@ export class Upkeep<T extends Tended> {
     this.#acts = acts
   }
 
-  /** `also` is called at each look. `slowness` stretches the time between two. */
+  /** Starts the regular looks. `also` is called at each look. `slowness` stretches the time between two. */
   start(also: () => void, slowness: () => number = () => 1): void {
     this.#timer = setTimeout(() => {
       this.start(also, slowness)

@@ -5,6 +5,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true })
 
 export const headerBytes = 4
 
+/** Encodes a document as JSON in UTF-8, after 4 bytes that give its length. */
 export function encodeFrame(document: unknown): Uint8Array {
   const text = JSON.stringify(document)
   // UTF-8 needs at most three bytes a UTF-16 unit; results are ASCII, so try the tight fit first.
@@ -19,7 +20,7 @@ export function encodeFrame(document: unknown): Uint8Array {
   return frame
 }
 
-/** Throws SyntaxError or TypeError if the body isn't JSON text. */
+/** Parses the body of a frame as JSON. Throws SyntaxError or TypeError if it isn't JSON text. */
 export function decodeBody(body: Uint8Array): unknown {
   return JSON.parse(decoder.decode(body))
 }

@@ -22,8 +22,9 @@ export interface GossipLinks {
 }
 
 /**
- * `connectionTo`: undefined unless the peer is a neighbour. If a version of gossipsub lacks these members, it finds its peers as shipped,
- * through the protocol identify; a test then fails.
+ * Patches the node's gossipsub, and returns the functions that start and stop gossip with one peer. `connectionTo` returns undefined unless
+ * the peer is a neighbour. If a version of gossipsub lacks the private members that this needs, it finds its peers as shipped, through the
+ * protocol identify; a test then fails.
  */
 export function gossipLinks(node: Node, connectionTo: (peer: string) => Connection | undefined): GossipLinks {
   const pubsub: object = node.services.pubsub

@@ -18,7 +18,10 @@ interface Validator {
   acceptFrom: (source: string) => boolean
 }
 
-/** If a version of gossipsub lacks these members, it is used as shipped; a test then fails. */
+/**
+ * Patches gossipsub so that `watch` limits each peer's rate, and hears of floods and forged messages. If a version of gossipsub lacks the
+ * private members that this needs, it is used as shipped; a test then fails.
+ */
 export function watchGossip(pubsub: object, watch: GossipWatch): void {
   if (!hasMembers<Validator>(pubsub, { validateReceivedMessage: 'function', acceptFrom: 'function' })) return
   const accept = pubsub.acceptFrom.bind(pubsub)

@@ -30,6 +30,7 @@ type Draft = Gossip extends infer One
     : never
   : never
 
+/** Publishes this agent's broadcasts and progress on the run's gossip topic, and checks and delivers those of the other agents. */
 export class GossipTopic {
   readonly #node: Node
   readonly #run: string

@@ -5,13 +5,14 @@ import type { Link } from '../links/link.ts'
 import type { PeerRecord } from '../links/peer-records.ts'
 import { encodeFrame } from './frames.ts'
 
+/** Encodes messages and batches them for each link. It keeps those for a present peer until its link is open. */
 export class Outbox {
   /** Links with frames that aren't written yet. */
   readonly #waiting = new Set<Link>()
   /** The last message, in case it goes to other members too. */
   #encoded: { readonly document: unknown; readonly frame: Uint8Array } | undefined
 
-  /** Returns false if there is no link: the message is kept if the peer is present, else it is lost. */
+  /** Queues a document for the peer. Returns false if there is no link: the message is kept if the peer is present, else it is lost. */
   send(record: PeerRecord, document: unknown): boolean {
     const link = record.link?.open ? record.link : undefined
     if (link === undefined && !record.present) return false

@@ -22,6 +22,7 @@ class Queue {
 
 type Links = Pick<Peers, 'send' | 'backlogOf' | 'guardOf' | 'refuse'> & { readonly kept?: Peers['kept'] }
 
+/** Sends and receives texts between agents, with a bounded queue and a rate limit for each receiver. */
 export class PostOffice implements Posts {
   readonly #links: Links
   readonly #agents: ReadonlySet<string>
@@ -55,7 +56,7 @@ export class PostOffice implements Posts {
     this.#links.kept?.keep('witnesses', peers)
   }
 
-  /** The peer has gone. */
+  /** Drops the texts that wait for a peer that has gone. */
   forget(peer: string): void {
     this.#queues.delete(peer)
   }

@@ -10,6 +10,7 @@ export interface ProgressActs {
   slowness(): number
 }
 
+/** Publishes this agent's progress, directly or by gossip. In a very large run it pauses between reports, and sends only the newest. */
 export class Progress {
   readonly #acts: ProgressActs
   /** The newest progress, while it waits. It replaces all earlier ones. */

@@ -19,6 +19,7 @@ export interface SubscriberActions {
   slowness(): number
 }
 
+/** Tracks which peers want this agent's progress, and tells the others regularly if this peer wants theirs. */
 export class Subscribers {
   readonly #acts: SubscriberActions
   /** When each watcher last announced itself. */
@@ -48,7 +49,10 @@ export class Subscribers {
     this.#watchers.delete(peer)
   }
 
-  /** This peer may have begun to watch, or others may not know that yet. Short requests of clients are over before it says so. */
+  /**
+   * Schedules the announcement that this peer watches progress, if it does: it may have just begun, or others may not know yet. Short
+   * requests of clients are over before it says so. `isForPlan`: announce at once.
+   */
   announceSoon(isForPlan = false): void {
     const ms = isForPlan ? 0 : this.#stretched(limits.watchingFirstMs)
     if (this.#dueAt > now() + ms) this.#announceAfter(ms)

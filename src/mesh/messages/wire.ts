@@ -80,7 +80,7 @@ export type Introduction = Extract<Note, { type: 'introduction' }>
 
 const NOTE_TYPES: ReadonlySet<unknown> = new Set(note.options.map(({ shape }) => shape.type.value))
 
-/** Checks the type only. */
+/** Tells whether the document has the type of a note about the mesh, such as an introduction. It checks nothing else. */
 export function isNote(document: unknown): boolean {
   return typeof document === 'object' && document !== null && 'type' in document && NOTE_TYPES.has(document.type)
 }
@@ -91,7 +91,7 @@ export const alive = { type: 'alive' } as const
 /** Every peer answers it with `alive`. */
 export const areYouThere = { type: 'are_you_there' } as const
 
-/** Checks the type only. */
+/** Tells whether the document is an object with this `type`. It checks nothing else. */
 export function isOfType(document: unknown, type: string): boolean {
   return typeof document === 'object' && document !== null && 'type' in document && document.type === type
 }
@@ -125,13 +125,21 @@ function isMultiaddr(text: string): boolean {
 
 export type Checked<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly fault: string }
 
+/** Validates a document as a message of the barrier core, and returns it or its first fault. */
 export const checkMessage = (document: unknown): Checked<Message> => check(schemas.message, document)
+/** Validates a document as a hello, in which a peer says who it is, and returns it or its first fault. */
 export const checkHello = (document: unknown): Checked<Hello> => check(hello, document)
+/** Validates a document as a note about the mesh, such as an introduction, and returns it or its first fault. */
 export const checkNote = (document: unknown): Checked<Note> => check(note, document)
+/** Validates one peer of an introduction (its ID, addresses and identity), and returns it or its first fault. */
 export const checkIntroduced = (document: unknown): Checked<Introduced> => check(introduced, document)
+/** Validates a peer ID with its addresses, and returns them or their first fault. */
 export const checkAcquaintance = (document: unknown): Checked<unknown> => check(acquaintance, document)
+/** Validates a document as an agent's directly sent progress, and returns it or its first fault. Its `data` isn't checked. */
 export const checkProgress = (document: unknown): Checked<z.infer<typeof progress>> => check(progress, document)
+/** Validates a document as a batch of texts from another agent, and returns it or its first fault. */
 export const checkPosts = (document: unknown): Checked<z.infer<typeof posts>> => check(posts, document)
+/** Validates a document that came by gossip, and returns it or its first fault. */
 export const checkGossip = (document: unknown): Checked<Gossip> => check(gossip, document)
 
 function check<T>(schema: z.ZodType<T>, document: unknown): Checked<T> {
@@ -142,7 +150,10 @@ function check<T>(schema: z.ZodType<T>, document: unknown): Checked<T> {
   return { ok: false, fault: `${where}: ${issue?.message ?? 'malformed'}`.slice(0, 300) }
 }
 
-/** Throws if other peers would refuse the message, because the caller would wait for them in vain. */
+/**
+ * Validates a message that this peer is about to send. Throws `MESH_VALUE` if other peers would refuse it, because the caller would wait
+ * for them in vain.
+ */
 export function checkOwn(message: Message): void {
   const checked = checkMessage(message)
   if (!checked.ok) throw new MeshError('MESH_VALUE', `Wrong value: ${checked.fault}`)

@@ -7,7 +7,7 @@ import { type Endpoint, endpointOf } from '../discovery/addresses.ts'
 import { limits } from '../limits.ts'
 import type { Node } from './libp2p-node.ts'
 
-/** Resolves when the node listens at `address` too, or when `signal` is aborted. */
+/** Waits until the port of `address` is free, and then makes the node listen there too. Gives up when `signal` is aborted. */
 export async function listenWhenFree(node: Node, address: string, signal: AbortSignal): Promise<void> {
   const endpoint = endpointOf(address)
   while (endpoint !== undefined && !signal.aborted) {

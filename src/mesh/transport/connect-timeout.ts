@@ -9,6 +9,7 @@ import type { AddressBook } from '../discovery/address-book.ts'
 import { NO_HANDSHAKE, NoAnswerError, whyUnreached } from '../discovery/dial-errors.ts'
 import { limits } from '../limits.ts'
 
+/** Wraps a transport so that a dial fails if its TCP connection isn't open within `limits.connectMs`. It notes each result in `book`. */
 export function withConnectTimeout<Components>(
   create: (components: Components) => Transport,
   book: AddressBook,

@@ -15,6 +15,10 @@ export interface GateEvents {
   onRefused(reason: RefuseReason, from: string, expected: string, got: string): void
 }
 
+/**
+ * Screens libp2p's connections: keeps out banned peers, and closes surplus connections and those without a hello. It also answers the
+ * echoes that test a path.
+ */
 export class Gate {
   /** Passed to libp2p when it starts. */
   readonly gater: ConnectionGater = {

@@ -19,13 +19,19 @@ import { normalizeSecret } from './secret.ts'
 /** `unknown`: the port is open, but the process was too busy or has ended. */
 export type Echo = 'passed' | 'unknown' | Unreached
 
-/** Only holders of the secret can make it, and only that peer answers it. */
+/**
+ * Returns the bytes with which a connection asks `peer` for an echo, to test the path. Only holders of the secret can make them, and only
+ * that peer answers them.
+ */
 export function echoToken(secret: Uint8Array | null, peer: string): Buffer {
   const key = secret === null ? '' : normalizeSecret(secret)
   return createHash('sha256').update(`paceline echo ${peer}`).update(key).digest()
 }
 
-/** Resolves to true if the first bytes aren't the token, and leaves them for the handshake. Otherwise it serves the echo to its end. */
+/**
+ * Tells whether an incoming connection is a libp2p handshake, and not a test of the path. If its first bytes aren't the token, it leaves
+ * them for the handshake. Otherwise it serves the echo to its end, and resolves to false.
+ */
 export function isHandshake(raw: MultiaddrConnection, token: Buffer): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>()
   let echoedBytes = 0
@@ -60,8 +66,9 @@ export function isHandshake(raw: MultiaddrConnection, token: Buffer): Promise<bo
 }
 
 /**
- * Never rejects. Time alone can't tell lost packets from a slow peer or a slow line. So large packets count as lost only if the peer
- * answers the token on one new connection after the other, while no byte of any large message comes back.
+ * Tests whether large packets reach the peer at `address`, by a message that the peer sends back. Never rejects. Time alone can't tell lost
+ * packets from a slow peer or a slow line. So large packets count as lost only if the peer answers the token on one new connection after
+ * the other, while no byte of any large message comes back.
  */
 export async function tryEcho(address: string, token: Buffer, stop: AbortSignal): Promise<Echo> {
   const over = new AbortController()

@@ -35,7 +35,10 @@ export function checkCipher(): void {
   }
 }
 
-/** If a version of noise lacks these members, it is used as shipped; a test then fails. */
+/**
+ * Returns libp2p's Noise encryption, patched to need less CPU time for each message. If a version of noise lacks the private members that
+ * this needs, it is used as shipped; a test then fails.
+ */
 export function thriftyNoise(): (components: Components) => ConnectionEncrypter {
   const create = noise()
   return (components) => {

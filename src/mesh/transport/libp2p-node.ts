@@ -39,7 +39,7 @@ export function topicOf(runId: string): string {
   return `/paceline/${runId}/1`
 }
 
-/** Starts a node. Throws MeshError if it can't listen at an address, mustn't without a secret, or can't encrypt. */
+/** Starts the libp2p node of this peer. Throws MeshError if it can't listen at an address, mustn't without a secret, or can't encrypt. */
 export async function startNode(options: NodeOptions, gate: Gate, book: AddressBook): Promise<Node> {
   checkCipher()
   const listen = listenAddresses(options)

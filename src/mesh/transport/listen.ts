@@ -14,7 +14,10 @@ const ALL_IP6 = '/ip6/::/'
 /** The bridges of Docker, Podman, libvirt, LXC and Incus. Only this host's own guests reach their addresses. */
 const GUEST_BRIDGE = /^((docker|podman|cni-podman|virbr|lxcbr|lxdbr|incusbr)\d+|docker_gwbridge|br-[0-9a-f]{12})$/
 
-/** Throws a MeshError `MESH_LISTEN` for a name that doesn't mean a network interface of this host. */
+/**
+ * Returns the addresses to listen on, with host names replaced by this host's IPs. On a host with only IPv6, it adds [::] to 0.0.0.0, with
+ * a warning. Throws a MeshError `MESH_LISTEN` for a name that doesn't mean a network interface of this host.
+ */
 export async function resolveListen(given: readonly string[]): Promise<Listening> {
   const resolved = await Promise.all(given.map((one) => (/^\/dns[46]?\//.test(one) ? ownAddressesOf(one) : [one])))
   const addresses = [...new Set(resolved.flat())]

@@ -19,7 +19,10 @@ interface CreditStream {
   sendWindowUpdate: () => void
 }
 
-/** If a version of yamux lacks these members, it is used as shipped; a test then fails. */
+/**
+ * Returns the stream multiplexer yamux, patched to send fewer window updates. If a version of yamux lacks the private members that this
+ * needs, it is used as shipped; a test then fails.
+ */
 export function thriftyYamux(): () => StreamMuxerFactory {
   return () => {
     // The barrier core checks whether peers are alive; a keep-alive would only wake idle ones.

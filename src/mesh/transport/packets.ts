@@ -18,7 +18,10 @@ interface SocketConnection {
   sendData: (data: Data) => { sentBytes: number; canSendMore: boolean }
 }
 
-/** If a version of the transport lacks these members, it is used as shipped; a test then fails. */
+/**
+ * Wraps a TCP transport so that it writes all parts of a message in one system call. If a version of the transport lacks the private
+ * members that this needs, it is used as shipped; a test then fails.
+ */
 export function wholePackets<Components>(
   create: (components: Components) => Transport,
 ): (components: Components) => Transport {

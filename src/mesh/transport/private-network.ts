@@ -28,7 +28,10 @@ interface InWebAssembly {
 
 let newestView: Uint8Array = new Uint8Array(0)
 
-/** If a version of pnet lacks these members, it is used as shipped; a test then fails. */
+/**
+ * Returns libp2p's protector that encrypts connections with the pre-shared key, patched to free the cipher of each closed connection. If a
+ * version of pnet lacks the private members that this needs, it is used as shipped; a test then fails.
+ */
 export function privateNetwork(psk: Uint8Array): ConnectionProtector {
   const protector = preSharedKey({ psk })()
   return {
