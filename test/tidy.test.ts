@@ -353,7 +353,8 @@ describe('work is pure, also through its imports', () => {
       [...code.matchAll(fromPackages)].flatMap(([, names = 'all', target = '']) =>
         names
           .split(',')
-          .filter((name) => !computing[target]?.includes(name.trim()))
+          .map((name) => name.trim())
+          .filter((name) => !name.startsWith('type ') && !computing[target]?.includes(name))
           .map((name) => `${file} imports ${name} of ${target}`),
       ),
     )
