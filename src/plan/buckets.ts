@@ -11,7 +11,10 @@ import type { PlanSource } from './language/source.ts'
 import { asFolder } from './language/storage.ts'
 import type { Schedule } from './stages/schedule.ts'
 
-/** It checks whole places instead of single keys: with `target: s3://host:9000/`, each path starts with its own bucket. */
+/**
+ * Reports a problem to `source` for each bucket that an agent would refuse to open. It checks whole URIs instead of single keys: with
+ * `target: s3://host:9000/`, each path starts with its own bucket.
+ */
 export function checkBuckets(source: PlanSource, context: PlanContext, schedule: Schedule): void {
   if (servicesIn(source).length === 0) return
 

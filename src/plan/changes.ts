@@ -13,8 +13,8 @@ export interface Change {
 }
 
 /**
- * The rest of the text stays as it was typed, and new keys come last. If an edit would change more than its path, as it does in an anchor,
- * the plan is written anew, without anchors and comments.
+ * Returns the YAML text of a plan with these keys set or removed. The rest of the text stays as it was typed, and new keys come last. If an
+ * edit would change more than its path, as it does in an anchor, the plan is written anew, without anchors and comments.
  */
 export function withChanges(text: string, changes: readonly Change[]): string {
   let source = new YamlText(text.replace(/\r(?!\n)/g, '\n'))

@@ -30,13 +30,20 @@ export interface Expectation {
   readonly limit: number
 }
 
-/** @deprecated Use `repeat` of an iteration. */
+/**
+ * Tells whether a curve only repeats a load with the same settings, instead of varying a setting.
+ * @deprecated Use `repeat` of an iteration.
+ */
 export function isRepeat({ setting }: Pick<LoadCurve, 'setting'>): boolean {
   return ['round', 'run', 'epoch', 'checkpoint'].includes(setting)
 }
 
 const curvesOf = new WeakMap<Repeats, Map<string, LoadCurve>>()
 
+/**
+ * Builds the deprecated field `step` of an iteration: its load curve, and its value on that curve. Returns null if the iteration is neither
+ * a step nor a repeat.
+ */
 export function releasedStep(
   one: Pick<IterationOutline, 'part' | 'steps' | 'repeat'>,
   repeats: Repeats,
@@ -58,6 +65,10 @@ export function releasedStep(
 /** What limits are divided by: an `Expectation` has ms and shares. */
 const UNITS: Readonly<Record<string, number>> = { ops_above: 1, p99_below: 1000, errors_below: 100 }
 
+/**
+ * Builds the deprecated field `expect` of an iteration from the limits of its stage. It keeps only the three limits that the old form
+ * knows, and only those that judge this iteration.
+ */
 export function releasedExpectations({ of, role }: Iteration, expect: readonly MetricExpectation[]): Expectation[] {
   return expect.flatMap(({ metric, side, op, limit }) => {
     const measure = `${metric}_${side}`

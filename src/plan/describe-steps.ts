@@ -2,6 +2,7 @@
 
 import { type Outline, type StageOutline, turnsIn } from '../criteria/mod.ts'
 
+/** Returns a text for each stage with steps: whether the steps are turns, a search or a list, and which of them the limits judge. */
 export function describeSteps({ stages }: Outline): string[] {
   return stages.flatMap((stage) => {
     if (stage.stepKind === undefined) return []

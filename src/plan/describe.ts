@@ -66,7 +66,11 @@ export interface PlanDescription {
   readonly notices: readonly string[]
 }
 
-/** `agents`: assume this many, unless the plan names them. `hostBytes`: memory of a host, if it is known. `hasModule`: agents can load the C module. */
+/**
+ * Works out what `paceline validate` shows about a plan: its iterations, targets, objects, bytes, memory and notices.
+ * `agents`: assume this many, unless the plan names them. `hostBytes`: memory of a host, if it is known. `hasModule`: agents can load the C
+ * module.
+ */
 export function describePlan(
   plan: Plan,
   agents: number | null = null,
@@ -110,7 +114,10 @@ export function describePlan(
   }
 }
 
-/** The part of the description that a run prints before it starts. The rest takes much longer with many agents. */
+/**
+ * Returns the sentences that a run prints before it starts: what the plan writes, deletes and runs, and its notices. This is a part of
+ * `describePlan`, whose other parts take much longer with many agents.
+ */
 export function announcePlan(
   plan: Plan,
   agents: number | null,
@@ -151,7 +158,7 @@ function memoryNotes(entriesBytes: number, threads: number): string[] {
   ]
 }
 
-/** The outline, with the targets of these members and what they do in each iteration. */
+/** Returns the outline of a plan, completed with the targets of these agents and a description of their work in each iteration. */
 export function describedOutline(plan: Plan, agents: readonly { readonly name: string }[]): Outline {
   const members = agents.map(({ name }) => name)
   const groups = plan.alike(members)
@@ -369,6 +376,7 @@ function describeLimits(barrier: BarrierSpec): string {
   return limits.length === 0 ? 'waits for all that are alive' : limits.join(', ')
 }
 
+/** Formats a description as the text that `paceline validate` prints. */
 export function renderPlanDescription(description: PlanDescription): string {
   const lines = [`plan ${description.hash.slice(0, 12)}, agents: ${description.agents}`, '']
   for (const { position, name, type, optional, barrier, seconds, work, run } of description.stages) {
@@ -400,7 +408,10 @@ function agentsText(wanted: Wanted): string {
   return wanted.kind === 'count' ? String(wanted.count) : 'all present'
 }
 
-/** The places of each tenant, and those that the plan's own credentials reach. */
+/**
+ * Groups the URIs of a plan by the credentials that access them, and returns each group with its store options: one for each tenant, and
+ * one for the plan's own credentials. `agents`: assume this many, unless the plan names them.
+ */
 export function tenantsOf(plan: Plan, agents: number | null = null): { uris: string[]; options: StoreOptions }[] {
   const places = plan.alike(namesOf(wantedAgents(plan, agents))).flatMap(([name = '']) => plan.placesFor(name))
   return byTenant(places).map((own) => ({

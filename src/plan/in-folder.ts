@@ -17,11 +17,16 @@ const SCHEME_OF_FILES = /^(file|direct):\/\//
 /** A stage with a job is refused whatever the job says, so its file isn't read. */
 const UNREAD_JOBS: JobFiles = { get: () => '[job]\n' }
 
+/**
+ * Returns a URI or path without `file://` or `direct://` and without trailing slashes, so that two spellings of a location compare equal.
+ */
 export const placeIn = (uri: string): string => uri.replace(SCHEME_OF_FILES, '').replace(/\/+$/, '')
 
 /**
- * `parent`: the storage under test, as a full path or a URI. `folders`: the new one in it, through each mount or endpoint that the plan
- * is to use. Throws PlanError.
+ * Parses a plan for an acceptance test, with its target moved into a new folder. Throws PlanError if the plan is invalid, skips stages,
+ * could use storage outside that folder, or would leave objects in a bucket.
+ * `parent`: the storage under test, as a full path or a URI. `folders`: the new folder in it, through each mount or endpoint that the plan
+ * is to use.
  */
 export function planInFolder(text: string, file: string, parent: string, ...folders: readonly string[]): Plan {
   const source = new PlanSource(text, file)

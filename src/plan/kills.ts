@@ -12,7 +12,10 @@ export interface Kill {
   readonly at: number | 'every' | null
 }
 
-/** An agent called "random", or a stage called "every", comes before the meaning of that word. */
+/**
+ * Parses a value of `--kill`, WHO@STAGE, into the agent to kill and the barrier at which to kill it. If an agent is called "random" or a
+ * stage "every", that name wins over the keyword.
+ */
 export function readKill(flag: string, { stages }: Pick<Outline, 'stages'>, agents: readonly string[]): Kill {
   const cut = flag.indexOf('@')
   const [name, stage] = [flag.slice(0, cut), flag.slice(cut + 1)]
@@ -28,6 +31,7 @@ export function readKill(flag: string, { stages }: Pick<Outline, 'stages'>, agen
   return { flag, who, at: found?.sequence ?? (stage === 'every' ? 'every' : null) }
 }
 
+/** Tells whether a kill happens at the barrier with this sequence number. */
 export function isDueAt({ at }: Pick<Kill, 'at'>, sequence: number): boolean {
   return at === 'every' || at === sequence
 }

@@ -22,7 +22,10 @@ export interface IterationMemory extends Pick<StageMemory, 'threads' | 'entriesB
   readonly bytes: number
 }
 
-/** `iterations`: the work of all agents in each. `hasModule`: they can load the C module. */
+/**
+ * Returns an upper bound for the memory of one agent in each iteration of a plan. `iterations`: the work of all agents in each.
+ * `hasModule`: the agents can load the C module.
+ */
 export function memoriesOf(
   plan: Plan,
   iterations: readonly Shares[],

@@ -23,6 +23,10 @@ const OBJECTS_MAX = 1_000_000_000
 const OWN_ENDPOINTS =
   'each target counts as a storage of its own, with all objects. If they lead to one storage, set distributed.shared_filesystem: true'
 
+/**
+ * Simulates which objects exist from stage to stage with these agents, and returns the entries and prepares that then can't work, such as a
+ * get after all objects were deleted.
+ */
 export function objectFaults(
   plan: Plan,
   schedule: Schedule,
@@ -123,7 +127,9 @@ function placeOfKey(key: string, { keys, path }: Stage, source: PlanSource): Pat
   return [[...keys, key], [key], ['prepare', key]].find((one) => source.has(one)) ?? path
 }
 
-/** Throws PlanError for the certain faults, and makes notices of the others. `text` and `file`: as for `parsePlan`. */
+/**
+ * Throws PlanError if some faults are certain. Otherwise returns them as notices with their lines. `text` and `file`: as for `parsePlan`.
+ */
 export function reportFaults(
   faults: readonly ObjectFault[],
   text: string,

@@ -14,7 +14,7 @@ const WARP_RESULTS = /(?:^|\/)warp-[^/]*\.(?:csv|json)\.zst$/
 
 const MANUAL = 'See "From other tools" in the manual: docs/guide/other-tools.md'
 
-/** `shown`: how messages name the file. Throws PlanError. */
+/** Throws PlanError with advice if the text is a workload file of warp, vdbench or COSBench. `shown`: how messages name the file. */
 export function refuseOtherWorkload(text: string, shown: string): void {
   const [tool] = Object.entries(WORKLOAD_FILES).find(([, pattern]) => pattern.test(text)) ?? []
   if (tool === undefined) return
@@ -23,7 +23,7 @@ export function refuseOtherWorkload(text: string, shown: string): void {
   throw new PlanError('PLAN_INVALID', `${shown} is a workload of ${tool}, which Paceline can't run. ${advice}`)
 }
 
-/** Throws PlanError. */
+/** Throws PlanError with advice if the file is named like the results that warp saves. */
 export function refuseOtherResults(file: string): void {
   if (!WARP_RESULTS.test(file)) return
 

@@ -34,8 +34,10 @@ import { mustVerify, noteNothingToVerify } from './verifying.ts'
 import { mostAgents, wantedAgents } from './wanted.ts'
 
 /**
- * Throws PlanError with every problem as file:line:column. `file`: how messages name the text. `jobFiles`: texts of the fio jobs
- * it names. `skipped`: types of stages to leave out. `cleanupRun`: replaces `cleanup_run`. The YAML of the result says so, and has the jobs.
+ * Parses and checks the YAML of a plan, and returns the plan with all its iterations. Throws PlanError with every problem as
+ * file:line:column.
+ * `file`: how messages name the text. `jobFiles`: texts of the fio jobs it names. `skipped`: types of stages to leave out. `cleanupRun`:
+ * replaces `cleanup_run`. The YAML of the result includes all three.
  * `buffered`: a path of the plan in which this host can't use direct I/O. All its paths then mean file://.
  */
 export function parsePlan(
@@ -128,12 +130,13 @@ function unnamedIn(stages: ReturnType<typeof readStages>): string[] {
   return [...new Set(unnamed.map(({ type }) => type))]
 }
 
+/** Sets a top-level key in the text of `source`. `value` is YAML. */
 function setKey(source: PlanSource, key: string, value: string): void {
   if (source.has([key])) source.replace([key], () => `${key}: ${value}`)
   else source.prepend(`${key}: ${value}`)
 }
 
-/** The text of a plan whose cleanup knows these facts, beside those that it had. */
+/** Returns the YAML of a plan with these facts merged into its key `left_behind`, which tells a cleanup what an earlier run has left. */
 export function withLeftBehind(yaml: string, facts: Partial<LeftBehind>): string {
   const source = new PlanSource(yaml, 'the plan')
   const left = { folders: [], files: [], ...readLeftBehind(source, checkPlan(source)), ...facts }
@@ -141,6 +144,7 @@ export function withLeftBehind(yaml: string, facts: Partial<LeftBehind>): string
   return source.changed
 }
 
+/** Parses the JSON in the key `left_behind`. Returns undefined if the key is missing, or if it is invalid, which it reports. */
 function readLeftBehind(source: PlanSource, { left_behind: text }: WrittenPlan): LeftBehind | undefined {
   if (text === undefined) return undefined
 
@@ -149,14 +153,20 @@ function readLeftBehind(source: PlanSource, { left_behind: text }: WrittenPlan):
   return left
 }
 
-/** The plan for a run with these agents. Throws PlanError if a stage would then have no objects to work on. */
+/**
+ * Returns the plan for a run with these agents: with a turn for each of them if it needs that, and with notices about objects that may be
+ * missing. Throws PlanError if a stage would have no objects to work on.
+ */
 export function withAgents(plan: Plan, names: readonly string[]): Plan {
   const named = withNames(plan, names)
   const notices = plan.objects?.report(named.objects?.faultsWith(names) ?? []) ?? []
   return notices.length === 0 ? named : { ...named, notices: [...named.notices, ...notices] }
 }
 
-/** The same if all peers that are present take part. More agents only delete more, unless they have work that a single one lacks. */
+/**
+ * Checks a plan like `withAgents` if all peers that are present take part, by assuming one agent. More agents only delete more, unless they
+ * have work that a single one lacks. Such a plan is returned unchecked.
+ */
 export function withAnyAgents(plan: Plan): Plan {
   const first = 'agent-1'
   const needsOthers = plan.stages.some(
@@ -177,13 +187,19 @@ function withNames(plan: Plan, names: readonly string[]): Plan {
 
 let lastRead: { readonly yaml: string; readonly plan: Plan | null } | null = null
 
-/** Null if this version can't parse the plan of another one; its results still open. Summaries and pages ask for the same plan again and again. */
+/**
+ * Parses the plan of a past run. Returns null if this version can't parse the plan of another version, so that its results still open. It
+ * caches the last plan, because summaries and pages ask for the same one again and again.
+ */
 export function readablePlan(yaml: string): Plan | null {
   if (lastRead?.yaml !== yaml) lastRead = { yaml, plan: orElse(() => parsePlan(yaml, 'the plan'), null) }
   return lastRead.plan
 }
 
-/** The part of a plan for the barrier core. `agents`: how many to wait for if the plan names none. */
+/**
+ * Returns the part of a plan that the barrier core needs. `submission`: the ID of this submission. `agents`: how many to wait for if the
+ * plan names none.
+ */
 export function toPlanSpec(plan: Plan, submission: string, agents: number | null = null): PlanSpec {
   return {
     submission,
@@ -200,6 +216,7 @@ function sshOf({ ssh }: WrittenDistributed): Plan['ssh'] {
   return { user: ssh.user ?? null, keyFile: ssh.key_path ?? null, knownHosts: ssh.known_hosts ?? null }
 }
 
+/** Reads the settings of a plan outside its stages, and reports their problems to `source`. */
 function contextOf(source: PlanSource, written: WrittenPlan, bufferedPaths: readonly string[]): PlanContext {
   const { distributed, multi_endpoint, io_rate, error_handling } = written
   const prepare = written.prepare === undefined ? null : readPrepare(source, written.prepare, ['prepare'])
@@ -243,13 +260,17 @@ function contextOf(source: PlanSource, written: WrittenPlan, bufferedPaths: read
   }
 }
 
+/** Returns the part of a raw device that the plan may use, from `offset`, `size` and `max_size`. */
 function regionOf(source: PlanSource, { offset, size, max_size: most }: WrittenPlan): PlanContext['region'] {
   if (size !== undefined && most !== undefined) source.problem(['max_size'], "can't be combined with size")
 
   return { offset, bytes: size ?? null, ...(most !== undefined && { endMax: offset + most }) }
 }
 
-/** As in sai3-bench, `shared_filesystem` decides. Only plans of ours may omit it. */
+/**
+ * Decides whether the agents share their objects or each have their own. As in sai3-bench, `shared_filesystem` decides. Only plans of ours
+ * may omit it, and then `tree_creation_mode` decides.
+ */
 function sharingOf(source: PlanSource, distributed: WrittenDistributed): SharingMode {
   const { shared_filesystem: isShared, tree_creation_mode: mode } = distributed
   const path = ['distributed', 'tree_creation_mode']
@@ -261,7 +282,10 @@ function sharingOf(source: PlanSource, distributed: WrittenDistributed): Sharing
   return isShared === false || (isShared === undefined && mode === 'isolated') ? 'isolated' : 'concurrent'
 }
 
-/** Without a target, paths are relative to the folder of the first objects. */
+/**
+ * Returns the target of a plan that names none: the folder of the first prepared objects that have a URI. Null if there is none, or if the
+ * plan has `multi_endpoint`.
+ */
 function impliedTarget(source: PlanSource, written: WrittenPlan, prepare: PrepareTemplate | null): string | null {
   const bases = [prepare?.tree?.baseUri, ...(prepare?.objects.map(({ baseUri }) => baseUri) ?? [])]
   const base = bases.find((uri): uri is string => typeof uri === 'string' && !isRelative(uri)) ?? null
@@ -270,6 +294,7 @@ function impliedTarget(source: PlanSource, written: WrittenPlan, prepare: Prepar
   return base
 }
 
+/** Reads the own settings of each item of `distributed.agents`. An item without an id gets an empty name. */
 function readAgents(source: PlanSource, written: readonly WrittenAgent[]): AgentOverride[] {
   const seen = new Set<string>()
   const named = written.filter(({ id }) => id !== undefined).length
@@ -297,7 +322,10 @@ function readAgents(source: PlanSource, written: readonly WrittenAgent[]): Agent
   })
 }
 
-/** The named agents, if each has a name; otherwise their number; without a list, as many as its steps need, or all peers present. */
+/**
+ * Says which agents the plan waits for: the listed names, if each item has one; otherwise their number. Without a list, it is as many as
+ * its steps need (`needed`), or all peers present.
+ */
 function wantedOf(agents: readonly AgentOverride[], needed: number): Wanted {
   if (agents.length === 0) return needed === 0 ? { kind: 'all' } : { kind: 'count', count: needed }
   if (agents.every(({ name }) => name !== '')) return { kind: 'names', names: agents.map(({ name }) => name) }
@@ -309,7 +337,10 @@ const ending = '.tsv.zst'
 const nameDefault = `op_log${ending}`
 const nameCharsMax = 80
 
-/** A plan may come from someone else, so it can choose the name but not the folder. Null: no log. */
+/**
+ * Returns the file name of the operation log; null for no log. A plan may come from someone else, so it can choose the name but not the
+ * folder.
+ */
 function opLogName(source: PlanSource, { op_log, op_log_path }: WrittenPlan): string | null {
   if (op_log_path === undefined) return op_log ? nameDefault : null
   const file = op_log_path.slice(op_log_path.lastIndexOf('/') + 1)
@@ -334,13 +365,14 @@ const RETRY_KEYS = [
   'retry_jitter_factor',
 ] as const
 
-/** Null: errors are only counted. */
+/** Returns the limits on the number and the rate of errors. Null if the plan sets neither, so that errors are only counted. */
 function errorLimitsOf(written: WrittenErrorHandling): ErrorLimitSpec | null {
   const { max_total_errors: total = null, error_rate_threshold: perSecond = null } = written
   if (total === null && perSecond === null) return null
   return { total, perSecond, windowMs: written.error_rate_window * 1000, backoffMs: written.backoff_duration }
 }
 
+/** Returns the settings for retries. Without `retry_on_error` it returns null, and reports the other keys for retries as unused. */
 function retriesOf(source: PlanSource, written: WrittenErrorHandling): RetrySpec | null {
   if (!written.retry_on_error) {
     for (const key of RETRY_KEYS) {

@@ -11,7 +11,10 @@ import { duration } from './language/schema-values.ts'
 import type { KnownKey, Path } from './language/schema-walk.ts'
 import type { PlanSource } from './language/source.ts'
 
-/** Says how `1.500 MB` is read, and what the limit of a latency means without a unit, or with `m`. */
+/**
+ * Adds notices about numbers that may not mean what their author thinks: `1.500 MB`, and a limit on a latency without a unit, or with `m`
+ * (minutes).
+ */
 export function noteDoubtfulNumbers(source: PlanSource, values: readonly KnownKey[]): void {
   for (const { path, value, meta } of [...values, ...values.flatMap(numbersOfSteps)]) {
     if (typeof value !== 'string' || meta.kind === undefined) continue
@@ -38,7 +41,9 @@ function numbersOfSteps({ path, value }: KnownKey): KnownKey[] {
   })
 }
 
-/** A limit without a value would never fail, and one that is finer than the measurement would never be met. */
+/**
+ * Adds notices about limits in `expect` that have no value and so never fail, or that are finer than the measurement and so are never met.
+ */
 export function noteUselessLimits(source: PlanSource, values: readonly KnownKey[]): void {
   for (const { path, value } of values.filter(({ path }) => path.includes('expect'))) {
     for (const [key, limit] of Object.entries(typeof value === 'object' ? (value ?? {}) : {})) {
@@ -58,6 +63,10 @@ export function noteUselessLimits(source: PlanSource, values: readonly KnownKey[
 /** Curly quotes at an end of a text, a long dash where an option begins, and spaces that only look like ordinary ones. */
 const pasted = /^[“”„«»‘’‚‹›]|[“”„«»‘’‚‹›]$|(?<=^|\s)[–—]|[\u00a0\u00ad\u2007\u200b\u202f\u2060\ufeff]/gu
 
+/**
+ * Adds a notice for each text in `value` with characters that were probably pasted from a document, such as curly quotes or no-break
+ * spaces.
+ */
 export function notePastedCharacters(source: PlanSource, value: unknown, path: Path = []): void {
   if (typeof value === 'string') {
     const found = [...new Set(value.match(pasted))].map(describeCharacter)
@@ -69,7 +78,10 @@ export function notePastedCharacters(source: PlanSource, value: unknown, path: P
   }
 }
 
-/** fio and our flags read `4k` as 4096. Says what it means here: once for the sizes of blocks, once for other sizes, and once for rates. */
+/**
+ * Adds notices that a size such as `4k` is decimal in a plan, while fio and our flags read it as 4096. There is at most one for the sizes
+ * of blocks, one for other sizes, and one for rates.
+ */
 export function noteDecimalSizes(source: PlanSource, values: readonly KnownKey[]): void {
   const told = new Set<string>()
   for (const { path, value, meta } of [...values, ...values.flatMap(numbersOfSteps)]) {
@@ -86,6 +98,7 @@ export function noteDecimalSizes(source: PlanSource, values: readonly KnownKey[]
   }
 }
 
+/** Adds a notice if the workload copies objects, and some prepared objects are larger than the service copies with one request. */
 export function noteLargeCopies(source: PlanSource, { ops, prepared }: Whole): void {
   if (!ops.some(({ op }) => op.op === 'copy')) return
   const sizes = prepared.flatMap(({ objects, tree }) =>
@@ -102,7 +115,10 @@ export function noteLargeCopies(source: PlanSource, { ops, prepared }: Whole): v
   }
 }
 
-/** The copies of a block only stay equal if a pass rewrites all of them. */
+/**
+ * Adds a notice if random writes will lower the `dedup_factor` of files. The copies of a block only stay equal if a pass rewrites all of
+ * them.
+ */
 export function noteFallingDedup(source: PlanSource, { ops, prepared }: Whole): void {
   const writes = ops.map(({ op }) => op).filter(({ op, order = 'random' }) => op === 'write' && order === 'random')
   const sets = prepared.flatMap(({ objects, tree }) => [...objects.map(({ set }) => set), ...(tree ? [tree] : [])])
@@ -113,7 +129,7 @@ export function noteFallingDedup(source: PlanSource, { ops, prepared }: Whole): 
   source.notice(source.has(['prepare']) ? ['prepare'] : ['target'], `: ${what}; pattern: sequential keeps it`)
 }
 
-/** Settings with an older name too: only one of them counts. `names`: the one that counts first. */
+/** Reports the unused keys if the mapping at `path` has one setting under several of its `names`. The earliest in `names` counts. */
 export function noteOtherNames(source: PlanSource, path: Path, names: readonly string[]): void {
   const [used, ...others] = names.filter((name) => source.has([...path, name]))
   for (const name of others) source.noEffect([...path, name], `has no effect: ${used} is the same setting, and counts`)

@@ -12,7 +12,10 @@ import { type ChangedFrom, PlanSource, planBytesMax } from './language/source.ts
 /** As long as a command waits for the mount of its plan, ms. */
 const PATIENCE_MS = 15_000
 
-/** Relative names start in the folder of the plan. `shown`: how messages name the plan. Throws PlanError. */
+/**
+ * Reads the fio job files that the YAML text `plan` names, and returns their texts by name. Relative names start in the folder of `file`.
+ * `shown`: how messages name the plan. Throws PlanError.
+ */
 export async function readJobFiles(plan: string, file: string, shown: string | ChangedFrom = file): Promise<JobFiles> {
   const jobs = new Map<string, string>()
   if (!plan.includes('job_file')) return jobs

@@ -40,7 +40,10 @@ export async function readPlanFile(
   return await planOfText(planOfJob(text, shown, process.env, options), file, skipped, cleanupRun, others)
 }
 
-/** The same for the text of a plan. */
+/**
+ * Parses a plan that was read from `file`: applies each KEY=VALUE of `set`, and reads the fio job files that the plan names. `skipped` and
+ * `cleanupRun`: as for `parsePlan`. Throws PlanError, also for a setting without effect.
+ */
 export async function planOfText(
   text: string,
   file: string,
@@ -68,7 +71,10 @@ function shownName(file: string): string {
   return file === '-' ? '<stdin>' : file
 }
 
-/** `shown`: how messages name the file. Throws PlanError. */
+/**
+ * Reads the text of a plan or fio job from a file, a pipe, or standard input ("-"). `shown`: how messages name the file. Throws PlanError
+ * if it is unreadable, too large, not text, or a file of another benchmark.
+ */
 export async function readPlanText(file: string, shown = file): Promise<string> {
   refuseOtherResults(file)
   const bytes = await readBytes(file, shown)

@@ -15,6 +15,10 @@ interface Facts {
   readonly unnamed: readonly string[]
 }
 
+/**
+ * Returns the outline's field `removal` for a plan that only deletes the data of an earlier run or a data set: which run it was, and which
+ * agents are needed. Empty for any other plan.
+ */
 export function removalOf(stages: readonly PlanStage[], facts: Facts): Pick<Outline, 'removal'> {
   if (!stages.every(({ cleans, validates }) => cleans || validates)) return {}
 

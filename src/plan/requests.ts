@@ -3,7 +3,10 @@
 import { settingText } from './language/set-flag.ts'
 import type { Plan } from './types.ts'
 
-/** Such as ["encryption=sse-kms", "headers.x-team=a"]. */
+/**
+ * Lists what a plan adds to all its requests to object storage, such as ["encryption=sse-kms", "headers.x-team=a"]. Possible secrets are
+ * hidden.
+ */
 export function requestSettingsOf({ store = {} }: Plan): string[] {
   const single = {
     encryption: store.encryption,

@@ -5,7 +5,10 @@ import type { PlanSource } from './language/source.ts'
 import type { Stage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 
-/** With `shift: 1` in both stages, agent 1 writes the files that agent 2 has prepared, and then reads the same files. */
+/**
+ * Adds a notice if a stage reads with the same `shift` as the stage that wrote the files. With `shift: 1` in both, agent 1 writes the files
+ * that agent 2 has prepared, and then reads the same files.
+ */
 export function noteEqualShifts(
   source: PlanSource,
   plan: PlanContext,

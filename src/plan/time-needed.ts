@@ -18,6 +18,10 @@ export interface TimeNeeded {
 /** A kind that limits its own time has a timeout of a year. */
 const NO_TIMEOUT_MS = 365 * 24 * 3600_000
 
+/**
+ * Estimates how long a plan may take with these agents, for launchers that must ask for a time limit. Of a resumed plan, only the rest
+ * counts.
+ */
 export function timeNeeded(plan: Plan, agents: readonly string[]): TimeNeeded {
   const rejoinMs = Math.max(0, ...plan.stages.map(({ spec }) => spec.barrier.rejoinMs ?? 0))
   const needed = { seconds: 0, limitedSeconds: rejoinMs / 1000, estimatedSeconds: 0, unknown: [] as string[] }

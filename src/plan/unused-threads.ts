@@ -11,6 +11,7 @@ import type { Schedule } from './stages/schedule.ts'
 
 const ADVICE = 'For the operations in progress on each agent, use concurrency'
 
+/** Adds a notice for each key `threads` that applies to no object storage, or that exceeds the number of lanes. */
 export function noteUnusedThreads(
   source: PlanSource,
   written: WrittenPlan,

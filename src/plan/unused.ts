@@ -7,6 +7,7 @@ import type { PlanSource } from './language/source.ts'
 import { isBelow } from './language/storage.ts'
 import { listedStages, type Stage } from './stages/read-stages.ts'
 
+/** Adds notices about parts of a valid plan that have no effect, such as a workload that no stage runs, or unused endpoints. */
 export function noteUnused(
   source: PlanSource,
   written: WrittenPlan,

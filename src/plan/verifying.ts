@@ -9,7 +9,10 @@ import type { PlanSource } from './language/source.ts'
 import type { Stage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 
-/** Whether the run is doubtful unless a workload verifies a read. `stages`: those of `all` that aren't skipped. */
+/**
+ * Tells whether `verify: true` obliges the run to verify at least one read, or else be doubtful. It doesn't if the run only sets up or
+ * cleans up, or has an audit of its own. `stages`: those of `all` that aren't skipped.
+ */
 export function mustVerify(plan: PlanContext, stages: readonly Stage[], all: readonly Stage[]): boolean {
   const onlySetsUp = stages.length < all.length && stages.every(({ metrics }) => metrics.length === 0)
   const onlyCleans = stages.every(({ cleans }) => cleans)
@@ -18,6 +21,7 @@ export function mustVerify(plan: PlanContext, stages: readonly Stage[], all: rea
   return plan.settings.verify && !onlySetsUp && !onlyCleans && !hasOwnAudit
 }
 
+/** Adds a notice about `verify: true` if no stage reads data whose contents Paceline knows. */
 export function noteNothingToVerify(
   source: PlanSource,
   plan: PlanContext,

@@ -5,7 +5,10 @@ import type { Plan } from './types.ts'
 
 const LOCAL_PEERS_DEFAULT = 3
 
-/** `agents`: from the command line; null if it doesn't say. */
+/**
+ * Returns which agents a run waits for: those that the plan names, else the number on the command line, else what the plan asks for.
+ * `agents`: from the command line; null if it doesn't say.
+ */
 export function wantedAgents(plan: Plan, agents: number | null): Wanted {
   const { wanted } = plan
   const needsNames = wanted.kind === 'names' && !cleansWithFewer(plan, agents)
@@ -24,7 +27,7 @@ export function mostAgents(stages: Plan['stages']): number {
   return Math.max(0, ...stages.map(({ agents }) => agents ?? 0))
 }
 
-/** Explains why `agents` has no effect, or is too low; null otherwise. */
+/** Returns a notice if `--agents` has no effect because the plan names its agents, or is too low for the plan's steps; otherwise null. */
 export function agentsNotice(plan: Plan, agents: number | null): string | null {
   const { wanted, stages } = plan
   if (cleansWithFewer(plan, agents)) return null
@@ -41,7 +44,7 @@ export function hasRejoin({ stages }: Pick<Plan, 'stages'>): boolean {
   return stages.some(({ spec }) => spec.barrier.rejoinMs !== undefined)
 }
 
-/** Explains why `rejoin` can't work with this few agents; null otherwise. */
+/** Returns a notice if the plan has `rejoin` but fewer than the 3 agents that this needs; otherwise null. */
 export function rejoinNotice(plan: Plan, agents: number | null): string | null {
   const wanted = wantedAgents(plan, agents)
   const count = wanted.kind === 'all' ? null : wanted.kind === 'count' ? wanted.count : wanted.names.length
@@ -49,7 +52,10 @@ export function rejoinNotice(plan: Plan, agents: number | null): string | null {
   return `rejoin needs 3 or more agents, and this run has ${count}: if one is lost, no majority is left to let it back in`
 }
 
-/** Names for local peers: first those in the plan, so that it can start, then as many as wanted. */
+/**
+ * Returns names for the agents that start on this machine: first those in the plan, so that it can start, then agent-N up to the wanted
+ * number. `agents`: from the command line; null for the plan's number, or 3.
+ */
 export function localPeerNames({ wanted }: Plan, agents: number | null): string[] {
   const names = wanted.kind === 'names' ? [...wanted.names] : []
   const planned = wanted.kind === 'count' ? wanted.count : wanted.kind === 'names' ? names.length : LOCAL_PEERS_DEFAULT

@@ -10,7 +10,10 @@ import { sharesOf } from './work-shares.ts'
 /** Stages that aren't workloads have rows of this many ms. */
 const USUAL_MS = 1000
 
-/** `iterations`: the work of all agents in each. */
+/**
+ * Returns a notice if a stage's time series will be coarser than the user may expect, because the stage is long or has many agents, or
+ * because `perf_log.interval` doesn't apply to it. `iterations`: the work of all agents in each.
+ */
 export function wideRowNotices(plan: Plan, iterations: readonly Shares[]): string[] {
   const rows = rowsOf(plan, iterations)
   if (plan.keptIntervalMs === undefined) {
@@ -24,7 +27,10 @@ export function wideRowNotices(plan: Plan, iterations: readonly Shares[]): strin
   return [`perf_log.interval only applies to workloads: stage "${fixed.name}" has one row a second`]
 }
 
-/** For a command that fetches no files from the agents. Null if its results will have all rows. `agents`: as for `describePlan`. */
+/**
+ * Returns a notice that the time series will be coarser than `perf_log.interval`, for a command that fetches no files from the agents. Null
+ * if its results will have all rows. `agents`: as for `describePlan`.
+ */
 export function unfetchedRowsNotice(plan: Plan, agents: number | null): string | null {
   if (plan.keptIntervalMs === undefined) return null
   const widest = widestOf(rowsOf(plan, sharesOf(plan, wantedAgents(plan, agents))))

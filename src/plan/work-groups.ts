@@ -7,7 +7,10 @@ import { treeFiles } from '../work/objects/amounts.ts'
 import { kinds, namedAgents, rolesIn, type Shares } from './kinds/mod.ts'
 import type { PlanStage } from './types.ts'
 
-/** For `otherWork` of the outline: all groups but the largest. `alike`: the members, grouped by their own settings. */
+/**
+ * Groups the members by their work in an iteration, and returns all groups but the largest, for `otherWork` of the outline. Empty if all do
+ * the same, or if the work has no lanes.
+ */
 export function otherWorkIn(stage: PlanStage, members: readonly string[], shares: Shares): string[][] {
   const workByAgent = new Map<string, string>()
 
@@ -27,7 +30,7 @@ export function otherWorkIn(stage: PlanStage, members: readonly string[], shares
   return groups.sort((a, b) => b.length - a.length).slice(1)
 }
 
-/** For `onlyOps` of the outline. Empty unless entries name their agents. */
+/** Returns which operations each group of agents performs, for `onlyOps` of the outline. Empty unless entries name their agents. */
 export function onlyOpsIn(shares: Shares): NonNullable<IterationOutline['onlyOps']> {
   const withRoles = shares.flatMap(({ work, ...share }) =>
     'ops' in work && namedAgents(work).length > 0 ? { ...share, work } : [],
@@ -39,7 +42,10 @@ export function onlyOpsIn(shares: Shares): NonNullable<IterationOutline['onlyOps
   })
 }
 
-/** For `dueObjects` of the outline. Empty unless the iteration prepares objects. */
+/**
+ * Returns how many objects each group of agents must prepare together, for `dueObjects` of the outline. Empty unless the iteration prepares
+ * objects.
+ */
 export function dueObjectsIn(shares: Shares): NonNullable<IterationOutline['dueObjects']> {
   const members = shares.flatMap(({ names }) => names)
   const due = new Map<string, { agents: string[]; objects: number }>()

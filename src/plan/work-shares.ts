@@ -4,13 +4,16 @@ import type { Wanted } from '../barrier/mod.ts'
 import { namedAgents, type Shares, type WorkShare } from './kinds/mod.ts'
 import type { Plan, PlanStage } from './types.ts'
 
-/** The agents that the plan names, or placeholders for their number; one if it says nothing. */
+/** Returns the agent names that the plan has, or placeholders such as "#1" for their number; one placeholder if it says nothing. */
 export function namesOf(wanted: Wanted): readonly string[] {
   if (wanted.kind === 'names') return wanted.names
   return Array.from({ length: wanted.kind === 'count' ? wanted.count : 1 }, (_, at) => `#${at + 1}`)
 }
 
-/** Empty for a step that needs more agents than there are. */
+/**
+ * Returns the work of the members in one iteration, once for each group with equal settings. Empty for a step that needs more agents than
+ * there are.
+ */
 export function sharesIn(
   plan: Plan,
   { agents, turn, workFor }: Pick<PlanStage, 'agents' | 'turn' | 'workFor'>,
@@ -25,7 +28,7 @@ export function sharesIn(
   return groups.map((names) => ({ work: workFor(names[0] ?? '', members), agents: names.length, names }))
 }
 
-/** For each iteration, before the run. */
+/** Returns the work of all agents in each iteration, as far as it is known before the run. Agents without names get placeholders. */
 export function sharesOf(plan: Plan, wanted: Wanted): Shares[] {
   const members = namesOf(wanted)
   if (wanted.kind === 'names') return plan.stages.map((stage) => sharesIn(plan, stage, members))

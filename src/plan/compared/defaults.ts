@@ -17,7 +17,10 @@ type IsInQuestion = (written: WrittenKey) => boolean
 /** Each run of a command has a folder of its own. */
 const OWN_FOLDER = /\/paceline-[\w.-]+/g
 
-/** `plans`: their values before they are checked. A plan that this version can't read stays as it is. */
+/**
+ * Returns the plans without the keys that only spell out a default and that another of the plans omits. `plans`: their values before they
+ * are checked. A plan that this version can't read stays as it is.
+ */
 export function withoutDefaults(plans: readonly unknown[]): unknown[] {
   // Names come first, because the other keys of a stage are called after its name.
   return without(without(plans, namesInQuestion), keysInQuestion)

@@ -23,8 +23,8 @@ export interface ComparedPlan {
 }
 
 /**
- * For each plan, keys such as "stages[read].duration" with "5s"; null if it can't be read. Equal values get the spelling of the first plan
- * that has them. A default that only some plans write is left out.
+ * Returns the settings of each plan as a map, such as "stages[read].duration" to "5s", or null for a plan that can't be read. Equal values
+ * get the spelling of the first plan that has them. A default that only some plans write is left out, and possible secrets are hidden.
  */
 export function comparedKeysOf(plans: readonly ComparedPlan[]): (Map<string, string> | null)[] {
   const values = withoutDefaults(plans.map(({ yaml }) => new YamlText(yaml).value))

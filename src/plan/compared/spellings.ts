@@ -22,13 +22,14 @@ const FOLDERS = ['target', 'target_override', 'endpoints', 'base_uri']
 /** The schema takes any text as the value of a step. Variables and names stay texts. */
 const STEP_VALUES: Readonly<Record<string, z.ZodType>> = { size: size(), block_size: size(), io_rate: anyRate(1) }
 
+/** Remembers how the first plan spelled each value, so that an equal value in a later plan gets the same text: 60s and 1m don't differ. */
 export class Spellings {
   /** By the key and its meaning. */
   readonly #first = new Map<string, Pair[]>()
   /** By the key and its spelling. Finding the schema of a key is slow, and a thousand runs have few spellings. */
   readonly #known = new Map<string, Pair[]>()
 
-  /** `plan`: its values before they are checked. */
+  /** Returns the keys and values of a plan, each in the spelling that was seen first. `plan`: its values before they are checked. */
   pairsOf(plan: unknown): Pair[] {
     const pairsIn = (written: WrittenKey): Pair[] => {
       const { key, path, value } = written

@@ -9,9 +9,10 @@ export interface WrittenKey {
   readonly value: unknown
 }
 
+/** Wraps the values of a plan as the root key, which has an empty name and path, for `keysIn` and `allKeysIn`. */
 export const wholePlan = (value: unknown): WrittenKey => ({ key: '', path: [], value })
 
-/** The keys of a mapping, or the items of a list. A key without a value isn't written. */
+/** Returns the children of a key: the keys of its mapping, or the items of its list. Keys without a value are left out. */
 export function keysIn({ key, path, value }: WrittenKey): WrittenKey[] {
   if (typeof value !== 'object' || value === null) return []
   if (!Array.isArray(value)) {
@@ -29,7 +30,7 @@ export function keysIn({ key, path, value }: WrittenKey): WrittenKey[] {
   })
 }
 
-/** At any depth. */
+/** Returns all keys and list items below `above`, at any depth. */
 export function allKeysIn(above: WrittenKey): WrittenKey[] {
   return keysIn(above).flatMap((one) => [one, ...allKeysIn(one)])
 }

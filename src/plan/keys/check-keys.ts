@@ -23,7 +23,10 @@ const foreignSchemes = /^(gcs|https?):\/\//
 /** Unknown keys listed per mapping; the rest is counted. */
 const unknownKeysMax = 40
 
-/** Throws PlanError with every problem: unknown keys, wrong types, values out of bounds. */
+/**
+ * Validates a plan against its schema, and returns its parsed values with the defaults filled in. Adds notices to `source`. Throws
+ * PlanError with every problem: unknown keys, wrong types, values out of bounds.
+ */
 export function checkPlan(source: PlanSource): WrittenPlan {
   const { value } = source
   const checked = planSchema.safeParse(value, { error: messageOf })
@@ -43,7 +46,10 @@ export function checkPlan(source: PlanSource): WrittenPlan {
   return checked.data
 }
 
-/** The same with URIs in place of its full paths. `lacksDirect`: this host must use the page cache in them. */
+/**
+ * Validates a plan like `checkPlan`, expands its ranges of endpoints, and replaces its full paths with URIs. Also returns those paths.
+ * `lacksDirect`: this host can't use direct I/O in them, so they become file:// instead of direct://.
+ */
 export function checkPlanWithUris(
   source: PlanSource,
   lacksDirect: boolean,

@@ -15,8 +15,8 @@ export interface FullPath {
 }
 
 /**
- * `path: /data/*` and `base_uri: /data` are below the target, as in sai3-bench. They are only full paths in a plan that has nothing that
- * they could be below.
+ * Returns the keys whose values are full paths, such as `target: /mnt/bench`. `path: /data/*` and `base_uri: /data` are below the target,
+ * as in sai3-bench. They are only full paths in a plan that has nothing that they could be below.
  */
 export function fullPathsAmong(known: readonly KnownKey[]): FullPath[] {
   const places = known.flatMap(({ path, value, meta }) =>
@@ -33,7 +33,10 @@ export function fullPathsAmong(known: readonly KnownKey[]): FullPath[] {
 
 const isDevice = ({ text }: FullPath): boolean => devicePath(`file://${text}`) !== null
 
-/** A copy of a plan's values with URIs for its paths. `lacksDirect`: this host must use the page cache in them. */
+/**
+ * Returns a copy of a plan's values with direct:// URIs in place of `paths`. `lacksDirect`: this host must use the page cache, so all but
+ * raw devices get file://.
+ */
 export function withUris(plan: unknown, paths: readonly FullPath[], lacksDirect: boolean): unknown {
   return paths.reduce((value, path) => replaced(value, path.key, uriOf(path, lacksDirect)), plan)
 }
@@ -53,7 +56,10 @@ function replaced(value: unknown, [key, ...rest]: Path, uri: string): unknown {
   return { ...mapping, [key]: replaced(mapping[key], rest, uri) }
 }
 
-/** The folders of these paths, in which agents find out whether they can use direct I/O. A raw device has no other way. */
+/**
+ * Returns the distinct folders of these paths, in which agents test whether they can use direct I/O. Raw devices are left out, because they
+ * always use it.
+ */
 export function foldersAmong(paths: readonly FullPath[]): string[] {
   const folders = paths
     .filter((path) => !isDevice(path))
@@ -63,7 +69,9 @@ export function foldersAmong(paths: readonly FullPath[]): string[] {
   return [...new Set(folders)]
 }
 
-/** Leaves out the paths of other agents, and those that this agent's own settings replace. */
+/**
+ * Returns the paths that apply to the agent `name`. Leaves out the paths of other agents, and those that this agent's own settings replace.
+ */
 export function pathsOfAgent(paths: readonly FullPath[], agents: readonly WrittenAgent[], name: string): FullPath[] {
   const position = agents.findIndex(({ id }) => id === name)
   const own = agents[position]

@@ -78,12 +78,12 @@ function adviceIn(table: Readonly<Record<string, string>>, word: string): string
   return ours && `use ${ours}`
 }
 
-/** Undefined if no other tool has this key. */
+/** Returns advice for a key that fio, warp, elbencho or COSBench has, such as `use "duration"` for runtime. Undefined for any other key. */
 export function hintForWord(key: string): string | undefined {
   return adviceIn(advice, key)
 }
 
-/** What the author of a refused value probably wants. Undefined if that isn't clear. */
+/** Returns advice on what to write instead of a value that the schema has refused at `path`. Undefined if the intent isn't clear. */
 export function hintForValue(path: Path, value: unknown): string | undefined {
   const key = String(path.at(-1))
   const text = typeof value === 'string' ? value : ''
@@ -105,7 +105,7 @@ export function hintForValue(path: Path, value: unknown): string | undefined {
   return isOfObjects && (key === 'size' || key === 'object_size') ? `use { min: ${min}, max: ${max} }` : undefined
 }
 
-/** Undefined if no kind of stage has this key. */
+/** Returns advice that names the types of stages in which a misplaced key belongs. Undefined if no kind of stage has this key. */
 export function hintForStageKey(key: string): string | undefined {
   const types = stageTypes.filter((type) => Object.hasOwn(kinds[type].keys, key))
   return types.length === 0 ? undefined : `it belongs in a stage of type ${types.join(' or ')}`

@@ -137,6 +137,7 @@ export const stage = z.union([
   z.strictObject({ ...listedKeys, config: byType({}) }),
 ]) as z.ZodType<WrittenStage>
 
+/** Returns the default values of the keys of one type of stage, as if the plan wrote none of them. */
 export function defaultsOf(type: StageType): WrittenRepeats {
   return z.object(kinds[type].keys).parse({})
 }

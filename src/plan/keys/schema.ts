@@ -144,7 +144,7 @@ const errorHandling = z.strictObject({
   retry_jitter_factor: amount(0, 1).prefault(0.25).describe('Fraction by which each retry delay varies at random.'),
 })
 
-/** Leaves out the keys that belong to the plan, and that its stages inherit. */
+/** Returns a copy of `keys` without those that belong to the plan and that its stages inherit, such as `duration` and `workload`. */
 export function withoutInherited<
   Keys extends Record<'duration' | 'concurrency' | 'warmup_period' | 'workload', unknown> & {
     io_rate?: unknown
@@ -158,7 +158,9 @@ export function withoutInherited<
 /** A plan without stages has no later stage to set up. */
 const { setup: _setup, ...loadKeys } = { ...execute.keys, ...hybrid.keys }
 
-/** In a plan without stages, they belong to the stage that runs the workload. */
+/**
+ * The keys of a stage that may also stand at the top of a plan. In a plan without stages, they belong to the stage that runs the workload.
+ */
 export const stageKeys = { ...withoutInherited(loadKeys), ...commonKeys }
 
 export const planSchema = z.strictObject({

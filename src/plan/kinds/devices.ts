@@ -16,7 +16,10 @@ type Stage = Pick<StageDraft, 'ops' | 'prepares'> & {
   readonly path: Path
 }
 
-/** Reports problems to `source`. */
+/**
+ * Checks how a plan uses raw devices, and reports problems to `source`: a stage or operation that needs files, a region out of bounds, or
+ * `offset` and `size` without a device.
+ */
 export function checkDevices(source: PlanSource, plan: PlanContext, stages: readonly Stage[]): void {
   const own = plan.agents.map(({ target, endpoints }) => ({
     target: target ?? plan.target,

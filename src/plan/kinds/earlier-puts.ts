@@ -8,11 +8,12 @@ interface Written {
   readonly data: DataSpec
 }
 
+/** Records the sizes and contents of the objects that earlier stages put into each folder, to tell what a later get will read. */
 export class EarlierPuts {
   /** By folder, and then by their JSON: many stages and agents repeat the same put. */
   readonly #written = new Map<string, Map<string, Written>>()
 
-  /** Takes the puts among these ops. */
+  /** Records the puts among these ops. */
   add(ops: readonly WorkloadOp[]): void {
     for (const op of ops) {
       if (op.op !== 'put' || op.size === null) continue
@@ -24,6 +25,7 @@ export class EarlierPuts {
     }
   }
 
+  /** Returns the sizes and contents of the recorded puts into the folders of `op`. */
   objectsFor(op: WorkloadOp): Written[] {
     return patternsOf(op).flatMap(({ folder }) => [...(this.#written.get(folder)?.values() ?? [])])
   }

@@ -174,7 +174,7 @@ const narrowLimitsOfOp = z.strictObject(narrowLimits).optional()
 export const workloadOps = OPS
 export const programOps = MEASURED_OPS.filter((op) => OPERATIONS[op].fio !== undefined)
 
-/** The key `expect`, with limits for all operations together and for each of `ops`. */
+/** Returns the schema of a stage's key `expect`, with limits for all operations together and for each of `ops`. */
 export function expectOf(ops: readonly string[]): { readonly expect: z.ZodOptional<z.ZodType<Limits>> } {
   const byOp = Object.fromEntries(ops.map((op) => [op, limitsOfOp.describe(`The same for each ${op}.`)]))
   const narrow = z.strictObject({ ...narrowLimits, ...Object.fromEntries(ops.map((op) => [op, narrowLimitsOfOp])) })
@@ -199,6 +199,10 @@ export type WrittenRepeats = Partial<Written<typeof stepped & typeof answered & 
   readonly pace?: { readonly needed: number } | undefined
 }
 
+/**
+ * Flattens a stage's `expect` into a list of limits, with those for single operations, for entries and for each agent. `op`: the operation
+ * that the limits at the top level apply to; null for all together.
+ */
 export function expectationsIn(
   { expect = {} }: Pick<WrittenRepeats, 'expect'>,
   op: string | null = null,
@@ -219,7 +223,10 @@ function mappingsIn(limits: Limits): [string, Limits][] {
   return Object.entries(limits).filter((entry): entry is [string, Limits] => typeof entry[1] === 'object')
 }
 
-/** A part of an iteration's name. Sections of jobs and values of variables may have any characters. */
+/**
+ * Makes a text safe as a part of an iteration's name: unsafe characters become `_`, and an empty text becomes "job". Sections of jobs and
+ * values of variables may have any characters.
+ */
 export function nameFrom(text: string): string {
   return text.replace(/[^A-Za-z0-9._-]+/g, '_') || 'job'
 }

@@ -75,7 +75,7 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   effects(stage: StageWorks<Work>): Effects
 }
 
-/** Infers the types of a kind's keys and work. */
+/** Declares a kind of stage. It returns its argument, and only exists so that the compiler infers the types of the keys and the work. */
 export function stageKind<Keys extends z.ZodRawShape, Work extends StageWork>(
   kind: StageKind<Keys, Work>,
 ): StageKind<Keys, Work> {

@@ -15,7 +15,10 @@ interface Use extends FolderOwner {
   readonly writes: boolean
 }
 
-/** One for each folder of a prepared set or an entry. None if only the plan itself has `credentials`. */
+/**
+ * Returns each folder of a prepared set or a workload entry, with the credentials that prepare, lock and clean it up. Empty if only the
+ * plan itself has `credentials`.
+ */
 export function ownersOf(plan: PlanContext, whole: Whole, place: AgentPlace): FolderOwner[] {
   return hasTenants(whole) ? ownersIn(plan)(whole)(place) : []
 }

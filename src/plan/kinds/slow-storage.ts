@@ -18,7 +18,7 @@ export interface Effort {
 type Sets = Pick<PrepareWork, 'objects' | 'trees' | 'sharing'>
 type CountedSet = Pick<ObjectSet, 'count' | 'size' | 'sharers'>
 
-/** `agents` do the same at the same time. */
+/** Estimates the seconds that one agent needs for these operations and bytes on slow storage, while `agents` do the same at once. */
 export function slowSeconds({ ops, bytes }: Effort, lanes: number, agents: number): number {
   const opsPerSecond = Math.min(lanes * SLOW.opsOfLane, SLOW.opsOfAll / agents)
   const bytesPerSecond = Math.min(SLOW.bytesOfAgent, SLOW.bytesOfAll / agents)
@@ -34,7 +34,10 @@ function shareOf({ count, sharers }: CountedSet, sharing: Sets['sharing'], agent
   return sharing === 'concurrent' ? Math.ceil(count / Math.min(agents, sharers?.length ?? agents)) : count
 }
 
-/** For one operation on each object. `movesData`: false for deletes. */
+/**
+ * Estimates the seconds that an agent needs on slow storage for one operation on each object of its share, as in a prepare or a cleanup.
+ * `movesData`: false for deletes.
+ */
 export function secondsOfSets(
   work: Sets & { readonly concurrency: number },
   agents: number,
@@ -48,7 +51,10 @@ export function secondsOfSets(
   return seconds
 }
 
-/** For a number of operations, or for an epoch. Null if the plan doesn't say how many objects an epoch has. */
+/**
+ * Estimates the seconds that the slowest agent needs on slow storage for a workload with a fixed number of operations, or for an epoch.
+ * Null if the plan doesn't say how many objects an epoch has.
+ */
 export function secondsOfLoad(work: ExecuteWork, agents: number): number | null {
   // The empty name stands for the agents that no entry names.
   const all = ['', ...namedAgents(work)].map((agent) => {

@@ -22,7 +22,7 @@ import {
 import type { PlanContext, Reading, Scene, Shares, Whole } from './kind.ts'
 import { ownersOf } from './owners.ts'
 
-/** `own`: the stage's `concurrency`. */
+/** Returns an agent's queue depth: that of the step, else the agent's own, else the stage's `concurrency` (`own`), else the plan's. */
 export function lanesOf(
   { steps, place, plan }: Pick<Scene, 'steps' | 'place' | 'plan'>,
   own: number | null | undefined,
@@ -30,13 +30,16 @@ export function lanesOf(
   return steps.concurrency === undefined ? (place.concurrency ?? own ?? plan.concurrency) : Number(steps.concurrency)
 }
 
-/** The same for `threads`, to spread into a work. */
+/**
+ * Returns the field `threads` of a work: that of the step, else the agent's own, else the stage's (`own`), else the plan's. Empty if none
+ * of them sets it.
+ */
 export function threadsOf({ steps, place, plan }: Scene, own?: number): Pick<ExecuteWork, 'threads'> {
   const threads = steps.threads === undefined ? (place.threads ?? own ?? plan.threads) : Number(steps.threads)
   return threads === null ? {} : { threads }
 }
 
-/** "16 lanes per agent", or "16 lanes on 4 threads per agent" if the plan sets them. */
+/** Describes the queue depth of a work: "16 lanes per agent", or "16 lanes on 4 threads per agent" if the plan sets the threads. */
 export function lanesText(work: LaneWork): string {
   const { threads } = work
   const hasGroups = 'ops' in work && work.ops.some((op) => (op.credentials ?? op.laneGroup) !== undefined)
@@ -51,7 +54,10 @@ export function storeOf({ settings: { store } }: PlanContext): Pick<ExecuteWork,
   return store === undefined ? {} : { store }
 }
 
-/** The same with the owners of the folders, for work on prepared objects and those of entries. */
+/**
+ * Returns the field `store` of a work: the plan's settings for object storage, with the credentials that own each folder. It is for work on
+ * prepared objects and on those of entries.
+ */
 export function ownedStoreOf({
   plan,
   whole,
@@ -61,7 +67,10 @@ export function ownedStoreOf({
   return owners.length === 0 ? storeOf(plan) : { store: { ...plan.settings.store, owners } }
 }
 
-/** An agent's variables win over those of the stage, and those that change from step to step win over both. */
+/**
+ * Returns the environment variables of a command or fio job on one agent. The agent's variables win over those of the stage (`own`), and
+ * those of the step win over both.
+ */
 export function environmentOf({ place, steps }: Scene, own: Readonly<Record<string, string>>): Record<string, string> {
   return { ...own, ...place.env, ...variablesIn(steps) }
 }
@@ -81,6 +90,7 @@ const placedSets = oncePer((place: AgentPlace) =>
   })),
 )
 
+/** Returns the object sets and folder trees of these prepares, with the URIs at which one agent finds them. */
 export function setsOf(
   prepares: readonly PrepareTemplate[],
   place: AgentPlace,
@@ -89,7 +99,10 @@ export function setsOf(
   return { objects: all.flatMap(({ objects }) => objects), trees: all.flatMap(({ trees }) => trees) }
 }
 
-/** What a prepare stage with these templates creates. */
+/**
+ * Returns the object sets and folder trees that a prepare stage with these templates creates on one agent. Unlike `setsOf`, it leaves out
+ * duplicate sets.
+ */
 export function createdIn(prepares: readonly PrepareTemplate[], place: AgentPlace): ReturnType<typeof setsOf> {
   const { objects, trees } = setsOf(prepares, place)
   return { objects: distinctSets(objects), trees }
@@ -127,7 +140,10 @@ function opsOf(on: Scene, templates: readonly OpTemplate[]): WorkloadOp[] {
   )
 }
 
-/** Operations on the plan's objects with the plan's settings, but without a rate or an end. `threads`: those of the stage. */
+/**
+ * Builds an agent's basic work for these operations, with the plan's objects and settings, but without a rate or an end. `threads`: those
+ * of the stage.
+ */
 export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: number, threads?: number): ExecuteWork {
   const { place } = on
   const { objects, trees } = markedSetsOf(on, on.prepared)
@@ -156,7 +172,10 @@ const kindOfSet = oncePer((set: ObjectSet | TreeSpec) =>
 )
 const asRepeat = oncePer((set: ObjectSet | TreeSpec): ObjectSet | TreeSpec => ({ ...set, isRepeat: true }))
 
-/** The sets of these prepares. Those that don't exist when the stage begins, or that another one contains, are marked as repeats. */
+/**
+ * Returns the sets of these prepares as one agent finds them. A set gets `isRepeat` if it doesn't exist when the stage begins, or if
+ * another set contains it.
+ */
 export function markedSetsOf(
   { place, exists }: Scene,
   prepares: readonly PrepareTemplate[],
@@ -173,7 +192,7 @@ export function markedSetsOf(
   return { objects: marked(objects), trees: marked(trees) }
 }
 
-/** An operation in a folder, on objects that the engine names itself. */
+/** Returns a workload entry that puts or gets objects in a folder, under names that the engine chooses. Puts have 0 to `bytesMax` bytes. */
 export function opIn(folder: string, op: 'put' | 'get', bytesMax: number): OpTemplate {
   const size = op === 'put' ? ({ kind: 'uniform', min: 0, max: bytesMax } as const) : null
   const data = { fill: 'random', dedupFactor: 1, compressFactor: 1 } as const
@@ -184,48 +203,58 @@ export function opIn(folder: string, op: 'put' | 'get', bytesMax: number): OpTem
   }
 }
 
-/** The URIs of operations, without those that lack a target. */
+/** Returns the URIs at which an agent performs these operations. Leaves out relative paths that lack a target. */
 export function urisOf(ops: readonly OpTemplate[], place: Place): string[] {
   return expandOps(ops, place).flatMap(({ uris }) => uris.filter((uri) => !uri.startsWith(nowhere)))
 }
 
-/** What the names of new objects start with. */
+/** Returns the distinct URI prefixes under which the plan's workloads create objects on one agent. */
 export function putUrisOf({ puts }: Whole, place: Place): string[] {
   const patterns = expandOps(puts, place).flatMap(patternsOf)
   return [...new Set(patterns.map(({ folder, prefix }) => folder + prefix))]
 }
 
-/** Where a problem of a stage is shown. A plan without stages has no mapping for it, so that is one of the plan's keys. */
+/**
+ * Returns the path in the YAML at which a problem of a stage is shown. A plan without stages has no mapping for the stage, so the path is
+ * then the top-level `key`.
+ */
 export function placeOfStage({ path }: Reading, ...key: readonly string[]): Reading['path'] {
   return path.length === 0 ? key : path
 }
 
-/** Warns if `paths` need a target that the plan lacks. It isn't an error: users of sai3-bench often add the target later. */
+/**
+ * Adds a notice if some of `paths` are relative and the plan has no target. `what` names them in the message. It isn't an error: users of
+ * sai3-bench often add the target later.
+ */
 export function notePlaceless({ source, plan, name, path }: Reading, what: string, paths: readonly string[]): void {
   const isPlaced = [plan, ...plan.agents].some(({ target, endpoints }) => target !== null || endpoints !== null)
   if (isPlaced || !paths.some(isRelative)) return
   source.notice(path, `: stage "${name}" will fail: ${what} need a target (target: file:///...)`)
 }
 
+/** Counts the agents that work in an iteration. */
 export function agentsIn(shares: Shares): number {
   return shares.reduce((sum, { agents }) => sum + agents, 0)
 }
 
 const PLACES_SHOWN = 3
 
-/** "a, b, c and 5 more places". */
+/** Lists the first three distinct places, and counts the rest: "a, b, c and 5 more places". */
 export function placesText(all: readonly string[]): string {
   const places = [...new Set(all)]
   const more = places.length > PLACES_SHOWN ? ` and ${plural(places.length - PLACES_SHOWN, 'more place')}` : ''
   return places.slice(0, PLACES_SHOWN).join(', ') + more
 }
 
-/** Whether data at this URI is stored anywhere. */
+/** Tells whether a URI names real storage. False for a scheme that discards its data, and for a relative path that lacks a target. */
 export function isStored(uri: string): boolean {
   return kindOf(uri) !== 'nothing' && !uri.startsWith(nowhere)
 }
 
-/** " of 4,096 bytes", " of 1 to 4,096 bytes": exact, because units are easily mistaken. */
+/**
+ * Formats the range of these sizes: " of 4 KiB", " of 1 to 4,000 bytes"; empty without sizes. It never rounds, because units are easily
+ * mistaken.
+ */
 export function sizesText(specs: readonly SizeSpec[]): string {
   if (specs.length === 0) return ''
   const sizes = specs.map((size) => (size.kind === 'fixed' ? { min: size.bytes, max: size.bytes } : size))

@@ -10,7 +10,10 @@ function hasRangeOfEndpoints(uri: string): boolean {
   return /[[{]/.test(server) || (server === '' && /\[\d+[,-][\d,-]*\]|\{\d+\.{2,3}\d+\}/.test(uri))
 }
 
-/** A range may be in the server of a URI, or in the path of a mount. */
+/**
+ * Expands the ranges in a list of endpoints, such as gw[1-4]. A range may be in the server of a URI, or in the path of a mount. Returns a
+ * fault for a malformed range, or for too many endpoints.
+ */
 export function expandEndpoints(written: readonly string[]): Expanded {
   const names: string[] = []
   for (const uri of written) {

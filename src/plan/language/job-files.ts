@@ -3,7 +3,10 @@
 /** Texts of job files, by the names that a plan uses. */
 export type JobFiles = Pick<ReadonlyMap<string, string>, 'get'>
 
-/** Readable lines, if YAML can represent them exactly. `before`: what is before the key in its line. */
+/**
+ * Returns the text of a fio job as a YAML value: a readable block of lines if YAML can represent them exactly, else a quoted string.
+ * `before`: what is before the key in its line.
+ */
 export function scalarOf(job: string, before: string): string {
   const lines = job.trimEnd().split('\n')
   const isPlain = lines.every((line) => /^[\t\x20-\x7e\u00a0-\ud7ff]*$/.test(line))

@@ -85,11 +85,12 @@ function defined<T extends object>(values: T): T | undefined {
   return entries.length === 0 ? undefined : (Object.fromEntries(entries) as T)
 }
 
-/** The kinds of object storage that the plan uses. */
+/** Returns the traits of each object storage service that the plan uses: S3, Azure or Google. */
 export function servicesIn(source: PlanSource): ServiceTraits[] {
   return schemesWith('objects').flatMap((start) => (source.mentions(start) ? (serviceOf(start) ?? []) : []))
 }
 
+/** Adds a notice at `path` for each object storage service of the plan that has a known caveat about this feature. */
 export function noteCaveat(source: PlanSource, path: Path, about: 'versioning' | 'rewrites'): void {
   for (const caveat of servicesIn(source).flatMap(({ caveats }) => caveats[about] ?? []))
     source.notice(path, `: ${caveat}`)
@@ -103,7 +104,10 @@ function noteOthers(source: PlanSource, path: Path, keys: readonly string[], nee
     if (source.has([...path, key])) source.noEffect([...path, key], `has no effect: it is for ${schemes.join(', ')}`)
 }
 
-/** Without profiles, all tenants would be the same user. `uri`: where an entry works; null if that depends on the endpoints. */
+/**
+ * Reports a problem if an entry has its own `credentials` on storage without profiles, where all tenants would be the same user. `uri`:
+ * where the entry works; null if that depends on the endpoints.
+ */
 export function checkTenant(source: PlanSource, path: Path, uri: string | null): void {
   const schemes = [...schemesWith('profiles'), ...schemesWith('nothing')]
   if (schemes.some((scheme) => (uri === null ? source.mentions(scheme) : uri.startsWith(scheme)))) return
@@ -132,7 +136,10 @@ interface WrittenEntry extends WrittenRequests {
   readonly range_size?: number | undefined
 }
 
-/** `uri`: where the entry works; null if that depends on the endpoints. */
+/**
+ * Returns the options for object storage requests that one workload entry sets, or undefined if it sets none. Reports those that its
+ * storage can't follow. `uri`: where the entry works; null if that depends on the endpoints.
+ */
 export function entryOptionsOf(
   source: PlanSource,
   written: WrittenEntry,
@@ -173,6 +180,10 @@ function checkPageSize(source: PlanSource, names: number, key: Path, used: reado
     source.problem(key, `must be at most ${strict.pageSizeMax}: ${strict.name} sends no longer pages`)
 }
 
+/**
+ * Checks the keys for multipart uploads. Reports a problem if `part_size` is too small for a service of the plan, and a notice for
+ * `part_concurrency` without any `part_size`.
+ */
 export function checkUploads(source: PlanSource, { part_size, part_concurrency }: WrittenRequests, path: Path): void {
   const strict = servicesIn(source).find(({ partBytesMin }) => part_size !== undefined && part_size < partBytesMin)
   if (strict !== undefined) {
@@ -199,6 +210,7 @@ function opOptionsOf(source: PlanSource, written: WrittenRequests, path: Path): 
   })
 }
 
+/** Returns the plan's top-level settings for object storage, or undefined if it has none. Reports those that conflict or have no effect. */
 export function storeOptionsOf(
   source: PlanSource,
   written: z.output<z.ZodObject<typeof storeKeys>> & Pick<StoreOptions, 'checksum'>,

@@ -39,7 +39,10 @@ export interface AgentPlace extends Place, Pick<PlacesContext, 'endpointStrategy
   readonly members: Places
 }
 
-/** The places of all members. Made once for all of them: a plan may have a thousand agents. */
+/**
+ * Knows the target, endpoints and own settings of each agent, and which agents see the same objects. It is made once for all members,
+ * because a plan may have a thousand agents.
+ */
 export class Places {
   readonly count: number
   readonly names: readonly string[]
@@ -58,6 +61,7 @@ export class Places {
     this.#groups = [...Map.groupBy(members, (name) => JSON.stringify(this.#sharedPlaceOf(name))).values()]
   }
 
+  /** Returns an agent's target, endpoints and own settings. Its target and endpoints default to those of the plan. */
   placeOf(agent: string): AgentPlace {
     const { target, endpoints, endpointStrategy } = this.#context
     const own = this.#overrides.get(agent)
@@ -97,7 +101,10 @@ export class Places {
   }
 }
 
-/** Members that do the same work: one of them stands for all when a plan is described. */
+/**
+ * Groups members by their settings in `distributed.agents`. Those of a group do the same work, so one of them stands for all when a plan is
+ * described.
+ */
 export function alikeAmong(context: PlacesContext, members: readonly string[]): string[][] {
   const overrides = new Map(context.agents.map(({ name, ...override }) => [name, JSON.stringify(override)]))
   return [...Map.groupBy(members, (name) => overrides.get(name)).values()]

@@ -6,6 +6,7 @@ export function startsWith(path: Path, start: Path): boolean {
   return start.every((key, at) => path[at] === key)
 }
 
+/** Returns the value at a path in nested lists and mappings; undefined if there is none. */
 export function valueAt(value: unknown, [key, ...rest]: Path): unknown {
   if (key === undefined) return value
   if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return undefined
@@ -13,7 +14,7 @@ export function valueAt(value: unknown, [key, ...rest]: Path): unknown {
   return valueAt(Reflect.get(value, key), rest)
 }
 
-/** A copy, with the mappings that the path needs. Undefined removes the key. */
+/** Returns a copy of `whole` with `value` at `path`, and adds the mappings that the path needs. Undefined removes the key. */
 export function withValueAt(whole: unknown, path: Path, value: unknown): unknown {
   const [key, ...rest] = path
   if (key === undefined) return value

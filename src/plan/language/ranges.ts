@@ -12,16 +12,20 @@ interface Span {
   readonly digits: number
 }
 
+/** Tells whether a name contains a range of numbers, as in node[01-16] or gw{1...4}. */
 export function hasRange(word: string): boolean {
   return RANGE.test(word)
 }
 
-/** The words between commas or spaces. The commas of a range stay. */
+/** Splits a list at commas and spaces, but not at the commas inside a range such as node[1-4,8]. */
 export function wordsOfList(text: string): string[] {
   return text.match(/(?:\[[\d,-]{1,8000}\]|[^\s,])+/g) ?? []
 }
 
-/** All names that the words stand for. It counts each range first, and never makes more than `most`. `what`: such as "hosts". */
+/**
+ * Expands words such as node[01-16] into all their names. Returns a fault for a range that doesn't rise, or for more than `most` names; it
+ * counts each range before it expands it. `what`: the noun in that message, such as "hosts".
+ */
 export function expandRanges(words: readonly string[], most: number, what: string): Expanded {
   const tooMany = { fault: `it has more than ${most} ${what}` }
   const names: string[] = []

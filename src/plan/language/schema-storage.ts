@@ -91,7 +91,10 @@ const objects = z.strictObject({
   use_multi_endpoint: flag().optional().describe(useMultiEndpoint),
 })
 
-/** A file name with numbers in it. A slash could lead out of the folder. */
+/**
+ * Returns the schema of a pattern for file names with at least this many numbers, such as %08d. It refuses a slash, which could lead out of
+ * the folder.
+ */
 function mask(numbers: number) {
   const expected = `a file name with ${numbers === 1 ? 'a number' : 'two numbers'} such as %d or %08d in it`
   return text(expected, 200).refine(
@@ -164,6 +167,7 @@ const rateKeys = z.strictObject({
     ),
 })
 
+/** Converts the keys of `io_rate` into a rate. By default, a rate in operations has random gaps, and a rate in bytes even ones. */
 function rateSpecOf({ iops, throughput, distribution }: z.output<typeof rateKeys>): RateSpec {
   if (throughput === undefined) return { opsPerSecond: iops, arrivals: distribution ?? 'exponential' }
   // Large operations are few: with random gaps, 400 of them would miss the rate by 5 % just by chance.
@@ -217,6 +221,7 @@ export function storageOfOp(op: OpName | 'multi_delete'): 'files' | 'objects' | 
   return op === 'multi_delete' ? 'objects' : OPERATIONS[op].needs
 }
 
+/** Lists the operations that only work on this kind of storage, as "a, b and c". */
 function opsThatNeed(storage: 'files' | 'objects'): string {
   const ops = writtenOps.filter((op) => storageOfOp(op) === storage)
   return `${ops.slice(0, -1).join(', ')} and ${ops.at(-1)}`

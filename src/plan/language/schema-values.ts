@@ -36,8 +36,8 @@ const quantityCharsMax = 64
 const argumentCharsMax = 65_536
 
 /**
- * A key that Paceline accepts and ignores. Validation warns with `consequence`, which says what to do instead, unless the value is
- * `anyway`, which asks for what happens in any case.
+ * Returns the schema of a key that Paceline accepts and ignores. Validation warns with `consequence`, which says what to do instead, unless
+ * the value is `anyway`, which asks for what happens in any case.
  */
 export function ignored(consequence: string, anyway?: boolean) {
   const meta = { ignored: consequence, deprecated: true, description: `Ignored: ${consequence}` }
@@ -47,7 +47,7 @@ export function ignored(consequence: string, anyway?: boolean) {
     .meta(anyway === undefined ? meta : { ...meta, anyway })
 }
 
-/** A message for a missing or wrong value. */
+/** Returns the message for a wrong value, "must be EXPECTED, not INPUT", or "is missing" if `input` is undefined. */
 export function notThis(expected: string, input: unknown): string {
   return input === undefined ? 'is missing' : `must be ${expected}, not ${shown(input)}`
 }
@@ -99,32 +99,35 @@ function bounded(min: number, max: number, show: (value: number) => string): (va
   }
 }
 
-/** Bytes. */
+/** Returns the schema of a size such as 4KiB, which it parses to bytes. */
 export function size(min = 0) {
   return quantity('size', 'a size such as 4KiB', parseSize, bounded(min, sizeBytesMax, sizeText))
 }
 
-/** Bytes per second. The unit is required, because results are in MiB/s and a plain size is in bytes. */
+/**
+ * Returns the schema of a throughput such as 500MiB/s, which it parses to bytes per second. The unit is required, because results are in
+ * MiB/s and a plain size is in bytes.
+ */
 export function throughput() {
   return quantity('throughput', 'a throughput in bytes, such as 500MiB/s', parseThroughput)
 }
 
-/** Milliseconds; plain numbers are written in seconds. */
+/** Returns the schema of a duration such as 30s, which it parses to ms. A plain number means seconds. `min` and `max` are in ms. */
 export function duration({ min = 0, max = durationMsMax }: { min?: number; max?: number } = {}) {
   return quantity('duration', 'a duration such as 30s or 5m', parseDuration, bounded(min, max, durationText))
 }
 
-/** A whole number. */
+/** Returns the schema of a whole number from `min` to `max`. */
 export function count(min: number, max: number) {
   return quantity('number', `a whole number from ${min} to ${max}`, (value) => within(parseCount(value), min, max))
 }
 
-/** A number with a fraction. */
+/** Returns the schema of a number from `min` to `max`, which may have a fraction. */
 export function amount(min: number, max: number) {
   return quantity('number', `a number from ${min} to ${max}`, (value) => within(parseNumber(value), min, max))
 }
 
-/** Relative to other weights. */
+/** Returns the schema of a weight, which counts relative to other weights: 0, or a positive number. */
 export function weight() {
   return quantity('number', `0, or a number from ${weightMin} to ${weightMax}`, (text) => {
     const value = parseNumber(text)
@@ -132,7 +135,7 @@ export function weight() {
   })
 }
 
-/** A share, 0.05 for `5%`. */
+/** Returns the schema of a percentage, which it parses to a fraction: 0.05 for `5%`. */
 export function percentage() {
   return quantity('percentage', 'a percentage such as 5%', parsePercentage)
 }
@@ -145,12 +148,12 @@ function limit(expected: string, read: (text: string) => number | undefined, min
   })
 }
 
-/** A factor; null for as fast as possible. */
+/** Returns the schema of a replay's speed factor. It parses `max` and 0 to null: as fast as possible. */
 export function speed() {
   return limit('max, or a factor such as 2', parseNumber, speedMin, speedMax)
 }
 
-/** Operations a second; null for no limit. */
+/** Returns the schema of a rate in operations per second. It parses `max` and 0 to null: no limit. */
 export function rate() {
   return limit(`max, or a whole number up to ${rateMax}`, parseCount, 1, rateMax)
 }
@@ -161,12 +164,14 @@ function byteRateFault(rate: ByteRate): string | null {
   return bounded(1, 2 ** 40, (bytes) => `${sizeText(bytes)}/s`)(bytesPerSecondOf(rate))
 }
 
-/** A fixed rate in bytes, with its unit. */
+/** Returns the schema of a fixed rate in bytes, such as 200MiB/s. The parsed value keeps its unit. */
 export function byteRate() {
   return quantity('throughput', byteRateExpected, parseByteRate, byteRateFault)
 }
 
-/** Operations or bytes a second. 0 stands for no limit. */
+/**
+ * Returns the schema of a rate in operations or bytes per second. With `min` 0, it also takes `max` and 0, and parses both to 0: no limit.
+ */
 export function anyRate(min: 0 | 1) {
   const ops = min === 0 ? `max, or a whole number up to ${rateMax}` : `a whole number from 1 to ${rateMax}`
   const read = (text: string): ByteRate | number | undefined =>
@@ -188,39 +193,40 @@ function typed(expected: string, fits: (value: string) => boolean) {
 
 const asciiControl = /[^\P{Cc}\x80-\x9f]/u
 
-/** One line of text. */
+/** Returns the schema of one line of text with at most `max` characters. `expected`: what error messages call the value. */
 export function text(expected = 'a text', max = textCharsMax) {
   return typed(`${expected} of at most ${max} characters`, (value) => value.length <= max && !asciiControl.test(value))
 }
 
-/** Text for a command, which may have several lines. */
+/** Returns the schema of a text for a command, such as an argument or a variable. It may have several lines, but no NUL. */
 export function argument() {
   const expected = `a text of at most ${argumentCharsMax} characters without NUL`
   return typed(expected, (value) => value.length <= argumentCharsMax && !value.includes('\0'))
 }
 
-/** A name that people choose. It appears in messages and file names. */
+/** Returns the schema of a name that people choose. It appears in messages and file names, so it can't have slashes or start with a dot. */
 export function name() {
   return text('a name', 100).refine((value) => /^(?!\.)[^/\\]*[^/\\\s][^/\\]*$/.test(value), {
     error: ({ input }) => notThis('a name without slashes that does not start with a dot', input),
   })
 }
 
-/** A name for `paceline node --name`. */
+/** Returns the schema of an agent's name, as `paceline node --name` takes it. */
 export function peerName() {
   return typed(`the --name of a peer, ${plainName.words}`, (value) => plainName.pattern.test(value))
 }
 
+/** Returns the schema of a boolean key, which takes true or false in small letters or capitals. */
 export function flag() {
   return z.preprocess(asFlag, z.boolean({ error: ({ input }) => notThis('true or false', input) }))
 }
 
-/** In plans, every value is a text. */
+/** Converts the texts "true" and "false" to booleans, because every value in a plan is a text. Returns other values unchanged. */
 export function asFlag(value: unknown): unknown {
   return typeof value === 'string' && /^(true|false)$/i.test(value) ? value.toLowerCase() === 'true' : value
 }
 
-/** One of these words, in small letters or capitals: other tools write GET and SSE-KMS. */
+/** Returns the schema of one of these words, in small letters or capitals: other tools write GET and SSE-KMS. */
 export function oneOf<const T extends readonly string[]>(values: T) {
   const listed = z.enum(values, { error: ({ input }) => notThis(`one of ${values.join(', ')}`, input) })
   const asListed = (written: unknown): unknown =>
@@ -229,12 +235,12 @@ export function oneOf<const T extends readonly string[]>(values: T) {
   return z.preprocess(asListed, listed.meta({ anyCase: true }))
 }
 
-/** A URI, or the full path of a folder. `checkPlan` checks the kind of storage. */
+/** Returns the schema of a target: a URI, or the full path of a folder. `checkPlan` checks the kind of storage. */
 export function target() {
   return text('a URI or a full path such as /mnt/bench').overwrite(shortUri).meta({ storage: 'target' })
 }
 
-/** A URI, or a path below the target. */
+/** Returns the schema of a location of objects: a URI, or a path below the target. */
 export function path() {
   return text('a path below the target, or a URI').overwrite(shortUri).meta({ storage: 'relative' })
 }

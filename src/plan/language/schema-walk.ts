@@ -80,7 +80,10 @@ function namesKind(schema: Schema, value: unknown): boolean {
   return isRecord(value) && shape !== undefined && Object.entries(shape).some(([key, one]) => isNamed(one, value[key]))
 }
 
-/** The alternative of a union that the author of a value most likely meant; -1 for none. */
+/**
+ * Returns the index of the alternative of a union that the author of a value most likely meant; -1 if none fits, or if the schema isn't a
+ * union.
+ */
 export function meantOption(schema: Schema, value: unknown): number {
   const inner = bare(schema)
   if (!(inner instanceof z.ZodUnion)) return -1
@@ -129,7 +132,7 @@ function entryOf(schema: Schema, value: unknown, key: PropertyKey): Entry | unde
   }
 }
 
-/** The schema and the value at a path. */
+/** Follows a path through a value and its schema, and returns both at its end. Undefined if the schema has no such key. */
 export function schemaAt(schema: Schema, value: unknown, path: Path): Entry | undefined {
   return path.reduce<Entry | undefined>(
     (above, key) => above && entryOf(meant(above.schema, above.value), above.value, key),
@@ -145,6 +148,7 @@ export function keysFor(schema: Schema, value: unknown): { readonly all: string[
   return { all, used: used.map(([key]) => key) }
 }
 
+/** Tells whether a schema takes a size, throughput, duration, number or percentage, also as one alternative of several. */
 export function takesQuantity(schema: Schema): boolean {
   return quantityOf(schema) !== undefined
 }
@@ -160,7 +164,10 @@ export function choicesOf(schema: Schema): string[] {
 
 const levelsBelow = 2
 
-/** Where a misplaced key belongs: the mappings below a place that know it, the nearest first. */
+/**
+ * Finds where a misplaced key belongs. Returns the paths of the mappings, up to two levels below `value`, that take the key, the nearest
+ * first.
+ */
 export function placesBelow(schema: Schema, value: unknown, key: string): Path[] {
   let level: (Entry & { readonly path: Path })[] = [{ path: [], schema, value }]
   const found: Path[] = []

@@ -33,7 +33,7 @@ export const NO_FILE = ''
 
 const IN_FLAG = { line: 0, column: 0 }
 
-/** Collects the problems and notices of one text. `finish` throws all problems at once. */
+/** Holds the parsed text of a plan, and collects its problems and notices with their lines. `finish` throws all problems at once. */
 export class PlanSource extends YamlText {
   readonly notices: Notice[] = []
   readonly #file: string
@@ -78,7 +78,7 @@ export class PlanSource extends YamlText {
     this.notices.push({ message: this.#noticeText(path, message) })
   }
 
-  /** A notice that a key does nothing at all. `--set` refuses such a key. */
+  /** Reports a key that does nothing at all, as a notice. `--set` refuses such a key. */
   noEffect(path: Path, why: string): void {
     this.notices.push({ message: this.#noticeText(path, why), unused: { path, why } })
   }

@@ -57,6 +57,7 @@ export interface OpTemplate {
 
 const sizeDefault: SizeSpec = { kind: 'fixed', bytes: 1024 * 1024 }
 
+/** Converts a prepare section or stage into templates of its object sets or its folder tree. Reports problems to `source`, below `path`. */
 export function readPrepare(source: PlanSource, written: WrittenPrepare, path: Path): PrepareTemplate {
   const prefixShards = Math.max(1, written.key_prefix_shards)
   const objects = written.ensure_objects.map((entry, at) =>
@@ -138,6 +139,10 @@ function readObjects(source: PlanSource, written: WrittenObjects, path: Path, pr
   }
 }
 
+/**
+ * Converts workload entries into templates of operations, and reports problems to `source`, below `path`. A mkdir or rmdir that can't work
+ * is left out, with a notice. `prefixShards`: the number of key prefixes over which puts are spread.
+ */
 export function readWorkload(
   source: PlanSource,
   written: readonly WrittenOp[],
@@ -327,11 +332,15 @@ function sizeOf(source: PlanSource, written: WrittenSizes, path: Path): SizeSpec
   return min === max ? { kind: 'fixed', bytes: min } : { kind: 'uniform', min, max }
 }
 
+/** Turns templates into object sets with the URIs at which one agent finds them. Leaves out sets without objects. */
 export function expandObjects(templates: readonly ObjectsTemplate[], place: AgentPlace): ObjectSet[] {
   const some = templates.filter(({ set }) => set.count > 0)
   return some.map(({ baseUri, spread, set }) => ({ ...set, ...placed(baseUri, spread, place) }))
 }
 
+/**
+ * Turns the template of a folder tree into a tree with the URIs at which one agent finds it. The list has that one tree, or none for null.
+ */
 export function expandTree(template: PrepareTemplate['tree'], place: AgentPlace): TreeSpec[] {
   if (template === null) return []
   const { baseUri, spread, credentials: _, ...tree } = template
@@ -349,6 +358,7 @@ function placed(
   return sharers === undefined ? { baseUris } : { baseUris, sharers }
 }
 
+/** Turns templates into operations with the URIs at which one agent performs them, one URI for each endpoint that they use. */
 export function expandOps(templates: readonly OpTemplate[], place: Place): WorkloadOp[] {
   return templates.map(({ path, spread, op }) => {
     const { bases, rest } = locate(path, spread, place)
@@ -356,7 +366,10 @@ export function expandOps(templates: readonly OpTemplate[], place: Place): Workl
   })
 }
 
-/** The folders of objects, one per endpoint. `baseUri` may be a path below the target. */
+/**
+ * Returns the folder of an object set on one agent, as a URI for each endpoint. `baseUri` may be a path below the target; null is the
+ * target itself. `spread`: the key `use_multi_endpoint`; null if omitted.
+ */
 export function basesOf(baseUri: string | null, spread: boolean | null, place: Place): string[] {
   const { bases, rest } = locate(baseUri ?? '', spread, place)
   return bases.map((base) => asFolder(base + rest))
@@ -387,11 +400,15 @@ function locate(path: string, spread: boolean | null, place: Place): { bases: re
   return { bases: spread === true && endpoints.length > 0 ? used : [asFolder(place.target ?? '')], rest: relative }
 }
 
-/** The raw device that a URI names. With file:// or a slash at its end, it may be a folder below /dev, which only its host knows. */
+/**
+ * Returns the path of the raw device that a direct:// URI names; otherwise null. With file:// or a slash at its end, a URI may be a folder
+ * below /dev, which only its host knows.
+ */
 export function rawDeviceAt(uri: string | null | undefined): string | null {
   return uri != null && supports(uri, 'direct') && !uri.endsWith('/') ? devicePath(uri) : null
 }
 
+/** Tells whether `uri` is `folder` itself or lies inside it. */
 export function isBelow(uri: string, folder: string): boolean {
   return asFolder(uri).startsWith(asFolder(folder))
 }
@@ -399,6 +416,7 @@ export function isBelow(uri: string, folder: string): boolean {
 /** For plans without a target. No storage accepts it, so the first stage fails, and its message shows the path. */
 export const nowhere = './'
 
+/** Returns the URI with a slash at its end. An empty text stays empty. */
 export function asFolder(uri: string): string {
   return uri === '' || uri.endsWith('/') ? uri : `${uri}/`
 }

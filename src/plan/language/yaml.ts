@@ -32,6 +32,10 @@ const problemsMax = 1000
 
 const tooDeep = `lists and mappings are nested more than ${depthMax} deep`
 
+/**
+ * Parses YAML into values that are all texts, knows the line and column of each key, and edits single keys without reformatting the rest.
+ * It collects syntax errors in `problems` instead of throwing.
+ */
 export class YamlText {
   /** Each scalar is the text that was typed. Keys without a value exist and are undefined. */
   readonly value: unknown
@@ -69,7 +73,7 @@ export class YamlText {
     if (this.problems.length === 0) this.value = this.#document.toJS()
   }
 
-  /** The place of a path, or of its innermost part that exists. */
+  /** Returns the line and column of the key or value at a path, or of the path's innermost part that exists. */
   placeOf(path: Path, what: 'key' | 'value'): Omit<PlanProblem, 'message'> {
     const key = this.#pairAt(path)?.key
     const value = this.#document.getIn(path, true)

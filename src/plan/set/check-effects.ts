@@ -25,8 +25,8 @@ const ENDS = [['epochs'], ['expected_tasks'], ['count'], ['until_steady', 'round
 const NAMES_MAX = 12
 
 /**
- * Throws PlanError. Stages that flags leave out count too, so that the same settings work with
- * --prepare-only, --skip-prepare and --cleanup-run.
+ * Throws PlanError if a `--set` has no effect on the plan. Otherwise returns notices, such as about stages that a setting doesn't change.
+ * Stages that flags leave out count too, so that the same settings work with --prepare-only, --skip-prepare and --cleanup-run.
  */
 export function checkEffects(experiment: Experiment): Notice[] {
   const { original, settings } = experiment

@@ -32,7 +32,7 @@ const VARIED_TEXTS_MAX = 4
 /** For the steps of a search. */
 const ANY_RATE = 100
 
-/** Null if that plan isn't valid. */
+/** Parses the original plan with only these settings of `--set` applied. Null if that plan isn't valid. */
 export function planWith({ original, jobFiles }: Experiment, settings: readonly Setting[]): Plan | null {
   try {
     return parsePlan(JSON.stringify(withSettings(original, settings)), 'the plan', jobFiles)
@@ -48,7 +48,7 @@ export function worksIn(plan: Plan, { workFor }: PlanStage): ReturnType<PlanStag
   return plan.alike(members).map(([agent = '']) => workFor(agent, members, ANY_RATE))
 }
 
-/** Equal for plans that do the same. */
+/** Reduces a plan to its settings and the work of its stages, without its text. Plans that do the same give deeply equal values. */
 export function behaviourOf(plan: Plan): { readonly settings: unknown; readonly stages: readonly unknown[] } {
   const { yaml, hash, notices, objects, stages, ...rest } = plan
   const iterations = stages.map((one) => ({ ...one, workFor: worksIn(plan, one) }))
@@ -59,7 +59,10 @@ export function behaviourOf(plan: Plan): { readonly settings: unknown; readonly 
   }
 }
 
-/** `plan`: with all settings. */
+/**
+ * Finds out whether one `--set` changes what the plan does, and which measured stages it doesn't change. It compares `plan`, which has all
+ * settings, with the plans that lack this setting or have other values for it.
+ */
 export function effectOf(experiment: Experiment, plan: Plan, setting: Setting): Effect {
   const without = planWith(
     experiment,

@@ -24,7 +24,7 @@ export const SIZE_BOUNDS: readonly unknown[] = ['min_size', 'max_size']
 const TIMEOUTS = ['default_agent_barrier_timeout', 'agent_barrier_timeout', 'timeout_seconds']
 const DURATIONS = ['max_duration', 'duration']
 
-/** Splits at dots outside of double quotes. Null if a part is empty or has brackets. */
+/** Splits the KEY of `--set` at the dots outside of double quotes. Null if a part is empty or has brackets. */
 export function partsOf(key: string): string[] | null {
   const parts = key.match(/"[^"]+"|[^."[\]]+/g)
   return parts?.join('.') === key ? parts.map((part) => part.replaceAll('"', '')) : null
@@ -36,6 +36,10 @@ export function keysAt(plan: unknown, path: Path): ReturnType<typeof keysFor> {
   return entry === undefined ? { all: [], used: [] } : keysFor(entry.schema, entry.value ?? {})
 }
 
+/**
+ * Resolves the parts of a `--set` KEY to paths in the plan's values, starting at `above`. A list item is chosen by its name, its number
+ * from 1, or `*`. If nothing matches, the result has a `fault` instead.
+ */
 export function pathsOf(plan: unknown, parts: readonly string[], above: Path = []): Found {
   const [first, ...rest] = parts
   if (first === undefined) return { paths: [above] }
@@ -126,7 +130,9 @@ function namesIn(plan: unknown, list: Path): (string | undefined)[] {
   )
 }
 
-/** Where the plan has this key, under any of its names. The one that counts is first. */
+/**
+ * Returns the paths at which the plan has this key, under any of its names, such as `size` and `object_size`. The one that counts is first.
+ */
 export function spellingsOf(plan: unknown, path: Path): Path[] {
   const above = path.slice(0, -1)
   const key = path.at(-1) ?? ''
@@ -145,7 +151,10 @@ function wordsFor(plan: unknown, above: Path, key: string): readonly string[] {
   return [`default_${key}`, key]
 }
 
-/** The shortest KEY for a path. `item`: stands for each item of a list, in place of its name or number. */
+/**
+ * Returns the shortest KEY by which `--set` names a path, such as stages.mixed.duration. `item`: stands for each item of a list, in place
+ * of its name or number.
+ */
 export function keyOf(plan: unknown, path: Path, item?: '*'): string {
   const parts = path.flatMap((key, at) => {
     if (key === 'config' || (key === 'distributed' && path[at + 1] === 'stages')) return []

@@ -31,7 +31,10 @@ function mappingsIn(plan: unknown, above: Path): Path[] {
   return known.map(({ path }) => path)
 }
 
-/** Names the other places below `above` where the plan has such a key. `own`: the places that the key has led to. */
+/**
+ * Returns "Did you mean --set …?" with the other places below `above` where the plan already has such a key; undefined if there are none.
+ * `own`: the places that the typed key has led to.
+ */
 export function askForWritten(plan: unknown, typed: Typed, own: readonly Path[], above: Path = []): string | undefined {
   const mappings = mappingsIn(plan, above)
   const last = typed.parts.at(-1) ?? ''
@@ -47,7 +50,10 @@ export function askForWritten(plan: unknown, typed: Typed, own: readonly Path[],
   return undefined
 }
 
-/** Names the places below `above` where the plan could have this key. `parts`: the key, and what follows it. */
+/**
+ * Returns "Did you mean --set …?" with the places below `above` where the schema allows this key; undefined if there are none. `parts`: the
+ * key, and what follows it.
+ */
 export function askForPossible(plan: unknown, typed: Typed, parts: Path, above: Path = []): string | undefined {
   const key = String(parts[0])
   const hasStages = pathsOf(plan, ['stages', '1']).paths.length > 0
@@ -67,7 +73,10 @@ export function askForPossible(plan: unknown, typed: Typed, parts: Path, above: 
   )
 }
 
-/** Null if plans have all keys of this path. `plan`: with the change, which may choose the type of a stage. */
+/**
+ * Returns a message with advice about the first key of `path` that the schema doesn't know; null if it knows all. `plan`: with the change,
+ * which may choose the type of a stage.
+ */
 export function describeUnknown(plan: unknown, typed: Typed, path: Path): string | null {
   const at = path.findIndex((key, length) => {
     const { all } = keysAt(plan, path.slice(0, length))

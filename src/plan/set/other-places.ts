@@ -20,7 +20,7 @@ const PLACES_MAX = 8
 
 const hasAny = (path: Path, keys: readonly string[]): boolean => keys.some((key) => path.includes(key))
 
-/** Throws PlanError. */
+/** Throws PlanError if `--set target` moves the plan, but a part of it would still use a location outside the new target. */
 export function checkOtherPlaces(experiment: Experiment): void {
   const { original, settings } = experiment
   const changed = withSettings(original, settings)
@@ -47,7 +47,10 @@ export function checkOtherPlaces(experiment: Experiment): void {
   }
 }
 
-/** `target` and the settings of other places, if there are both. The check above demands those, even if one hides the other. */
+/**
+ * Returns the `--set target` and the settings that change other locations, if there are both; otherwise none. `checkOtherPlaces` demands
+ * those settings, even if one hides the other.
+ */
 export function settingsOfMove({ original, settings }: Experiment): Setting[] {
   const places = placesIn(original, original).filter(({ path }) => path[0] !== 'target')
   const ofPlaces = settings.filter(({ changes }) =>

@@ -18,16 +18,21 @@ export interface Setting extends Typed {
 /** More parts than any key has. */
 const PARTS_MAX = 32
 
+/** Returns the error that refuses `--set KEY`, with these sentences as its message. Undefined ones are left out. */
 export function refusal(key: string, ...sentences: readonly (string | undefined)[]): PlanError {
   return new PlanError('PLAN_INVALID', printable(`--set ${key}: ${sentences.filter(Boolean).join('. ')}`))
 }
 
+/** Returns a copy of a plan's values with the changes of these `--set` settings applied in order. */
 export function withSettings(plan: unknown, settings: readonly Pick<Setting, 'changes'>[]): unknown {
   const changes = settings.flatMap((setting) => setting.changes)
   return changes.reduce((whole, { path, value }) => withValueAt(whole, path, value), plan)
 }
 
-/** Each one sees the plan as those before it have left it. Throws PlanError. */
+/**
+ * Turns each KEY=VALUE of `--set` into changes of the plan's values. Each setting sees the plan as those before it have left it. Throws
+ * PlanError for an unknown key or a malformed setting.
+ */
 export function readSettings(plan: unknown, words: readonly string[]): Setting[] {
   const distinct = words.filter((word, at) => words.lastIndexOf(word) === at)
   const settings: Setting[] = []

@@ -38,7 +38,10 @@ function forImplied(barrier: WrittenBarrier | undefined, type: StageType): Writt
   return { type: barrier.type, rejoin: barrier.type && barrier.rejoin, wait_for_silent: barrier.wait_for_silent }
 }
 
-/** `byDefault`: the rule for limits that the plan doesn't write. A limit that it writes always applies, and switches no other on. */
+/**
+ * Returns the barrier settings of a stage, merged from its `own`, those of the plan, and the defaults. `byDefault`: the rule for time
+ * limits that the plan doesn't write. A limit that it writes always applies, and switches no other on.
+ */
 export function resolveBarrier(
   written: WrittenPlan,
   type: StageType,
@@ -78,7 +81,7 @@ export function checkRejoin(source: PlanSource, written: WrittenPlan, stages: re
   }
 }
 
-/** Warns about settings that have no effect. */
+/** Adds notices about barrier settings that have no effect, such as one that is also given under another name. */
 export function noteUnusedSettings(source: PlanSource, written: WrittenPlan): void {
   const { barrier_sync } = written.distributed
   const listed = listedStages(written)

@@ -33,7 +33,10 @@ export const during = z
     'Commands to run at given times during the stage; see pauses.md. If one fails or never runs, the stage fails.',
   )
 
-/** `lengthMs`: of the stage; null if no duration ends it. Results find commands by name, so equal names get a number. */
+/**
+ * Reads the commands in a stage's `during`, and reports any that would start after its end. `lengthMs`: of the stage; null if no duration
+ * ends it. Results find commands by name, so equal names get a number.
+ */
 export function readDuring(
   source: PlanSource,
   written: z.output<typeof during>,
@@ -60,7 +63,7 @@ function commandLine({ command, args }: Pick<PlannedCommand, 'command' | 'args'>
   return [command, ...args].map(shellWord).join(' ')
 }
 
-/** For the announcement of what a run does. */
+/** Returns the sentence that announces a command of `during`: when it runs, where, and its command line. */
 export function describeCommand(stage: string, command: PlannedCommand): string {
   const where = command.on === null ? 'where the plan is submitted' : `on ${command.on}`
   return `At ${command.atMs / 1000} s of ${stage}, this runs ${where}: ${commandLine(command)}`

@@ -21,27 +21,28 @@ import { checkPeakSteps } from './peak-steps.ts'
 import type { ClassifiedSteps } from './step-kinds.ts'
 import { readTurns, type Turns } from './turns.ts'
 
-/** The remaining steps are left out if one of these is true for a step. Null: never. */
+/** The conditions that end a sweep early: the remaining steps are left out if one of them is true for a step. Null: never. */
 export interface StopRule {
+  /** The p99 latency above which the sweep ends. */
   readonly p99AboveMs: number | null
-  /** The rate grew by less than this share, 0..1, over the highest one before. */
+  /** The gain below which the sweep ends: the share, 0..1, by which the rate grew over the highest one before. */
   readonly gainBelow: number | null
-  /** In this many steps in a row. One slow step may be chance. */
+  /** The number of steps in a row whose gain must be too low. One slow step may be chance. */
   readonly gainSteps: number
-  /** The throughput must grow, and not the number of operations. */
+  /** Whether the gain is that of the throughput, and not of the number of operations. */
   readonly gainsBytes?: true
   readonly steady?: SteadyRule
-  /** The accelerators computed for less than this share of the time, 0..1. */
+  /** The share of the time, 0..1, that the accelerators must compute. Below it, the sweep ends. */
   readonly busyBelow?: number
-  /** The steps search for the highest rate within `p99AboveMs`. They start at this rate, in operations per second and agent. */
+  /** The first rate of a search for the highest rate within `p99AboveMs`, in operations per second and agent. Missing in other sweeps. */
   readonly searchFrom?: number
-  /** If the search counts bytes instead: the unit of its rates, such as MiB/s. */
+  /** The unit of the rates, such as MiB/s, if the search counts bytes instead. */
   readonly searchUnit?: string
 }
 
 /** The last rounds are steady if their rates differ by at most `range`, and rise or fall by at most `slope`: shares of their mean. */
 export interface SteadyRule {
-  /** How many rounds count. */
+  /** The number of most recent rounds that are compared. */
   readonly window: number
   readonly range: number
   readonly slope: number
@@ -49,23 +50,32 @@ export interface SteadyRule {
 
 /** How a stage asks to be repeated. */
 export interface Repeats extends Omit<Turns, 'values'> {
-  /** The first one changes from step to step of a curve. With a second one, there is a curve for each of its values. */
+  /**
+   * The settings that `steps` varies. The first changes from step to step of a curve. With a second one, there is a curve for each of its
+   * values.
+   */
   readonly settings: readonly { readonly setting: string; readonly values: readonly string[]; readonly isTurn?: true }[]
   readonly stopWhen: StopRule | null
   readonly stepKind: ClassifiedSteps['kind']
-  /** The highest rate answers, not the knee. */
+  /** Whether the step with the highest rate is the stage's result, instead of the knee. */
   readonly isPeak: boolean
-  /** "Busy" answers are no failure, even in the first step. */
+  /** Whether "busy" answers of the storage are tolerated, even in the first step. */
   readonly acceptsBusy: boolean
-  /** It is a search or accepts "busy", and the plan writes no `max_error_share`. So an overloaded step may have any number of errors. */
+  /**
+   * Whether an overloaded step may have any number of errors: the stage is a search or accepts "busy", and the plan writes no
+   * `max_error_share`.
+   */
   readonly mayOverload: boolean
+  /** The rounds of `until_steady`: their maximum number, the length of each, and the rule that ends them. Null without that key. */
   readonly rounds: { readonly count: number; readonly ms: number; readonly steady: SteadyRule } | null
+  /** The value of `repeat`; null without that key. */
   readonly runs: number | null
 }
 
 export interface Iteration extends Pick<IterationOutline, 'name' | 'part' | 'steps' | 'repeat' | 'role'> {
+  /** The part of the stage that this iteration runs. */
   readonly of: Part
-  /** Null if no duration ends it. */
+  /** The duration without the warm-up; null if no duration ends the iteration. */
   readonly durationMs: number | null
 }
 
@@ -78,14 +88,20 @@ const searchFromDefault = 100
 /** A search ends when the lowest rate outside the limit is at most this share above the highest one within it. */
 export const SEARCH_GAP = 0.05
 export const NEVER: StopRule = { p99AboveMs: null, gainBelow: null, gainSteps: 1 }
-/** Of a value in the name of an iteration, which is also a part of file names. */
+/** The most characters of a value in the name of an iteration, which is also a part of file names. */
 const valueCharsMax = 40
 
-/** With two settings, a part has one curve for each value of the second one. */
+/**
+ * Returns the name of the load curve that an iteration belongs to: the name of its part. With two settings, a part has one curve for each
+ * value of the second, and that value is appended.
+ */
 export function curveName({ part, steps: [, other] }: Pick<Iteration, 'part' | 'steps'>): string {
   return other === undefined ? part : `${part}-${valueName(other.value)}`
 }
 
+/**
+ * Reads the keys that make a stage run several times: `steps`, `stop_when`, `until_steady` and `repeat`. Reports problems to `at.source`.
+ */
 export function readRepeats(
   written: WrittenRepeats,
   type: string,
@@ -178,7 +194,10 @@ export function readRepeats(
   }
 }
 
-/** `axis`: the setting that changes along a curve. */
+/**
+ * Returns the rule that ends a sweep early: from `stop_when`, or the default of an `auto` setting. Null if all steps run. `axis`: the
+ * setting that changes along a curve.
+ */
 function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats, axis: string | undefined): StopRule | null {
   const own = rule && { ...NEVER, p99AboveMs: rule.p99_above ?? null, gainBelow: rule.gain_below ?? null }
   if (own !== undefined && (axis === 'size' || axis === 'block_size')) return { ...own, gainsBytes: true }
@@ -186,6 +205,7 @@ function stopRuleOf({ steps, stop_when: rule, pace }: WrittenRepeats, axis: stri
   return own ?? (steps?.concurrency === 'auto' ? { ...NEVER, gainBelow: 0.05, gainSteps: 2 } : null)
 }
 
+/** Returns the rule of `io_rate: auto`: its limit on p99, and its first rate. Reports a problem if the limit is missing. */
 function searchRuleOf({ stop_when: rule, io_rate: own }: WrittenRepeats, { source, keys, plan }: Reading): StopRule {
   if (rule?.p99_above === undefined) {
     source.problem(
@@ -203,6 +223,7 @@ function searchRuleOf({ stop_when: rule, io_rate: own }: WrittenRepeats, { sourc
   return { ...limit, searchFrom: throughput.amount, searchUnit: throughput.unit }
 }
 
+/** Reads `until_steady`; null if the stage doesn't have it. */
 function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source, keys }: Reading): Repeats['rounds'] {
   if (written === undefined) return null
   const { round: ms = roundMs, at_most: most, ...steady } = written
@@ -218,6 +239,9 @@ function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source,
   return { count: most, ms, steady }
 }
 
+/**
+ * Returns the values of one setting of `steps` in their standard spelling. Reports wrong values, duplicates, and rates with mixed units.
+ */
 function readValues(source: PlanSource, setting: string, written: readonly string[], path: Path): string[] {
   const values = written.map((text, at) => readValue(source, setting, text, [...path, at]))
   for (const [at, value] of values.entries()) {
@@ -255,18 +279,18 @@ function readValue(source: PlanSource, setting: string, text: string, path: Path
 interface Pass {
   readonly parts: readonly Part[]
   readonly repeat: Iteration['repeat']
-  /** False for rounds that only lead up to the runs. */
+  /** Whether its iterations count for the stage's result. False for rounds that only lead up to the runs. */
   readonly answers: boolean
 }
 
-/** The number of iterations. It is known before they are made, so a plan with too many is refused early. */
+/** Counts the iterations of a stage without making them, so that a plan with too many is refused early. */
 export function countOf(parts: readonly Part[], repeats: Repeats): number {
   const points = repeats.settings.reduce((product, { values }) => product * values.length, 1)
   const passes = passesOf(parts, repeats).flatMap((pass) => pass.parts)
   return points * passes.reduce((sum, { times, setup }) => sum + (times?.count ?? 1) * (setup === undefined ? 1 : 2), 0)
 }
 
-/** In the order in which they run. */
+/** Yields the iterations of a stage in the order in which they run: one for each step, round or run, and part. `stage`: its name. */
 export function* iterationsOf(stage: string, parts: readonly Part[], repeats: Repeats): Generator<Iteration> {
   for (const steps of pointsOf(repeats)) {
     for (const pass of passesOf(parts, repeats)) {
@@ -296,7 +320,10 @@ function pointsOf({ settings }: Repeats): Iteration['steps'][] {
   )
 }
 
-/** Only the last part runs in rounds: earlier ones prepare it. The runs that follow begin in the steady state. */
+/**
+ * Returns the passes of one step: its rounds, and then its runs. Only the last part runs in rounds: earlier ones prepare it. The runs that
+ * follow begin in the steady state.
+ */
 function passesOf(parts: readonly Part[], { rounds, runs }: Repeats): Pass[] {
   const once = (own: readonly Part[]): Pass => ({ parts: own, repeat: null, answers: true })
   if (rounds === null && runs === null) return [once(parts)]
@@ -312,6 +339,7 @@ function numbered(word: NonNullable<Iteration['repeat']>['word'], length: number
   return Array.from({ length }, (_, before) => ({ word, number: before + 1 }))
 }
 
+/** Returns a step's value as it appears in the name of an iteration. */
 function valueName(value: string): string {
   return nameFrom(value).slice(0, valueCharsMax)
 }

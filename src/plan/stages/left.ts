@@ -6,7 +6,10 @@ import { effectsOf } from '../../work/kinds/effects.ts'
 import { kinds, type Shares } from '../kinds/mod.ts'
 import type { Plan } from '../types.ts'
 
-/** A stage that is half done keeps its set-up, which says what its other iterations write. */
+/**
+ * Returns the stages and iterations that a resumed plan still has to run; all of them if it isn't resumed. A stage that is half done keeps
+ * its set-up, which says what its other iterations write.
+ */
 export function stagesLeft({ outline, resumesAt = 1 }: Plan): StageOutline[] {
   return outline.stages
     .filter(({ iterations }) => iterations.some(({ sequence }) => sequence >= resumesAt))
@@ -16,7 +19,10 @@ export function stagesLeft({ outline, resumesAt = 1 }: Plan): StageOutline[] {
     }))
 }
 
-/** Nothing unless the plan is resumed. `shares`: for each iteration. */
+/**
+ * Returns the sentences that announce a resume: where it starts, what it keeps, and which commands run. Empty unless the plan is resumed.
+ * `shares`: for each iteration.
+ */
 export function describeRepeated({ stages, resumesAt, aboutResume = [] }: Plan, shares: readonly Shares[]): string[] {
   const first = resumesAt === undefined ? undefined : stages[resumesAt - 1]
   if (first === undefined) return []

@@ -9,7 +9,10 @@ import { JobLineError } from '../../work/kinds/fio/job-file.ts'
 import { nameFrom, variablesOf } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
 
-/** `log`: a full path. `settings`: keys of the stage; null: its default. `cleans`: delete the blocks of a trace afterwards. */
+/**
+ * Returns the YAML of a plan that replays one log. `log`: a full path. `settings`: keys of the stage; null: its default. `cleans`: delete
+ * the blocks of a trace afterwards.
+ */
 export function planOfLog(
   log: string,
   settings: Readonly<Record<string, string | number | null>>,
@@ -29,8 +32,8 @@ function planOfStage(...own: readonly Readonly<Record<string, unknown>>[]): stri
 }
 
 /**
- * The plan that runs a job file alone. Variables of the job that are set here come along, as fio would take them. Throws PlanError
- * for those that are not set. `options`: each NAME=VALUE of fio on the command line.
+ * Returns the YAML of a plan that runs one fio job file. The job's variables get their values from `environment`, as in fio. Throws
+ * PlanError if one isn't set, or if the job is invalid. `options`: each NAME=VALUE of fio on the command line.
  */
 export function planOfJob(
   text: string,

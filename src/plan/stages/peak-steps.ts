@@ -2,7 +2,10 @@
 
 import type { Reading, WrittenRepeats } from '../kinds/mod.ts'
 
-/** `axis`: the setting that changes along the curve. Only growing depths can show what limits a peak. */
+/**
+ * Reports a problem unless a stage with `answer: peak` sweeps over a growing concurrency, without `p99_above` or a pace. Only growing
+ * depths can show what limits a peak. `axis`: the setting that changes along the curve.
+ */
 export function checkPeakSteps(
   { stop_when: rule, pace }: WrittenRepeats,
   axis: { readonly setting: string; readonly values: readonly string[] } | undefined,

@@ -11,6 +11,7 @@ import type { AgentPlace } from '../language/places.ts'
 import { expandOps, type PrepareTemplate } from '../language/storage.ts'
 import type { Stage } from './read-stages.ts'
 
+/** Works out which prepared object sets exist before the run and before each stage, from the plan's prepares and cleanups. */
 export class PreparedSets {
   readonly #plan: PlanContext
   readonly #whole: Whole

@@ -35,14 +35,17 @@ export interface Stage extends StageDraft, Pick<Reading, 'name' | 'path' | 'keys
 
 type Surroundings = Pick<Reading, 'source' | 'plan' | 'jobFiles'>
 
-/** The list of stages and its place: at the top, or in `distributed`. Null if the plan has none. */
+/** Returns the plan's list of stages and its path in the YAML: at the top, or in `distributed`. Null if the plan has none. */
 export function listedStages(written: WrittenPlan): { readonly list: WrittenStage[]; readonly path: Path } | null {
   const { stages, distributed } = written
   if (stages !== undefined) return { list: stages, path: ['stages'] }
   return distributed.stages === undefined ? null : { list: distributed.stages, path: ['distributed', 'stages'] }
 }
 
-/** In the order in which they run. */
+/**
+ * Returns the stages of a plan in the order in which they run: those that it lists, or else those that its sections imply. Reports problems
+ * to `source`.
+ */
 export function readStages(source: PlanSource, written: WrittenPlan, plan: PlanContext, jobFiles: JobFiles): Stage[] {
   const listed = listedStages(written)
   const around = { source, plan, jobFiles }
@@ -72,7 +75,7 @@ function withNames(list: readonly WrittenStage[]): WrittenStage[] {
   return list.map((stage, at) => ({ ...stage, name: names[at] }))
 }
 
-/** A stage without a name gets its type, with a number if that name is taken: execute, execute-2. */
+/** Returns the name of each stage. A stage without a name gets its type, with a number if that name is taken: execute, execute-2. */
 export function namesOfStages(list: readonly { readonly name: string | undefined; readonly type: string }[]): string[] {
   const taken = new Set(list.map(({ name }) => name))
   return list.map((stage) => {
@@ -115,7 +118,7 @@ function impliedStages(written: WrittenPlan, around: Surroundings): Stage[] {
   ]
 }
 
-/** A stage with the defaults of its kind. */
+/** Returns a stage that the plan doesn't list, with the defaults of its type. */
 export function impliedStage(type: StageType, around: Surroundings): Stage {
   return readStage(type, { optional: false }, defaultsOf(type), [], [], around)
 }

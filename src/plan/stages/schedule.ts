@@ -31,6 +31,7 @@ interface Scheduled extends Iteration {
   readonly sequence: number
 }
 
+/** Numbers the iterations of all stages in the order in which they run, and builds each agent's work in them, and the plan's outline. */
 export class Schedule {
   readonly whole: Whole
   readonly preparedSets: PreparedSets
@@ -101,6 +102,7 @@ export class Schedule {
     return this.#all[sequence - 1]?.stage
   }
 
+  /** Returns an agent's target, endpoints and own settings among these members. By default, it is the only member. */
   placeOf(agent: string, members: readonly string[] = this.#alone(agent)): AgentPlace {
     const places = this.#places.get(members) ?? {
       all: new Places(this.#plan, members),
@@ -141,6 +143,7 @@ export class Schedule {
     })
   }
 
+  /** Returns all iterations as agents run them, each with its barrier, timeout and work. */
   iterations(written: WrittenPlan): PlanStage[] {
     return this.#all.map((one) => {
       const { stage, of, sequence, name, role } = one
@@ -191,6 +194,7 @@ export class Schedule {
     return { choice: { from: before.length + 1, among, needsSuspect: choice === 'suspects' } }
   }
 
+  /** Returns the stages as the user wrote them, with their limits and iterations. The descriptions of their work are still empty. */
   outline(written: WrittenPlan): Outline {
     const byStage = Map.groupBy(this.#all, ({ stage }) => stage)
     const stages = [...byStage].map(([stage, own]) => ({

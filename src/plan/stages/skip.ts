@@ -13,10 +13,12 @@ export interface Skipped {
 const ALL_BUT_CLEANUP = stageTypes.filter((type) => type !== 'cleanup')
 const AFTER_PREPARE = stageTypes.filter((type) => type !== 'validation' && type !== 'prepare')
 
+/** Tells whether all types of stages but validation and prepare are skipped, as with `--prepare-only`. */
 export function onlyPrepares(skipped: readonly StageType[]): boolean {
   return AFTER_PREPARE.every((type) => skipped.includes(type))
 }
 
+/** Returns the types of stages that these command-line flags leave out. */
 export function skippedTypes({ prepareOnly, skipPrepare, noCleanup, cleanupRun }: Skipped): readonly StageType[] {
   if (cleanupRun != null) return ALL_BUT_CLEANUP
   if (prepareOnly) return AFTER_PREPARE
@@ -24,8 +26,9 @@ export function skippedTypes({ prepareOnly, skipPrepare, noCleanup, cleanupRun }
 }
 
 /**
- * What a run leaves out, by its plan and its flags, and the stage that it gets if it has none left: a plan that is only run for its
- * cleanup needs one. A cleanup ignores the plan's `skip`, because the plan of a run with --no-cleanup says that it skips its cleanup.
+ * Returns the types of stages that a run leaves out, by the plan's `skip` (`written`) and by its flags. `implied` is the stage that it gets
+ * if none is left: a plan that is only run for its cleanup needs one. A cleanup ignores the plan's `skip`, because the plan of a run with
+ * --no-cleanup says that it skips its cleanup.
  */
 export function skipOf(
   written: readonly StageType[],

@@ -19,7 +19,10 @@ interface Surroundings {
   readonly variables: readonly string[]
 }
 
-/** A search would leave out turns, so the caller refuses steps that have both. */
+/**
+ * Decides whether a stage's steps are turns (one agent, endpoint or fault at a time), a search that may stop early, or a plain list. A
+ * search would leave out turns, so the caller refuses steps that have both.
+ */
 export function classifySteps(
   { steps = {}, stop_when: rule, answer }: WrittenRepeats,
   stage: Surroundings,

@@ -27,19 +27,24 @@ interface Created {
   readonly set: OneSet
 }
 
+/** Works out which object sets the prepares create for sweeps over `size`, one for each size, and which of them each step may use. */
 export class StepSets {
-  /** One for each group of agents with the same settings. */
+  /** The target and endpoints of one agent from each group of agents with the same settings. */
   readonly #places: readonly AgentPlace[]
   readonly #prepares: readonly PrepareTemplate[]
+  /** The sets of each prepare, as the plan has written them. */
   readonly #written: ReadonlyMap<PrepareTemplate, readonly OneSet[]>
   /** For each stage with steps over the size: the sets that it reads, and in which of its steps. */
   readonly #read = new Map<Stage, ReadonlyMap<OneSet, readonly string[]>>()
   /** For the same stages: the prepares that come after them. */
   readonly #later = new Map<Stage, readonly PrepareTemplate[]>()
-  /** Only for the prepares that such a stage reads. */
+  /** The sets that a prepare really creates. It only has the prepares that a stage with steps over the size reads. */
   readonly #created = new Map<PrepareTemplate, readonly Created[]>()
 
-  /** `stages`: also the skipped ones, so that a later run finds or deletes the same objects. */
+  /**
+   * Reports a problem for a read that finds no prepared objects. `stages`: also the skipped ones, so that a later run finds or deletes the
+   * same objects.
+   */
   constructor(source: PlanSource, plan: PlanContext, stages: readonly Stage[], prepares: readonly PrepareTemplate[]) {
     const names = plan.agents.length === 0 ? [''] : plan.agents.map(({ name }) => name)
     const places = new Places(plan, names)
@@ -63,12 +68,15 @@ export class StepSets {
     }
   }
 
-  /** What a prepare really creates. */
+  /** Returns the sets that a prepare really creates, with those for steps over the size. */
   createdBy(prepare: PrepareTemplate): PrepareTemplate[] {
     return this.#created.get(prepare)?.map(({ set }) => set) ?? [prepare]
   }
 
-  /** The same for all prepares, in one step of a stage. Sets that its operations must not choose from are marked as repeats. */
+  /**
+   * Returns the sets of all prepares for one step of a stage. Sets that its operations must not choose from are marked as repeats. `step`:
+   * the size of that step, if it has one.
+   */
   seenIn(stage: Stage, step: string | undefined): readonly PrepareTemplate[] {
     if (this.#read.size === 0) return this.#prepares
     return this.#prepares.flatMap((prepare) => this.#seenIn(prepare, stage, step))
@@ -87,6 +95,7 @@ export class StepSets {
     return seen ?? [prepare]
   }
 
+  /** Returns the sets of the `earlier` prepares that a stage reads, each with the sizes of the steps that read it. */
   #setsReadBy(stage: Stage, earlier: readonly PrepareTemplate[], source: PlanSource): Map<OneSet, string[]> {
     const sizes = sizesOf(stage)
     const prepared = earlier.flatMap((prepare) => this.#written.get(prepare) ?? [])
@@ -110,11 +119,12 @@ export class StepSets {
     return read
   }
 
-  /** Of all stages. Those with the same size share its objects. */
+  /** Returns the sizes in which any stage needs this set. Stages with the same size share its objects. */
   #sizesFor(set: OneSet): string[] {
     return [...new Set([...this.#read.values()].flatMap((read) => read.get(set) ?? []))]
   }
 
+  /** Returns a copy of a set for each size that steps need, and the set as written, unless the steps replace it for all stages. */
   #createdFor(written: OneSet, stages: readonly Stage[]): Created[] {
     const ofSteps = this.#sizesFor(written).map((size) => {
       const set = changed(written, { size: { kind: 'fixed', bytes: parseSize(size) ?? 0 }, subfolder: `size-${size}/` })
@@ -125,6 +135,7 @@ export class StepSets {
     return isKept ? [{ written, size: null, set: written }, ...ofSteps] : ofSteps
   }
 
+  /** Tells whether a stage may use the set in the size and folder that the plan has written. */
   #needsAsWritten(stage: Stage, set: OneSet): boolean {
     if (stage.prepares != null || stage.cleans || stage.validates) return false
     if (this.#read.get(stage)?.has(set)) return false
@@ -132,6 +143,7 @@ export class StepSets {
     return stage.ops?.some((op) => this.#mayUse(op, set)) ?? true
   }
 
+  /** Tells whether a workload entry may touch objects of this set on any agent. */
   #mayUse(template: OpTemplate, set: OneSet): boolean {
     const { op } = template.op
     // A put only replaces the files of a tree. A list sees all that is in its folder.
@@ -146,6 +158,7 @@ export class StepSets {
   }
 }
 
+/** Returns the values of a stage's steps over `size`; empty without such steps. */
 function sizesOf({ repeats }: Stage): readonly string[] {
   return repeats.settings.find(({ setting }) => setting === 'size')?.values ?? []
 }
@@ -159,6 +172,7 @@ function hasSize({ objects, tree }: OneSet, text: string): boolean {
   return size?.kind === 'fixed' && size.bytes === parseSize(text)
 }
 
+/** Returns a copy of a set with these fields changed. */
 function changed(one: OneSet, changes: Partial<Pick<ObjectSet, 'size' | 'subfolder' | 'isRepeat'>>): OneSet {
   return {
     ...one,

@@ -19,6 +19,10 @@ export interface Turns {
   readonly needsNames?: boolean
 }
 
+/**
+ * Reads `steps: { agent }` or `steps: { endpoint }`, and returns the agents or endpoints that run the load alone, one after another. After
+ * a problem, which it reports, there are none.
+ */
 export function readTurns(setting: 'agent' | 'endpoint', listed: string | readonly string[], at: Reading): Turns {
   const problem = (message: string): Turns => {
     at.source.problem([...at.keys, 'steps', setting], message)

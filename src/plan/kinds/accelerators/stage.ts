@@ -53,6 +53,10 @@ function ownAccelerators({ agents }: PlanContext): [string, number][] {
   )
 }
 
+/**
+ * Checks a sweep over `accelerators` against the agents that set their own number. Reports a problem if all agents do, so that the sweep
+ * has no effect, and a notice if only some do.
+ */
 export function checkPaceSteps({ source, plan, keys, varied }: Reading): void {
   const own = ownAccelerators(plan)
   if (!varied.includes('accelerators') || own.length === 0) return
@@ -68,7 +72,10 @@ export function checkPaceSteps({ source, plan, keys, varied }: Reading): void {
   }
 }
 
-/** The pace of one agent in one iteration. */
+/**
+ * Returns the simulated training of one agent in one iteration: its accelerators, batch size and compute time. The agent's own number of
+ * accelerators wins over that of the step or stage.
+ */
 export function paceOf(
   { batch, compute, prefetch, needed, accelerators }: WrittenPace,
   { steps, plan, place }: Scene,
@@ -85,11 +92,12 @@ export function paceOf(
   }
 }
 
+/** Returns the queue depth of a simulated training whose plan sets no `concurrency`: 4 for each accelerator, and at least 16. */
 export function defaultLanes({ accelerators }: PaceSpec): number {
   return Math.max(lanesMin, lanesPerAccelerator * accelerators)
 }
 
-/** The headline first. */
+/** Returns the metrics that a simulated training adds to its stage, the headline metric first. */
 export function paceMetrics({ varied }: Reading): MetricName[] {
   return varied.includes('accelerators') ? ['accelerators', 'busy'] : ['busy']
 }
@@ -101,6 +109,7 @@ export function paceFault(ops: readonly OpTemplate[], hasRate: boolean): string 
   return ops.some(({ op }) => op.op !== 'get') ? 'with pace, the workload can only have gets' : null
 }
 
+/** Describes a simulated training for `paceline validate`: its batch size, compute time, and accelerators and lanes per agent. */
 export function describePace(
   { accelerators, batch, computeMs }: PaceSpec,
   lanes: number,

@@ -15,14 +15,14 @@ import { type Part, type Scene, stageKind } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
 import { agentsIn, notePlaceless, opIn, threadsOf, workloadOf } from '../work.ts'
 
-/** Ranks as in MLPerf Storage. */
+/** The presets of the key `model`. Their ranks are as in MLPerf Storage. */
 const models = {
   'llama3-8b': { parameters: 8_030_261_248, ranks: 8 },
   'llama3-70b': { parameters: 70_553_706_496, ranks: 64 },
   'llama3-405b': { parameters: 405_853_388_800, ranks: 512 },
 } as const
 
-/** 2 for the weight, 12 for the state of the optimizer. */
+/** The bytes that a checkpoint stores for each parameter: 2 for the weight, 12 for the state of the optimizer. */
 const bytesPerParameter = 14
 
 export const checkpoint = stageKind({
@@ -116,6 +116,7 @@ export const checkpoint = stageKind({
   }),
 })
 
+/** Builds one agent's work for writing or reading one checkpoint, with a lane for each of its ranks. Any error fails the stage. */
 function workOf(on: Scene, op: OpTemplate, spec: CheckpointSpec, timeoutMs: number | null): ExecuteWork {
   const { members } = on.place
   const urisAt = (at: Place): string[] => expandOps([op], at).flatMap(({ uris }) => uris)

@@ -109,7 +109,10 @@ function dataSetsOf(folders: readonly string[], place: Place): Pick<CleanupWork,
   return { dataSets: folders.flatMap((folder) => basesOf(folder, null, place).slice(0, 1)) }
 }
 
-/** What the plan owns on one agent, with the data of skipped stages. A cleanup stage and `--cleanup-run` delete exactly this. */
+/**
+ * Returns the data that the plan owns on one agent: its prepared sets and the prefixes of its puts, also those of skipped stages. A cleanup
+ * stage and `--cleanup-run` delete exactly this.
+ */
 export function claimOf(plan: PlanContext, whole: Whole, place: AgentPlace): Claim {
   const putShards = Math.max(1, ...whole.puts.map(({ op }) => op.prefixShards ?? 1))
   return {
@@ -121,6 +124,7 @@ export function claimOf(plan: PlanContext, whole: Whole, place: AgentPlace): Cla
   }
 }
 
+/** Returns the folders in which this cleanup deletes what an earlier run has left, according to the plan's `left_behind`. */
 export function placesLeftBehind({ leftBehind }: CleanupWork): string[] {
   const { bases = [], folders = [], files = [] } = leftBehind ?? {}
   return [...bases.flatMap((base) => folders.map((folder) => base + folder)), ...files.map(({ folder }) => folder)]
@@ -156,7 +160,10 @@ function uploadsOf(plan: PlanContext, whole: Whole): Pick<CleanupWork, 'uploadsB
   return { uploadsBy: whole.cleansEarlierRun ? 'an earlier run' : 'this run' }
 }
 
-/** A resumed plan uses it to delete what its interrupted stage has put, even if it has no cleanup stage. */
+/**
+ * Builds one agent's work for deleting the plan's prepared and put objects. `ownLanes`: the stage's `concurrency`. A resumed plan also uses
+ * this to delete what its interrupted stage has put, even if it has no cleanup stage.
+ */
 export function cleanupOf(on: Pick<Scene, 'plan' | 'whole' | 'place' | 'steps'>, ownLanes?: number): CleanupWork {
   const { plan, whole, place } = on
   const modes = [plan.prepare, ...whole.prepared].map((prepare) => prepare?.written.cleanup_mode ?? 'tolerant')

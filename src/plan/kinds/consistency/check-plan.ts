@@ -8,13 +8,16 @@ import type { PromiseName } from '../../../work/kinds/consistency/data.ts'
 const USUAL_SECONDS = 25
 const LONGEST_SECONDS = 60
 
-/** "about 10 s". */
+/** Says how long `paceline check` takes, such as "about 10 s". `durationMs`: null if the user gave none. */
 export function timeOfCheck(durationMs: number | null): string {
   if (durationMs === null) return `about ${USUAL_SECONDS} s, or up to ${LONGEST_SECONDS} s if a promise lacks rounds`
   return `about ${withoutZeros(formatSeconds(durationMs / 1000))}`
 }
 
-/** `uris`: of the new folder, one for each endpoint or mount. `durationMs`: null if the user gave none. */
+/**
+ * Returns the YAML of the plan that `paceline check` runs: a validation, a consistency stage and a cleanup.
+ * `uris`: the new folder, through each endpoint or mount. `durationMs`, `promises`: null if the user gave none.
+ */
 export function planOfCheck(
   uris: readonly string[],
   durationMs: number | null,

@@ -101,7 +101,7 @@ export const consistency = stageKind({
   },
 })
 
-/** Why this kind of storage can't make the promise; null if it can. */
+/** Returns why a promise (a consistency guarantee) can't be tested on this kind of storage, objects or files; null if it can. */
 export function promiseFault(name: PromiseName, isOnObjects: boolean): string | null {
   const possible = promisesOn(isOnObjects ? 'objects' : 'files')
   if (possible.includes(name)) return null

@@ -15,11 +15,12 @@ interface Created extends Amount {
   readonly isUpperBound?: boolean
 }
 
+/** Tells whether a workload entry creates objects or folders. An entry with the weight 0 never does. */
 export function creates({ op, weight }: WorkloadOp): boolean {
   return weight > 0 && OPERATIONS[op].does === 'create'
 }
 
-/** "about 1,500 objects (1.46 MiB) in 4 s". */
+/** Says how much the workload of a stage creates on all agents, such as "about 1,500 objects (1.46 MiB) in 4 s". */
 export function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): string {
   const roles = iterations.flatMap(rolesIn).filter(({ mixes }) => mixes.length > 0)
   const seconds = sum(iterations, ([first]) => (first === undefined ? 0 : secondsOf(first.work)))

@@ -40,6 +40,10 @@ function numbersOf(written: WrittenJobs, key: Key): number[] {
   return Array.isArray(stepped) ? stepped.map(Number) : [lanesMax]
 }
 
+/**
+ * Checks a stage's `jobs`, `depth` and `files_per_job` against each other, its concurrency and its workload. Reports problems to
+ * `at.source`.
+ */
 export function checkJobs(written: WrittenJobs, ops: readonly OpTemplate[], at: Reading): void {
   const { source, keys, plan } = at
   const jobs = numbersOf(written, 'jobs')
@@ -82,7 +86,10 @@ function filesFault(ops: readonly OpTemplate[], hasEpochs: boolean): string | nu
   return isShared ? 'with skew, interleaved or written blocks, jobs have no files of their own' : null
 }
 
-/** To spread into a work. `ops`: as this agent performs them. */
+/**
+ * Returns the fields of a work that divide an agent's lanes into jobs, like fio's numjobs. Two of `jobs`, `depth` and `concurrency` give
+ * the third. Empty if the stage has no jobs. `ops`: as this agent performs them.
+ */
 export function jobsIn(
   { steps, place, plan }: Scene,
   written: WrittenJobs,
@@ -112,7 +119,7 @@ function isDirect({ uris }: WorkloadOp): boolean {
   return uris.every((uri) => supports(uri, 'direct'))
 }
 
-/** ", in 4 jobs"; empty without jobs. */
+/** Returns the part of a workload's description that gives its jobs, such as ", in 4 jobs"; empty without jobs. */
 export function jobsText({ jobs, ops }: ExecuteWork): string {
   if (jobs === undefined) return ''
   if (jobs === 'auto') return ', in a job for each file'

@@ -19,7 +19,10 @@ interface Objects {
   readonly isReserved?: boolean
 }
 
-/** `earlierPuts`: those of the stages before, which say how large the objects of a later get are. */
+/**
+ * Returns the settings that identify a workload, such as its operations, sizes and concurrency, so that results can tell equal loads from
+ * different ones. `earlierPuts`: the puts of the stages before, which say how large the objects of a later get are.
+ */
 export function loadOfWorkload(work: ExecuteWork, earlierPuts: EarlierPuts): Load {
   const ops = work.ops.filter(({ weight }) => weight > 0)
   const entries = ops.map((op) => loadOfEntry(op, objectsOf(op, work, earlierPuts)))
@@ -44,6 +47,7 @@ export function loadOfWorkload(work: ExecuteWork, earlierPuts: EarlierPuts): Loa
   })
 }
 
+/** Returns a fixed rate as the settings `io_rate` and `io_rate.distribution` of a load. Empty if the rate is unlimited. */
 export function rateOf(rate: RateSpec): Load {
   if (!isFixedRate(rate)) return {}
 

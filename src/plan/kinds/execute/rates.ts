@@ -14,7 +14,7 @@ import type { WrittenRepeats } from '../keys.ts'
 import type { Reading, Scene, StageWorks } from '../kind.ts'
 import { type Role, rolesIn } from './roles.ts'
 
-/** `own`: the stage's `io_rate`. */
+/** Returns an agent's rate limit in one iteration: that of the search or the step, else the stage's `io_rate` (`own`), else the plan's. */
 export function rateIn({ plan, steps, searched }: Scene, own: RateSpec | undefined): RateSpec {
   const rate = own ?? plan.settings.rate
   const { arrivals } = rate
@@ -31,7 +31,7 @@ export function rateIn({ plan, steps, searched }: Scene, own: RateSpec | undefin
   return { opsPerSecond: null, throughput, arrivals: rate.throughput === undefined ? 'fixed' : arrivals }
 }
 
-/** Refuses a rate in bytes for operations that move none. */
+/** Reports a problem for each `io_rate` in bytes whose operations transfer no bytes. */
 export function checkByteRates(written: WrittenRepeats, ops: readonly OpTemplate[], at: Reading): void {
   const sizes = written.steps?.size
   const movesBytes = ({ op, size, blockBytes }: OpTemplate['op']): boolean => {
@@ -62,7 +62,7 @@ function placeOfByteRate({ steps, io_rate: own }: WrittenRepeats, { plan, keys }
   return own === undefined ? ['io_rate'] : [...keys, 'io_rate']
 }
 
-/** "500 ops/s", "3 agents × 200 = 600 MiB/s". */
+/** Formats a fixed rate per agent, and its total if there are several agents: "500 ops/s", "3 agents × 200 = 600 MiB/s". */
 export function rateText({ opsPerSecond, throughput }: RateSpec, agents = 1): string {
   const each = throughput?.amount ?? opsPerSecond ?? 0
   const show = throughput === undefined ? formatCount : (amount: number): string => amount.toLocaleString('en-US')
@@ -79,6 +79,7 @@ function pacedAgents(roles: readonly Role[], isMeant: (op: WorkloadOp, work: Exe
   return sum(paced, ({ names }) => names.length)
 }
 
+/** Counts the agents that run at the stage's fixed `io_rate`, because they perform an entry without a rate of its own. */
 export function agentsAtStageRate(roles: readonly Role[]): number {
   return pacedAgents(roles, ({ rate }) => rate === undefined)
 }
@@ -97,7 +98,7 @@ interface Announced {
   readonly agents: number
 }
 
-/** The highest fixed rate of the stage, and of each entry that has its own. */
+/** Returns the sentences that announce the highest fixed rate of a stage, and of each entry that has its own. Empty without fixed rates. */
 export function ratesText({ iterations, name }: StageWorks<ExecuteWork>): string[] {
   const all = iterations.flatMap((shares): Announced[] => {
     const work = shares[0]?.work

@@ -18,16 +18,20 @@ export interface Role {
   readonly mixes: readonly Mix[]
 }
 
-/** `who` null: an agent that performs all entries. */
+/**
+ * Returns the workload entries that one agent performs, in groups that share lanes and a rate. `who` null: an agent that performs all
+ * entries.
+ */
 export function mixesOf(work: ExecuteWork, who: { readonly agent: string } | null): Mix[] {
   return laneGroups(work, who).map(({ ops, rate }) => ({ ops: ops.flatMap((at) => work.ops[at] ?? []), rate }))
 }
 
-/** The agents that entries are limited to. */
+/** Returns the names of the agents that workload entries are limited to by their key `agents`. */
 export function namedAgents({ ops }: ExecuteWork): string[] {
   return [...new Set(ops.flatMap(({ agents = [] }) => agents))]
 }
 
+/** Groups the agents of an iteration by the workload entries that they perform. An agent that an entry names gets a group of its own. */
 export function rolesIn(shares: Shares<ExecuteWork>): Role[] {
   return shares.flatMap(({ work, names: all, hasAnyRole }) => {
     const named = new Set(namedAgents(work))
@@ -36,7 +40,7 @@ export function rolesIn(shares: Shares<ExecuteWork>): Role[] {
   })
 }
 
-/** The part of the operations of `all` that are those of one entry, 0..1. */
+/** Returns the weight of `op` as a fraction of all weights in `all`, 0..1. */
 export function shareAmong(all: readonly WorkloadOp[], op: WorkloadOp): number {
   return op.weight / sum(all, ({ weight }) => weight)
 }

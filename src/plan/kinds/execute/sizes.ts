@@ -9,6 +9,7 @@ import { placeOfStage } from '../work.ts'
 const isPut = ({ op }: OpTemplate): boolean => op.op === 'put'
 const readsObjects = ({ op }: OpTemplate): boolean => op.weight > 0 && (op.op === 'get' || op.op === 'copy')
 
+/** Reports a problem if `steps` varies `size` or `block_size` but no entry uses it, or if a put gets no size at all. */
 export function checkSizes(ops: readonly OpTemplate[], at: Reading): void {
   const { source, keys, varied, name } = at
   if (varied.includes('block_size') && ops.every(({ op }) => (op.blockBytes ?? op.callBytes) === undefined)) {
@@ -28,7 +29,7 @@ export function checkSizes(ops: readonly OpTemplate[], at: Reading): void {
   }
 }
 
-/** The operations of one step. */
+/** Returns the operations with the `size` and `block_size` of one step in place of their own. `size` only changes puts. */
 export function withSizes(ops: readonly OpTemplate[], steps: Scene['steps']): OpTemplate[] {
   const blockBytes = parseSize(steps.block_size ?? '')
   const bytes = parseSize(steps.size ?? '')
@@ -43,7 +44,10 @@ export function withSizes(ops: readonly OpTemplate[], steps: Scene['steps']): Op
   })
 }
 
-/** `ops` has every block size of the steps, so that a validation stage checks each size. */
+/**
+ * Returns a stage's operations with a copy for each block size of its steps, so that a validation stage checks each size. `sizedReads` has
+ * the gets and copies, whose prepared objects must follow steps over `size`.
+ */
 export function opsOfAllSteps(
   { steps }: WrittenRepeats,
   ops: readonly OpTemplate[],

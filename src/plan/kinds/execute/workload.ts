@@ -84,7 +84,10 @@ export const workloadSettings = [
 /** The default of `max_error_share` with `io_rate: auto`, which goes on below a rate at which operations fail. */
 const SEARCH_ERROR_SHARE_MAX = 0.99
 
-/** The stage's own operations, or those of the plan. */
+/**
+ * Returns the workload of a stage: its own entries, or else those of the plan. Checks them against the stage's other keys, and reports
+ * problems to `at.source`.
+ */
 export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[] {
   const { source, plan, name, keys } = at
   const path = placeOfStage(at, 'workload')
@@ -157,11 +160,18 @@ function placeFault({ op: { op }, path }: OpTemplate, target: string | null): st
   return null
 }
 
+/**
+ * Tells whether a stage evicts its files from the page cache before it starts: if its `cache` says so, or if this host lacks direct I/O in
+ * a path of the plan.
+ */
 export function dropsCache({ cache }: WrittenLoad, plan: PlanContext): boolean {
   return cache !== 'keep' || plan.bufferedPaths.length > 0
 }
 
-/** The commands of `during`, and a loss within `rejoin`, excuse errors that stop. So such a stage has to find out whether they have. */
+/**
+ * Returns `takesLastLook: true` for a stage with commands in `during` or a barrier with `rejoin`; otherwise nothing. Such faults excuse
+ * errors that stop again, so the stage has to find out at its end whether they have stopped.
+ */
 export function lastLookOf({ source, path }: Reading, type: string): Pick<ExecuteWork, 'takesLastLook'> {
   const sync = ['distributed', 'barrier_sync']
   const barriers = [[...path, 'barrier'], ['barrier'], sync, [...sync, type]]
@@ -180,7 +190,10 @@ function withSync(one: OpTemplate): OpTemplate {
   return syncs === undefined ? one : { ...one, op: { syncs, ...one.op } }
 }
 
-/** `ownLanes`: instead of the plan's, if the stage has no `concurrency`. */
+/**
+ * Builds one agent's work in one iteration of an execute or hybrid stage, with its sizes, lanes, jobs, duration and rate. `ownLanes`: used
+ * instead of the plan's `concurrency` if the stage has none.
+ */
 export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate[], ownLanes?: number): ExecuteWork {
   const sized = withSizes(ops, on.steps)
   const work = workloadOf(
@@ -206,6 +219,7 @@ export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate
   }
 }
 
+/** Describes a workload in one line for `paceline validate`: its entries with their shares and sizes, its lanes, jobs and rate. */
 export function describeLoad(work: ExecuteWork, shares: Shares<ExecuteWork>): string {
   const roles = rolesIn(shares)
   const ops = work.ops.map((op, position) => opText(op, shareText(position, roles)))
@@ -243,7 +257,7 @@ function requestTexts({ op, partBytes, options = {} }: WorkloadOp): string[] {
   return pageSize === undefined ? [] : [`pages of ${pageSize}`]
 }
 
-/** "zipf 1.1", or "80% on the hot 20%". */
+/** Formats the skew of an access pattern: "zipf 1.1", or "80% on the hot 20%". */
 export function skewText(skew: SkewSpec): string {
   if (skew.kind === 'zipf') return `zipf ${skew.exponent}`
 
@@ -273,6 +287,10 @@ function shareIn({ work, mixes }: Role, position: number): number | null {
   return shareAmong(weighted, op)
 }
 
+/**
+ * Returns what a run announces about a workload: how much it creates and where, its fixed rates, and what it changes, deletes or
+ * overwrites.
+ */
 export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
   const ops = stage.iterations.flat().flatMap(({ work }) => work.ops.filter(({ weight }) => weight > 0))
   const places = ops.filter(creates).flatMap((op) => patternsOf(op).map(({ folder }) => folder))

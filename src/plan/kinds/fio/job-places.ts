@@ -6,7 +6,7 @@ import { splitPaths, takesPrefix, WITHOUT_FILES } from '../../../work/kinds/fio/
 import { optionsWith, placesOf, writersIn } from '../../../work/kinds/fio/groups.ts'
 import { type JobSection, readJobFile } from '../../../work/kinds/fio/job-file.ts'
 
-/** The same without the sections that only write to devices. */
+/** Describes the files that a fio job writes to, one text for each section. Leaves out the sections that only write to devices. */
 export function jobFileWrites(text: string, env: Readonly<Record<string, string>>): string[] {
   return placesOf(
     writersIn(text, env).filter((section) => !namesIn(section, env).every(isDevice)),
@@ -14,11 +14,12 @@ export function jobFileWrites(text: string, env: Readonly<Record<string, string>
   )
 }
 
-/** Whether several agents would put their names before a `filename_format` that the job writes to. */
+/** Tells whether a fio job writes to files whose names get the agent's name as a prefix if several agents run it; see `getsPrefix`. */
 export function jobGetsPrefix(text: string, env: Readonly<Record<string, string>>): boolean {
   return writersIn(text, env).some((section) => getsPrefix(section, env))
 }
 
+/** Tells whether each of several agents puts its name before the `filename_format` of this fio section. Never true for a device. */
 export function getsPrefix(section: JobSection, env: Readonly<Record<string, string>>): boolean {
   return takesPrefix((name) => optionsWith(env)(section, name)) && !namesIn(section, env).some(isDevice)
 }
@@ -28,7 +29,10 @@ export function jobDevices(text: string, env: Readonly<Record<string, string>>):
   return writersIn(text, env).flatMap((section) => namesIn(section, env).filter(isDevice))
 }
 
-/** Where the job may leave files; fio also creates those that it reads. It never names what is or may be a device. */
+/**
+ * Returns where a fio job may leave files behind: a path, or a text such as "files in /mnt/x". fio also creates the files that it reads.
+ * The result never names what is or may be a device.
+ */
 export function jobLeaves(text: string, env: Readonly<Record<string, string>>): string[] {
   const writtenIn = optionsWith(env)
   const written = writersIn(text, env).flatMap((section) => namesIn(section, env))
@@ -46,9 +50,10 @@ export function jobLeaves(text: string, env: Readonly<Record<string, string>>): 
   })
 }
 
+/** Tells whether a path of a fio job is the full path of a raw device. */
 export const isDevice = (place: string): boolean => path.isAbsolute(place) && devicePath(`file://${place}`) !== null
 
-/** The paths of a section's files, or their patterns. */
+/** Returns the paths of the files of a fio section, or their patterns if fio generates the names. */
 export function namesIn(section: JobSection, env: Readonly<Record<string, string>>): string[] {
   const writtenIn = optionsWith(env)
   const folders = splitPaths(writtenIn(section, 'directory') ?? writtenIn(section, 'opendir'))

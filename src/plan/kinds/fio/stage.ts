@@ -129,7 +129,7 @@ function groupAfter(earlier: readonly { job: string }[], env: FioWork['env']): N
   return { position: earlier.length, plannedAtMs }
 }
 
-/** The variables that a job needs from its plan. */
+/** Returns the names of the variables that a fio job uses and that its plan must set. Those that every command gets are left out. */
 export function variablesOf(job: string): string[] {
   return jobVariables(job).filter((name) => !ALWAYS_SET.test(name))
 }

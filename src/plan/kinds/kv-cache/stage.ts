@@ -47,6 +47,7 @@ export const replayWithTraces = stageKind({
   effects: effectsOf,
 })
 
+/** Tells whether a file name suggests a KV cache trace instead of an operation log: .json, .jsonl or .csv, also with .gz or .zst. */
 export function isNamedLikeTrace(log: string): boolean {
   return /\.(jsonl?|csv)(\.(gz|zst))?$/i.test(log)
 }

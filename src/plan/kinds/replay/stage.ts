@@ -63,7 +63,10 @@ function effectsOf({ iterations, isCleaned }: StageWorks<ExecuteWork>): Effects 
   return { sentences: [logSentence('This plan', { log, target }, stay)] }
 }
 
-/** `subject` starts the announcement of a log, and `end` says what becomes of its objects. */
+/**
+ * Returns the announcement that a replay repeats the writes and deletes of a log, and when that needs --allow. `subject` starts the text,
+ * and `end` says what becomes of the objects.
+ */
 export function logSentence(
   subject: string,
   { log, target }: { readonly log: string; readonly target: string | null },

@@ -146,7 +146,7 @@ function targetsOf(plan: PlanContext, whole: Whole, place: AgentPlace): Validati
   }))
 }
 
-/** All places that a plan names for an agent, and the logs that it replays. */
+/** Returns all locations that a plan names for an agent, and the logs that it replays, each with whether the plan writes there. */
 export function usedPlaces(plan: PlanContext, whole: Whole, place: AgentPlace): ValidationWork['targets'] {
   const targets = targetsOf(plan, whole, place)
   // A cleanup looks there even if the stage that puts there is skipped.
