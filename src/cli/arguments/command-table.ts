@@ -448,5 +448,5 @@ export type CommandSpec = (typeof COMMANDS)[number]
 export type FlagSpec = CommandSpec['flags'][number]
 export type Command = z.output<CommandSpec['schema']>
 export type Options<N extends Command['name']> = Extract<Command, { name: N }>['options']
-/** Flags of all clients. */
+/** The flags of all commands that connect to running agents. */
 export type ClientFlags = Pick<Options<'status'>, 'runId' | 'peer' | 'secretFile' | 'noMdns' | 'wait'>

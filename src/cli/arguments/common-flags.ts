@@ -32,6 +32,7 @@ export interface Rule<K extends string = string> {
   readonly error: string
 }
 
+/** Declares a command. Returns its row for the table of commands: its operands, flags and rules, and the schema that parses its options. */
 export function command<const N extends string, S extends Readonly<Record<string, z.ZodType>>>(spec: {
   readonly name: N
   readonly summary: string
@@ -90,11 +91,13 @@ function rulesOfRow({ key, name, needs, excludes = [] }: Row, all: readonly Row[
 
 /** More is a typing error. */
 export const AGENTS_MAX = 1000
+/** Declares the flag `--agents N` with this help text. */
 export const agents = (help: string) => optional('N', count(AGENTS_MAX), help)
 export const runId = flag('ID', peerName, 'name of the run')
 export const json = toggle('print one JSON document to standard output at the end')
 export const OUT_DEFAULT = 'results'
 export const out = flag('DIR', path.default(OUT_DEFAULT), 'folder for the results (default: ./results)')
+/** Declares an optional flag whose value is a FILE. Without `help`, it is an operand. */
 export const file = (help?: string, traits?: Traits) => optional('FILE', path, help, traits)
 export const secretFile = file('secret key that the agents share, made by "paceline keygen"', {
   env: 'PACELINE_SECRET_FILE',
@@ -110,6 +113,7 @@ export const client = {
   noMdns,
   wait: flag('SECONDS', seconds.prefault('5'), 'how long to look for a running agent (default: 5)'),
 }
+/** Declares the repeatable flag `--allow URI-PREFIX` with this help text. */
 export const allow = (help: string) => repeatable('URI-PREFIX', uriPrefix, help, Number.POSITIVE_INFINITY)
 export const allowOnly = allow(
   'only use storage with this prefix; may be repeated (default: every location in the plan)',
@@ -160,6 +164,7 @@ export const skips = {
 const setting = printedAs(z.string(), (word) =>
   word.replace(/^([^=]*)=(.*)$/s, (_, key, value) => settingText(key, value)),
 )
+/** Declares the repeatable flag `--set KEY=VALUE` with this help text. */
 export const settings = (help: string) => repeatable('KEY=VALUE', setting, help)
 export const set = settings(
   'override a key of the plan, such as duration=10s or stages.mixed.concurrency=64; may be repeated. stages.*.duration=10s changes every stage that has a duration',
@@ -174,6 +179,7 @@ export const cleanupRun = optional(
 )
 /** The line that repeats `random@every` has a flag for each iteration. */
 const KILLS_MAX = 1000
+/** Declares the repeatable flag `--kill WHO@STAGE`. `help` is the start of its help text. */
 export const kill = (help: string) =>
   repeatable(
     'WHO@STAGE',
@@ -269,7 +275,10 @@ export const port = flag(
   count(65_535).prefault(`${PORT_DEFAULT}`),
   `TCP port that the agents use between these hosts (default: ${PORT_DEFAULT})`,
 )
-/** `sshFlags`: the command's flags that name hosts for SSH. `attach`: its flag for --attach, if it has one. */
+/**
+ * Returns the rules about which flags for SSH hosts, Slurm and Kubernetes need or exclude each other. `sshFlags`: the command's further
+ * flags that name hosts for SSH. `attach`: its flag for --attach, if it has one.
+ */
 export function hostRules<const K extends string>(sshFlags: readonly K[], attach: readonly K[] = []) {
   const ssh = ['hosts', 'hostsFile', ...sshFlags] as const
   const oneEach = "--hosts: can't be combined with --agents: each host has one agent"

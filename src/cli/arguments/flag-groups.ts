@@ -39,7 +39,9 @@ const GROUPS: { readonly [Title in GroupTitle]?: readonly (Key | `${Command['nam
   'Losing an agent on purpose': ['kill', 'backAfter'],
 }
 
-/** Has each flag once, in the first group that its row or a list names. */
+/**
+ * Sorts the flags of a command into the titled groups of its help. Each flag appears once, in the first group that its row or a list names.
+ */
 export function flagGroupsOf({ name, flags }: CommandSpec): FlagGroup[] {
   const listed: { readonly [Title in GroupTitle]?: readonly string[] } = {
     'Usual flags': GUIDES[name].usual,

@@ -97,7 +97,10 @@ type Printer = (value: unknown) => string
 const table = z.registry<About>()
 const printers = z.registry<{ readonly print: Printer }>()
 
-/** Gives a type of value its printed form. `refine` keeps that form, and `transform` drops it. */
+/**
+ * Returns a copy of a schema that prints its values with `print` when a command line is written out. `refine` keeps that form, and
+ * `transform` drops it.
+ */
 export function printedAs<T extends z.ZodType>(type: T, print: (value: z.output<T>) => string): T {
   const own = type.clone()
   printers.add<z.ZodType>(own, { print: (value) => print(value as z.output<T>) })
@@ -109,13 +112,17 @@ function printerOf(type: z.core.$ZodType): Printer {
   return hasDefault ? printerOf(type.unwrap()) : (printers.get(type)?.print ?? String)
 }
 
+/**
+ * Declares a flag: returns a copy of the schema `type`, registered with its help and traits. `value`: the placeholder in the help, such as
+ * FILE; null for a switch. Without `help`, it is an operand.
+ */
 export function flag<T extends z.ZodType>(value: string | null, type: T, help = '', traits: Traits = {}): T {
   const own = type.clone()
   table.add(own, { ...traits, value, help, print: printerOf(type) })
   return own
 }
 
-/** Null if it isn't given. */
+/** Declares a flag or operand that may be left out, and is then null. `value`: its placeholder in the help. */
 export function optional<T extends z.ZodType>(value: string, type: T, help?: string, traits?: Traits) {
   const orNull = type.optional().transform((given) => given ?? null)
   return flag(value, printedAs(orNull, printerOf(type)), help, traits)
@@ -145,6 +152,7 @@ export function sweepable<T extends z.ZodType<readonly unknown[]>>(
 /** How often most flags may be repeated. */
 export const REPEATS_MAX = 64
 
+/** Declares a flag that may be given up to `most` times, and whose values form a list. `value`: its placeholder in the help. */
 export function repeatable<T extends z.ZodType>(
   value: string,
   type: T,
@@ -157,7 +165,10 @@ export function repeatable<T extends z.ZodType>(
   return flag(value, printedAs(values, printerOf(type)).default([]), help, traits)
 }
 
-/** More operands of the kind before it. `mark` tells them from those that follow. */
+/**
+ * Declares optional operands that continue the operand before them, such as more targets. They must contain `mark`, which tells them from
+ * the operands that follow.
+ */
 export function further<T extends z.ZodType>(value: string, type: T, mark: string) {
   const own = z
     .array(type)
@@ -168,30 +179,39 @@ export function further<T extends z.ZodType>(value: string, type: T, mark: strin
   return own
 }
 
-/** A flag that a shell pattern can follow, as in `--compare nightly/*`. */
+/**
+ * Declares a flag that also takes the command's extra operands as values, so that a shell pattern can follow it, as in `--compare
+ * nightly/*`.
+ */
 export function several<T extends z.ZodType>(value: string, type: T, help: string) {
   const own = z.array(type).readonly().default([])
   table.add(own, { value, help, takesOperands: true })
   return own
 }
 
+/** Declares a switch: a flag without a value, which is false unless it is given. */
 export function toggle(help: string, traits?: Traits) {
   return flag(null, z.boolean().default(false), help, traits)
 }
 
-/** A switch with a third state, as in `--sync end`. It also takes true and false, as its key in plans does. */
+/**
+ * Declares a switch that `word` may follow as a third state, as in `--sync end`. It also takes true and false, as its key in plans does.
+ */
 export function toggleOr<const Word extends string>(word: Word, help: string, traits?: Traits) {
   const own = z.union([z.boolean(), z.literal(word), z.stringbool()]).default(false)
   table.add(own, { ...traits, value: null, help, words: [word, 'true', 'false'] })
   return own
 }
 
-/** `noMdns` -> `no-mdns`. */
+/** Converts the key of an option to the name of its flag: `noMdns` -> `no-mdns`. */
 export function flagName(option: string): string {
   return option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
 }
 
-/** An entry of the table as the parser, the help and the completion need it. */
+/**
+ * Returns what the parser, the help and the completion need to know about one option: its name, help, traits and default, and whether it is
+ * required or repeatable.
+ */
 export function describeFlag([key, type]: [string, z.ZodType]) {
   const about: About = table.get(type) ?? { value: null, help: '' }
   const missing = type.safeParse(undefined)
@@ -248,7 +268,7 @@ export const speed = quantity(
   'must be max, or a factor such as 2',
 )
 
-/** `100,200` is refused, because the flags of `load` take it for a list. */
+/** Returns the schema of a whole number from `least` to `most`. It refuses `100,200`, because the flags of `load` take that for a list. */
 export function count(most: number, least = 1) {
   return quantity(
     (text) => (/,[1-9]/.test(text) ? undefined : parseCount(text)),

@@ -10,6 +10,7 @@ const WIDTH = 80
 const FLAG_COLUMN = 26
 const NAME_COLUMN = 14
 
+/** Returns the help text of one command, or the overview of all commands for null. */
 export function renderHelp(topic: Command['name'] | null): string {
   const command = COMMANDS.find((one) => one.name === topic)
   return command === undefined ? renderOverview() : renderCommandHelp(command)
@@ -67,6 +68,7 @@ function exampleLines(command: CommandSpec, [purpose, words]: Example): string[]
   return [...lines, line]
 }
 
+/** Returns the whole command line of an example: "paceline", the command's name, and `words`. */
 export function commandLineOf({ name }: CommandSpec, words: string): string {
   return `paceline ${name} ${words}`.trimEnd()
 }
@@ -85,6 +87,7 @@ function entryLines(name: string, text: string, column = FLAG_COLUMN): string[] 
   return wrap(text, WIDTH, head.padEnd(column), indent)
 }
 
+/** Returns a command's name and operands for its usage line, such as "run [PLAN.yaml]". */
 export function usageOf({ name, operands }: CommandSpec): string {
   const shown = operands.map(({ required, value, mark }) =>
     required || (value?.endsWith('...') && mark === undefined) ? value : `[${value}]`,
@@ -92,6 +95,7 @@ export function usageOf({ name, operands }: CommandSpec): string {
   return [name, ...shown].join(' ')
 }
 
+/** Capitalizes a text, and ends it with a period. */
 export function sentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`
 }

@@ -296,7 +296,10 @@ const OTHER_FLAGS: Readonly<Record<string, string>> = {
     '--access-key --secret-key --s3key --s3secret',
 }
 
-/** Undefined for a flag that no other tool is known to have. */
+/**
+ * Returns what to use in `paceline load` instead of a flag of fio, warp, elbencho or IOR, such as "use --block-size" for --bs. Undefined
+ * for a flag that no other tool is known to have.
+ */
 export function adviceOnOtherFlag(flag: string): string | undefined {
   const same = load.flags.find(({ otherNames }) => otherNames?.includes(flag))
   if (same !== undefined) return `use --${same.name}`

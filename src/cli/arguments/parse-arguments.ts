@@ -15,7 +15,10 @@ type Environment = Readonly<Record<string, string | undefined>>
 export type CommandLine =
   Command | { readonly name: 'help'; readonly topic: Command['name'] | null } | { readonly name: 'version' }
 
-/** Throws a PacelineError with code `USAGE`, which suggests the nearest command or flag. */
+/**
+ * Parses the arguments into a command with its options, or a request for help or the version. Throws a PacelineError with code `USAGE`,
+ * which suggests the nearest command or flag.
+ */
 export function parseCommandLine(argv: readonly string[], env: Environment): CommandLine {
   const [first, ...rest] = argv
   if (first === undefined || first === '--help' || first === '-h') return { name: 'help', topic: null }
@@ -30,7 +33,10 @@ export function parseCommandLine(argv: readonly string[], env: Environment): Com
   return readCommand(spec, rest, env)
 }
 
-/** Notes on the values with two likely readings, for a line that `parseCommandLine` accepts as a command. */
+/**
+ * Returns notes on the flag values that have two likely readings, such as 1,500. The line must be one that `parseCommandLine` accepts as a
+ * command.
+ */
 export function notesOnValues([name, ...rest]: readonly string[], env: Environment): string[] {
   const spec = COMMANDS.find((command) => command.name === name)
   if (spec === undefined) return []
@@ -50,7 +56,7 @@ export function nodeArguments(
   return ['node', '--stop-on-eof', '--log', 'json', '--no-mdns', ...flagWords(options)]
 }
 
-/** Options as words of a command line. */
+/** Converts options to the words of a command line. True becomes a switch, a list repeats its flag, and null and false are left out. */
 export function flagWords(options: Readonly<Record<string, string | boolean | readonly string[] | null>>): string[] {
   return Object.entries(options).flatMap(([key, value]) => {
     if (value === null || value === false) return []

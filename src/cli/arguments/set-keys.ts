@@ -51,7 +51,7 @@ export function setKeysOf(spec: CommandSpec): readonly string[] {
   return readsPlan(spec) ? PLAN_KEYS : REQUEST_KEYS
 }
 
-/** Why the command refuses this KEY=VALUE whatever its plan is; null if it doesn't. */
+/** Returns why the command refuses this `--set` KEY=VALUE whatever its plan is; null if it doesn't. */
 export function faultOfSetting(spec: CommandSpec, word: string): string | null {
   const key = /^([^=]+)=/.exec(word)?.[1]?.trim()
   if (key === undefined) {

@@ -6,7 +6,10 @@ import type { FlagSpec } from './command-table.ts'
 /** The placeholders of flags that take a quantity. With `,...`, they take a list of them. */
 const QUANTITY = /^(?:SIZE|N|PORT|RATE|TIME|SECONDS|SHARE|FACTOR)(,\.\.\.)?$/
 
-/** `text`: a value that the flag has accepted. */
+/**
+ * Returns notes that say how a flag reads an ambiguous number, such as 1,500; empty if the value is clear. `text`: a value that the flag
+ * has accepted.
+ */
 export function noteOnValue(flag: FlagSpec, text: string): string[] {
   const [isQuantity, isList] = QUANTITY.exec(flag.value ?? '') ?? []
   if (isQuantity === undefined) return []

@@ -7,6 +7,7 @@ type Where = Pick<Options<'run'>, 'hosts' | 'hostsFile' | 'slurm' | 'kubernetes'
   readonly ssh?: boolean
 }
 
+/** Tells whether the flags ask to start the agents on other hosts: over SSH, with Slurm, or on Kubernetes. */
 export function hasLauncher({ hosts, hostsFile, ssh = false, slurm, kubernetes }: Where): boolean {
   return hosts !== null || hostsFile !== null || ssh || slurm || kubernetes
 }
@@ -21,6 +22,7 @@ export function isSlurmTask(command: Where): boolean {
   return isStep && SLURM_PTY_PORT === undefined && command.agents === null && !hasLauncher(command)
 }
 
+/** Tells whether all agents run on this machine: the command has no launcher, and isn't a task of `srun`. */
 export function runsHere(command: Where): boolean {
   return !hasLauncher(command) && !isSlurmTask(command)
 }

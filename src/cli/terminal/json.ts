@@ -5,12 +5,13 @@ import { withHiddenEscaped } from '../../shared/width.ts'
 
 const WRITE_CHARS_MIN = 1024 * 1024
 
-/** The document and a line end, in parts. */
+/** Yields a document as JSON text in parts, with invisible characters escaped, and then a line end. */
 export function* printableJson(document: object): Generator<string> {
   for (const part of jsonParts(document)) yield withHiddenEscaped(part)
   yield '\n'
 }
 
+/** Writes a document as JSON to standard output. */
 export function printJson(document: object): void {
   let text = ''
   for (const part of printableJson(document)) {

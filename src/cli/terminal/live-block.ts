@@ -28,6 +28,7 @@ const REDRAW_MS = 200
 const WIDTH_UNKNOWN = 80
 const HEIGHT_UNKNOWN = 24
 
+/** Shows a block of lines at the bottom of a terminal, and redraws it in place until it is closed. Printed lines scroll above it. */
 export class LiveBlock {
   readonly #stream: TerminalStream
   readonly #render: (width: number) => readonly string[]
@@ -35,7 +36,7 @@ export class LiveBlock {
   readonly #onResize = () => this.redraw()
   #open = true
 
-  /** `render` returns lines without line breaks that fit the given width. */
+  /** Hides the cursor and starts to redraw. `render` returns lines without line breaks that fit the given width. */
   constructor(stream: TerminalStream, render: (width: number) => readonly string[]) {
     this.#stream = stream
     this.#render = render

@@ -30,7 +30,10 @@ export interface RenderOptions {
   readonly now: number
 }
 
-/** Stage and progress bar, numbers, the time left for the plan, agents by state, leader: a line each if the window is wide enough. */
+/**
+ * Returns the lines of the live progress display: stage and progress bar, numbers, the time left for the plan, agents by state, and the
+ * leader. Each takes one line if the window is wide enough.
+ */
 export function renderBlock(view: PlanView, options: RenderOptions): string[] {
   if (view.sequence === 0) {
     return [clip(`${spinnerAt(options.now)} ${view.runId}: ${beforeStart(view)}`, options.width)]

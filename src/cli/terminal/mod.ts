@@ -28,6 +28,10 @@ export interface DisplayOptions {
   readonly color: boolean
 }
 
+/**
+ * Starts to show the progress of a plan on `stream`, as a live block, as plain lines, or not at all. Returns the display, which the caller
+ * updates and closes.
+ */
 export function showProgress(stream: TerminalStream, first: PlanView, options: DisplayOptions): ProgressDisplay {
   if (options.mode === 'silent') return { update: () => {}, print: () => {}, close: () => {} }
   return options.mode === 'live' ? showLive(stream, first, options.color) : showPlain(stream, first)

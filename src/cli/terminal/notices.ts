@@ -19,7 +19,10 @@ import { say } from './say.ts'
 /** The plans that people were told about, each with the sentences on devices and folders of this host. */
 const announced = new WeakMap<Plan, Set<string>>()
 
-/** Also says what the plan writes and deletes, or `announcement` instead. `agents`: from the command line. `hostBytes`: memory of the agents' host, if it is known. */
+/**
+ * Prints a plan's notices on standard error, and then what the plan writes and deletes, or `announcement` instead. `agents`: from the
+ * command line. `hostBytes`: memory of the agents' host, if it is known.
+ */
 export function tellNotices(
   { plan, announcement }: { readonly plan: Plan; readonly announcement?: string | undefined },
   agents: number | null,
@@ -31,7 +34,10 @@ export function tellNotices(
   for (const effect of announcement?.split('\n') ?? effects) say(printable(effect))
 }
 
-/** `endpoint`: from the command line. For peers on this host, which have the same environment. */
+/**
+ * Prints a note if the plan's buckets go to a public cloud because nothing names another server. It is for agents on this host, which have
+ * the same environment. `endpoint`: from the command line.
+ */
 export async function tellAws(plan: Plan, endpoint: string | null): Promise<void> {
   const notes = await Promise.all(tenantsOf(plan).map(({ uris, options }) => impliedClouds(uris, endpoint, options)))
   for (const note of new Set(notes.flat())) {
@@ -39,7 +45,7 @@ export async function tellAws(plan: Plan, endpoint: string | null): Promise<void
   }
 }
 
-/** For agents on this host: says what their raw devices contain. If one can't be read, the agents report why. */
+/** Prints what the plan's raw devices contain, for agents on this host. If a device can't be read, the agents report why. */
 export function tellDevices(plan: Plan, agents: readonly string[]): void {
   const uris = new Set(agents.flatMap((agent) => plan.placesFor(agent).flatMap(({ uri }) => devicePath(uri) ?? [])))
   for (const text of new Set([...uris].flatMap((uri) => orElse(() => describeDevice(lookAtDevice(uri)), [])))) {
@@ -48,14 +54,20 @@ export function tellDevices(plan: Plan, agents: readonly string[]): void {
   }
 }
 
-/** For agents on this host. Those on other hosts tell their folders themselves. `allow`: from the command line. */
+/**
+ * Prints the working folder of fio for agents on this host. Agents on other hosts report their folders themselves. `allow`: from the
+ * command line.
+ */
 export function tellWorkingFolder(plan: Plan, allow: readonly string[]): void {
   const text = describeFolder(workingFolder({ ...resolveContainment(allow, true), currentFolder: process.cwd() }))
   announced.get(plan)?.add(text)
   say(printable(`${text}.`))
 }
 
-/** The line for what an agent tells about its raw device or its working folder. Null for other posts, if it was said, or if a program runs the plan. */
+/**
+ * Returns the line to print for an agent's post about its raw device or its working folder. Null for other posts, if this host has printed
+ * the same already, or if a program runs the plan.
+ */
 export function deviceLine(plan: Plan, { topic, message }: Post): string | null {
   const news = topic === deviceTopic.name ? deviceTopic.schema.parse(message) : null
   return news !== null && announced.get(plan)?.has(news.text) === false

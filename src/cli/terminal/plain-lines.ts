@@ -26,7 +26,10 @@ const PLAIN_PAUSE_MAX_MS = 600_000
 /** More agents than this share a line. */
 const NAMED_MAX = 3
 
-/** Long stages get fewer lines: one each time that a twentieth more has passed, at least every 10 minutes. */
+/**
+ * Returns the minimum time between two status lines of a stage that has run for `elapsedMs`. Long stages get fewer lines: one each time
+ * that a twentieth more has passed, at least every 10 minutes.
+ */
 export function plainPauseMs(elapsedMs: number): number {
   // Timers come a little early or late.
   return Math.min(PLAIN_PAUSE_MAX_MS, elapsedMs / 20) - PLAIN_INTERVAL_MS / 10
@@ -88,7 +91,7 @@ export function slowIn({ agents, stages, sequence }: PlanView): string[] {
   return slowAgentsNow(agents, stages[sequence - 1]).map(({ name, percent }) => `${name} (-${percent}%)`)
 }
 
-/** Says which stage has started, if another one has. */
+/** Returns the line that says which stage has started between two views; empty if none has. */
 export function plainStart(before: PlanView, after: PlanView): string[] {
   const name = stageName(after, after.sequence)
   if (after.sequence === before.sequence || name === '') return []
@@ -99,23 +102,30 @@ export function plainStart(before: PlanView, after: PlanView): string[] {
   return [`stage ${after.sequence} of ${after.stages.length} (${name}): started${agents}`]
 }
 
-/** Operations that count no bytes, such as those on names and locks, have no throughput. */
+/**
+ * Formats the current IOPS and throughput, or returns only the text `silence` if there is one. Operations that count no bytes, such as
+ * those on names and locks, have no throughput.
+ */
 export function ratesOf({ ops, bytes, opsPerSecond, bytesPerSecond, silence }: Totals): string[] {
   if (silence !== '') return [silence]
   return [`${formatRate(opsPerSecond)} IOPS`, ...(ops > 0 && bytes === 0 ? [] : [`${formatBytes(bytesPerSecond)}/s`])]
 }
 
-/** "whole plan: 7h 58m left, plus cleanup". Empty if that is unknown, or if the stage's own time says the same. */
+/**
+ * Says how long the plan still takes: "whole plan: 7h 58m left, plus cleanup". Empty if that is unknown, or if the stage's own time says
+ * the same.
+ */
 export function planLeftIn({ stages, sequence }: PlanView, { planLeft }: Totals): string {
   const hasMore = stages.slice(sequence).some(({ expectedSeconds }) => expectedSeconds !== null)
   return planLeft === null || !hasMore ? '' : `whole plan: ${printable(describePlanLeft(planLeft))}`
 }
 
-/** One agent has nobody to lead or to wait for. */
+/** Tells whether the run has only one agent, which has nobody to lead or to wait for. */
 export function isAlone({ agents }: PlanView): boolean {
   return agents.length === 1
 }
 
+/** Returns the status text before the first stage: waiting for agents, or restoring the objects for a resume. */
 export function beforeStart({ isResuming }: PlanView): string {
   return isResuming ? 'checking the storage, and restoring the objects that the plan still needs' : 'waiting for agents'
 }

@@ -9,7 +9,10 @@ const CLEAR_LINE = '\r\u001b[K'
 
 type Terminal = Parameters<typeof lookOf>[0] & { write(text: string): unknown }
 
-/** The line is gone when this returns or throws. `work` must not print anything. */
+/**
+ * Runs `work`, and returns its result. On a terminal, one line shows the progress that it reports after its first second. The line is gone
+ * when this returns or throws. `work` must not print anything.
+ */
 export async function withProgress<T>(
   work: (progress: Progress) => Promise<T>,
   stream: Terminal = process.stderr,

@@ -21,7 +21,10 @@ let buried: (() => void) | null = null
 let last: (() => void) | null = null
 let printAbove: ((text: string) => void) | null = null
 
-/** A pipe or a file gets whole lines, so that grep finds each sentence, unless COLUMNS asks for a width. */
+/**
+ * Returns whether text on a stream gets colors, and the width at which it wraps. A pipe or a file gets whole lines (Infinity), so that grep
+ * finds each sentence, unless COLUMNS asks for a width.
+ */
 export function lookOf(stream: Stream): { readonly color: boolean; readonly width: number } {
   const isTerminal = stream.isTTY === true
   const env = variables()
@@ -32,7 +35,7 @@ export function lookOf(stream: Stream): { readonly color: boolean; readonly widt
   }
 }
 
-/** Whether a line can be drawn again in its place. */
+/** Tells whether a stream is a terminal on which a line can be redrawn in place. */
 export function isWatched(stream: Stream): boolean {
   return stream.isTTY === true && variables().TERM !== 'dumb'
 }
@@ -47,7 +50,7 @@ function variables(): Readonly<Record<string, string | undefined>> {
   }
 }
 
-/** Breaks the lines of a text between words. Indented lines stay whole: they are commands to copy, or excerpts of a plan. */
+/** Wraps a text between words, to the width of the stream. Indented lines stay whole: they are commands to copy, or excerpts of a plan. */
 export function fitted(text: string, stream: Stream): string {
   const { width } = lookOf(stream)
   return text
@@ -56,7 +59,7 @@ export function fitted(text: string, stream: Stream): string {
     .join('\n')
 }
 
-/** While a live block is shown, sentences must be printed above it. Null: there is none. */
+/** Redirects `say` to `print`, so that sentences appear above a live block while one is shown. Null restores standard error. */
 export function sayThrough(print: ((text: string) => void) | null): void {
   printAbove = print
 }
@@ -80,7 +83,10 @@ export interface LastLine {
   readonly json: boolean
 }
 
-/** The verdict goes to standard output. If the command fails, it also goes to standard error, unless that is the same place. */
+/**
+ * Prints the last line, with the verdict, on standard output, unless that has a JSON document. If the command fails, the line also goes to
+ * standard error, unless it would then show twice in the same place.
+ */
 export function sayVerdict({ verdict, word, detail, exit, json }: LastLine): void {
   const streams = [
     ...(json ? [] : [process.stdout]),
@@ -95,11 +101,15 @@ export function sayVerdict({ verdict, word, detail, exit, json }: LastLine): voi
   last = () => print(streams.filter((stream) => stream === process.stderr || isOnePlace()))
 }
 
-/** Warnings may follow the verdict, for example while hosts are left. It is the last line all the same. */
+/**
+ * Prints the verdict again if `say` has printed something after it, so that it stays the last line. Warnings may follow it, for example
+ * while the command disconnects from hosts.
+ */
 export function repeatVerdict(): void {
   buried?.()
 }
 
+/** Formats the last line of a command: the verdict in capitals, or `text` in its place, and then `detail`. */
 export function verdictLine(verdict: Verdict, detail: string, color = false, text = inCapitals(verdict)): string {
   const word = paint('bold', paint(COLORS[VERDICTS[verdict].tone], text, color), color)
   return `${word}   ${printable(detail)}`.trimEnd()

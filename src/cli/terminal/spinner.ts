@@ -7,17 +7,20 @@ import { isWatched, say, sayThrough } from './say.ts'
 const FRAMES = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏']
 const FRAME_MS = 200
 
-/** The sign for this moment. */
+/** Returns the spinner's character for the time `now`, in ms. */
 export function spinnerAt(now: number): string {
   return FRAMES[Math.floor(now / FRAME_MS) % FRAMES.length] ?? ''
 }
 
-/** `close` removes the line. */
+/** Shows `text` with a spinner on a terminal, until `close` removes the line. */
 export function showSpinner(stream: TerminalStream, text: string): { close(): void } {
   return spinningBlock(stream, text)
 }
 
-/** Says what `work` waits for. On a terminal, the line goes away afterwards, so that a verdict above it stays the last line. */
+/**
+ * Shows `text` while it waits for `work`, and returns its result. On a terminal, the line has a spinner and goes away afterwards, so that a
+ * verdict above it stays the last line.
+ */
 export async function sayWhile<T>(text: string, work: Promise<T>): Promise<T> {
   if (!isWatched(process.stderr)) {
     say(text)

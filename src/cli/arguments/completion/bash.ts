@@ -4,6 +4,7 @@ import { COMMANDS, type CommandSpec, type FlagSpec } from '../command-table.ts'
 import { setKeysOf } from '../set-keys.ts'
 import { completionFor, quoted } from './words.ts'
 
+/** Returns the completion script for bash. */
 export function bashScript(): string {
   const values = COMMANDS.flatMap((command) =>
     command.flags

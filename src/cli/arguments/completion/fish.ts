@@ -4,6 +4,7 @@ import { COMMANDS, type CommandSpec } from '../command-table.ts'
 import { setKeysOf } from '../set-keys.ts'
 import { completionFor } from './words.ts'
 
+/** Returns the completion script for fish. */
 export function fishScript(): string {
   const commands = COMMANDS.map(
     ({ name, summary }) => `complete -c paceline -n __fish_use_subcommand -a ${name} -d ${inFish(summary)}`,

@@ -4,6 +4,7 @@ import { COMMANDS, type CommandSpec, type FlagSpec } from '../command-table.ts'
 import { setKeysOf } from '../set-keys.ts'
 import { completionFor, quoted } from './words.ts'
 
+/** Returns the completion script for zsh. */
 export function zshScript(): string {
   const commands = COMMANDS.map(({ name, summary }) => `    ${quoted(`${name}:${escaped(summary)}`)}`)
   return `#compdef paceline

@@ -34,7 +34,10 @@ const requestSchema = z.object({
 })
 const answerSchema = z.object({ audited: z.array(auditedSchema), folder: z.string(), isCached: z.boolean() })
 
-/** Reads on the host of the first writer. If that fails, the objects are unchecked. */
+/**
+ * Asks another host to read back and check the objects in these ledgers, and returns its findings. That is the host of the first writer, or
+ * else `hosts.other`. If the request fails, the objects count as unchecked.
+ */
 export async function readOnHost(
   hosts: AuditHosts,
   ledgers: readonly [Ledger, ...Ledger[]],
@@ -50,7 +53,10 @@ export async function readOnHost(
   return { ...found, folder: `${found.folder} on ${target}` }
 }
 
-/** The host's side. Null if this isn't a request. */
+/**
+ * Handles a request of `readOnHost` on the host that it was sent to: checks the objects in its ledgers, and returns the findings. Null if
+ * `request` isn't valid.
+ */
 export function answerAudit(request: unknown, signal: AbortSignal): Read | null {
   const { data } = requestSchema.safeParse(request)
   return data === undefined

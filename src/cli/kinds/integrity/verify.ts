@@ -90,7 +90,7 @@ export interface Verified {
   readonly lines: readonly string[]
 }
 
-/** All that several folders know of one run. Throws PacelineError if they are of different runs. */
+/** Merges what several result folders know of one run. Throws PacelineError if they are of different runs. */
 export function joinRuns(runs: readonly [PastRun, ...PastRun[]]): PastRun {
   const [first] = runs
   const startOf = ({ decisions: [start] }: PastRun): string => `${start?.startAt} ${start?.members}`
@@ -118,7 +118,10 @@ export function hostNamesOf({ decisions, statesOf }: PastRun): Map<string, strin
   return names
 }
 
-/** Throws PacelineError if there is nothing to check, or the storage can't be used at all. */
+/**
+ * Checks that the storage still has the acknowledged writes of a past run's integrity stages, and returns the verdict and the findings.
+ * Throws PacelineError if there is nothing to check, or the storage can't be used at all.
+ */
 export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<Verified> {
   const { dir, iterations, decisions } = run
   const loads = [...Map.groupBy(run.statesOf(ledgerTopic), ({ sequence }) => sequence)].sort(([a], [b]) => a - b)
