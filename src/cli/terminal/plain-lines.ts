@@ -103,8 +103,8 @@ export function plainStart(before: PlanView, after: PlanView): string[] {
 }
 
 /**
- * Formats the current IOPS and throughput, or returns only the text `silence` if there is one. Operations that count no bytes, such as
- * those on names and locks, have no throughput.
+ * Formats the current IOPS and throughput, or says why they are unknown. Operations that count no bytes, such as those on names and locks,
+ * have no throughput.
  */
 export function ratesOf({ ops, bytes, opsPerSecond, bytesPerSecond, silence }: Totals): string[] {
   if (silence !== '') return [silence]

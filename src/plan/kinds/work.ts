@@ -100,8 +100,8 @@ export function setsOf(
 }
 
 /**
- * Returns the object sets and folder trees that a prepare stage with these templates creates on one agent. Unlike `setsOf`, it leaves out
- * duplicate sets.
+ * Returns the object sets and folder trees that a prepare stage with these templates creates on one agent. Unlike `setsOf`, it keeps only
+ * the largest of sets that differ only in their counts.
  */
 export function createdIn(prepares: readonly PrepareTemplate[], place: AgentPlace): ReturnType<typeof setsOf> {
   const { objects, trees } = setsOf(prepares, place)
@@ -246,7 +246,7 @@ export function placesText(all: readonly string[]): string {
   return places.slice(0, PLACES_SHOWN).join(', ') + more
 }
 
-/** Tells whether a URI names real storage. False for a scheme that discards its data, and for a relative path that lacks a target. */
+/** Tells whether a URI names real storage. False for null://, and for a relative path that lacks a target. */
 export function isStored(uri: string): boolean {
   return kindOf(uri) !== 'nothing' && !uri.startsWith(nowhere)
 }

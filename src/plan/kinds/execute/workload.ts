@@ -169,8 +169,8 @@ export function dropsCache({ cache }: WrittenLoad, plan: PlanContext): boolean {
 }
 
 /**
- * Returns `takesLastLook: true` for a stage with commands in `during` or a barrier with `rejoin`; otherwise nothing. Such faults excuse
- * errors that stop again, so the stage has to find out at its end whether they have stopped.
+ * Decides whether a stage repeats failed operations after its load, to see whether they work again. It does if it has commands in `during`
+ * or a barrier with `rejoin`, because such faults only excuse errors that stop. Returns the field to spread into a work.
  */
 export function lastLookOf({ source, path }: Reading, type: string): Pick<ExecuteWork, 'takesLastLook'> {
   const sync = ['distributed', 'barrier_sync']
