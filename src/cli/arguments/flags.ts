@@ -129,7 +129,7 @@ export function optional<T extends z.ZodType>(value: string, type: T, help?: str
 }
 
 /** Marks the type of a row for `SweepableKey`. The field only exists for the compiler. */
-interface Sweepable {
+export interface Sweepable {
   readonly isSweepable?: true
 }
 
