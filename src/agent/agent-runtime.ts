@@ -57,15 +57,16 @@ import { TurnWatch } from './turn-watch.ts'
 export interface AgentRuntimeOptions {
   readonly self: Pick<Member, 'peer' | 'name'>
   readonly runId: string
+  /** The places that this node may use, and whether it may run commands. */
   readonly containment: Containment
-  /** SHA-256 of the plan for which its user has started this node: what it names is allowed. */
+  /** SHA-256 of the plan for which the user has started this node. The places that this plan names are allowed. */
   readonly ownPlan?: string | null
-  /** For S3 targets that name no host; null: from the environment. */
+  /** The endpoint for S3 targets that name no host. Null: take it from the environment. */
   readonly endpoint: string | null
   /** Where this node keeps its result folders. */
   readonly out?: string
   readonly start: StartDecision
-  /** This process has been in the plan before, and was cut off. */
+  /** True if this process has been in the plan before, and was cut off. */
   readonly wasMember?: boolean
   /** Paceline's version on a peer; undefined if unknown. */
   readonly versionOf: (peer: PeerId) => string | undefined
@@ -76,7 +77,10 @@ export interface AgentRuntimeOptions {
   readonly wires?: Wires
 }
 
-/** By name. Names such as `constructor` must not find anything, so it has no prototype. */
+/**
+ * For each agent's name, how often another process has taken it over. Names such as `constructor` must not find anything, so it has no
+ * prototype.
+ */
 type Incarnations = Readonly<Record<string, number>>
 const NONE: Incarnations = Object.create(null)
 
@@ -89,9 +93,9 @@ interface Part {
 }
 
 interface Prepared {
-  /** As all members read it. */
+  /** The plan as all members read it. */
   readonly agreed: Plan
-  /** The same, unless this agent's target is a path without direct I/O. */
+  /** The plan that this agent runs. It is `agreed`, unless this agent's target is a path without direct I/O. */
   readonly plan: Plan
   readonly noDirect: NoDirect | null
   readonly engine: AgentEngine
@@ -101,11 +105,14 @@ interface Prepared {
 /** As launchers make them if the user names none. A date is a user's. */
 const RANDOM_RUN_ID = /^(local-|run-(?!20\d{6}))[0-9a-f]{8}$/
 
+/**
+ * Keeps one plan and its engine on this agent. It arms each stage, and follows the decisions that say which members and steps come next.
+ */
 export class AgentRuntime {
   readonly start: StartDecision
-  /** Name on the roster, which differs from the peer's own if another peer has the same. */
+  /** This agent's name on the roster. It differs from the peer's own name if another peer has the same. */
   readonly agent: string
-  /** This process takes the place of a lost one. */
+  /** True if this process joins a running plan: it replaces a lost process, or was cut off itself. */
   readonly isReturned: boolean
   /** The first stage that this attempt runs. It is 1 unless the plan was resumed. */
   readonly firstSequence: number
@@ -118,7 +125,7 @@ export class AgentRuntime {
   readonly #prepared: Promise<Prepared>
   /** The next stage, armed. If its members or those that finished the last one change, it is armed again. */
   #armed: { readonly sequence: number; readonly members: string; readonly stage: Promise<ArmedStage> } | null = null
-  /** Until the plan is read, there are no steps. */
+  /** Decides which steps and rounds are left out. It knows no steps until the plan is read. */
   #steps = new StepWatch()
   #turns = new TurnWatch()
   /** Members that had not finished a stage when it was released, by its sequence. */
@@ -126,17 +133,17 @@ export class AgentRuntime {
   /** Decisions from before this process was a member; null once it is one. */
   #missed: (StartDecision | ReleaseDecision)[] | null
   #recalled: Promise<void> = Promise.resolve()
-  /** By name: how often it was given to another process, now and when each stage began. */
+  /** For each name, how often it was given to another process. `#incarnationsAt` has the counts at the start of each stage. */
   #incarnations = NONE
   readonly #incarnationsAt = new Map<number, Incarnations>()
   /** Reports of replaced members that no release has repeated yet. */
   #kept: readonly StageReport[] = []
   /** The last make-up that this agent has helped in. It takes the place of its stage. */
   #makeUp: { readonly sequence: number; readonly stage: ArmedStage } | null = null
-  /** None unless the plan was resumed. */
+  /** All attempts of a resumed plan, including this one. Empty unless the plan was resumed. */
   #attempts: readonly Attempt[] = []
   #restoreSteps: RestoreStep[] = []
-  /** The last call of `resumeIn`. */
+  /** The promise of the last call of `resumeIn`. */
   #resumed: Promise<void> = Promise.resolve()
 
   constructor(options: AgentRuntimeOptions) {
@@ -159,6 +166,7 @@ export class AgentRuntime {
     else this.#prepared.catch(() => {})
   }
 
+  /** Parses the plan and creates the engine. Rejects if the plan is invalid, or names a place that this node doesn't allow. */
   async #prepare(): Promise<Prepared> {
     const plan = parsePlan(this.start.spec.yaml, 'the plan')
     this.#steps = new StepWatch(plan)
@@ -220,6 +228,7 @@ export class AgentRuntime {
     return later.map(({ position }) => this.#partIn(plan, position, this.start.members))
   }
 
+  /** Returns, for each earlier attempt, the stages that it had begun when it ended. */
   #interruptionsOf(plan: Plan): Interruption<Part>[] {
     return attemptsBefore(this.start.spec).map((ended, at) => {
       const attempts = this.#attempts.slice(0, at + 1)
@@ -233,9 +242,10 @@ export class AgentRuntime {
   }
 
   /**
-   * Call it when each stage of a resumed plan begins, up to the first one with work. Throws if the plan can't go on, and so does the
-   * next `arm`. As far as the barriers of earlier attempts go, each separates two steps: then all agents check before one deletes, and
-   * all have made room before one writes.
+   * Does the next step of checking and restoring the storage for a resumed plan. Call it when each stage begins, up to the first one with
+   * work. Throws if the plan can't go on, and so does the next `arm`.
+   * As far as the barriers of earlier attempts go, each separates two steps: then all agents check before one deletes, and all have made
+   * room before one writes.
    */
   resumeIn(sequence: number, signal: AbortSignal): Promise<void> {
     const perform = async (): Promise<void> => {
@@ -249,6 +259,7 @@ export class AgentRuntime {
     return this.#resumed
   }
 
+  /** Checks that this version and the storage can continue the plan, and returns the steps that restore the storage. */
   async #checkResumed(signal: AbortSignal): Promise<RestoreStep[]> {
     const { spec, members } = this.start
     checkVersionOfRun(noteOf(spec)?.origin.version)
@@ -277,7 +288,10 @@ export class AgentRuntime {
     else await Promise.allSettled([this.isResumed ? this.#prepared : this.arm(1, this.start.members)])
   }
 
-  /** The first arming starts threads, loads code and probes the storage. The one after the admission is then as quick as on other agents. */
+  /**
+   * Arms a stage for practice, which starts threads, loads code and probes the storage. The arming after the admission is then as quick as
+   * on other agents.
+   */
   async #rehearse(sequence: number): Promise<void> {
     const { plan, engine } = await this.#prepared
     if (sequence > plan.stages.length) return
@@ -285,7 +299,7 @@ export class AgentRuntime {
     await engine.arm(work, context)
   }
 
-  /** Undefined if this version can't read the plan. */
+  /** Returns the outline of the plan for these members, or undefined if this version can't read the plan. */
   async outline(members: readonly { readonly name: string }[]): Promise<Plan['outline'] | undefined> {
     return await this.#prepared.then(({ agreed }) => describedOutline(agreed, members)).catch(() => undefined)
   }
@@ -294,12 +308,15 @@ export class AgentRuntime {
     return await this.#prepared.then(({ plan }) => plan.keptIntervalMs !== undefined).catch(() => false)
   }
 
-  /** Call when the plan starts. `file` gives the path of the operation log, or of a log of fio; null if no results are written here. */
+  /**
+   * Tells the engine where to write its logs. Call it when the plan starts. `file` gives the path of the operation log, or of a log of fio;
+   * null if no results are written here.
+   */
   logOperations(file: (name: string) => Promise<string | null>): void {
     this.#logFile.resolve(file)
   }
 
-  /** Call for each decision, before the next stage runs. */
+  /** Records what a decision says about members, results and the steps to come. Call it for each decision, before the next stage runs. */
   note(decision: Decision): void {
     if (decision.kind === 'start') this.channelEnd.inherit(pastOf(decision.spec).states)
     if (this.firstSequence === 1 || decision.sequence >= this.firstSequence) this.#note(decision)
@@ -324,7 +341,10 @@ export class AgentRuntime {
     this.#releases.note(agreed, decision.members)
   }
 
-  /** See `InventoryOptions.released`. */
+  /**
+   * Returns a released stage for the inventory: undefined if its release isn't known, null if it was left out. See
+   * `InventoryOptions.released`.
+   */
   #released(plan: Plan, sequence: number): ReleasedStage | null | undefined {
     const release = this.#releases.take(sequence)
     if (release === undefined) return undefined
@@ -334,7 +354,7 @@ export class AgentRuntime {
     return { work, context, receipts: release.receipts, late: release.late }
   }
 
-  /** Call for each change of members. */
+  /** Records the processes that have come back, and keeps the reports of those that they replace. Call it for each change of members. */
   noteChange({ returned = [], reports }: ReleaseDecision): void {
     this.channelEnd.admit(returned)
     const next = returned.map(({ name }) => [name, (this.#incarnations[name] ?? 0) + 1])
@@ -342,7 +362,10 @@ export class AgentRuntime {
     this.#kept = [...this.#kept, ...reports]
   }
 
-  /** Call when this process is admitted. Unless it `mayWork`, the running stage is a past one for its engine. */
+  /**
+   * Tells the engine about the stages that this process has missed. Call it when the process is admitted. Unless it `mayWork`, the running
+   * stage counts as missed too.
+   */
   enter(mayWork: boolean): void {
     const missed = this.#missed ?? []
     const reports = [...missed.flatMap((one) => (one.kind === 'release' ? one.reports : [])), ...this.#kept]
@@ -357,7 +380,10 @@ export class AgentRuntime {
     return this.#steps.reasonToSkip(sequence) ?? this.#turns.reasonToSkip(sequence)
   }
 
-  /** Undefined unless the stage is a step of a search, and the step before it has been decided. */
+  /**
+   * Returns the rate that a search has chosen for this step. Undefined if the stage isn't a step of a search, or the step before it hasn't
+   * been decided.
+   */
   searchedRate(sequence: number): number | undefined {
     return this.#steps.rateOf(sequence) ?? undefined
   }
@@ -386,7 +412,7 @@ export class AgentRuntime {
     return await engine.loadAfterMs(work, context)
   }
 
-  /** With its warm-up. Null if the plan doesn't say. */
+  /** Returns the planned duration of a stage, including its warm-up. Null if the plan doesn't say. */
   async plannedSeconds(sequence: number): Promise<number | null> {
     const prepared = await this.#prepared.catch(() => null)
     return prepared?.plan.stages[sequence - 1]?.expectedSeconds ?? null
@@ -437,7 +463,10 @@ export class AgentRuntime {
     return stage
   }
 
-  /** From now on, `arm` gives this agent's part of the lost shares. `earlier`: what this process has done in the stage so far. */
+  /**
+   * Arms this agent's part of the shares that lost agents have left. From then on, `arm` returns that for the stage. `earlier`: what this
+   * process has done in the stage so far.
+   */
   beginMakeUp({ sequence, members }: RunStage, order: NonNullable<RunStage['makeUp']>, earlier: StageResult): void {
     const { lost } = order
     const finished = this.#kept.filter((one) => one.sequence === sequence && isFinal(one) && one.status === 'ok')
@@ -458,7 +487,7 @@ export class AgentRuntime {
     this.#makeUp = { sequence, stage: continuing(earlier, lost, arming) }
   }
 
-  /** A loss within `rejoin` is a fault that the user has asked for. */
+  /** Makes a stage with `rejoin` treat the restart of an agent as a fault that the user has asked for. */
   #withRestarts(stage: ArmedStage, context: StageContext, { spec: { barrier } }: PlanStage): ArmedStage {
     if (barrier.rejoinMs === undefined) return stage
     const hasFaults = (): boolean =>
@@ -467,7 +496,7 @@ export class AgentRuntime {
     return { run: (options) => stage.run({ hasFaults, ...options }) }
   }
 
-  /** Shares go by position, so an agent that has come back takes its old one. */
+  /** Sorts members as they were at the start of the plan. Shares go by position, so an agent that has come back takes its old share. */
   #inOrder(members: readonly Member[]): Member[] {
     const byName = new Map(members.map((member) => [member.name, member]))
     return this.start.members.flatMap(({ name }) => byName.get(name) ?? [])
@@ -535,7 +564,7 @@ export class AgentRuntime {
     engine.recall(stages)
   }
 
-  /** Throws if the engine doesn't stop cleanly. */
+  /** Stops the engine. Throws if it doesn't stop cleanly. */
   async close(): Promise<void> {
     this.#logFile.resolve(async () => null)
     // If preparing failed, the first stage has reported why.
@@ -544,7 +573,10 @@ export class AgentRuntime {
   }
 }
 
-/** Under some policies, members continue although they were late or their stage failed. One that is back may only have waited. */
+/**
+ * Returns the names of the members that go on without having finished the released stage. Some policies keep members that were late or
+ * failed, and a member that has come back may only have waited.
+ */
 function unfinishedIn({ sequence, members, ready, reports, returned = [] }: ReleaseDecision): string[] {
   const own = reports.filter((report) => report.sequence === sequence && isFinal(report))
   const failed = own.filter(({ status }) => status === 'failed').map(({ name }) => name)

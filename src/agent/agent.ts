@@ -49,10 +49,11 @@ import { OwnStages } from './own-stages.ts'
 export interface AgentOptions {
   readonly mesh: Mesh
   readonly runId: string
+  /** The places that this node may use, and whether it may run commands. */
   readonly containment: Containment
-  /** SHA-256 of the plan for which its user has started this node; null: none. */
+  /** SHA-256 of the plan for which the user has started this node; null if there is none. */
   readonly ownPlan: string | null
-  /** For S3 targets that name no host; null: from the environment. */
+  /** The endpoint for S3 targets that name no host. Null: take it from the environment. */
   readonly endpoint: string | null
   /** Parent of the result folders. */
   readonly out: string
@@ -72,7 +73,7 @@ type Event<T extends Output['type']> = Extract<Output, { type: T }>
 const LEFT = 'this peer left the run'
 
 export interface Agent {
-  /** Call it before the peer leaves a running plan: stops the stage, and gives its report to another member. */
+  /** Stops the stage, and gives its report to another member. Call it before the peer leaves a running plan. */
   handOver(): Promise<void>
   /**
    * Ends the plan for this agent, whose peer has left the run: cancels the stage and completes the results. Resolves to the
@@ -87,7 +88,7 @@ export interface Agent {
   passOn(submission: string, news: CommandNews): void
 }
 
-/** Takes part in every plan whose roster contains this peer, one at a time. */
+/** Makes this peer an agent: it takes part in every plan whose roster contains it, one at a time. */
 export function startAgent(options: AgentOptions): Agent {
   const { mesh } = options
   let proposed: AgentRuntime | null = null
@@ -164,7 +165,7 @@ interface AgentEnd extends Pick<Event<'plan_finished'>, 'status' | 'reason' | 'u
   readonly exit: number
 }
 
-/** One plan on one agent. */
+/** Runs one plan on this agent, from its start until its results are written. */
 class PlanWork {
   readonly agent: string
   readonly planId: string
@@ -177,11 +178,11 @@ class PlanWork {
   readonly #kills: OwnKills
   readonly #recorder = new Recorder<Journal>((what, error) => this.#warn(`Could not write ${what}`, error))
   readonly #opened: Promise<unknown>
-  /** Set if this process asks to be admitted again. Resolves to whether it was. */
+  /** Resolves to whether this process was admitted again. Null unless it asks for that. */
   #return: PromiseWithResolvers<boolean> | null = null
-  /** Set if a later process may take over the result folder. */
+  /** The owner that this process has written into its result folder. Null unless a later process may take the folder over. */
   #owner: Owner | null = null
-  /** Resolves to the exit code. */
+  /** Resolves to the exit code. Null while the plan runs. */
   #finished: Promise<number> | null = null
 
   /** `before`: the last plan of this process. It is the same plan if the process was cut off, and comes back. */
@@ -226,7 +227,7 @@ class PlanWork {
     runtime.logOperations((name) => this.#logFile(name))
   }
 
-  /** Null if results aren't written here. */
+  /** Returns the path for a log in the result folder, or null if results aren't written here. */
   async #logFile(name: string): Promise<string | null> {
     try {
       await this.#opened
@@ -249,6 +250,10 @@ class PlanWork {
     return journal
   }
 
+  /**
+   * In a plan with `rejoin`, marks the result folder as this process's. If the process has come back, it also collects the editions that
+   * its predecessors have left.
+   */
   async #takeOver({ folder }: Journal): Promise<void> {
     const { plan, spec } = this.#start
     if (spec.stages.every(({ barrier }) => barrier.rejoinMs === undefined)) return
@@ -275,6 +280,7 @@ class PlanWork {
     return held !== undefined && rankOf(held.report) > wanted.after ? wholeReport(held, this.#start) : undefined
   }
 
+  /** Applies a decision of this plan, and appends it to the journal. */
   record(decided: Event<'decided'>): void {
     const { decision } = decided
     if (decision.plan.uid !== this.#start.plan.uid) return
@@ -290,12 +296,13 @@ class PlanWork {
     this.exchange.noteChange(change)
   }
 
+  /** Passes a message from another agent to the exchange of editions and to the engine's channel. */
   hear(from: PeerId, document: unknown): void {
     this.exchange.receive(from, document)
     if (this.#finished === null) this.#runtime.channelEnd.receive(from, document)
   }
 
-  /** The plan isn't over for this process before `settleReturn`, although it was excluded. */
+  /** Puts off reporting the end of the plan until `settleReturn`, because this process was excluded and asks to be admitted again. */
   awaitReturn(): void {
     this.#return ??= Promise.withResolvers()
   }
@@ -326,7 +333,10 @@ class PlanWork {
     await this.#end({ status, reason, unilateral, reports, exit: EXIT_OF_STATUS[status] })
   }
 
-  /** Only the first call has an effect. Resolves when the results are written and the engine has stopped. */
+  /**
+   * Ends the plan here, and resolves to the exit code when the results are written and the engine has stopped. Only the first call has an
+   * effect.
+   */
   async #end(end: AgentEnd): Promise<number> {
     this.#finished ??= this.#close(end)
     return await this.#finished
@@ -363,7 +373,7 @@ class PlanWork {
     return exit
   }
 
-  /** Null if there are none, or if the folder now belongs to the process that has replaced this one. */
+  /** Returns this process's journal. Null if there is none, or if the folder belongs to the process that has replaced this one. */
   async #ownResults(): Promise<Journal | null> {
     const { results } = this.#recorder
     if (results === null || this.#owner === null) return results
@@ -375,6 +385,7 @@ class PlanWork {
   }
 }
 
+/** Logs an error as a `node.warning` event, with `what` in front of its message. */
 export function warn({ log }: Required<Observer>, what: string, error: unknown): void {
   const { code, message } = describeFailure(error)
   log({ event: 'node.warning', code, message: `${what}: ${message}` })

@@ -41,6 +41,7 @@ class Line {
   }
 }
 
+/** Carries the posts of the engine's channel between this agent and the other members of one plan. */
 export class ChannelEnd {
   readonly channel: Channel
   /** Gets every state that is news to this agent, including its own. Those that arrive together come in one turn of the event loop. */
@@ -69,7 +70,7 @@ export class ChannelEnd {
     })
   }
 
-  /** From now on, only the process that has come back speaks for its name. */
+  /** Registers the processes of these members. Each replaces the former process of its name, whose posts are then ignored. */
   admit(members: readonly Member[]): void {
     const names = new Set(members.map(({ name }) => name))
     for (const [peer, { name }] of this.#lines) if (names.has(name)) this.#lines.delete(peer)
@@ -96,7 +97,7 @@ export class ChannelEnd {
     }
   }
 
-  /** Call it with all that other agents send (a text) or spread. It only takes posts from members of this plan. */
+  /** Passes a post to the channel if it comes from a member of this plan. Call it with all that other agents send (a text) or spread. */
   receive(from: PeerId, data: unknown): void {
     const line = this.#lines.get(from)
     const envelope = envelopeSchema.safeParse(typeof data === 'string' ? jsonIn(data) : data).data
@@ -108,7 +109,7 @@ export class ChannelEnd {
     this.channel.receive(topic, post.message, line.name)
   }
 
-  /** For the states that an earlier attempt has left. */
+  /** Passes the states that an earlier attempt has left to the channel. */
   inherit(states: readonly Post[]): void {
     for (const post of states) {
       const topic = topicOf(post)
@@ -116,6 +117,7 @@ export class ChannelEnd {
     }
   }
 
+  /** Gives the waiting states to `onPost`, and keeps the final reports of a release as the channel's last results. */
   note(decision: Decision): void {
     this.#passOn()
     this.#reports = decision.kind === 'release' ? decision.reports.filter(isFinal).map(({ payload }) => payload) : []

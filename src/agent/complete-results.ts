@@ -23,7 +23,10 @@ export interface Ending {
   readonly onFailure: (error: unknown) => void
 }
 
-/** If writing fails, the run is unfinished at best, whatever the stages measured. */
+/**
+ * Ends an agent's journal, writes the files that `atEnd` asks for, and returns the verdict (`passed` if `atEnd` is `nothing`). If writing
+ * fails, it calls `onFailure`, and the run is unfinished at best, whatever the stages measured.
+ */
 export async function completeResults(results: Journal, ending: Ending): Promise<Verdict> {
   const { end, undelivered, agent, atEnd, onFailure } = ending
   const { dir } = results.folder

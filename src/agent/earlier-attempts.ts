@@ -20,7 +20,10 @@ function putsUnsyncedFiles(work: StageWork): boolean {
   return ops.some(({ op, syncs, uris }) => op === 'put' && !syncs && !uris.every(isRemote))
 }
 
-/** All attempts with the present one; none unless the plan was resumed. `works`: from sequence 1 on. */
+/**
+ * Returns all attempts of a resumed plan, including the present one. Empty unless the plan was resumed. `works`: the work of each stage,
+ * from sequence 1 on.
+ */
 export function attemptsOf({ spec, plan }: StartDecision, works: readonly StageWork[]): Attempt[] {
   const ended = attemptsBefore(spec)
   if (ended.length === 0) return []
@@ -39,7 +42,10 @@ function begunIn({ sequence, interrupted }: EndedAttempt): number[] {
   return Array.from({ length: last - sequence + 1 }, (_, at) => sequence + at)
 }
 
-/** `stageOf` gives null for a sequence that the plan doesn't have, or leaves out. */
+/**
+ * Returns where an earlier attempt of a resumed plan was interrupted: the stages that it had begun, and the next one if it may have gone
+ * on. `stageOf` gives null for a sequence that the plan doesn't have, or leaves out.
+ */
 export function interruptionOf<Stage>(
   ended: EndedAttempt,
   { unsynced }: Attempt,
@@ -55,7 +61,10 @@ export function interruptionOf<Stage>(
   }
 }
 
-/** What the earlier attempts know about an agent's storage. `host`: where it is now. */
+/**
+ * Returns what the earlier attempts of a resumed plan have recorded about an agent's servers, mounts and removals. `host`: where the agent
+ * runs in this attempt.
+ */
 export function formerStorageOf(
   agent: string,
   host: string,
@@ -70,7 +79,10 @@ export function formerStorageOf(
   }
 }
 
-/** The validation for the stages that are left. Only for prepared objects is it known how much of their space is in use already. */
+/**
+ * Narrows a plan's validation to `works`, the stages that are left after a resume. It only checks the space of prepared objects, because
+ * only for those is it known how much is in use already.
+ */
 export function forRest(validation: ValidationWork, works: readonly StageWork[]): ValidationWork {
   const { space } = validation
   const prepares = works.some((work) => effectsOf(work).prepares !== undefined)

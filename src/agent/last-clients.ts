@@ -12,8 +12,10 @@ const LOOK_MS = 50
 const TELL_AFTER_MS = 10_000
 
 /**
- * Resolves when the clients that have followed the plan on this node have disconnected, after a minute, or at `stop`. A sent document
- * shows nothing, because it may still wait in the socket. The mesh lists a client until its last connection ends, however silent it is.
+ * Waits until the clients that have followed the plan on this node have disconnected, for a minute at most, or until `stop`. It returns at
+ * once unless the group has agreed on the plan's end.
+ * A sent document shows nothing, because it may still wait in the socket. The mesh lists a client until its last connection ends, however
+ * silent it is.
  */
 export async function untilClientsLeft(
   mesh: Pick<Mesh, 'peers'>,

@@ -21,7 +21,10 @@ export interface LogOptions {
   readonly color: boolean
 }
 
-/** Writes to standard output, synchronously, so that no line is lost when the process ends. */
+/**
+ * Returns a function that logs a node's events to standard output, as JSON lines or as text. It writes synchronously, so that no line is
+ * lost when the process ends.
+ */
 export function createLog(options: LogOptions): Log {
   return options.form === 'json' ? createJsonLog(options) : createPrettyLog(options)
 }

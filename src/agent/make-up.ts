@@ -10,7 +10,10 @@ import { unlessAborted } from '../shared/system/at-most.ts'
 import { causeOf, withCauses } from '../work/results/causes.ts'
 import type { ArmedStage, RunOptions, StageResult } from '../work/types.ts'
 
-/** `earlier`: all that this process has done in the stage so far. The stage never rejects, because its result must have that work. */
+/**
+ * Returns the stage in which this agent finishes the work of the `lost` agents, and adds it to `earlier`: all that this process has done in
+ * the stage so far. The stage never rejects, because its result must have that work.
+ */
 export function continuing(earlier: StageResult, lost: readonly string[], arming: Promise<ArmedStage>): ArmedStage {
   const before = sumOf(earlier.stats)
   const join = (result: StageResult): StageResult => joinPasses(earlier, withoutFailure(result, lost))
@@ -52,7 +55,10 @@ function withoutFailure(result: StageResult, lost: readonly string[]): StageResu
   return withCauses({ ...rest, status: 'ok', reason: '', code: '' }, [failure])
 }
 
-/** The report after a make-up. Its receipt is still about the agent's own share, and its times stay on the clock of the stage's start. */
+/**
+ * Joins an agent's earlier report of a stage with that of its make-up, in which it has finished the work of lost agents. The receipt is
+ * still about the agent's own share, and the times stay on the clock of the stage's start.
+ */
 export function continuedReport(earlier: ReportContent, { result, outages = [] }: ReportContent): ReportContent {
   const { madeUp: _, ...receipt } = earlier.receipt ?? { isFinished: false }
   const allOutages = [...(earlier.outages ?? []), ...outages]

@@ -17,7 +17,10 @@ type Known = Pick<Mesh, 'peerId' | 'name' | 'peers'> & {
   status(): Pick<ReturnType<Mesh['status']>, 'leaderless' | 'stage'>
 }
 
-/** `http`: address of the live view; null: none. */
+/**
+ * Returns an observer that writes the mesh's events to `log`: peers, leaders, barriers and rejected messages. `http`: address of the live
+ * view; null if there is none.
+ */
 export function meshLog(mesh: Known, log: Log, http: string | null): Observer {
   const logger = new MeshLogger(mesh, log, http)
   return { meshEvent: (event) => logger.take(event) }

@@ -18,6 +18,7 @@ interface Loss {
   readonly wasClosed: boolean
 }
 
+/** Records the times in which this agent was cut off from the other agents. The loss of the leader alone doesn't count. */
 export class Outages {
   readonly #now: () => number
   /** Null while there is a leader. */
@@ -29,7 +30,7 @@ export class Outages {
     this.#now = now
   }
 
-  /** `status`: after the event. */
+  /** Follows the losses and elections of leaders, and records an outage when it ends. `status` gives the state after the event. */
   note(event: MeshEvent, status: () => CoreStatus): void {
     const at = this.#now()
     if (event.type === 'decided') this.#decidedAt = at
@@ -50,12 +51,12 @@ export class Outages {
     return { heardAt, at, leader, wasClosed: !isConnected(status, leader) }
   }
 
-  /** Those that `take` would give now. */
+  /** Returns the outages that `take` would return, but keeps them. */
   soFar(): readonly Outage[] {
     return this.#ended
   }
 
-  /** Those that have ended since the last call. */
+  /** Returns the outages that have ended since the last call. */
   take(): readonly Outage[] {
     const ended = this.#ended
     this.#ended = []

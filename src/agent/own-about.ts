@@ -7,7 +7,10 @@ import { ownVersion, runtimeName } from '../shared/system/version.ts'
 
 let known: About | undefined
 
-/** Read once, because it doesn't change while the process runs. */
+/**
+ * Returns this process's Paceline version and runtime, and its host's name, system, CPUs and memory. They are read once, because they don't
+ * change while the process runs.
+ */
 export function ownAbout(): About {
   known ??= readAbout()
   return known

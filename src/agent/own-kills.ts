@@ -41,6 +41,10 @@ export function victimsOf(kills: readonly Kill[], opening: Opening): (string | u
   return victims
 }
 
+/**
+ * Carries out the `--kill` flags of this node in one plan: it finds the barrier at which a flag ends this agent, and kills the process
+ * there.
+ */
 export class OwnKills {
   readonly #kills: Promise<readonly Kill[]>
   readonly #runtime: AgentRuntime
@@ -56,12 +60,15 @@ export class OwnKills {
     this.#opening = runtime.start
   }
 
-  /** Call it for each decision that starts a stage. */
+  /** Remembers the decision from which the next victims are drawn. Call it for each decision that starts a stage. */
   note(decision: Opening): void {
     this.#opening = decision
   }
 
-  /** For each report, so that results know of a kill that doesn't happen. Undefined if the node has no flag. */
+  /**
+   * Returns this node's kills, or undefined if it has no flag. Each report carries them, so that results know of a kill that doesn't
+   * happen.
+   */
   async asked(): Promise<ReportContent['kills']> {
     const kills = await this.#kills
     return kills.length === 0 ? undefined : kills.map(({ flag, at }) => ({ flag, at }))

@@ -33,7 +33,7 @@ export interface OwnStagesOptions {
   readonly kills: OwnKills
   readonly beforeReady: BeforeReady | undefined
   readonly recorder: Pick<Recorder<Journal>, 'hold' | 'written' | 'write' | 'results'>
-  /** Gets a report that is too large to be sent. */
+  /** Stores a report that is too large to be sent. */
   readonly keepWhole: (sequence: number, report: string) => void
 }
 
@@ -48,6 +48,10 @@ const SYNCS_MS = 5000
 /** An agent that leaves waits this long for its stage to stop. After that, its last edition counts. */
 const STOP_MS = 1000
 
+/**
+ * Runs the stages of one plan on this agent. For each, it publishes the results so far and the final report, arms the next stage, and tells
+ * the barrier that it is ready.
+ */
 export class OwnStages {
   readonly commands: SubmitterCommands
   readonly #options: OwnStagesOptions
@@ -57,7 +61,7 @@ export class OwnStages {
   /** The last progress of the running stage. */
   #progress: StageProgress = NOT_BEGUN
   #running: { readonly sequence: number; readonly cancel: AbortController; readonly done: Promise<void> } | null = null
-  /** The leader is about to abort the plan, and waits for the report of the cancelled stage. */
+  /** True if the leader is about to abort the plan, and waits for the report of the cancelled stage. */
   #isAborting = false
   #isLeaving = false
   /** The last final report, which a make-up adds to. */
@@ -71,6 +75,7 @@ export class OwnStages {
     this.commands = new SubmitterCommands(runtime.channelEnd.channel, runtime.agent)
   }
 
+  /** Begins a released stage, and returns at once. `ended` waits for it. */
   run(event: RunStage): void {
     const cancel = new AbortController()
     this.commands.stageBegins()
@@ -82,6 +87,7 @@ export class OwnStages {
     this.#running?.cancel.abort(new Error(reason))
   }
 
+  /** Cancels the running stage. Unlike after `cancel`, its report still goes to the barrier. */
   stopForAbort(reason: string): void {
     this.#isAborting = true
     this.cancel(reason)
@@ -205,7 +211,7 @@ export class OwnStages {
     }
   }
 
-  /** The returned function adds to a result what the engine doesn't know. */
+  /** Returns a function that makes a report from a result, by adding what the engine doesn't know. */
   async #reporter(
     sequence: number,
     { offsetMs, offsetErrorMs }: Start,
@@ -234,7 +240,10 @@ export class OwnStages {
     }
   }
 
-  /** The submitter's commands may outlast the load by minutes, so the report is published before their outcomes, and again with them. */
+  /**
+   * Publishes and logs the final report. The submitter's commands may outlast the load by minutes, so the report is published before their
+   * outcomes, and again with them.
+   */
   async #finalReport(event: RunStage, report: ReportContent, signal: AbortSignal): Promise<ToldReport> {
     const { sequence } = event
     const first = report.commands === undefined ? await this.#withKills(event, report, signal) : report
@@ -246,12 +255,16 @@ export class OwnStages {
     return this.#publishFinal(event, await this.#withKills(event, { ...report, commands }, signal), signal)
   }
 
-  /** For the last report of a stage. A process that has joined the stage late is spared, because it may replace the one that was killed. */
+  /**
+   * Adds the `--kill` flags that end this agent to the last report of a stage. A process that has joined the stage late is spared, because
+   * it may replace the one that was killed.
+   */
   async #withKills({ sequence, late }: RunStage, report: ReportContent, signal: AbortSignal): Promise<ReportContent> {
     const killedBy = late === undefined ? await this.#options.kills.dueAt(sequence) : []
     return killedBy.length === 0 || signal.aborted ? report : { ...report, killedBy }
   }
 
+  /** Encodes a final report to fit its share of a decision, sends it to the witnesses if the stage has begun, and returns it. */
   #publishFinal({ sequence, members, makeUp }: RunStage, content: ReportContent, signal: AbortSignal): ToldReport {
     const { mesh, exchange } = this.#options
     this.#reported = content
@@ -277,7 +290,10 @@ export class OwnStages {
     return told
   }
 
-  /** A stage that needs a lease hears of it right after `run_stage`, before any of its work. */
+  /**
+   * Renews or ends the engine's lease as the event says. A stage that needs a lease hears of it right after `run_stage`, before any of its
+   * work.
+   */
   noteLease(event: MeshEvent): void {
     if (event.type === 'run_stage') this.#runtime.lease.renew(Number.POSITIVE_INFINITY)
     if (event.type === 'lease') this.#runtime.lease.renew(event.until)
@@ -285,6 +301,7 @@ export class OwnStages {
     if (event.type === 'cancel_stage' && this.#mayHaveLostShare(event.sequence)) this.#runtime.lease.renew(0)
   }
 
+  /** Tells whether other agents may take over this agent's work in a cancelled stage. */
   #mayHaveLostShare(sequence: number): boolean {
     const stage = this.#start.spec.stages[sequence - 1]
     return stage?.isMadeUp === true && stage.barrier.policy !== 'all_or_nothing' && !this.#isAborting
@@ -294,7 +311,10 @@ export class OwnStages {
     this.#outages.note(event, () => this.#options.mesh.status())
   }
 
-  /** For a stage that this process was admitted to, and has no work in. A ready without results starts no time limit for the others. */
+  /**
+   * Reports ready without results, in a stage that this process was admitted to and has no work in. Such a ready starts no time limit for
+   * the other agents.
+   */
   #onlyWait({ plan, sequence, members }: RunStage): void {
     this.#options.mesh.ready(plan, sequence, 'ok', '')
     void this.#armAhead(sequence + 1, members)
@@ -341,6 +361,7 @@ export class OwnStages {
     return this.commands.known(sequence)
   }
 
+  /** Remembers the stage's progress, and passes it to the observers. */
   #tell(sequence: number, { latencies, ...progress }: StageProgress): void {
     this.#progress = { ...progress, latencies }
     this.#options.observers.progress({ uid: this.#start.plan.uid, sequence, progress, latencies })

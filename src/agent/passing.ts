@@ -16,7 +16,10 @@ interface Passing {
   readonly signal: AbortSignal
 }
 
-/** Never rejects. */
+/**
+ * Takes an agent of a resumed plan past a stage that an earlier attempt has finished. It does the next step of checking or restoring the
+ * storage, and reports ready, or failed if that step throws. Never rejects.
+ */
 export async function passBarrier({
   event: { plan, sequence, members },
   runtime,

@@ -7,7 +7,10 @@ import type { ArmedStage, Containment } from '../work/types.ts'
 
 export type NoDirect = { readonly path: string; readonly reason: string }
 
-/** Null if direct I/O is possible in all of the agent's paths. `ms`: how long a mount may take to answer. */
+/**
+ * Returns the first of an agent's target paths that doesn't support direct I/O, with the reason. Null if all support it, or if a mount
+ * doesn't answer within `ms`.
+ */
 export async function findNoDirect(
   plan: Plan,
   agent: string,

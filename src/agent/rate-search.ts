@@ -11,14 +11,17 @@ const BYTES_DIVISOR_MAX = 1000
 /** The last steps only measure the answer again: one for the best rate, and one for the next if that fails. */
 const STEPS_KEPT = 2
 
-/** Of one agent, in the unit of the search. It is rounded like the rates of the steps, so that one of them can reach it. */
+/**
+ * Returns the lowest rate per agent that a rate search may try, in the unit of the search. It is rounded like the rates of the steps, so
+ * that a step can reach it.
+ */
 export function lowestRateOf({ searchFrom = RATE_MIN, searchUnit }: StopRule): number {
   return searchUnit === undefined ? RATE_MIN : Number((searchFrom / BYTES_DIVISOR_MAX).toPrecision(3))
 }
 
 /**
- * The rate of each of these agents in the next step, or why the search is over. `tried`: all steps so far, in order. `left`: how many
- * more may run.
+ * Chooses the rate per agent for the next step of a search for the highest rate within a limit, or says why the search is over. `tried`:
+ * all steps so far, in order. `left`: how many more may run.
  */
 export function searchOn(
   tried: readonly Tried[],

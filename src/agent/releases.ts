@@ -9,6 +9,10 @@ interface Release extends Pick<ReleasedStage, 'receipts' | 'late'> {
   readonly members: readonly Member[]
 }
 
+/**
+ * Keeps what each released barrier says about its stage until the inventory takes it: who began the stage, who was late, and the receipts
+ * for the agents' work.
+ */
 export class Releases {
   readonly #bySequence = new Map<number, Release>()
   #members: readonly Member[]
@@ -17,7 +21,7 @@ export class Releases {
     this.#members = members
   }
 
-  /** `next`: the members of the next stage. */
+  /** Records the release of a stage. `next`: the members of the next stage. */
   note({ sequence, members, ready, reports }: ReleaseDecision, next: readonly Member[] = members): void {
     // A host that is lost may take writes with it that it has reported, so its work counts as unfinished.
     const names = new Set(members.map(({ name }) => name))
@@ -33,7 +37,7 @@ export class Releases {
     this.#members = next
   }
 
-  /** Undefined while the barrier is open. */
+  /** Returns the release of a stage, and forgets it. Undefined while the barrier is open. */
   take(sequence: number): Release | undefined {
     const release = this.#bySequence.get(sequence)
     this.#bySequence.delete(sequence)

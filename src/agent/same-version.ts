@@ -5,7 +5,10 @@ import { failResult } from '../work/results/result.ts'
 import type { ArmedStage } from '../work/types.ts'
 import { ownAbout } from './own-about.ts'
 
-/** `leader`: the agent that started the plan; its version is undefined if it isn't known any more. */
+/**
+ * Wraps a stage so that it fails with OTHER_VERSION if this agent runs another Paceline version than `leader`, the agent that started the
+ * plan. If the leader's version isn't known any more (undefined), the check passes.
+ */
 export function withSameVersion(
   stage: ArmedStage,
   leader: { readonly name: string; readonly version: () => string | undefined },
@@ -22,7 +25,7 @@ export function withSameVersion(
   }
 }
 
-/** `version`: of the earlier attempts of a resumed plan. Throws a PacelineError. */
+/** Throws the PacelineError OTHER_VERSION unless this agent runs `version`, which the earlier attempts of a resumed plan have used. */
 export function checkVersionOfRun(version: string | undefined): void {
   const own = ownAbout().version
   if (version === own) return

@@ -18,7 +18,10 @@ interface Listeners {
   readonly onSample: ((sample: ToldSample) => void) | undefined
 }
 
-/** Never rejects. */
+/**
+ * Runs a released stage from `start`, after arming it if needed, and returns its result. Never rejects: an error or a cancellation gives a
+ * failed result.
+ */
 export async function runFrom(
   start: Start,
   stage: ReleasedStage,

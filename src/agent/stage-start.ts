@@ -45,7 +45,10 @@ export interface ReleasedStage {
   readonly onProgress: (progress: StageProgress) => void
 }
 
-/** Never rejects: a stage that can't be armed, or is cancelled, says so when it runs. */
+/**
+ * Returns when this agent's load of a released stage starts, on its own clock. It waits until shortly before the agreed time, or until all
+ * agents are armed if the stage asks for that. Never rejects: a stage that can't be armed, or is cancelled, says so when it runs.
+ */
 export async function startOf(stage: ReleasedStage): Promise<Start> {
   const { event, runtime } = stage
   if (event.late !== undefined) return await lateStart(stage, event.late.byMs)
@@ -156,12 +159,15 @@ async function untilAllArmed({ event, mesh, signal }: ReleasedStage): Promise<St
   }
 }
 
-/** A stage that was cancelled before its start has no results. */
+/** Tells whether a stage has run for any time. One that was cancelled before its start hasn't, and has no results. */
 export function hasBegun({ startedAt, endedAt }: StageResult): boolean {
   return endedAt > startedAt
 }
 
-/** True if the engine couldn't take up the stage, and has ended it at its start. The margin only allows for rounding. */
+/**
+ * Tells whether a process that joined a stage late did no work in it, because the engine couldn't take up the stage and ended it at its
+ * start. The margin only allows for rounding.
+ */
 export function hasSatOut({ status, startedAt, endedAt, lateByMs }: StageResult): boolean {
   return status === 'ok' && lateByMs !== undefined && endedAt - startedAt - lateByMs < 0.002
 }

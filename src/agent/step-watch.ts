@@ -29,7 +29,10 @@ import type { ArmedStage } from '../work/types.ts'
 import { lowestRateOf, searchOn } from './rate-search.ts'
 
 interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agents'>, Pick<StageOutline, 'steady'> {
-  /** Equal for all iterations of one curve, of one of its steps, and for the runs or rounds of that step. */
+  /**
+   * A key that all iterations of one curve share. `step` is the same for one of its steps, and `series` for the runs or rounds of that
+   * step.
+   */
   readonly curve: string
   readonly step: string
   readonly series: string
@@ -38,7 +41,7 @@ interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agen
 /** The rate of one agent, and how many have reported. */
 type Rate = StepRate & { readonly agents?: number }
 
-/** `isCutShort`: the process was lost, left or was late, so this is only a part of its work. */
+/** What one process has done in an iteration. `isCutShort`: the process was lost, left or was late, so this is only a part of its work. */
 type ProcessLoad = StepLoad & { readonly name: string; readonly isCutShort: boolean }
 
 /** A run of a step, and how many agents worked when it began. */
@@ -47,6 +50,10 @@ type Run = StepRun & { readonly agents: number }
 /** A round in which no operation ended. It counts, or the rounds around it would look steady. */
 const STANDSTILL: StepRate = { opsPerSecond: 0, p99Ns: Number.POSITIVE_INFINITY }
 
+/**
+ * Reads the agreed results of each iteration, and decides which later steps of a load curve or rounds of a stage are left out, and which
+ * rate a search tries next.
+ */
 export class StepWatch {
   readonly #iterations: readonly Iteration[]
   /** By series: the rates of its iterations. By curve: those of its steps. */
@@ -55,16 +62,17 @@ export class StepWatch {
   readonly #ended = new Map<string, { readonly sequence: number; readonly reason: string }>()
   /** The curves that have had a good step. */
   readonly #carried = new Set<string>()
+  /** The number of members of each iteration, by its sequence. */
   readonly #members = new Map<number, number>()
-  /** By series. */
+  /** The runs of each series so far. */
   readonly #runs = new Map<string, readonly Run[]>()
   /** Names of the agents at the start. Their order says who works if only some do. */
   #order: readonly string[] = []
-  /** Who began the iteration that is running. */
+  /** The members that began the running iteration. */
   #began: StartDecision['members'] = []
-  /** How many begin the next one. */
+  /** The number of members that begin the next iteration. */
   #nextMembers = 0
-  /** For searches. By curve: its steps. By step: its rate, except for the first. */
+  /** The steps that each search has tried, by curve. `#searched` has the rate of each step but the first. */
   readonly #tried = new Map<string, readonly Tried[]>()
   readonly #searched = new Map<string, number>()
 
@@ -82,7 +90,10 @@ export class StepWatch {
     )
   }
 
-  /** Call for the start and for each release, in order. `members`: of the next iteration. */
+  /**
+   * Judges the iteration that a release ends, and remembers the members. Call it for the start and for each release, in order. `members`:
+   * of the next iteration.
+   */
   note(decision: StartDecision | ReleaseDecision, members: StartDecision['members'] = decision.members): void {
     const { sequence } = decision
     this.#nextMembers = members.length
@@ -101,6 +112,10 @@ export class StepWatch {
     this.#began = members
   }
 
+  /**
+   * Applies the rules of a finished iteration: ends its rounds if they are steady, and after the last run of a step ends the curve or
+   * continues the search.
+   */
   #judge(decision: ReleaseDecision, loads: readonly ProcessLoad[]): void {
     const { sequence } = decision
     const iteration = this.#iterations[sequence - 1]
@@ -168,7 +183,7 @@ export class StepWatch {
     }
   }
 
-  /** Call when the last run of a step is decided. Gives the next step its rate, or ends the search. */
+  /** Gives the next step of a search its rate, or ends the search. Call it when the last run of a step is decided. */
   #search(iteration: Iteration, { sequence, members, returned = [] }: ReleaseDecision, runs: readonly Run[]): void {
     const { curve, step, stopWhen } = iteration
     const isWithin = outsideOf(runs, (stopWhen?.p99AboveMs ?? 0) * 1000) === null
@@ -193,23 +208,29 @@ export class StepWatch {
     return isFirst ? stopWhen.searchFrom : (this.#searched.get(step) ?? null)
   }
 
+  /** Appends a rate, unless it is null, to those of a series or a curve, and returns them all. */
   #add(key: string, rate: Rate | null): readonly Rate[] {
     const rates = [...(this.#rates.get(key) ?? []), ...(rate === null ? [] : [rate])]
     this.#rates.set(key, rates)
     return rates
   }
 
-  /** An agent that is late may ask about an iteration that ran before its curve ended. */
+  /**
+   * Returns why an iteration's series or curve ended before it; undefined if neither did. An agent that is late may ask about an iteration
+   * that ran before its curve ended.
+   */
   #endBefore({ sequence, series, curve }: Iteration): string | undefined {
     return [series, curve].map((key) => this.#ended.get(key)).find((end) => end && end.sequence < sequence)?.reason
   }
 
-  /** Call when a stage is armed. If it is armed again, the last call counts. */
+  /** Records how many members an iteration has. Call it when the stage is armed. If it is armed again, the last call counts. */
   noteMembers(sequence: number, count: number): void {
     this.#members.set(sequence, count)
   }
 
-  /** Whether a rule reads what this iteration reaches. */
+  /**
+   * Tells whether a rule (`stop_when` or `until_steady`) reads this iteration's results, so that its curve or its rounds may end after it.
+   */
   mayEndAfter(sequence: number): boolean {
     const { stopWhen = null, steady = null } = this.#iterations[sequence - 1] ?? {}
     return stopWhen !== null || steady !== null
@@ -224,15 +245,17 @@ export class StepWatch {
   }
 }
 
-/** Editions don't carry their load beside the result, because that would double their size. */
+/**
+ * Computes the load of an edition from its result. Editions don't carry their load beside the result, because that would double their size.
+ */
 function loadSoFarIn(payload: string): StepLoad | undefined {
   const result = ifReadable(decodeReport, payload)?.result
   return result && stepLoadOf(result)
 }
 
 /**
- * The latencies of all processes count, as in the results. The rate of one agent leaves out agents that didn't reach the end: if one of
- * three is lost halfway, the storage hasn't become a sixth slower, and the curve must go on.
+ * Returns the mean rate of one agent, with the latencies of all processes, as in the results. The rate leaves out agents that didn't reach
+ * the end: if one of three is lost halfway, the storage hasn't become a sixth slower, and the curve must go on.
  */
 function rateOfAgents(loads: readonly ProcessLoad[]): Rate | null {
   const all = stepRateOf(loads)
@@ -246,14 +269,14 @@ function rateOfAgents(loads: readonly ProcessLoad[]): Rate | null {
   return { ...all, opsPerSecond: ops === 0 ? 0 : ops / seconds / counted.length, agents: counted.length }
 }
 
-/** With `steps: { agents }`, only some members work. */
+/** Returns how many of the members work in an iteration. With `steps: { agents }`, only some do. */
 function workingIn({ agents }: Iteration, members: number): number {
   return Math.min(agents || members, members)
 }
 
 /**
- * Accelerators must be busy in every run, so the lowest share counts. `isTotal`: the number of agents is the setting, so the rate of
- * all of them must grow, not that of each.
+ * Returns the medians of a step's runs. Accelerators must be busy in every run, so their lowest share counts. `isTotal`: the number of
+ * agents is the setting, so the rate of all of them must grow, not that of each.
  */
 function medianRate(runs: readonly Rate[], isTotal: boolean): StepRate {
   const busy = runs.flatMap((run) => run.busy ?? [])

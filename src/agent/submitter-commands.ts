@@ -22,6 +22,7 @@ export interface WaitOptions {
   readonly crowdedMs: number
 }
 
+/** Keeps an agent's news of the commands of `during` that the submitter runs, and lets the agent wait for their outcomes. */
 export class SubmitterCommands {
   readonly #channel: Channel
   readonly #agent: string
@@ -40,7 +41,7 @@ export class SubmitterCommands {
     channel.listen(commandsTopic, (news) => this.#hear(news))
   }
 
-  /** The submitter only talks to the peer that it follows, so that peer tells the other members. */
+  /** Records the submitter's news, and sends it to the other members, because the submitter only talks to the peer that it follows. */
   passOn({ sequence, actions }: CommandNews): void {
     this.#channel.send(commandsTopic, { via: this.#agent, sequence, actions })
     this.#hear({ sequence, actions })
@@ -60,7 +61,10 @@ export class SubmitterCommands {
     this.#news = Promise.withResolvers()
   }
 
-  /** The submitter is silent between stages with commands. If it was gone in an earlier stage, nobody waits for it again. */
+  /**
+   * Restarts the wait for the submitter, which is silent between stages with commands. If it was gone in an earlier stage, nobody waits for
+   * it again.
+   */
   stageBegins(): void {
     if (!this.#isGone) this.#heardAt = now()
   }

@@ -3,6 +3,10 @@
 import { Lease, now, sleep } from '../io/mod.ts'
 import type { ArmedStage } from '../work/types.ts'
 
+/**
+ * Wraps a stage so that it fails if it takes longer than `timeoutMs` (the plan's `timeout_secs`) on this agent; null means no limit. Its
+ * listing counts, but no drop of caches, and no wait for other agents or for a lease.
+ */
 export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null, lease: Lease = new Lease()): ArmedStage {
   if (timeoutMs === null) return stage
   const reason = `took longer than timeout_secs allows, ${timeoutMs / 1000} s`

@@ -6,6 +6,10 @@ import { chooseSuspects, loadIn } from '../results/mod.ts'
 
 type Choice = NonNullable<PlanStage['choice']>
 
+/**
+ * Says which agent works alone in each step of `steps: { agent }`. It chooses suspects and typical agents by the rates in earlier
+ * decisions.
+ */
 export class TurnWatch {
   readonly #stages: Plan['stages']
   /** Sequences of the iterations from which suspects are chosen. */
@@ -20,7 +24,10 @@ export class TurnWatch {
     this.#compared = new Set(stages.flatMap(({ choice }) => choice?.among ?? []))
   }
 
-  /** Call for the start and for each release, in order. */
+  /**
+   * Records the members of the next iteration, and the agents' rates if suspects are chosen from them. Call it for the start and for each
+   * release, in order.
+   */
   note(decision: StartDecision | ReleaseDecision): void {
     const { sequence, members } = decision
     this.#members.set(sequence + 1, members.map(({ name }) => name).sort())
@@ -42,7 +49,10 @@ export class TurnWatch {
     return choice === undefined ? turn : (this.#chosen(choice)?.get(turn ?? '') ?? null)
   }
 
-  /** Undefined if the iteration runs, or if that isn't known yet. */
+  /**
+   * Returns why an iteration is left out: no agent is chosen for it, or its agent isn't in the run. Undefined if it runs, or if that isn't
+   * known yet.
+   */
   reasonToSkip(sequence: number): string | undefined {
     const { choice } = this.#stages[sequence - 1] ?? {}
     const agent = this.agentIn(sequence)

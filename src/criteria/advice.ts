@@ -37,14 +37,20 @@ const OF_STORAGE = [
   'FAILED',
 ]
 
-/** `code`: why the agent's stage failed. `cause`: the error behind that. Empty if there is nothing to add to its message. */
+/**
+ * Returns what the user can do about a failed stage, or an empty text if there is nothing to add to its message. `code`: why the agent's
+ * stage failed. `cause`: the code of the error behind that, such as ENOSPC.
+ */
 export function adviceOnFailure(code: string, cause: string): string {
   if (code === 'TOO_MANY_ERRORS' && (cause === 'ENOENT' || cause === 'NOT_FOUND')) return PREPARE
   const error = OF_STORAGE.includes(code) ? cause : code
   return Object.hasOwn(OF_ERRORS, error) ? (OF_ERRORS[error] ?? '') : ''
 }
 
-/** About the last stage of a plan that didn't complete. `maySetBarrier`: its command takes `--set barrier`. */
+/**
+ * Returns what the user can do about a plan that didn't complete, from the summary of its last stage. Empty if there is no advice.
+ * `maySetBarrier`: the plan's command takes `--set barrier`.
+ */
 export function adviceOnAbort(
   {
     agents,

@@ -10,6 +10,7 @@ const number = z.number()
 /** From the best to the worst. */
 export const verdictSchema = z.enum(['passed', 'doubtful', 'not_met', 'unfinished', 'failed', 'data_lost'])
 
+/** Returns the worst of these verdicts, or `passed` if there are none. */
 export function worstOf(verdicts: readonly Verdict[]): Verdict {
   return verdictSchema.options.findLast((verdict) => verdicts.includes(verdict)) ?? 'passed'
 }

@@ -47,7 +47,7 @@ export const attemptSchema = z.object({
 export type EndedAttempt = z.infer<typeof attemptSchema>
 export type StandingCause = z.infer<typeof standingSchema>
 
-/** Tells an interrupted iteration from its repetition. */
+/** Returns the name for an iteration that was interrupted, to tell it from its repetition after a resume. */
 export function interruptedName(name: string): string {
   return `${name} before the interruption`
 }

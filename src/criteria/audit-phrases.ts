@@ -12,7 +12,10 @@ export type LostWrites = {
 export type Example = Partial<Record<'object' | 'found' | 'writer' | 'acknowledgedAt' | 'acknowledgedBy', string>> &
   Partial<Record<'offset' | 'expected', number>>
 
-/** " (7 writes, acknowledged between … and …)", for a vendor to find them in logs. */
+/**
+ * Says how many writes were lost and when, so that a vendor can find them in logs: " (7 writes, acknowledged between … and …)". Empty if
+ * none were lost.
+ */
 export function describeLostWrites({
   lostWrites = 0,
   lostFrom = null,
@@ -30,6 +33,7 @@ export interface Finding extends Record<'object' | 'detail' | 'writer' | 'acknow
   isTimeExact: boolean
 }
 
+/** Turns an audit's finding about one object into the values of a cause, which `describeExample` puts into words. */
 export function exampleOf(example: Finding): Example {
   const { object, offset, expected, detail: found, writer, acknowledgedAt, isTimeExact } = example
   return {
@@ -42,6 +46,10 @@ export function exampleOf(example: Finding): Example {
   }
 }
 
+/**
+ * Describes an object that an audit found wrong: the offset, the expected version, its writer and time, and what was found. Without a
+ * writer, it only returns the object's name.
+ */
 export function describeExample({
   object = '',
   offset,
@@ -56,6 +64,10 @@ export function describeExample({
   return `${object} at offset ${offset}: expected version ${expected}, written by ${writer} and acknowledged ${time}; found ${found}`
 }
 
+/**
+ * Returns the phrase `example` for an audit's sentence: ", such as " and the description of the object. It is empty if the values name no
+ * object.
+ */
 export function suchAs(values: Example): { example: string } {
   return { example: values.object === undefined ? '' : `, such as ${describeExample(values)}` }
 }

@@ -5,7 +5,7 @@ import type { Column, Row, Table } from './findings.ts'
 
 type Example = Finding & { readonly kind: string }
 
-/** Objects that an audit found wrong or left unchecked, with all that a vendor needs to look for them in logs. */
+/** Returns a table of the objects that an audit found wrong or left unchecked, with all that a vendor needs to look for them in logs. */
 export function examplesTable(examples: readonly Example[]): Table {
   const rows = examples.map(({ kind, object, offset, expected, detail, writer, acknowledgedAt, isTimeExact }): Row => {
     const texts = [object, `${offset}`, `${expected}`, detail, writer, `${isTimeExact ? '' : 'by '}${acknowledgedAt}`]

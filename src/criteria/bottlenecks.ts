@@ -12,6 +12,7 @@ export type LoadName = (typeof LOADS)[number]
 /** The stages of one load, in order: all hosts, each endpoint, each host, the suspects, and all hosts again. */
 export type Pass = 'together' | 'through' | 'alone' | 'again' | 'together-again'
 
+/** Returns the name of a stage in the plan of `paceline diagnose`, such as "large-reads-alone". */
 export function stageOfPass(load: LoadName, pass: Pass): string {
   return `${load}-${pass}`
 }
@@ -26,7 +27,7 @@ export const bottleneckSchema = z.object({
 
 export type Bottleneck = z.infer<typeof bottleneckSchema>
 
-/** Whether it blames its `agents` and `endpoints`. With `unknown`, these are only what to look at next. */
+/** Tells whether a bottleneck blames its `agents` and `endpoints`. With `unknown`, these are only what to look at next. */
 export function isCulprit({ cause }: Pick<Bottleneck, 'cause'>): boolean {
   return cause !== 'shared' && cause !== 'clients' && cause !== 'unknown'
 }

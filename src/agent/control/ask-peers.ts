@@ -22,11 +22,15 @@ export interface PeerRow {
   readonly gone: boolean
 }
 
+/** Returns the other peers that this one knows and that are agents, whether they are connected or not. */
 export function agentsOf(mesh: Pick<Mesh, 'peerId' | 'peers'>): PeerInfo[] {
   return mesh.peers().filter((peer) => peer.role === 'agent' && peer.peerId !== mesh.peerId)
 }
 
-/** Peers that this client has found, and the peers that those know. `onStatus` doesn't wait for silent peers. */
+/**
+ * Asks each agent for its status, and returns one row for each, sorted by name. It asks the agents that this client has found, and the
+ * agents that those know. `onStatus` gets each answer as it arrives, without waiting for silent peers.
+ */
 export async function askPeers(
   mesh: AskedMesh,
   onStatus?: (peer: PeerInfo, status: PeerStatus) => void,
@@ -73,7 +77,10 @@ function withoutFormer(same: readonly PeerRow[]): PeerRow[] {
   return current.length > 0 ? current : same.slice(-1)
 }
 
-/** The first answer that `read` accepts; null if there is none before `signal`. */
+/**
+ * Sends one request to a peer, and returns the first answer that `read` doesn't turn into null. Returns null if the stream ends or `signal`
+ * fires before that. Rejects if the peer can't be reached.
+ */
 export async function askPeer<T>(
   mesh: AskedMesh,
   { peerId, addrs }: Pick<PeerInfo, 'peerId' | 'addrs'>,

@@ -15,7 +15,7 @@ export class Backlog {
     void this.#read(documents)
   }
 
-  /** Undefined at the end of the stream, whatever the reason: the next peer is asked then. */
+  /** Waits for the next document. Returns undefined at the end of the stream, whatever the reason: the next peer is asked then. */
   async next(): Promise<NodeDocument | undefined> {
     while (this.#documents.length === 0 && this.#open) {
       await new Promise<void>((resolve) => {
@@ -62,7 +62,7 @@ function partsOf(raw: unknown, unpacker: Unpacker): unknown[] {
   return 'several' in raw ? [raw.several].flat() : [raw]
 }
 
-/** Throws if nothing arrives for a while: the other side may be stopped or cut off. */
+/** Yields the documents of a channel, and throws if none arrives for `limitMs()`: the other side may be stopped or cut off. */
 export async function* withSilenceLimit(channel: ClientChannel, limitMs: () => number): AsyncGenerator<unknown> {
   const documents = channel.documents[Symbol.asyncIterator]()
   while (true) {

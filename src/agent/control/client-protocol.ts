@@ -58,7 +58,7 @@ const requestSchema = z.discriminatedUnion('type', [
 
 export type ClientRequest = z.infer<typeof requestSchema>
 
-/** Null if the document isn't a request. */
+/** Returns a document from a client as a checked request, or null if it isn't one. */
 export function parseRequest(document: unknown): ClientRequest | null {
   return requestSchema.safeParse(document).data ?? null
 }
@@ -218,7 +218,10 @@ const documentSchema = z.discriminatedUnion('type', [
 
 export type NodeDocument = Readonly<z.infer<typeof documentSchema>>
 
-/** Keeps the queue of a slow reader short: it misses digests, and a state or an agent's progress takes the place of an older one that still waits. */
+/**
+ * Adds a document to `queue`, and keeps the queue of a slow reader short: a long queue takes no digests or `alive` documents, and a state
+ * or an agent's progress replaces an older one that still waits.
+ */
 export function enqueue(queue: NodeDocument[], document: NodeDocument): void {
   const isRepeated = document.type === 'alive' || document.type === 'digest'
   if (isRepeated && queue.filter(({ type }) => type !== 'progress').length >= BACKLOG_MAX) return
@@ -236,7 +239,9 @@ function placeOfOlder(queue: readonly NodeDocument[], document: NodeDocument): n
   return key === null ? -1 : queue.findIndex((one) => one.type === 'post' && stateKeyOf(one.post) === key)
 }
 
-/** Null for a document that this version doesn't know; clients ignore those. */
+/**
+ * Checks a document from a node, and returns it with its type. Returns null if this version doesn't know it; clients ignore such documents.
+ */
 export function parseNodeDocument(document: unknown): NodeDocument | null {
   return documentSchema.safeParse(document).data ?? null
 }

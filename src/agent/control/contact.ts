@@ -11,6 +11,7 @@ import type { NodeDocument } from './client-protocol.ts'
 const GAP_MS = 8000
 const ANSWER_MS = 2000
 
+/** Tracks whether the submitter's news of the plan is current, or may be old after a sleep or a broken connection. */
 export class Contact {
   readonly #mesh: AskedMesh
   #peerId: PeerId | null = null

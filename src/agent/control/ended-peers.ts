@@ -5,6 +5,7 @@ import type { PlanView } from './progress.ts'
 
 const TELL_MS = 3000
 
+/** Tracks the peers that a launcher has started, and tells the other agents when one of them has ended during a plan. */
 export class EndedPeers {
   readonly #mesh: AskedMesh
   /** By agent: the peer ID of the process that the launcher has started. A spare host that takes the name later is another one. */
@@ -18,6 +19,7 @@ export class EndedPeers {
     this.#mesh = mesh
   }
 
+  /** Learns from a view of the plan which peer each agent is, and whether the plan still runs. */
   see({ agents, sequence, stages, end }: Pick<PlanView, 'agents' | 'sequence' | 'stages' | 'end'>): void {
     for (const { name, peer } of agents) {
       if (!this.#seen.has(peer) && !this.#started.has(name)) this.#started.set(name, peer)
@@ -26,7 +28,7 @@ export class EndedPeers {
     this.#isRunning = end === null && sequence <= stages.length
   }
 
-  /** The exit code of this agent's peer has just arrived. */
+  /** Tells the other agents that this agent's peer has ended. Call it as soon as its exit code arrives. */
   async exited(agent: string): Promise<void> {
     const peer = this.#started.get(agent)
     if (peer === undefined) return
@@ -35,13 +37,13 @@ export class EndedPeers {
     await this.#tell(peer)
   }
 
-  /** The launcher has just found this agent's peer at work on its host. */
+  /** Records that the launcher has just found this agent's peer at work on its host. */
   foundWorking(agent: string): void {
     const peer = this.#started.get(agent)
     if (peer !== undefined) this.#ranAt.set(peer, performance.now())
   }
 
-  /** The launcher has found that this agent's peer no longer runs, and has started another one. */
+  /** Tells the other agents that this agent's peer has ended. Call it when the launcher has found it gone, and has started another one. */
   async replaced(agent: string): Promise<void> {
     const peer = this.#started.get(agent)
     this.#started.delete(agent)

@@ -49,6 +49,10 @@ export const agentProgressSchema = z.object({
 })
 export type AgentProgress = z.infer<typeof agentProgressSchema>
 
+/**
+ * Sends a plan's decisions, progress and editions to the clients that follow it on this node. It keeps the decisions of the current and the
+ * last plan for clients that come later.
+ */
 export class PlanFeed {
   readonly #name: string
   readonly #leaderless: () => Leaderless | null
@@ -150,7 +154,7 @@ export class PlanFeed {
     }
   }
 
-  /** Progress of any agent, including this one. */
+  /** Records the progress of any agent, including this one, and sends it to the followers. */
   onProgress(peer: string, { uid, sequence, progress, latencies }: AgentProgress): void {
     this.#progress.set(peer, { uid, sequence, progress })
     for (const follower of this.#followers) {
@@ -158,7 +162,7 @@ export class PlanFeed {
     }
   }
 
-  /** A state on the channel that is news to this node. */
+  /** Records a state on the channel that is news to this node, and sends it to the followers. */
   onPost(plan: PlanRef, post: Post): void {
     if (plan.uid === this.latest?.plan.uid) this.#posts.set(stateKeyOf(post), post)
     this.#tell(plan, { type: 'post', post })

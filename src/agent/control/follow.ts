@@ -25,15 +25,18 @@ export interface FollowOptions {
   readonly patienceMs?: number
   /** Once the plan was accepted, waits for agents until `isUnwanted`, even if all seem to have ended. */
   readonly neverGivesUp?: boolean
-  /** Return once the plan is accepted. */
+  /** Whether to return as soon as the plan is accepted. */
   readonly detach: boolean
   /** Gets each decision once, in order, and other documents as they arrive. Must not throw. */
   readonly onDocument: (document: NodeDocument, from: PeerInfo) => void
-  /** Discard decisions after `sequence`: one peer made them alone. Those of the group follow. */
+  /** Called when the decisions after `sequence` must be discarded, because one peer made them alone. Those of the group follow. */
   readonly onOverruled: (sequence: number) => void
-  /** These peers are connected and may know the plan, but haven't answered for a while. */
+  /** Gets the names of peers that are connected and may know the plan, but haven't answered for a while. */
   readonly onSilent: (names: readonly string[]) => void
-  /** A peer completed the plan alone, and another one is still running it with the group: wait for that one. */
+  /**
+   * Gets the name of a peer that still runs the plan with the group, after another one has completed it alone. The client waits for that
+   * peer.
+   */
   readonly onWaiting: (name: string) => void
   /** Aborts the plan, with the signal's reason. */
   readonly abortPlan: AbortSignal
@@ -46,9 +49,10 @@ export interface FollowOptions {
 export interface FollowedPlan {
   readonly yaml: string
   readonly note?: string
+  /** The number of agents to use in place of the plan's own; null to keep that. */
   readonly agents: number | null
   readonly submission: string
-  /** It was submitted earlier, and is only followed. */
+  /** True if the plan was submitted earlier, and is only followed. */
   readonly isAccepted?: boolean
 }
 
@@ -85,6 +89,10 @@ const OPEN_TIMEOUT_MS = 3000
 const TELL_ALL_AFTER_MS = 500
 const STOPPED_AFTER_MS = 5000
 
+/**
+ * Submits a plan, or joins one that runs, passes its documents to `onDocument`, and returns how it ended. If the followed peer dies or
+ * stops answering, it continues with another one. With `detach`, it returns once the plan is accepted.
+ */
 export async function followPlan(options: FollowOptions): Promise<FollowEnd> {
   return await new PlanFollower(options).run()
 }
@@ -115,11 +123,11 @@ class PlanFollower {
   #isSilenceTold = false
   /** The first member that continued alone, in case no other peer knows more. */
   #kept: { readonly source: Source; readonly since: number } | null = null
-  /** Set while that member is followed: decisions of others don't fit its own. */
+  /** The member that continued alone, while it is followed. The decisions of other peers don't fit its own. */
   #only: Only | null = null
   /** A peer that knows more than that member; follow it next. */
   #overruling: Source | null = null
-  /** After an abort: resolves when all agents have answered it, or have had their time. */
+  /** Resolves when all agents have answered an abort, or have had their time. Null before an abort. */
   #allTold: Promise<unknown> | null = null
 
   constructor(options: FollowOptions) {
@@ -179,6 +187,7 @@ class PlanFollower {
     return this.#quorumLost === null ? { kind: 'lost', silent: this.#silent() } : this.#lostFor(this.#quorumLost)
   }
 
+  /** Sends the abort to every agent that may be alive, and records their answers. */
   async #tellAll(over: AbortSignal): Promise<void> {
     const { mesh, plan, abortPlan } = this.#options
     const request = { type: 'abort', reason: String(abortPlan.reason), submission: plan.submission } as const
@@ -199,7 +208,7 @@ class PlanFollower {
     await Promise.all(this.#mayBeAlive().map(tell))
   }
 
-  /** All agents in reach have stopped without a decision. */
+  /** Tells whether all reachable agents have stopped without a decision. */
   #isStoppedEverywhere(): boolean {
     if (this.#quorumLost === null || !hasStoppedAlone(this.#quorumLost)) return false
     return this.#candidates().every(
@@ -236,8 +245,8 @@ class PlanFollower {
   }
 
   /**
-   * Overloaded peers answer late: the longer the silence, the longer we wait for each of them. On a crowded host, changing to another
-   * peer makes that worse, because all agents then connect to it to send their progress.
+   * Returns how long to wait for a peer. Overloaded peers answer late, so the time grows with the silence. On a crowded host, changing to
+   * another peer makes that worse, because all agents then connect to it to send their progress.
    */
   #patienceMs(atLeast: number): number {
     const silentMs = Math.min(TELL_SILENCE_AFTER_MS, performance.now() - this.#heardAt)
@@ -249,7 +258,10 @@ class PlanFollower {
     return Math.min(SILENT_MAX_MS / 2, this.#options.mesh.crowdedMs?.() ?? 0)
   }
 
-  /** Peers that have gone may have completed the plan without those that were cut off. */
+  /**
+   * Adds the agents whose fate is unknown to the reason of an end. Peers that have gone may have completed the plan without those that were
+   * cut off.
+   */
   #lostFor(end: Finished): Finished {
     if (hasStoppedAlone(end)) return { ...end, reason: `${end.reason}; ${describeStop(this.#peers.mayGoOn())}` }
 
@@ -258,6 +270,7 @@ class PlanFollower {
     return { ...end, reason: `${end.reason}; it is unknown how the plan ended for ${someOf(unheard)}` }
   }
 
+  /** Returns the agents that may still have news of the plan, with the most promising first. */
   #candidates(): PeerInfo[] {
     const isWanted = (peerId: string) => !this.#peers.of(peerId).isDone && (this.#only?.peer ?? peerId) === peerId
     const candidates = this.#mayBeAlive().filter(({ peerId }) => isWanted(peerId))
@@ -267,6 +280,7 @@ class PlanFollower {
     return candidates.sort((a, b) => place(a) - place(b))
   }
 
+  /** Returns the peer to ask next. Null if no retry is due, or if it is time to follow the member that continued alone. */
   #pickPeer(): PeerInfo | null {
     const candidates = this.#candidates()
     const untried = candidates.find(({ peerId }) => this.#peers.of(peerId).retryAt === 0)
@@ -290,7 +304,10 @@ class PlanFollower {
     return source
   }
 
-  /** While a member that continued alone is followed, another peer may return and know more. */
+  /**
+   * Does what `#listen` does. While a member that continued alone is followed, it also looks for a peer that knows more; if one returns, it
+   * goes back to the last common decision and returns null.
+   */
   async #listenUnlessOverruled(source: Source): Promise<FollowEnd | Alone | null> {
     const only = this.#only
     if (only === null) return await this.#listen(source)
@@ -371,7 +388,7 @@ class PlanFollower {
     return { type: 'submit', ...plan, after }
   }
 
-  /** Null if the peer can't be reached. */
+  /** Opens a stream to a peer, and submits or follows the plan on it. Returns null if the peer can't be reached. */
   async #open(peer: PeerInfo, after = this.#after): Promise<Source | null> {
     const { mesh, abortPlan } = this.#options
     let channel: ClientChannel
@@ -394,7 +411,10 @@ class PlanFollower {
     return { peer, backlog: new Backlog(withSilenceLimit(channel, () => this.#patienceMs(SILENCE_MAX_MS))), close }
   }
 
-  /** Null if the peer was lost or doesn't know the plan. */
+  /**
+   * Reads a peer's documents until one of them ends the following, and returns that end. Null if the peer was lost, seems cut off or
+   * doesn't know the plan.
+   */
   async #listen(source: Source): Promise<FollowEnd | Alone | null> {
     const { peer, backlog } = source
     for (let next = await backlog.next(); next !== undefined; next = await backlog.next()) {
@@ -414,7 +434,7 @@ class PlanFollower {
     return null
   }
 
-  /** After a split this peer may be on the smaller side: true if it has no leader, and another one may have one. */
+  /** Tells whether this peer may be on the smaller side of a split: it has no leader, and another peer may have one. */
   #isOnWrongSide(document: NodeDocument, { peerId }: PeerInfo): boolean {
     if (document.type === 'decision') this.#peers.forgetCuts()
     if (document.type !== 'alive' || this.#only !== null) return false
@@ -427,6 +447,7 @@ class PlanFollower {
     return this.#candidates().some((other) => other.connected && this.#isMember(other) && mayLead(other))
   }
 
+  /** Handles one document. Returns 'more' to go on reading, null if the peer doesn't know the plan, and otherwise the end. */
   #take(document: NodeDocument, peer: PeerInfo): FollowEnd | Alone | null | 'more' {
     switch (document.type) {
       case 'no_plan':
@@ -504,12 +525,12 @@ async function firstWord(
   }
 }
 
-/** The group has agreed on this end, so no agent can know of another one. */
+/** Tells whether the group has agreed on this end of a plan, so that no agent can know of another one. */
 export function isDecided({ status, unilateral }: { readonly status: string; readonly unilateral: boolean }): boolean {
   return (status === 'completed' || status === 'aborted') && !unilateral
 }
 
-/** True as soon as an agent is connected, false after `timeoutMs` without one. */
+/** Waits until an agent is connected, and returns true. Returns false if there is none after `timeoutMs`, or when `stop` settles. */
 export async function waitForAgent(mesh: Mesh, timeoutMs: number, stop?: Promise<unknown>): Promise<boolean> {
   const found = () => agentsOf(mesh).some((peer) => peer.connected)
   if (!found()) await nextArrival(mesh, timeoutMs, stop)

@@ -7,37 +7,44 @@ import { endedMembers } from './leaderless.ts'
 import { hasStoppedAlone } from './stop-agents.ts'
 
 class FollowedPeer {
-  /** It has told all that it knows: it has ended, was excluded, or goes on alone. */
+  /** True if the peer has told all that it knows: it has ended, was excluded, or goes on alone. */
   isDone = false
-  /** It has lost the quorum, or has stopped without a decision. */
+  /** True if the peer has lost the quorum, or has stopped without a decision. */
   hasGivenUp = false
-  /** Its last answer was that it doesn't know the plan. */
+  /** True if the peer's last answer was that it doesn't know the plan. */
   isStranger = false
   hasMissedAbort = false
   /** When to ask it again, by `performance.now()`. 0 if it has never failed. */
   retryAt = 0
-  /** Since the last decision, it has been out of reach or long without a leader. After a split, the others may continue. */
+  /**
+   * True if the peer has been unreachable or long without a leader since the last decision. After a split, the other peers may continue.
+   */
   seemsCutOff = false
-  /** `unreported`: it still worked on the running stage after it had lost its leader, so no leader has its report. */
+  /**
+   * Whether the peer has a leader. `unreported`: it still worked on the running stage after it had lost its leader, so no leader has its
+   * report.
+   */
   lead: 'led' | 'leaderless' | 'unreported' = 'led'
 }
 
+/** Keeps what a client has learned about each peer of a plan, and tells which members may still go on with the plan. */
 export class FollowedPeers {
   readonly #peers = new Map<PeerId, FollowedPeer>()
-  /** Of the running stage, as the group has agreed. */
+  /** The sequence of the running stage, as the group has agreed. */
   #sequence = 0
   #members: readonly Member[] = []
   /** Names of the members that a peer without a leader knew to have ended, and of those that have said goodbye, as in a shutdown. */
   #ended: readonly string[] = []
   #left: readonly string[] = []
 
+  /** Returns the record of a peer, which the caller may change. Creates it if the peer is new. */
   of(peerId: PeerId): FollowedPeer {
     const peer = this.#peers.get(peerId) ?? new FollowedPeer()
     this.#peers.set(peerId, peer)
     return peer
   }
 
-  /** Give it each decision only once. */
+  /** Updates the records from a document that the peer `from` has sent. Give it each decision only once. */
   take(document: NodeDocument, from: PeerId): void {
     const peer = this.of(from)
     switch (document.type) {
@@ -68,7 +75,7 @@ export class FollowedPeers {
     }
   }
 
-  /** For a client that asks each peer once, instead of following one. The answers add up. */
+  /** Updates the records from a peer's status, for a client that asks each peer once instead of following one. The answers add up. */
   takeStatus({ members, leaderless }: CoreStatus, from: PeerId): void {
     this.of(from).isDone = true
     this.#members = [...new Map([...this.#members, ...members].map((one) => [one.peer, one])).values()]

@@ -18,6 +18,7 @@ export const gatheringSchema = z.object({
 
 export type Gathering = z.infer<typeof gatheringSchema>
 
+/** Compares the agents that a plan wants with those that are connected, and returns which are present and which are missing. */
 export function gatheringOf(
   { wanted }: Pick<PlanSpec, 'wanted'>,
   mesh: Pick<Mesh, 'peers' | 'networkProblems'>,
@@ -33,7 +34,10 @@ export function gatheringOf(
   return { present, missing, more, problem: `${self?.name} reports: ${problem}` }
 }
 
-/** Null if nothing is in the way: the plan is about to start. `started`: names of all agents, if they are known. */
+/**
+ * Says which agents a plan waits for: "waiting for b (connected: a)", and any network problem. Null if nothing is in the way: the plan is
+ * about to start. `started`: names of all agents, if they are known.
+ */
 export function describeGathering(
   { present, missing, more, problem }: Gathering,
   started: readonly string[] = [],

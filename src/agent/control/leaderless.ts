@@ -5,7 +5,10 @@ import { type Leaderless, someOf } from '../../barrier/mod.ts'
 /** An election takes less than this, so a shorter time without a leader isn't reported. */
 export const LEADERLESS_AFTER_MS = 2000
 
-/** Text after the peer's name: which members it waits for and why, for how long, and what happens then. */
+/**
+ * Describes a peer that has no leader: which members it waits for and why, for how long, and what happens then. The text goes after the
+ * peer's name.
+ */
 export function describeLeaderless(leaderless: Leaderless): string {
   const { members, missing, unheard = [], sinceMs, givesUpInMs, next } = leaderless
   const who = someOf(missing.map(({ name, reason }) => `${name} (${reason})`))

@@ -6,7 +6,7 @@ import { type AskedMesh, askPeer } from './ask-peers.ts'
 /** A cancelled stage ends within a second, and writing results takes less, unless the host is busy. */
 const WRITTEN_MS = 5000
 
-/** Resolves when each connected member of these decisions has written its folder, is gone, or has had its time. */
+/** Waits until each connected member of these decisions has written its result folder or is gone, for 5 s at most. */
 export async function untilWritten(mesh: AskedMesh, submission: string, decisions: readonly Decision[]): Promise<void> {
   const members = new Set(decisions.flatMap((decision) => decision.members.map(({ peer }) => peer)))
   const asked = mesh.peers().filter(({ peerId, connected }) => connected && members.has(peerId))

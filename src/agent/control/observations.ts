@@ -3,7 +3,10 @@
 import type { MeshEvent } from '../../mesh/mod.ts'
 import { type Observation, REASON_MAX } from '../../results/folder/observed.ts'
 
-/** Null for events that are recorded elsewhere or aren't about a peer. */
+/**
+ * Turns an event of the mesh into an observation for the result folder, made by the peer named `by` at the time `at`. Null for events that
+ * are recorded elsewhere or aren't about a peer.
+ */
 export function observationOf(event: MeshEvent, by: string, at: number): Observation | null {
   switch (event.type) {
     case 'leader_elected':

@@ -58,6 +58,7 @@ export interface StageView extends PlannedTime {
   readonly otherWork?: readonly (readonly string[])[]
 }
 
+/** Returns what the progress display needs to know about each iteration of a plan, in the order in which they run. */
 export function stageViews({ stages }: Outline): StageView[] {
   return stages.flatMap((stage) =>
     stage.iterations.map((iteration) => {
@@ -117,7 +118,10 @@ export function newPlanView(runId: string, stages: readonly StageView[], now: nu
   }
 }
 
-/** A start or a release begins the next stage for the members that it names; an abort begins none. */
+/**
+ * Returns the view after a decision. A start or a release begins the next stage for the members that it names. An abort begins none, and
+ * marks the agents that caused it.
+ */
 export function withDecision(view: PlanView, decision: Decision, unilateral: boolean, now: number): PlanView {
   if (decision.kind === 'abort') return withBlame({ ...view, leader: decision.leader }, decision)
   const excluded = decision.kind === 'start' ? [] : decision.excluded
@@ -153,7 +157,10 @@ export function withDecision(view: PlanView, decision: Decision, unilateral: boo
   }
 }
 
-/** Processes that were admitted during the running stage take the places of their names. A make-up drops members. */
+/**
+ * Returns the view after a change of members in the running stage. Admitted processes replace the former ones of their names, and members
+ * that a make-up has dropped become dead or excluded.
+ */
 export function withMembers(view: PlanView, { sequence, members }: Pick<Decision, 'sequence' | 'members'>): PlanView {
   if (sequence !== view.sequence) return view
   const agents = view.agents.map((agent): AgentView => {
@@ -191,7 +198,10 @@ function lossIn({ hasEnded, silentMs }: Loss): Loss {
   return { ...(hasEnded && { hasEnded }), ...(silentMs !== undefined && { silentMs }) }
 }
 
-/** Ignores digests of other stages: they are old, or too early. */
+/**
+ * Returns the view with the agents' states from the leader's digest: working, ready, failed or dead. Ignores digests of other stages: they
+ * are old, or too early.
+ */
 export function withDigest(view: PlanView, digest: ReadinessDigest): PlanView {
   if (digest.sequence !== view.sequence) return view
   const states = new Map<string, AgentState>()
@@ -219,6 +229,10 @@ export function withDigest(view: PlanView, digest: ReadinessDigest): PlanView {
 /** If a load seems this much older than its stage, the start of the stage was heard late, as after `--attach` or a sleep. */
 const HEARD_LATE_MS = 1000
 
+/**
+ * Returns the view with an agent's newest progress report, and with the start of the load that follows from it. Ignores reports of other
+ * stages.
+ */
 export function withProgress(
   view: PlanView,
   peer: string,
@@ -247,10 +261,12 @@ export function withLeader(view: PlanView, leader: string): PlanView {
   return { ...view, leader, leaderless: null }
 }
 
+/** Returns the view with the followed peer's wait for a leader. `leaderless` is null if that peer has a leader. */
 export function withLeaderless(view: PlanView, leaderless: Leaderless | null): PlanView {
   return view.leaderless === null && leaderless === null ? view : { ...view, leaderless }
 }
 
+/** Returns the view of a plan that has ended. `unilateral`: the followed peer has decided that alone, without a quorum. */
 export function withEnd(view: PlanView, status: PlanStatus, reason: string, unilateral: boolean): PlanView {
   // An agent that has stopped alone doesn't continue.
   const hasContinued = view.unilateral || (unilateral && status !== 'aborted')
@@ -262,7 +278,7 @@ export function reportSecondsOf(agents: number): number {
   return Math.max(1, agents / barrierLimits.usualPaceMax)
 }
 
-/** A report of this age no longer says how fast its agent is: 4 s, or 10 s with 1,000 agents. */
+/** Returns the age from which a progress report no longer says how fast its agent is: 4 s, or 10 s with 1,000 agents. */
 export function silentAfterMs(agents: readonly unknown[]): number {
   return 2000 + 2000 * reportSecondsOf(agents.length)
 }
@@ -292,6 +308,10 @@ export interface Totals extends Pick<StageProgress, 'ops' | 'bytes' | 'errors' |
   readonly planLeft: PlanLeft | null
 }
 
+/**
+ * Adds up the progress of all agents in the running stage, and estimates the time left. The rates only include working agents with a recent
+ * report.
+ */
 export function totalsOf(view: PlanView, now: number): Totals {
   const { ops, bytes, errors } = countsOf(view.agents)
   let [opsPerSecond, bytesPerSecond, p99NsMax] = [0, 0, 0]
@@ -397,11 +417,12 @@ function describeUnfinished({ agents }: PlanView, bytesPerSecond: number): strin
   return bytes > bytesPerSecond ? [`${formatBytes(bytes)} in unfinished operations`] : []
 }
 
+/** Returns the names of the agents that are in this state. */
 export function namesIn(view: PlanView, state: AgentState): string[] {
   return view.agents.filter((agent) => agent.state === state).map((agent) => agent.name)
 }
 
-/** "waiting up to 10m for b to come back"; empty if the barrier waits for no lost agent. */
+/** Says which lost agents the barrier waits for: "waiting up to 10m for b to come back". Empty if there are none. */
 export function describeAwaited(agents: readonly Pick<AgentView, 'name' | 'awaitedMs'>[]): string {
   const awaited = agents.filter(({ awaitedMs }) => awaitedMs !== undefined)
   if (awaited.length === 0) return ''
@@ -415,7 +436,10 @@ export function silentIn<Agent extends Pick<AgentView, 'state' | 'silentMs'>>(ag
   return agents.filter(({ state, silentMs }) => silentMs !== undefined && state !== 'dead' && state !== 'excluded')
 }
 
-/** "no answer from b for 12 s; waiting up to 48 s more", with the times of the longest silence. Empty if all answer. */
+/**
+ * Says which agents don't answer the leader: "no answer from b for 12 s; waiting up to 48 s more", with the times of the longest silence.
+ * Empty if all answer.
+ */
 export function describeSilent(agents: readonly AgentView[]): string {
   const silent = silentIn(agents).sort((a, b) => (b.silentMs ?? 0) - (a.silentMs ?? 0))
   const [longest] = silent

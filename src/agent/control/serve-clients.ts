@@ -47,6 +47,10 @@ const START_TIMEOUT_MS = 500
 /** Addresses in a status. */
 const UNREACHED_MAX = 32
 
+/**
+ * Makes this node answer the requests of clients, such as submit, follow, status and abort. It serves 64 clients at once, and refuses more
+ * with BUSY.
+ */
 export function serveClients(options: ServeOptions): void {
   let open = 0
   options.mesh.onClient((channel) => {
@@ -219,6 +223,7 @@ async function abortOwn(
   feed.follow(channel, record, Number.POSITIVE_INFINITY)
 }
 
+/** Returns this node's answer to a status request: its state in the agreement, its peers, its latest plan and its progress. */
 export function peerStatus({ mesh, feed, turnedAway, version, runtime }: ServeOptions): PeerStatus {
   const record = feed.latest
   const own = feed.progressOf(mesh.peerId)

@@ -8,17 +8,22 @@ import type { ClientRequest, NodeDocument } from './client-protocol.ts'
 /** Null: the agent has died, or hasn't answered in time. */
 export type StopAnswer = Extract<NodeDocument, { type: 'finished' | 'no_plan' | 'withdrawn' }> | null
 
+/** Tells whether an agent has aborted the plan by itself, without a decision of the group. */
 export function hasStoppedAlone(end: { readonly status: string; readonly unilateral: boolean }): boolean {
   return end.status === 'aborted' && end.unilateral
 }
 
-/** `goingOn`: the members that aren't known to have stopped or ended. */
+/**
+ * Explains that the agents have stopped without a majority, and how to stop those that may go on. `goingOn`: the members that aren't known
+ * to have stopped or ended.
+ */
 export function describeStop(goingOn: readonly string[]): string {
   const what = `no majority decided within ${barrierLimits.stopAloneMs / 1000} s, so the agents in reach stopped by themselves`
   if (goingOn.length === 0) return what
   return `${what}. ${someOf(goingOn)} may go on: run "paceline abort" on a host that reaches them, or end their processes`
 }
 
+/** Sends an abort to single agents, and waits up to `patienceMs` for each to stop. */
 export class AgentStopper {
   readonly #mesh: AskedMesh
   readonly #request: ClientRequest

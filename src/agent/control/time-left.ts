@@ -27,6 +27,10 @@ const APART_SECONDS = 2
 /** Work that is this far gets an estimate sooner than that. */
 const EARLY_SHARE = 0.05
 
+/**
+ * Returns the readings for the estimate of the time left, updated with a progress report. They stay as they are unless the share that is
+ * done has risen.
+ */
 export function withReading({ seconds, done }: StageProgress, readings: Readings = NONE): Readings {
   if (done === null || done <= readings.last.done) return readings
   const last = { seconds, done }
@@ -34,7 +38,10 @@ export function withReading({ seconds, done }: StageProgress, readings: Readings
   return { older: readings.newer, newer: last, last }
 }
 
-/** Null while unknown, and once the work has stood still for longer than its speed explains. */
+/**
+ * Estimates from an agent's recent speed how many seconds it needs for the rest of its work. Null while unknown, and once the work has
+ * stood still for longer than its speed explains.
+ */
 export function secondsLeftOf(
   progress: StageProgress,
   { older, last }: Readings = withReading(progress),
@@ -67,7 +74,10 @@ export interface PlanLeft {
   readonly untimed: readonly string[]
 }
 
-/** `running`: with the seconds that it still needs. Null if a measurement takes an unknown time, or if no time is known at all. */
+/**
+ * Adds up the time that the running iteration and the later ones need. The `expectedSeconds` of `running` are those that it still needs.
+ * Null if a measurement takes an unknown time, or if no time is known at all.
+ */
 export function planLeftOf(running: PlannedTime, later: readonly PlannedTime[]): PlanLeft | null {
   const all = [running, ...later]
   const { timed = [], untimed = [] } = Object.groupBy(all, (one) =>
@@ -82,7 +92,7 @@ export function planLeftOf(running: PlannedTime, later: readonly PlannedTime[]):
   }
 }
 
-/** "up to 7h 58m left, plus cleanup". */
+/** Formats the time that a plan still needs: "up to 7h 58m left, plus cleanup". */
 export function describePlanLeft({ seconds, isAtMost, untimed }: PlanLeft): string {
   const more = untimed.length === 0 ? '' : `, plus ${listed(untimed, 3)}`
   return `${isAtMost ? 'up to ' : ''}${formatSeconds(seconds)} left${more}`

@@ -19,6 +19,7 @@ const CATCH_UP_MS = 2000
 /** A timer with a longer time fires at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1
 
+/** Tells whether the plan has commands under `during` that name no agent, so that the submitter runs them. */
 export function hasOwnCommands({ stages }: Plan): boolean {
   return stages.some(({ during = [] }) => during.some(({ on }) => on === null))
 }
@@ -57,6 +58,10 @@ function timingNow({ start, ended }: Stage): { start: LoadStart; ended: AbortSig
   return { start: new LoadStart(start.at), ended: ended.signal.aborted ? ended.signal : new AbortController().signal }
 }
 
+/**
+ * Runs the submitter's commands of `during` at their times in each stage, and reports their outcomes to its watchers, which tell the
+ * agents.
+ */
 export class TimedCommands {
   readonly #plan: Plan
   readonly #runId: string
@@ -97,7 +102,10 @@ export class TimedCommands {
     this.#repeating = undefined
   }
 
-  /** A decision ends one stage, and may begin the next. A stage that was decided twice doesn't run its commands again. */
+  /**
+   * Ends the running stage, and schedules the commands of the stage that the decision begins, if any. A stage that was decided twice
+   * doesn't run its commands again.
+   */
   decided(decision: Decision): void {
     const sequence = decision.sequence + 1
     if (sequence <= this.#stage.sequence) return
@@ -138,6 +146,7 @@ export class TimedCommands {
     this.#tell()
   }
 
+  /** Corrects the start and the end of the running load by an agent's progress report. */
   progressed(sequence: number, { seconds, isOver }: Pick<StageProgress, 'seconds' | 'isOver'>): void {
     if (sequence !== this.#stage.sequence || isOver === true) return
     this.#stage.start.progressed(seconds)
@@ -181,7 +190,7 @@ export class TimedCommands {
     }
   }
 
-  /** The agents wait for all outcomes. Once none of them works any more, commands that haven't begun never run. */
+  /** Drops the commands that haven't begun once no agent works on the stage any more, because the agents wait for all outcomes. */
   viewed({ sequence, agents }: Pick<PlanView, 'sequence' | 'agents'>): void {
     if (sequence !== this.#stage.sequence || this.#repeating === undefined) return
     if (agents.every(({ state, progress }) => state !== 'working' || progress?.isOver)) this.#stage.ended.abort()

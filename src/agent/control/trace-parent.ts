@@ -14,12 +14,16 @@ export interface TraceParent {
 /** Version, trace, span, flags. Versions after 00 may have more fields. */
 const FORM = /^(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})(?=-|$)/
 
+/** Returns a new, random ID for the submission of a plan. A valid TRACEPARENT in `env` is appended after an `@`. */
 export function newSubmission(env: NodeJS.ProcessEnv): string {
   const parent = FORM.exec(env.TRACEPARENT?.trim() ?? '')
   return parent === null ? randomUUID() : `${randomUUID()}@${parent[0]}`
 }
 
-/** The submitter's, else that of this node; null if neither has a valid one. */
+/**
+ * Returns the parent span for a plan's trace: the one in the submission's ID, else the one in this node's TRACEPARENT. Null if neither is
+ * valid.
+ */
 export function traceParentOf(submission: string, env: NodeJS.ProcessEnv): TraceParent | null {
   const match = FORM.exec(submission.split('@')[1] ?? env.TRACEPARENT?.trim() ?? '')
   if (match === null) return null

@@ -18,6 +18,7 @@ export const turnedAwaySchema = z.object({
 
 export type TurnedAway = z.infer<typeof turnedAwaySchema>
 
+/** Remembers the processes that this node has refused within the last minute, because of their secret, version or run ID. */
 export class TurnedAwayList {
   readonly #latest = new Map<string, { readonly entry: TurnedAway; readonly at: number }>()
 

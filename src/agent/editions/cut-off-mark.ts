@@ -11,6 +11,10 @@ import type { Mesh } from '../../mesh/mod.ts'
 /** Most elections are over sooner, and touch no file, ms. */
 const ELECTION_MS = 250
 
+/**
+ * Keeps an empty file on this host while this process has no leader in a plan. The file tells a successor that the process was cut off, and
+ * may have worked on.
+ */
 export class CutOffMark {
   /** A former process of this agent has left it. */
   readonly wasLeft: boolean
@@ -24,7 +28,9 @@ export class CutOffMark {
     this.#isSet = wasLeft
   }
 
-  /** Rejects if no mark can be made there. A missing one proves nothing then. */
+  /**
+   * Looks in `folder` for the mark of a former process. Rejects if no mark can be made there, because a missing one proves nothing then.
+   */
   static async open(folder: string, runId: string, agent: string): Promise<CutOffMark> {
     const key = createHash('sha256').update(`${runId}\n${agent}`).digest('hex').slice(0, 32)
     const file = path.join(folder, `cut-off-${key}`)
@@ -33,6 +39,7 @@ export class CutOffMark {
     return new CutOffMark(file, !isNew)
   }
 
+  /** Creates the file whenever the mesh stays without a leader, and removes it when there is a leader again. */
   follow(mesh: Pick<Mesh, 'onEvent' | 'status'>, onError: (error: unknown) => void): void {
     const look = (): void => {
       const { plan, leaderless } = mesh.status()

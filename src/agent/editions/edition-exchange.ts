@@ -32,6 +32,10 @@ export interface ExchangeOptions {
   readonly send: (peer: PeerId, text: string) => void
 }
 
+/**
+ * Sends this process's editions (its results so far) to the peers that keep them in case it dies, and keeps the editions of other agents in
+ * turn. It lasts for one plan.
+ */
 export class EditionExchange {
   readonly editions = new Editions()
   readonly #options: ExchangeOptions
@@ -55,7 +59,10 @@ export class EditionExchange {
     return this.#own.serial + 1
   }
 
-  /** `recent`: the samples that no earlier edition has brought. `pass`: that of a make-up. */
+  /**
+   * Keeps `report` as this process's newest edition, and sends it to its witnesses. `recent`: the samples that no earlier edition has
+   * brought. `pass`: that of a make-up.
+   */
   publish(sequence: number, report: ReportContent, recent: readonly ToldSample[], pass = 0): void {
     if (sequence !== this.#own.sequence)
       this.#own = { sequence, pass, serial: 0, samples: 0, bits: 0, hasToldAll: false }
@@ -96,7 +103,10 @@ export class EditionExchange {
     setTimeout(() => sendTo(receivers.slice(atOnce)), FINAL_AFTER_MS).unref()
   }
 
-  /** Call it with every document that another agent sends. A process can only speak for itself. */
+  /**
+   * Keeps the edition in a document, or notes which samples a witness lacks. Call it with every document that another agent sends. A
+   * process can only send its own editions.
+   */
   receive(from: PeerId, document: unknown): void {
     const message = messageSchema.safeParse(document).data
     const { start, self } = this.#options
@@ -117,19 +127,22 @@ export class EditionExchange {
     }
   }
 
-  /** Call it for the start, each release and an abort. */
+  /** Updates the members, and drops the editions that a decision has settled. Call it for the start, each release and an abort. */
   note(decision: Decision): void {
     this.#admit(decision.members)
     this.editions.settle(decision)
   }
 
-  /** Result folders don't record changes, so they keep the reports of replaced processes as editions until the barrier. */
+  /**
+   * Updates the members, and keeps the reports of replaced processes as editions until the barrier, because result folders don't record
+   * changes.
+   */
   noteChange({ members, reports }: ReleaseDecision): void {
     this.#admit(members)
     for (const report of reports) if (report.peer !== this.#options.self.peer) this.editions.add(report)
   }
 
-  /** `dead`: all members that the leader calls lost now. */
+  /** Stops sending editions to lost members. `dead`: all members that the leader calls lost at present. */
   noteLost(dead: readonly PeerId[]): void {
     this.#lost = new Set(dead)
   }

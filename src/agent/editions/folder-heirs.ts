@@ -10,7 +10,10 @@ import { hasHeir, type Owner, ownersIn } from '../../results/mod.ts'
 
 const LOOK_MS = 500
 
-/** For a process that asks to be admitted. A folder that it can't read proves nothing. */
+/**
+ * Tells the mesh which former processes of this agent have left a result folder under `out`, as evidence that they have ended. Call it in a
+ * process that asks to be admitted. A folder that it can't read proves nothing.
+ */
 export async function notePredecessors(
   { mesh, out }: { readonly mesh: Mesh; readonly out: string },
   { plan }: StartDecision,
@@ -19,7 +22,10 @@ export async function notePredecessors(
   for (const { process } of owners) if (process !== undefined) mesh.noteEvidence?.(process, { kind: 'folder' })
 }
 
-/** Watches until `ended`. Only a process without a leader can be replaced without hearing of it, so others read no file. */
+/**
+ * Calls `stop` if another process takes over the result folder `dir` before `ended` resolves. It only reads files while there is no leader,
+ * because only then can a process be replaced without hearing of it.
+ */
 export async function watchFolder(
   mesh: Mesh,
   dir: string,

@@ -7,6 +7,10 @@ import { endedMembers } from '../control/leaderless.ts'
 /** Under `best_effort`, an agent does without all others once it has had no leader for this long, ms. */
 const ALONE_AFTER_MS = 60_000
 
+/**
+ * Returns a function that tells whether a member is lost, so that a stage needn't wait for it. The leader's word counts. Without a leader,
+ * a member is lost if it is known to have ended, or if this agent is about to go on alone and has waited a minute.
+ */
 export function watchLosses(
   mesh: Pick<Mesh, 'onEvent' | 'status'>,
 ): (member: Pick<Member, 'peer' | 'name'>) => boolean {

@@ -12,8 +12,10 @@ const BYTES_PER_SECOND = 84_000
 const HEAD_BYTES = 700
 
 /**
- * `roster`: the names at the start of the plan. Neighbours in it often share a rack, so the witnesses are a quarter, a half and three
- * quarters of the way round: of 32 agents, number 1 has 9, 17 and 25. If 9 is lost, 10 takes its place.
+ * Returns the agents that keep `agent`'s partial results in case it dies: all others that are present, or three of them in a plan with more
+ * than 12 agents.
+ * `roster`: the names at the start of the plan. Neighbours in it often share a rack, so the three are a quarter, a half and three quarters
+ * of the way round: of 32 agents, number 1 has 9, 17 and 25. If 9 is lost, 10 takes its place.
  */
 export function witnessesOf(agent: string, roster: readonly string[], isPresent: (name: string) => boolean): string[] {
   const at = roster.indexOf(agent)
@@ -30,14 +32,17 @@ export function witnessesOf(agent: string, roster: readonly string[], isPresent:
   return chosen
 }
 
-/** The witnesses at the start of a plan. */
+/** Returns the peers that keep `agent`'s partial results at the start of a plan, when no member is lost yet. */
 export function firstWitnesses(agent: string, members: readonly Member[]): PeerId[] {
   const roster = members.map(({ name }) => name)
   const names = witnessesOf(agent, roster, () => true)
   return members.flatMap(({ name, peer }) => (names.includes(name) ? peer : []))
 }
 
-/** The agent that the submitter follows sends most: its own edition to each witness, and all that it holds to the submitter. */
+/**
+ * Returns how many bytes an edition (an agent's results so far, sent every second) may have in a plan with this many agents. The limit fits
+ * the agent that the submitter follows, which sends most: its own edition to each witness, and all that it holds to the submitter.
+ */
 export function editionShare(agents: number): number {
   const witnesses = agents <= ALL_WITNESS_MAX ? agents - 1 : WITNESSES
   return Math.floor(BYTES_PER_SECOND / (2 * witnesses + 1)) - HEAD_BYTES

@@ -27,6 +27,10 @@ export type Verdict =
   | { readonly kind: 'signed_in'; readonly location: string; readonly cookie: string }
   | { readonly kind: 'refused'; readonly status: 401 | 403; readonly message: string }
 
+/**
+ * Decides whether an HTTP request may read the live pages, by its Host header and its token. A right token in the address leads to a
+ * redirect that sets a cookie.
+ */
 export function judge(visitor: Visitor, gate: Gate): Verdict {
   if (gate.loopback && !isLoopback(hostOf(visitor.host))) {
     const message = 'This page is only available on this host: open it as http://localhost or http://127.0.0.1'
@@ -52,7 +56,7 @@ function signIn(url: URL, token: string, port: number): Verdict {
   return { kind: 'signed_in', location: url.pathname.replace(/^\/+/, '/'), cookie }
 }
 
-/** Names and addresses of this host itself. */
+/** Tells whether a host is `localhost`, `::1` or an address in 127.0.0.0/8. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host)
 }

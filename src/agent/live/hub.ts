@@ -24,6 +24,7 @@ interface Client<K extends string> {
   drainedAt: number
 }
 
+/** Streams the latest document of each kind to browsers, as server-sent events. A slow browser skips documents. */
 export class EventHub<K extends string> {
   readonly #documents: Documents<K>
   readonly #onDefect: (error: unknown) => void
@@ -75,7 +76,7 @@ export class EventHub<K extends string> {
     return null
   }
 
-  /** Call it when there is a newer document of these kinds. */
+  /** Marks these kinds as having a newer document, which the next tick sends. */
   changed(...kinds: K[]): void {
     for (const { stale } of this.#clients) for (const kind of kinds) stale.add(kind)
   }

@@ -17,7 +17,10 @@ export interface LiveOptions {
   readonly version: string
 }
 
-/** `report` is null before the first plan. `now` is null while it doesn't match the latest report. */
+/**
+ * Returns the functions that make the two documents of the live page: `report` has the results so far, and `now` the state of the peers and
+ * the running stage. `report` is null before the first plan. `now` is null while it doesn't match the latest report.
+ */
 export function liveDocuments({ standpoint, watch, runId: run, version }: LiveOptions): Documents<'report' | 'now'> {
   // Kept until its data change, because merging all histograms takes time.
   let report: ReportData | null = null
@@ -44,6 +47,10 @@ export function liveDocuments({ standpoint, watch, runId: run, version }: LiveOp
   }
 }
 
+/**
+ * Returns what the live page shows about the running stage: totals, the state of each agent, and the lines of the charts. Null if no stage
+ * runs.
+ */
 export function planNow(
   { view, changedAt, samples }: Pick<WatchedPlan, 'view' | 'changedAt' | 'samples'>,
   report: Pick<ReportData, 'plan' | 'stages'>,

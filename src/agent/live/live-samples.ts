@@ -50,6 +50,7 @@ interface Arrival {
   readonly loadSeconds: number
 }
 
+/** Turns the agents' progress reports in one stage into time series of rates and latencies, for the charts of the live page. */
 export class StageSamples {
   /** Up to this second, the lines only have averages, because nobody listened. 0 unless the stage was joined late. */
   averagedUntil = 0
@@ -87,7 +88,7 @@ export class StageSamples {
     for (const line of [this.#total, this.#lines?.get(agent)]) line?.add(from, to, counts, latencies)
   }
 
-  /** Null until the agent has been heard for long enough. */
+  /** Returns what an agent has done in the last 4 to 8 s. Null until it has been heard for long enough. */
   recent(agent: string): RecentWork | null {
     const heard = this.#heard.get(agent)
     if (heard === undefined || heard.older === heard.newer) return null
@@ -126,7 +127,10 @@ export class StageSamples {
   }
 }
 
-/** After a change of the followed agent, an older report may come once more. A make-up begins at second 0 too, but with more work. */
+/**
+ * Tells whether a progress report is older than `last`. Such a report may come once more after a change of the followed agent. A make-up
+ * begins at second 0 too, but with more work, so it isn't outdated.
+ */
 export function isOutdated(report: Pick<StageProgress, 'seconds' | 'ops'>, last: typeof report): boolean {
   return report.seconds < last.seconds && report.ops <= last.ops
 }

@@ -45,6 +45,7 @@ const SCRAPE_GAP_MAX_MS = 65_000
 /** A scrape may come this much after its time. */
 const SCRAPE_LATE_MS = 1000
 
+/** Serves the live pages, metrics and status from a command, with the documents of the agent that it follows. */
 export class CommandPages implements Standpoint {
   readonly peerId: string
   readonly #options: CommandPagesOptions
@@ -73,7 +74,7 @@ export class CommandPages implements Standpoint {
     this.#pages = new Pages(server, { ...options, standpoint: this, agents: 'all', scrape })
   }
 
-  /** Each document of the followed agent. */
+  /** Updates the pages with a document of the followed agent. */
   take(document: NodeDocument, from: PeerInfo): void {
     this.#followed = from
     if (['progress', 'digest', 'alive'].includes(document.type)) this.#currentAt ??= performance.now()
@@ -123,7 +124,10 @@ export class CommandPages implements Standpoint {
     if (start !== undefined && this.#outline !== null) watch.outline(start.decision.plan, this.#outline)
   }
 
-  /** Agents may end with their plan, so /status keeps the answer that it gets now, or else an earlier one with this end. */
+  /**
+   * Shows that the plan has ended. Agents may end with their plan, so /status keeps the answer that it gets at this moment, or else an
+   * earlier one with this end.
+   */
   finished({ status, reason, unilateral }: PlanEnd & { readonly status: PlanStatus }): void {
     const [start] = this.#decisions
     if (start === undefined || this.#isOver) return
@@ -189,7 +193,7 @@ export class CommandPages implements Standpoint {
     return this.#isCaughtUp
   }
 
-  /** The first agent stands for the command, so that labels stay the same when another one is followed. */
+  /** Returns the name of the first agent. It stands for the command, so that labels stay the same when another agent is followed. */
   name(): string {
     const agents = this.#pages.watch.shown?.view.agents.map(({ name }) => name) ?? this.#options.names
     return (agents.length > 0 ? agents : this.#met().map(({ name }) => name)).toSorted(compareNames)[0] ?? ''
@@ -199,7 +203,7 @@ export class CommandPages implements Standpoint {
     return this.#followed?.name ?? this.name()
   }
 
-  /** The command has links to only a few agents, so the leader's word says who is there. */
+  /** Returns the agents of the run. The command has links to only a few, so in a plan the leader's word says who is there. */
   peers(): ReturnType<Standpoint['peers']> {
     const met = this.#met()
     const view = this.#pages.watch.shown?.view

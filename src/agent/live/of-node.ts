@@ -23,7 +23,10 @@ export interface NodePages extends Pick<RunWatch, 'outline' | 'undelivered'> {
   close(): void
 }
 
-/** Call it right after creating the mesh, before the first event. */
+/**
+ * Starts serving a node's live pages, metrics and status on `server`, and feeds them with the mesh's events. Call it right after creating
+ * the mesh, before the first event.
+ */
 export function openNodePages(server: HttpServer, { mesh, status, ...options }: NodePagesOptions): NodePages {
   const pages = new Pages(server, { ...options, standpoint: standpointOf(mesh, status) })
   mesh.onEvent((event) => {

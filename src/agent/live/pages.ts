@@ -31,6 +31,7 @@ const NOW_MS = 1000
 /** Waits until the next stage has started, so that making a report doesn't delay it. */
 const REPORT_AFTER_MS = 300
 
+/** Serves the routes of a node or a command on `server`: the live page and its events, the report, metrics, status and health check. */
 export class Pages {
   readonly watch: RunWatch
   readonly metrics: Metrics
@@ -61,13 +62,15 @@ export class Pages {
     server.open(new Map(routes), onDefect)
   }
 
-  /** Anything but progress. */
+  /** Updates the live page and the metrics with any document but progress. */
   take(document: NodeDocument): void {
     this.watch.take(document)
     this.metrics.take(document)
   }
 
-  /** `name`: the peer's own, which counts unless the plan has given it one. */
+  /**
+   * Updates the live page and the metrics with an agent's progress. `name`: the peer's own, which counts unless the plan has given it one.
+   */
   progress(peer: string, name: string | undefined, report: AgentProgress): void {
     this.watch.progress(peer, report)
     const agent = this.watch.plan?.nameOf(peer) ?? name

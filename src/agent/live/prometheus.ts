@@ -59,6 +59,7 @@ const savedSchema = z.object({
   lost: z.array(z.number()),
 })
 
+/** Keeps the counters of a node or a command, and writes the text of /metrics for Prometheus. */
 export class Metrics {
   readonly #options: LiveOptions
   readonly #registry = new prom.Registry<prom.OpenMetricsContentType>()
@@ -130,13 +131,13 @@ export class Metrics {
     if (progress.uid === this.#uid) this.#work.progress(agent, progress, performance.now(), peer)
   }
 
-  /** Null before the first plan. */
+  /** Returns the counters that a command must keep for one that attaches later. Null before the first plan. */
   saved(): z.infer<typeof savedSchema> | null {
     if (this.#uid === '') return null
     return { uid: this.#uid, work: this.#work.saved(), elected: [...this.#elected], lost: [...this.#lost] }
   }
 
-  /** Call it at the start of the plan. It ignores what `saved` hasn't returned for this plan. */
+  /** Takes over the counters that `saved` has returned for this plan, and ignores anything else. Call it at the start of the plan. */
   restore(earlier: unknown): void {
     const saved = savedSchema.safeParse(earlier).data
     if (saved?.uid !== this.#uid) return

@@ -58,7 +58,10 @@ const HEADERS: Readonly<Record<string, string>> = {
   'x-frame-options': 'DENY',
 }
 
-/** Listens. Throws PacelineError HTTP_UNAVAILABLE, HTTP_TOKEN. */
+/**
+ * Starts the read-only web server of the live view. Unless it listens on loopback or has a token file, it generates a token. Throws a
+ * PacelineError: HTTP_UNAVAILABLE if it can't listen, HTTP_TOKEN if the token file can't be used.
+ */
 export async function startHttp({ host, port, tokenFile }: HttpOptions): Promise<HttpServer> {
   const loopback = isLoopback(host)
   const made = loopback || tokenFile !== null ? null : newToken()
@@ -151,7 +154,7 @@ function refusal(status: 401 | 403, message: string): Answer {
   return plain(status, message, status === 401 ? { 'www-authenticate': 'Bearer realm="paceline"' } : {})
 }
 
-/** A line of text. */
+/** Returns an HTTP answer whose body is one line of plain text. */
 export function plain(status: number, message: string, headers: Readonly<Record<string, string>> = {}): Answer {
   return { status, type: 'text/plain; charset=utf-8', body: `${message}\n`, headers }
 }

@@ -9,11 +9,15 @@ import { readText } from '../../shared/system/text-files.ts'
 const CHARS_MIN = 16
 const CHARS_MAX = 512
 
+/** Returns a random access token for the live view. */
 export function newToken(): string {
   return randomBytes(24).toString('base64url')
 }
 
-/** Throws PacelineError HTTP_TOKEN. */
+/**
+ * Reads the access token of the live view from a file. Throws the PacelineError HTTP_TOKEN if the file can't be read, or doesn't hold 16 to
+ * 512 printable ASCII characters without spaces.
+ */
 export async function readToken(file: string): Promise<string> {
   const refuse = (why: string) => inputError('HTTP_TOKEN', `The token in ${file} cannot be used: ${why}`)
   let token: string

@@ -24,6 +24,7 @@ export interface Troubles {
   readonly byName: ReadonlyMap<string, Trouble>
 }
 
+/** Finds the agents that need attention in the running stage: those that are lost, silent, paused, failing or slow. */
 export function troublesOf(view: PlanView, stage: StageView, samples: Samples, now: number): Troubles {
   const working = view.agents.filter(({ state }) => state === 'working')
   const silent = silentOf(view, working, now)

@@ -17,6 +17,10 @@ export interface ShownPlan {
   folder(): ResultFolder
 }
 
+/**
+ * Keeps the running plan or the last one for the live page and the metrics, and calls `onChange` when there is something new for its
+ * report.
+ */
 export class RunWatch {
   /** The plan whose decisions were heard last. */
   plan: WatchedPlan | null = null
@@ -36,7 +40,10 @@ export class RunWatch {
     return this.#concluded ?? this.plan
   }
 
-  /** Must be quick, because other agents may be waiting for this one; reports are made later. */
+  /**
+   * Updates the plan with a document; a start begins a new plan. It must be quick, because other agents may be waiting for this one, so
+   * reports are made later.
+   */
   take(document: NodeDocument): void {
     const at = now()
     if (document.type === 'decision' && document.decision.kind === 'start')
@@ -45,27 +52,27 @@ export class RunWatch {
     if (this.plan?.take(document, at) === true) this.#changed()
   }
 
-  /** Progress of any agent. */
+  /** Records the progress of any agent, if it is about the running stage. */
   progress(peer: string, report: AgentProgress): void {
     if (this.plan?.uid !== report.uid || report.sequence !== this.plan.view.sequence) return
     this.plan.progress(peer, report, now())
   }
 
-  /** Until this is called, only the names of the plan's stages are known. */
+  /** Gives the plan its outline. Until then, only the names of its stages are known. */
   outline({ uid }: PlanRef, outline: Outline): void {
     if (this.plan?.uid !== uid || outline.stages.length === 0) return
     this.plan.describe(outline)
     this.#changed()
   }
 
-  /** Reports of a finished plan that no decision contained. */
+  /** Adds the reports of a finished plan that no decision contained. */
   undelivered({ uid }: PlanRef, reports: readonly StageReport[]): void {
     if (this.plan?.uid !== uid) return
     for (const report of reports) this.plan.addLater((results) => results.addUndelivered(report))
     this.#changed()
   }
 
-  /** A command has written or fetched the results. They may have more than it has heard. */
+  /** Shows the results that a command has written or fetched in place of the watched plan. They may have more than it has heard. */
   conclude(folder: ResultFolder): void {
     const { summary, decisions } = folder
     const uid = this.plan?.uid ?? decisions[0]?.id ?? ''
@@ -79,6 +86,7 @@ export class RunWatch {
   }
 }
 
+/** Keeps one plan's progress, samples and results so far in memory, from the documents that a node or a command hears. */
 export class WatchedPlan implements ShownPlan {
   readonly uid: string
   view: views.PlanView
@@ -141,7 +149,7 @@ export class WatchedPlan implements ShownPlan {
     if (name !== undefined) this.samples.add(name, { ...progress, latencies }, { peer, loadSeconds })
   }
 
-  /** Returns true if the report changes. */
+  /** Updates the plan with a document, and returns true if that changes the report. */
   take(document: NodeDocument, now: number): boolean {
     switch (document.type) {
       case 'decision':

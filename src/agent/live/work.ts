@@ -97,7 +97,7 @@ class Part {
     }
   }
 
-  /** Only progress that says more than the final result stays. */
+  /** Marks the counts as final. Drops the live progress, unless it counted more operations than the final result. */
   finish([ops = 0]: readonly number[]): void {
     this.isFinal = true
     if (ops >= sum([...this.processes.values()], ({ total }) => total[0] ?? 0)) this.processes.clear()
@@ -117,6 +117,10 @@ interface Account {
   readonly parts: Map<number, Part>
 }
 
+/**
+ * Counts each agent's operations, bytes, errors and latencies for Prometheus: first from its progress reports, then from its results. The
+ * counters never decrease.
+ */
 export class WorkTally {
   readonly #accounts = new Map<string, Account>()
   /** Decoding histograms takes time. */
@@ -145,7 +149,7 @@ export class WorkTally {
     )
   }
 
-  /** `result`: of all its processes together. */
+  /** Raises an agent's counters in a stage to its result, which covers all its processes together. */
   result(sequence: number, { agent, result }: Pick<AgentStage, 'agent' | 'result'>): void {
     const part = this.#partOf(agent, sequence)
     if (part === null || this.#counted.has(result)) return
@@ -160,7 +164,10 @@ export class WorkTally {
     if (result.soFar === undefined) part.finish(work)
   }
 
-  /** For the stages whose decisions weren't heard, and reports that no decision contained. */
+  /**
+   * Raises the counters to those of a result folder. That adds the stages whose decisions weren't heard, and reports that no decision
+   * contained.
+   */
   folder({ summary, latencies }: ResultFolder): void {
     const logs = Map.groupBy(latencies, ({ sequence, agent }) => `${sequence} ${agent}`)
 
@@ -188,7 +195,7 @@ export class WorkTally {
     )
   }
 
-  /** Call it before any progress or result of the plan. */
+  /** Takes over the progress that `saved` has returned. Call it before any progress or result of the plan. */
   restore(saved: SavedWork): void {
     for (const { agent, sequence, ...process } of saved) this.#partOf(agent, sequence)?.take(process, null)
   }
@@ -201,7 +208,7 @@ export class WorkTally {
     ])
   }
 
-  /** The chosen agents together, in the last `stages` stages of this plan that had operations. */
+  /** Returns the latency histograms of the chosen agents together, for the last `stages` stages of this plan that had operations. */
   latencies(isChosen: (agent: string) => boolean, stages: number, now: number): StageLatency[] {
     const parts = [...this.#accounts].flatMap(([agent, { parts }]) => (isChosen(agent) ? [...parts] : []))
     const measured = parts.filter(([, { latencies }]) => latencies.size > 0).sort(([a], [b]) => a - b)

@@ -5,7 +5,10 @@
 
 import type { Tracing, TracingOptions } from './types.ts'
 
-/** Loaded only if needed: a node without traces doesn't pay for it. */
+/**
+ * Returns an observer that exports OpenTelemetry traces of this node's plans. If the environment names no OTLP endpoint or turns traces
+ * off, the observer does nothing, and the exporter isn't even loaded.
+ */
 export async function startTracing(options: TracingOptions): Promise<Tracing> {
   if (!isWanted(options.env)) return { close: async () => {} }
   const { openTraces } = await import('./otlp.ts')

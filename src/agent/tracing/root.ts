@@ -8,6 +8,7 @@ import { traceParentOf } from '../control/trace-parent.ts'
 import type { SpanOptions } from './span.ts'
 import type { TracingOptions } from './types.ts'
 
+/** Derives the IDs of a plan's root span, which are the same on every member, and decides which member sends that span. */
 export class RootSpan {
   readonly ids: Pick<SpanOptions, 'traceId' | 'id' | 'parentId'>
   readonly isSampled: boolean

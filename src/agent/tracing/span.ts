@@ -18,6 +18,7 @@ export interface SpanOptions {
 const KIND_INTERNAL = 1
 const STATUS_ERROR = 2
 
+/** Collects the attributes, events and status of one span of a trace. `end` passes it to `done` in the JSON form of OTLP. */
 export class Span {
   readonly #options: SpanOptions
   readonly #events: object[] = []
@@ -67,6 +68,7 @@ export class Span {
 /** In whole microseconds, because a number can't hold today's nanoseconds. */
 const nanoseconds = (ms: number): string => `${Math.round(ms * 1000)}000`
 
+/** Converts attributes to OTLP's list of keys and typed values. */
 export const attributeList = (attributes: Attributes): object[] =>
   Object.entries(attributes).map(([key, value]) => ({ key, value: anyValue(value) }))
 

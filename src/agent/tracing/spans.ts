@@ -23,6 +23,7 @@ interface OpenPlan {
   barrier: { readonly span: Span; readonly sequence: number } | null
 }
 
+/** Makes trace spans from this node's events: one for each plan, stage and wait at a barrier. */
 export class PlanSpans {
   readonly #options: PlanSpansOptions
   #plan: OpenPlan | null = null

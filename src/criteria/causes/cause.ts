@@ -26,7 +26,10 @@ export type CauseMaker<Rows extends CauseRows> = <Code extends keyof Rows & stri
   about?: About,
 ) => Cause
 
-/** Makes `causeOf` for some rows. The compiler refuses other codes, and a cause that lacks a value of its sentence. */
+/**
+ * Returns a `causeOf` function that makes causes (a code with its values) for one table of rows. The compiler refuses other codes, and a
+ * cause that lacks a value of its sentence.
+ */
 export function causeMakerOf<Rows extends CauseRows>(): CauseMaker<Rows> {
   return (code, values, { agents = [], ...about } = {}) => ({
     code,
@@ -45,7 +48,10 @@ export const failure = {
   merge: 'never',
 } as const
 
-/** The starts of rows about these checks, by their result. */
+/**
+ * Returns the fields `checks` and `result` for rows of the table of causes that are about these checks: one set each for held, unchecked
+ * and broken.
+ */
 export function rowsAbout(...checks: readonly string[]) {
   return {
     held: { checks, result: 'held' },
@@ -60,7 +66,10 @@ export interface Sentence {
   readonly advice: string
 }
 
-/** `row`: undefined for a code of a later release. `who`: how to name the agents. */
+/**
+ * Returns the text and the advice of a cause, by filling its values into its row. Without a row, as for a code of a later release, or if
+ * the values don't fit, the text is the code with its values. `who`: how to name the agents.
+ */
 export function sentenceFrom(row: CauseRow | undefined, cause: Cause, who: string): Sentence {
   const { code, values, agents } = cause
   const bare = { text: `${code} ${JSON.stringify(values)}`, advice: '' }
@@ -84,11 +93,15 @@ function followsAgents({ severity, text, merge }: CauseRow): boolean {
   return severity !== undefined && !isTotalOfAll && !namesThem
 }
 
-/** The values, and then their phrases. A phrase that an old folder has among its values stays as it is. */
+/**
+ * Returns a cause's values together with the phrases that its row derives from them. A phrase that an old folder has among its values stays
+ * as it is.
+ */
 export function withPhrases(row: CauseRow | undefined, values: CauseValues): CauseValues {
   return { ...values, ...row?.phrases?.(values as never), ...values }
 }
 
+/** Joins the text of a sentence and its advice, if it has any. */
 export function withAdvice({ text, advice }: Sentence): string {
   return advice === '' ? text : `${text}. ${advice}`
 }

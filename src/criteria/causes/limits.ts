@@ -15,6 +15,7 @@ const curve = rowsAbout('within_limit')
 /** A step of a curve has one or two settings. `part`: only if several parts have the same metrics. */
 type Where = Partial<Record<'setting' | 'step' | 'otherSetting' | 'otherStep' | 'part', string | undefined>>
 
+/** Returns the one or two settings of a load curve's step as values for the sentence of a cause. */
 export function stepValues([first, second]: AnswerPoint['steps']): Where {
   return { setting: first?.setting, step: first?.value, otherSetting: second?.setting, otherStep: second?.value }
 }
@@ -51,17 +52,21 @@ export type LimitValues = Where & {
   missed?: number
 }
 
-/** "get p99 below 10 ms". */
+/** Puts a limit of `expect` into words: "get p99 below 10 ms". */
 export function describeLimit({ metric, op, side, limit, entry, scope }: LimitValues): string {
   const whose = entry !== undefined ? ` for ${entry}` : scope === undefined ? '' : ' on each agent'
   return `${op === undefined ? '' : `${op} `}${metricOf(metric)?.title ?? metric} ${side} ${shown(limit, metric)}${whose}`
 }
 
+/** Returns a limit of `expect` as values for the sentence of a cause, without the value that was reached. */
 export function valuesOfLimit({ metric, op, side, limit, entry, isOfEachAgent }: MetricExpectation): LimitValues {
   return { metric, op: op ?? undefined, side, limit, entry, scope: isOfEachAgent ? 'each_agent' : undefined }
 }
 
-/** "12 ms for syncs at concurrency 4". */
+/**
+ * Says which value was measured for a limit, and where: "12 ms for syncs at concurrency 4". Without a value, it says "not measured" or "no
+ * operations".
+ */
 export function describeReached(values: LimitValues): string {
   const { metric, limit, atLeast, value = atLeast, worstOp, worstAgent, setting, part } = values
   if (value === undefined) return metricOf(metric)?.ofOp === undefined ? 'not measured' : 'no operations'
@@ -81,7 +86,10 @@ function shown(value: number, metric: string): string {
   return withoutZeros(formatValue(value, unit === 'ops/s' && value >= 100 ? 'count' : unit))
 }
 
-/** " (covers outages that fail at least 5 % of the operations)". Empty for most limits. */
+/**
+ * Says which outages the measurement for a limit could have noticed: " (covers outages that fail at least 5 % of the operations)". Empty
+ * for most limits.
+ */
 export function describeCovered({ coveredPercent, leftOut, op = 'operation' }: LimitValues): string {
   if (coveredPercent === undefined || leftOut !== undefined) return ''
   return ` (covers outages that fail ${coveredPercent < 100 ? `at least ${coveredPercent} % of the` : 'all'} ${op}s)`
@@ -98,7 +106,7 @@ const judged = {
 /** Formats 1 and 2 have the limit and the value only as texts. */
 const recorded = { text: '{limit}: {value}' } as const
 
-/** "expected p99 below 10 ms, got 12 ms", from the values of a limit that is met or missed. */
+/** Puts a limit that is met or missed beside the measured value: "expected p99 below 10 ms, got 12 ms". */
 export function describeExpected(values: CauseValues): string {
   // Formats 1 and 2 only have the two texts.
   if (values.metric === undefined) return `expected ${values.limit}, got ${values.value}`
@@ -135,6 +143,9 @@ const ofPart = ({ part }: CurveValues): string => (part === undefined ? '' : `${
 export type Outside = NonNullable<AnswerPoint['outsideBy']>
 type OutsideValues = Omit<Outside, 'why' | 'late'> & { why?: Outside['why'] | undefined; late?: string | undefined }
 
+/**
+ * Turns the reason why a step is outside the limit of its load curve into values for a sentence. The names of late agents become one text.
+ */
 export function outsideValues(outside: Outside | undefined): OutsideValues {
   return { ...outside, late: outside?.late && listed(outside.late) }
 }
