@@ -52,21 +52,28 @@ export const CHECKS = {
   ...KIND_CHECKS,
 } as const satisfies Readonly<Record<string, CheckRule>>
 
+/** Tells whether a check is a limit of `expect`, by its name, which ends in `_above` or `_below`. */
 export function isExpectation({ name }: Pick<Check, 'name'>): boolean {
   return /_(above|below)$/.test(name)
 }
 
-/** Whether the user asked about it: a limit or a promise. The other checks are conditions of a valid measurement. */
+/**
+ * Tells whether a check is about something that the user asked for: a limit or a promise. The other checks are conditions of a valid
+ * measurement.
+ */
 export function isRequirement({ name }: Pick<Check, 'name'>): boolean {
   return ['not_met', 'data_lost'].includes(checkRuleOf(name).broken)
 }
 
-/** A name without a row is a key of `expect`, or as strict as one. */
+/**
+ * Returns the row of the table of checks for a name. A name without a row gets the rule of `expect`: it is a key of `expect`, or as strict
+ * as one.
+ */
 export function checkRuleOf(name: string): CheckRule {
   return Object.hasOwn(CHECKS, name) ? CHECKS[name as keyof typeof CHECKS] : EXPECTATION
 }
 
-/** What a cause means for the verdict. Only the tables decide that. */
+/** Returns the verdict that a cause implies, such as `doubtful` or `not_met`. Only the tables of causes and checks decide that. */
 export function weightOf(cause: Pick<Cause, 'code' | 'check'>): Verdict {
   const result = resultOf(cause)
   if (result === 'held') return 'passed'
@@ -79,12 +86,15 @@ export function causesOfCheck({ name, causes }: Check): Cause[] {
   return causes.map((cause) => ({ ...cause, check: name }))
 }
 
-/** Whether a cause gives its check the result or the verdict. Sentences leave the others out. */
+/** Tells whether a cause gives its check the result or the verdict. The text of the check leaves the other causes out. */
 export function isDeciding(cause: Cause, { result, verdict }: Pick<Check, 'result' | 'verdict'>): boolean {
   return resultOf(cause) === result || (verdict !== 'passed' && weightOf(cause) === verdict)
 }
 
-/** One check for each name that these causes are about. `stage`: null for the whole run. */
+/**
+ * Turns causes into checks: one for each check that they are about, with the result of its worst cause, a verdict and a text. `stage`: null
+ * for the whole run.
+ */
 export function checksFrom(stage: string | null, causes: readonly Cause[]): Check[] {
   const single = causes.flatMap((cause) => checksOf(cause).map((check) => ({ ...cause, check })))
   const byCheck = Map.groupBy(single, ({ check }) => check)
@@ -163,7 +173,9 @@ function joinEqual(causes: readonly Cause[]): Cause[] {
   return joinedOver('iterations', joinedOver('agents', causes))
 }
 
-/** Makes one cause of those that only differ in this list. */
+/**
+ * Merges causes that differ only in their `agents`, or only in their `iterations`, as `list` says. The merged cause has the names of all.
+ */
 export function joinedOver(list: 'agents' | 'iterations', causes: readonly Cause[]): Cause[] {
   const other = list === 'agents' ? 'iterations' : 'agents'
   const groups = Map.groupBy(causes, (cause) => JSON.stringify([cause.code, cause.values, cause[other] ?? []]))

@@ -1,4 +1,7 @@
-/** "gw1:9000" and "gw2:9000", or "/mnt/a" and "/mnt/b": the URIs without their scheme and the folders in which all end. */
+/**
+ * Returns a short name for each URI, without its scheme and the folders in which all end: "gw1:9000" and "gw2:9000", or "/mnt/a" and
+ * "/mnt/b". If two names would be equal, it returns the whole URIs.
+ */
 export function endpointNames(uris: readonly string[]): string[] {
   const all = uris.map((uri) => uri.replace(/^\w+:\/\/|\/+$/g, '').split('/'))
   const [first = []] = all

@@ -162,7 +162,10 @@ export interface MetricOf<Stage> {
   cells?(stage: Stage): Record<string, string>
 }
 
-/** `ofStage` for a value that the stage has only as a whole. */
+/**
+ * Turns `read` into a metric's `ofStage` function, for a value that a stage has only as a whole. That function returns null for a single
+ * operation.
+ */
 export function whole<Stage>(
   read: (stage: Stage) => number | null | undefined,
 ): (stage: Stage, op: string | null) => number | null | undefined {

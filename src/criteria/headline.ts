@@ -17,9 +17,10 @@ interface Measured extends Pick<AnswerPoint, 'metrics' | 'steps'> {
 }
 
 /**
- * The metric of the first expectation; else the kind's own metric; else the latency for one lane or a fixed rate; else the
- * throughput for large operations; else the rate. A curve asks how much load the storage takes, so its lanes and its rate don't
- * count. `main`: the metrics that the stage is judged by.
+ * Chooses the one figure that answers what a stage asks, from the metrics of `point`. Undefined if it has none of the candidates.
+ * It takes the metric of the first expectation; else the kind's own metric; else the latency for one lane or a fixed rate; else the
+ * throughput for large operations; else the rate. A curve asks how much load the storage takes, so its lanes and its rate don't count.
+ * `main`: the metrics that the stage is judged by.
  */
 export function headlineOf(
   point: Measured,
@@ -40,12 +41,12 @@ export function headlineOf(
   return wanted.flatMap(({ metric, op }) => readingIn(point.metrics, metric, op) ?? [])[0]
 }
 
-/** False if the operations of an iteration only look for faults, so that their speed says nothing. */
+/** Tells whether an iteration's speed is a result. It isn't if the operations only look for faults. */
 export function isMeasurement(stage: KindValues): boolean {
   return !FINDINGS.some((kind) => kind.isNoMeasurement?.(stage))
 }
 
-/** In the order of the plan. */
+/** Returns the limit of `expect` that comes first in the plan; undefined if there is none. */
 export function firstExpected(expect: readonly MetricExpectation[]): MetricExpectation | undefined {
   return expect.find(({ isFirst }) => isFirst) ?? expect[0]
 }
@@ -60,7 +61,10 @@ function asksForLatency(results: readonly StageSummary[]): boolean {
   return agents.length > 0 && agents.every(({ lanes, latencyFrom }) => lanes === 1 || latencyFrom === 'intended_start')
 }
 
-/** Whether people ask for the throughput of these iterations, and not for their operations per second. */
+/**
+ * Tells whether the operations of these iterations have a mean size of at least 128 KiB. People then ask for the throughput, and not for
+ * operations per second.
+ */
 export function isLarge(results: readonly Pick<StageSummary, 'ops'>[]): boolean {
   const ops = results.flatMap((one) => one.ops).filter(({ op }) => countsInTotals(op))
   return sum(ops, ({ bytes }) => bytes) / sum(ops, ({ count }) => count) >= LARGE_BYTES

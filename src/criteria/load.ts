@@ -28,18 +28,22 @@ const AXES = [
   'size',
 ]
 
+/**
+ * Returns the rank of a load's setting, such as `concurrency`, as the x axis of a curve. Of two settings that vary, the one with the lower
+ * rank is the axis. Unlisted settings come last.
+ */
 export function axisRank(part: string): number {
   const rank = AXES.indexOf(part.startsWith('env.') ? 'env' : part)
   return rank < 0 ? AXES.length : rank
 }
 
-/** Without the parts that have no value. */
+/** Makes a `Load` from settings: it turns their values into texts, and leaves out those that are null, undefined, false or empty. */
 export function loadFrom(parts: Readonly<Record<string, string | number | boolean | null | undefined>>): Load {
   const given = Object.entries(parts).filter(([, value]) => value != null && value !== false && value !== '')
   return Object.fromEntries(given.map(([part, value]) => [part, String(value)]))
 }
 
-/** The load of several entries. If they differ in a part, it has all their values: "4KiB + 1MiB". */
+/** Merges the loads of several workload entries into one. If they differ in a setting, it has all their values: "4KiB + 1MiB". */
 export function joinedLoads(loads: readonly Load[]): Load {
   const byPart = Map.groupBy(
     loads.flatMap((load) => Object.entries(load)),
@@ -50,6 +54,7 @@ export function joinedLoads(loads: readonly Load[]): Load {
   )
 }
 
+/** Returns a load without the settings that `parts` names. */
 export function withoutParts(load: Load, parts: readonly string[]): Load {
   return Object.fromEntries(Object.entries(load).filter(([part]) => !parts.includes(part)))
 }

@@ -15,6 +15,7 @@ import type { StageSummary } from './summary-schema.ts'
 
 export type Metric = MetricOf<StageSummary>
 
+/** Makes the row of a latency metric, which reads `key` from an operation's figures. `tail`: see `MetricOf.tail`. */
 function latency(title: string, description: string, key: keyof Figures & `${string}Us`, tail: number): Metric {
   return {
     title,
@@ -83,7 +84,7 @@ const COMMON_METRICS = {
   },
 } as const satisfies Readonly<Record<string, Metric>>
 
-/** The pauses and outages of one kind of operation, or with null of all. */
+/** Returns an iteration's pauses and outages: those of the operation `op`, or all of them if it is null. */
 export function interruptionsOf(
   { pauses, partialOutages = [] }: Pick<StageSummary, 'pauses' | 'partialOutages'>,
   op: string | null = null,
@@ -100,7 +101,10 @@ function longestSeconds(spans: readonly { readonly ms: number | null }[]): numbe
   return Math.max(0, ...spans.map(({ ms }) => ms ?? 0)) / 1000
 }
 
-/** Each agent looks for outages of each kind by itself. So the rarest kind decides, on the agent that tries it most. */
+/**
+ * Returns how many percent of the operations an outage must break to be noticed within `limit` seconds. Each agent looks for outages of
+ * each kind by itself. So the rarest kind decides, on the agent that tries it most.
+ */
 function coveredIn({ ops, agents, seconds }: StageSummary, op: string | null, limit: number): number | undefined {
   const ofAgents = agents.flatMap((agent) => agent.ops)
   const tried = ops
@@ -197,7 +201,7 @@ export const PERCENTILE_METRICS: readonly string[] = LATENCY_METRICS.filter((nam
 /** Each listing has them, but older results don't know their values. */
 export const LISTING_METRICS: readonly string[] = ['names', 'names_per_listing'] satisfies MetricName[]
 
-/** Undefined for a metric of a later release. */
+/** Returns the row of the table of metrics for a name, or undefined for a metric of a later release. */
 export function metricOf(name: string): Metric | undefined {
   return Object.hasOwn(METRICS, name) ? METRICS[name as MetricName] : undefined
 }
@@ -209,8 +213,8 @@ const ADD: Readonly<Record<NonNullable<Metric['agents']>, (values: readonly numb
 }
 
 /**
- * All values that an iteration has. `together`: its operations as one, if it has several. `reported`: `StageResult.metrics` of
- * each agent.
+ * Computes every metric that an iteration has a value for, both for the whole iteration and for each operation. `together`: its operations
+ * as one, if it has several. `reported`: `StageResult.metrics` of each agent.
  */
 export function readingsOf(
   stage: Measured<StageSummary>,
@@ -229,7 +233,10 @@ export function readingsOf(
   )
 }
 
-/** The value for one operation. Without one: the value of all together, or else that of the only operation that has one. */
+/**
+ * Finds the reading of the metric `name` for one operation. Without `op`, it returns that of all operations together, or else that of the
+ * only operation that has one. Undefined if there is none.
+ */
 export function readingIn(readings: readonly Reading[], name: string, op: string | null = null): Reading | undefined {
   const named = readings.filter((one) => one.name === name)
   const ops = named.filter((one) => countsInTotals(one.op ?? ''))
@@ -239,7 +246,10 @@ export function readingIn(readings: readonly Reading[], name: string, op: string
   return named.find((one) => one.op === op) ?? (stands ? ops[0] : undefined)
 }
 
-/** A pause or a recovery is only exact to a tenth of a second, and has that length wherever it is told. */
+/**
+ * Formats the value of a metric. A pause or a recovery under a minute is rounded to a tenth of a second: it isn't more exact, and must have
+ * the same length wherever it is shown.
+ */
 export function describeValue({ name, value, unit }: Pick<Reading, 'name' | 'value' | 'unit'>): string {
   return metricOf(name)?.resolution !== undefined && value < 60 ? formatTenths(value) : formatValue(value, unit)
 }

@@ -31,11 +31,15 @@ export const stepsSchema = z.array(
   }),
 )
 
-/** Whether these steps change the load. Turns come after the other settings. */
+/**
+ * Tells whether an iteration's steps change the load, so that they make a load curve. Steps that only say whose turn it is don't; they come
+ * after the other settings.
+ */
 export function isCurve([first]: IterationOutline['steps']): boolean {
   return first !== undefined && first.isTurn !== true
 }
 
+/** Returns the steps that only say whose turn it is, such as the agent or the endpoint that works alone. */
 export function turnsIn(steps: IterationOutline['steps']): IterationOutline['steps'] {
   return steps.filter(({ isTurn }) => isTurn)
 }
@@ -151,7 +155,10 @@ export type StepKind = NonNullable<StageOutline['stepKind']>
 export type IterationOutline = z.infer<typeof iterationSchema>
 export type MetricExpectation = z.infer<typeof expectationSchema>
 
-/** The same number for agents that have the same work in an iteration. */
+/**
+ * Returns a number that is the same for agents with the same work in an iteration: the index of the agent's group in `otherWork`, or -1 if
+ * it has the usual work.
+ */
 export function workGroupOf(agent: string, otherWork: readonly (readonly string[])[] = []): number {
   return otherWork.findIndex((names) => names.includes(agent))
 }
@@ -167,7 +174,10 @@ export function isNarrow({ entry, isOfEachAgent }: MetricExpectation): boolean {
   return entry !== undefined || isOfEachAgent === true
 }
 
-/** `ops_above` or `throughput_above`, of any operation, entry or agent. One step of a list or a search is enough for such a limit. */
+/**
+ * Tells whether a limit asks for a minimum rate: `ops_above` or `throughput_above`, of any operation, entry or agent. One step of a list or
+ * a search is enough for such a limit.
+ */
 export function demandsRate({ metric, side }: MetricExpectation): boolean {
   return side === 'above' && (metric === 'ops' || metric === 'throughput')
 }

@@ -30,7 +30,7 @@ export const pauseFields = {
     .describe("length of the longest outage, or 0; missing if the stage doesn't look for outages"),
 }
 
-/** "8.1": pauses are measured to about a tenth of a second. */
+/** Converts milliseconds to seconds with one decimal, such as 8.1, because pauses are measured to about a tenth of a second. */
 export function tenths(ms: number): number {
   return Number((ms / 1000).toFixed(1))
 }

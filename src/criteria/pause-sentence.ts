@@ -5,12 +5,18 @@ import { tenths } from './pause-fields.ts'
 import { backInTime, type CommonStage, lacksBeginning } from './stage-schema.ts'
 import { lacksWork } from './timeline-fields.ts'
 
-/** The metric `pause`, or its lower bound if it is unknown, ms. The field `longestPauseMs` lacks the outages, so people never see it. */
+/**
+ * Returns the longest pause or outage of an iteration, in ms. That is the metric `pause`, or its lower bound if it is unknown. The field
+ * `longestPauseMs` lacks the outages, so people never see it.
+ */
 export function feltPauseMs({ longestPauseMs, longestOutageMs = 0 }: CommonStage): number {
   return Math.max(longestPauseMs, longestOutageMs)
 }
 
-/** "Longest pause 8.1 s". `loads`: the iterations that should have looked for pauses. */
+/**
+ * Says how long the longest pause or outage was: "Longest pause 8.1 s" or "No pause". If one may have gone unseen, it says "at least" or
+ * "unknown". `loads`: the iterations that should have looked for pauses.
+ */
 export function describePauses(loads: readonly CommonStage[]): string {
   const ms = Math.max(0, ...loads.map(feltPauseMs))
   const isUnknown = loads.length === 0 || !loads.every(isWatchedInFull)
@@ -19,7 +25,10 @@ export function describePauses(loads: readonly CommonStage[]): string {
   return `Longest pause ${isUnknown ? 'at least ' : ''}${tenths(ms)} s`
 }
 
-/** An agent whose work is missing may have seen the longest pause. */
+/**
+ * Tells whether the longest pause of an iteration is known for sure. It isn't if work is missing, because that agent may have seen a longer
+ * one.
+ */
 export function isWatchedInFull(stage: CommonStage): boolean {
   const { metrics, missing, partial, killed = [], agents, unseen } = stage
   const excused = [...killed, ...backInTime(stage)]

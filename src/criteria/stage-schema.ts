@@ -398,12 +398,18 @@ export function backInTime({ excluded, returned = [] }: CommonStage): string[] {
   })
 }
 
-/** False if the run was aborted in this iteration, or ended without a decision about it. */
+/**
+ * Tells whether the agents have passed the barrier after an iteration. False if the run was aborted in it, or ended without a decision
+ * about it.
+ */
 export function isReleased({ outcome, causes }: CommonStage): boolean {
   return outcome !== 'aborted' && !causes.some(({ code }) => code === 'NOT_RELEASED')
 }
 
-/** Only for format 5. True if the results lack the beginning of the iteration, because no process that began it has reported. */
+/**
+ * Tells whether the results lack the beginning of an iteration, because no process that began it has reported. Only for result folders of
+ * format 5.
+ */
 export function lacksBeginning({ excluded, counted }: CommonStage): boolean {
   return counted.length === 0 && excluded.some(({ isBackInTime }) => isBackInTime !== undefined)
 }

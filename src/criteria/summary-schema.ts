@@ -20,7 +20,10 @@ import { runDisturbanceSchema } from './timeline-fields.ts'
  */
 export const FORMAT = 10
 
-/** Whether waiting counts in the figures of this format, and `max` and `errors` take the worst run. */
+/**
+ * Tells whether results of this folder format count waiting in their figures, and take the worst run for `max` and `errors`. They do from
+ * format 5 on.
+ */
 export function countsWaiting(format: number): boolean {
   return format >= 5
 }

@@ -94,21 +94,25 @@ export type RunDisturbance = z.infer<typeof runDisturbanceSchema>
 export type Unseen = z.infer<typeof unseenSchema>
 export type FaultWindow = z.infer<typeof windowSchema>
 
-/** Whether the process may have done more operations than its report has. */
+/** Tells from the reason for a gap in the results whether the process may have done more operations than its report has. */
 export function mayHaveDoneMore({ why }: Pick<Unseen, 'why'>): boolean {
   return why === 'no_report' || why === 'worked_on' || why === 'gap'
 }
 
-/** Whether operations are missing from the figures, and not only a detail of them. */
+/** Tells whether a gap in the results means that operations are missing from the figures, and not only a detail of them. */
 export function lacksWork({ why }: Unseen): boolean {
   return mayHaveDoneMore({ why }) || why === 'figures'
 }
 
+/** Returns when a disturbance ended, in ms after the load began. */
 export function endOf({ fromMs, ms }: Pick<Disturbance, 'fromMs' | 'ms'>): number {
   return fromMs + ms
 }
 
-/** Such an outage counts for `pause_below`, but raises no doubt. */
+/**
+ * Tells whether an outage was only a slow answer: an operation hung for less than `HUNG_MS_MIN`, and then ended without a timeout. Such an
+ * outage counts for `pause_below`, but raises no doubt.
+ */
 export function isSlowAnswer({
   hasHung,
   hasTimedOut,

@@ -30,7 +30,7 @@ const ENDS = {
   excluded: 'failed',
 } as const
 
-/** The worst of the checks, and of how the plan ended. Without any check, nothing has passed. */
+/** Returns the verdict of a run: the worst that its checks and the end of its plan imply. Without any check, it is `unfinished` at best. */
 export function verdictOf(checks: readonly Check[], status: RunSummary['status'] = 'completed'): Verdict {
   return worstOf([
     ENDS[status],
@@ -38,12 +38,12 @@ export function verdictOf(checks: readonly Check[], status: RunSummary['status']
   ])
 }
 
-/** How the last line starts: "NOT MET". */
+/** Returns a verdict as the last line of a run starts with it: "NOT MET". */
 export function inCapitals(verdict: Verdict): string {
   return verdict.replace('_', ' ').toUpperCase()
 }
 
-/** For a run that is NOT MET although nothing was broken: "2 limits are unchecked, none is broken". Otherwise empty. */
+/** Explains a run that is NOT MET although nothing was broken: "2 limits are unchecked, none is broken". Empty for any other run. */
 export function onlyUnchecked({ verdict, checks }: Pick<RunSummary, 'verdict' | 'checks'>): string {
   const unmet = checks.filter((one) => one.verdict === 'not_met')
   if (verdict !== 'not_met' || unmet.length === 0 || unmet.some(({ result }) => result !== 'unchecked')) return ''
@@ -52,23 +52,31 @@ export function onlyUnchecked({ verdict, checks }: Pick<RunSummary, 'verdict' | 
   return `${unmet.length === 1 ? `1 ${noun} is` : `${unmet.length} ${noun}s are`} unchecked, none is broken`
 }
 
-/** What follows the verdict in the last line. `place`: where the results are. */
+/**
+ * Returns the text after the verdict in a run's last line: `place`, which says where the results are. If the run is NOT MET only because of
+ * unchecked limits, that is said first.
+ */
 export function besideVerdict(run: Pick<RunSummary, 'verdict' | 'checks'> | null, place: string): string {
   const unchecked = run === null ? '' : onlyUnchecked(run)
   return unchecked === '' ? place : `${unchecked}   ${place}`
 }
 
-/** Lost data matters more than how the plan ended. Without results, the verdict is `unfinished`. */
+/**
+ * Returns the exit code of a run: that of its verdict if the plan completed or data was lost, and otherwise that of the plan's status.
+ * Without results, pass the verdict `unfinished`.
+ */
 export function exitOf(status: keyof typeof EXIT_OF_STATUS, verdict: Verdict): number {
   return status === 'completed' || verdict === 'data_lost' ? VERDICTS[verdict].exit : EXIT_OF_STATUS[status]
 }
 
-/** The exit code of a command that Ctrl-C or a signal has stopped. `exit`: its code otherwise. */
+/**
+ * Returns the exit code of a command that Ctrl-C or a signal has stopped: 130, unless `exit`, its code otherwise, says that data was lost.
+ */
 export function exitAfterSignal(exit: number): number {
   return exit === EXIT_DATA_LOST ? exit : EXIT_INTERRUPTED
 }
 
-/** What follows the verdict on the page: "completed, but an expectation isn't met". */
+/** Says how a run ended, for the text after the verdict on the page: "completed, but an expectation isn't met". */
 export function verdictWords(run: Pick<RunSummary, 'status' | 'verdict' | 'unilateral' | 'checks'>): string {
   const { status, verdict, unilateral, checks } = run
   const alone = unilateral ? ' alone, without a quorum' : ''

@@ -31,7 +31,7 @@ export const CAUSES: CauseRows = ROWS
 /** States a cause: `causeOf('AGENT_FAILED', { reason }, { agents: ['a'] })`. */
 export const causeOf: CauseMaker<typeof ROWS> = causeMakerOf()
 
-/** Undefined for a code of a later release. */
+/** Returns the row of the table of causes for a code, or undefined for a code of a later release. */
 export function rowOf(code: string): CauseRow | undefined {
   return Object.hasOwn(CAUSES, code) ? CAUSES[code] : undefined
 }
@@ -41,17 +41,20 @@ export function checksOf({ code, check }: Pick<Cause, 'code' | 'check'>): readon
   return check === undefined ? (rowOf(code)?.checks ?? []) : [check]
 }
 
-/** What a cause says about its checks. One that this release doesn't know proves nothing. */
+/**
+ * Returns what a cause says about its checks: held, broken or unchecked. A cause that this release doesn't know proves nothing, so it gives
+ * unchecked.
+ */
 export function resultOf({ code }: Pick<Cause, 'code'>): Check['result'] {
   return rowOf(code)?.result ?? 'unchecked'
 }
 
-/** `who`: how to name its agents. */
+/** Returns the text and the advice of a cause, from the table of causes. `who`: how to name its agents. */
 export function sentenceOf(cause: Cause, who: string = listed(cause.agents)): Sentence {
   return sentenceFrom(rowOf(cause.code), cause, who)
 }
 
-/** The sentence with its advice. */
+/** Returns the message of a cause: its sentence, followed by its advice. */
 export function describeCause(cause: Cause): string {
   return withAdvice(sentenceOf(cause))
 }

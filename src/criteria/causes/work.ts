@@ -14,7 +14,7 @@ const unseen = { result: 'unchecked', verdict: 'passed', direction: 'none' } as 
 /** More files are only counted. */
 const FILES_MAX = 5
 
-/** "plan.yaml is missing, decisions.jsonl is cut short". */
+/** Lists the damaged files of a result folder: "plan.yaml is missing, decisions.jsonl is cut short". It names five, and counts the rest. */
 export function describeDamage(damaged: readonly { readonly file: string; readonly problem: string }[]): string {
   const named = damaged.slice(0, FILES_MAX).map(({ file, problem }) => `${file} is ${problem}`)
   const others = damaged.length - named.length

@@ -16,6 +16,7 @@ type Merged<Key extends string, List = typeof table> = List extends readonly [in
   ? (First extends Record<Key, infer Member> ? Member : unknown) & Merged<Key, Rest>
   : unknown
 
+/** Merges one member of all kinds' findings, such as their `metrics`, into one object. */
 function merged<Key extends 'fields' | 'metrics' | 'checks' | 'causes'>(key: Key): Merged<Key> & object {
   return Object.assign({}, ...table.map((kind) => (kind as Partial<Record<Key, object>>)[key]))
 }
@@ -30,7 +31,7 @@ export type KindValues = ValuesIn<typeof KIND_FIELDS>
 
 export const FINDINGS: readonly Findings<KindValues>[] = table
 
-/** The kinds' fields of one iteration. */
+/** Lets every kind of stage join the agents' results of one iteration, and returns the fields that the kinds add to summary.json. */
 export function joinFindings(agents: readonly AgentResult[]): KindValues {
   return Object.assign({}, ...FINDINGS.map((kind) => kind.join?.(agents)))
 }

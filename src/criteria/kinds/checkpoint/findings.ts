@@ -84,6 +84,7 @@ export const checkpoint = {
   endsAtOnce: ({ checkpoint }) => checkpoint !== undefined,
 } as const satisfies Findings<Own>
 
+/** Joins the agents' results into one checkpoint, whose time is that of its slowest rank. Empty for other stages. */
 function join(agents: readonly AgentResult[]): Own {
   const [first] = agents.flatMap(({ result }) => result.checkpoint ?? [])
   if (first === undefined) return {}
@@ -101,11 +102,13 @@ function join(agents: readonly AgentResult[]): Own {
   return { checkpoint: { op, ranks, parts, isComplete: parts === ranks, bytes, seconds, gibPerSecond, slowest } }
 }
 
+/** Returns the cause ALL_PARTS with the parts of all complete checkpoints, or no cause if none is complete. */
 function causesOfStage(iterations: readonly Stage[]): Cause[] {
   const parts = sum(iterations, ({ checkpoint }) => (checkpoint?.isComplete ? checkpoint.parts : 0))
   return parts === 0 ? [] : [causeOf('ALL_PARTS', { parts })]
 }
 
+/** Says how large a checkpoint is, how many ranks have saved or read it, and how many checkpoints are incomplete. */
 function sentences(_: readonly Stage[], stages: readonly Stage[]): string[] {
   const all = stages.flatMap(({ checkpoint }) => checkpoint ?? [])
   const whole = all.filter(({ isComplete }) => isComplete)
@@ -119,6 +122,7 @@ function sentences(_: readonly Stage[], stages: readonly Stage[]): string[] {
   return lacking === 0 ? what : [...what, `${lacking} of ${plural(all.length, 'checkpoint')} incomplete`]
 }
 
+/** Returns the table cell that names an iteration's slowest rank and its agent. */
 function cells({ checkpoint }: Stage): Record<string, string> {
   const slowest = checkpoint?.slowest ?? null
   return slowest === null ? {} : { 'slowest rank': `${slowest.rank} on ${slowest.agent}` }

@@ -12,7 +12,10 @@ const EXAMPLES_MAX = 3
 /** The rule of three: n rounds show a fault that strikes in 3 of n rounds, with a probability of 95 %. */
 const RULE_OF_THREE = 3
 
-/** Agents pass on the reports of others in case those get lost, so only the latest one of each agent counts. */
+/**
+ * Adds up the rounds of all agents in one iteration of a consistency stage, for each promise. Empty for other stages. Agents pass on the
+ * reports of others in case those get lost, so only the latest report of each agent counts.
+ */
 export function joinAgents(agents: readonly AgentResult[]): Own {
   const all = agents.flatMap(({ result }) => result.consistency ?? []).toSorted((a, b) => a.serial - b.serial)
   const reports = [...new Map(all.map((one) => [`${one.run} ${one.agent}`, one])).values()]
@@ -40,7 +43,7 @@ export function runsOnOneStorage(iterations: readonly Own[]): Consistency[] {
   return iterations.flatMap(({ consistency }) => (consistency && !consistency.apart ? consistency : []))
 }
 
-/** One entry for each promise. */
+/** Adds up the rounds of several runs of a consistency stage, and returns one entry for each promise. */
 export function joinRuns(runs: readonly Consistency[]): Tested[] {
   return addByPromise(runs.flatMap(({ promises }) => promises))
 }

@@ -29,6 +29,9 @@ interface AllRuns extends Circumstances, Pick<Consistency, 'ways' | 'isOnFiles'>
   readonly mounts: readonly MountFacts[]
 }
 
+/**
+ * Judges each promise of a consistency stage over all its runs, and returns the causes that say whether it held, is broken or is unchecked.
+ */
 export function judgePromises(iterations: readonly StageWith<Own>[], { type, isCutShort }: StageFacts): Cause[] {
   const runs = runsOnOneStorage(iterations)
   const endpoints = Math.min(...runs.map((run) => run.ways))
@@ -53,7 +56,7 @@ export function judgePromises(iterations: readonly StageWith<Own>[], { type, isC
   ]
 }
 
-/** Whether a run says anything about any promise. */
+/** Tells whether a run of a consistency stage has tested at least one promise, on a storage that its agents shared. */
 export function hasTriedAny({ apart, promises, ways: endpoints }: Consistency): boolean {
   return apart === undefined && promises.some((promise) => wasTried(promise, endpoints))
 }

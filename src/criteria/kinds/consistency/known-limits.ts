@@ -19,7 +19,12 @@ export interface LimitValues {
   readonly mountOption?: string | undefined
 }
 
-/** Empty if no limit breaks the promise on these mounts. `isMiss`: the fault in question is that a reader finds no file. */
+/**
+ * Finds a known limit of these mounts that breaks a promise even on healthy storage, such as appends on NFS. Returns its key and the mount
+ * option behind it, or an empty object.
+ * `isMiss`: the fault in question is that a reader finds no file. `isBroken`: a round has broken the promise, so limits that only explain a
+ * failure count too.
+ */
 export function knownLimitOf(
   promise: PromiseName,
   mounts: readonly MountFacts[],
@@ -41,7 +46,10 @@ export function knownLimitOf(
   return {}
 }
 
-/** No sentence if there is no limit, or if it is one of a later release. */
+/**
+ * Returns the sentence that explains a file system's known limit, in a list. The list is empty if there is no limit, or if it is one of a
+ * later release.
+ */
 export function describeKnownLimit({ knownLimit = '', mountOption = '' }: LimitValues): string[] {
   const row = LIMITS.get(knownLimit)
   return row === undefined ? [] : [fillIn(row.text, { option: mountOption })]

@@ -58,6 +58,7 @@ export interface Breach extends Pick<Tested, 'name' | 'broken' | 'rounds'>, Limi
   readonly requestId: string | undefined
 }
 
+/** Returns the sentence that says why a promise is unchecked, or why no promise was checked because the agents don't share one storage. */
 export function whyUnchecked(values: Counts | NonNullable<Consistency['apart']>): string {
   if ('reader' in values) {
     const what = `${values.reader} never showed what was written to ${values.writer}`
@@ -87,6 +88,7 @@ export function whyUnchecked(values: Counts | NonNullable<Consistency['apart']>)
   return `${name} is unchecked: no round was contested. Raise the duration, or use more agents`
 }
 
+/** Returns the sentence that says that a promise is unchecked because too few rounds were contested after a fault. */
 export function whyNotRetested(values: Pick<Tested, 'name'> & Partial<Shortfall> & { readonly fault: string }): string {
   const { name, fault, kind = 'plain', counted, needed } = values
   const after = `after the storage had recovered from "${fault}"`
@@ -95,6 +97,7 @@ export function whyNotRetested(values: Pick<Tested, 'name'> & Partial<Shortfall>
   return `${name} is unchecked: it needs ${needed} contested rounds${KIND_WORDS[kind] ?? ''} ${after}, and had ${counted}`
 }
 
+/** Returns the sentence about a promise that held: in how many contested rounds, and how rare a fault would have shown. */
 export function describeHeld({
   name,
   contested,
@@ -121,6 +124,9 @@ function describeSensitivity(oneIn: number | undefined): string {
   return `; a fault in more than 1 of ${formatCount(oneIn)} rounds would have shown`
 }
 
+/**
+ * Returns the sentences about a broken promise: how often it broke, what depends on it, any known limit that explains it, and an example.
+ */
 export function describeBroken(values: Breach): string {
   const { name, broken, rounds, longestMs, never, example, uri, at, requestId } = values
   const time = longestMs === 0 ? '' : `, for ${never > 0 ? 'at least' : 'up to'} ${formatMilliseconds(longestMs)}`

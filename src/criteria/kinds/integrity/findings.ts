@@ -287,6 +287,7 @@ export const integrity = {
   waitedForLastAnswer: ({ type }) => type === 'integrity',
 } as const satisfies Findings<Own>
 
+/** Returns the number of objects that an audit found lost, corrupt or diverged. */
 export function wrongObjects({ lost, corrupt, diverged }: IntegritySummary): number {
   return lost + corrupt + diverged
 }
@@ -422,7 +423,10 @@ function causesOfStage(iterations: readonly StageWith<Own>[], { type, isCutShort
   return [...found, ...seenUnaudited(iterations), causeOf(isStopped ? 'AUDIT_NOT_REACHED' : 'AUDIT_MISSING', {})]
 }
 
-/** How much the audits checked. `auditFindings` says what they found wrong, or left open. */
+/**
+ * Returns the causes that say how much the audits have checked, such as the number of writes that were read back. `auditFindings` says what
+ * they found wrong, or left open.
+ */
 export function auditCoverage(audits: readonly IntegritySummary[]): Cause[] {
   if (audits.some(({ acknowledged }) => acknowledged === 0)) return [causeOf('NOTHING_ACKNOWLEDGED', {})]
   const writes = sum(audits, ({ acknowledged }) => acknowledged)
@@ -440,6 +444,10 @@ export function auditCoverage(audits: readonly IntegritySummary[]): Cause[] {
   ]
 }
 
+/**
+ * Returns a cause for each problem of an audit: lost, corrupt, diverged or unchecked objects, stale reads, and writers that didn't finish
+ * or have a storage of their own.
+ */
 export function auditFindings(integrity: IntegritySummary): Cause[] {
   const { lost, corrupt, diverged, stale, staleMsMax, unchecked, reason, examples, unfinished } = integrity
   const { lostWrites, lostFrom, lostUntil, mayHaveLostMore } = integrity
@@ -468,7 +476,10 @@ export function auditFindings(integrity: IntegritySummary): Cause[] {
   ]
 }
 
-/** "1,204,311 acknowledged writes: none lost, none corrupt". Diverged objects and stale reads are named if there are any. */
+/**
+ * Sums up an audit in one line: "1,204,311 acknowledged writes: none lost, none corrupt". Diverged objects and stale reads are named if
+ * there are any.
+ */
 export function describeAudit(integrity: IntegritySummary): string {
   const { acknowledged, lost, corrupt, diverged, unchecked, stale, staleMsMax } = integrity
   const objects = (count: number): string => (count === 0 ? 'none' : plural(count, 'object'))
@@ -509,5 +520,5 @@ function answer(iterations: readonly StageWith<Own>[]): string {
   return `${describeAudit(all)}${stale}. ${describePauses(loads)}.${lacking}${seen.join('')}`
 }
 
-/** One finding, with all that a vendor needs to look for it in logs. */
+/** Describes one object that an audit found wrong, with all that a vendor needs to look for it in logs. */
 export const describeFinding = (one: IntegritySummary['examples'][number]): string => describeExample(exampleOf(one))
