@@ -8,7 +8,10 @@ interface Stage {
   readonly unseen?: unknown
 }
 
-/** The storage may change over time, so an agent that was away for more than half of the stage has met another one. */
+/**
+ * Tells whether an agent's figures can be compared with those of the other agents in a stage: all its work is counted, or it worked for at
+ * least half of a released stage. The storage may change over time, so an agent that was away for longer has met other conditions.
+ */
 export function isCompared(
   stage: Stage,
   { name, seconds }: { readonly name: string; readonly seconds: number },

@@ -26,11 +26,12 @@ const NAMES: ReadonlyMap<number, string> = new Map(
     : Object.entries(constants.errno).map(([name, errno]) => [errno, name] as const),
 )
 
-/** `E999` for a number without a name. */
+/** Returns the name of a system error's number, such as `ENOENT` for 2, or `E999` for a number without a name. */
 export function errnoName(errno: number): string {
   return NAMES.get(errno) ?? `E${errno}`
 }
 
+/** Returns the number of a system error's name, such as 2 for `ENOENT`; undefined for an unknown name. */
 export function errnoOf(name: string): number | undefined {
   for (const [errno, known] of NAMES) if (known === name) return errno
   return undefined

@@ -13,14 +13,15 @@ export class PacelineError extends Error {
   }
 }
 
-/** The same error, with further lines below its message. */
+/** Returns a copy of an error, with further lines below its message. */
 export function withLines({ code, message, exitCode }: PacelineError, lines: readonly string[]): PacelineError {
   return new PacelineError(code, [message, ...lines].join('\n'), { exitCode })
 }
 
-/** For a flag, a file or an address that the user has to change. */
+/** Returns an error with exit code 2, for a flag, a file or an address that the user has to change. */
 export function inputError(code: string, message: string, cause?: unknown): PacelineError {
   return new PacelineError(code, message, { exitCode: 2, cause })
 }
 
+/** Returns an error with the code USAGE and exit code 2, for a wrong command line. */
 export const usageError = (message: string): PacelineError => inputError('USAGE', message)

@@ -9,13 +9,16 @@ export type FileProtocol = 'NFS' | 'SMB'
 /** Promises that a healthy storage breaks, by design or because of a setting. */
 export interface KnownLimit {
   readonly promises: readonly string[]
-  /** It needs the first of these options that the mount has, which `{option}` names. A name alone fits any value. */
+  /**
+   * The mount options that cause the limit; the mount needs one of them. `{option}` in the text names the first that it has. A name alone
+   * fits any value.
+   */
   readonly with?: readonly string[]
-  /** Each of these options removes it. */
+  /** The mount options of which each removes the limit. */
   readonly unless?: readonly string[]
-  /** It only explains a reader that found no file. Old or torn contents are a fault. */
+  /** True if the limit only explains a reader that found no file. Old or torn contents are a fault. */
   readonly isAboutMisses?: true
-  /** It explains a broken promise, but enough good rounds rule it out. */
+  /** True if the limit explains a broken promise, but enough good rounds rule it out. */
   readonly onlyExplains?: true
   readonly text: string
 }
@@ -26,8 +29,8 @@ export interface FileSystemKind {
   /** Where its files are. `host`: on disks that one host has mounted. `program`: another process answers. Default: on servers, or unknown. */
   readonly home?: 'host' | 'memory' | 'program'
   /**
-   * `own reads`: the kernel adds reads from the servers to those of the process, but not all of them. Default: those of its disk, if it
-   * is on one.
+   * The counters that show its traffic to the storage. `own reads`: the kernel adds reads from the servers to those of the process, but not
+   * all of them. Default: the counters of its disk, if it is on one.
    */
   readonly counters?: FileProtocol | 'own reads'
   /** The default size of a buffer for each open file, whose hits the counters take for reads from the servers. */
@@ -38,15 +41,15 @@ export interface FileSystemKind {
   readonly ownCache?: string
   /** Calls on names that its client never answers itself. A `direct stat` is one with AT_STATX_FORCE_SYNC. */
   readonly alwaysSends?: readonly ('direct stat' | 'list' | 'setattr')[]
-  /** With one of these options, it sends every stat. */
+  /** The mount options with which its client sends every stat to the server. One of them is enough. */
   readonly sendsStatsWith?: readonly string[]
   /** Its number in statfs, if it sends unaligned direct I/O through a cache instead of refusing it. Also in `guess_unit` of native/files.c. */
   readonly buffersUnaligned?: number
-  /** A sync of the whole file system may end in the client. Only that of a file reaches the server. */
+  /** True if a sync of the whole file system may end in the client, so that only the sync of a file reaches the server. */
   readonly needsFileSyncs?: true
-  /** By default, a file is on one of its storage targets. */
+  /** True if a file is on only one of its storage targets by default. */
   readonly hasOneStripe?: true
-  /** The first one that fits counts. Results keep their keys. */
+  /** Its known limits, by the keys that results keep. The first one that fits counts. */
   readonly limits?: Readonly<Record<string, KnownLimit>>
 }
 
@@ -207,17 +210,24 @@ export const FILE_SYSTEM_KINDS: readonly FileSystemKind[] = Object.values(FILE_S
 
 const UNKNOWN: FileSystemKind = { types: /^/ }
 
-/** `type`: as in the table of mounts. */
+/**
+ * Returns what is known about a type of file system, such as its counters and caches. `type`: as in the table of mounts, such as `nfs4`. An
+ * unknown type gets a row with only defaults.
+ */
 export function fileSystemKind(type: string): FileSystemKind {
   return FILE_SYSTEM_KINDS.find(({ types }) => types.test(type)) ?? UNKNOWN
 }
 
+/** Returns NFS or SMB for the types of file systems that use these protocols, and null for all others. */
 export function fileProtocolOf(type: string): FileProtocol | null {
   const { counters } = fileSystemKind(type)
   return counters === 'NFS' || counters === 'SMB' ? counters : null
 }
 
-/** Whether only one host at a time can reach its files. Those in /dev may be disks that hosts share. */
+/**
+ * Tells whether only one host at a time can reach the files of this type of file system, as with ext4 or tmpfs. That of /dev doesn't count,
+ * because its files may be disks that hosts share.
+ */
 export function isOfOneHost(type: string): boolean {
   const kind = fileSystemKind(type)
   return kind.home === 'host' || kind === FILE_SYSTEMS.memory

@@ -70,7 +70,10 @@ const CLASS_OF_CODE = new Map(
   Object.entries(CODES_BY_CLASS).flatMap(([name, codes]) => codes.split(' ').map((code) => [code, name as ErrorClass])),
 )
 
-/** The class that the error was given, else that of its cause, else that of its code. */
+/**
+ * Returns why an operation failed, as a class such as `busy` or `denied`: the class that the error was given, else that of its cause, else
+ * that of its code, else `other`.
+ */
 export function classOf(error: unknown): ErrorClass {
   if (typeof error !== 'object' || error === null) return 'other'
   const { errorClass, cause } = error as IoErrorOptions
@@ -83,7 +86,7 @@ interface IoErrorOptions extends ErrorOptions {
   readonly errorClass?: ErrorClass
 }
 
-/** Base class of all errors of this folder. `code` is stable, `message` says what failed, where, and what to do. */
+/** An error of the storage engine. `code` is stable, and `message` says what failed, where, and what to do. */
 export class IoError extends Error {
   override readonly name = 'IoError'
   readonly code: IoErrorCode
@@ -128,6 +131,7 @@ export function isRefusal(error: unknown): boolean {
   return codeOf(error) === 'FORBIDDEN' || codeOf(error) === 'STORE_REFUSED'
 }
 
+/** Returns the message of anything that was thrown. It names the system errors that Node only knows by their number. */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   // Node has no name for some errors, and begins their message with the number twice.
@@ -137,7 +141,7 @@ export function messageOf(error: unknown): string {
   })
 }
 
-/** For what the system may not have or may hide: the result of `read`, or `fallback` if it throws. */
+/** Returns the result of `read`, or `fallback` if it throws. Use it for what the system may not have or may hide. */
 export function orElse<T, Fallback>(read: () => T, fallback: Fallback): T | Fallback {
   try {
     return read()
@@ -180,19 +184,22 @@ const MEANINGS: Readonly<Record<string, string>> = {
   ENXIO: 'is not a regular file',
 }
 
-/** "put /x/y: no space left on the device (ENOSPC)". */
+/** Describes a failed operation with its place and reason: "put /x/y: no space left on the device (ENOSPC)". */
 export function describeOpError(op: string, where: string, error: unknown): string {
   return `${op} ${where}: ${describeReason(error)}`
 }
 
-/** "no space left on the device (ENOSPC)". */
+/** Puts a common system error into words: "no space left on the device (ENOSPC)". For other errors, it returns their message. */
 export function describeReason(error: unknown): string {
   const code = codeOf(error)
   const meaning = MEANINGS[code]
   return meaning === undefined ? messageOf(error) : `${meaning} (${code})`
 }
 
-/** Whether a folder was removed, or replaced by a file. If another host has done that, network file systems answer ESTALE. */
+/**
+ * Tells whether an error means that a folder was removed, or replaced by a file. If another host has done that, network file systems answer
+ * ESTALE.
+ */
 export function isFolderGone(error: unknown): boolean {
   return ['ENOENT', 'ESTALE', 'ENOTDIR'].includes(codeOf(error))
 }

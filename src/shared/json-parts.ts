@@ -3,7 +3,10 @@
 /** Values at this depth are one part each, such as an iteration in `summary.stages` of a command's document. */
 const WHOLE_FROM_DEPTH = 3
 
-/** For plain data, all parts together equal `JSON.stringify(value, null, 2)`. No part ends within a text. */
+/**
+ * Yields the JSON text of a value in parts, so that no single string gets too long. For plain data, all parts together equal
+ * `JSON.stringify(value, null, 2)`. No part ends within a text.
+ */
 export function* jsonParts(value: unknown, depth = 0): Generator<string> {
   const newLine = `\n${'  '.repeat(depth)}`
   const members = depth < WHOLE_FROM_DEPTH ? membersOf(value) : []

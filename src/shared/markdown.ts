@@ -2,7 +2,10 @@
 
 import { printable } from './width.ts'
 
-/** For a cell of a table. GitHub makes no links or mentions of names in code. */
+/**
+ * Sets a text as inline code for a cell of a Markdown table, with hidden characters and `|` escaped. GitHub makes no links or mentions of
+ * names in code.
+ */
 export function codeInCell(text: string): string {
   const shown = printable(text)
   const fence = backticks(1, shown)
@@ -11,6 +14,7 @@ export function codeInCell(text: string): string {
   return `${fence}${space}${shown.replaceAll('|', '\\|')}${space}${fence}`
 }
 
+/** Puts lines into a Markdown code block, with a fence that no line can close. */
 export function codeBlock(lines: readonly string[]): string {
   const text = lines.join('\n')
   const fence = backticks(3, text)

@@ -18,6 +18,7 @@ export interface Mount {
   readonly flags?: readonly string[]
 }
 
+/** Parses the text of /proc/self/mountinfo into mounts. */
 export function mountsIn(table: string): Mount[] {
   return table.split('\n').flatMap((line) => {
     // The name of a device may be a hyphen too.
@@ -31,13 +32,16 @@ export function mountsIn(table: string): Mount[] {
   })
 }
 
-/** The first option that fits, in the order of `wanted`. A name alone fits any value. */
+/**
+ * Returns the first mount option that matches one of `wanted`, in the order of `wanted`; undefined if none does. A name alone matches any
+ * value.
+ */
 export function findOption(options: readonly string[], wanted: readonly string[] = []): string | undefined {
   const [first] = wanted.flatMap((one) => options.filter((option) => option === one || option.startsWith(`${one}=`)))
   return first
 }
 
-/** In the tables of mounts, spaces, tabs, line breaks and backslashes are written as `\040`, … */
+/** Decodes the octal escapes in a field of a mount table, which writes spaces, tabs, line breaks and backslashes as `\040` and so on. */
 export function unescaped(text: string): string {
   return text.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)))
 }

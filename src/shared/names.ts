@@ -10,7 +10,7 @@ export const plainName = {
 
 let collator: Intl.Collator | undefined
 
-/** "agent-2" before "agent-10". */
+/** Compares two names for sorting, with their numbers by value: "agent-2" comes before "agent-10". */
 export function compareNames(a: string, b: string): number {
   collator ??= new Intl.Collator('en', { numeric: true })
   return collator.compare(a, b)

@@ -1,6 +1,9 @@
 /** Finds the known word for a mistyped one. Pure. */
 
-/** Undefined if more than a third of the letters are wrong. */
+/**
+ * Returns the known word that is closest to a mistyped or shortened one. Undefined if more than two letters, and more than a third of them,
+ * are wrong.
+ */
 export function nearestWord(word: string, known: readonly string[]): string | undefined {
   let best: string | undefined
   let bestDistance = Math.max(2, Math.floor(word.length / 3)) + 1

@@ -7,7 +7,7 @@ export const sum: {
 } = (items: readonly unknown[], of: (item: unknown) => number = Number) =>
   items.reduce((total: number, item) => total + of(item), 0)
 
-/** 0 without values. */
+/** Returns the median, or 0 without values. */
 export function medianOf(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b)
   const middle = sorted.length / 2
@@ -21,7 +21,7 @@ export function sumOfCounts(histograms: readonly Float64Array[]): Float64Array {
   return sum
 }
 
-/** Null if one of the values is unknown. */
+/** Returns the weighted mean of the values. Null if there are none, or if one of them is unknown. */
 export function meanOfAll(
   values: readonly (number | null | undefined)[],
   weights: readonly number[] = values.map(() => 1),

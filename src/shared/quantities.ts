@@ -16,7 +16,7 @@ const timeUnits: Readonly<Record<string, number>> = Object.fromEntries(
   ).flatMap(([milliseconds, words]) => words.split(' ').map((word) => [word, milliseconds])),
 )
 
-/** Bytes. `4KiB`, `1 MB`, `64k` (decimal, as in sai3-bench), `1.5 GiB`, `10,000`. */
+/** Parses a size into bytes: `4KiB`, `1 MB`, `64k` (decimal, as in sai3-bench), `1.5 GiB`, `10,000`. Undefined if the text isn't a size. */
 export function parseSize(text: string): number | undefined {
   const plain = parseNumber(text)
   if (plain !== undefined) return Number.isInteger(plain) ? plain : undefined
@@ -26,7 +26,9 @@ export function parseSize(text: string): number | undefined {
   return number === undefined ? undefined : Math.round(number * unit)
 }
 
-/** The same for flags, where `64k` is 64KiB, as in fio and elbencho. */
+/**
+ * Parses the size in a flag into bytes. Unlike in `parseSize`, `64k` is 64KiB, as in fio and elbencho. Undefined if the text isn't a size.
+ */
 export function parseSizeOfFlag(text: string): number | undefined {
   return parseSize(binarySpelling(text) ?? text)
 }
@@ -36,11 +38,15 @@ function meansBits(rate: string): boolean {
   return /(?:[KMGTP][iI]?|[kmgtp]I)b\s*(?:\/\s*[sS]\s*)?$/.test(rate)
 }
 
-/** Bytes per second, for a value that can only be a throughput. So `/s` is optional, but a unit isn't. */
+/**
+ * Parses a value that can only be a throughput into bytes per second. `/s` is optional, but a unit isn't. Undefined for other texts, and
+ * for bits, as in `10Gb/s`.
+ */
 export function parseThroughput(text: string): number | undefined {
   return parseNumber(text) !== undefined || meansBits(text) ? undefined : parseSize(withoutPerSecond(text))
 }
 
+/** Removes `/s` from the end of a text. */
 export function withoutPerSecond(text: string): string {
   return text.replace(/\s*\/\s*s$/i, '')
 }
@@ -53,7 +59,10 @@ export interface ByteRate {
   readonly unitBytes: number
 }
 
-/** `200MiB/s`, `1.5 GB/s`. Not `10Gb/s`, which means bits, and not `5k/s`, which may mean operations. */
+/**
+ * Parses a rate in bytes, such as `200MiB/s` or `1.5 GB/s`, into its amount and unit. Undefined for other texts, including `10Gb/s`, which
+ * means bits, and `5k/s`, which may mean operations.
+ */
 export function parseByteRate(text: string): ByteRate | undefined {
   const [, number = '', prefix = ''] = /^(.{0,40}\d)\s*([kmgt]i?)?b\s*\/\s*s$/i.exec(text.trim()) ?? []
   const amount = parseNumber(number)
@@ -63,14 +72,14 @@ export function parseByteRate(text: string): ByteRate | undefined {
   return { amount, unit: `${prefix.toUpperCase().replace('I', 'i')}B/s`, unitBytes }
 }
 
-/** As one would write it: `4PiB`, `100B`. */
+/** Writes a size exactly, as in a plan, in the largest binary unit that divides it: `4PiB`, `100B`. */
 export function sizeText(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   const at = units.findLastIndex((_, power) => bytes >= 1024 ** power && bytes % 1024 ** power === 0)
   return `${bytes / 1024 ** Math.max(0, at)}${units[Math.max(0, at)]}`
 }
 
-/** The same, but `64MB` instead of `62500KiB`. */
+/** Writes a size exactly, in a binary or a decimal unit, whichever gives the smaller number: `64MB` instead of `62500KiB`. */
 export function shortSizeText(bytes: number): string {
   const units = ['B', 'KB', 'MB', 'GB', 'TB', 'PB']
   const power = units.findLastIndex((_, at) => bytes % 1000 ** at === 0)
@@ -78,7 +87,7 @@ export function shortSizeText(bytes: number): string {
   return amount < Number.parseFloat(sizeText(bytes)) ? `${amount}${units[power]}` : sizeText(bytes)
 }
 
-/** As one would write it: `1h`, `100ms`. */
+/** Writes a duration exactly, as in a plan, in the largest unit that divides it: `1h`, `100ms`. */
 export function durationText(ms: number): string {
   const units = [
     ['d', 86_400_000],
@@ -90,7 +99,10 @@ export function durationText(ms: number): string {
   return `${ms / size}${name}`
 }
 
-/** Milliseconds. `30s`, `5m`, `500ms`, `1h30m`, `2 hours 5 mins`, plain seconds. */
+/**
+ * Parses a duration into milliseconds: `30s`, `5m`, `500ms`, `1h30m`, `2 hours 5 mins`, or a plain number of seconds. Undefined for other
+ * texts.
+ */
 export function parseDuration(text: string): number | undefined {
   const plain = parseNumber(text)
   if (plain !== undefined) return plain * 1000
@@ -100,19 +112,21 @@ export function parseDuration(text: string): number | undefined {
   return Number.isNaN(total) ? undefined : total
 }
 
-/** A share, 0.05 for `5%`. */
+/** Parses a percentage into a share: 0.05 for `5%`. Undefined for other texts. */
 export function parsePercentage(text: string): number | undefined {
   const match = /^(\d{1,6}(?:\.\d+)?)\s*%$/.exec(text)
   return match === null ? undefined : Number(match[1]) / 100
 }
 
-/** A whole number from 0: `10000`, `10,000`, `10_000`, `10 000`. */
+/** Parses a whole number from 0: `10000`, `10,000`, `10_000`, `10 000`. Undefined for other texts. */
 export function parseCount(text: string): number | undefined {
   const number = parseNumber(text)
   return Number.isSafeInteger(number) ? number : undefined
 }
 
-/** A number from 0, as YAML has them (`1e6`, `0x1F`), or with separators between groups of three digits. */
+/**
+ * Parses a number from 0, as YAML has them (`1e6`, `0x1F`), or with separators between groups of three digits. Undefined for other texts.
+ */
 export function parseNumber(text: string): number | undefined {
   const plain = /^\d{1,3}([,_'\s]\d{3})+(\.\d+)?$/.test(text) ? text.replace(/[,_'\s]/g, '') : text
   const isNumber = /^(\+?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?|0x[\da-f]+|0o[0-7]+)$/i.test(plain)
@@ -126,7 +140,10 @@ export interface Readings {
   readonly other: string
 }
 
-/** Undefined if the text has only one reading. In much of Europe, a point separates thousands and a comma begins the fraction. */
+/**
+ * Returns both meanings of an ambiguous quantity, or undefined if it has only one. `1.500` is ambiguous, because in much of Europe a point
+ * separates thousands and a comma begins the fraction. So is `10gb/s`, which may mean bytes or bits.
+ */
 export function readingsOf(text: string): Readings | undefined {
   // Networks are rated in Gb/s.
   const gigas = parseNumber(/^([\d.]+)\s*gb\s*\/\s*s$/.exec(text)?.[1] ?? '')
@@ -147,12 +164,13 @@ export function mayBeList(text: string): boolean {
   return /^\d{1,3}(?:,[1-9]\d\d)+\s*[^\d.,]*$/.test(text)
 }
 
-/** `64KiB` for `64k`, which fio and elbencho read as a power of two. Undefined for other texts. */
+/** Rewrites a size such as `64k`, which fio and elbencho read as a power of two, as `64KiB`. Undefined for other texts. */
 export function binarySpelling(text: string): string | undefined {
   const [, amount, unit] = /^\s*([\d.]+)\s*([kmgtp])$/i.exec(text) ?? []
   return unit === undefined ? undefined : `${amount}${unit.toUpperCase()}iB`
 }
 
+/** Returns the value if it is from `min` to `max`, and undefined otherwise. */
 export function within(value: number | undefined, min: number, max: number): number | undefined {
   return value !== undefined && value >= min && value <= max ? value : undefined
 }

@@ -25,14 +25,14 @@ interface Traits {
   /** How a URI is written, for messages. */
   readonly form: string
   readonly features: readonly Feature[]
-  /** Why the part after `://` is invalid, or null. */
+  /** Returns why the part after `://` is invalid, or null. */
   faultOf(path: string, scheme: string): string | null
 }
 
 export interface ServiceTraits extends Traits {
   readonly kind: 'objects'
   readonly name: string
-  /** Who gets the requests if nobody names an endpoint. */
+  /** The provider that gets the requests if nobody names an endpoint. */
   readonly cloud: string
   readonly endpointVariable: string
   /** Where the credentials come from, for messages. */
@@ -43,7 +43,7 @@ export interface ServiceTraits extends Traits {
   readonly pageSizeMax: number
   /** The largest object that one request copies in the cloud itself, bytes. */
   readonly copyBytesMax?: number
-  /** Surprises that `validate` tells: for a new bucket with versions, for a put with `versions`, and for a URI. */
+  /** The warnings that `validate` gives: for a new bucket with versions, for a put with `versions`, and for a URI. */
   readonly caveats: { readonly versioning?: string; readonly rewrites?: string; ofUri?(uri: string): string | null }
 }
 
@@ -118,28 +118,35 @@ export type Scheme = keyof typeof TABLE
 
 export const SCHEMES: Readonly<Record<Scheme, Traits>> = TABLE
 
-/** Azure's portal and tools name an account by its host. All code compares URIs in the short form, `az://account/container/`. */
+/**
+ * Shortens an Azure URI that names its account by the host, as Azure's portal and tools do, to `az://account/container/`. Other URIs stay
+ * as they are. All code compares URIs in this form.
+ */
 export function shortUri(uri: string): string {
   return uri.replace(/^(az:\/\/[^/.]+)\.blob\.core\.windows\.net(?=\/|$)/, '$1')
 }
 
-/** Null if the text doesn't start with one of our schemes and `://`. */
+/** Returns the scheme of a target URI, such as `s3`. Null if the text doesn't start with one of Paceline's schemes and `://`. */
 export function schemeOf(uri: string): Scheme | null {
   const name = uri.slice(0, Math.max(0, uri.indexOf('://')))
   return Object.hasOwn(SCHEMES, name) ? (name as Scheme) : null
 }
 
+/** Returns the kind of storage behind a URI: `files`, `objects`, or `nothing` for null://. Null for an unknown scheme. */
 export function kindOf(uri: string): StorageKind | null {
   const scheme = schemeOf(uri)
   return scheme === null ? null : SCHEMES[scheme].kind
 }
 
+/** Tells whether the storage behind a URI's scheme has a feature. False for an unknown scheme. */
 export function supports(uri: string, feature: Feature): boolean {
   const scheme = schemeOf(uri)
   return scheme !== null && SCHEMES[scheme].features.includes(feature)
 }
 
-/** Null if the URI isn't one of object storage. */
+/**
+ * Returns the traits of the object storage service behind a URI, such as its name and limits. Null if the URI isn't one of object storage.
+ */
 export function serviceOf(uri: string): ServiceTraits | null {
   return kindOf(uri) === 'objects' ? SERVICES[schemeOf(uri) as RemoteScheme] : null
 }
@@ -150,7 +157,7 @@ export function schemesWith(what?: StorageKind | Feature): string[] {
   return Object.entries(SCHEMES).flatMap(([name, traits]) => (fits(traits) ? `${name}://` : []))
 }
 
-/** "s3://, az:// or gs://". */
+/** Lists the schemes of one kind of storage or with a feature, for a message: "s3://, az:// or gs://". By default, it lists all. */
 export function listSchemes(what?: StorageKind | Feature): string {
   return schemesWith(what)
     .join(', ')

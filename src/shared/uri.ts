@@ -9,7 +9,10 @@ export interface TargetUri {
   readonly path: string
 }
 
-/** Throws IoError BAD_URI for other schemes, relative paths, NUL characters and URIs without a bucket. */
+/**
+ * Splits a target URI into its scheme and path. Throws the IoError BAD_URI for unknown schemes, relative paths, NUL characters and URIs
+ * without a bucket.
+ */
 export function parseUri(uri: string): TargetUri {
   const scheme = schemeOf(uri)
   if (scheme === null) {
@@ -33,12 +36,12 @@ export function uriFault(uri: string): string | null {
   }
 }
 
-/** True for files, with or without the page cache. */
+/** Tells whether a scheme stands for files, with or without the page cache. They may be on a network file system. */
 export function isLocal(scheme: Scheme): boolean {
   return SCHEMES[scheme].kind === 'files'
 }
 
-/** True for object storage, which is reached with requests. */
+/** Tells whether a URI is one of object storage, which is reached with requests. */
 export function isRemote(uri: string): boolean {
   return kindOf(uri) === 'objects'
 }
@@ -61,7 +64,10 @@ export function levelsBelow(folder: string, targets: readonly string[]): number 
   return above.length === 0 ? 0 : Math.min(...above.map((target) => folder.slice(target.length).split('/').length - 1))
 }
 
-/** The same for all URIs that differ only in their way to an object, such as `file:` and `direct:`. */
+/**
+ * Returns a key that is the same for URIs that reach one place in different ways, such as `file:` and `direct:`: the path for files, and
+ * otherwise the URI in its short form.
+ */
 export function placeOf(uri: string): string {
   return localPath(uri) ?? shortUri(uri)
 }
@@ -84,13 +90,13 @@ export function isNamedLikeDevice(path: string): boolean {
 
 const FILE_SCHEMES = schemesWith('files')
 
-/** The URI with each scheme that reaches its place. */
+/** Returns a URI of files with each scheme that reaches its path, `file://` and `direct://`. Any other URI is returned alone. */
 export function withEachScheme(uri: string): string[] {
   const path = localPath(uri)
   return path === null ? [uri] : FILE_SCHEMES.map((scheme) => scheme + path)
 }
 
-/** What is below one of the endpoints, below each of them. */
+/** Takes the URIs that are below one of the endpoints, and returns their paths below every endpoint. Other URIs are left out. */
 export function belowAllEndpoints(uris: readonly string[], endpoints: readonly string[] = []): string[] {
   const roots = endpoints.map(asFolder)
   const paths = uris.flatMap((uri) => roots.flatMap((root) => (uri.startsWith(root) ? uri.slice(root.length) : [])))

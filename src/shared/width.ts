@@ -11,17 +11,17 @@ const ZERO = /[\p{Mn}\p{Me}\p{Cf}]/u
 const HIDDEN = /(?![\u200c\u200d])[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu
 const SHORT_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
-/** One line in which hidden characters are visible: `\n`, `\x1b`, `\u202e`. */
+/** Escapes control characters and other hidden ones, as `\n`, `\x1b` or `\u202e`, so that the text is one line and safe for a terminal. */
 export function printable(text: string): string {
   return text.replace(HIDDEN, escapeOf)
 }
 
-/** The same for several lines. */
+/** Escapes hidden characters like `printable`, but keeps the line breaks. */
 export function printableLines(text: string): string {
   return text.split(/\r?\n/).map(printable).join('\n')
 }
 
-/** The same, with one character for each: columns stay where they are. */
+/** Replaces each hidden character with a visible one, and each tab with a space, so that the other characters keep their columns. */
 export function sameColumns(text: string): string {
   return text.replaceAll('\t', ' ').replace(HIDDEN, (character) => {
     const code = character.charCodeAt(0)
@@ -36,14 +36,14 @@ export function withHiddenEscaped(json: string): string {
   return json.replace(HIDDEN, (character) => (character === '\n' ? '\n' : escaped(character)))
 }
 
-/** A word of a command as one would type it in bash. */
+/** Quotes a text as one word of a bash command, if it needs quotes. */
 export function shellWord(text: string): string {
   if (/^[\p{L}\p{N}_@%+=:,./-]+$/u.test(text)) return text
   if (text.search(HIDDEN) === -1) return `'${text.replaceAll("'", "'\\''")}'`
   return `$'${text.replace(/[\\']/g, '\\$&').replace(HIDDEN, escapeOf)}'`
 }
 
-/** Names a character that is easily taken for another one. */
+/** Names a character that is easily taken for another one, with its code point: "a no-break space (U+00A0)". */
 export function describeCharacter(character: string): string {
   const code = `U+${(character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}`
   if (/[\u00a0\u2007\u202f]/.test(character)) return `a no-break space (${code})`
@@ -58,6 +58,7 @@ function escapeOf(character: string): string {
   return code < 0x10000 ? `\\u${code.toString(16).padStart(4, '0')}` : `\\U${code.toString(16).padStart(8, '0')}`
 }
 
+/** Returns how many columns of a terminal a text takes. Wide characters take two, and combining marks none. */
 export function columnsOf(text: string): number {
   let columns = 0
   for (const character of text) columns += columnsOfOne(character)

@@ -1,8 +1,8 @@
 /** Waiting with a limit. */
 
 /**
- * The result of `something`, or `late` if it takes longer than `ms`. Its failure after that is ignored. No timer remains that
- * could keep the process alive.
+ * Waits for `something` and returns its result, or `late` if it takes longer than `ms`. Its failure after that is ignored. No timer remains
+ * that could keep the process alive.
  */
 export async function atMost<T>(ms: number, something: Promise<T>): Promise<T | 'late'> {
   const { promise: late, resolve } = Promise.withResolvers<'late'>()
@@ -15,7 +15,7 @@ export async function atMost<T>(ms: number, something: Promise<T>): Promise<T | 
   }
 }
 
-/** The result of `something`. Rejects with the signal's reason if that comes first. */
+/** Waits for `something` and returns its result. Rejects with the signal's reason if the signal fires first. */
 export async function unlessAborted<T>(signal: AbortSignal, something: Promise<T>): Promise<T> {
   const aborted = Promise.withResolvers<never>()
   const onAbort = (): void => aborted.reject(signal.reason)

@@ -27,6 +27,10 @@ interface Whole {
   readonly value: unknown
 }
 
+/**
+ * Encodes the values of each key for sending: whole at least every 500 ms, and in between as the difference from the last whole value.
+ * `Unpacker` decodes them.
+ */
 export class Packer {
   readonly #wholes = new Map<string, Whole & { readonly at: number }>()
   readonly #keysMax: number
@@ -36,7 +40,7 @@ export class Packer {
     this.#keysMax = keysMax
   }
 
-  /** The value must not change afterwards. */
+  /** Returns the value whole, or as its difference from the key's last whole value. The value must not change afterwards. */
   pack(key: string, value: unknown): Packed {
     const last = this.#wholes.get(key)
     const at = performance.now()
@@ -49,6 +53,7 @@ export class Packer {
   }
 }
 
+/** Rebuilds the values that a `Packer` has sent whole or as differences. */
 export class Unpacker {
   readonly #wholes = new Map<string, Whole>()
   readonly #keysMax: number
@@ -57,7 +62,7 @@ export class Unpacker {
     this.#keysMax = keysMax
   }
 
-  /** The value, not checked. Undefined if the input is damaged, or its whole value was missed. */
+  /** Returns the value that was packed, without checking it. Undefined if the input is damaged, or its whole value was missed. */
   unpack(input: unknown): unknown {
     const packed = packedSchema.safeParse(input).data
     if (packed === undefined) return undefined

@@ -13,7 +13,10 @@ export interface DiskCounters {
   readonly writtenBytes: number
 }
 
-/** All are 0 if the device isn't a disk. */
+/**
+ * Reads a disk's requests in flight, finished requests and written bytes from /sys. `device`: its number, as `stat` gives it. All are 0 if
+ * the device isn't a disk.
+ */
 export async function diskCountersOf(device: number): Promise<DiskCounters> {
   const major = (device >>> 8) & 0xfff
   const minor = (device & 0xff) | ((device >>> 12) & 0xfff00)

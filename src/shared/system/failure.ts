@@ -39,8 +39,8 @@ function addressLimitIn(error: Error): string | null {
 }
 
 /**
- * Errors from all our folders and from the operating system have a `code`; those of the command line also have an `exitCode`.
- * An error without a code is a defect.
+ * Returns the code, the message and the exit code with which to report anything that was thrown. Errors from all our folders and from the
+ * operating system have a `code`; those of the command line also have an `exitCode`. An error without a code is reported as DEFECT.
  */
 export function describeFailure(error: unknown): Failure {
   if (!(error instanceof Error)) return { code: 'DEFECT', message: String(error), exitCode: 1, expected: false }

@@ -41,7 +41,10 @@ const never = new Promise<never>(() => {})
 
 export const NO_PARENT: Parent = { killed: never, ended: never, stopped: never, ownFolders: [] }
 
-/** `hasPlan`: while it is true, no silence ends this process. */
+/**
+ * Reads the lines that the parent process writes to `input`, and returns promises that say when to abort the plan or to leave. While
+ * `hasPlan` is true, no silence of the parent ends this process.
+ */
 export function listenToParent(hasPlan: () => boolean, input: NodeJS.ReadableStream = process.stdin): Parent {
   const gone = Promise.withResolvers<string>()
   const stopped = Promise.withResolvers<string>()

@@ -57,7 +57,9 @@ const ANSWER_MS = 500
 const ANSWERS_MAX = 10_000
 const answers = new Map<string, { readonly isDevice: boolean; readonly at: number }>()
 
-/** Whether `stat` calls it a block device. A device whose name has vanished stays one, so that nothing is created in its place. */
+/**
+ * Tells whether a path is a block device on this host. A device whose name has vanished stays one, so that nothing is created in its place.
+ */
 export function isBlockDevice(place: string): boolean {
   const known = answers.get(place)
   if (known !== undefined && performance.now() - known.at < ANSWER_MS) return known.isDevice
@@ -78,7 +80,9 @@ function resolveLocally(place: string): string {
   return resolveOutside(place, served)
 }
 
-/** Whether this host surely has nothing under that name. */
+/**
+ * Tells whether a path surely doesn't exist on this host. False if that is unknown, as on a network or FUSE mount, which it doesn't enter.
+ */
 export function isMissingHere(place: string): boolean {
   return orElse(() => statSync(resolveLocally(place), { throwIfNoEntry: false }) === undefined, false)
 }
@@ -92,7 +96,7 @@ export function devicePath(uri: string): string | null {
   return place !== null && (isNamedLikeDevice(place) || isBlockDevice(place)) ? place : null
 }
 
-/** Bases end with a slash, but the URI of a raw device doesn't. */
+/** Removes the slash at the end of a base URI if it stands for a raw device. Other bases keep their slash. */
 export function withoutDeviceSlash(base: string): string {
   return devicePath(base) === null ? base : base.replace(/\/+$/, '')
 }

@@ -13,7 +13,7 @@ export interface ProcessLimits {
   readonly addressBytes: number
 }
 
-/** `text`: as in /proc/self/limits. */
+/** Parses the text of /proc/self/limits into the limits on open files, processes and address space. */
 export function limitsIn(text: string): ProcessLimits {
   const numberAfter = (start: RegExp): number => Number(start.exec(text)?.[1] ?? Number.POSITIVE_INFINITY)
   return {
@@ -23,6 +23,7 @@ export function limitsIn(text: string): ProcessLimits {
   }
 }
 
+/** Returns what `ulimit` allows this process. All limits are infinite if the system doesn't say. */
 export function ownLimits(): ProcessLimits {
   try {
     return limitsIn(readFileSync('/proc/self/limits', 'utf8'))
@@ -36,13 +37,16 @@ export function ownLimits(): ProcessLimits {
 const ADDRESS_BYTES_MIN = 6 * 2 ** 30
 const THREAD_ADDRESS_BYTES = 2 ** 30
 
-/** Null if the address space is large enough for an agent. */
+/** Returns a message if `ulimit -v` leaves too little address space for an agent, and null otherwise. */
 export function addressProblem({ addressBytes }: ProcessLimits): string | null {
   if (addressBytes >= ADDRESS_BYTES_MIN) return null
   return `${describeAddressLimit(addressBytes)}, but Paceline needs ${formatBytes(ADDRESS_BYTES_MIN)}`
 }
 
-/** Null if there is no limit. An agent fits its threads for object storage to it, but not those that a stage has for each lane. */
+/**
+ * Returns a note on how many threads fit into the address space that `ulimit -v` allows; null if there is no limit. An agent fits its
+ * threads for object storage to it, but not those that a stage has for each lane.
+ */
 export function addressNote({ addressBytes }: ProcessLimits): string | null {
   if (!Number.isFinite(addressBytes)) return null
   const threads = 2 + Math.floor((addressBytes - ADDRESS_BYTES_MIN) / THREAD_ADDRESS_BYTES)
@@ -50,7 +54,10 @@ export function addressNote({ addressBytes }: ProcessLimits): string | null {
   return `${describeAddressLimit(addressBytes)}, which is enough for ${threads} threads of JavaScript in an agent. ${use}`
 }
 
-/** For the agents on this machine. Returns a note, or throws a PacelineError `LIMIT_TOO_LOW`. */
+/**
+ * Checks that `ulimit -v` leaves enough address space for the agents on this machine, and throws the PacelineError `LIMIT_TOO_LOW` if not.
+ * Returns a note about the limit, or null if there is none.
+ */
 export function checkAddressSpace(): string | null {
   const limits = ownLimits()
   const problem = addressProblem(limits)

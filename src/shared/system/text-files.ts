@@ -3,8 +3,8 @@
 import { createReadStream, readFileSync } from 'node:fs'
 
 /**
- * Decodes a file that starts with these bytes. A byte-order mark decides. Without one, a zero in the first character means
- * UTF-16, and anything else is UTF-8. `fatal`: decoding throws an error if a byte isn't text.
+ * Returns the decoder for a text file that starts with these bytes. A byte-order mark decides. Without one, a zero in the first character
+ * means UTF-16, and anything else is UTF-8. `fatal`: decoding throws an error if a byte isn't text.
  */
 export function decoderFor(start: Uint8Array, fatal = false): TextDecoder {
   const [first, second] = start
@@ -13,13 +13,16 @@ export function decoderFor(start: Uint8Array, fatal = false): TextDecoder {
   return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8', { fatal })
 }
 
-/** Throws the errors of the file system. */
+/** Reads a text file in UTF-8 or UTF-16. Throws the errors of the file system. */
 export function readTextSync(file: string): string {
   const bytes = readFileSync(file)
   return decoderFor(bytes).decode(bytes)
 }
 
-/** Null as soon as there are more than `max` bytes: the size of a pipe isn't known before its end. */
+/**
+ * Reads a stream into one buffer. Returns null as soon as there are more than `max` bytes, because the size of a pipe isn't known before
+ * its end.
+ */
 export async function readWithin(chunks: AsyncIterable<Buffer>, max: number): Promise<Buffer | null> {
   const held: Buffer[] = []
   let size = 0
@@ -31,7 +34,10 @@ export async function readWithin(chunks: AsyncIterable<Buffer>, max: number): Pr
   return Buffer.concat(held)
 }
 
-/** Reads a file or a pipe with settings, keys or names. Rejects if it is too large, and with the errors of the file system. */
+/**
+ * Reads a small text file or pipe in UTF-8 or UTF-16, such as one with settings, keys or names. Rejects if it has more than 1 MiB, and with
+ * the errors of the file system.
+ */
 export async function readText(file: string): Promise<string> {
   const bytes = await readWithin(createReadStream(file), 2 ** 20)
   if (bytes === null) throw new Error(`${file} is larger than 1 MiB, so it is probably the wrong file`)

@@ -9,6 +9,7 @@ function ownManifest(): z.output<typeof manifest> {
   return manifest.parse(JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')))
 }
 
+/** Returns the version of Paceline, from its package.json. */
 export function ownVersion(): string {
   return ownManifest().version
 }
