@@ -10,7 +10,10 @@ import { newSchedule, type SharedSchedule } from '../system/schedule.ts'
 import { type Allowance, newAllowances } from './counters/allowances.ts'
 import type { LaneAssignment } from './jobs.ts'
 
-/** The lanes of all groups. If they are more than `possible`, each group gives up the same share. `jobs`: of each group. */
+/**
+ * Returns one assignment for each of this agent's lanes, in all lane groups: its entries, schedule and limit of operations. If the groups
+ * want more than `possible` lanes, each group gives up the same share. `jobs`: the number of jobs in each group.
+ */
 export function lanesOf(
   work: LaneWork,
   context: StageContext,
@@ -43,7 +46,7 @@ export function lanesOf(
   )
 }
 
-/** One for each group. None without a limit of operations. */
+/** Divides a workload's limit of operations among the lane groups, and returns the allowance of each. Empty if there is no limit. */
 export function allowancesOf(work: LaneWork, groups: readonly LaneGroup[]): (Allowance | undefined)[] {
   if (!isWorkload(work) || work.opsMax === null) return []
 
@@ -52,7 +55,10 @@ export function allowancesOf(work: LaneWork, groups: readonly LaneGroup[]): (All
   return entries.map(([first]) => byName.get(first?.laneGroup))
 }
 
-/** Each group, agent and stage has other times. Undefined without a fixed rate. */
+/**
+ * Creates the schedule of start times that the lanes of group number `group` share at a fixed rate. Each group, agent and stage gets
+ * different times. Undefined without a fixed rate.
+ */
 export function scheduleOf(
   { ops, rate }: Pick<LaneGroup, 'ops' | 'rate'>,
   group: number,

@@ -7,7 +7,10 @@ import { CONTROL } from './counters/board.ts'
 import type { Job } from './jobs.ts'
 import { beat, isStopped, type LaneContext } from './lane.ts'
 
-/** A success on any thread of the job lets all of them go on. */
+/**
+ * Creates the retry policy for the requests of a prepare or cleanup. A success on any thread of the stage lets all threads keep retrying.
+ * `isHeld` tells whether requests must wait, because the agent has no lease.
+ */
 export function persistenceFor(job: Job, onGiveUp: (error: IoError) => void, isHeld: () => boolean): Persistence {
   const control = new Int32Array(job.control)
   return new Persistence({
@@ -19,13 +22,16 @@ export function persistenceFor(job: Job, onGiveUp: (error: IoError) => void, isH
   })
 }
 
-/** Call it for each page of a listing. */
+/**
+ * Adds `names` to the stage's count of listed names, and tells the engine that this thread doesn't hang. Call it for each page of a
+ * listing.
+ */
 export function countListed(lane: LaneContext, names: number): void {
   Atomics.add(lane.control, CONTROL.LISTED, names)
   beat(lane)
 }
 
-/** Works on `most` items at a time, until none is left or the stage is stopped. */
+/** Calls `act` for each item, with up to `most` calls in progress at a time, until no item is left or the stage is stopped. */
 export async function atOnce<Item>(
   lane: LaneContext,
   items: Iterable<Item>,

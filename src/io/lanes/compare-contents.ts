@@ -11,11 +11,15 @@ import { type ContentKey, type ContentPool, type ContentPools, contentKey } from
 import type { Operation } from '../stores/operation.ts'
 import type { Verifier, Verify } from '../stores/types.ts'
 
+/** Returns the CORRUPT error for an object that has `found` bytes, although only `written` were written. */
 export function tooLong(found: number, written: number): IoError {
   return new IoError('CORRUPT', `has ${found} bytes, but ${written} were written`)
 }
 
-/** For a get that has succeeded. Undefined if the plan may have written an object of that size. */
+/**
+ * Checks the size that a successful get has read, and returns a CORRUPT error if the plan can't have written an object of that size.
+ * Undefined if the size is possible, or isn't verified.
+ */
 export function wrongSize({ possibleSizes, answer, verifies }: Operation): IoError | undefined {
   if (possibleSizes === undefined || !verifies || isWithin(possibleSizes, answer)) return undefined
 
@@ -26,6 +30,7 @@ export function wrongSize({ possibleSizes, answer, verifies }: Operation): IoErr
 /** Right bytes at the start of a line that can't be chance: four of them may have any value, because they name the folder. */
 const TELLING_BYTES = 12
 
+/** The CORRUPT error of a read whose byte at offset `at` differs from what was written. */
 export class WrongByte extends IoError {
   /**
    * The contents are Paceline's up to the middle of a line. Those of other programs differ at once, and those of other settings at the
@@ -42,6 +47,7 @@ export class WrongByte extends IoError {
   }
 }
 
+/** Verifies the data of one read, part by part as it arrives, against each form of contents that the object may have. */
 export class Comparison implements Verifier {
   /** Time for the last part, ms. Data keeps arriving while earlier parts are compared, so they don't delay the operation. */
   ms = 0
@@ -67,7 +73,7 @@ export class Comparison implements Verifier {
     this.#writersKey = undefined
   }
 
-  /** Throws IoError CORRUPT. */
+  /** Compares `part`, which begins at `offset` in the object. Throws IoError CORRUPT if no form has matched all parts so far. */
   readonly verify: Verify = (offset, part) => {
     const from = performance.now()
     const wrong = this.#candidates.map((pool) => this.#findWrong(pool, offset, part))

@@ -26,6 +26,7 @@ const POLL_MS_MAX = 5
 /** At a fixed rate, most polls would find nothing new. */
 const PACED_POLL_MS_MAX = 20
 
+/** Drives one lane on files from JavaScript: it fills the request queue of the lane's thread, records the results, and retries failures. */
 export class FileLane {
   readonly lane: LaneContext
   readonly #script: Script
@@ -102,7 +103,7 @@ export class FileLane {
     return false
   }
 
-  /** They are only needed for results, so not at each poll. */
+  /** Copies the idle and busy times of the lane's thread to its board. Only results need them, so this isn't done at each poll. */
   noteThreadTimes(): void {
     this.lane.recorder.set(HEAD.IDLE_MS, this.#queue.time(MARK_TIME.WAITED))
     this.lane.recorder.set(HEAD.THREAD_BUSY, this.#queue.time(MARK_TIME.OCCUPIED))

@@ -47,7 +47,10 @@ function descriptorsForLanes(openMax: number, agents: number): number {
   return openMax - OTHER_FILES - Math.max(0, agents - AGENTS_IN_RESERVE)
 }
 
-/** The lowest limit for this work in this process. `openMax`: how many files the process may have open. `agents`: of the run. */
+/**
+ * Returns the most lanes that this process can have for the work, and the reason: the limit of open files, or that of the engine.
+ * `openMax`: how many files the process may have open. `agents`: the number of agents in the run.
+ */
 export function laneLimit(work: LaneWork, jobs?: AgentJobs, openMax = openFilesMax(), agents = 1): LaneLimit {
   const links = agents > AGENTS_IN_RESERVE ? `, and it needs one for each of ${formatCount(agents)} agents` : ''
   const ofDescriptors = {
@@ -95,7 +98,10 @@ function keepsAllOpen(descriptors: number, work: LaneWork, jobs: AgentJobs | und
 
 const powerBelow = (value: number): number => 2 ** Math.floor(Math.log2(Math.max(1, value)))
 
-/** `threads`: JavaScript threads. `openMax`: how many files the process may have open. */
+/**
+ * Decides how many files and folders the lanes may keep open within the process's limit, and how large their queues and transfers are.
+ * `threads`: JavaScript threads. `openMax`: how many files the process may have open.
+ */
 export function keptFiles(
   work: LaneWork,
   { lanes, threads, jobs }: { readonly lanes: number; readonly threads: number; readonly jobs: AgentJobs | undefined },

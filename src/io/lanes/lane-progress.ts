@@ -6,7 +6,9 @@ import { MARK_TIME } from '../system/queue-layout.ts'
 import { FILE_CALL, HEAD } from './counters/board.ts'
 import type { LaneContext } from './lane.ts'
 
-/** For an operation on files. */
+/**
+ * Copies the progress of a lane's unfinished operation on files from its queue to its board: the bytes so far, and when it last advanced.
+ */
 export function showFileProgress(lane: LaneContext, queue: RequestQueue): void {
   const { recorder, timing } = lane
   const busy = queue.time(MARK_TIME.BUSY)
@@ -21,13 +23,14 @@ export function showFileProgress(lane: LaneContext, queue: RequestQueue): void {
   recorder.set(HEAD.UNFINISHED, moved > busy ? queue.time(MARK_TIME.UNFINISHED) : 0)
 }
 
+/** Clears the progress of the unfinished operation on the lane's board. */
 export function showNothing({ recorder }: LaneContext): void {
   recorder.set(HEAD.FILE_CALL, FILE_CALL.NONE)
   recorder.set(HEAD.MOVED_AT, 0)
   recorder.set(HEAD.UNFINISHED, 0)
 }
 
-/** For operations on object storage, one attempt at a time. Times are by the thread's clock, ms. */
+/** Shows on a lane's board how far its operation on object storage is, one attempt at a time. Times are by the thread's clock, ms. */
 export class HttpProgress implements CallProgress {
   readonly #lane: LaneContext
   #begunAt = 0

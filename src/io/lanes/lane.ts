@@ -120,19 +120,23 @@ export function isStopped(lane: LaneContext): boolean {
   return Atomics.load(lane.control, CONTROL.STOP) !== 0
 }
 
-/** Times are by the thread's clock, ms. A lane that gets its CPU late measures from the same time as the others. */
+/**
+ * Notes on the board that the lane has started at `at`, and measures from `measuredFrom`. Both are by the thread's clock, ms. A lane that
+ * gets its CPU late measures from the same time as the others.
+ */
 export function startLane({ recorder, timing }: LaneContext, at: number, measuredFrom: number): void {
   recorder.set(HEAD.STARTED_AT, at + timing.toEngineClock)
   recorder.set(HEAD.MEASURED_AT, measuredFrom + timing.toEngineClock)
 }
 
-/** `at`: by the thread's clock, ms. */
+/** Notes on the board that the lane has ended at `at` (by the thread's clock, ms), and tells the other lanes that a lane is done. */
 export function endLane({ recorder, control, timing }: LaneContext, at: number): void {
   recorder.set(HEAD.ENDED_AT, at + timing.toEngineClock)
   Atomics.store(control, CONTROL.DONE, 1)
   recorder.noteFirstDone()
 }
 
+/** Opens and returns the stores of each collection of objects in the lane's work, one for each endpoint. */
 export function storesOf(lane: LaneContext): CollectionStores[] {
   const { work, context } = lane.job
   return collectionsIn(work, context).map((collection, index) => ({
@@ -142,12 +146,13 @@ export function storesOf(lane: LaneContext): CollectionStores[] {
   }))
 }
 
+/** Tells whether the error says that a file or object doesn't exist. */
 export function isMissing(error: unknown): boolean {
   const code = codeOf(error)
   return code === 'ENOENT' || code === 'NOT_FOUND'
 }
 
-/** After a delete of many objects: lets `op` stand for each of them in turn. */
+/** Calls `record` for each object of a bulk delete that has ended. Before each call, it sets `op.ref` and `op.error` to that object's. */
 export function forEachDeleted(op: Operation, record: () => void): void {
   const { error, paths } = op
   for (const path of paths) {

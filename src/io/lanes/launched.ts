@@ -9,7 +9,7 @@ import { noteStop } from './stop-time.ts'
 
 export type LaunchedJob = Omit<Job, 'assignments' | 'sentAt' | 'opLog'>
 
-/** Lanes that have received their job and wait for the start. */
+/** Sends a stage's job to the lane threads, and then starts, stops or cancels their lanes. */
 export class Launched {
   readonly job: LaunchedJob
   readonly assignments: readonly LaneAssignment[]
@@ -52,7 +52,7 @@ export class Launched {
     await Promise.all(this.#ready)
   }
 
-  /** `startAt`: by the engine's clock, ms. */
+  /** Lets the lanes start at `startAt`, by the engine's clock, ms. */
   start(startAt: number): void {
     const clock = new Float64Array(this.job.clock)
     clock[0] = startAt
@@ -74,7 +74,7 @@ export class Launched {
     for (const thread of this.threads) thread.stop(this.job.id)
   }
 
-  /** Only before the start: lanes end without doing anything. */
+  /** Ends the lanes before they have done anything, and waits for their threads. Does nothing after the start. */
   async cancel(): Promise<void> {
     if (Atomics.load(this.control, CONTROL.GO) !== 0) return
     this.#go(2)

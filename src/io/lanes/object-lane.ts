@@ -25,7 +25,10 @@ const PAUSE_MS_MAX = 100
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
-/** `thread`: for operations on files, which a stage with S3 may have too. */
+/**
+ * Runs one lane on object storage: it performs and times the script's operations one at a time, with their retries, until the script ends,
+ * its deadline passes or the stage is stopped. `thread` performs operations on files, which such a stage may have too.
+ */
 export async function runObjectLane(lane: LaneContext, script: Script, thread: FileThread | null): Promise<void> {
   const op = new Operation()
   const progress = new HttpProgress(lane)
@@ -117,6 +120,7 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
   script.finish(last)
 }
 
+/** Waits until `at` (by the thread's clock, ms), or until the stage is stopped. */
 async function pauseUntil(lane: LaneContext, at: number): Promise<void> {
   for (let left = at - performance.now(); left > 0 && !isStopped(lane); left = at - performance.now()) {
     if (left > COARSE_MS) await pause(Math.min(left - 1, PAUSE_MS_MAX))
@@ -124,7 +128,10 @@ async function pauseUntil(lane: LaneContext, at: number): Promise<void> {
   }
 }
 
-/** Not async: for gets and puts, each further promise lowers the rate. */
+/**
+ * Sends one operation to object storage, and returns the store's answer: bytes, a size or a count. `check` verifies what a get reads. It
+ * isn't async, because for gets and puts each further promise lowers the rate.
+ */
 function sendToStore(op: Operation, store: HttpStore, lane: LaneContext, check: Comparison | null): Promise<number> {
   const { ref, step } = op
   switch (step) {
@@ -159,6 +166,7 @@ function sendToStore(op: Operation, store: HttpStore, lane: LaneContext, check: 
   }
 }
 
+/** Reads one range of an object, and first asks for the object's size if that is unknown. Returns the bytes read. */
 async function getRange(op: Operation, store: HttpStore, verify: Verify | null): Promise<number> {
   const { ref } = op
   const size = op.size >= 0 ? op.size : await store.findSize(ref)
@@ -167,12 +175,16 @@ async function getRange(op: Operation, store: HttpStore, verify: Verify | null):
   return await store.getRange(ref, op.offsetIn(size), Math.min(op.range, size), verify, op)
 }
 
+/** Deletes the objects of `op.paths`, notes the failures in `op`, and returns how many were deleted. */
 async function removeMany(op: Operation, store: HttpStore): Promise<number> {
   op.failures = await store.removeMany(op.paths, op.action === null ? undefined : op)
   return op.paths.length - op.failures.size
 }
 
-/** Deleting something that doesn't exist succeeds, so look first. The look only counts in the latency of a failure. */
+/**
+ * Deletes an object, and fails if it doesn't exist. A delete alone would succeed then, so a stat comes first. The stat only counts in the
+ * latency of a failure.
+ */
 async function removeExisting(op: Operation, store: HttpStore): Promise<number> {
   await store.stat(op.ref)
   op.begunAt = performance.now()
@@ -185,7 +197,10 @@ export interface FileThread {
   wake(): void
 }
 
-/** Performs an operation on a file. A thread of its own does it, while the others of this one continue. */
+/**
+ * Performs an operation on a file through the lane's file thread, so that the other lanes of this thread continue. Returns its answer
+ * (bytes, a size or a count) and notes its times in `op`, or throws its error.
+ */
 async function performOnFile(op: Operation, thread: FileThread | null, lane: LaneContext): Promise<number> {
   if (thread === null) throw new TypeError('A lane on S3 has no queue for files')
   const { queue } = thread

@@ -11,6 +11,7 @@ import type { OpLogLink } from './jobs.ts'
 /** A fast level: compressing takes less time than formatting the text. */
 const ZSTD = { params: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_checksumFlag]: 1 } }
 
+/** Writes the operation log of a plan: it takes rows from all lane threads, and compresses them into one zstd file. */
 export class OpLog {
   readonly #counter = new SharedArrayBuffer(8)
   #file = 'no file'
@@ -50,7 +51,7 @@ export class OpLog {
     else done()
   }
 
-  /** Writes everything so far to the file. Returns an error message if that isn't possible, or null. */
+  /** Writes everything so far to the file. Returns the cause for a warning if that isn't possible, or null. */
   async flush(): Promise<AgentCause | null> {
     if (this.#failure === null) {
       const flushed = new Promise<void>((resolve) => this.#compress.flush(resolve))
@@ -59,7 +60,7 @@ export class OpLog {
     return this.#trouble()
   }
 
-  /** Returns an error message if the file is incomplete, or null. */
+  /** Ends the file. Returns the cause for a warning if the file is incomplete, or null. */
   async close(): Promise<AgentCause | null> {
     this.#compress.end()
     await this.#ended

@@ -143,7 +143,7 @@ export class LaneThread {
     return { ready: running.ready.promise, done: running.done.promise }
   }
 
-  /** Rejects if the thread is lost. */
+  /** Runs the task `name` in the thread, and resolves with its result or its failure. Rejects if the thread is lost. */
   call(name: string, args: readonly unknown[]): Promise<TaskAnswer> {
     if (this.#lost !== null) return Promise.reject(this.#lost)
     this.#post({ kind: 'task', name, args })
@@ -177,6 +177,7 @@ function withCompileCache(): { env?: NodeJS.ProcessEnv } {
   return directory === undefined ? {} : { env: { ...process.env, NODE_COMPILE_CACHE: directory } }
 }
 
+/** Keeps the engine's worker threads from stage to stage. It starts them on demand, and replaces those that were lost. */
 export class LanePool {
   readonly #threads: LaneThread[] = []
   readonly #entry: URL

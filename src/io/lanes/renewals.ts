@@ -9,7 +9,10 @@ import type { Access } from '../stores/http/endpoint.ts'
 import type { Identity } from '../stores/remote.ts'
 import type { FromThread, ToThread } from './jobs.ts'
 
-/** `LaneThread` answers at the other end of the port. */
+/**
+ * Returns a function that asks the engine's thread for new credentials; `LaneThread` answers at the other end of `port`. That function
+ * throws IoError NO_CREDENTIALS if the renewal fails.
+ */
 export function renewerThrough(port: MessagePort): (identity: Identity) => Promise<Access> {
   const waiting = new Map<number, (access: Access | null) => void>()
   let asked = 0

@@ -6,7 +6,10 @@ import { RESULT } from '../system/queue-layout.ts'
 import { systemError } from '../system/system-error.ts'
 import { tooLong, WrongByte } from './compare-contents.ts'
 
-/** `detail`: what else the request says, see native/request.h. `offset`: of its range. */
+/**
+ * Returns the error for the negative result of a request on a file. `detail`: what else the request says, see native/request.h. `offset`:
+ * where its range begins.
+ */
 export function errorOf(op: Operation, result: number, detail: number, offset = 0): unknown {
   switch (result) {
     case RESULT.TRUNCATED:

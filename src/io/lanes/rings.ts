@@ -26,11 +26,15 @@ const SMALL_BLOCK_MAX = 16_384
 const RING_CONTENTS_MAX = 65_536
 
 const isOneQueueDisk = (uri: string): boolean => hasOneQueue(parseUri(uri).path)
+/** Tells whether the URI asks for direct I/O and its path is on a local block device. */
 export const isLocalDisk = (uri: string): boolean => supports(uri, 'direct') && isOnDevice(parseUri(uri).path)
 const depthsOf = (positions: readonly JobPosition[]): number[] =>
   positions.filter(({ lane }) => lane === 0).map(({ depth }) => depth)
 
-/** In the order of the lanes. None if each lane makes blocking calls in a thread of its own. */
+/**
+ * Divides the lanes on files, in their order, into rings: threads that keep several lanes' requests in flight with io_uring or Linux AIO.
+ * Empty if each lane makes blocking calls in a thread of its own.
+ */
 export function ringsOf(work: LaneWork, assignments: readonly Pick<LaneAssignment, 'inJob' | 'peers'>[]): RingPlan[] {
   if (!isWorkload(work) || assignments.length < 2) return []
 

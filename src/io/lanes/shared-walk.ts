@@ -18,6 +18,7 @@ interface Walk {
   error: unknown
 }
 
+/** Runs each listing once for all lanes of a thread, and deals out its names to them, a few at a time. */
 export class SharedWalks {
   readonly #walks = new Map<string, Walk>()
   /** Lanes that have finished their names, by place. */
@@ -78,7 +79,7 @@ export class SharedWalks {
     for (const { batches } of this.#walks.values()) void Promise.resolve(batches.return?.()).catch(() => {})
   }
 
-  /** Called by a lane that has finished its names in the place `key`. */
+  /** Notes that one more lane has finished its names of the listing `key`. */
   end(key: string): void {
     this.#finished.set(key, this.endedBy(key) + 1)
   }

@@ -7,6 +7,7 @@ let spinning = 0
 let since = 0
 let earlierMs = 0
 
+/** Waits until `isOver` returns true, asking it in each turn of the event loop. It is for waits that are too short for a timer. */
 export async function spinUntil(isOver: () => boolean): Promise<void> {
   if (spinning++ === 0) since = performance.now()
   try {
@@ -16,7 +17,7 @@ export async function spinUntil(isOver: () => boolean): Promise<void> {
   }
 }
 
-/** In the whole life of this thread. */
+/** Returns how long any lane has waited in `spinUntil`, in the whole life of this thread, ms. */
 export function spunMs(): number {
   return earlierMs + (spinning > 0 ? performance.now() - since : 0)
 }

@@ -13,7 +13,10 @@ interface StoreUse {
   readonly options: StoreOptions
 }
 
-/** A workload has one for each tenant. A prepare and a cleanup work in each folder as its owner. */
+/**
+ * Returns the folders that a stage uses, with the store options and credentials for them. A workload has one such item for each tenant. A
+ * prepare or a cleanup has only one, and works in each folder as its owner.
+ */
 export function storeUsesOf(work: LaneWork): StoreUse[] {
   const options = 'checksum' in work ? { ...work.store, checksum: work.checksum } : (work.store ?? {})
   if (!isWorkload(work)) return [{ uris: [...new Set(urisOf(work))], options }]

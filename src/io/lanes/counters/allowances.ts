@@ -13,7 +13,10 @@ export interface Allowance {
   readonly most: number
 }
 
-/** By `laneGroup`. `entries`: those that this agent performs. */
+/**
+ * Divides a limit of `opsMax` operations among the lane groups by their weights, and returns the allowances by `laneGroup`. `entries`: the
+ * workload's entries that this agent performs.
+ */
 export function newAllowances(entries: readonly WorkloadOp[], opsMax: number): Map<string | undefined, Allowance> {
   const weightOf = (some: readonly WorkloadOp[]): number => sum(some, ({ weight }) => weight)
   const allowances = new Map<string | undefined, Allowance>()
@@ -28,14 +31,14 @@ export function newAllowances(entries: readonly WorkloadOp[], opsMax: number): M
   return allowances
 }
 
-/** Counts one more operation. False if none is left. */
+/** Counts one more operation against the allowance. Returns false, and counts nothing, if the allowance is used up. */
 export function takeOne({ taken, most }: Allowance): boolean {
   if (Atomics.add(taken, 0, 1n) < most) return true
   Atomics.sub(taken, 0, 1n)
   return false
 }
 
-/** Of all lanes together. */
+/** Returns how many operations these lanes together have counted against their allowances. */
 export function takenBy(assignments: readonly { readonly allowance?: Allowance | undefined }[]): number {
   const all = new Set(assignments.flatMap(({ allowance }) => allowance ?? []))
   return sum([...all], ({ taken }) => Number(Atomics.load(taken, 0)))

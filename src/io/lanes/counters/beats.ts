@@ -9,8 +9,10 @@ const BEAT_MS = 20
 const LEAD_MS = 3
 
 /**
- * The time until the next beat, ms. `sinceStart`: of the stage. `isFlowing`: every kind of operation succeeds, so nobody looks for the end
- * of a pause. Then one beat before each reading is enough, early enough to be late. Only a sample also gets the last one.
+ * Returns the time until the next beat, ms: the moment at which the counters of lanes on files are collected. `sinceStart`: ms since the
+ * start of the stage.
+ * `isFlowing`: every kind of operation succeeds, so nobody looks for the end of a pause. Then one beat before each reading of the engine is
+ * enough, early enough that it may be late. Only a reading for a sample also gets a beat just before it.
  */
 export function untilBeat(sinceStart: number, work: LaneWork, isFlowing: boolean): number {
   const at = Math.max(0, sinceStart + LEAD_MS)

@@ -19,7 +19,7 @@ export interface ResultRow {
 
 const PLAIN_ROWS: readonly ResultRow[] = OPS.map((_, op) => ({ op }))
 
-/** One for each of OPS, then those of the named entries of a workload. */
+/** Returns the rows in which a stage counts its results: one for each of OPS, then one for each named entry of a workload. */
 export function rowsOf({ ops = [] }: { readonly ops?: readonly WorkloadOp[] }): readonly ResultRow[] {
   const named = ops.flatMap(({ op, name }) => (name === undefined ? [] : { op: OPS.indexOf(op), name }))
   return [...PLAIN_ROWS, ...new Map(named.map((row) => [`${row.op} ${row.name}`, row])).values()]
@@ -179,21 +179,31 @@ export interface Board {
   readonly fine: Float64Array
 }
 
-/** Whole cache lines, because neighbouring boards may belong to different threads. */
+/**
+ * Returns the size of one lane's board, with counters for `slots` combinations of row and size bucket. It is rounded up to whole cache
+ * lines, because neighbouring boards may belong to different threads.
+ */
 export function boardBytes(slots: number): number {
   const bytes = 8 * (HEAD.LENGTH + SUM.LENGTH * slots + WARM.LENGTH * GROUPS.length)
   return Math.ceil(bytes / CACHE_LINE_BYTES) * CACHE_LINE_BYTES
 }
 
-/** All lanes have theirs in one piece of memory: thousands of pieces would take long to send to a thread. */
+/**
+ * Allocates the shared memory for the boards of `lanes` lanes. It is one piece, because thousands of pieces would take long to send to a
+ * thread.
+ */
 export function newBoard(slots: number, lanes = 1): SharedArrayBuffer {
   return new SharedArrayBuffer(lanes * boardBytes(slots))
 }
 
+/**
+ * Allocates the shared memory for the latency histograms that all lanes of one thread count in, for `slots` combinations of row and size.
+ */
 export function newCounts(slots: number, rows = OPS.length): SharedArrayBuffer {
   return new SharedArrayBuffer(8 * (rows * BUCKETS + COARSE_LENGTH * GROUPS.length + HISTOGRAM_LENGTH * slots))
 }
 
+/** Returns typed views of a lane's counters and of its thread's histograms in shared memory. */
 export function openBoard({ board, boardAt = 0, counts, rows = PLAIN_ROWS }: BoardMemory, slots: number): Board {
   const head = new Float64Array(board, boardAt, HEAD.LENGTH)
   const sums = new Float64Array(board, boardAt + head.byteLength, SUM.LENGTH * slots)
@@ -218,7 +228,7 @@ function openCounts(counts: SharedArrayBuffer, rows: number): Counts {
   return opened
 }
 
-/** One board of each thread, for what its lanes count together. */
+/** Returns one board of each thread, so that the histograms that its lanes share are read only once. */
 export function onePerThread(boards: readonly Board[]): Iterable<Board> {
   const first = new Map<Float64Array, Board>()
   for (const board of boards) if (!first.has(board.fine)) first.set(board.fine, board)
@@ -245,7 +255,7 @@ export class Recorder {
     this.#slots = slots
   }
 
-  /** `row`: a position in the board's rows, which begin with OPS. */
+  /** Counts a successful, measured operation that took `ns`. `row`: a position in the board's rows, which begin with OPS. */
   success(row: number, bytes: number, ns: number): void {
     const slot = this.#slot(row * BUCKETS + bucketOf(bytes))
     this.#addLatencies(row, slot, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
@@ -258,12 +268,12 @@ export class Recorder {
     this.#addSums(row, WARM_SLOT, 1, bytes, ns)
   }
 
-  /** `bucket`: of their sizes; null for the warm-up. */
+  /** Adds successes that the C module has counted, without their latencies. `bucket`: their size bucket; null for the warm-up. */
   addCounted(row: number, bucket: number | null, { count, bytes, ns }: Counted): void {
     this.#addSums(row, bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket), count, bytes, ns)
   }
 
-  /** The latencies of such successes, of all lanes of the thread. `pairs`: a counter of the histogram, and its increase. */
+  /** Adds latencies that the C module has counted for all lanes of the thread. `pairs`: a counter of the histogram, and its increase. */
   addCounters(row: number, bucket: number | null, pairs: Float64Array): void {
     const slot = bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket)
     for (let at = 0; at < pairs.length; at += 2) {
@@ -271,7 +281,7 @@ export class Recorder {
     }
   }
 
-  /** What measured listings have found. They move no data, so they are all in the first size bucket. */
+  /** Counts the names that measured listings have found. Listings move no data, so they are all in the first size bucket. */
   addNames(row: number, names: number): void {
     const at = this.#slot(row * BUCKETS) * SUM.LENGTH + SUM.NAMES
     this.#board.sums[at] = (this.#board.sums[at] as number) + names
@@ -303,7 +313,7 @@ export class Recorder {
     sums[nsAt] = (sums[nsAt] as number) + ns
   }
 
-  /** `bytes`: what the operation would have transferred, or 0. It only selects the size bucket. */
+  /** Counts a failed, measured operation. `bytes`: what it would have transferred, or 0. That only selects the size bucket. */
   failure(row: number, bytes: number): void {
     const at = this.#slot(row * BUCKETS + bucketOf(bytes)) * SUM.LENGTH + SUM.ERRORS
     this.#board.sums[at] = (this.#board.sums[at] as number) + 1

@@ -67,7 +67,10 @@ class Tally {
   }
 }
 
-/** Its times begin at the sending. At a fixed rate, one slow endpoint makes the operations of all wait for a lane, which would hide it. */
+/**
+ * Counts operations, bytes, errors, retries and latencies for each endpoint. These latencies begin when the request is sent: at a fixed
+ * rate, one slow endpoint makes the operations of all endpoints wait for a lane, which would hide the slow one.
+ */
 export class EndpointCounts {
   readonly #tallies: readonly (readonly [string, Tally])[]
   readonly #known = new Map<Store, Tally | undefined>()
@@ -87,7 +90,7 @@ export class EndpointCounts {
     this.#of(store)?.addWait(ms)
   }
 
-  /** `endpoint`: its position in the list. */
+  /** Adds successes that the C module has counted. `endpoint`: a position in the list of endpoints. */
   addCounted(endpoint: number, counted: Counted): void {
     this.#tallies[endpoint]?.[1].addCounted(counted)
   }
@@ -101,7 +104,7 @@ export class EndpointCounts {
     if (tally !== undefined) tally.errors++
   }
 
-  /** For an operation that has ended: how many of its attempts failed and were repeated. */
+  /** Counts the retries of an operation that has ended. `count`: how many of its attempts failed and were repeated. */
   retried(store: Store, count: number): void {
     const tally = count === 0 ? undefined : this.#of(store)
     if (tally !== undefined) tally.retries += count
@@ -129,7 +132,10 @@ export class EndpointCounts {
 /** Names of clouds have ever new addresses. Those after the first ones aren't counted, so that results stay small. */
 export const ADDRESSES_MAX = 64
 
-/** It includes the warm-up, and each repetition of a request. */
+/**
+ * Counts HTTP requests and their latencies for each server address, and notes the connections and TLS settings in use. The counts include
+ * the warm-up and each retry.
+ */
 export class AddressCounts implements AddressWatch {
   /** One for each pair of addresses. */
   readonly connections: Map<string, Ends> = new Map()
@@ -156,7 +162,9 @@ export class AddressCounts implements AddressWatch {
     }
   }
 
-  /** The latencies of up to 64 addresses are too large for an edition. */
+  /**
+   * Returns the counts so far. Without `hasTimes` it leaves out the latencies: those of up to 64 addresses are too large for an edition.
+   */
   totals({ hasTimes }: { readonly hasTimes: boolean }): readonly CountedEndpoint[] {
     return [...this.#tallies.values()].map(([{ uri, address, request }, tally]) => {
       const { ops, bytes, errors } = tally
@@ -165,10 +173,11 @@ export class AddressCounts implements AddressWatch {
   }
 }
 
+/** Keeps histograms of the time to first byte of gets and puts on object storage. */
 export class FirstBytes {
   readonly #tallies = { get: new Tally(), put: new Tally() }
 
-  /** Call it for each measured operation that has succeeded. The time that sending takes isn't the server's. */
+  /** Counts the time to first byte of a measured operation that has succeeded. The time for sending is left out: it isn't the server's. */
   add({ step, begunAt, sentAt, firstByteAt }: Operation): void {
     if (firstByteAt > 0 && (step === 'get' || step === 'put'))
       this.#tallies[step].add(firstByteAt - Math.max(begunAt, sentAt))

@@ -8,14 +8,19 @@ import type { Job } from '../jobs.ts'
 
 type Counting = Pick<Job, 'entryTotals'>
 
+/** Allocates a counter in shared memory for each entry of a workload, for the objects that the entry puts or deletes. */
 export function newEntryTotals(entries: number): BigInt64Array {
   return new BigInt64Array(new SharedArrayBuffer(8 * entries))
 }
 
+/** Adds `objects` to the total of the workload's entry at `position`. Does nothing if the stage keeps no such totals. */
 export function addToEntry({ entryTotals }: Counting, { position }: Purpose, objects: number): void {
   if (entryTotals !== undefined && position !== undefined) Atomics.add(entryTotals, position, BigInt(objects))
 }
 
+/**
+ * Returns how many objects the entry at `position` has put or deleted, or how many of its listings were empty. 0 if there are no totals.
+ */
 export function entryTotalOf({ entryTotals }: Counting, position: number): number {
   return Number(entryTotals?.[position] ?? 0)
 }

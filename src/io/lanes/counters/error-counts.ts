@@ -7,6 +7,7 @@ import type { Failure } from '../../../work/types.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
 import type { ErrorCount } from '../jobs.ts'
 
+/** Counts errors by kind, and keeps the message of the first error of each kind. `onNew` is called with that first error. */
 export class ErrorCounter {
   readonly #counts = new Map<string, ErrorCount & { count: number }>()
   readonly #onNew: (error: ErrorCount) => void
@@ -15,7 +16,7 @@ export class ErrorCounter {
     this.#onNew = onNew
   }
 
-  /** The name of the object is only looked up for the first error of a kind. */
+  /** Counts one error of the operation `op`. The name of the object is only looked up for the first error of a kind. */
   add(op: string, error: unknown, store: Pick<Store, 'describe'>, ref: ObjectRef, origin?: Failure['origin']): void {
     const code = codeOf(error)
     const errorClass = classOf(error)
@@ -60,12 +61,16 @@ function joined(lists: Iterable<readonly ErrorCount[]>): ErrorCount[] {
   return [...all.values()].sort((a, b) => b.count - a.count)
 }
 
+/** Adds up the error counts of several threads, and returns the messages of the ERROR_SAMPLES_MAX most frequent kinds, in that order. */
 export function joinErrors(lists: Iterable<readonly ErrorCount[]>): { message: string; count: number }[] {
   const frequent = joined(lists).slice(0, ERROR_SAMPLES_MAX)
   return frequent.map(({ message, count }) => ({ message, count }))
 }
 
-/** The same counts by operation and reason, for all objects together; the most frequent first. A rare class is never left out. */
+/**
+ * Adds up the error counts of several threads by operation and reason, for all objects together. The most frequent come first. Rare reasons
+ * may be left out, but a rare class of errors never is.
+ */
 export function joinFailures(lists: Iterable<readonly ErrorCount[]>): Failure[] {
   const all = joined(lists).map(({ key: _key, message: _message, ...failure }) => failure)
   const isFirst = (one: Failure): boolean =>

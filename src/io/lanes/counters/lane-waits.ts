@@ -9,6 +9,7 @@ interface Times {
   readonly endedAt: number
 }
 
+/** Counts on a lane's board how late its operations began at a fixed rate, and how long they queued because the lane was busy. */
 export class LaneWaits {
   /** In a replay, an operation has kept the lane until then, while it waited for its object. More lanes only help those behind it. */
   blockedUntil = 0
@@ -23,7 +24,7 @@ export class LaneWaits {
     this.#recorder = recorder
   }
 
-  /** Call it once for each operation. `wasHeld`: it has also waited because its entry has a `concurrency`. */
+  /** Counts the wait of one operation; call it once for each. `wasHeld`: it has also waited because its entry has a `concurrency`. */
   note({ startAt, begunAt, endedAt }: Times, measuredFrom: number, wasHeld = false): void {
     const readyAt = wasHeld ? begunAt : Math.max(startAt, this.#freeAt)
     this.#freeAt = Math.max(readyAt, this.blockedUntil) + endedAt - begunAt

@@ -6,6 +6,7 @@ import type { Timing } from '../jobs.ts'
 /** Lanes on files always have a beat within this time before an edition: see beats.ts. */
 const LEAD_MS = 30
 
+/** Calls `send` shortly before each edition of a stage's partial results, so that the edition has what only this thread knows. */
 export class NewsClock {
   readonly #timing: Timing
   readonly #send: () => void
@@ -18,7 +19,7 @@ export class NewsClock {
     this.#send = send
   }
 
-  /** For a thread that blocks, and so runs no timers. Returns whether it was due. */
+  /** Sends the news if it is due, and returns whether it was. A thread that blocks, and so runs no timers, calls this itself. */
   sendIfDue(): boolean {
     const lateMs = performance.now() - this.#timing.startAt - this.#dueMs
     if (lateMs < 0) return false
@@ -32,7 +33,7 @@ export class NewsClock {
     return true
   }
 
-  /** Call it once the start is known. */
+  /** Sends the news on a timer until `stop`. Call it once the start of the stage is known. */
   keepSending(): void {
     this.sendIfDue()
     const leftMs = this.#timing.startAt + this.#dueMs - performance.now()

@@ -38,6 +38,7 @@ export interface DoneOp {
   readonly warm: boolean
 }
 
+/** Formats a thread's operations as tab-separated rows of the operation log, and passes them to `send` in chunks. */
 export class OpRows {
   readonly #agent: string
   readonly #stage: string

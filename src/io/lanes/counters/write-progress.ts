@@ -29,7 +29,10 @@ interface Writer {
   readonly assignment: { readonly inJob: Pick<JobPosition, 'index' | 'depth'> }
 }
 
-/** Undefined if no entry leaves a trail. With jobs, `lanes` is their number. */
+/**
+ * Allocates the shared memory in which lanes note which blocks their sequential or interleaved writes have reached. Undefined if no entry
+ * needs that (`leavesTrail`). With jobs, `lanes` is the number of jobs.
+ */
 export function newWriteProgress(work: ExecuteWork, lanes: number): WriteProgress | undefined {
   const length = AT.GAPS + 2 * Math.max(LANE_GAPS_MIN, Math.floor(GAPS_OF_ALL / lanes))
   const ofEntries = work.ops.map((op) =>
@@ -43,16 +46,21 @@ function numbersOf({ job: { writeProgress }, assignment }: Writer, entry = -1): 
   return writeProgress?.ofEntries[entry]?.subarray(index * writeProgress.length, (index + 1) * writeProgress.length)
 }
 
+/** Notes which blocks the lane is going to write for the entry at position `entry`. Does nothing if that entry's progress isn't tracked. */
 export function noteStretch(lane: Writer, entry: number, { first, step, count }: Share): void {
   numbersOf(lane, entry)?.set([first, step, count], AT.FIRST)
 }
 
+/** Adds `blocks` successful writes to the lane's progress in the entry at position `entry`, if that progress is tracked. */
 export function noteWritten(lane: Writer, entry: number | undefined, blocks: number): void {
   const own = numbersOf(lane, entry)
   if (own !== undefined) own[AT.ENDED] = (own[AT.ENDED] as number) + blocks
 }
 
-/** `item`: how many writes its job has taken before it. A lane without others knows that from its counts. */
+/**
+ * Notes a failed write as a gap in the blocks that the lane has written. `item`: how many writes its job has taken before this one. A lane
+ * that is alone in its job knows that from its counts.
+ */
 export function noteFailedWrite(lane: Writer, entry: number | undefined, item: number): void {
   const own = numbersOf(lane, entry)
   if (own === undefined) return
@@ -97,7 +105,7 @@ export interface LaneProgress {
   readonly hasMoreGaps: boolean
 }
 
-/** Of the lanes that have blocks of this entry. */
+/** Returns which writes of an entry have succeeded, for each lane that has blocks of that entry. */
 export function progressOf({ length, ofEntries }: WriteProgress, entry: number): LaneProgress[] {
   const all = ofEntries[entry] ?? new Float64Array(0)
   const lanes = Array.from({ length: all.length / length }, (_, lane): LaneProgress => {

@@ -11,13 +11,19 @@ export type JobShares = (job: number, jobs: number) => Share
 
 type Jobs = Pick<ExecuteWork, 'jobs' | 'filesPerJob'>
 
-/** For timed random jobs, whose items are files. With 2 files and 4 jobs, the first two jobs share the first file. */
+/**
+ * Returns a function that gives each of this agent's jobs its files, for timed random jobs, whose items are files. Each job gets at least
+ * one: with 2 files and 4 jobs, the first two jobs share the first file.
+ */
 export function sharedFiles(parts: readonly LoadPart[], rank: Rank, work: Jobs): JobShares {
   const own = filesOfAgent(parts, rank, work)
   return (job, jobs) => atLeastOne(own, job, jobs)
 }
 
-/** For jobs that go through their blocks. Null if the agents have more jobs than files, so that they must divide the blocks. */
+/**
+ * Returns a function that gives each of this agent's jobs the blocks of its own whole files, for jobs that go through their blocks. Null if
+ * the agents have more jobs than files, so that they must divide the blocks.
+ */
 export function wholeFiles(parts: readonly LoadPart[], rank: Rank, work: Jobs): JobShares | null {
   // All agents must decide alike, so the number in the plan counts, even if this agent has fewer lanes.
   if (filesIn(parts) < rank.agents * plannedJobs(work)) return null

@@ -51,6 +51,7 @@ type Name = keyof typeof LAYOUT
 /** Fields that are left out are 0. */
 export type Values<N extends Name> = { readonly [Field in (typeof LAYOUT)[N][number]]?: number }
 
+/** Returns the offset of a field in the structure `name` of native/load.h, in bytes. */
 export function offsetOf<N extends Name>(name: N, field: (typeof LAYOUT)[N][number]): number {
   return 8 * (LAYOUT[name] as readonly string[]).indexOf(field)
 }
@@ -74,7 +75,10 @@ function pack(name: Name, records: readonly Readonly<Record<string, number | und
   return memory
 }
 
-/** Collects tables. Each method returns where its table will be, in bytes from the start of the load. */
+/**
+ * Collects the tables of a load, and copies them into one piece of memory for the C module in `finish`. The other methods return where
+ * their table will be, in bytes from the start of the load.
+ */
 export class LoadWriter {
   readonly #tables: (readonly [number, Uint8Array])[] = []
   #end = 8 * LAYOUT.Load.length

@@ -33,6 +33,7 @@ const FORMS_MAX = 64
 
 const NOT_PERFORMED: Values<'Progress'> = {}
 
+/** Tells whether the load is small enough to pass to the C module: no collection with differing sizes has more than SIZES_MAX objects. */
 export function fitsInMemory(entries: readonly LoadEntry[]): boolean {
   return entries
     .flatMap(({ parts }) => parts)
@@ -42,6 +43,7 @@ export function fitsInMemory(entries: readonly LoadEntry[]): boolean {
     )
 }
 
+/** Writes a load into the memory that the C module reads, and reads the lanes' cursors and progress back from there. */
 export class LoadMemory {
   readonly entries: readonly LoadEntry[]
   /** Of all entries, as the C module numbers them. */
@@ -132,13 +134,13 @@ export class LoadMemory {
     return this.#read(this.#entriesAt + 8 * entry * LAYOUT.Entry.length + offsetOf('Entry', 'cursor'))
   }
 
-  /** See `pileCounts` in piles.ts. Null if the entry has no piles. */
+  /** Returns the C module's counts for the piles of an entry: see `pileCounts` in piles.ts. Null if the entry has no piles. */
   pileCountsOf(entry: LoadEntry): Int32Array | null {
     const at = this.#pileCountsAt.get(entry)
     return at === undefined ? null : new Int32Array(this.#words.buffer, at, this.#job.lanes)
   }
 
-  /** One value for each entry. Only after the lane's load has ended. */
+  /** Returns one field of a lane's progress, with a value for each entry. Call it only after the lane's load has ended. */
   progressOf(lane: number, field: 'made' | 'ran_out'): number[] {
     const at = (this.#progressAt[lane] ?? 0) + offsetOf('Progress', field)
     return this.entries.map((_, entry) => this.#read(at + 8 * entry * LAYOUT.Progress.length))

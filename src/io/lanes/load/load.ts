@@ -98,7 +98,9 @@ export interface LoadEntry extends Purpose {
 
 const NO_SHARE: Share = { first: 0, step: 1, count: 0 }
 
-/** A part with the positions of a share, in order. */
+/**
+ * Creates a part of a load: a set of objects, of which the agent uses the positions of `share`, in order. `more` overrides the defaults.
+ */
 export function newPart(
   naming: Naming,
   forms: readonly DataSpec[],
@@ -126,6 +128,7 @@ export function newPart(
   }
 }
 
+/** Creates an entry of a load (one kind of operation and its objects), with defaults for the fields that aren't given. */
 export function newEntry(
   given: Pick<LoadEntry, 'name' | 'op' | 'step' | 'order' | 'parts'> & Partial<LoadEntry>,
 ): LoadEntry {
@@ -154,6 +157,7 @@ export function sharedCursorOf({ order, sharesStretch }: LoadEntry, { index, dep
   return order === 'stretch' && depth > 1 ? index : null
 }
 
+/** Returns the number of files or blocks in all parts of an entry. */
 export function itemsOf({ parts }: Pick<LoadEntry, 'parts'>): number {
   return parts.reduce((sum, { items }) => sum + items, 0)
 }
@@ -164,7 +168,7 @@ export function basesOf(naming: Naming): readonly string[] {
   return naming.kind === 'listed' ? naming.listing.bases : naming.places.map(({ folder }) => folder)
 }
 
-/** Null unless the part is on a raw device. */
+/** Returns the region of a raw device that a part of a load works on. Null if the part isn't on a raw device. */
 export function regionOf(naming: Naming | undefined): DeviceFile | null {
   return naming?.kind === 'listed' ? (naming.listing.region ?? null) : null
 }

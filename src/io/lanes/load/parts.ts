@@ -24,7 +24,10 @@ export function ownParts(stores: readonly CollectionStores[], shares: readonly S
   return shares.map((share) => ({ ...(stores[share.index] as CollectionStores), table: null, ...share }))
 }
 
-/** Points to an object of the agent's share, and returns its store. */
+/**
+ * Points `ref` to object number `item` of the agent's shares, counted through all parts, and returns its store. Null beyond the last
+ * object.
+ */
 export function pointIn(parts: readonly OwnPart[], item: number, ref: ObjectRef): Store | null {
   let left = item
   for (const part of parts) {
@@ -54,7 +57,7 @@ export function loadParts(collections: readonly Collection[], shares: readonly S
   })
 }
 
-/** The names of a listing. */
+/** Looks up the path, base and size of a listed object by its number, in the listing's shared memory. */
 export class ListedNames implements Names {
   readonly #text: Buffer
   readonly #offsets: Uint32Array
@@ -73,12 +76,12 @@ export class ListedNames implements Names {
     return this.#baseOf[number] ?? 0
   }
 
-  /** -1 if it isn't known. */
+  /** Returns an object's size in bytes, or -1 if it isn't known. */
   sizeOf(number: number): number {
     return this.#sizes?.[number] ?? -1
   }
 
-  /** Below its base. */
+  /** Returns an object's path below its base. */
   pathOf(number: number): string {
     return decodeName(this.#text, this.#offsets[number], this.#offsets[number + 1])
   }

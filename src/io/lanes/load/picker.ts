@@ -41,6 +41,7 @@ interface OpenPart {
   readonly order: Permutation | null
 }
 
+/** Chooses the next object or block for one lane in JavaScript, and fills in the operation on it. */
 export class Picker {
   readonly #lane: LaneContext
   /** By the position of its entry. A lane only has those that it uses: with many lane groups, they are few. */
@@ -234,7 +235,7 @@ export class Picker {
     return stores[base] ?? null
   }
 
-  /** Each entry has a number of its own in each lane, so that their new names differ. */
+  /** Returns a number that is unique to this lane and the entry at `position`, so that the names of new objects differ. */
   laneNumber(position: number): number {
     return this.#lane.assignment.index * this.#lane.entries.length + position
   }
@@ -313,7 +314,7 @@ export class Picker {
     if (this.#at(told.entry).cursor !== null) op.item = told.pick
   }
 
-  /** Tells it how many items of its stretches the C module has taken. */
+  /** Notes how many items the C module has taken from the lane's stretch of each entry. */
   noteMade(made: readonly number[]): void {
     for (const [position, count] of made.entries()) if (count > 0) this.#at(position).made = count
   }

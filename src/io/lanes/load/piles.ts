@@ -16,7 +16,7 @@ import type { LaneAssignment } from '../jobs.ts'
 /** Each entry has a cursor, and a count of the lanes that perform it. The counts of the piles follow those of all entries. */
 const COUNTS_PER_ENTRY = 2
 
-/** The `cursors` of a workload. */
+/** Allocates the `cursors` of a workload: the shared counters from which the lanes take the next items of each entry and pile. */
 export function newCursors(entries: number, lanes: number): SharedArrayBuffer {
   return new SharedArrayBuffer(4 * entries * (COUNTS_PER_ENTRY + lanes))
 }
@@ -27,13 +27,19 @@ interface Stage {
   readonly job: { readonly lanes: number }
 }
 
-/** For each pile of an entry: how often lanes have taken from it, also in vain. Stretches keep their shared cursors here. */
+/**
+ * Returns a view of the shared counters of the entry at `position`. Each says how often lanes have taken from one pile (a lane's range of
+ * names), also in vain. Stretches keep their shared cursors in the same place.
+ */
 export function pileCounts({ cursors, entries, job }: Stage, position: number): Int32Array {
   const first = COUNTS_PER_ENTRY * entries.length + position * job.lanes
   return cursors.subarray(first, first + job.lanes)
 }
 
-/** The piles of one part, as one lane uses them. As `take_from_piles` in native/choose.c. */
+/**
+ * Gives one lane the items of a part: first from its own range of the sorted names (its pile), then from the next lanes' piles. As
+ * `take_from_piles` in native/choose.c.
+ */
 export class Piles {
   readonly #counts: Int32Array
   readonly #peers: LaneAssignment['peers']

@@ -16,11 +16,12 @@ export interface Rewrites {
 /** Files whose sizes stand for those of their part. */
 const SAMPLES = 64
 
-/** `written`: earlier writes of the lane. As `next_variant` in native/choose.c. */
+/** Returns the variant of the contents for a lane's next write, after `written` earlier writes. As `next_variant` in native/choose.c. */
 export function variantAt({ seed, period }: Rewrites, written: number): number {
   return period === 0 ? seed : mix32(seed + Math.floor(written / period))
 }
 
+/** Decides how a lane varies the contents when an entry overwrites data: with each write, with each pass over the files, or never. */
 export function rewritesOf(
   entry: LoadEntry,
   { context, work, variant }: Job,

@@ -35,16 +35,21 @@ interface Key {
   readonly bucket: number | null
 }
 
-/** The C module counts the names of a listing as if they were bytes, so empty ones are in its bucket 0. Results have all there. */
+/**
+ * Returns the size bucket under which the results count an entry's operations. That is 0 for all listings, whereas the C module counts
+ * their names as if they were bytes, and has only empty listings in its bucket 0.
+ */
 function bucketInResults({ name }: LoadEntry, bucket: number | null): number | null {
   return bucket !== null && listsNames(name) ? 0 : bucket
 }
 
+/** Collects the sums and latencies that the C module has counted for a load, and adds them to the boards of the thread's lanes. */
 export class RunningLoad {
   readonly memory: LoadMemory
   readonly #library: Native
+  /** The buffer into which the C module writes the counters that have changed. */
   readonly #news: Float64Array
-  /** The keys of endpoints follow those of entries. The last one is for other places. */
+  /** The key of the first endpoint. The keys of endpoints follow those of entries, and the last key is for all other places. */
   readonly #firstEndpointKey: number
   /** Keys with successes whose latencies haven't been collected yet. */
   readonly #changed = new Set<number>()
@@ -89,7 +94,10 @@ export class RunningLoad {
     }
   }
 
-  /** Adds their latencies to the histograms, which all lanes of the thread share. Returns whether every entry had successes. */
+  /**
+   * Adds the latencies of the collected successes to the histograms, which all lanes of the thread share. Returns whether every entry had
+   * successes.
+   */
   collectLatencies({ recorder, endpoints }: LaneContext): boolean {
     const entries = new Set<LoadEntry>()
     for (const key of this.#changed) {
@@ -107,6 +115,7 @@ export class RunningLoad {
     return entries.size === this.memory.entries.length
   }
 
+  /** Returns the entry and the size bucket that a key of the C module stands for. */
   #meaningOf(key: number): Key {
     // The warm-up comes after the size buckets.
     const bucket = key % (BUCKETS + 1)
@@ -121,6 +130,7 @@ export class LoadReader {
   readonly #lane: LaneContext
   readonly #queue: RequestQueue
   readonly #load: RunningLoad
+  /** Names the objects of the operations that the lane reports. It is created for the first such operation. */
   #picker: Picker | null = null
   /** For each of MARKED_SUMS: how much of it is on the board. */
   readonly #collected = MARKED_SUMS.map(() => 0)
@@ -166,7 +176,10 @@ export class LoadReader {
     op.isWarm = (flags & FLAG.WARM) !== 0
   }
 
-  /** Call it once the load has ended. */
+  /**
+   * Copies the final schedules, piles and counts of kept objects from the C module, and returns how far the lane came in each entry. Call
+   * it once the load has ended.
+   */
   end(): LoadEnd {
     const { index } = this.#lane.assignment
     const { memory } = this.#load

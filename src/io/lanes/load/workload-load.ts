@@ -47,7 +47,9 @@ interface Group extends Expected {
 
 const isSpread = ({ naming }: Group): boolean => naming.kind === 'listed' && naming.listing.isSpread === true
 
-/** One entry for each op, also for those of other agents. */
+/**
+ * Returns this agent's load for a workload: one entry for each op, with its objects and their order. Ops of other agents get empty entries.
+ */
 export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
   const rows = rowsOf(work)
   const groups = laneGroups(work, job.context)
@@ -77,7 +79,10 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
   })
 }
 
-/** The jobs that this agent wants, if it has enough lanes. With `auto`, the entry with the fewest files decides. */
+/**
+ * Returns the number of jobs that this agent wants, if it has enough lanes. With `auto`, the entry with the fewest files decides. Undefined
+ * if the workload has no jobs.
+ */
 export function countJobs(job: Given, work: ExecuteWork): number | undefined {
   if (work.jobs !== 'auto') return work.jobs
 
@@ -89,7 +94,10 @@ export function countJobs(job: Given, work: ExecuteWork): number | undefined {
   return Math.max(1, Math.min(...files))
 }
 
-/** With files of different sizes, it goes through all of them. `leftOut` has the bytes of each op. */
+/**
+ * Returns the number of this agent's operations in one epoch, and for each op the bytes at the ends of files that the epoch leaves out
+ * because they are less than a block. If the files have different sizes, it goes through all of them.
+ */
 export function measureEpoch(job: Given, work: ExecuteWork): { length: number; leftOut: number[] } {
   return { length: epochLength(job, work), leftOut: work.ops.map((_, position) => bytesLeftOut(job, work, position)) }
 }
