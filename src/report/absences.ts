@@ -11,7 +11,10 @@ const LINES_MAX = 8
 const IN_TIME = { names: [], result: 'held', verdict: 'passed', mark: '✓', tone: 'good' } as const
 const TOO_LATE = { names: [], result: 'broken', verdict: 'passed', mark: '!', tone: 'warning' } as const
 
-/** Lines among the checks. An agent that never came back has a warning already. */
+/**
+ * Returns the lines, shown among the checks, about agents that were away and came back. An agent that never came back has a warning
+ * already.
+ */
 export function shownReturns(run: RunSummary): ShownCheck[] {
   const returns = (run.away ?? []).filter(({ backIn }) => backIn !== null)
   return [...Map.groupBy(returns, howBack)].flatMap(([how, own]) => {
@@ -33,6 +36,7 @@ function howBack({ isInTime, isResumed }: Absence): string {
   return isInTime ? 'came back within rejoin' : 'came back later than rejoin allows'
 }
 
+/** Returns the table of agents that were away: from when to when, whether they came back in time, and which iterations lack their work. */
 export function absencesTable(run: RunSummary): Table {
   const rows = (run.away ?? []).map((one): Row => {
     const { agent, from, until, isInTime } = one

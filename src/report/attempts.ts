@@ -6,6 +6,7 @@ import { formatCount, formatMeasured, formatRate, formatSeconds } from '../share
 import type { Row, Table } from './shown.ts'
 import { textColumns } from './tables.ts'
 
+/** Returns a sentence for each time that the run was resumed: at which stage, from which folder, and why the earlier attempt ended. */
 export function resumedLines({ resumed = [], outline, machines }: RunSummary): string[] {
   const iterations = outline.stages.flatMap((stage) => stage.iterations)
 
@@ -25,6 +26,7 @@ function movesOf(before: RunSummary['machines'], after: RunSummary['machines']):
   return moves.length === 0 ? '' : `. These agents moved to other hosts: ${someOf(moves)}`
 }
 
+/** Returns the table of what the interrupted iterations of a resumed run had measured. Those figures don't count in the results. */
 export function interruptedTable({ resumed = [] }: RunSummary): Table {
   const rows = resumed
     .flatMap(({ interrupted }, at) => interrupted.map((one) => ({ ...one, attempt: at + 1 })))

@@ -15,7 +15,10 @@ declare const JOINED_MAIN: string | undefined
 
 const scripts = new Map<string, string>(typeof JOINED_MAIN === 'string' ? [['main', JOINED_MAIN]] : [])
 
-/** `main`: a file of `page/`, without its extension. */
+/**
+ * Returns one script for the browser, joined from the module `main` and all that it imports. `main`: a file of `page/`, without its
+ * extension.
+ */
 export function bundle(main: string): string {
   const script = scripts.get(main) ?? join(new URL(main, PAGE))
   scripts.set(main, script)
@@ -60,6 +63,7 @@ function withoutTypes(source: string): string {
   }
 }
 
+/** Returns the text of a file in `page/`, such as a style sheet. */
 export function pageFile(name: string): string {
   return readFileSync(new URL(name, PAGE), 'utf8')
 }

@@ -48,7 +48,10 @@ interface Point extends AnswerPoint {
 /** Fewer iterations have no shape. */
 const ITERATIONS_MIN = 3
 
-/** Null for steps, which are a sweep. */
+/**
+ * Returns the chart of a stage's headline figure in each of its rounds or runs. Null if there are too few of them, or if the stage has
+ * steps, which are drawn as a sweep.
+ */
 export function chartOf(part: Part, headline: Reading): Chart | null {
   return part.chosen.steps.length === 0 ? byIteration(part, headline) : null
 }

@@ -8,7 +8,10 @@ import { CURVE_STEPS, type LatencyCurve } from './types.ts'
 /** Above this many, the page shows no curves of single agents, so that it stays small. */
 export const AGENT_CURVES_MAX = 2000
 
-/** `isSummed`: whether the stage's totals include this agent. */
+/**
+ * Turns histograms into curves of latency by percentile, for each stage and operation: one of all agents together, and one for each agent
+ * unless there are too many. `isSummed`: whether the stage's totals include this agent.
+ */
 export function curvesOf(
   latencies: readonly Latency[],
   isSummed: (latency: Latency) => boolean = () => true,

@@ -32,6 +32,7 @@ export interface ReportOptions {
   readonly isLive?: boolean
 }
 
+/** Turns the contents of a result folder, finished or still running, into all the data that the report page shows. */
 export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = false }: ReportOptions): ReportData {
   const { summary, decisions, perf, latencies, plan } = folder
   const moments = momentsOf(folder)

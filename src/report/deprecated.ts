@@ -45,7 +45,10 @@ export interface ReportData extends current.ReportData {
   readonly warnings: readonly string[]
 }
 
-/** @deprecated Use the summary, or `reportPage` for a page. */
+/**
+ * Returns the data of the report page, with the additional fields that older releases had.
+ * @deprecated Use the summary, or `reportPage` for a page.
+ */
 export function reportOf(folder: ResultFolder, options: ReportOptions): ReportData {
   const data = currentReport(folder, options)
   const { status, unilateral, stages, answers } = folder.summary

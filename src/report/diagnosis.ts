@@ -8,12 +8,18 @@ import type { Cell, Overview, Table } from './shown.ts'
 const HOSTS_SHOWN = 16
 const NO_FIGURE: Cell = { text: '-' }
 
-/** The causes of a complete diagnosis take the place of its verdict: PASSED above a culprit, or FAILED for a lost host, would mislead. */
+/**
+ * Tells whether the run is a complete, undamaged diagnosis. Its causes then take the place of its verdict: PASSED above a culprit, or
+ * FAILED for a lost host, would mislead.
+ */
 export function isDiagnosed({ status, bottlenecks, damaged }: RunSummary): boolean {
   return status === 'completed' && bottlenecks !== undefined && damaged === undefined
 }
 
-/** A single measurement must not blame a host, so the causes also replace the answers of the turns and the lines about slow hosts. */
+/**
+ * Returns the overview with the causes and tables of the run's diagnosis, or unchanged if it has none. A single measurement must not blame
+ * a host, so the causes replace the answers of the steps and the lines about slow hosts.
+ */
 export function withDiagnosis(overview: Overview, summary: RunSummary): Overview {
   const { bottlenecks } = summary
   if (bottlenecks === undefined) return overview

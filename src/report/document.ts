@@ -27,6 +27,7 @@ export interface PageOptions {
   readonly connect?: string
 }
 
+/** Returns one self-contained HTML document with its scripts, styles, data and content security policy. */
 export function renderPage({ title, main, data, text, styles: more = [], connect = "'none'" }: PageOptions): string {
   const styles = [library('uPlot.min.css'), ...[...STYLES, ...more].map((name) => pageFile(`styles/${name}.css`))].join(
     '\n',

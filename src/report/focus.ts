@@ -21,6 +21,7 @@ const MEASURES: Readonly<Record<string, Focus['measure']>> = {
   p99: 'p99Us',
 }
 
+/** Chooses the charts over time that come first on the page: iterations that broke a limit, and then those with a pause or a command. */
 export function focusOf({ answers, stages, checks }: RunSummary): Focus[] {
   const all = answers.flatMap((answer) => {
     const results = stages.filter(({ sequence }) => answer.sequences.includes(sequence))

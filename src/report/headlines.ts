@@ -41,7 +41,10 @@ const ON_BLOCKS = ['read', 'write', 'trim']
 const FIGURE_NOTES_MAX = 3
 export const AFTER_KNEE = 'more load mostly raises the latency'
 
-/** A part without operations, such as an audit, has no line if the sentence of its stage covers it. It may have the headline. */
+/**
+ * Returns the parts of stages that get a headline. A part without operations, such as an audit, gets none if the sentence of its stage
+ * covers it. If its figure is the expected one, the part before it shows that figure.
+ */
 export function partsWithLines(parts: readonly Part[]): Part[] {
   const isCovered = (part: Part, at: number): boolean =>
     part.statement !== '' &&
@@ -54,7 +57,10 @@ export function partsWithLines(parts: readonly Part[]): Part[] {
   })
 }
 
-/** Sizes don't compete as depths do, so each one gets a line. A second setting has the value of that size's fastest step, or else that of the answer. */
+/**
+ * Returns the headline of a measured stage, or one for each size if it steps through sizes, which don't compete as depths do. A second
+ * setting has the value of that size's fastest step, or else that of the answer.
+ */
 export function headlinesOf(part: Part, notes: readonly Line[]): Headline[] {
   const { name, points, chosen, main, headline } = part
   if (headline === undefined || !chosen.steps.some(isSize)) return [headlineLine(part, notes)]
@@ -82,6 +88,7 @@ export function headlinesOf(part: Part, notes: readonly Line[]): Headline[] {
   })
 }
 
+/** Names a step by its settings: "size 4KiB, concurrency 8". */
 export function stepsText({ steps }: Pick<AnswerPoint, 'steps'>): string {
   return steps.map(({ setting, value }) => `${setting} ${value}`).join(', ')
 }
@@ -101,6 +108,7 @@ function kneeBeside(part: Part): Pick<Headline, 'knee'> {
   return other === undefined ? {} : { knee: `${other.rate} at ${stepsText(other.knee)}` }
 }
 
+/** Returns the note that names the knee of a load curve, with its rate and p99. Empty if no knee is shown, or if it is the chosen step. */
 export function kneeLines(part: Part): Line[] {
   const other = otherKnee(part)
   if (other === undefined) return []
@@ -110,7 +118,10 @@ export function kneeLines(part: Part): Line[] {
   return [{ text: `knee at ${stepsText(other.knee)} (${other.rate}${latency}): ${AFTER_KNEE}` }]
 }
 
-/** `notes`: what else the line must say, such as the step that it comes from. `apart`: the points that have lines of their own. */
+/**
+ * Builds the one line of a measured stage: its load, main figure, rate, p99 and notes. `notes`: what else the line must say, such as the
+ * step that it comes from. `apart`: the points that have lines of their own.
+ */
 export function headlineLine(part: Part, notes: readonly Line[], apart: Part['points'] = []): Headline {
   const { name, headline, chosen, verdict } = part
   const { metrics, results } = chosen
@@ -158,7 +169,7 @@ function figureIn({ name, op, value, unit }: Reading, results: readonly StageSum
   return { value: shown, label, text: `${of}${name === 'throughput' ? '' : `${title} `}${shown}` }
 }
 
-/** That no agent has reported a pause only means "0 s" if none can have missed one. */
+/** Formats the value of a reading. A longest pause of 0 becomes "unknown" if an agent may have missed a pause in these results. */
 export function valueText(reading: Omit<Reading, 'op'>, results: readonly StageSummary[]): string {
   const isUnknown =
     reading.name === 'pause' && reading.value === 0 && results.some((one) => one.watchesPauses && !isWatchedInFull(one))
@@ -190,6 +201,7 @@ function rangeOf(values: readonly number[]): string {
   return least === most ? String(most) : `${least}-${most}`
 }
 
+/** Tells whether a cause is shown as a note below its stage's headline, instead of among the checks and warnings. */
 export function isNoteOfStage({ code }: Cause): boolean {
   const row = rowOf(code)
   return row?.severity === 'note' && (row.shown === 'as_answer' || row.shown === 'with_figures')
@@ -259,7 +271,10 @@ function agentsIn(results: readonly StageSummary[]): { fewest: number; all: numb
   return { fewest, all }
 }
 
-/** An agent that has failed before its load, as in its listing, has a report but no work. */
+/**
+ * Returns how many agents have work in an iteration's results. An agent that failed before its load, as in its listing, has a report but
+ * doesn't count.
+ */
 export function countWorkers({ counted, partial, agents, ops }: StageSummary): number {
   const failedEarly = agents.filter(
     (one) => one.status === 'failed' && one.ops.length === 0 && counted.includes(one.name),

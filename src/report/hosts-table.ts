@@ -33,7 +33,7 @@ const COLUMNS = [
   { title: 'p99', unit: 'us', of: ({ ops }: Agent) => Math.max(...ops.map(({ p99Us }) => p99Us)) },
 ] as const
 
-/** It has no rows if no host was slow. */
+/** Returns the table that compares slow agents with the others, for each stage that had slow agents. It has no rows if none was slow. */
 export function hostsTable(parts: readonly Part[], { machines }: Pick<RunSummary, 'machines'>): Table {
   const hasHosts = new Set(machines.map(({ host }) => host)).size > 1
   const labelOf = (agent: string): string => {

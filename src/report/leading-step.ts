@@ -20,11 +20,15 @@ type Point = Part['chosen']
 /** The rate hasn't levelled off if a later step is faster by more than this factor. */
 const LEVEL_MAX = 1.25
 
+/** Tells whether a step's setting is the size of objects or blocks. */
 export function isSize({ setting }: AnswerPoint['steps'][number]): boolean {
   return setting === 'size' || setting === 'block_size'
 }
 
-/** In a sweep that has a knee, the fastest step becomes the chosen one. Other parts stay as they are. */
+/**
+ * Returns the part with its fastest step as the chosen one, if it is a sweep with a knee; `judged` then has the step that `expect` judges.
+ * Other parts are returned unchanged.
+ */
 export function withLeadingStep(part: Part): Part {
   const chosen = fastestAmong(part.points, part) ?? part.chosen
   if (chosen === part.chosen) return part
@@ -34,7 +38,10 @@ export function withLeadingStep(part: Part): Part {
   return { ...led, headline, isExpected: part.isExpected && headline?.name === part.headline?.name }
 }
 
-/** The first limit makes the headline. But the latency of the fastest step isn't judged, so it would look like a broken limit. */
+/**
+ * Returns the plan's limits if the first of them may choose the headline's metric, and otherwise none. The latency of a sweep's fastest
+ * step isn't judged, so as a headline it would look like a broken limit.
+ */
 export function limitsOfHeadline({ expect, judged, chosen }: Part): readonly MetricExpectation[] {
   const first = firstExpected(expect)
   return judged === undefined || isAlongSizes(chosen) || (first !== undefined && demandsRate(first)) ? expect : []

@@ -7,7 +7,7 @@ import type { Headline, Overview, Table } from './shown.ts'
 /** Longer lists end with their number. */
 const LINES_MAX = 10
 
-/** `about`: a line about the run, below the title. */
+/** Returns the verdict, checks, headlines and tables of a run as Markdown. `about`: a line about the run, below the title. */
 export function overviewInMarkdown(overview: Overview, about: string): string {
   const { title, verdict, checks, headlines, stages, answers, tables, hosts, incomplete, remarks } = overview
   const blocks = [
@@ -37,7 +37,7 @@ function headlineInMarkdown({ name, load, figure, rate, p99, notes }: Headline):
   return [`- **${escaped(`${name}: ${figure?.text ?? 'no result'}`)}**`, ...more.map(escaped)].join(', ')
 }
 
-/** Names are set as code, so that they never become links, mentions or markup. Empty for a table without rows. */
+/** Returns a table as Markdown; empty if it has no rows. Names are set as code, so that they never become links, mentions or markup. */
 export function tableInMarkdown({ columns, rows }: Table): string {
   if (rows.length === 0) return ''
   const body = rows.map(({ cells }) =>

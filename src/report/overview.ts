@@ -29,11 +29,14 @@ import { reasonsOf } from './shown-checks.ts'
 import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
 import { inStages, warningsOf, warningText } from './warnings.ts'
 
-/** That share is measured to 2 %. */
+/** Above this share of the data read, the storage is said to have delivered all of it. The share is only measured to 2 %. */
 const REACHED_ALL = 0.98
 const RUNNING = { word: 'RUNNING', text: 'running', mark: '●', tone: 'running' } as const
 
-/** `isLive`: the run goes on. Otherwise a run without an end was killed, as far as anyone knows. */
+/**
+ * Turns the summary of a run into the verdict, checks, headlines, tables and warnings that the terminal, the page and Markdown show.
+ * `isLive`: the run goes on. Otherwise a run without an end was killed, as far as anyone knows.
+ */
 export function overviewOf(summary: RunSummary, isLive = false): Overview {
   const isRunning = isLive && summary.status === 'running'
   const answered = partsOf(summary)
@@ -101,7 +104,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
   return withAdviceOnce(withDiagnosis(overview, summary))
 }
 
-/** The page leaves out words that repeat the verdict. Its checks name the problems. */
+/** Returns the words that stand beside the verdict. They don't repeat the verdict or say "with problems", because the checks name those. */
 function wordsBeside(summary: RunSummary): Pick<Overview['verdict'], 'text' | 'unchecked'> {
   const words = verdictWords(summary).replace(' with problems', '')
   const text = summary.verdict === 'doubtful' && words === 'completed' ? summary.verdict : words
@@ -109,6 +112,7 @@ function wordsBeside(summary: RunSummary): Pick<Overview['verdict'], 'text' | 'u
   return unchecked === '' ? { text } : { text, unchecked }
 }
 
+/** Returns the warnings that the run didn't end, and that this agent continued without the others, as far as they apply. */
 function endWarnings({ status, unilateral, notReached, damaged, stages }: RunSummary): string[] {
   const hasOnlyStopped = status === 'aborted' && !stages.some((one) => one.unilateral)
   const lacking = notReached.length === 0 ? '' : `. There are no results of ${listed(notReached)}`
@@ -122,6 +126,7 @@ function endWarnings({ status, unilateral, notReached, damaged, stages }: RunSum
   ]
 }
 
+/** Returns the name, time and description of each stage that only sets up or cleans up. */
 function setUpOf(stages: readonly StageSummary[], { outline }: RunSummary): Overview['setUp'] {
   const descriptions = new Map(
     outline.stages.flatMap(({ iterations }) => iterations.map((one) => [one.sequence, one.description])),
@@ -133,7 +138,10 @@ function setUpOf(stages: readonly StageSummary[], { outline }: RunSummary): Over
   }))
 }
 
-/** "3 read | degraded: d was lost | 3 of 4 agents | 20.0 s". `began`: how many agents began the run. */
+/**
+ * Returns the line about an iteration that wasn't a plain success: "3 read | degraded: d was lost | 3 of 4 agents | 20.0 s". `began`: how
+ * many agents began the run.
+ */
 function incompleteLine(stage: StageSummary, began: number): Line {
   const { sequence, name, outcome, counted, partial, seconds } = stage
   const of = (count: number): string =>
@@ -159,7 +167,7 @@ export function barrierWaitMs({ agents, waitedMs }: Pick<StageSummary, 'agents' 
   return waits.length === 0 ? waitedMs : Math.max(...waits)
 }
 
-/** "file:///mnt/bench/ is on /dev/sda1 (ext4, mounted at /mnt)". */
+/** Returns a line about the storage of each target: "file:///mnt/bench/ is on /dev/sda1 (ext4, mounted at /mnt)". */
 function storageLines({ storage, agents }: RunSummary): string[] {
   return storage.map((target) => {
     const who = target.agents.length === agents.length ? '' : `${someOf(target.agents)}: `
@@ -167,7 +175,7 @@ function storageLines({ storage, agents }: RunSummary): string[] {
   })
 }
 
-/** "Connections used TLSv1.3 with TLS_AES_128_GCM_SHA256". */
+/** Returns the line about TLS, if any agent used it: "Connections used TLSv1.3 with TLS_AES_128_GCM_SHA256". */
 function tlsLines(stages: readonly StageSummary[]): string[] {
   const uses = distinctTls(stages.flatMap(({ agents }) => agents.flatMap(({ tls = [] }) => tls)))
   if (uses.length === 0) return []
@@ -175,13 +183,17 @@ function tlsLines(stages: readonly StageSummary[]): string[] {
   return [`Connections used ${listed(uses.map(({ version, cipher }) => `${version} with ${cipher}`))}`]
 }
 
+/** Returns the line that says that large blocks had huge pages, if any agent had them. */
 function hugePageLines(stages: readonly StageSummary[]): string[] {
   const hadAny = stages.some(({ agents }) => agents.some(({ hadHugePages }) => hadHugePages))
   // The reports of all commands have this line, but not all of them take that key.
   return hadAny ? ['Large blocks had huge pages. To compare with fio, use load or run with --set huge_pages=false'] : []
 }
 
-/** Storage may read more than it is asked for, so a high share doesn't prove that all data came from there. */
+/**
+ * Returns the line that names the stages in which the storage, and not a cache, delivered most of the data read. Storage may read more than
+ * it is asked for, so a high share doesn't prove that all data came from there.
+ */
 function reachedLines(parts: readonly Part[]): string[] {
   const shares = parts.map(({ name, points }) => {
     const least = Math.min(...points.flatMap(({ all }) => all.map(({ fromDevice }) => fromDevice ?? 0)))
@@ -194,7 +206,7 @@ function reachedLines(parts: readonly Part[]): string[] {
   return [`The storage delivered ${part} ${inStages(reached.map(({ name }) => name))}`]
 }
 
-/** A peak or a set-up may get "busy" answers. */
+/** Tells whether an excused overload is all that harmed an iteration: a peak or a set-up may get "busy" answers. */
 function wasOnlyOverloaded({ causes }: StageSummary): boolean {
   const harmful = causes.filter(({ code }) => rowOf(code)?.effect !== undefined)
   return harmful.length > 0 && harmful.every(({ excuse }) => excuse === 'overload')

@@ -26,7 +26,10 @@ import { shownKnee } from './leading-step.ts'
 import type { Figure, Line, ShownAnswer, Table } from './shown.ts'
 import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
 
-/** A stage has several parts if it measures several things, such as writing and then reading. */
+/**
+ * Returns what each measured stage of a run has found, with its points, its chosen point and its headline. A stage has several parts if it
+ * measures several things, such as writing and then reading.
+ */
 export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
   const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
   const planned = new Map(
@@ -113,10 +116,12 @@ function worstLines({ points, chosen, judged = chosen, expect, headline }: Part)
   return [...limited, { text: `${plural(failedIn(most), 'operation')} failed at ${stepsText(most)}`, tone: 'warning' }]
 }
 
+/** Tells whether a stage, or this part of it, had neither steps nor repeats. */
 export function ranOnce({ points, chosen }: Part): boolean {
   return points.length === 1 && chosen.steps.length === 0 && chosen.repeat === null
 }
 
+/** Turns what a stage has measured into the figures, sentences, table and chart that the reports show. */
 export function shownAnswer(part: Part): ShownAnswer {
   const { name, description, points, chosen } = part
   const all = points.flatMap((point) => point.all)
@@ -143,7 +148,7 @@ export function shownAnswer(part: Part): ShownAnswer {
   }
 }
 
-/** What the line of a stage says besides its figures. */
+/** Returns the notes below a stage's headline, such as the step that its figures come from, and the range of its repeats. */
 export function notesOf(part: Part): Line[] {
   const stated = part.statement === '' ? [] : [{ text: part.statement }]
   // The sentence of an audit covers all its runs.

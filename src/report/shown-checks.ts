@@ -38,7 +38,10 @@ interface Reasons {
 type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'checks' | 'resumed'>
 type Outcome = Pick<Check, 'name' | 'result' | 'verdict'>
 
-/** `isRunning`: the evidence for unchecked checks may still come, so they are left out. */
+/**
+ * Returns the lines that give the reasons for a run's verdict, the weightiest last, and the warnings that aren't a reason for it.
+ * `isRunning`: the evidence for unchecked checks may still come, so they are left out.
+ */
 export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
   const end = isRunning ? '' : describeEnd(run)
   // A condition of a valid measurement only shows if it didn't hold.
@@ -70,7 +73,7 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
   return { checks: [...inOrder(lines), ...linesOfEnd(end, run)], remarks }
 }
 
-/** For checks without a run. */
+/** Turns checks that belong to no run's summary into lines with ticks and crosses, the weightiest last. */
 export function shownChecks(checks: readonly Check[]): ShownCheck[] {
   const mentions = checks
     .filter(hasObjections)

@@ -19,11 +19,13 @@ import type { Cell, Column, Row, Table } from './shown.ts'
 
 /** One iteration, or several with the same settings. */
 export interface Measurement {
-  /** One for each of the table's first columns. */
+  /** The texts of the table's first columns, one for each of `heads`. */
   readonly labels: readonly string[]
+  /** The results of its iterations. */
   readonly stages: readonly StageSummary[]
+  /** The figures of those iterations together. */
   readonly metrics: readonly Reading[]
-  /** Written at the end of its first row: "<- knee". */
+  /** A note at the end of its first row: "<- knee". */
   readonly note?: string
   /** More cells for its first row, by the title of their column. */
   readonly more?: Readonly<Record<string, string>>
@@ -38,7 +40,10 @@ const USUAL: Readonly<Record<string, number | undefined>> = {
   p99: 1,
   max: 8,
 }
-/** `errors` has a column with counts, and the page's table of percentiles has the others. */
+/**
+ * Usual metrics that get no column of the usual kind: `errors` has a column with counts, and the page's table of percentiles has the
+ * others.
+ */
 const ELSEWHERE = ['errors', 'p90', 'p95', 'p999']
 const NONE: Cell = { text: '-' }
 const UNKNOWN: Cell = { text: 'unknown' }
@@ -48,17 +53,20 @@ const EMPTY: Cell = { text: '' }
 interface Source {
   readonly of: Measurement
   readonly op: string
+  /** Whether this is the first row of its measurement, which has the labels. */
   readonly isFirst: boolean
   readonly counts: readonly Pick<Figures, 'count' | 'errors'>[]
-  /** It has listings that succeeded. */
+  /** Whether the row has listings that succeeded. */
   readonly hasListings?: boolean
   value(metric: string): number | null | undefined
 }
 
+/** A column, with the function that makes its cell for each row. */
 interface Made extends Column {
   cell(source: Source): Cell
 }
 
+/** Tells whether this is one of the standard metrics that any load has: its rates, latencies and errors. */
 export function isUsual(metric: string): boolean {
   return Object.hasOwn(USUAL, metric) || ELSEWHERE.includes(metric)
 }
@@ -68,12 +76,16 @@ export function isInTables(metric: string): boolean {
   return isUsual(metric) || metric === 'first_byte' || LISTING_METRICS.includes(metric)
 }
 
-/** A pause of 0 s, or no lost object, isn't worth a column or a figure. */
+/** Tells whether a reading is 0 for a metric where lower is better. A pause of 0 s, or no lost object, isn't worth a column or a figure. */
 export function isNothing({ name, value }: Reading): boolean {
   return value === 0 && metricOf(name)?.better === 'lower'
 }
 
-/** `own`: metrics of this kind of stage, which come first. Other stages in the same table wouldn't have them. */
+/**
+ * Builds a table of results, with rows for the operations of each measurement, and columns for the metrics that they have. `heads`: the
+ * titles of the first columns, which have the labels. `own`: metrics of this kind of stage, which come first. Other stages in the same
+ * table wouldn't have them.
+ */
 export function resultsTable(
   title: string,
   heads: readonly string[],
@@ -111,7 +123,7 @@ export function resultsTable(
   }
 }
 
-/** All operations together if there are several, then each, then the named parts of the workload. */
+/** Returns the rows of one measurement: all operations together if there are several, then each, then the named parts of the workload. */
 function sourcesOf(of: Measurement): Source[] {
   const { stages, metrics } = of
   const byOp = Map.groupBy(
@@ -140,7 +152,10 @@ function sourcesOf(of: Measurement): Source[] {
   return [top, ...others, ...namedParts(stages)].map((source, at) => ({ ...source, of, isFirst: at === 0 }))
 }
 
-/** Sections of a fio job, and workload entries with a name. Of several iterations, `max` is the highest, and the rest the median. */
+/**
+ * Returns the rows for the sections of a fio job, and for workload entries with a name. Of several iterations, `max` is the highest, and
+ * the rest the median.
+ */
 function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'counts' | 'value'>[] {
   const all = stages.flatMap(({ jobs, ops }) =>
     // A part that did all the work would repeat the rows above.
@@ -159,11 +174,15 @@ function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'count
   }))
 }
 
-/** A column with one text for each measurement. */
+/** Makes a column that has one text for each measurement, in its first row. */
 function once(column: Column, textOf: (of: Measurement) => string | undefined): Made {
   return { ...column, cell: ({ of, isFirst }) => (isFirst ? { text: textOf(of) ?? '' } : EMPTY) }
 }
 
+/**
+ * Makes the column of a metric. `spare`: how early a narrow terminal leaves it out. `stored`: the unit to use if this release doesn't know
+ * the metric.
+ */
 function metricColumn(name: string, spare: number | undefined, stored: Unit = 'count'): Made {
   const { title = name, unit = stored } = metricOf(name) ?? {}
   const cell = ({ value, hasListings }: Source): Cell =>
@@ -171,6 +190,7 @@ function metricColumn(name: string, spare: number | undefined, stored: Unit = 'c
   return { title, unit, spare, cell }
 }
 
+/** Makes the columns of text that the metrics in `own` add. Only measurements with a single iteration have such texts. */
 function detailColumns(all: readonly Measurement[], own: readonly string[]): Made[] {
   const cellsOf = ({ stages: [only, ...others] }: Measurement): Record<string, string> =>
     only === undefined || others.length > 0
@@ -180,6 +200,7 @@ function detailColumns(all: readonly Measurement[], own: readonly string[]): Mad
   return [...titles].map((title) => once({ title, isText: true, spare: 3 }, (of) => cellsOf(of)[title]))
 }
 
+/** Returns a cell with a measured value, formatted in its unit. A missing value becomes "-". */
 export function valueCell(value: number | null | undefined, unit: Unit): Cell {
   return value === null || value === undefined ? NONE : { text: formatMeasured(value, unit), value }
 }
@@ -188,6 +209,7 @@ function countCell(value: number): Cell {
   return { text: formatCount(value), value }
 }
 
+/** Returns the cell with a row's number of errors and, if there are any, their share of all operations. */
 function errorsCell({ counts }: Pick<Source, 'counts'>): Cell {
   const value = sum(counts.map(({ errors }) => errors))
   if (value === 0) return countCell(0)
@@ -195,19 +217,23 @@ function errorsCell({ counts }: Pick<Source, 'counts'>): Cell {
   return { text: `${formatCount(value)} (${formatShare(share)})`, value, tone: 'bad' }
 }
 
+/** Tells whether an iteration lacks the full results of some agents. */
 function lacksAgents({ counted, members, absent }: StageSummary): boolean {
   return counted.length < members.length + absent.length
 }
 
+/** Says how many agents have work in the iteration that has the fewest: "3 of 4". */
 function agentsIn({ stages }: Measurement): string {
   const fewest = Math.min(...stages.map(({ counted, partial }) => counted.length + partial.length))
   return `${fewest} of ${Math.max(...stages.map(({ members, absent }) => members.length + absent.length))}`
 }
 
+/** Returns a column for each title whose cells are text, which is aligned to the left. */
 export function textColumns(...titles: readonly string[]): Column[] {
   return titles.map((title) => ({ title, isText: true }))
 }
 
+/** Returns the table of the plan's limits: for each, its stage, the value reached, and whether it was met. */
 export function expectationsTable(answers: readonly Pick<Answer, 'name' | 'expectations'>[]): Table {
   const rows = answers.flatMap(({ name, expectations }) =>
     expectations.map(({ text, value, isMet }): Row => {
@@ -236,6 +262,7 @@ function timeCells(times: { readonly [Key in `${(typeof TIMES)[number]}Us`]?: nu
   return TIMES.map((name) => valueCell(times[`${name}Us`], 'us'))
 }
 
+/** Returns the table of operations, errors, rates and latencies for each stage and endpoint. */
 export function endpointsTable(stages: readonly StageSummary[]): Table {
   const rows = stages.flatMap(({ name, seconds, endpoints }) =>
     endpoints.map(({ uri, ops, bytes, errors, ...times }): Row => {
@@ -255,6 +282,7 @@ export function endpointsTable(stages: readonly StageSummary[]): Table {
   return { title: 'Results by endpoint', isExact: true, columns, rows }
 }
 
+/** Returns the table of the times to first byte for each stage and operation. */
 export function firstByteTable(stages: readonly StageSummary[]): Table {
   const rows = stages.flatMap(({ name, firstByte }) =>
     firstByte.map(({ op, ...times }) => ({ cells: [{ text: name }, { text: op }, ...timeCells(times)] })),
@@ -262,6 +290,7 @@ export function firstByteTable(stages: readonly StageSummary[]): Table {
   return { title: 'Time to first byte', columns: [...textColumns('stage', 'op'), ...TIME_COLUMNS], rows }
 }
 
+/** Returns the table of the commands that ran during a load: when, for how long, and the rate and p99 before and after each. */
 export function actionsTable(stages: readonly StageSummary[]): Table {
   const rows = stages.flatMap(({ name: stage, actions }) =>
     actions.map(({ name, on, atMs, ms, reason, before, after }): Row => {

@@ -37,12 +37,17 @@ const LAST_LINES = 12
 /** Some tables and facts have a line for each agent. The report has them all. */
 const LISTED_MAX = 40
 
-/** The results of a run: its tables, then one line for each measured stage, then the reasons for the verdict. */
+/**
+ * Returns all results of a run as text for a terminal: its tables, then one line for each measured stage, then the reasons for the verdict.
+ */
 export function renderTable(summary: RunSummary, look: TableOptions = {}): string {
   return renderOverview(overviewOf(summary), look)
 }
 
-/** `isBrief`: without the table of stages and the times of the set-up. */
+/**
+ * Returns the overview of a run as text for a terminal: its tables, warnings, headlines and checks. `isBrief`: without the table of stages
+ * and the times of the set-up.
+ */
 export function renderOverview(overview: Overview, look: TableOptions, isBrief = false): string {
   const { stages, answers, tables, hosts, incomplete, setUp, facts, remarks, headlines, diagnosis } = overview
   if (diagnosis !== undefined) return joinBlocks(diagnosisBlocks(diagnosis, overview.checks, look))
@@ -124,6 +129,7 @@ function saidOnce(headline: Headline): Headline {
   return isStated && figure && rate !== '' ? { ...headline, figure: { ...figure, text: rate }, rate: '' } : headline
 }
 
+/** Returns the terminal lines of these checks, each with its mark and colour, indented and wrapped. */
 export function checkLines(
   checks: readonly Pick<ShownCheck, 'mark' | 'text' | 'tone'>[],
   look: TableOptions,
@@ -131,6 +137,7 @@ export function checkLines(
   return checks.flatMap(({ mark, text, tone }) => textLines({ text: `${mark} ${text}`, tone }, look, INDENT))
 }
 
+/** Joins blocks of lines into one text, with an empty line between two blocks. Empty blocks are left out. */
 export function joinBlocks(blocks: readonly (readonly string[])[]): string {
   return blocks
     .filter((lines) => lines.length > 0)
@@ -154,6 +161,7 @@ function titleLines(text: string, look: TableOptions): string[] {
   return textLines({ text }, look).map((line) => paint('bold', line, look.color === true))
 }
 
+/** Returns the terminal lines of these warnings, each marked with "!", indented and wrapped. */
 export function warningLines(warnings: readonly string[], look: TableOptions): string[] {
   return checkLines(
     warnings.map((text) => ({ mark: '!', text, tone: 'warning' })),
@@ -166,7 +174,10 @@ export function textLines({ text, tone }: Line, look: TableOptions, indent = '')
   return wrap(printable(text), widthOf(look), indent, `${indent}  `).map((line) => painted(line, tone, look))
 }
 
-/** If the table is too wide, it loses its spare columns, and then the ends of long names. Nothing for a table without rows. */
+/**
+ * Lays out a table as aligned terminal lines; none if it has no rows. If the table is too wide, it loses its spare columns, and then the
+ * ends of long names. An exact table gets a paragraph for each row instead of cut names.
+ */
 export function tableLines({ columns, rows, isExact }: Table, look: TableOptions, indent = INDENT): string[] {
   if (rows.length === 0) return []
   const all = [columns.map(({ title }): Line => ({ text: title })), ...rows.map(({ cells }) => cells)]

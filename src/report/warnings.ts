@@ -21,14 +21,16 @@ type Run = Pick<RunSummary, 'stages' | 'agents' | 'answers' | 'resumed'>
 const NAMED_MAX = 3
 const RANKS = { error: 0, warning: 1, limit: 1, note: 2 }
 
-/** The released list `warnings`: errors first, otherwise in the order in which they happened. */
+/** Returns the warnings of a run, for the released list `warnings`: errors first, otherwise in the order in which they happened. */
 export function warningsOf(run: RunSummary): Warning[] {
   const rankOf = ({ code }: Warning): number => RANKS[rowOf(code)?.severity ?? 'warning']
 
   return [...warningTopics(run).values()].map((topic) => warningOf(topic, run)).sort((a, b) => rankOf(a) - rankOf(b))
 }
 
-/** For views that show no checks: the causes of the iterations, whether a check counts them or not. */
+/**
+ * Groups the causes of all iterations into the topics of warnings, whether a check counts them or not. It is for views that show no checks.
+ */
 export function warningTopics(run: RunSummary): Map<string, Topic> {
   const mentions = mentionsOfIterations(run)
     // For example, saturated CPUs did no harm if a fixed rate was reached without waiting.
@@ -39,16 +41,17 @@ export function warningTopics(run: RunSummary): Map<string, Topic> {
   return topicsOf(besideCulprits(inShort(mentions), run), run.stages)
 }
 
-/** The warning with its stages and its advice. */
+/** Returns a warning as one text, with its stages and its advice. */
 export function warningText({ text, advice, stages }: Warning): string {
   return withAdvice({ text: stages.length === 0 ? text : `${text} ${inStages(stages)}`, advice })
 }
 
-/** "(stages read, mixed)". */
+/** Names stages in brackets, for the end of a sentence: "(stages read, mixed)". */
 export function inStages(names: readonly string[]): string {
   return `(stage${names.length > 1 ? 's' : ''} ${listed(names)})`
 }
 
+/** Turns the causes of a topic into one warning: its sentence, its advice, and the stages that it is about. */
 export function warningOf({ told, explained }: Topic, run: Run): Warning {
   const [{ code }] = told
   const warning = { code, ...mergedSentence(told, run.agents), stages: stageNames(told, run) }
@@ -65,7 +68,7 @@ export function warningOf({ told, explained }: Topic, run: Run): Warning {
   return { ...warning, text, stages: stageNames(lacking, run) }
 }
 
-/** One sentence for causes with one code, by the `merge` of their row. `all`: the agents of the run. */
+/** Returns one sentence for several causes with the same code, as `merge` in the table of causes says. `all`: the agents of the run. */
 export function mergedSentence(told: Topic['told'], all: readonly string[]): Sentence {
   const [first] = told
   const { merge, severity } = rowOf(first.code) ?? {}

@@ -23,14 +23,14 @@ export async function writeReport(dir: string, rebuilt?: RunSummary, progress?: 
   await writeWhole(path.join(dir, 'report.html'), reportPage(folder, files))
 }
 
-/** `files`: names of those beside the page, which it links to. */
+/** Returns the report of a run as one self-contained HTML page. `files`: the names of the files beside the page, which it links to. */
 export function reportPage(folder: ResultFolder, files: readonly string[] = []): string {
   const data = reportOf(folder, { madeBy: ownVersion(), files })
   const { title, verdict } = data.overview
   return renderPage({ title: `${title}: ${verdict.word}`, main: 'main', data, text: renderTable(folder.summary) })
 }
 
-/** `judgement`: null if nothing was to be judged. */
+/** Writes a comparison to `file` as one self-contained HTML page. `judgement`: null if nothing was to be judged. */
 export async function writeComparison(
   file: string,
   comparison: Comparison,

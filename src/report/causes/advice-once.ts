@@ -8,6 +8,7 @@ const ENDINGS = [...Object.values(CAUSES).flatMap(({ advice }) => advice ?? []),
   (advice) => `. ${advice}`,
 )
 
+/** Returns the overview without repeated advice: if several lines end with the same advice, only the last of them keeps it. */
 export function withAdviceOnce(overview: Overview): Overview {
   const given = new Set<string>()
   const shorten = (text: string): string => {

@@ -10,6 +10,10 @@ import type { Mention } from './mentions.ts'
 /** A pause or an outage that covers less of its stage says something new: when the culprit failed, and for how long. */
 const LASTING_SHARE = 0.8
 
+/**
+ * Returns the causes to mention, without blaming hosts for the errors, retries and pauses that a slow or failing host or endpoint (the
+ * culprit) explains. Such causes are dropped, get a `culprit` whose line stands for them, or lose their agents' names.
+ */
 export function besideCulprits(mentions: readonly Mention[], run: RunSummary): Mention[] {
   const stages = new Map(run.stages.map((stage) => [stage.sequence, stage]))
   const stageOf = ({ sequence = 0 }: Mention): StageSummary | undefined => stages.get(sequence)

@@ -24,7 +24,10 @@ export interface Mention extends Cause {
   readonly culprit?: Mention
 }
 
-/** The causes against these checks, and the causes of the run that no check counts. The earliest iteration comes first. */
+/**
+ * Returns the causes that a report may mention: those against these checks, and those of the run that no check counts. The earliest
+ * iteration comes first.
+ */
 export function mentionsIn(run: RunSummary, checks: readonly Check[]): Mention[] {
   const sequences = new Map(run.stages.map(({ name, sequence }) => [name, sequence]))
   const counted = checks.flatMap((check) => mentionsOfCheck(check, sequences))
@@ -33,7 +36,10 @@ export function mentionsIn(run: RunSummary, checks: readonly Check[]): Mention[]
   return inShort([...counted, ...others])
 }
 
-/** One for each cause and iteration. `sequences`: by the names of the iterations. */
+/**
+ * Returns the causes that decide a check or are warnings, once for each iteration that has them. `sequences`: the sequence of each
+ * iteration, by its name.
+ */
 export function mentionsOfCheck(check: Check, sequences: ReadonlyMap<string, number> = new Map()): Mention[] {
   return causesOfCheck(check).flatMap((cause) => {
     // No stage tells the causes of the whole run, such as a damaged folder.
@@ -46,7 +52,10 @@ export function mentionsOfCheck(check: Check, sequences: ReadonlyMap<string, num
   })
 }
 
-/** The causes of all iterations, as far as a reader cares about them. */
+/**
+ * Returns the causes of all iterations, except those that no reader needs: an intended overload, an agent's return, or what limited a
+ * set-up.
+ */
 export function mentionsOfIterations({ stages, answers }: RunSummary): Mention[] {
   const measured = new Set(answers.flatMap(({ points }) => points.flatMap(({ sequences }) => sequences)))
 
@@ -66,7 +75,7 @@ function isOfInterest({ code, excuse }: Cause, isMeasured: boolean): boolean {
   return isMeasured || row?.severity !== 'limit' || row.shown === 'for_run'
 }
 
-/** Sorts them by their iterations, and keeps only a few pauses of each. */
+/** Returns the causes sorted by their iterations, with only a few pauses of each iteration. */
 export function inShort(mentions: readonly Mention[]): Mention[] {
   // Causes of a whole stage come last.
   const placeOf = ({ sequence = Number.MAX_SAFE_INTEGER }: Mention): number => sequence
@@ -77,7 +86,7 @@ export function inShort(mentions: readonly Mention[]): Mention[] {
   )
 }
 
-/** Whether a cause is worth a line by itself. The others only say why their check has its result. */
+/** Tells whether a cause is worth a line by itself. Other causes only say why their check has its result. */
 export function isWarning({ code }: Cause): boolean {
   const row = rowOf(code)
   return row === undefined || row.severity !== undefined

@@ -7,7 +7,10 @@ import { topicsOf } from './topics.ts'
 /** Further reasons are only counted. */
 const REASONS_MAX = 2
 
-/** "degraded: agent-2 was lost, but had finished the stage". The verdict explains the other outcomes. */
+/**
+ * Returns an iteration's outcome, with the reasons if it is degraded: "degraded: agent-2 was lost, but had finished the stage". The verdict
+ * explains the other outcomes.
+ */
 export function outcomeText(stage: StageSummary): string {
   if (stage.outcome !== 'degraded') return stage.outcome
 

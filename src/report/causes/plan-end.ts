@@ -14,7 +14,7 @@ const ENDS: Readonly<Record<Exclude<RunSummary['status'], 'completed'>, string>>
 /** The plans of these commands need all their agents. */
 const WITH_FIXED_BARRIERS = ['check', DIAGNOSIS]
 
-/** Whether any early end of a plan has this cause. */
+/** Tells whether this cause follows from any early end of a plan, so that the sentence about the end explains it. */
 export function followsEnd({ code }: Mention): boolean {
   return rowOf(code)?.explainedBy?.includes('plan_end') === true
 }
@@ -69,7 +69,10 @@ function reasonsOf(agents: StageSummary['agents']): string {
   return parts.map((part) => part.replace(/\.$/, '')).join('; ')
 }
 
-/** " [ENOSPC]": the error codes of these agents, to look up in docs/reference/troubleshooting.md. */
+/**
+ * Returns the error codes of these agents as the end of a sentence, " [ENOSPC]", to look up in docs/reference/troubleshooting.md. Empty if
+ * there are none.
+ */
 export function codesOf(agents: StageSummary['agents']): string {
   const codes = [...new Set(agents.flatMap(({ code }) => code || []))]
   return codes.length === 0 ? '' : ` [${codes.join(', ')}]`

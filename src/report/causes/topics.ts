@@ -20,7 +20,10 @@ export interface Topic {
   readonly explained: readonly Mention[]
 }
 
-/** By a key that the same topic has in any run. */
+/**
+ * Groups causes into topics, one for each line of a report: the causes that the line tells, and those that they explain. The same topic has
+ * the same key in any run.
+ */
 export function topicsOf(mentions: readonly Mention[], stages: readonly StageSummary[]): Map<string, Topic> {
   const byCode = Map.groupBy(mentions, ({ code }) => code)
   const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
@@ -67,6 +70,7 @@ function explanationOf(
   return agent === undefined ? near[0] : near.find(isAbout(agent))
 }
 
+/** Tells whether this cause decides a check, and makes its verdict worse than "passed". */
 export function lowersVerdict(mention: Mention): boolean {
   return mention.decides !== undefined && weightOf(mention) !== 'passed'
 }
@@ -84,7 +88,10 @@ function isAsSlowAsPauses({ values }: Mention, { causes, seconds }: StageSummary
   return affectedShare <= BACKLOG_FACTOR * pausedShare
 }
 
-/** The check of its stage that its row names in `explainedBy`. That check decides whether the cause matters, and says it in its own words. */
+/**
+ * Returns the check of the same stage that explains a cause (`explainedBy` in the table of causes), if there is one. That check decides
+ * whether the cause matters, and says it in its own words.
+ */
 export function checkExplaining({ code, sequence }: Mention, { outline, checks }: RunSummary): Check | undefined {
   const names = rowOf(code)?.explainedBy
   if (names === undefined) return undefined

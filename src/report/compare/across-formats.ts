@@ -35,7 +35,10 @@ const RULES: readonly (readonly [number, Rule])[] = [
   [6, commonDelays],
 ]
 
-/** The rules by which two runs may have counted this figure differently. `op`: null for all operations. */
+/**
+ * Returns the ways in which two runs may have counted this figure differently, because their result formats differ. `op`: null for all
+ * operations.
+ */
 export function recounted(a: MeasuredStep, b: MeasuredStep, metric: string, op: string | null): Recounted[] {
   const older = a.counting.format < b.counting.format ? a : b
   const newer = older === a ? b : a
@@ -43,7 +46,9 @@ export function recounted(a: MeasuredStep, b: MeasuredStep, metric: string, op: 
   return between.flatMap(([, rule]) => rule(older, newer, metric, op) ?? [])
 }
 
-/** By how much these rules alone may make `base` look better than `other`. Null if that is unknown. */
+/**
+ * Returns the factor by which different result formats alone may make `base` look better than `other`: 1 for no effect, null if unknown.
+ */
 export function factorOfFormats(
   base: MeasuredStep | undefined,
   other: MeasuredStep | undefined,

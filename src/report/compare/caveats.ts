@@ -15,6 +15,7 @@ import type { Study } from './table/study.ts'
 /** What sentences call each run: by its column alone, and with its own name. */
 export type RunNames = ReadonlyMap<MeasuredRun, { readonly column: string; readonly full: string }>
 
+/** Returns what sentences call each run: the name of its column ("A"), and the same with the run's own name in brackets. */
 export function runNamesOf(runs: readonly MeasuredRun[], columns: readonly Group[]): RunNames {
   const columnOf = new Map(columns.flatMap(({ name, runs: own }) => own.map((run) => [run, name])))
 
@@ -28,10 +29,14 @@ export function runNamesOf(runs: readonly MeasuredRun[], columns: readonly Group
   )
 }
 
+/** Returns what a sentence calls a group: its name, or the full name of its run if it has only one. */
 export function calledIn(names: RunNames, { name, runs: [only, ...others] }: Group): string {
   return only === undefined || others.length > 0 ? name : (names.get(only)?.full ?? name)
 }
 
+/**
+ * Returns the warnings of a comparison: sentences about failed runs, missing figures, and differences that make the runs less comparable.
+ */
 export function warningsOf(grid: Grid, { groups, steps, settingsOf }: Study, names: RunNames): string[] {
   const sweepsAgents = steps.some(({ varying }) => varying.includes('agents'))
 
@@ -203,7 +208,10 @@ function distortsComparison(code: string, isInAllRuns: boolean): boolean {
   return severity === 'limit' || (effect === undefined && checks !== undefined)
 }
 
-/** What the intervals can't see, and what to run for an answer. */
+/**
+ * Returns the notes below a comparison: what its confidence intervals can't see, and what to run for a clear answer. `isOfGroups`: the
+ * columns are groups, not single runs.
+ */
 export function notesOf({ rows, columns }: Grid, isOfGroups: boolean): string[] {
   const compared = rows.filter(({ cells }) => cells.some((cell) => cell?.difference))
   const cells = compared.flatMap((row) => row.cells).filter((cell) => cell !== null)

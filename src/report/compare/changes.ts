@@ -39,7 +39,10 @@ export interface Fit extends Scatter {
   readonly newest: Level
 }
 
-/** Steps, or a drift if that explains more with fewer changes (by the Bayesian information criterion). `all`: four or more. */
+/**
+ * Fits levels to a figure's values over four or more runs, without outliers. The levels are joined by steps, or by a drift if that explains
+ * more with fewer changes (by the Bayesian information criterion).
+ */
 export function fitOf(figure: Followed, all: readonly Point[]): Fit {
   const points = withoutOutliers(all)
   const levels = levelsOf(figure, points)
@@ -52,17 +55,24 @@ export function fitOf(figure: Followed, all: readonly Point[]): Fit {
   return drift !== null && costOf(drift) < costOf(steps) ? drift : steps
 }
 
+/** Returns these runs as one level: the mean of the logarithms of their values, and the variance of that mean. */
 export function levelOf(points: readonly Point[]): Level {
   return { y: meanOf(points), variance: 1 / points.length, points }
 }
 
-/** `tests` and `tries` are those of `differenceOf`. */
+/**
+ * Decides whether the level `to` is better or worse than `from`, or the same, given the noise of `fit`. `tests` and `tries` are those of
+ * `differenceOf`.
+ */
 export function betweenLevels(figure: Followed, fit: Fit, from: Level, to: Level, tests = 1, tries = 1): Decided {
   const sampleOf = ({ y, variance }: Level, point?: Point) => sampleInHistory(Math.exp(y), fit, variance, point?.step)
   return differenceOf(figure, sampleOf(from, from.points[0]), sampleOf(to, to.points.at(-1)), tests, tries)
 }
 
-/** A step and a drift are tried at almost every run, and the best of many fits well by chance. */
+/**
+ * Returns how many possible changes a fit tries in this many runs, by which intervals must be widened. A step and a drift are tried at
+ * almost every run, and the best of many fits well by chance.
+ */
 export function triesIn(runs: number): number {
   return Math.max(1, 2 * runs - 7)
 }

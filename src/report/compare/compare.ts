@@ -38,7 +38,10 @@ interface Choices {
 
 const CHANGES_MAX = 20
 
-/** For summaries without their folders. `plans`: the keys of the first and of the last plan. */
+/**
+ * Compares the run `other` with the older run `base` from their summaries alone, without their folders. `plans`: the keys of the first and
+ * of the last plan.
+ */
 export function compareRuns(
   base: RunSummary,
   other: RunSummary,
@@ -53,7 +56,10 @@ export function compareRuns(
   return changes === undefined ? comparison : { ...comparison, changes }
 }
 
-/** `runs`: at least one, in order of time. Throws a PacelineError if no group is called `baseline`. */
+/**
+ * Compares one or more runs, given in order of time: it groups them, and returns the table of differences, the trend and the warnings.
+ * Throws a PacelineError if no group is called `baseline`.
+ */
 export function compareMany(
   runs: readonly MeasuredRun[],
   { baseline = null, unread = [], untried = [] }: Choices = {},

@@ -56,12 +56,12 @@ export interface Decided extends Difference {
   readonly mayBeOfFormat: boolean
 }
 
-/** Runs that failed or were stopped only count if there are no others. */
+/** Returns the runs whose figures count: those that neither failed nor were stopped, or all runs if there are no such runs. */
 export function countedRuns(runs: readonly MeasuredRun[]): readonly MeasuredRun[] {
   return runs.some(isSound) ? runs.filter(isSound) : runs
 }
 
-/** Null if none of the runs has the figure. */
+/** Returns the typical value of a figure in the runs that count, with an estimate of its error. Null if none of them has the figure. */
 export function sampleOf(figure: Figure, all: readonly MeasuredRun[]): Sample | null {
   const runs = countedRuns(all)
   const measurements = runs.flatMap((run) => measurementIn(run, figure) ?? [])
@@ -74,7 +74,10 @@ export function sampleOf(figure: Figure, all: readonly MeasuredRun[]): Sample | 
   return { value, estimate: value > 0 ? bestEstimate(value, measurements) : null, measurements, step }
 }
 
-/** A run or a level of a history, whose runs show the noise. `value` is above 0. `variance`: 1 for one run, 1/4 for a level of four. */
+/**
+ * Returns a sample for a run or a level of a history, with its error taken from the scatter of all runs. `value` is above 0. `variance`: 1
+ * for one run, 1/4 for a level of four.
+ */
 export function sampleInHistory(value: number, scatter: Scatter, variance: number, step?: MeasuredStep): Sample {
   const { deviation, freedom } = scatter
   const estimate = { ...singleEstimate(value), error: deviation * Math.sqrt(variance), freedom }
@@ -135,12 +138,14 @@ function ratioOfUnlike(base: Sample, other: Sample): Sourced | null {
   return { ...ratio, source: strong.source }
 }
 
-/** However short or unsteady runs are, half the rate is worse. */
+/** Tells whether the metric is a rate, and `ratio` is a half or less. That is worse, however short or unsteady the runs are. */
 export function isHalvedRate(metric: string, ratio: number): boolean {
   return metricOf(metric)?.isRate === true && ratio <= 0.5 + 1e-9
 }
 
 /**
+ * Decides whether a figure is better, worse or the same in `other` as in `base`, or whether the runs can't tell, and returns that with the
+ * change and its 95 % interval.
  * `tests`: the number of differences in the comparison, of which some would look real by chance. It only makes `isSure` stricter.
  * `tries`: the number of ways in which this figure was compared. It widens every interval.
  */
@@ -184,12 +189,15 @@ export function differenceOf(
   }
 }
 
-/** Reads the `noise` of a decision. A `change` of null rose from 0. */
+/** Tells whether a relative change, up or down, is larger than the `noise` of a decision. A `change` of null rose from 0, and always is. */
 export function exceedsNoise(change: number | null, noise: number | null | undefined): boolean {
   return change === null || Math.abs(change) > (noise ?? 0)
 }
 
-/** What a decision means for `--fail-above`; null if it is within `limit`. It reads only released fields, which saved comparisons have too. */
+/**
+ * Returns what a difference means for `--fail-above`: null unless it is worse by more than the share `limit`. Otherwise it says whether the
+ * loss is real (`worse`), within the `noise`, or `unknown`. It reads only released fields, which saved comparisons have too.
+ */
 export function alarmOf(metric: string, judged: JudgedDifference, limit: number): 'worse' | 'noise' | 'unknown' | null {
   const { change, ownChange = change, noise, mayBeOfFormat, verdict } = judged
   const sign = metricOf(metric)?.better === 'lower' ? 1 : -1
@@ -202,7 +210,10 @@ export function alarmOf(metric: string, judged: JudgedDifference, limit: number)
   return LOGGED[metric] === undefined ? 'worse' : 'unknown'
 }
 
-/** The released `verdict` has no word for "can't tell". It then gives the direction, unless equal runs vary as much. */
+/**
+ * Turns the answer of a decision into the released field `verdict`. That has no word for "can't tell", so it then gives the direction of
+ * the change, or "same" if equal runs vary as much.
+ */
 export function verdictOf(
   metric: string,
   { answer, ownChange, noise }: Pick<Decided, 'answer' | 'ownChange' | 'noise'>,
@@ -213,6 +224,7 @@ export function verdictOf(
   return differs ? directionOf(metric, 1 + (ownChange ?? 1)) : 'same'
 }
 
+/** Tells whether the answer is "better" or "worse", as opposed to the same or unknown. */
 export function isChange(answer: Finding | undefined): answer is 'better' | 'worse' {
   return answer === 'better' || answer === 'worse'
 }
@@ -231,6 +243,7 @@ function findingIn(metric: string, interval: Interval | null): Finding {
   return excludesOne(interval) ? directionOf(metric, interval.low) : 'unknown'
 }
 
+/** Tells whether a change by the factor `ratio` (new divided by old) is better or worse for this metric. */
 export function directionOf(metric: string, ratio: number): 'better' | 'worse' {
   return ratio > 1 === (metricOf(metric)?.better === 'higher') ? 'better' : 'worse'
 }

@@ -32,7 +32,10 @@ interface Gathered {
 /** If several settings tell groups apart equally well, these say most. */
 const TELLING = ['name', 'target', 'endpoint']
 
-/** The baseline first, then by their oldest runs. `baseline`: the name of a group. Throws a PacelineError if none has it. */
+/**
+ * Sorts runs into named groups by their labels, or by their settings if they have none. The group called `baseline` comes first, and the
+ * others follow by their oldest runs. Throws a PacelineError if no group has that name.
+ */
 export function groupsOf(runs: readonly MeasuredRun[], baseline: string | null): Group[] {
   const groups = named(gathered(runs))
   if (baseline === null) return groups
@@ -107,8 +110,8 @@ function settingInName(key: string, value: string): string {
 }
 
 /**
- * The columns of one group: "A" for the first, or "run 1" if the letters don't suffice. Labelled runs with different loads share a column, so a
- * loop that ran on three nights has three columns, as a list has.
+ * Returns the columns of a comparison whose runs are all in one group: "A" for the first, or "run 1" if the letters don't suffice. Labelled
+ * runs with different loads share a column, so a loop that ran on three nights has three columns, as a list has.
  */
 export function columnsOfOneGroup(runs: readonly MeasuredRun[], steps: readonly MatchedStep[]): Group[] {
   const rows = steps.filter(({ newest }) => newest.main.length > 0)
@@ -131,11 +134,15 @@ export function columnsOfOneGroup(runs: readonly MeasuredRun[], steps: readonly 
   }))
 }
 
+/** Returns the name of the column at index `at`: "A", "B" and so on, or "run 1", "run 2" if there are more than 26 runs. */
 export function letterOf(at: number, runs: number): string {
   return runs <= 26 ? String.fromCharCode(65 + at) : `run ${at + 1}`
 }
 
-/** A run that somebody stopped says nothing against its settings, so the other runs of its group still count. */
+/**
+ * Tells whether a group has passed, is doubtful or has failed, from the verdicts of its runs. A run that somebody stopped says nothing
+ * against its settings, so the other runs of its group still count.
+ */
 export function stateOf({ runs }: Group): TableColumn['state'] {
   const verdicts = runs.map(({ about }) => about.verdict)
   if (!runs.some(isSound) || verdicts.includes('failed') || verdicts.includes('data_lost')) return 'failed'

@@ -30,12 +30,15 @@ export interface History {
   readonly hasRecovered: boolean
 }
 
-/** Null for runs in which its stage didn't run to the end. */
+/** Returns the value of a figure in each run; null for runs that lack it, or in which its stage didn't run to the end. */
 export function valuesIn(figure: Figure, runs: readonly MeasuredRun[]): (number | null)[] {
   return runs.map((run) => (figure.step.inRuns.get(run)?.isWhole ? (measurementIn(run, figure)?.value ?? null) : null))
 }
 
-/** Failed runs are left out, except for the newest. `tests`: how many figures are followed. Null if there are too few values. */
+/**
+ * Finds the lasting changes and the noise of a figure over runs in order of time. Failed runs are left out, except for the newest. `tests`:
+ * how many figures are followed. Null if there are fewer than RUNS_MIN values.
+ */
 export function historyOf(figure: Figure, runs: readonly MeasuredRun[], tests = 1): History | null {
   const counted = new Set([...countedRuns(runs), runs.findLast((run) => figure.step.inRuns.has(run))])
   const values = valuesIn(figure, runs).map((value, at) => (counted.has(runs[at]) ? value : null))
@@ -44,7 +47,10 @@ export function historyOf(figure: Figure, runs: readonly MeasuredRun[], tests = 
   return historyOfValues(figure, values, tests, steps)
 }
 
-/** `steps` only give the result format of each value. */
+/**
+ * Finds the lasting changes and the noise in a figure's values, one for each run in order of time. Null if fewer than RUNS_MIN are known.
+ * `tests`: how many figures are followed. `steps` only give the result format of each value.
+ */
 export function historyOfValues(
   figure: Followed,
   values: readonly (number | null)[],

@@ -28,6 +28,10 @@ function hasOperation(run: MeasuredRun, { step, op }: Omit<Figure, 'metric'>): b
   return releasedValue(run, { step, op, metric: 'errors' }) !== null
 }
 
+/**
+ * Returns the released `rows` of one load: the rates, p50, p99 and errors of each operation in the oldest and the newest run, with their
+ * ratios.
+ */
 export function comparedRows(step: MatchedStep, oldest: MeasuredRun, newest: MeasuredRun): ComparedRow[] {
   const common = step.ops.filter((op) => hasOperation(oldest, { step, op }) && hasOperation(newest, { step, op }))
 
@@ -40,7 +44,10 @@ export function comparedRows(step: MatchedStep, oldest: MeasuredRun, newest: Mea
   )
 }
 
-/** What at least two runs have, the headline first. */
+/**
+ * Returns the released `stages` of one load: for each operation, the figures that at least two runs have, with their values and the change
+ * between the two sides. The headline comes first.
+ */
 export function comparedStages(step: MatchedStep, runs: readonly MeasuredRun[], sides: Sides): ComparedStage[] {
   const { main } = step.newest
   const own = main.filter((name) => metricOf(name)?.ofOp === undefined)
@@ -60,7 +67,10 @@ export function comparedStages(step: MatchedStep, runs: readonly MeasuredRun[], 
   })
 }
 
-/** Chance chooses the operations of a mix, so each one's rate varies more than their sum does. Null for other stages. */
+/**
+ * Compares the total rates of a mixed workload; null for other stages. Chance chooses the operations of a mix, so each one's rate varies
+ * more than their sum does.
+ */
 export function comparedTotal(step: MatchedStep, runs: readonly MeasuredRun[], sides: Sides): ComparedStage | null {
   if (!isMix(step.newest) || step.newest.main.length === 0) return null
 

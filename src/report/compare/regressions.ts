@@ -22,6 +22,10 @@ export interface JudgedChange extends Pick<ComparedMeasure, 'name' | 'change' | 
   readonly verdict: 'worse' | 'noise' | 'unknown'
 }
 
+/**
+ * Applies `--fail-above` to a comparison: returns the figures that are worse by more than `limit` (0.1 for 10 %), and what couldn't be
+ * judged.
+ */
 export function judge({ stages, totals = [], unjudged }: Comparison, limit: number): Judgement {
   const changes = [...stages, ...totals].flatMap(({ stage, op, measures }) =>
     measures.flatMap((measure) =>
@@ -46,7 +50,10 @@ function changeOf(measure: ComparedMeasure, limit: number): Omit<JudgedChange, '
   return changes.sort((a, b) => Number(b.verdict === 'worse') - Number(a.verdict === 'worse')).slice(0, 1)
 }
 
-/** A comparison that couldn't be made never passes. The exit code is that of the verdict. */
+/**
+ * Returns the verdict of `--fail-above`, which gives the exit code: `not_met` for a regression, `doubtful` if the losses may be chance. A
+ * comparison that couldn't be made never passes, but is `failed`.
+ */
 export function verdictOfJudgement({
   changes,
   unjudged,
@@ -57,8 +64,9 @@ export function verdictOfJudgement({
 }
 
 /**
- * A limit can fail a change that the table calls the same, or can't tell: it may be below 5 %, and it alone judges metrics that
- * aren't logged. Another group may also be the best. The first sentence then begins with what has failed.
+ * Returns the comparison with a first sentence that begins with what has failed `--fail-above`, unless nothing has, or the sentence already
+ * tells a loss. A limit can fail a change that the table calls the same, or can't tell: it may be below 5 %, and it alone judges metrics
+ * that aren't logged. Another group may also be the best.
  */
 export function withJudgement(comparison: Comparison, judgement: Judgement | null): Comparison {
   const { trend, table } = comparison

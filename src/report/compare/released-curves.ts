@@ -23,6 +23,7 @@ interface CurvePoint extends Readonly<Record<Totals, number>> {
   readonly agents: number
 }
 
+/** Returns the load curves of a run, with the totals of each step and the knee, in the form that `--json` has released. */
 export function curvesOf({ answers, stages }: RunSummary): Curve[] {
   const points = answers.flatMap((answer) => answer.points).filter(({ steps }) => isCurve(steps))
   const curves = Map.groupBy(points, ({ part, steps }) => [part, ...steps.slice(1).map(({ value }) => value)].join('-'))

@@ -37,20 +37,25 @@ export const TOTALS = ['ops', 'throughput']
 const SAME_SIZE = 1.002
 const OTHER_SIZE = 1.1
 
+/** Returns the name of a metric in a comparison's table and in `--json`: "IOPS", "Throughput", "p99". */
 export function nameOfMetric(metric: string): string {
   return NAMES[metric] ?? metricOf(metric)?.title ?? metric
 }
 
+/** Tells whether a row of a comparison belongs to a measured stage, and not to one that only prepares or cleans up. */
 export function isMeasured({ role }: Pick<TableRow, 'role'>): boolean {
   return role !== 'setup'
 }
 
-/** Whether it says something that no other row says. */
+/** Tells whether a row of a comparison is measured, and says something that no other row says. */
 export function isTelling({ role }: Pick<TableRow, 'role'>): boolean {
   return role === 'headline' || role === 'further'
 }
 
-/** `history`: all runs if each is a column, else none. From five runs on, they show the noise of each other. */
+/**
+ * Builds the table of a comparison: a row for each figure, with its value in each column and its difference from the first column.
+ * `history`: all runs if each is a column, else none. From five runs on, the noise is taken from them.
+ */
 export function gridOf(
   steps: readonly MatchedStep[],
   columns: readonly Group[],
@@ -99,6 +104,7 @@ function cellOf({ value, estimate }: Sample, difference: Difference | null): Tab
   return { value, interval: estimate && intervalOf(estimate, CHANCE), source: estimate?.source ?? null, difference }
 }
 
+/** Converts a row of the grid into the plain data that `--json` and the views get. */
 export function tableRowOf({ step, op, metric, role, cells }: GridRow): TableRow {
   const unit = metricOf(metric)?.unit ?? 'count'
   return {
@@ -114,7 +120,7 @@ export function tableRowOf({ step, op, metric, role, cells }: GridRow): TableRow
   }
 }
 
-/** Whether `--fail-above` judges it. `runs`: those that are compared. */
+/** Tells whether `--fail-above` judges this figure. `runs`: the runs that are compared. */
 export function isJudged(figure: Figure, runs: readonly MeasuredRun[]): boolean {
   const { step, metric } = figure
   const { main, load } = step.newest

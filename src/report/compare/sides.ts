@@ -27,7 +27,10 @@ export function isOverTime(groups: readonly Group[], runs: readonly MeasuredRun[
   return 2 * changes <= runs.length
 }
 
-/** `runs`: at least one, in order of time. `isChosen`: the user has named the baseline. */
+/**
+ * Chooses the two sides that `--fail-above` compares: the newest run's group against the baseline, or the newest run against the oldest.
+ * `runs`: at least one, in order of time. `isChosen`: the user has named the baseline.
+ */
 export function sidesOf(groups: readonly Group[], runs: readonly MeasuredRun[], isChosen: boolean): Sides {
   const [base] = groups
   const other = groups.find((group) => group.runs.at(-1) === runs.at(-1))

@@ -30,7 +30,7 @@ export function typicalOf(values: readonly number[]): number {
   return Number(Math.exp(meanOf(values.map(Math.log))).toPrecision(13))
 }
 
-/** From two or more measurements of the same thing. `shown` is above 0. */
+/** Returns the estimate of the value `shown`, which is above 0, with its standard error from two or more measurements of the same thing. */
 export function estimateOf(shown: number, values: readonly number[]): Estimate {
   // 0 has no logarithm. Shares of the mean vary about as much as logarithms do.
   const typical = typicalOf(values) || shown
@@ -44,17 +44,20 @@ export function estimateOf(shown: number, values: readonly number[]): Estimate {
   }
 }
 
-/** One measurement. Only `pooledRatio` can use it, which lends it the deviation of the other side. */
+/**
+ * Returns the estimate from one measurement, which has no error of its own. Only `pooledRatio` can use it, which lends it the deviation of
+ * the other side.
+ */
 export function singleEstimate(value: number): Estimate {
   return { center: Math.log(value), mean: Math.log(value), error: 0, freedom: 0 }
 }
 
-/** The standard deviation of one of its measurements. */
+/** Returns the standard deviation of the single measurements behind an estimate. */
 export function scatterOf({ error, freedom }: Estimate): number {
   return error * Math.sqrt(freedom + 1)
 }
 
-/** `other` divided by `base`, if both vary alike. */
+/** Estimates `other` divided by `base` with a pooled variance, for sides that vary alike. */
 export function pooledRatio(base: Estimate, other: Estimate): Estimate {
   const freedom = base.freedom + other.freedom
   const variance = sum([base, other], (one) => one.freedom * scatterOf(one) ** 2) / freedom
@@ -63,7 +66,7 @@ export function pooledRatio(base: Estimate, other: Estimate): Estimate {
   return { center: other.center - base.center, mean: other.mean - base.mean, error, freedom }
 }
 
-/** The same if one side may vary more: Welch's method. */
+/** Estimates `other` divided by `base` by Welch's method, for sides of which one may vary more. */
 export function unpooledRatio(base: Estimate, other: Estimate): Estimate {
   const pooled = pooledRatio(base, other)
   const error = Math.hypot(base.error, other.error)
@@ -74,13 +77,13 @@ export function unpooledRatio(base: Estimate, other: Estimate): Estimate {
   return { ...pooled, error: Math.max(error, pooled.error), freedom }
 }
 
-/** The same if both errors come from one `Scatter`. */
+/** Estimates `other` divided by `base`, for sides whose errors both come from one `Scatter`. */
 export function sharedRatio(base: Estimate, other: Estimate): Estimate {
   const error = Math.hypot(base.error, other.error)
   return { center: other.center - base.center, mean: other.mean - base.mean, error, freedom: base.freedom }
 }
 
-/** A ratio whose error comes from pairs of measurements, so that what both sides share is no noise. */
+/** Returns the estimate of `ratio`, with its error from pairs of measurements, so that what both sides share doesn't count as noise. */
 export function pairedRatio(ratio: number, base: readonly number[], other: readonly number[]): Estimate {
   // Like the logarithm of each ratio, but a value may be 0. That only holds near a ratio of 1, so both sides get the same sum.
   const scale = sum(base) > 0 && sum(other) > 0 ? sum(base) / sum(other) : 1
@@ -96,7 +99,7 @@ export function pairedRatio(ratio: number, base: readonly number[], other: reado
 /** Keeps the ends of an interval finite, as JSON needs them. */
 const MARGIN_MAX = 20
 
-/** The truth lies outside it with this `chance`: 0.05 for a 95 % interval. */
+/** Returns the confidence interval of an estimate. The truth lies outside it with this `chance`: 0.05 for a 95 % interval. */
 export function intervalOf({ center, mean, error, freedom }: Estimate, chance: number): Interval {
   const margin = Math.min(MARGIN_MAX, studentT(freedom, chance) * error)
   return { low: Math.exp(Math.min(center, mean) - margin), high: Math.exp(Math.max(center, mean) + margin) }

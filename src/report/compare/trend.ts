@@ -19,6 +19,10 @@ export interface FollowedRow {
   readonly hasRecovered?: boolean
 }
 
+/**
+ * Follows the figure of each measured row over the runs, and returns its values, noise and lasting changes. Rows that only repeat another
+ * row, or that fewer than two runs have, are left out.
+ */
 export function followedRows({ rows, tests }: Grid, runs: readonly MeasuredRun[]): FollowedRow[] {
   const telling = rows.filter(isTelling)
 
@@ -60,7 +64,10 @@ export function followedRows({ rows, tests }: Grid, runs: readonly MeasuredRun[]
   })
 }
 
-/** Where a known change from the first to the last of a few runs began: at the largest jump. None if the runs go up and down. */
+/**
+ * Locates a known change from the first to the last of a few runs: a step at the largest jump, or a drift if no jump makes most of it.
+ * Empty if the values go up and down.
+ */
 export function changeOfFew(all: readonly (number | null)[]): Change[] {
   const known = all.flatMap((value, at) => (value === null ? [] : { at, value }))
   const from = known[0]?.value ?? 0
@@ -75,7 +82,10 @@ export function changeOfFew(all: readonly (number | null)[]): Change[] {
   ]
 }
 
-/** The answer of each load curve, whichever step gave it. Chance may move a knee, so the first sentence reads the steps instead. */
+/**
+ * Follows the answer of each load curve over the runs, whichever step gave it. Chance may move a knee, so the first sentence reads the
+ * steps instead.
+ */
 export function seriesOfCurves(runs: readonly MeasuredRun[]): Series[] {
   const answers = runs.map(({ steps }) =>
     steps.filter(
@@ -101,19 +111,25 @@ export function seriesOfCurves(runs: readonly MeasuredRun[]): Series[] {
   })
 }
 
-/** Null if it rose from 0. */
+/** Returns the relative size of a change: -0.15 for 15 % less. Null if it rose from 0. */
 export function shareOf({ from, to }: Pick<Change, 'from' | 'to'>): number | null {
   return from === 0 ? null : to / from - 1
 }
 
-/** One run proves nothing, so it only gets a warning, and only if it is worse. */
+/**
+ * Returns the tone in which a change is shown: good or bad. A change in only the newest run proves nothing, so it gets a warning if it is
+ * for the worse, and otherwise no tone.
+ */
 export function toneOf(metric: string, { kind, from, to }: Change): Tone | undefined {
   const isBetter = directionOf(metric, to / from) === 'better'
   if (kind === 'newest') return isBetter ? undefined : 'warning'
   return isBetter ? 'good' : 'bad'
 }
 
-/** The latest lasting change, unless that was for the better or there is none, and the newest run is worse. */
+/**
+ * Returns the change to report for a series: the latest lasting one. If that was for the better or there is none, and the newest run is
+ * worse, it returns that loss instead.
+ */
 export function latestOf({ metric, changes }: Pick<Series, 'metric' | 'changes'>): Change | undefined {
   const lasting = changes.findLast(({ kind }) => kind !== 'newest')
   const alarming = changes.find((one) => toneOf(metric, one) === 'warning')

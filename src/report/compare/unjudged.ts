@@ -8,7 +8,10 @@ import type { Sides } from './sides.ts'
 import { droppingIn, type MatchedStep } from './table/matching.ts'
 import { failureOf } from './table/runs.ts'
 
-/** Why `--fail-above` can't pass: a run failed, or the baseline has measured something that the other side hasn't. */
+/**
+ * Returns sentences that say why `--fail-above` can't pass: a run failed, or the baseline has measured something that the other side
+ * hasn't. Empty if everything can be judged.
+ */
 export function unjudgedOf(steps: readonly MatchedStep[], sides: Sides, names: RunNames): string[] {
   const runs = new Set([...sides.base.runs, ...sides.other.runs])
   if (runs.size === 1 && names.size > 1)

@@ -10,8 +10,9 @@ import { FIGURES, type PhaseRow, phaseRows } from './phases.ts'
 const SPARE_FIGURES = ['p999', 'p50', 'mean', 'throughput', 'p99']
 
 /**
- * `summary` has only the iteration that has just ended. No later row is known yet, so each line names its figures. A terminal of `width`
- * gets one line that fits. A log, whose `width` is null, gets all operations, targets and notes, because the last table may never come.
+ * Returns the lines that `paceline load` prints when an iteration has ended; `summary` has only that iteration. No later row is known yet,
+ * so each line names its figures. A terminal of `width` gets one line that fits. A log, whose `width` is null, gets all operations, targets
+ * and notes, because the last table may never come.
  */
 export function finishedRowLines(summary: RunSummary, width: number | null): string[] {
   const sequence = summary.stages.at(-1)?.sequence

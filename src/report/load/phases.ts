@@ -27,6 +27,10 @@ export interface PhaseRow {
   figure(metric: string): string
 }
 
+/**
+ * Returns the results of `paceline load` as text for a terminal: a table with a row for each phase and load, then facts, warnings and
+ * checks.
+ */
 export function renderPhases(summary: RunSummary, overview: Overview, look: TableOptions): string {
   const { agents, incomplete, facts, remarks, hosts, checks } = overview
   const rows = phaseRows(summary)
@@ -69,7 +73,10 @@ function withOneStorage(facts: readonly string[], { storage }: RunSummary): read
   return facts.toSpliced(0, storage.length, `${facts[0]}. The report lists ${storage.length - 1} more`)
 }
 
-/** One whole curve after another. `varyingIn`: the parts that make the rows of a phase, if the summary doesn't have all of them yet. */
+/**
+ * Returns the rows of the table of `paceline load`, for each phase and load, one whole curve after another. `varyingIn`: the parts of the
+ * load that make the rows of a phase, if the summary doesn't have all of them yet.
+ */
 export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => readonly string[]): PhaseRow[] {
   const parts = new Map(partsOf(summary).map((part) => [part.name, part]))
   const measured = loadedPoints(summary).filter(({ isLoadKnown, results }) => isLoadKnown && results.length > 0)

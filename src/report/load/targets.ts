@@ -28,7 +28,7 @@ export interface TargetFigures {
   figure(metric: string): number | undefined
 }
 
-/** `results`: the runs of one row. */
+/** Returns the figures of each target (a device or folder) of a load that has several. `results`: the runs of one row of the table. */
 export function targetsIn(results: readonly StageSummary[]): TargetFigures[] {
   const ofRuns = results.map(({ jobs }) => Map.groupBy(jobs, ({ name }) => name.replace(OP_IN_NAME, '')))
   const names = [...new Set(ofRuns.flatMap((byTarget) => [...byTarget.keys()]))].sort(compareNames)
@@ -65,7 +65,10 @@ function joinedValue(name: string, ops: readonly Figures[]): number | null {
     : null
 }
 
-/** Each target is compared with the median of the others. */
+/**
+ * Returns a warning for each target that is clearly slower than the median of the others: by its rate, or at a fixed rate also by its mean
+ * latency.
+ */
 export function notesOnSlower(targets: readonly TargetFigures[], isFixedRate: boolean): Line[] {
   return targets.flatMap((target) => {
     const others = targets.filter((one) => one !== target)
@@ -89,7 +92,10 @@ export function notesOnSlower(targets: readonly TargetFigures[], isFixedRate: bo
   })
 }
 
-/** With --once, a fast target ends early, and its rate only counts its own time. `total`: ops/s. */
+/**
+ * Returns a note if the rates of the targets add up to clearly more than `total`, ops/s. That happens with --once: a fast target ends
+ * early, and its rate only counts its own time.
+ */
 export function noteOnEnds(targets: readonly TargetFigures[], total: number): Line[] {
   const addsUp = sum(targets, ({ figure }) => figure('ops') ?? 0) <= SUM_FACTOR_MAX * total
   return addsUp

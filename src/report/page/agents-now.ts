@@ -29,6 +29,7 @@ const CONDITIONS: Readonly<
   ready: { sign: '✓', text: 'done, waiting' },
 }
 
+/** Draws the agents of the running stage for the live page: a card for each, or for many agents a grid and a list of those in trouble. */
 export function agentsNow({ open: { agents }, slow = [] }: PlanNow): Child {
   const ranks = new Map(slow.map(({ name }, at) => [name, at]))
   const slowestFirst = agents.toSorted((a, b) => (ranks.get(a.name) ?? ranks.size) - (ranks.get(b.name) ?? ranks.size))

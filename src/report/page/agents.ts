@@ -14,6 +14,7 @@ const FATES = {
   unknown: '? unknown',
 }
 
+/** Draws the section "Agents": which agents were lost, and the tables of hosts, versions and storage. */
 export function agentsSection(data: ReportData): HTMLElement {
   const { agents, stages, leaders, storage } = data
   const gone = agents.filter(({ fate }) => fate !== 'took_part')

@@ -8,6 +8,9 @@ const LEGEND = 'Below an endpoint, all hosts worked through it at once. Alone an
 /** The host, alone, and together. */
 const COLUMNS_WITHOUT_ENDPOINTS = 3
 
+/**
+ * Draws what a diagnosis found: its causes, and for each load the rates of hosts by endpoints as bars. Null if the run isn't a diagnosis.
+ */
 export function diagnosisSection({ diagnosis }: Overview): Child {
   if (diagnosis === undefined) return null
   const causes = diagnosis.causes.map(({ cause, loads, text, tone }) =>

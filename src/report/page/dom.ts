@@ -49,17 +49,21 @@ function textNodes(text: string): (Node | string)[] {
   })
 }
 
-/** The same for texts without elements, such as titles and those in charts. */
+/**
+ * Wraps the right-to-left parts of a text in Unicode isolates, so that they don't turn around the sentence. It is for texts without
+ * elements, such as titles and those in charts.
+ */
 export function isolated(text: string): string {
   return RIGHT_TO_LEFT.test(text) ? text.replace(new RegExp(TURNED, 'g'), '\u2068$1\u2069') : text
 }
 
+/** Replaces all children of the element. */
 export function fill(element: Element, ...children: Child[]): void {
   element.replaceChildren()
   append(element, children)
 }
 
-/** "12 ms" with the unit in smaller letters. */
+/** Splits a text such as "12 ms" into its value and an element that shows the unit in smaller letters. */
 export function withUnit(text: string): (string | HTMLElement)[] {
   const at = text.indexOf(' ')
   return at === -1 ? [text] : [text.slice(0, at), h('small', {}, ` ${text.slice(at + 1)}`)]
@@ -71,16 +75,18 @@ export function section(id: string, title: string, ...content: Child[]): HTMLEle
   return h('section', { id, 'aria-labelledby': heading }, h('h2', { id: heading }, title), ...content)
 }
 
+/** Creates an unordered list with the CSS class `kind`. Without items it returns false, which draws nothing. */
 export function list(kind: string, items: readonly Child[]): Child {
   const entries = items.map((item) => h('li', {}, item))
   return items.length > 0 && h('ul', { class: kind }, entries)
 }
 
+/** Creates a paragraph in the muted text colour. */
 export function muted(text: string): HTMLElement {
   return h('p', { class: 'muted' }, text)
 }
 
-/** `share`: 0..1. */
+/** Formats a share of 0..1 as a CSS percentage: "12.500%". */
 export function percent(share: number): string {
   return `${(100 * share).toFixed(3)}%`
 }

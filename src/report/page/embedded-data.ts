@@ -1,6 +1,6 @@
 /** The data that the page contains. Large data is packed. */
 
-/** Calls `show` with it, unless the page has none. */
+/** Calls `show` with the data that is embedded in the page, after unpacking it if needed. Does nothing if the page has no data. */
 export function withData<Data>(show: (data: Data) => void): void {
   const element = document.getElementById('data')
   if (element === null) return

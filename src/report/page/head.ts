@@ -13,6 +13,7 @@ import { firstOf, folded } from './view.ts'
 const CHECKS_SHOWN = 10
 const HEADLINES_SHOWN = 24
 
+/** Draws the head of a report: the verdict, the title, what was tested and when, and the button that copies the summary. */
 export function headSection(data: ReportData): HTMLElement {
   const { run, plan, tested, overview, markdown } = data
   const which = overview.title !== `${run} plan ${plan}` && h('small', {}, ` ${run} plan ${plan}`)
@@ -27,6 +28,7 @@ export function headSection(data: ReportData): HTMLElement {
   )
 }
 
+/** Draws the verdict: its mark and word in large letters, and the text beside them. */
 export function verdictOf({ word, text, mark, tone }: Overview['verdict']): HTMLElement {
   const large = h('b', {}, h('span', { 'aria-hidden': 'true' }, `${mark} `), word)
   return h('p', { class: `verdict ${tone}`, id: 'verdict' }, large, text !== word.toLowerCase() && ` ${text}`)
@@ -56,7 +58,7 @@ function losses({ agents }: ReportData): HTMLElement[] {
   })
 }
 
-/** The checks, the weightiest first, and then how fast each stage was. */
+/** Draws the checks, the weightiest first, and then the headline of each stage. Nothing if there are neither. */
 export function answerSection({ overview: { checks, headlines } }: ReportData): Child {
   const all = checks.toReversed().map(checkItem)
   const more = all.slice(CHECKS_SHOWN)
@@ -89,10 +91,12 @@ function headlineItem({ name, load, figure, rate, p99, notes }: Headline): Child
   ]
 }
 
+/** Draws the section "What was tested": the load, storage, hosts, times and versions. */
 export function recordSection({ record }: ReportData): HTMLElement {
   return section('record', 'What was tested', testedList(record))
 }
 
+/** Draws the facts about what was tested as a list of titles with their lines. */
 export function testedList(tested: readonly Tested[]): HTMLElement {
   const entries = tested.map(({ title, lines }) =>
     h(
@@ -105,7 +109,7 @@ export function testedList(tested: readonly Tested[]): HTMLElement {
   return h('dl', { class: 'record' }, entries)
 }
 
-/** The warnings that are no reason for the verdict. */
+/** Draws the section of the warnings that aren't a reason for the verdict. Nothing if there are none. */
 export function warningsSection({ overview: { remarks } }: ReportData): Child {
   const lines = remarks.map((text) => ({ text }))
   return remarks.length > 0 && section('warnings', 'Before you trust these numbers', lineList('warnings', lines))

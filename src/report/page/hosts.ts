@@ -17,6 +17,10 @@ const SCOPES = Object.entries({ slowest: 'Slowest agents', all: 'All agents and 
 
 type Host = ReturnType<typeof hostsOf>[number]
 
+/**
+ * Draws the section "By agent": for each measured stage, a bar for each agent, the slowest first. Nothing if no stage had several agents
+ * with the same work.
+ */
 export function hostsSection({ stages }: ReportData): Child {
   const compared = stages.filter(({ isMeasured, medianRate }) => isMeasured && medianRate !== null)
   const isLong = compared.length > STAGES_SHOWN || compared.some(({ agents }) => agents.length > HOSTS_SHOWN)

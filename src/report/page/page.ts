@@ -31,7 +31,10 @@ const LINKS: Readonly<Record<string, string>> = {
 /** Further charts are shown on request, so that the page stays quick. */
 const CHARTS_SHOWN = 6
 
-/** `now`: the section of the live page. `data` is null there before the first plan. */
+/**
+ * Draws the whole report page, and sets the document's title. `now`: the section of the live page. `data` is null there before the first
+ * plan.
+ */
 export function reportPage(data: ReportData | null, now: Child = null): Child {
   if (data === null) return [topBar(), h('main', {}, null, now)]
   const { overview, hasSlowHosts } = data

@@ -7,6 +7,9 @@ import { choice } from './view.ts'
 
 const SHOWN = 16
 
+/**
+ * Draws the list of peers for the live page while no plan runs. Of many, it first shows only the leader, this node and disconnected peers.
+ */
 export function peersNow(now: RunNow): Child {
   const [isWhole, choose] = choice('all peers now', false)
   const peers = (isWhole ? now.peers : notablePeers(now)).map((peer) => peerChip(peer, now))

@@ -4,6 +4,7 @@ import type { ReportData } from '../types.ts'
 import { h, list, muted, section } from './dom.ts'
 import { folded } from './view.ts'
 
+/** Draws the section "Plan": its YAML, how the numbers are calculated, and links to the files in the result folder. */
 export function planSection({ yaml, hash, madeBy, notes, files }: ReportData): HTMLElement {
   const plan = folded('plan', 'Show the plan (YAML)', () => [
     h('pre', { tabindex: 0, 'aria-label': 'YAML of the plan' }, yaml),

@@ -11,7 +11,7 @@ const ANSWERS_SHOWN = 12
 /** Longer lists are folded. */
 const LINES_SHOWN = 5
 
-/** The stages that ran once, what else the stages found, and the stages that only set up. */
+/** Draws the results: the table of the stages that ran once, what else the stages found, and the stages that only set up. */
 export function resultsPart({ headlines, answers, stages, tables, incomplete, setUp }: Overview): HTMLElement {
   const [shown, more] = firstOf('answers', answers, ANSWERS_SHOWN, plural(answers.length, 'answer'))
   const said = (name: string): string[] =>
@@ -39,7 +39,7 @@ export function resultsPart({ headlines, answers, stages, tables, incomplete, se
   )
 }
 
-/** The table of each stage that ran several times. */
+/** Draws the section "Steps and repeats", with the table of each stage that ran several times. Nothing if there is no such stage. */
 export function iterationsSection(overview: Overview): Child {
   const answers = overview.answers.filter(({ table }) => table !== null)
   const [shown, more] = firstOf('iterations', answers, ANSWERS_SHOWN, plural(answers.length, 'answer'))
@@ -47,13 +47,19 @@ export function iterationsSection(overview: Overview): Child {
   return answers.length > 0 && section('iterations', 'Steps and repeats', h('div', { class: 'overview' }, parts, more))
 }
 
-/** `said`: the sentences that the top of the page has already. */
+/**
+ * Draws the figures and sentences of one stage's answer, unless its row and headline say everything. `said`: the sentences that the top of
+ * the page has already.
+ */
 function answerPart({ name, figures, sentences, isPlain }: ShownAnswer, said: readonly string[]): Child {
   const others = sentences.filter(({ text }) => !said.includes(text))
   const title = h('p', {}, h('b', {}, name), `: ${figures.map(({ text }) => text).join(', ') || 'no result'}`)
   return !isPlain && h('div', { class: 'answer' }, title, lineList(`answer ${name}`, others))
 }
 
+/**
+ * Draws a list of sentences in their tones, and folds those after the first few. `key` must be unique on the page. Nothing without lines.
+ */
 export function lineList(key: string, lines: readonly Line[]): Child {
   const more = lines.slice(LINES_SHOWN).map(toned)
   const rest = more.length > 0 && folded(key, `${formatCount(more.length)} more`, () => list('notes', more))

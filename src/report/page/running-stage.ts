@@ -35,6 +35,10 @@ const CONNECTIONS = {
   ended: { tone: '', text: 'The node has ended' },
 }
 
+/**
+ * Draws the first screen of the live page: the state of the connection, the progress and rates of the running stage, its charts and its
+ * agents.
+ */
 export function nowSection(now: RunNow | null, report: ReportData | null, connection: Connection): HTMLElement {
   const hasEnded = now?.plan === null && report !== null && report.status !== 'running'
   const title = hasEnded ? ENDS[report.status] : (report?.overview.title ?? (now === null ? 'Now' : `Run ${now.run}`))

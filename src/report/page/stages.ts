@@ -17,6 +17,7 @@ import { resultsPart } from './results.ts'
 import { cell, type Detail, detailsTable } from './table.ts'
 import { folded } from './view.ts'
 
+/** Draws the section "Results": the main tables, and folded ones with all percentiles, the results by agent, and run times. */
 export function stagesSection({ stages, overview, latencies }: ReportData): HTMLElement {
   if (stages.length === 0) return section('results', 'Results', muted('No stage has finished yet.'))
   const rowsOf = (stage: ReportStage, { ops }: { readonly ops: readonly OpFigures[] } = stage) =>

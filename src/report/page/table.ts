@@ -18,10 +18,12 @@ export const compare = new Intl.Collator('en', { numeric: true }).compare
 /** A column of details. Its cells are texts, or numbers from `cell`. */
 export type Detail<R> = readonly [title: string, cell: (row: R) => Cell | string, more?: Pick<Column, 'unit' | 'hint'>]
 
+/** Returns a table cell with a formatted number, which keeps the plain value for sorting and CSV. A missing value becomes "-". */
 export function cell(value: number | null | undefined, format: (value: number) => string): Cell {
   return value === null || value === undefined ? { text: '-' } : { text: format(value), value }
 }
 
+/** Draws a sortable table with a row for each item of `all`, and a column for each of `details`. Nothing without rows. */
 export function detailsTable<R>(title: string, all: readonly R[], details: readonly Detail<R>[]): Child {
   const made = all.map((row) => details.map(([, cellOf]) => cellOf(row)))
   const columns = details.map(([title, , more], at) => ({ title, ...more, isText: typeof made[0]?.[at] === 'string' }))
@@ -40,6 +42,7 @@ export function detailsTable<R>(title: string, all: readonly R[], details: reado
   return drawn({ title, columns, rows }, heads, DETAILS_SHOWN, rows.length > ROWS_SHOWN ? 'sorted tall' : 'sorted')
 }
 
+/** Draws a finished table with its CSV button. It shows `most` rows, and the rest on request. Nothing without rows. */
 export function resultsTable(table: Table, most = ROWS_SHOWN): Child {
   const heads = table.columns.map(({ title, isText }) =>
     title === '' ? h('td') : h('th', { scope: 'col', class: !isText && 'number' }, title),
@@ -66,6 +69,7 @@ function drawn({ title, columns, rows }: Table, heads: readonly Child[], most: n
   return h('div', { class: `scroll ${kind}`, tabindex: 0, role: 'region', 'aria-label': title }, table, more)
 }
 
+/** Returns a line's text, emphasized in the colour of its tone (good, warning or bad) if it has one. */
 export function toned({ text, tone }: Line): Child {
   return tone === undefined ? text : h('strong', { class: tone }, text)
 }

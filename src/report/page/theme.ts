@@ -20,7 +20,10 @@ export function colour(name: string): string {
 const DASHES = [[], [9, 4], [2, 4], [9, 4, 2, 4], [16, 5], [5, 3, 1, 3, 1, 3]]
 const COLOURS = 8
 
-/** Another one each time that the colours start again: 48 lines differ. */
+/**
+ * Returns the dash pattern of line number `index`; empty for a solid line. The patterns shift each time that the colours start again, so
+ * that 48 lines differ.
+ */
 export function dashOf(index: number): number[] {
   return DASHES[((index % COLOURS) + Math.floor(index / COLOURS)) % DASHES.length] ?? []
 }
@@ -30,13 +33,14 @@ export function lineName(index: number): string {
   return `line-${index % COLOURS}`
 }
 
-/** A piece of a line, for legends. */
+/** Draws a short piece of line number `index` in its colour and dashes, for a legend. */
 export function swatch(index: number): HTMLElement {
   const [dash = 0] = dashOf(index)
   const pattern = dash === 0 ? 'solid' : dash < 3 ? 'dotted' : 'dashed'
   return h('i', { class: 'swatch', style: { 'border-top': `3px ${pattern} var(--${lineName(index)})` } })
 }
 
+/** Applies the reader's theme to the document, and draws the button that switches between auto, light and dark. */
 export function themeButton(): HTMLElement {
   const [theme, choose] = choice('theme', storedTheme())
   document.documentElement.dataset.theme = theme

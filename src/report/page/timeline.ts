@@ -53,6 +53,7 @@ const SPAN_MIN = 0.002
 
 const SCALES = Object.entries({ widened: 'Enlarge short stages', true: 'To scale' })
 
+/** Draws the section "Timeline": when each agent ran and waited and who led, with the event log and a table of the times. */
 export function timelineSection(data: ReportData): HTMLElement {
   const [scale, control] = buttons('Scale of the timeline', SCALES, hasShortStages(data) ? 'widened' : 'true')
   const [names, more] = firstOf('lanes', byInterest(data), LANES_SHOWN, plural(data.agents.length, 'agent'))

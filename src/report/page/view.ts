@@ -16,7 +16,10 @@ addEventListener('resize', () => show())
 /** A4 without its margins, CSS pixels. */
 const PAPER_WIDTH = 700
 
-/** A browser lays out its print without telling observers, so charts can't measure the paper. Null on a screen. */
+/**
+ * Returns the width for charts while the page is printed, CSS pixels; null on a screen. A browser lays out its print without telling
+ * observers, so charts can't measure the paper.
+ */
 export function paperWidth(): number | null {
   return paper.matches ? PAPER_WIDTH : null
 }
@@ -59,7 +62,10 @@ function updateElement(old: HTMLElement, fresh: HTMLElement): void {
   if (!fresh.hasAttribute('data-part')) update(old, fresh)
 }
 
-/** A part that draws itself, such as a chart. It is made once for each key; `refresh` is called with every redraw. */
+/**
+ * Returns a placeholder for a part that draws itself, such as a chart, and that survives redraws of the page. `make` is called once for
+ * each key; `refresh` is called with every redraw.
+ */
 export function kept<Part extends { readonly element: HTMLElement }>(
   key: string,
   make: () => Part,
@@ -73,7 +79,7 @@ export function kept<Part extends { readonly element: HTMLElement }>(
   return place
 }
 
-/** What the reader has chosen, and a function that changes it. */
+/** Returns what the reader has chosen under `key`, or else `usual`, and a function that changes the choice and draws the page again. */
 export function choice<T>(key: string, usual: T): [T, (value: T) => void] {
   const choose = (value: T): void => {
     choices.set(key, value)
@@ -85,7 +91,7 @@ export function choice<T>(key: string, usual: T): [T, (value: T) => void] {
 /** Values with their texts. */
 type Options<T extends string> = readonly (readonly [T, string])[]
 
-/** The chosen value, and a group of buttons with one pressed. */
+/** Returns the value that the reader has chosen, or else `usual`, and a group of buttons for the options, with that one pressed. */
 export function buttons<T extends string>(label: string, options: Options<T>, usual: NoInfer<T>): [T, HTMLElement] {
   const [chosen, choose] = choice(label, usual)
   const all = options.map(([value, text]) =>
@@ -94,7 +100,7 @@ export function buttons<T extends string>(label: string, options: Options<T>, us
   return [chosen, h('div', { class: 'choice', role: 'group', 'aria-label': label }, all)]
 }
 
-/** The same as a drop-down list. A value that is no longer offered gives way to the usual one. */
+/** Returns the chosen value, and a drop-down list with its label. If the chosen value is no longer offered, `usual` takes its place. */
 export function dropDown<T extends string>(
   id: string,
   label: string,
@@ -108,14 +114,17 @@ export function dropDown<T extends string>(
   return [chosen, h('span', { class: 'field' }, h('label', { for: id }, label), select)]
 }
 
-/** The first items, so that the page stays quick, and a button that shows all. */
+/**
+ * Returns the first `most` items, so that the page stays quick, and a button "Show all" followed by `text`. After a click, or if there are
+ * no more items, it returns all items and no button.
+ */
 export function firstOf<T>(key: string, all: readonly T[], most: number, text: string): [readonly T[], Child] {
   const [isWhole, choose] = choice(`all of ${key}`, false)
   if (isWhole || all.length <= most) return [all, null]
   return [all.slice(0, most), h('button', { type: 'button', onclick: () => choose(true) }, `Show all ${text}`)]
 }
 
-/** Content that is only made when the reader opens it, or prints the page. */
+/** Draws a collapsible block with the heading `summary`. Its content is only made when the reader opens it, or prints the page. */
 export function folded(key: string, summary: string, content: () => Child, isUsuallyOpen = false): HTMLElement {
   const [isOpen, choose] = choice(`open ${key}`, isUsuallyOpen)
   const onclick = (event: Event): void => {

@@ -17,6 +17,7 @@ const NO_ROWS: Case = {
   why: 'no plan has a limit',
 }
 
+/** Returns an acceptance record as JUnit XML, with a suite for each run and a case for each row. */
 export function recordInJunit({ rows, runs }: AcceptanceRecord): string {
   const suites = titlesOf(runs).flatMap((title, at) =>
     suiteOf(

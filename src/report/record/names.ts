@@ -3,7 +3,10 @@
 import { listed } from '../../shared/format.ts'
 import type { RunInRecord } from './types.ts'
 
-/** Equal names get details in brackets: each detail in turn, if it differs between them. `at`: the position of a name. */
+/**
+ * Returns the names with details in brackets after those that are equal. It tries each detail in turn, and adds it if it differs between
+ * them. `at`: the position of a name.
+ */
 export function madeDistinct(names: readonly string[], ...details: readonly ((at: number) => string)[]): string[] {
   const distinct = [...names]
 
@@ -17,13 +20,13 @@ export function madeDistinct(names: readonly string[], ...details: readonly ((at
   return distinct
 }
 
-/** "etcd", and among several runs "etcd on /var/lib/etcd (node2)". */
+/** Returns a title for each run of a record: "etcd", or among several runs "etcd on /var/lib/etcd (node2)". */
 export function titlesOf(runs: readonly RunInRecord[]): string[] {
   const places = placesOf(runs)
   return runs.map(({ name }, at) => (runs.length === 1 || places[at] === '' ? name : `${name} on ${places[at]}`))
 }
 
-/** The target of each run. It has its hosts or its number if another run has the same name and target. */
+/** Returns the target of each run, followed by its hosts or its number if another run has the same name and target. */
 export function placesOf(runs: readonly RunInRecord[]): string[] {
   const withNames = madeDistinct(
     runs.map(({ name, target }) => `${name} ${target}`),

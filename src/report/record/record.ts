@@ -28,6 +28,7 @@ const EXITS = [EXIT_DATA_LOST, EXIT_FAILED, EXIT_INTERRUPTED]
 
 const NOT_MEASURED = { measured: '', figures: {} }
 
+/** Joins runs into one acceptance record, with a row for each requirement and an exit code. It is accepted if it has rows and all held. */
 export function recordOf(given: readonly RecordedRun[]): AcceptanceRecord {
   const rows: RecordRow[] = []
   const runs: RunInRecord[] = []

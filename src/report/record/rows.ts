@@ -22,7 +22,10 @@ import type { RecordRow, RecordStep } from './types.ts'
 /** The figures of each step of a curve. */
 const STEP_METRICS = ['ops', 'throughput', 'p99', 'errors']
 
-/** A contract that says 250 MB/s must be recognized in its row: "throughput above 238 MiB/s (250 MB/s)". */
+/**
+ * Puts a limit or promise into words. A contract that says 250 MB/s must be recognized in its row, so whole decimal rates are added:
+ * "throughput above 238 MiB/s (250 MB/s)".
+ */
 export function describeRequirement({ name, limit }: Requirement): string {
   if (limit === null) return isExpectation({ name }) ? name : checkRuleOf(name).claim
 
@@ -34,13 +37,15 @@ export function describeRequirement({ name, limit }: Requirement): string {
   return isDecimal ? text.replace('B/s', `B/s (${formatCount(megabytes)} MB/s)`) : text
 }
 
-/** `stage`: its name is left out of the sentences. */
+/**
+ * Joins the causes that make a result doubtful into one text; empty if there are none. The name of `stage` is left out of the sentences.
+ */
 export function describeDoubts(stage: string | null, doubts: readonly Cause[]): string {
   const texts = checksFrom(stage, doubts).map(({ text }) => text)
   return [...new Set(texts)].join('; ')
 }
 
-/** For a row whose stage ran. */
+/** Returns what was measured for a requirement whose stage ran, in words and numbers, and why it is unchecked, doubtful or broken. */
 export function describeResult(stage: string, row: JudgedRow): Pick<RecordRow, 'measured' | 'why' | 'figures'> {
   const { check } = row
   const doubts = describeDoubts(stage, row.doubts)
@@ -66,6 +71,7 @@ function measuredIn(check: Check, leftOut: Partial<LimitValues> = {}): string {
   return check.value === undefined ? '' : describeReached(told) + describeCovered(told)
 }
 
+/** Returns one step of a load curve for a record: its settings, its figures, and the result of each limit that it must meet. */
 export function describeStep(stage: StageOutline, { point, limits }: JudgedStep): RecordStep {
   const settings = point.steps.map(({ setting, value }) => `${setting} ${value}`).join(', ')
   const readings = STEP_METRICS.flatMap((name) => readingIn(point.metrics, name) ?? [])

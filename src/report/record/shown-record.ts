@@ -23,6 +23,7 @@ const RESULTS: Readonly<Record<RecordRow['result'], Line & { readonly mark: stri
 const INDENT = 3
 const GAP = 2
 
+/** Turns an acceptance record into the verdict, tables and notes that the terminal and the page lay out. */
 export function shownRecord(record: AcceptanceRecord): ShownRecord {
   const { rows, runs } = record
   const reasons = [...new Set(rows.flatMap(({ why }) => why || []))]
@@ -132,7 +133,10 @@ function limitCell({ limits }: RecordStep, limit: string): Line {
   return { text: `${mark} ${own.measured || text}`, tone }
 }
 
-/** What was tested comes first, so that the rows stand next to the verdict, which the caller prints. */
+/**
+ * Returns an acceptance record as text for a terminal. What was tested comes first, so that the rows stand next to the verdict, which the
+ * caller prints.
+ */
 export function recordInTerminal(record: ShownRecord, look: TableOptions = {}): string {
   const { storage, date, table, curves, notes, runs } = record
   const head = ['Acceptance record', ...storage, date].filter((text) => text !== '').join(' | ')
@@ -168,6 +172,7 @@ function wrapped(table: Table, width: number): Table {
   return rows.some(({ cells }) => cells.some(({ text }) => columnsOf(text) > most)) ? table : { ...table, rows }
 }
 
+/** Returns an acceptance record as a self-contained HTML page. */
 export function recordPage(data: ShownRecord): string {
   const title = `Acceptance record: ${data.verdict.word}`
   return renderPage({ title, main: 'record', styles: ['record'], data, text: recordInTerminal(data) })

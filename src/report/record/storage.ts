@@ -12,12 +12,13 @@ function asWritten(uri: string, { run }: RunSummary): string {
   return parent.replace(/^(file|direct):\/\//, '').replace(/\/+$/, '') || '/'
 }
 
+/** Returns the folders or buckets that a run tested, as the user wrote them, in one text. */
 export function targetOf(summary: RunSummary): string {
   const uris = summary.outline.targets ?? summary.storage.map(({ uri }) => uri)
   return listed([...new Set(uris.map((uri) => asWritten(uri, summary)))])
 }
 
-/** For the head of a record: "/mnt/a on /dev/sdb (xfs, mounted at /mnt/a)". */
+/** Returns short lines about the tested storage, for the head of a record: "/mnt/a on /dev/sdb (xfs, mounted at /mnt/a)". */
 export function briefStorageLines(summary: RunSummary): string[] {
   const storage = summary.storage.map((one) => ({ ...one, createdBy: null }))
   const lines = storageLines({ ...summary, storage }, (uri) => asWritten(uri, summary))
@@ -26,7 +27,10 @@ export function briefStorageLines(summary: RunSummary): string[] {
   return requests === undefined ? lines : [...lines, `requests with ${requests.join(', ')}`]
 }
 
-/** A line names its hosts unless all have that storage. */
+/**
+ * Returns a line for each target with the device and file system that it is on. A line names its hosts unless all have that storage.
+ * `nameOf` gives the text for a target's URI.
+ */
 export function storageLines(summary: RunSummary, nameOf = (uri: string): string => uri): string[] {
   const { storage, outline } = summary
   const everybody = hostsOf(storage, summary)
@@ -61,7 +65,10 @@ function kindOf({ fileSystem, device, mountPoint }: TargetOnStorage): string {
   return mountPoint === '/' ? `the root file system (${fileSystem})` : `a mount of ${fileSystem}`
 }
 
-/** Null if all hosts have the same kinds of storage. A host that lacks a mount and its line in /etc/fstab shows in no other way. */
+/**
+ * Returns a warning if the hosts tested different kinds of storage, or else null. A host that lacks a mount and its line in /etc/fstab
+ * shows in no other way.
+ */
 export function noteOnMixedStorage(summary: RunSummary): string | null {
   const kinds = [...Map.groupBy(summary.storage, kindOf)].map(([kind, own]) => ({ kind, hosts: hostsOf(own, summary) }))
   const everybody = hostsOf(summary.storage, summary)

@@ -20,7 +20,10 @@ import { storageLines } from './storage.ts'
 const LINES_MAX = 10
 const NAMES_MAX = 9
 
-/** `origin`: start of the run, UTC, ms; null if no stage began. */
+/**
+ * Returns the facts about a run under their titles: its load, storage, agents, hosts, time, versions and plan. `origin`: the start of the
+ * run, UTC, ms; null if no stage began. `seconds`: its length.
+ */
 export function whatWasTested(summary: RunSummary, origin: number | null, seconds: number): ReportData['record'] {
   const { outline, machines, agents } = summary
 
@@ -47,7 +50,7 @@ export function whatWasTested(summary: RunSummary, origin: number | null, second
   }))
 }
 
-/** Each line once. */
+/** Returns the lines without duplicates, and at most LINES_MAX of them. If there are more, the last one says how many. */
 export function firstLines(all: readonly string[]): string[] {
   const lines = [...new Set(all)]
   if (lines.length <= LINES_MAX) return lines

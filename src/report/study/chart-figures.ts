@@ -4,7 +4,7 @@ import { LATENCY_METRICS, metricOf } from '../../criteria/mod.ts'
 import type { ChartFigure, ShownSweep } from './chart-types.ts'
 import type { Sweep } from './types.ts'
 
-/** Leaves out sweeps that have nothing to draw. */
+/** Returns the sweeps with the figures that their charts offer. Sweeps that have nothing to draw are left out. */
 export function shownSweeps(sweeps: readonly Sweep[]): ShownSweep[] {
   return sweeps.flatMap((sweep) => {
     const metrics = [...new Set(['ops', 'throughput', ...LATENCY_METRICS, sweep.headline])]

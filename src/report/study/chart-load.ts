@@ -9,8 +9,8 @@ import { commonLoad } from './varying.ts'
 const GROUPS_NAMED_MAX = 6
 
 /**
- * What all measurements have in common, and then the parts in which the groups differ: `4 KiB gets; "a": depth 4, "b": depth 8`.
- * `axes`: the parts that the chart shows itself.
+ * Returns the line below a chart's title: the load that all measurements have in common, and then the parts in which the groups differ: `4
+ * KiB gets; "a": depth 4, "b": depth 8`. `axes`: the parts that the chart shows itself.
  */
 export function loadOfChart(
   phase: string,

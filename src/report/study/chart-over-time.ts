@@ -17,7 +17,10 @@ export interface RateOverTime {
 
 const INTERVALS_MAX = 150
 
-/** `samples`: those of this iteration. Null if it is too short to have a shape. */
+/**
+ * Returns the total rate and throughput of all agents in each interval of an iteration. `samples`: those of this iteration. Null if it has
+ * fewer than two intervals.
+ */
 export function rateOverTime(stage: StageSummary | undefined, samples: readonly Samples[]): RateOverTime | null {
   const startsMs = new Map(stage?.agents.map(({ name, startedAt, offsetMs }) => [name, startedAt + offsetMs]))
   const firstMs = Math.min(...samples.map(({ agent }) => startsMs.get(agent) ?? 0))
@@ -41,6 +44,7 @@ export function rateOverTime(stage: StageSummary | undefined, samples: readonly 
   }
 }
 
+/** Turns the rates over time of several groups into a sweep whose only axis is the time, so that it can be drawn like any other. */
 export function sweepOverTime(
   about: Pick<Sweep, 'phase' | 'load' | 'headline'>,
   lines: readonly { readonly group: string; readonly rate: RateOverTime }[],

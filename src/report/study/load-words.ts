@@ -26,12 +26,14 @@ const OPS_IN_WORDS: Readonly<Record<string, string>> = {
 /** The phrase of a load says these in words of its own. */
 const IN_PHRASE = ['op', 'size', 'block_size', 'concurrency', 'jobs', 'depth', 'io_rate', 'agents']
 
-/** For an axis or a row of settings: "queue depth". */
+/** Returns the title of a part of the load, for an axis or a row of settings: "queue depth" for `concurrency`. */
 export function titleOfPart(part: string): string {
   return TITLES[part] ?? part
 }
 
-/** Without the name of its part: "4 KiB", "8". */
+/**
+ * Formats the value of a part of the load, without the part's name: "4 KiB", "8". An undefined value is called by its default: "no limit".
+ */
 export function valueText(part: string, value: string | undefined): string {
   if (value === undefined) return { io_rate: 'no limit', 'io_rate.distribution': 'even' }[part] ?? 'default'
   if (part === 'io_rate' && /^\d+$/.test(value)) return `${formatCount(Number(value))} ops/s`
@@ -39,7 +41,7 @@ export function valueText(part: string, value: string | undefined): string {
   return /size$|^io_rate$/.test(part) ? value.replace(/(\d)([KMGTP]?i?B)\b/g, '$1 $2') : value
 }
 
-/** For a legend or a sentence: "4 KiB", "depth 8", "2 agents", "sync=end". */
+/** Says a part of the load with its value, for a legend or a sentence: "4 KiB", "depth 8", "2 agents", "sync=end". */
 export function partInWords(part: string, value: string | undefined): string {
   if (value === undefined) return part === 'io_rate' ? 'no fixed rate' : `without ${part}`
   if (part === 'op' || part === 'size' || part === 'io_rate') return valueText(part, value)
@@ -52,8 +54,8 @@ export function partInWords(part: string, value: string | undefined): string {
 }
 
 /**
- * As short as possible, for a sentence: "4 KiB gets at depth 1". It also names the parts in `varying`, which tell it from other loads.
- * `name` stands in for the operations if they aren't known.
+ * Says a load as briefly as possible, for a sentence: "4 KiB gets at depth 1". It also names the parts in `varying`, which tell it from
+ * other loads. `name` stands in for the operations if they aren't known.
  */
 export function loadInBrief(load: Load, name: string, varying: readonly string[] = []): string {
   const needed = (part: string): boolean => varying.includes(part)
@@ -79,7 +81,9 @@ export function loadInBrief(load: Load, name: string, varying: readonly string[]
   ].join(' ')
 }
 
-/** For a picture, which must make sense by itself. */
+/**
+ * Says a load with all its parts, for a picture that must make sense by itself. `name` stands in for the operations if they aren't known.
+ */
 export function wholeLoadInWords(load: Load, name: string): string {
   const parts = Object.keys(load).filter((part) => part !== 'jobs' || load.jobs !== '1')
   return loadInBrief(load, name, parts)

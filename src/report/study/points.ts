@@ -36,7 +36,9 @@ export interface LoadedPoint extends AnswerPoint, Loaded {
   readonly results: readonly StageSummary[]
 }
 
-/** In the order of the plan. */
+/**
+ * Returns each measurement of a run (a stage or one of its steps) with its phase, its load and its iterations, in the order of the plan.
+ */
 export function loadedPoints(summary: RunSummary): LoadedPoint[] {
   const { answers, stages, outline } = summary
   const bySequence = new Map(stages.map((result) => [result.sequence, result]))
@@ -132,7 +134,7 @@ function sizeFound(results: readonly StageSummary[]): string | null {
   return size > 0 && others.length === 0 && (size % 512 === 0 || size % 1000 === 0) ? shortSizeText(size) : null
 }
 
-/** The same text for equal loads. `parts`: only these count. */
+/** Returns a text that is the same for equal loads, to group them by. `parts`: only these count. */
 export function keyOf(load: Load, parts: readonly string[] = Object.keys(load).sort()): string {
   return JSON.stringify(parts.map((part) => [part, load[part]]))
 }

@@ -26,6 +26,7 @@ export interface Swept extends Loaded {
 /** Fewer stages with the same operations are more likely different tests. */
 const STAGES_MIN = 3
 
+/** Returns the sweeps of one run: for each phase whose load varies, its figures at each load. */
 export function sweepsOfRun(summary: RunSummary): Sweep[] {
   const points = answeringPoints(loadedPoints(summary))
   return sweepsOf(
@@ -39,14 +40,14 @@ function answeringPoints(points: readonly LoadedPoint[]): LoadedPoint[] {
   return points.filter((point) => point.answer !== null && point.results.length > 0 && !leadsUp(point))
 }
 
-/** Rounds that runs follow only bring the storage into its steady state. */
+/** Tells whether a point is made of rounds that only bring the storage into its steady state, before the runs that count. */
 export function leadsUp({ answer, part, steps, repeat }: LoadedPoint): boolean {
   const isSameStep = (one: AnswerPoint): boolean =>
     one.part === part && JSON.stringify(one.steps) === JSON.stringify(steps)
   return repeat === 'round' && answer?.points.findLast(isSameStep)?.repeat !== 'round'
 }
 
-/** The whole load of an iteration in words; its name if the plan doesn't say. */
+/** Returns the whole load of each iteration in words, by its sequence. The name of its phase stands in if the plan doesn't say. */
 export function loadsInWords(summary: RunSummary): Map<number, string> {
   return new Map(
     loadedPoints(summary).flatMap(({ sequences, load, phase }) =>
@@ -55,6 +56,10 @@ export function loadsInWords(summary: RunSummary): Map<number, string> {
   )
 }
 
+/**
+ * Returns what a chart says about a point besides its figures: whether it is the knee, the peak or the best step, whether it had trouble,
+ * and its limit.
+ */
 export function marksOf(point: LoadedPoint): Marks {
   const { answer, stage, steps, isChosen, isKnee, isWhole, limitedBy, outside, results } = point
   const [own = 'ops'] = answer?.main ?? []
@@ -86,7 +91,10 @@ export function speedOfSweep(all: readonly Pick<Swept, 'marks' | 'load'>[], part
   return isAboutBytes || all.some(({ marks }) => marks.speed === 'throughput') ? 'throughput' : first
 }
 
-/** `typicalOf` joins the figures of a group's runs. */
+/**
+ * Gathers measurements into sweeps: one for each phase whose load varies, and one for three or more stages with the same operations that
+ * differ in one part of the load. `typicalOf` joins the figures of a group's runs.
+ */
 export function sweepsOf(measurements: readonly Swept[], typicalOf: (values: readonly number[]) => number): Sweep[] {
   const phases = [...Map.groupBy(measurements, ({ phase }) => phase)].map(([phase, own]) => withParts(phase, own))
   const { swept = [], single = [] } = Object.groupBy(phases, ({ parts }) => (parts.length > 0 ? 'swept' : 'single'))
@@ -114,6 +122,7 @@ function withParts(phase: string, own: readonly Swept[]): { phase: string; own: 
   return { phase, own, parts: varyingParts(groups, steppedIn(own)) }
 }
 
+/** Returns the names of the settings that the `steps` of these measurements vary. */
 export function steppedIn(measurements: readonly Pick<Swept, 'marks'>[]): string[] {
   return [...new Set(measurements.flatMap(({ marks }) => marks.stepped))]
 }

@@ -19,6 +19,7 @@ export function varyingParts(groups: readonly (readonly Loaded[])[], stepped: re
   return parts.sort((a, b) => axisRank(a) - axisRank(b) || a.localeCompare(b))
 }
 
+/** Tells whether a measurement's value for this part of the load is known, if only as the default. */
 export function knows({ load, isLoadKnown }: Loaded, part: string): boolean {
   return isLoadKnown || part in load
 }
@@ -71,7 +72,7 @@ function lanePartsOf(
   return best
 }
 
-/** Bytes, lanes, agents and so on; null for another value. */
+/** Parses a value of a load, such as "4KiB" or "8", into its number of bytes, lanes, agents and so on. Null if it isn't an amount. */
 export function amountOf(value: string | undefined): number | null {
   if (value === undefined) return null
 
@@ -80,7 +81,10 @@ export function amountOf(value: string | undefined): number | null {
   return /^\d+\.\d+$/.test(value) ? Number(value) : (parseSize(value) ?? null)
 }
 
-/** Amounts ascend, after the default. Other values keep their order, except for mixes, which a loop may run in any order. */
+/**
+ * Returns the distinct values of one part of these loads, with undefined (the default) first. Amounts ascend. Other values keep their
+ * order, except that mixes are sorted, because a loop may run them in any order.
+ */
 export function valuesOf(loads: readonly Load[], part: string): (string | undefined)[] {
   const values = [...new Set(loads.map((load) => load[part]))]
   const given = values.filter((value) => value !== undefined)
@@ -90,7 +94,10 @@ export function valuesOf(loads: readonly Load[], part: string): (string | undefi
   return given.length < values.length ? [undefined, ...given] : given
 }
 
-/** One whole curve after another, however the loads were run. */
+/**
+ * Returns the measurements sorted by these parts of their loads, so that one whole curve follows another, however the loads were run. The
+ * first part changes fastest.
+ */
 export function inOrder<T extends { readonly load: Load }>(measurements: readonly T[], parts: readonly string[]): T[] {
   const loads = measurements.map(({ load }) => load)
   const orders = parts.toReversed().map((part) => ({ part, values: valuesOf(loads, part) }))

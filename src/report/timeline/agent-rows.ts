@@ -5,6 +5,7 @@ import { compareNames } from '../../shared/names.ts'
 import type { Fate, Mark, ReportAgent, Span } from '../types.ts'
 import type { Moments } from './moments.ts'
 
+/** Returns each agent of a run with its row of the timeline, its host, and how the plan ended for it, sorted by name. */
 export function agentsOf(folder: ResultFolder, moments: Moments): ReportAgent[] {
   const { summary } = folder
   const machines = new Map(summary.machines.map(({ name, ...machine }) => [name, machine]))

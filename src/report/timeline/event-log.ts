@@ -5,6 +5,9 @@ import type { RunSummary } from '../../results/mod.ts'
 import { plural } from '../../shared/format.ts'
 import type { LeaderPeriod, ReportData, ReportEvent, ReportStage } from '../types.ts'
 
+/**
+ * Returns the event log of a run in order of time: its start, the end of each stage, what happened to agents, and changes of the leader.
+ */
 export function eventsOf(
   summary: RunSummary,
   { stages, agents, leaders }: Pick<ReportData, 'stages' | 'agents' | 'leaders'>,

@@ -6,7 +6,10 @@ import type { AgentFigures, ReportStage } from '../types.ts'
 /** Of the figures of single agents, as JSON. The rest is for the timeline, which has a row for every agent. */
 const CHARS_MAX = 128 * 1024 * 1024
 
-/** Each stage keeps the same share of its agents: first those that failed or were lost, then the slowest. Null if all fit. */
+/**
+ * Drops the figures of some agents from each stage, so that all take about `charsMax` characters as JSON. Each stage keeps the same share
+ * of its agents: first those that failed or were lost, then the slowest. Null if all fit.
+ */
 export function withFewerAgents(stages: readonly ReportStage[], charsMax: number = CHARS_MAX): ReportStage[] | null {
   const chars = sum(stages, ({ agents }) => sum(agents, (agent) => JSON.stringify(agent).length))
   if (chars <= charsMax) return null

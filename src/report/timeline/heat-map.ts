@@ -7,7 +7,10 @@ import type { HeatMap, StageSeries } from '../types.ts'
 /** The first bin begins at 0, and the last one has no end. On a logarithmic axis, both are as high as their neighbours. */
 const EDGES_NS = [(BIN_BOUNDS_NS[0] ?? 0) * 0.75, ...BIN_BOUNDS_NS, (BIN_BOUNDS_NS.at(-1) ?? 0) * 1.5]
 
-/** `series` say when the load of each stage began. Undefined if no row has latencies. */
+/**
+ * Returns the heat map of all agents' latencies over time. `series` say when the load of each stage began. Undefined if no row has
+ * latencies.
+ */
 export function heatMapOf(rows: readonly LatencyRow[], series: readonly StageSeries[]): HeatMap | undefined {
   const bySequence = Map.groupBy(rows, ({ sequence }) => sequence)
   const stages = series.flatMap(({ sequence, from }) => {

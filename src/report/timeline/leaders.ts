@@ -4,6 +4,7 @@ import type { DecisionLine, Observation } from '../../results/mod.ts'
 import type { LeaderPeriod } from '../types.ts'
 import type { Moments } from './moments.ts'
 
+/** Returns which agent was the leader from when to when, in the order of the terms: as peers saw it, or else as the decisions show. */
 export function leadersOf(decisions: readonly DecisionLine[], moments: Moments): LeaderPeriod[] {
   const agreed = decisions.filter(({ unilateral }) => unilateral !== true)
   const [first] = agreed

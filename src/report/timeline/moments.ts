@@ -24,6 +24,10 @@ export interface Moments {
 /** If the first stage begins later than this, as after a listing, the wait is part of the plan's time. */
 const ARMING_MS = 3000
 
+/**
+ * Puts the times of a run on one clock, the first leader's, and returns when its stages and each agent's work began and ended, in seconds
+ * after the start.
+ */
 export function momentsOf({ summary, decisions, observed }: ResultFolder): Moments {
   const leaderOf = new Map(decisions.map(({ sequence, leader }) => [sequence, leader]))
   const reference = leaderOf.get(0) ?? summary.stages[0]?.leader ?? ''

@@ -16,6 +16,7 @@ interface AgentRows {
   readonly rows: readonly SeriesRow[]
 }
 
+/** Returns each agent's rates and latencies over time for each stage that has samples, in few enough intervals for one page. */
 export function seriesOf(
   stages: readonly ReportStage[],
   samples: readonly Samples[],
@@ -54,7 +55,10 @@ function inOrder(rows: readonly SeriesRow[]): SeriesRow[] {
   return kept
 }
 
-/** The samples' own interval, or a multiple of it if `seconds` would have more than `most` intervals. */
+/**
+ * Returns the length of a chart's intervals in seconds: the samples' own interval, or a multiple of it if `seconds` would have more than
+ * `most` intervals.
+ */
 export function stepOf(samples: readonly Samples[], seconds: number, most: number): number {
   const intervals = samples.flatMap(({ rows }) => rows.slice(1).map((row, at) => row.second - (rows[at]?.second ?? 0)))
   const interval = medianOf(intervals) || 1
@@ -63,7 +67,10 @@ export function stepOf(samples: readonly Samples[], seconds: number, most: numbe
   return own * Math.max(1, Math.ceil(seconds / own / most))
 }
 
-/** `round` shortens the values for a page that contains many. */
+/**
+ * Resamples the agents' rows of one stage into rates and latencies for intervals of `step` seconds. `from`: when its load began, s. `round`
+ * shortens the values for a page that contains many.
+ */
 export function stageSeries(
   sequence: number,
   from: number,

@@ -9,7 +9,10 @@ export interface Samples {
   readonly rows: readonly PerfRow[]
 }
 
-/** Assigns rows to stages by their times, because two stages can have the same name. */
+/**
+ * Splits the performance log into the rows of each stage and agent. It matches them by their times, because two stages can have the same
+ * name.
+ */
 export function samplesOf(stages: readonly StageSummary[], perf: readonly PerfRow[]): Samples[] {
   const byAgent = Map.groupBy(perf, ({ agent, stage }) => `${agent}\n${stage}`)
   return stages.flatMap(({ sequence, name: stage, agents }) =>

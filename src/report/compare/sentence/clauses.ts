@@ -20,7 +20,10 @@ export interface Sentence {
   readonly best?: number | undefined
 }
 
-/** Begins with the shortest forms. The clauses then take turns to grow, as long as the words suffice. Without a full stop. */
+/**
+ * Joins the clauses into a sentence without a full stop, using the longest forms that fit into `wordsMax` words. It begins with the
+ * shortest forms, and the clauses then take turns to grow.
+ */
 export function fitted(clauses: readonly Clause[], wordsMax = WORDS_MAX): string {
   let chosen = clauses.map(([shortest = '']) => shortest)
 
@@ -33,7 +36,10 @@ export function fitted(clauses: readonly Clause[], wordsMax = WORDS_MAX): string
   return chosen.join('')
 }
 
-/** Cuts out the middle of a user's text, because labels often differ only at their ends: "a very…setting 2". `wordsMax` is even. */
+/**
+ * Shortens a user's text to `wordsMax` words, an even number, by cutting out its middle: "a very…setting 2". Labels often differ only at
+ * their ends.
+ */
 export function abridged(text: string, wordsMax = 4): string {
   const words = text.trim().split(/\s+/)
   const half = wordsMax / 2

@@ -22,7 +22,10 @@ export interface Compared {
   readonly followed: readonly FollowedRow[]
 }
 
-/** `unread`: how many folders couldn't be read. */
+/**
+ * Returns the sentence that opens a comparison: which group is better, or what has changed over time, and then its caveats. `unread`: how
+ * many folders couldn't be read.
+ */
 export function firstSentence(compared: Compared, unread: number): Omit<Sentence, 'clauses'> & Omit<Trend, 'series'> {
   const { rows, columns } = compared.grid
   const loads = loadDifferencesOf([...new Set(rows.map(({ step }) => step))], columns)

@@ -22,7 +22,10 @@ const SPEEDS: readonly Unit[] = ['ops/s', 'MiB/s', 'us', 's']
 /** Runs vary widely if the highest value is this many times the lowest. Among more than ten runs, usual noise reaches a wider range. */
 const WIDE = { few: 1.2, many: 1.5 }
 
-/** Begins with one change: a sure one, the worst, of a headline if possible. Null if there is none. */
+/**
+ * Returns the sentence about what has changed over the runs, and since when. It begins with one change: a sure one, the worst, of a
+ * headline if possible. Null if nothing has changed.
+ */
 export function changeSentence(followed: readonly FollowedRow[], runs: readonly MeasuredRun[]): Sentence | null {
   const found = followed.flatMap((one): Found[] => {
     const change = latestOf(one.series)
@@ -65,12 +68,13 @@ function changeClauses({ row, series, change, tone, isSure }: Found, runs: reado
   return [[`${isSure ? word : `Possibly ${word.toLowerCase()}`} ${when}`], ['', what, what + levels]]
 }
 
+/** Names a run for a sentence: the date of its start, and its shortened folder name in brackets. */
 export function describeRun(run: MeasuredRun | undefined): string {
   const { name = '', folder = name, startedAt = null } = run?.about ?? {}
   return startedAt === null ? abridged(folder) : `${formatDate(startedAt)} (${abridged(folder)})`
 }
 
-/** For one group, whose runs are the columns of `grid`. */
+/** Returns the first sentence about the runs of one group, which are the columns of `grid`: what has changed, or how far they vary. */
 export function sentenceOfRuns(grid: Grid, followed: readonly FollowedRow[], runs: readonly MeasuredRun[]): Sentence {
   if (followed.length === 0)
     return { clauses: [['No measured stage ran to its end in two of these runs']], tone: 'warning' }

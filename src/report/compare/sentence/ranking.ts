@@ -21,6 +21,7 @@ interface Contest extends Grid {
   readonly candidates: readonly number[]
 }
 
+/** Returns the first sentence about several groups: which one is better than which, by how much and under which load, or that none wins. */
 export function rankingSentence(grid: Grid): Sentence {
   const candidates = grid.columns.flatMap((column, at) => (stateOf(column) === 'failed' ? [] : at))
   const contest = { ...grid, rows: grid.rows.filter(isMeasured), candidates }

@@ -9,6 +9,7 @@ import { abridged, type Sentence } from './clauses.ts'
 
 const LOAD_WORDS_MAX = 14
 
+/** Returns what a sentence calls a metric: "rate", "mean latency", "p99". */
 export function titleOf({ metric }: Pick<Figure, 'metric'>): string {
   return { ops: 'rate', mean: 'mean latency', errors: 'share of errors' }[metric] ?? metricOf(metric)?.title ?? metric
 }
@@ -17,11 +18,15 @@ export function unitOf({ metric }: Pick<Figure, 'metric'>): Unit {
   return metricOf(metric)?.unit ?? 'count'
 }
 
+/** Formats a value with its unit. Unlike `formatValue`, it also writes "ops/s". */
 export function withUnit(value: number, unit: Unit): string {
   return `${formatValue(value, unit)}${unit === 'ops/s' ? ' ops/s' : ''}`
 }
 
-/** In quotes. Long names that only differ in the middle become "group 2". */
+/**
+ * Returns the name of the column at `at` for a sentence, shortened and in quotes. Long names that only differ in the middle become "group
+ * 2".
+ */
 export function nameOf({ columns }: Grid, at: number, wordsMax?: number): string {
   const name = abridged(columns[at]?.name ?? '', wordsMax)
   return columns.some((other, index) => index !== at && abridged(other.name, wordsMax) === name)
@@ -29,27 +34,30 @@ export function nameOf({ columns }: Grid, at: number, wordsMax?: number): string
     : `"${name}"`
 }
 
+/** Names the columns with these indexes for a sentence: one or two by their names, and more as `"a" and 2 more`. */
 export function namesOf(grid: Grid, columns: readonly number[]): string {
   const [first = 0, second, ...more] = new Set(columns)
   if (second === undefined) return nameOf(grid, first)
   return `${nameOf(grid, first)} and ${more.length === 0 ? nameOf(grid, second) : `${more.length + 1} more`}`
 }
 
+/** Returns the load of a figure in a few words: "4 KiB gets at depth 8". */
 export function loadText({ step }: Figure): string {
   return abridged(step.words, LOAD_WORDS_MAX)
 }
 
-/** "the rate of 4 KiB gets at depth 8", or in a mix "the put p99 of …". */
+/** Names a figure for a sentence: "the rate of 4 KiB gets at depth 8", or in a mix "the put p99 of …". */
 export function figureText(figure: Figure, load = loadText(figure)): string {
   const { step, op } = figure
   return `the ${op !== null && step.ops.length > 1 ? `${op} ` : ''}${titleOf(figure)} of ${load}`
 }
 
+/** Returns the distinct loads that these rows belong to. */
 export function stepsIn(found: readonly { readonly row: Figure }[]): Set<MatchedStep> {
   return new Set(found.map(({ row }) => row.step))
 }
 
-/** "-8 to +3 %". An end near 0 or 5 % gets a decimal, because the answer depends on its side. */
+/** Formats an interval of relative changes: "-8 to +3 %". An end near 0 or 5 % gets a decimal, because the answer depends on its side. */
 export function intervalText({ low, high }: Interval): string {
   const endText = (share: number): string => {
     const percent = Math.abs(100 * share)
@@ -61,7 +69,9 @@ export function intervalText({ low, high }: Interval): string {
   return `${endText(low)} to ${endText(high)} %`
 }
 
-/** Says which difference these runs can't tell: the largest, of a headline if possible. Null if they can tell all. */
+/**
+ * Returns the clauses that name a difference which these runs can't decide: the largest, of a headline if possible. Null if there is none.
+ */
 export function openQuestionIn(rows: readonly GridRow[], columns: readonly number[]): Sentence | null {
   const open = rows.flatMap((row) =>
     columns.flatMap((at) => {

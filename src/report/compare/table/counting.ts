@@ -28,7 +28,10 @@ export interface Counting {
   readonly job: { readonly fileSystems: readonly string[]; readonly lastStartMs: number } | null
 }
 
-/** `expectedSeconds`: the planned time of one iteration; null if no duration ends it. */
+/**
+ * Collects the facts about a step's iterations that show whether another result format would have counted its figures differently.
+ * `expectedSeconds`: the planned time of one iteration; null if no duration ends it.
+ */
 export function countingOf(results: readonly StageSummary[], format: number, expectedSeconds: number | null): Counting {
   const agents = results.flatMap((one) => one.agents)
   const ops = results.flatMap((one) => one.ops)

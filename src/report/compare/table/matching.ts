@@ -37,7 +37,10 @@ export interface Figure {
   readonly metric: string
 }
 
-/** `runs`: in order of time. */
+/**
+ * Matches the steps of all runs by their phase and load, and returns one item for each load, with the runs that have it. `runs`: in order
+ * of time.
+ */
 export function matchedSteps(runs: readonly MeasuredRun[], groups: readonly RunGroup[]): MatchedStep[] {
   const rows = [...phasesOf(runs, groups)].flatMap(([phase, all]) => rowsOf(phase, all))
 
@@ -115,11 +118,12 @@ function asPointOfSweep(step: PlacedStep, speed: string): PlacedStep {
   return { ...step, main, headline: step.entry === null ? speed : null }
 }
 
-/** The name that this step has for a matched operation. */
+/** Returns the name that this step uses for a matched operation: "get" or "read" for "get/read". */
 export function ownOp(step: MeasuredStep, op: string): string {
   return op.split('/').find((name) => step.operations.has(name)) ?? op
 }
 
+/** Returns what one run has measured for a figure. Undefined if the run lacks that load or figure. */
 export function measurementIn(run: MeasuredRun, { step, op, metric }: Figure): Measurement | undefined {
   const own = step.inRuns.get(run)
   if (own === undefined) return undefined
@@ -133,8 +137,8 @@ export function measurementIn(run: MeasuredRun, { step, op, metric }: Figure): M
 }
 
 /**
- * Whether one of these runs has dropped a step, as opposed to being another line of a loop. It has if it measured nothing, or if it
- * measured another phase that these runs otherwise measure together with that step.
+ * Returns a function that tells whether one of these runs has dropped a step, as opposed to being another line of a loop. A run without the
+ * step has dropped it if it measured nothing, or if it measured another phase that these runs otherwise measure together with that step.
  */
 export function droppingIn(
   steps: readonly MatchedStep[],

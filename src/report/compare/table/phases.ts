@@ -19,7 +19,9 @@ export interface PlacedStep extends MeasuredStep {
   readonly group: string
 }
 
-/** The steps of each phase, in order of time. */
+/**
+ * Groups the steps of all runs by their phase, in order of time. A phase with different names in different runs becomes one: "get/read".
+ */
 export function phasesOf(runs: readonly MeasuredRun[], groups: readonly RunGroup[]): Map<string, PlacedStep[]> {
   const groupOf = new Map(groups.flatMap(({ name, runs: own }) => own.map((run) => [run, name])))
   const commonName = commonNames(runs.map(({ steps }) => steps.map(({ phase }) => phase)))
@@ -32,7 +34,7 @@ export function phasesOf(runs: readonly MeasuredRun[], groups: readonly RunGroup
   return new Map([...phases].map(([phase, own]) => [phase, withOneSize(own).map((step) => ({ ...step, phase }))]))
 }
 
-/** With a line for each column, which must only have the runs that count. */
+/** Returns the sweeps of a comparison, with a line for each column. The columns must only have the runs that count. */
 export function sweepsOfColumns(columns: readonly RunGroup[]): Sweep[] {
   const runs = columns.flatMap((column) => column.runs)
   const steps = [...phasesOf(runs, columns).values()].flat().filter(({ headline }) => headline !== null)
@@ -43,12 +45,15 @@ export function sweepsOfColumns(columns: readonly RunGroup[]): Sweep[] {
   )
 }
 
-/** The name on object storage for one on files: "get" for "read", and "put-4KiB" for "write-4KiB". */
+/** Translates the name of an operation or stage on files into that on object storage: "get" for "read", and "put-4KiB" for "write-4KiB". */
 export function asOnObjects(name: string): string {
   return name.replace(/^read(?=$|-\d)/, 'get').replace(/^write(?=$|-\d)/, 'put')
 }
 
-/** Gives both names of a thing as one, unless a run or a group has both. `lists`: the names in each. */
+/**
+ * Returns a function that gives the names on files and on object storage one common name: "get/read" for both "get" and "read". They stay
+ * apart if one run or group has both. `lists`: the names in each run or group.
+ */
 export function commonNames(lists: readonly (readonly string[])[]): (name: string) => string {
   const sets = lists.map((names) => new Set(names))
   const all = new Set(lists.flat())

@@ -26,6 +26,9 @@ export interface BesideSummary {
   readonly plan?: Settings['plan'] | undefined
 }
 
+/**
+ * Reduces a run's summary, and its performance log and plan if given, to what comparisons need: its settings, measurements and troubles.
+ */
 export function measuredRun(summary: RunSummary, { folder, log = [], plan = null }: BesideSummary = {}): MeasuredRun {
   const { label, line, hash, status, verdict, damaged, agents, machines, answers, stages } = summary
   const overloaded = answers.flatMap(({ points }) =>
@@ -63,7 +66,10 @@ export function startOf({ stages }: RunSummary): number | null {
   return starts.length === 0 ? null : starts.reduce((earliest, one) => Math.min(earliest, one))
 }
 
-/** A sentence if the run failed or is incomplete, else null. `called`: its name there. */
+/**
+ * Returns a sentence that says how the run failed or why it is incomplete, or null if neither is so. `called`: the run's name in that
+ * sentence.
+ */
 export function failureOf({ about: { status, verdict }, damaged }: MeasuredRun, called: string): string | null {
   if (damaged !== undefined) return `the result folder of ${called} is incomplete: ${describeDamage(damaged)}`
   if (verdict === 'data_lost') return `${called} lost data`
@@ -73,7 +79,7 @@ export function failureOf({ about: { status, verdict }, damaged }: MeasuredRun, 
   return verdict === 'failed' ? `a stage of ${called} failed` : null
 }
 
-/** It ran to its end, and didn't fail. */
+/** Tells whether the run came to its end with complete results, and didn't fail. */
 export function isSound(run: MeasuredRun): boolean {
   return failureOf(run, '') === null
 }

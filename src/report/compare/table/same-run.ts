@@ -12,7 +12,10 @@ export interface RunIdentity {
   readonly knowledge: readonly number[]
 }
 
-/** `start`: its first decision. `hasLog`: the folder of an agent may lack the seconds that intervals come from. */
+/**
+ * Returns what `onePerRun` needs to recognize result folders of the same run, and to choose the fullest. `start`: the run's first decision.
+ * `hasLog`: the folder has the performance log that intervals come from, which the folder of an agent may lack.
+ */
 export function identityOf(summary: RunSummary, start: DecisionLine | undefined, hasLog: boolean): RunIdentity {
   const { run, label, hash, status, unilateral, stages, resumed = [] } = summary
   // Plans have a unique ID since format 7.
@@ -39,7 +42,7 @@ export function identityOf(summary: RunSummary, start: DecisionLine | undefined,
   }
 }
 
-/** Keeps the folder of each run that knows the most. */
+/** Removes duplicate result folders of the same run, and keeps the folder that knows the most about each run. */
 export function onePerRun<Folder extends { readonly identity: RunIdentity }>(folders: readonly Folder[]): Folder[] {
   const kept = new Set<Folder>()
 

@@ -22,11 +22,17 @@ const MOUNT_OPTIONS = 'mount_options'
 const OF_HOSTS = ['device', 'kernel', MOUNT_OPTIONS, 'scheduler', 'read_ahead', 'write_cache']
 const GENERATED_FOLDER = /\/paceline-[a-z]+-([0-9a-f]{8}|\d+-\d+)(?=\/|$)/g
 
+/**
+ * Tells whether a setting is one of the hosts, such as the kernel or the mount options, and so may change while the storage stays the same.
+ */
 export function isOfHosts(key: string): boolean {
   return OF_HOSTS.includes(key)
 }
 
-/** `plan`: from `comparedKeysOf`. */
+/**
+ * Returns the settings by which runs are grouped: the keys of the plan, and what the agents found, such as the file system and the kernel.
+ * `plan`: from `comparedKeysOf`.
+ */
 export function settingsOf({ run, agents, storage, machines }: RunSummary, plan: Settings['plan']): Settings {
   const onFiles = storage.filter(({ uri }) => !isRemote(uri))
   const sources = onFiles.map(({ device }) => device)
@@ -52,7 +58,10 @@ export function settingsOf({ run, agents, storage, machines }: RunSummary, plan:
   return { plan: planSettingsOf(run, plan), found }
 }
 
-/** `run`: its ID. `plan`: from `comparedKeysOf`. */
+/**
+ * Returns the keys of a plan with comparable values: without credentials, and without folder names that are generated for each run. `run`:
+ * the run's ID. `plan`: from `comparedKeysOf`.
+ */
 export function planSettingsOf(run: string, plan: Settings['plan']): Settings['plan'] {
   return plan && new Map([...plan].map(([key, value]) => [key, cleaned(value, run)]))
 }
@@ -78,7 +87,7 @@ function withoutLogin(text: string): string {
     .replace(/((?:pass|secret|token|key)\w{0,20}=)[^,\s/]*/gi, '$1hidden')
 }
 
-/** Only known values can differ. */
+/** Returns the settings that differ among these runs or groups, with the value of each. An unknown value (null) is no difference. */
 export function differingSettings(all: readonly Settings[]): DifferingSetting[] {
   const planKeys = new Set(all.flatMap(({ plan }) => [...(plan?.keys() ?? [])]))
   const foundKeys = new Set(all.flatMap(({ found }) => [...found.keys()]))
@@ -89,7 +98,7 @@ export function differingSettings(all: readonly Settings[]): DifferingSetting[] 
   ].filter(({ values }) => new Set(values.filter((value) => value !== null)).size > 1)
 }
 
-/** Of mount options, it keeps only those that differ: "noatime" and "relatime". */
+/** Shortens differing mount options to the options that differ: "noatime" and "relatime". Other settings are returned unchanged. */
 export function inBrief({ key, values }: DifferingSetting): DifferingSetting {
   if (key !== MOUNT_OPTIONS) return { key, values }
 
@@ -114,7 +123,7 @@ export function areAlike(a: Settings, b: Settings): boolean {
   return a.plan.size === b.plan.size
 }
 
-/** `first`, with what only `later` knows. */
+/** Returns the settings of `first`, completed with those that only `later` knows. */
 export function joinedSettings(first: Settings, later: Settings): Settings {
   return { plan: first.plan ?? later.plan, found: new Map([...later.found, ...first.found]) }
 }

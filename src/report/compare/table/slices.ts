@@ -22,12 +22,17 @@ export const LOGGED: Readonly<Record<string, LogColumn>> = {
 /** Neighbouring seconds are alike, so more slices would claim more than they know. */
 const COUNTS = [3, 4, 5]
 
-/** A rate is the mean of its slices, but the p99 of a run may come from a single one. */
+/**
+ * Tells whether a run's value of this metric is the mean of its time slices. A rate is, but the p50 or p99 may come from a single slice.
+ */
 export function isMeanOfSlices(metric: string): boolean {
   return LOGGED[metric] !== 'p50Us' && LOGGED[metric] !== 'p99Us'
 }
 
-/** A metric in three slices of an iteration, in four, and in five, as far as its log is long enough. `op`: null for all. */
+/**
+ * Cuts the log of an iteration into three time slices, into four, and into five, as far as it is long enough, and returns the metric's
+ * values for each cut. Empty if the metric wasn't logged. `op`: null for all operations.
+ */
 export function slicesOf(samples: readonly Samples[], op: string | null, metric: string): number[][] {
   const column = LOGGED[metric]
   if (column === undefined || samples.length === 0) return []

@@ -76,7 +76,10 @@ type Role = Pick<MeasuredStep, 'main' | 'headline' | 'expected'>
 
 const UNJUDGED = { main: [], headline: null, expected: null } as const
 
-/** In the order of the plan. Names can repeat: the second stage of a name gets the suffix " (2)". */
+/**
+ * Returns the measurements of each stage, step and named entry of a run, in the order of the plan. Names can repeat: the second stage of a
+ * name gets the suffix " (2)".
+ */
 export function measuredSteps(summary: RunSummary, log: readonly PerfRow[]): MeasuredStep[] {
   const samples = Map.groupBy(samplesOf(summary.stages, log), ({ sequence }) => sequence)
   const counts = new Map<string, number>()
@@ -220,7 +223,7 @@ function entriesIn(results: readonly StageSummary[]): Map<string, StageSummary[]
   return Map.groupBy(jobs, ({ name }) => name)
 }
 
-/** Whether it has several operations that add up to its total. */
+/** Tells whether the step is a mixed workload: it has several operations that add up to its total. */
 export function isMix({ operations }: MeasuredStep): boolean {
   return [...operations.keys()].filter(countsInTotals).length > 1
 }

@@ -17,7 +17,10 @@ export interface Study {
 const OF_LENGTH = ['duration', 'max_duration', 'warmup_period']
 const OF_COUNT = ['count', 'expected_tasks']
 
-/** `runs`: in order of time. `baseline`: the name of a group. Throws a PacelineError if none has it. */
+/**
+ * Sorts runs, given in order of time, into groups, and matches their loads. `baseline`: the name of the group that comes first. Throws a
+ * PacelineError if no group has it.
+ */
 export function studyOf(runs: readonly MeasuredRun[], baseline: string | null): Study {
   const groups = groupsOf(runs, baseline)
   const steps = matchedSteps(runs, groups)

@@ -15,7 +15,7 @@ const LINES_MAX = 12
 /** This many lines at the end of a terminal can be read without scrolling. */
 const LAST_LINES = 12
 
-/** `width`: columns of the terminal. Default: no limit. */
+/** Returns the terminal lines that say what `--fail-above` has found. `width`: columns of the terminal. Default: no limit. */
 export function judgementLines(judgement: Judgement, width = 0): string[] {
   return judgedGroups(judgement).flatMap(({ title, items }) => listLines(title, items, width))
 }
@@ -24,11 +24,15 @@ function listLines(title: string, items: readonly string[], width: number): stri
   return [...textLines({ text: title }, { width }), ...items.flatMap((text) => textLines({ text }, { width }, '   '))]
 }
 
+/** Returns a comparison as text for a terminal, without a judgement of `--fail-above`. `width`: columns of the terminal; 0 if unknown. */
 export function renderComparison(comparison: Comparison, color = false, width = 0): string {
   return joinBlocks(blocksOf(shownComparison(comparison, null, 'text'), { color, width }))
 }
 
-/** It begins with the sentence. If that scrolls out of sight, it also ends with it. `judgement`: null if nothing was to be judged. */
+/**
+ * Returns a comparison and its judgement as text for a terminal. The first sentence is repeated at the end if it would scroll out of sight.
+ * `judgement`: null if nothing was to be judged.
+ */
 export function comparisonInTerminal(
   comparison: Comparison,
   judgement: Judgement | null,
@@ -70,7 +74,7 @@ function shortened(lines: readonly string[]): readonly string[] {
   return [...lines.slice(0, LINES_MAX), `${lines.length - LINES_MAX} more are on the page`]
 }
 
-/** For a pull request. `judgement`: null if nothing was to be judged. */
+/** Returns a comparison as Markdown, for a pull request. `judgement`: null if nothing was to be judged. */
 export function comparisonInMarkdown(comparison: Comparison, judgement: Judgement | null): string {
   const shown = shownComparison(comparison, judgement, 'text')
   const answer = joinBlocks([sentenceLines(shown, { width: 100 }), judgement === null ? [] : judgementLines(judgement)])

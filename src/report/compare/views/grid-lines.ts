@@ -15,6 +15,7 @@ const GAP = 2
 /** A longer name of a group takes several lines. */
 const HEAD_COLUMNS_MAX = 16
 
+/** Returns the terminal lines of a comparison's table. Columns that don't fit the width continue below. */
 export function gridLines(grid: ShownGrid, look: TableOptions): string[] {
   if (grid.rows.length === 0) return []
 

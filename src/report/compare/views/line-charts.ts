@@ -15,6 +15,9 @@ import { type RunGroup, sweepsOfColumns } from '../table/phases.ts'
 import type { ComparedTable } from '../types.ts'
 import { drawnColumns, STATES } from './columns.ts'
 
+/**
+ * Returns the charts of a comparison, with a line for each column: its sweeps, and each load's rate over time and latency by percentile.
+ */
 export function lineCharts({ columns, rows }: Grid, of: ComparedTable['of']): ComparedCharts {
   const groups = drawnColumns(of, columns)
     .flatMap((at) => columns[at] ?? [])
@@ -31,7 +34,7 @@ export function lineCharts({ columns, rows }: Grid, of: ComparedTable['of']): Co
   }
 }
 
-/** Released in `--json`. */
+/** Returns the charts that are released in `--json`: the default view of each sweep, and the latencies by percentile. */
 export function usualCharts({ sweeps, percentiles }: ComparedCharts): Chart[] {
   return [...sweeps.map(usualChart), ...percentiles]
 }

@@ -30,7 +30,7 @@ const ENDINGS: Readonly<Record<Unit, string>> = {
   count: '',
 }
 
-/** `runs`: in order of time. */
+/** Returns the measurements of these runs as CSV text, with a row for each run, stage, step and operation. `runs`: in order of time. */
 export function measurementsInCsv(runs: readonly MeasuredRun[]): string {
   const rows = runs.flatMap((run, at) =>
     run.steps.flatMap((step) => {

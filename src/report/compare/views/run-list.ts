@@ -24,6 +24,7 @@ interface ListedAnswer {
   readonly knee?: string
 }
 
+/** Returns the load and the headline figure of each measured stage of a run, as text for the list of runs. */
 export function answersOfRun(summary: RunSummary): ListedRun['answers'] {
   const points = summary.answers.flatMap((answer) => answer.points)
 
@@ -39,6 +40,10 @@ export function answersOfRun(summary: RunSummary): ListedRun['answers'] {
   })
 }
 
+/**
+ * Returns the terminal lines that list runs with their date, label, loads, answers, verdict and folder: a table, or a block for each run if
+ * the table doesn't fit.
+ */
 export function runListLines(runs: readonly ListedRun[], look: TableOptions): string[] {
   const fits = (table: Table): boolean =>
     tableLines(table, {}).every((line) => columnsOf(line) <= (look.width || Number.POSITIVE_INFINITY))

@@ -3,6 +3,7 @@
 import { letterOf } from '../groups.ts'
 import type { ComparedTable, Comparison, TableRow } from '../types.ts'
 
+/** Builds the table for a comparison that an older release has saved without one. It has values and changes, but no intervals. */
 export function savedTable({ runs, stages }: Comparison): ComparedTable {
   const rows = stages.flatMap(({ stage, op, isMeasured, measures }) =>
     measures.map(({ name, metric, unit, values, change, verdict }): TableRow => {

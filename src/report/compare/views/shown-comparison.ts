@@ -14,7 +14,10 @@ import { changeText, trendCharts, trendTable } from './shown-trend.ts'
 const ENDINGS = { passed: 'passed', doubtful: 'passed, with doubts', not_met: 'worse', failed: 'not judged' }
 const VALUE_COLUMNS_MAX = 120
 
-/** `judgement`: null if nothing was to be judged. Only the page has a column for each of many runs. */
+/**
+ * Turns a comparison into the sentences, tables and charts that the terminal, Markdown and the page lay out. `judgement`: null if nothing
+ * was to be judged. Only the page has a column for each of many runs.
+ */
 export function shownComparison(
   comparison: Comparison,
   judgement: Judgement | null = null,
@@ -106,7 +109,10 @@ const CHANCES = {
   unknown: 'but there is too little data to say how much equal runs vary',
 } as const satisfies Readonly<Record<JudgedChange['verdict'], string>>
 
-/** What is worse by more than the limit, whether that may be chance, and what couldn't be judged. */
+/**
+ * Returns what `--fail-above` has found as lists with titles: what is worse by more than the limit, whether that may be chance, and what
+ * couldn't be judged.
+ */
 export function judgedGroups({ limit, changes, unjudged = [] }: Judgement): ShownComparison['judged'] {
   const share = formatShare(limit)
   if (changes.length + unjudged.length === 0) return [{ title: `Nothing is worse by more than ${share}.`, items: [] }]

@@ -19,7 +19,7 @@ const SOURCES: Readonly<Record<Source, string>> = {
   seconds: 'the seconds of one run',
 }
 
-/** `columns`: the indexes of those to show. */
+/** Formats the table of a comparison as text cells: value, change, interval and answer. `columns`: the indexes of the columns to show. */
 export function shownGrid(table: ComparedTable, columns: readonly number[]): ShownGrid {
   const marks = table.columns.map(({ state }) => MARKS[state])
 
@@ -58,7 +58,7 @@ function colourOf({ answer, isSure }: Difference): Tone | undefined {
   return answer === 'better' ? 'good' : 'bad'
 }
 
-/** For a spreadsheet: a line for each cell. */
+/** Returns the table of a comparison as rows of plain values for a spreadsheet: a header, and then a row for each cell. */
 export function numbersOf({ rows, columns }: ComparedTable): (string | number | null)[][] {
   const head = [
     'stage',
@@ -106,7 +106,10 @@ export function numbersOf({ rows, columns }: ComparedTable): (string | number | 
   return [head, ...body]
 }
 
-/** One for the row of the first sentence, and one for each other headline. `names`: of the columns. */
+/**
+ * Returns charts with a bar for each column: one for the row of the first sentence, and one for each other headline. Empty if the columns
+ * are too many runs. `names`: the label of each column.
+ */
 export function barCharts(table: ComparedTable, names: readonly string[], loads: ComparedCharts['loads']): BarChart[] {
   if (drawnColumns(table.of, table.columns).length < table.columns.length) return []
 

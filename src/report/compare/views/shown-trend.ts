@@ -9,7 +9,7 @@ import type { ComparedRun, Series } from '../types.ts'
 
 const DAY_MS = 86_400_000
 
-/** "-15 % ▼": the arrow shows the direction, and the colour whether that is good. Null: it rose from 0. */
+/** Formats a relative change: "-15 % ▼". The arrow shows the direction, not whether that is good. A `change` of null rose from 0. */
 export function changeText(change: number | null): string {
   if (change === null) return '▲'
   return Math.round(100 * change) === 0 ? '0 %' : `${formatChange(change)} ${change > 0 ? '▲' : '▼'}`
@@ -37,7 +37,7 @@ function figureOf(series: Series): string {
   return series.op === undefined ? titleOf(series) : `${series.op} ${titleOf(series)}`
 }
 
-/** Only what has changed. */
+/** Returns the table of the figures that have changed over the runs: their old and new level, and since when. */
 export function trendTable(series: readonly Series[], runs: readonly ComparedRun[]): Table {
   const dates = datesOf(runs)
   const rows = series.flatMap((one) => {
@@ -63,6 +63,7 @@ export function trendTable(series: readonly Series[], runs: readonly ComparedRun
   }
 }
 
+/** Returns a chart over the dates of the runs for each headline, and for each other figure that has changed. The changes are marked. */
 export function trendCharts(
   series: readonly Series[],
   runs: readonly ComparedRun[],

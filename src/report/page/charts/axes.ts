@@ -25,7 +25,7 @@ const Y_MARKS_MAX = 7
 /** The ideal is cut off at this many times the highest value, so that it doesn't flatten the measured lines. */
 const IDEAL_FACTOR_MAX = 2
 
-/** `width`: CSS pixels. */
+/** Returns the scale and the marks of a chart's x axis, which is `width` CSS pixels long. */
 export function xAxis({ x, lines }: Chart, width: number): Axis {
   if (x.labels !== undefined) return labelledAxis(x.labels, x.positions, width)
 
@@ -38,6 +38,7 @@ export function xAxis({ x, lines }: Chart, width: number): Axis {
   return { share: (value) => value / highest, marks: multiples(step, highest).map((at) => [at, formatAxisTime(at)]) }
 }
 
+/** Returns the scale and the marks of a chart's y axis: linear from 0, or logarithmic if the chart asks for that and no value is 0. */
 export function yAxis({ y: { unit, isLogarithmic }, lines, band, limit }: Chart): Axis {
   const points = lines.flatMap((line) => line.points)
   const measured = points.map(({ y }) => y)
@@ -50,6 +51,7 @@ export function yAxis({ y: { unit, isLogarithmic }, lines, band, limit }: Chart)
   return linearAxis(highest * 1.08 || 1, unit, unit === 'count' ? Math.min(Y_MARKS_MAX, highest) : Y_MARKS_MAX)
 }
 
+/** Returns the text for a position on the x axis: its label, or the value with its unit. */
 export function xText({ labels, unit = 'ops/s' }: ChartX, x: number): string {
   return labels?.[x] ?? formatValue(x, unit)
 }

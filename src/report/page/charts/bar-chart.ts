@@ -8,6 +8,7 @@ import { pictureButton } from './picture.ts'
 /** An interval is cut off at this many times the longest bar, so that it doesn't shrink the bars. */
 const INTERVAL_FACTOR_MAX = 1.4
 
+/** Draws one figure of a comparison as a bar for each group, with its confidence interval and its difference from the baseline. */
 export function barChart({ title, load, note, bars }: BarChart): HTMLElement {
   const longest = Math.max(1e-9, ...bars.map(({ value }) => value))
   const end = Math.min(

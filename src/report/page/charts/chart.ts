@@ -22,7 +22,9 @@ export interface Line {
   readonly filled?: boolean
 }
 
-/** `total`: read at the cursor above the lines. */
+/**
+ * A vertical line with a text at the position `at` of the x axis: the start of a stage, or if it is `strong`, an event such as a command.
+ */
 export interface Landmark {
   readonly at: number
   readonly text: string
@@ -45,6 +47,7 @@ export interface ChartSpec extends Pick<Chart, 'limit'> {
   readonly logarithmic?: boolean
   readonly stepped?: boolean
   readonly isTime?: boolean
+  /** The total of the lines at each of `xs`. It is shown at the cursor, above their values. */
   readonly total?: readonly (number | null)[]
   readonly landmarks?: readonly Landmark[]
   readonly shades?: readonly Shade[]
@@ -91,6 +94,10 @@ const LANDMARK_GAP = 6
 /** Lines that are read at the cursor; of more, the highest. */
 const READ_MAX = 10
 
+/**
+ * Draws an interactive line chart with uPlot. `label` must be unique on the page: by it, the chart keeps its zoom and its hidden lines when
+ * the page is drawn again.
+ */
 export function lineChart(label: string, spec: ChartSpec): HTMLElement {
   return kept(
     label,

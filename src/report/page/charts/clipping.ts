@@ -14,7 +14,10 @@ export interface Clipping {
   readonly peak: number
 }
 
-/** `setsScale` and each of the `lines` have an item for each of `xs`. Null if everything fits, or nothing sets a scale. */
+/**
+ * Finds where lines go beyond the top of a chart whose scale comes only from the points marked in `setsScale`. That list and each of the
+ * `lines` have an item for each of `xs`. Null if everything fits, or nothing sets a scale.
+ */
 export function clippingOf(
   xs: readonly number[],
   lines: readonly Values[],

@@ -14,7 +14,10 @@ const HEIGHTS = { least: 300, most: 384 }
 /** Lines that are read at the cursor. */
 const READ_MAX = 12
 
-/** `key`: unique on the page. It keeps the table open while the reader chooses other figures. */
+/**
+ * Draws a chart of lines through a few points, with `controls` above it and a folded table of its numbers below. `key` must be unique on
+ * the page. It keeps the table open while the reader chooses other figures.
+ */
 export function curveChart(chart: Chart, key: string, controls: Child = null): HTMLElement {
   return h(
     'div',

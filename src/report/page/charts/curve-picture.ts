@@ -45,6 +45,7 @@ const MARGIN = { top: 22, right: 20, bottom: 50, left: 14 }
 const TITLE_HEIGHT = 26
 const TEXT_HEIGHT = 15
 
+/** Returns the colour, the dashes and the shape of the points for a chart's line number `index`. */
 export function lookOf({ x, lines }: Chart, index: number): Look {
   const { colour = index, dashes = 0 } = lines[index]?.style ?? {}
   const hasShapes = x.unit !== 's' && lines.every(({ points }) => points.length <= MARKED_POINTS_MAX)
@@ -55,7 +56,7 @@ export function lookOf({ x, lines }: Chart, index: number): Look {
   }
 }
 
-/** A piece of a line, for legends. */
+/** Draws a short piece of a line with this look, for a legend. */
 export function sample(look: Look): SVGElement {
   return svg('svg', { class: 'sample', width: 34, height: 14, 'aria-hidden': 'true' }, [
     stroke('M0 7h34', look, 'piece'),
@@ -63,6 +64,7 @@ export function sample(look: Look): SVGElement {
   ])
 }
 
+/** Draws a chart as an SVG picture of this size in CSS pixels. It also returns where each point is, for the cursor. */
 export function curvePicture(chart: Chart, width: number, height: number): { picture: SVGElement; placed: Placed[] } {
   const up = yAxis(chart)
   const textsWidth = Math.max(...up.marks.map(([, label]) => label.length), 1) * LETTER_WIDTH

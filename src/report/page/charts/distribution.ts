@@ -14,6 +14,7 @@ const PERCENTILES = [50, 90, 99, 99.9, 99.99, 99.999]
 
 const TITLE = 'Latency by percentile'
 
+/** Draws the section "Latency distribution": a chart of latency by percentile for the stage that the reader chooses, and its table. */
 export function distributionSection(data: ReportData): HTMLElement {
   const content = data.curves.length === 0 ? muted('No latencies were measured.') : distribution(data)
   return section('distribution', 'Latency distribution', content)

@@ -33,6 +33,9 @@ export function rangeOfCells({ edgesUs, columns }: Cells): [number, number] {
   return [edgesUs[first - 1] ?? edgesUs[0] ?? 1, edgesUs[end + 1] ?? edgesUs.at(-1) ?? 10]
 }
 
+/**
+ * Paints the cells of a latency heat map onto the chart's canvas, coloured by their numbers of operations. `xs`: where each column begins.
+ */
 export function drawCells(chart: UPlot, xs: readonly number[], cells: Cells): void {
   const { ctx, bbox } = chart
   const shades = shadesOf()
@@ -62,7 +65,7 @@ export function drawCells(chart: UPlot, xs: readonly number[], cells: Cells): vo
   ctx.restore()
 }
 
-/** The scale of colours, for the legend. */
+/** Draws the colour scale of a heat map, for its legend. */
 export function keyOfCells(cells: Cells): HTMLElement {
   const most = mostIn(cells)
   const marks = [...new Set([1, Math.round(Math.sqrt(most)), most])]
@@ -70,7 +73,7 @@ export function keyOfCells(cells: Cells): HTMLElement {
   return h('span', { class: 'heat-key' }, 'Operations in a cell', h('span', { class: 'heat-scale' }, texts))
 }
 
-/** For the cursor: how many operations a column has, and how many of them were slowest. */
+/** Draws the readout for the cursor at column `at` of a heat map: the counts of its slowest bins, and of all its operations. */
 export function readCells({ edgesUs, columns }: Cells, at: number): Child {
   const { first = 0, counts = [] } = columns[at] ?? {}
   const lines = counts.flatMap((count, index) => {

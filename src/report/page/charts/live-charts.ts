@@ -18,6 +18,7 @@ const LARGE_MIB = 1 / 8
 /** A finished stage of many agents is only added up once. */
 const totals = new WeakMap<StageSeries, Total>()
 
+/** Draws the two charts with which the live page begins: the total rate and the worst agent's latency, over the whole plan so far. */
 export function liveCharts(report: ReportData, plan: PlanNow | null): Child {
   const stages = [...report.series, ...(plan?.total ? [plan.total] : [])].map(totalOf)
   if (stages.length === 0)

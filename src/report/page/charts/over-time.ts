@@ -38,6 +38,7 @@ const VIEWS = Object.entries({ total: 'Total', stacked: 'Stacked', each: 'By age
 const PERCENTILES = (['p99', 'p50', 'max'] as const).map((name) => [name, name] as const)
 const SPREADS = Object.entries({ each: 'By agent', highest: 'Worst agent' })
 
+/** Draws the section "Over time": charts of the rate and the latency with their controls, the heat map, and a table. */
 export function overTimeSection(data: ReportData): HTMLElement {
   return section(
     'over-time',
@@ -118,7 +119,10 @@ function latencyCharts(
   ]
 }
 
-/** One stage, all agents together, with its pauses, its commands and its limit. Leaders don't matter here. */
+/**
+ * Draws one figure of one stage over time, for all agents together, with its pauses, its commands and its limit. Changes of the leader
+ * aren't marked.
+ */
 export function focusChart(data: ReportData, { sequence, measure, limit }: Focus): HTMLElement {
   const series = data.series.filter((one) => one.sequence === sequence)
   const lines = linesOf(series, measure)

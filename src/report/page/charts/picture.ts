@@ -13,7 +13,7 @@ const PIXELS_MAX = 16_000
 /** XML allows none of these, but names may have them. */
 const NOT_IN_XML = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu
 
-/** It saves the element of the class `pictured` that it is in. `titleOf`: for the name of the file. */
+/** Draws a button that saves the enclosing element of the class `pictured` as a PNG. `titleOf` gives the title for the name of the file. */
 export function pictureButton(label: string, titleOf = (): string => label): HTMLElement {
   const onclick = (event: Event): void => {
     const button = event.currentTarget as HTMLElement

@@ -21,8 +21,8 @@ const ENLARGED_MAX = 40
 const SHARE_MIN = 0.08
 
 /**
- * Converts seconds to positions from 0 to 1. With enlarged short stages, each stage has its own scale, and the ticks are
- * where stages begin.
+ * Returns the scale of the timeline, which converts seconds to positions from 0 to 1. `widened` enlarges short stages: each stage then has
+ * its own scale, and the ticks are where stages begin.
  */
 export function timeScale(data: ReportData, widened: boolean): Scale {
   const end = Math.max(data.seconds, 1e-3)

@@ -18,7 +18,10 @@ import {
 const PHASES = Object.entries({ together: 'Phases in one chart', apart: 'A chart for each' })
 const SCALES = Object.entries({ auto: 'Auto', linear: 'Linear', log: 'Logarithmic' })
 
-/** A function for each chart, which draws it, and the buttons that join the phases, if some can be joined. `source`: what was tested. */
+/**
+ * Returns a function for each chart of these sweeps, which draws it, and the buttons that join phases into one chart, if some can be
+ * joined. `source`: what was tested, for the line below each title.
+ */
 export function sweepCharts(sweeps: readonly ShownSweep[], source = ''): [(() => HTMLElement)[], Child] {
   const joined = joinedPhases(sweeps)
   // Phases that have several lines themselves would crowd one chart.
@@ -33,7 +36,10 @@ export function sweepCharts(sweeps: readonly ShownSweep[], source = ''): [(() =>
   return [charts, joined.length < sweeps.length && h('div', { class: 'controls' }, control)]
 }
 
-/** `id`: unique on the page. `before`: further controls. */
+/**
+ * Draws the chart of a sweep as the reader has chosen it, with drop-down lists for its figure, axes and scale. `id` must be unique on the
+ * page. `before`: further controls, which come first.
+ */
 export function chosenChart(
   sweep: ShownSweep,
   id: string,

@@ -33,12 +33,13 @@ const LINES_WITH_VALUES_MAX = 4
 /** A wider range of values gets a logarithmic axis, on which 20 % look the same at both ends. */
 const LINEAR_RANGE_MAX = { latency: 5, other: 50, x: 8 }
 
+/** Returns the default chart of a sweep, as it is before the reader chooses anything. */
 export function usualChart(sweep: ShownSweep): Chart {
   const across = usualAcross(sweep)
   return sweepChart(sweep, { ...across, figure: usualFigure(sweep, across), only: usualOnly(sweep, across.axis) })
 }
 
-/** What the x axis can be. */
+/** Returns what a sweep's x axis can be: each part of the load that varies, and for parts that only add load also the reached rate. */
 export function choicesAcross(sweep: ShownSweep): Across[] {
   const hasBoth = sweep.figures.some(isLatency) && rateOf(sweep) !== undefined
 
@@ -48,17 +49,25 @@ export function choicesAcross(sweep: ShownSweep): Across[] {
   })
 }
 
-/** Fixed rates and limits ask how the latency grows with the rate. */
+/**
+ * Returns the default x axis of a sweep: its first axis, or the reached rate if it has fixed rates or a limit, which ask how the latency
+ * grows with the rate.
+ */
 export function usualAcross(sweep: ShownSweep): Across {
   const asksForLatency = sweep.axes[0]?.key === 'io_rate' || sweep.limitUs !== undefined || sweep.isSearch === true
   const canBeByRate = choicesAcross(sweep).some(({ axis, isByRate }) => axis === 0 && isByRate)
   return { axis: 0, isByRate: asksForLatency && canBeByRate && isOfSpeed(sweep) }
 }
 
+/** Returns the figures that the y axis can show with this x axis: all of them, or only latencies against the reached rate. */
 export function figuresFor({ figures }: ShownSweep, { isByRate }: Across): readonly ChartFigure[] {
   return isByRate ? figures.filter(isLatency) : figures
 }
 
+/**
+ * Returns the default figure for a sweep's y axis: a latency against the reached rate, and otherwise the headline, with throughput in place
+ * of IOPS if sizes vary.
+ */
 export function usualFigure(sweep: ShownSweep, across: Across): ChartFigure {
   const offered = figuresFor(sweep, across)
   // Operations of different sizes compete in throughput, not in their number.
@@ -72,7 +81,10 @@ export function usualFigure(sweep: ShownSweep, across: Across): ChartFigure {
   return first ?? offered[0] ?? sweep.figures[0]
 }
 
-/** Axes get a line for each value until there are too many lines. Each further axis shows its value with the most points. */
+/**
+ * Returns the default `only` of a sweep's view, if axis number `across` is the x axis. The other axes get null, for a line for each value,
+ * until there are too many lines. Each further axis gets the index of its value with the most points, and shows only that.
+ */
 export function usualOnly({ axes, points }: ShownSweep, across: number): (number | null)[] {
   const drawn: number[] = []
   let shown = points
@@ -92,6 +104,9 @@ export function usualOnly({ axes, points }: ShownSweep, across: number): (number
   })
 }
 
+/**
+ * Returns the data of a sweep's chart for one view: the chosen figure against the chosen axis, with a line for each group and other value.
+ */
 export function sweepChart(sweep: ShownSweep, view: SweepView): Chart {
   const { figure, only, isByRate } = view
   const axis = sweep.axes[view.axis] ?? { key: '', title: '', values: [] }
@@ -233,7 +248,7 @@ function tonesOf({ limitUs }: ShownSweep, points: readonly SweepPoint[]): NonNul
   return all.filter(({ tone }) => points.some((point) => point.tone === tone))
 }
 
-/** Sweeps along the same axes become one, with a line for each phase: puts and gets by size. Others stay as they are. */
+/** Joins sweeps along the same axes into one, with a line for each phase: puts and gets by size. Other sweeps stay as they are. */
 export function joinedPhases(sweeps: readonly ShownSweep[]): ShownSweep[] {
   const kindOf = ({ axes, limitUs, isSearch, headline, figures }: ShownSweep): string =>
     JSON.stringify([
