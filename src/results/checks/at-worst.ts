@@ -6,7 +6,11 @@ import { countsInTotals } from '../../work/operations.ts'
 
 const ANY = Number.POSITIVE_INFINITY
 
-/** `results`: the iterations that make the value. `all`: also the rounds before them. */
+/**
+ * Tells whether an upper limit holds even if every operation that a lost process didn't report has failed, or never ended. False if there
+ * are no such operations, or if their number has no bound.
+ * `results`: the iterations that make the value. `all`: also the rounds before them.
+ */
 export function holdsAtWorst(
   expectation: MetricExpectation,
   results: readonly StageSummary[],

@@ -5,7 +5,10 @@ import type { Checked } from './iteration.ts'
 
 export type Agent = StageSummary['agents'][number]
 
-/** The causes about each agent whose operations are in the figures of a measurement. */
+/**
+ * Calls `judge` for each agent whose operations are in the figures of a measured iteration, and returns the causes. A cause that doesn't
+ * hold gets its agent's name. `name`: the check, which gets NO_AGENT_RESULTS for a counted agent without results.
+ */
 export function judgeAgents(name: string, iteration: Checked, judge: (agent: Agent) => readonly Cause[]): Cause[] {
   const { agents, counted, partial } = iteration.result
   const byName = new Map(agents.map((agent) => [agent.name, agent]))

@@ -3,7 +3,10 @@
 import { someOf } from '../../barrier/mod.ts'
 import { type Cause, causeOf, type RunSummary } from '../../criteria/mod.ts'
 
-/** They belong to the whole run, so they count whichever step a stage takes its answer from. */
+/**
+ * Returns a cause for each `--kill` that didn't take place, and one if the agents' decisions differ. They belong to the whole run, so they
+ * count whichever step a stage takes its answer from.
+ */
 export function chaosCauses({ kills = [], outline }: Pick<RunSummary, 'kills' | 'outline'>): Cause[] {
   const iterations = outline.stages.flatMap((stage) => stage.iterations)
   const missed = Map.groupBy(

@@ -15,6 +15,10 @@ const OF_CPUS = /^CPU_SATURATED/
  */
 const WAIT_MS_MAX = { usual: 100, throttled: 20 }
 
+/**
+ * Returns the causes of the check `client_had_room`: for each agent of a measured iteration, whether its threads, CPUs or CPU quota held it
+ * back.
+ */
 export function clientHadRoom(iteration: Checked): Cause[] {
   const { stage, causes, overload } = iteration
   const byAgent = Map.groupBy(
@@ -31,7 +35,7 @@ export function clientHadRoom(iteration: Checked): Cause[] {
   })
 }
 
-/** What the check finds for each agent that has worked, whether or not it counts for this iteration. */
+/** Returns the result of the check `client_had_room` for each agent that has worked, whether or not the check counts for this iteration. */
 export function roomOfAgents({ agents, causes }: StageSummary): ReturnType<typeof resultOf>[] {
   return agents
     .filter(({ ops }) => ops.some(({ count }) => count > 0))

@@ -6,7 +6,10 @@ import { missingLoad } from './missing-load.ts'
 
 const CHECK = 'complete'
 
-/** These causes come on top of those that the iteration has already, such as AGENT_LOST. */
+/**
+ * Returns the causes of the check `complete` for one iteration: whose work is counted, whether load was missing, and why the iteration
+ * isn't complete. They come on top of the causes that the iteration has already, such as AGENT_LOST.
+ */
 export function complete(iteration: Checked): Cause[] {
   return [countedWork(iteration), ...missingLoad(iteration), ...heldLoad(iteration), ...causesOfOutcome(iteration)]
 }
@@ -56,12 +59,15 @@ function causesOfOutcome({ result: { outcome, causes, agents, excluded } }: Chec
   return [note ? { ...note, check: CHECK } : causeOf('STAGE_DEGRADED', {})]
 }
 
-/** For an iteration that the plan has, and the results don't. */
+/** Returns the cause NOT_RUN for the name of an iteration that the plan has, and the results don't. */
 export function notRun(iteration: string): Cause {
   return causeOf('NOT_RUN', { iteration })
 }
 
-/** For the whole run. `ofStages`: the checks of its stages. */
+/**
+ * Returns the causes of the check `complete` for the whole run: those of its incomplete stages, whether an agent went on alone, and whether
+ * the plan completed. `ofStages`: the checks of its stages.
+ */
 export function completeRun(
   { status, unilateral, stages }: Pick<RunSummary, 'status' | 'unilateral' | 'stages'>,
   ofStages: readonly Check[],

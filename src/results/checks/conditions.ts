@@ -4,7 +4,10 @@ import { type Cause, causeOf, isMeasurement } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { Checked } from './iteration.ts'
 
-/** `iterations`: those of one stage. */
+/**
+ * Returns a cause for each condition of a valid measurement that the iterations of one stage meet: no errors, no pause, the fixed rate was
+ * kept, the figures became steady, and the commands succeeded.
+ */
 export function conditionsMet(iterations: readonly Checked[]): Cause[] {
   const all = iterations.map(({ result }) => result)
   // The errors, pauses and rate of a disturbed stage are its results, so these checks don't apply.

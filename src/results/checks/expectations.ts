@@ -64,12 +64,15 @@ export interface Judged {
   readonly into: StageSummary | undefined
 }
 
-/** "p99_below", "get.p99_below". */
+/** Returns a limit's key in the plan's `expect`, which is also the name of its check: "p99_below", "get.p99_below". */
 export function keyOf(expectation: MetricExpectation): string {
   return pathOfLimit(expectation).join('.')
 }
 
-/** `chosen`: one point for each part of the stage, and for each turn. */
+/**
+ * Compares each limit of a stage's `expect` with each point that it is about, and returns whether it is met, missed or unchecked there.
+ * `chosen`: one point for each part of the stage, and for each turn.
+ */
 export function judgeExpectations(
   expectations: readonly MetricExpectation[],
   chosen: readonly Chosen[],
@@ -78,12 +81,18 @@ export function judgeExpectations(
   return expectations.flatMap((expectation) => judgeLimit(expectation, chosen, gaps))
 }
 
-/** Limits on latency and errors. Nobody expects the full rate from one lane, or from the smallest objects. */
+/**
+ * Tells whether a limit is judged at each step of a curve, as upper limits on latency and errors are. Nobody expects the full rate from one
+ * lane, or from the smallest objects.
+ */
 export function appliesToEachStep({ metric, side }: MetricExpectation): boolean {
   return side === 'below' && (metric === 'errors' || metricOf(metric)?.unit === 'us')
 }
 
-/** For a step of a curve by itself. Iterations that never ran and agents that failed are causes of its whole stage already. */
+/**
+ * Judges one limit at a single step of a curve, and returns the cause of the outcome. It ignores iterations that never ran and agents that
+ * failed, because they are causes of the whole stage already.
+ */
 export function judgeLimitAtStep(
   expectation: MetricExpectation,
   step: Chosen,
@@ -239,7 +248,10 @@ function compare(
   }
 }
 
-/** Formats 1 and 2 lack the percentiles that their runs judged, so their entries stand. An entry's text only finds the name of its check. */
+/**
+ * Turns the outcomes of limits that a folder of format 1 or 2 has recorded into causes. These formats lack the percentiles that their runs
+ * judged, so the limits can't be judged again. An entry's text only finds the name of its check.
+ */
 export function recordedCauses(expectations: readonly MetricExpectation[], results: readonly StageSummary[]): Cause[] {
   const entries = results.flatMap((iteration) => iteration.expectations)
 

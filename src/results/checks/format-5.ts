@@ -14,7 +14,10 @@ import type { Evidence } from './iteration.ts'
 /** The metrics that replaced processes have told, and what each millisecond of a hidden pause adds to them. */
 const PER_HIDDEN_MS: Readonly<Record<string, number>> = { pause: 0.001, max: 1000, errors: 0 }
 
-/** Takes the highest latency or the share of errors with the replaced processes, if that is worse. The timeline has their pauses. */
+/**
+ * Returns `evidence`, or a worse value for `max` or `errors` that includes the work of processes that were lost and replaced. The totals of
+ * format 5 lack that work. The timeline has their pauses.
+ */
 export function withReplaced(
   evidence: Evidence,
   { metric, op }: MetricExpectation,
@@ -33,7 +36,10 @@ export function withReplaced(
   return worst
 }
 
-/** The worst may have happened at a time that no process has watched. */
+/**
+ * Returns why a limit on a worst value, such as `max` or `pause`, is unchecked in results up to format 5: the worst may have happened at a
+ * time that no process has watched. Undefined if there is no such doubt.
+ */
 export function unwatchedIn(
   { metric, op, limit }: MetricExpectation,
   all: readonly StageSummary[],

@@ -29,7 +29,10 @@ export interface Checked extends Losses {
   readonly overload?: { readonly isBound: boolean }
 }
 
-/** Members whose work is missing from an iteration in whole or in part, although nobody asked for that. An absence is no missing work. */
+/**
+ * Returns the members whose work is missing from an iteration in whole or in part, except for the `excused` ones. An absence isn't missing
+ * work.
+ */
 export function unreported({ missing, partial, agents, unseen }: StageSummary, excused: readonly string[]): string[] {
   const failed = agents.filter((one) => one.status === 'failed' && !one.partial).map(({ name }) => name)
   const lacking = unseen?.filter(lacksWork).map(({ agent }) => agent) ?? [...missing, ...partial]

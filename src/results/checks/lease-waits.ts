@@ -6,7 +6,10 @@ import { sum } from '../../shared/numbers.ts'
 /** Agents round their waits to tenths. */
 const ROUNDING_SECONDS = 0.05
 
-/** For a value that is beyond its limit. Undefined if it would also be that without the waits. */
+/**
+ * Returns the cause that leaves a missed limit unchecked, if the agents' waits for a lease may explain `value`. Undefined if the value
+ * would also be beyond the limit without the waits.
+ */
 export function leaseExcuse(
   expectation: MetricExpectation,
   value: number | undefined,
@@ -18,7 +21,10 @@ export function leaseExcuse(
   return held && { code: 'LIMIT_NOT_MEASURED', values: { why: 'lease', iteration: held.name } }
 }
 
-/** Only at a fixed rate is the wait part of the latencies, so that it can end a load curve. */
+/**
+ * Tells whether an agent waited for a lease in an iteration with a fixed rate. Only then is the wait part of the latencies, so that it can
+ * end a load curve.
+ */
 export function wasRateHeldUp(run: StageSummary): boolean {
   return waitedSeconds(run) > 0 && run.agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')
 }

@@ -29,7 +29,10 @@ export interface Measurements extends Pick<AnswerPoint, 'metrics' | 'steps'> {
   readonly all: readonly StageSummary[]
 }
 
-/** `planned`: the iterations of the point's stage. */
+/**
+ * Returns the measured value that a limit is compared with at one point, and the reason not to trust it, if any. `planned`: the iterations
+ * of the point's stage.
+ */
 export function evidenceFor(
   expectation: MetricExpectation,
   point: Measurements,
@@ -52,6 +55,7 @@ function measuredFor(
   return withReplaced(ofTotals(expectation, point), expectation, point.results)
 }
 
+/** Returns the cause for a limit without a value: no operation succeeded or, if the metric isn't one of operations, it wasn't measured. */
 export function whyNoValue({ metric, op }: MetricExpectation): LimitCause {
   if (metricOf(metric)?.ofOp === undefined) return { code: 'LIMIT_NOT_MEASURED' }
   return { code: 'LIMIT_NO_SUCCESS', values: { failedOp: op ?? 'operation' } }
@@ -127,7 +131,10 @@ function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly 
   return { value, worstIn, leftOut: all.map((iteration) => leftOut?.(iteration)).find((what) => what !== undefined) }
 }
 
-/** The iteration with the slowest load decides. Undefined for most metrics. */
+/**
+ * Returns how many percent of the operations a fault must break, so that it can't meet this upper limit unnoticed. The iteration with the
+ * slowest load decides. Undefined for most metrics.
+ */
 export function coveredBy({ metric, op, side, limit }: MetricExpectation, { all }: Measurements): number | undefined {
   const percents = all.flatMap((iteration) => metricOf(metric)?.covers?.(iteration, op, limit) ?? [])
   return side === 'below' && percents.length > 0 ? Math.max(...percents) : undefined
@@ -171,7 +178,7 @@ function hasFigures({ counted, partial, agents }: StageSummary, name: string): b
   return partial.includes(name) && agents.some((row) => row.name === name && row.processes !== undefined)
 }
 
-/** Undefined if there are none. */
+/** Returns the cause that leaves a limit unchecked because the work of these agents is missing. Undefined if `names` is empty. */
 export function lacksAgents(names: readonly string[]): LimitCause | undefined {
   if (names.length === 0) return undefined
   return { code: 'LIMIT_LACKS_AGENTS', values: { missing: listed([...new Set(names)]) } }
@@ -235,7 +242,10 @@ export interface Scaled extends Pick<AnswerPoint, 'steps'> {
   readonly efficiency: number | undefined
 }
 
-/** The worst step. Those with the fewest agents are the measure of the others, so they always have 100 %. */
+/**
+ * Returns the evidence for a limit on `efficiency`: the worst step of `steps: { agents }`, with its efficiency in percent. It leaves out
+ * the steps with the fewest agents, which are the baseline and always have 100 %.
+ */
 export function scalingEvidence(
   expectation: MetricExpectation,
   scaled: readonly Scaled[],

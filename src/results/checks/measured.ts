@@ -3,11 +3,15 @@
 import { type Cause, causeOf, type RunSummary, type StageSummary } from '../../criteria/mod.ts'
 import { memoryCauses } from './reached-storage.ts'
 
+/**
+ * Returns the causes that only matter if an iteration is a measurement: the page cache served its reads or writes, and how much it
+ * verified.
+ */
 export function measuredCauses(stage: StageSummary): Cause[] {
   return [...memoryCauses(stage), ...verifiedIn(stage)]
 }
 
-/** The agents that were slow in most of these iterations, which have their causes. */
+/** Returns the agents that were slow in most of these iterations. The iterations must have their causes about slow hosts already. */
 export function slowIn(results: readonly StageSummary[]): string[] {
   const names = results.flatMap(({ causes }) =>
     causes.flatMap(({ code, agents }) => (code === 'SLOW_AGENT' || code === 'SLOW_AGENT_LATENCY' ? agents : [])),
@@ -27,7 +31,10 @@ function verifiedIn({ verified, causes, agents }: StageSummary): Cause[] {
   return hasWrongData ? [] : [causeOf('NOTHING_VERIFIED', {})]
 }
 
-/** If a plan with `verify: true` has no stage that tried to verify: the iteration that says so. Early formats don't count verified reads. */
+/**
+ * Returns the last iteration with a load if a plan with `verify: true` completed, and no stage tried to verify. That iteration gets the
+ * warning. Undefined otherwise, and for early formats, which don't count verified reads.
+ */
 export function lastLoadIfUnverified({
   format,
   status,

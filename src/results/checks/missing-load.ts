@@ -24,6 +24,10 @@ interface Period {
   readonly untilMs: number
 }
 
+/**
+ * Returns the cause LOAD_MISSING if agents that `rejoin` excuses were away for so long that the lighter load makes an iteration's result
+ * doubtful, or if no agent reached its end.
+ */
 export function missingLoad(iteration: Checked): Cause[] {
   const { result, excused, killed, isMeasured, overload } = iteration
   // No process was lost, or the results are too old to say when.

@@ -7,7 +7,10 @@ import { demandsRate, type MetricExpectation, readingIn, resultOf } from '../../
 import { answerKeyOf, type Point } from '../figures/curves.ts'
 import { type Gaps, isAbout, judgeExpectations } from './expectations.ts'
 
-/** Sets `provesRate` in the first step that can stand in for each answer that misses a rate. `headline`: the metric that chose them. */
+/**
+ * For each chosen step that misses a lower limit on the rate, finds the first step of its curve that meets all limits, and sets
+ * `provesRate` in that point. `headline`: the metric that chose the steps.
+ */
 export function markRateSteps(
   points: readonly Point[],
   limits: readonly MetricExpectation[],

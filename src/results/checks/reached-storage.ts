@@ -15,6 +15,10 @@ const CLEARLY_LESS = 0.5
 /** With fewer reads, they can. */
 const READS_MIN = 100
 
+/**
+ * Returns the causes of the check `reached_storage`: for each agent of a measured iteration, whether its operations reached the storage, or
+ * a cache answered them.
+ */
 export function reachedStorage(iteration: Checked): Cause[] {
   const { result } = iteration
   return judgeAgents('reached_storage', iteration, (agent) =>
@@ -22,7 +26,10 @@ export function reachedStorage(iteration: Checked): Cause[] {
   )
 }
 
-/** The warnings about the page cache, for iterations that are measured. The check names other causes. */
+/**
+ * Returns the warnings that a measured iteration's reads came from the page cache, or that its writes stayed there. The check
+ * `reached_storage` names other causes.
+ */
 export function memoryCauses(stage: StageSummary): Cause[] {
   const { fromDevice, agents } = stage
   const isCache = agents.some(
@@ -43,6 +50,7 @@ const bytesOf = ({ ops }: Pick<Agent, 'ops'>, group: 'get' | 'put'): number =>
 
 const countOf = ({ ops }: Pick<Agent, 'ops'>, op: string): number => sum(ops, (one) => (one.op === op ? one.count : 0))
 
+/** Tells whether any of an agent's targets is on NFS or SMB. */
 export const isOnFileServer = ({ fileSystems }: CacheEvidence): boolean =>
   fileSystems.some((one) => fileProtocolOf(one) !== null)
 
@@ -118,7 +126,10 @@ function ofNames(stage: StageSummary, op: string, evidence: CacheEvidence): Caus
   return causeOf(evidence.reads === 'cached' ? 'NAME_CACHE_ASKED_FOR' : 'NAMES_FROM_CACHE', values)
 }
 
-/** Each operation that opens or looks up a name may send the same requests as a stat. */
+/**
+ * Tells whether the file server's count of requests for `op` may include those of the iteration's other operations. Each operation that
+ * opens or looks up a name may send the same requests as a stat.
+ */
 export function sharesRequests({ ops }: StageSummary, op: string): boolean {
   return op === 'stat' && ops.some((one) => one.op !== op && one.count > 0 && !traitsOf(one.op)?.isOnBlocks)
 }

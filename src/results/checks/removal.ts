@@ -18,7 +18,10 @@ type Removal = NonNullable<Outline['removal']>
 const FIRST_FORMAT = 10
 const NAMED_MAX = 20
 
-/** They belong to the last iteration. A plan that didn't complete has failed anyway. */
+/**
+ * Returns the causes which say that a run that only deletes may have left data, or didn't find the run or data set that it names. They
+ * belong to the last iteration. Empty for other runs, and for a plan that didn't complete, which has failed anyway.
+ */
 export function removalCauses(run: Run): Cause[] {
   const { format, status, outline, agents, stages } = run
   const { removal } = outline
@@ -43,13 +46,16 @@ export function removalCauses(run: Run): Cause[] {
   return isComplete && unseen.length === 0 ? [...mayBeLeft, ...wrongNames(removal, stages)] : mayBeLeft
 }
 
-/** The agents that the removal needs, and didn't have. */
+/** Returns the agents that a run which only deletes needs, and that aren't among `agents`. */
 export function absentFrom({ needs = [] }: Removal, agents: readonly string[]): string[] {
   const present = new Set(agents)
   return needs.filter((name) => !present.has(name))
 }
 
-/** In the order in which they divide the objects. The host is empty if the agent has never reported it. */
+/**
+ * Returns the agents of a run with their hosts, in the order in which they divide the objects. The host is empty if the agent has never
+ * reported it.
+ */
 export function agentsWithHosts({
   agents,
   machines,

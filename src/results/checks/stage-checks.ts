@@ -39,6 +39,10 @@ export interface StageEvidence {
   readonly expected: readonly Cause[]
 }
 
+/**
+ * Collects the causes of one stage from its limits, its kind and its iterations, and returns the checks that they hold, break or leave
+ * unchecked.
+ */
 export function checksOfStage({ stage, iterations, lacking, expected }: StageEvidence): Check[] {
   const results = iterations.map(({ result }) => result)
   const facts = { type: stage.type, isCutShort: lacking.length > 0 }
@@ -75,7 +79,10 @@ function inStep({ result, causes, isMeasured }: Checked): Cause[] {
   return overlap === null ? [] : [overlap]
 }
 
-/** False for a cause that says how well figures were measured which aren't the answer: those of a set-up, or of an overloaded step. */
+/**
+ * Tells whether a cause counts for the checks of its stage. It doesn't if it says how well figures were measured which aren't the answer:
+ * those of a set-up, or of an overloaded step.
+ */
 export function concernsAnswer(
   cause: Cause,
   { stage, isMeasured, overload }: Pick<Checked, 'stage' | 'isMeasured' | 'overload'>,
@@ -91,7 +98,11 @@ export function concernsAnswer(
   return !checks.includes('reached_storage')
 }
 
-/** A peak raises the load until something is full, and its answer says if that was the client. A limit needs the check as its evidence. */
+/**
+ * Tells whether a cause is about an overloaded client in a stage that looks for the peak, so that no check counts it. A peak raises the
+ * load until something is full, and its answer says if that was the client. False if the stage has a limit, which needs the check as its
+ * evidence.
+ */
 export function isToldByPeak(cause: Cause, { isPeak, expect, limits = expect }: StageOutline): boolean {
   if (isPeak !== true || limits.length > 0) return false
 

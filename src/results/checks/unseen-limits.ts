@@ -41,7 +41,10 @@ export interface MissingWork {
   excusedIn(result: StageSummary): readonly string[]
 }
 
-/** Work that was never done might have broken any limit. Undefined if all of it was done. */
+/**
+ * Returns the cause that leaves all limits unchecked because work was never done: an iteration didn't run or was cut short, or an agent
+ * failed. Undefined if all work was done.
+ */
 export function unfinishedCause(
   all: readonly StageSummary[],
   { lacking, excusedIn }: MissingWork,
@@ -57,13 +60,19 @@ export function unfinishedCause(
   return lacksAgents(rest.flatMap((iteration) => unreported(iteration, excusedIn(iteration))))
 }
 
-/** For what lost processes took with them. Undefined if that couldn't have broken this limit. */
+/**
+ * Returns the cause that leaves a limit unchecked because lost processes didn't report all of their work. Undefined if that work couldn't
+ * have broken this limit.
+ */
 export function unseenCause(expectation: MetricExpectation, { results, all }: Measurements): LimitCause | undefined {
   const isSafe = holdsAtWorst(expectation, results, all)
   return doubtAbout(all, (one, stage) => !(isSafe && mayHaveDoneMore(one)) && couldBreak(one, expectation, stage))
 }
 
-/** For a total rate that is too low, and that the work which nobody saw might raise above its limit. */
+/**
+ * Returns the cause that leaves a lower limit on the total rate unchecked: `value` is too low, but the unreported work of lost processes
+ * might raise it above the limit. Undefined otherwise.
+ */
 export function unseenGain(
   expectation: MetricExpectation,
   value: number | undefined,

@@ -25,7 +25,10 @@ interface Question extends CurveLimit {
   readonly part?: string | undefined
 }
 
-/** One cause for each part. `metrics`: those of the stage, its headline first. */
+/**
+ * Returns a cause for each part of a load curve, which names its best step within the limit of `stop_when`, or says that there is none.
+ * `metrics`: those of the stage, its headline first.
+ */
 export function withinLimit(
   limit: CurveLimit,
   points: readonly AnswerPoint[],

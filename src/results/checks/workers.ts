@@ -22,7 +22,10 @@ export function agentsAt(steps: Steps, { members, absent, agents }: StageSummary
   return agents.filter(({ ops }) => ops.length > 0).map(({ name }) => name)
 }
 
-/** Whether no entry gives an agent this operation. `op` null: any operation. */
+/**
+ * Tells whether the plan gives the agent `name` no work with the operation `op` in an iteration, and the agent did none. `op` null: any
+ * operation.
+ */
 export function isIdleByPlan(
   name: string,
   op: string | null,
@@ -38,7 +41,10 @@ export function isIdleByPlan(
   return ![...role.ops, ...performed].some((one) => op === null || one === op)
 }
 
-/** For the first turn that was left out, or has no value although its agent had work. `judged`: the points that have values. */
+/**
+ * Returns the cause LIMIT_IDLE for the first turn (a step in which one agent works alone) that was left out, or has no value although its
+ * agent had work. Undefined if there is none. `judged`: the points that have values.
+ */
 export function missedTurn(
   op: string | null,
   iterations: readonly Iteration[],

@@ -21,7 +21,10 @@ interface LoadFinding extends Finding {
   readonly load: LoadName
 }
 
-/** The culprits first. Missing unless the run is a diagnosis that has measured a load. */
+/**
+ * Returns the field `bottlenecks` of a summary: what limits each load of a diagnosis, the culprits first. The field is missing unless the
+ * run is a diagnosis that has measured a load.
+ */
 export function bottlenecksOf(
   run: Pick<RunSummary, 'outline' | 'stages' | 'machines'>,
 ): Pick<RunSummary, 'bottlenecks'> {

@@ -65,6 +65,7 @@ export interface Finding {
 /** By agent: the name of its host. */
 export type Machines = ReadonlyMap<string, string>
 
+/** Counts the different hosts that the agents of these samples run on. */
 export function countMachines(samples: readonly HostSample[], machines: Machines): number {
   return new Set(samples.map(({ name }) => machines.get(name) ?? name)).size
 }

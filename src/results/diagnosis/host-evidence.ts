@@ -7,7 +7,10 @@ import type { HostSample } from '../checks/hosts/load-iterations.ts'
 const LOSS_MIN = 0.01
 const ETHERNET_FRAME_BYTES = 1514
 
-/** `full`: its CPUs, or a thread that sends its requests. */
+/**
+ * Says whether an agent had CPU time to spare in an iteration. `throttled`: its quota stopped it. `full`: its CPUs were busy, or a thread
+ * that sends its requests was.
+ */
 export function cpuOf({ name, agent, stage }: HostSample): 'throttled' | 'full' | 'spare' | 'unknown' {
   const { busy = null, throttled = null, seesThreads = true } = agent.room ?? {}
   if ((throttled ?? 0) >= THROTTLED_MAX) return 'throttled'
@@ -18,6 +21,7 @@ export function cpuOf({ name, agent, stage }: HostSample): 'throttled' | 'full' 
   return busy !== null && throttled !== null && seesThreads ? 'spare' : 'unknown'
 }
 
+/** Tells whether at least 1 % of a host's TCP segments showed signs of loss in an iteration. */
 export function losesPackets({ agent }: HostSample): boolean {
   return lossOf(agent.network) >= LOSS_MIN
 }

@@ -13,6 +13,10 @@ const ADDED_UP_MIN = 0.8
 /** If equal hosts differ by 25 %, a shared limit must cost more than half of their sum: e to the 3 times 0.25 is 2.1. */
 const SCATTERS_MIN = 3
 
+/**
+ * Compares the rate of all hosts together with the sum of their rates alone, and returns whether they share a limit, the storage has room,
+ * or why that is unclear. It is for a load without a suspect.
+ */
 export function findingOfScaling(trial: Trial, machines: Machines): Finding {
   const [worse = [], all = []] = trial.together.toSorted((a, b) => totalSpeed(a).rate - totalSpeed(b).rate)
   const own = totalSpeed(all)

@@ -52,12 +52,15 @@ const SENTENCES: Readonly<Record<Reason, string>> = {
   lost: 'The diagnosis lost {who}, so its answer is only about the other hosts. Repeat it when all are back',
 }
 
-/** Small reads are counted, and large operations weighed. */
+/** Formats the speed of a load of a diagnosis: as ops/s for small reads, and as throughput for the other loads. */
 export function speedText(load: LoadName | undefined, { rate, mibPerSecond }: Speed): string {
   return load === 'small-reads' ? `${formatRate(rate)} ops/s` : formatThroughput(mibPerSecond)
 }
 
-/** The figures of the finding are those of the first load. */
+/**
+ * Returns the text that tells the user what a diagnosis has found, and what to try next. The figures of the finding are those of the first
+ * load.
+ */
 export function sentenceOf(finding: Finding, loads: readonly LoadName[]): string {
   const { reason, agents = [], endpoints = [], own, usual, factor = 1, hosts, share = 0, error } = finding
   const { network, room } = finding.sample?.agent ?? {}

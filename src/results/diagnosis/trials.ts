@@ -26,7 +26,7 @@ export function lostIn({ stages }: Measured): string[] {
   return [...new Set(stages.slice(0, last + 1).flatMap(({ excluded }) => excluded.map(({ name }) => name)))]
 }
 
-/** The loads that ran to their end. None if the plan is no diagnosis. */
+/** Returns the measurements of each load of a diagnosis that ran to its end. Empty if the plan isn't a diagnosis. */
 export function trialsIn(run: Measured): Trial[] {
   if (run.outline.name !== DIAGNOSIS) return []
 
@@ -67,7 +67,10 @@ export function medianSpeed(all: readonly Speed[]): Speed {
   }
 }
 
-/** Disturbances only slow down, so the best of several measurements says most. */
+/**
+ * Returns the speed with the highest rate, or zeros for an empty list. Disturbances only slow down, so the best of several measurements
+ * says most.
+ */
 export function bestSpeed(all: readonly Speed[]): Speed {
   return all.reduce((best, one) => (one.rate > best.rate ? one : best), { rate: 0, mibPerSecond: 0 })
 }

@@ -15,6 +15,10 @@ interface Setting {
   readonly fullLinks: readonly FullLink[]
 }
 
+/**
+ * Returns a finding for each slow host of a diagnosed load, with the reason, such as its CPUs or its link. Slow hosts that weren't measured
+ * alone share one finding.
+ */
 export function findingsOfHosts(hosts: readonly JudgedHost[], setting: Setting): Finding[] {
   const { alone } = setting.trial
   const findings = hosts.filter(({ agent }) => alone.has(agent)).flatMap((host) => findingOfHost(host, setting) ?? [])

@@ -4,6 +4,10 @@ import type { Exclusion } from '../../barrier/mod.ts'
 import type { Absence, EndedAttempt, RunSummary, StageSummary } from '../../criteria/mod.ts'
 import { type DecisionLine, figuredAgents, returnedAt, type StageRecord } from '../reports/plan-record.ts'
 
+/**
+ * Returns the field `away` of a summary: for each time that a plan with `rejoin` lost an agent, when that was, when the agent came back,
+ * and which iterations lack its work. The field is missing if nobody was away.
+ */
 export function absencesOf(
   lines: readonly DecisionLine[],
   records: readonly StageRecord[],
@@ -42,7 +46,10 @@ export function absencesOf(
   return away.length === 0 ? {} : { away }
 }
 
-/** For a member that was replaced during the stage: when its successor worked or waited again, in the clock of `lostAt`. */
+/**
+ * Returns when the successor of a lost member worked or waited again, in the clock of `lostAt`, and whether that was before its deadline.
+ * Undefined if the member wasn't replaced during the stage.
+ */
 export function returnOf(lost: Exclusion, stage: StageRecord): { until: number; isInTime: boolean } | undefined {
   const { name, backAt, dueAt } = lost
   if (backAt === undefined || dueAt === undefined) return returnAtBarrier(lost, stage)
@@ -61,7 +68,10 @@ function returnAtBarrier(lost: Exclusion, { decision }: StageRecord): ReturnType
   return { until: lost.backAt ?? decision.startAt, isInTime: true }
 }
 
-/** Format 4 records no deadline. There, an agent was back in time if the barrier that had missed it also admitted it again. */
+/**
+ * Tells whether the barrier that lost an agent also admitted it again. In format 4, which records no deadline, that means that the agent
+ * was back in time.
+ */
 export function wasReplacedAtBarrier(
   { name, reason }: StageSummary['excluded'][number],
   { returned = [] }: Pick<StageSummary, 'returned'>,

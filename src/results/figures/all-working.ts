@@ -15,6 +15,10 @@ export interface Sampled {
   readonly result: Pick<StageResult, 'startedAt' | 'seconds' | 'stats' | 'perf' | 'lateByMs'>
 }
 
+/**
+ * Returns the field `allWorking`: the total rate during the time in which all agents were working at once. The field is missing if that was
+ * nearly the whole stage, if an agent was restarted, or if there are too few agents or samples.
+ */
 export function whileAllWorked(agents: readonly Sampled[]): Pick<StageSummary, 'allWorking'> {
   // Restarts leave no single time in which all worked.
   if (agents.some(({ joined }) => joined !== undefined)) return {}

@@ -34,12 +34,18 @@ type Scope = Pick<Row, 'entry' | 'op'>
 
 const WHOLE: Scope = { op: null }
 
-/** The operations of this process that nobody saw end. Infinite if nothing bounds them. */
+/**
+ * Returns the most operations of a lost process whose end nobody saw: those in flight at its last report, and those that it can have begun
+ * later. Infinite if nothing bounds them.
+ */
 export function unseenOpsOf(end: OpenEnd): number {
   return furtherOps(end, WHOLE) + waitingOps(end, WHOLE)
 }
 
-/** Nothing unless at least one figure is bounded. */
+/**
+ * Returns the field `atWorst`: the error shares and percentiles of an iteration if every unreported operation of the processes in `ends`
+ * failed, or never ended. The field is missing unless at least one figure is bounded.
+ */
 export function atWorstIn(stage: StageRecord, ends: readonly OpenEnd[]): Pick<StageSummary, 'atWorst'> {
   if (ends.length === 0) return {}
 

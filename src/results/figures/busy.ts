@@ -7,7 +7,7 @@ import type { StageResult } from '../../work/types.ts'
 /** A cloud refuses a request now and then at any load. */
 const BUSY_SHARE_MIN = 0.01
 
-/** Also true without failures. A timeout isn't an answer. */
+/** Tells whether all failures were "busy" answers of the storage. Also true without failures. A timeout isn't an answer. */
 export function areBusyAnswers(failures: StageSummary['failures']): boolean {
   return failures.every(({ classes }) => classes.every((one) => one === 'busy'))
 }
@@ -23,7 +23,10 @@ export function wasThrottled({ failures, ops, causes }: StageSummary): boolean {
   return refused > BUSY_SHARE_MIN * (refused + sum(ops, ({ count }) => count))
 }
 
-/** For a load with `measure_throttling`. All processes count together, because a rate limit may leave one of them without a success. */
+/**
+ * Returns the causes that say how many requests of a load with `measure_throttling` were throttled, and whether none succeeded. All
+ * processes count together, because a rate limit may leave one of them without a success.
+ */
 export function throttlingCauses(results: readonly Pick<StageResult, 'requests' | 'stats' | 'status'>[]): Cause[] {
   const requests = results.flatMap((result) => result.requests ?? [])
   if (requests.length === 0) return []

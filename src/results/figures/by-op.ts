@@ -4,14 +4,17 @@ import type { OpStats } from '../../work/results/result-schema.ts'
 import { mergeStats, summarize } from '../../work/results/stats.ts'
 import { memo } from '../reports/memo.ts'
 
-/** One for each operation. */
+/** Merges the statistics of all size buckets and named parts into one entry for each operation. */
 export const byOp: (stats: readonly OpStats[]) => readonly OpStats[] = memo((stats) =>
   [...Map.groupBy(stats, ({ op }) => op).values()].flatMap((own) => mergeIgnoringBucket(own) ?? []),
 )
 
 export const summaryOfOp: typeof summarize = memo(summarize, (_, seconds) => seconds)
 
-/** All operations and size buckets together; undefined if there are none. */
+/**
+ * Merges the statistics of all these operations and size buckets into one entry, which has the labels of the first. Undefined for an empty
+ * list.
+ */
 export function mergeIgnoringBucket(stats: readonly OpStats[]): OpStats | undefined {
   const [first] = stats
   if (first === undefined) return undefined
@@ -30,7 +33,10 @@ export interface JobStats {
   readonly stats: readonly OpStats[]
 }
 
-/** The named parts of a stage, such as workload entries with a name, in the order of their names. */
+/**
+ * Groups statistics by the named parts of their stage, such as workload entries with a name, in the order of the names. It leaves out work
+ * without a name.
+ */
 export function jobsIn(stats: readonly OpStats[]): JobStats[] {
   const names = [...new Set(stats.flatMap(({ job }) => job ?? []))].sort()
   return names.map((name) => {

@@ -52,8 +52,9 @@ function unreported(
 }
 
 /**
- * Completes the commands of an iteration with those that were planned. `submitted`: those that only the submitter's folder
- * knows, up to format 4.
+ * Returns a copy of an iteration's summary with each planned command of `during`, also the unreported ones, and the load before and after
+ * it. A failed command fails the iteration, unless that was cut short. `submitted`: the commands that only the submitter's folder knows, up
+ * to format 4.
  */
 export function withActions(
   stage: StageSummary,

@@ -47,7 +47,10 @@ export interface CurveRules {
   readonly excusedIn: ((result: StageSummary) => readonly string[]) | null
 }
 
-/** Marks the points that answer for the stage. Returns its metrics, with those first that can be its headline. */
+/**
+ * Chooses the points that answer for a stage. It changes `points`: it sets `isChosen`, and marks the knee, the steps outside the limit, and
+ * how the steps scale. Returns the stage's metrics, with those first that can be its headline.
+ */
 export function chooseAmong(
   points: readonly Point[],
   metrics: readonly string[],
@@ -68,7 +71,10 @@ export function chooseAmong(
   return wanted
 }
 
-/** Outlines before format 7 don't say what their steps are. The oldest only show it by steps that were left out. */
+/**
+ * Tells whether a stage's steps are a search for its best load, and not a list or turns. Outlines before format 7 don't say what their
+ * steps are. The oldest only show it by steps that were left out.
+ */
 export function isSearch({ stepKind, limit, mayStopEarly }: StageOutline, points: readonly AnswerPoint[]): boolean {
   if (stepKind !== undefined) return stepKind === 'search'
   if (limit !== undefined || mayStopEarly === true) return true
@@ -76,12 +82,15 @@ export function isSearch({ stepKind, limit, mayStopEarly }: StageOutline, points
   return points.some(({ steps, ended }) => isCurve(steps) && ended !== '')
 }
 
-/** The same for all points among which one answer is chosen. */
+/** Returns a key that is the same for all points among which one answer is chosen: those of one part and one turn. */
 export function answerKeyOf({ part, steps }: AnswerPoint): string {
   return JSON.stringify([part, turnsIn(steps)])
 }
 
-/** These answers, each replaced by the step that meets the lower limits on the rate in its place, if there is one. */
+/**
+ * Returns the points at which a lower limit on the rate is judged: each of the `answers`, or the step of its curve that has `provesRate`,
+ * if there is one.
+ */
 export function stepsForRate<P extends AnswerPoint>(answers: readonly P[], points: readonly P[]): P[] {
   const proofs = points.filter(({ provesRate }) => provesRate)
   return answers.map((answer) => proofs.find((one) => answerKeyOf(one) === answerKeyOf(answer)) ?? answer)
@@ -96,8 +105,8 @@ function isAboutBytes({ setting, value }: Point['steps'][number]): boolean {
 }
 
 /**
- * The answers, and the steps that differ from them only in the size of their objects. A user can choose the best concurrency, but not
- * the sizes of an application. And at `io_rate: 200MiB/s`, chance decides which size has the highest throughput.
+ * Returns the chosen points, and the steps that differ from them only in the size of their objects. A user can choose the best concurrency,
+ * but not the sizes of an application. And at `io_rate: 200MiB/s`, chance decides which size has the highest throughput.
  */
 export function answersOfEachSize(points: readonly Point[]): Point[] {
   const withoutSize = ({ part, steps }: Point): string =>
@@ -109,7 +118,7 @@ export function answersOfEachSize(points: readonly Point[]): Point[] {
   return points.filter((point) => point.isChosen || (hasSize(point) && answered.has(withoutSize(point))))
 }
 
-/** With `steps: { agents }`, only this many members work, from the first on. Undefined if all do. */
+/** Returns how many members work in a step of `steps: { agents }`, from the first member on. Undefined for other steps, in which all do. */
 export function agentsOfStep(steps: AnswerPoint['steps']): number | undefined {
   const step = steps.find(({ setting }) => setting === 'agents')
   return step === undefined ? undefined : Number(step.value)
@@ -119,7 +128,10 @@ function valueAt({ metrics }: Point, metric: string): number | undefined {
   return readingIn(metrics, metric)?.value
 }
 
-/** `{ concurrency: [1, 4, 16], block_size: [4KiB, 1MiB] }` makes two curves of three steps. */
+/**
+ * Groups points into curves, along which only the first setting varies.
+ * `{ concurrency: [1, 4, 16], block_size: [4KiB, 1MiB] }` makes two curves of three steps.
+ */
 export function curvesIn(points: readonly Point[]): Point[][] {
   return [...Map.groupBy(points, ({ part, steps }) => JSON.stringify([part, steps.slice(1)])).values()]
 }

@@ -11,7 +11,10 @@ export const RESULT_BYTES_PER_SECOND = 100_000
 
 type Moved = Pick<StageResult, 'stats' | 'traffic'> & Partial<Pick<StageResult, 'seconds'>>
 
-/** `results`: of all agents whose work counts. */
+/**
+ * Returns the shares of the read and written bytes that the counters of the devices confirm, 0..1, or null if that is unknown. If writes to
+ * result folders blur `toDevice`, only its upper bound `toDeviceMax` is given. `results`: those of all agents whose work counts.
+ */
 export function deviceShares(results: readonly Moved[]): Pick<StageSummary, 'fromDevice' | 'toDevice' | 'toDeviceMax'> {
   const working = results.filter(({ stats }) => stats.some(({ bytes }) => bytes > 0))
   const traffic = working.flatMap((result) => result.traffic ?? [])
@@ -53,12 +56,15 @@ export function deviceShares(results: readonly Moved[]): Pick<StageSummary, 'fro
   return isBlurred ? { fromDevice, toDevice: null, toDeviceMax: toDevice } : { fromDevice, toDevice }
 }
 
-/** The most of the written data that can have reached the storage. Null without counters. */
+/** Returns the largest share of the written data that can have reached the storage, 0..1. Null without counters. */
 export function mostToDevice({ toDevice, toDeviceMax }: StageSummary): number | null {
   return toDeviceMax ?? toDevice
 }
 
-/** How many operations on names caused a request to an NFS or SMB server. Empty unless all agents that made such operations used only those. */
+/**
+ * Returns the field `fromServer`: for each operation on names, the share that caused a request to an NFS or SMB server, 0..1. An operation
+ * is left out unless all agents that made it used only such servers.
+ */
 export function serverShares(
   results: readonly Pick<StageResult, 'stats' | 'traffic'>[],
 ): Pick<StageSummary, 'fromServer'> {

@@ -15,6 +15,10 @@ interface AgentResult {
   }
 }
 
+/**
+ * Adds up the failures of all agents for each operation that had any: how many failed, on which agents, and the reasons, the most frequent
+ * first.
+ */
 export function failuresOf(agents: readonly AgentResult[]): OpFailures[] {
   const ops = [...new Set(agents.flatMap(({ result }) => result.stats.map(({ op }) => op)))]
   return ops.flatMap((op) => {
@@ -37,7 +41,7 @@ export function failuresOf(agents: readonly AgentResult[]): OpFailures[] {
   })
 }
 
-/** Whether too much load explains all of them. */
+/** Tells whether too much load explains all of these failures. Also true without failures. */
 export function isOnlyBusy(failures: readonly OpFailures[]): boolean {
   return failures.every(({ classes }) => classes.every(isOverload))
 }
@@ -56,7 +60,10 @@ function byFrequency<Key>(failures: readonly Failure[], keyOf: (one: Failure) =>
   return counts.sort((a, b) => b.count - a.count).map(({ key }) => key)
 }
 
-/** "107,616 of 502,053 gets failed (21.4 %): does not exist (ENOENT)". `agents`: of the stage. */
+/**
+ * Returns the cause OPERATIONS_FAILED for the failures of one operation: "107,616 of 502,053 gets failed (21.4 %): does not exist
+ * (ENOENT)". `agents`: how many the stage has.
+ */
 export function failureCause({ op, failed, of, agents: names, reasons }: OpFailures, agents: number): Cause {
   const onlyOn = names.length === 1 && agents > 1 ? names[0] : undefined
   const [error1, error2, error3, ...others] = reasons

@@ -37,23 +37,28 @@ import { startSpread, startSpreadError } from './start-spread.ts'
 import { unseenIn } from './unseen.ts'
 import { wrongDataIn } from './wrong-data.ts'
 
+/** Returns the rates and latencies of each operation over `seconds`, with all object sizes together. */
 function figuresByOp(stats: readonly OpStats[], seconds: number): Figures[] {
   return byOp(stats).map((one) => ({ op: one.op, ...summaryOfOp(one, seconds) }))
 }
 
-/** Kept, because a stage rarely changes after its decision. */
+/** Returns the summary of one iteration. It is cached until the record changes, which is rare after its decision. */
 export const summaryOfStage: (stage: StageRecord, record: PlanRecord) => StageSummary = memo(
   summarizeStage,
   (stage) => stage.version,
 )
 
-/** All operations as one; null if there is only one kind. A sync of fio belongs to the writes before it. */
+/**
+ * Returns the figures of all operations as one; null if there is only one kind. It leaves out syncs: a sync of fio belongs to the writes
+ * before it.
+ */
 function togetherOf(stats: readonly OpStats[], seconds: number): Figures | null {
   const ops = byOp(stats).filter(({ op }) => countsInTotals(op))
   const all = ops.length < 2 ? undefined : mergeIgnoringBucket(ops)
   return all === undefined ? null : { op: '', ...summaryOfOp(all, seconds) }
 }
 
+/** Makes the summary of one iteration from its reports and its decision: whose work counts, the figures, the causes and the outcome. */
 function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
   const { start } = record
   const { agents, decision } = stage
@@ -164,13 +169,19 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
   return { ...measured, metrics: readingsOf(measured, togetherOf(mergedStats(stage), seconds), reported) }
 }
 
-/** A process that has no counters of devices stays apart, so that its work isn't taken for reads from a cache. */
+/**
+ * Returns the results of an agent from which the shares of devices are calculated. A process that has no counters of devices stays apart,
+ * so that its work isn't taken for reads from a cache.
+ */
 function withTraffic(agent: AgentStage): StageResult[] {
   const blind = processesOf(agent).filter((one) => one !== agent && one.result.traffic === undefined)
   return [agent, ...blind].map(({ result }) => result)
 }
 
-/** Nothing for one process that has reported the whole stage. */
+/**
+ * Returns the field `processes`: the time that each process of an agent has reported. It is missing if one process has reported the whole
+ * stage.
+ */
 function spansOf(agent: AgentStage): Pick<StageSummary['agents'][number], 'processes'> {
   if (agent.joined === undefined && isWhole(agent) && agent.result.soFar === undefined) return {}
 
@@ -189,24 +200,32 @@ function spansOf(agent: AgentStage): Pick<StageSummary['agents'][number], 'proce
   return { processes }
 }
 
+/** Returns an endpoint's totals, with figures in the place of its histogram of latencies. */
 function endpointOf({ times, ...totals }: EndpointTotals): StageSummary['endpoints'][number] {
   return times === undefined || totals.ops === 0 ? totals : { ...totals, ...summarizeTimes(times) }
 }
 
+/** Returns the field `verified`: the reads and bytes that these agents have verified. It is missing if no agent reports any count. */
 function verifiedBy(agents: readonly AgentStage[]): Pick<StageSummary, 'verified'> {
   const all = agents.flatMap(({ result }) => result.verified ?? [])
   const verified = { reads: sum(all, ({ reads }) => reads), bytes: sum(all, ({ bytes }) => bytes) }
   return all.length === 0 ? {} : { verified }
 }
 
-/** An agent that was late, or has come back, may also have started late, so it doesn't count. */
+/**
+ * Returns when each agent started, with its clock's offset. It leaves out an agent that was late or has come back, which may also have
+ * started late.
+ */
 function beginnings(agents: readonly AgentStage[]): Parameters<typeof startSpread>[0] {
   return agents
     .filter(({ late, result }) => !late && result.lateByMs === undefined)
     .map(({ result, offsetMs, offsetErrorMs }) => ({ startedAt: result.startedAt, offsetMs, offsetErrorMs }))
 }
 
-/** `releasedTo`: start of the next stage, on the leader's clock. */
+/**
+ * Returns one agent's row in the summary of an iteration. `releasedTo`: the start of the next stage on the leader's clock; null without a
+ * release.
+ */
 function agentOf(
   { agent, result, offsetMs, offsetErrorMs, isOffsetUnknown, late, partial }: AgentStage,
   releasedTo: number | null,
@@ -250,6 +269,7 @@ function agentOf(
   }
 }
 
+/** Returns the fields of an agent's row that say how it measured, and what it had done when its first and its last lane ended. */
 function measuredOf(result: StageResult): Partial<StageSummary['agents'][number]> {
   const { ops, bytes } = sumOf(result.stats)
   const { firstDone, ...measuring } = result.measuring
@@ -260,6 +280,7 @@ function measuredOf(result: StageResult): Partial<StageSummary['agents'][number]
   }
 }
 
+/** Decides whether an iteration is complete, degraded, failed or aborted. `effects`: those of its causes. */
 function outcomeOf(
   stage: StageRecord,
   figured: readonly AgentStage[],
@@ -274,7 +295,9 @@ function outcomeOf(
   return effects.includes('degraded') ? 'degraded' : 'complete'
 }
 
-/** What the agents looked for, without what they found: `withTimeline` adds that. */
+/**
+ * Returns the fields that say whether the agents looked for pauses and outages. The lists are empty: `withTimeline` adds what they found.
+ */
 function watchedBy(
   agents: readonly AgentStage[],
 ): Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs' | 'partialOutages' | 'longestOutageMs'> {

@@ -11,14 +11,20 @@ function deadAt({ decision }: StageRecord): string[] {
   return (decision?.excluded ?? []).flatMap(({ name, reason }) => (reason === 'dead' ? name : []))
 }
 
-/** An agent that has crashed before its barrier has no report that names a flag. */
+/**
+ * Returns the field `killed`: the agents that `--kill` ended at an iteration's barrier. It is missing if there are none. An agent that has
+ * crashed before its barrier doesn't count, because it has no report that names a flag.
+ */
 export function killedAt(stage: StageRecord, record: PlanRecord): Pick<StageSummary, 'killed'> {
   const marked = figuredProcesses(stage).flatMap(({ agent, killedBy }) => (killedBy === undefined ? [] : agent))
   const killed = deadAt(stage).filter((name) => marked.includes(name) || wasKilledUpToFormat9(name, stage, record))
   return killed.length === 0 ? {} : { killed }
 }
 
-/** One entry for each kill that any node was asked for. A flag that several nodes have counts once. */
+/**
+ * Returns the field `kills` of a summary: each kill that any node was asked for with `--kill`, and whether it took place. A flag that
+ * several nodes have counts once.
+ */
 export function killsOf(record: PlanRecord): Pick<RunSummary, 'kills'> {
   const every = record.start.spec.stages.map((_, at) => at + 1)
   const stages = new Map(record.stages.map((stage) => [stage.sequence, stage]))
@@ -70,7 +76,10 @@ function wasKilledUpToFormat9(name: string, stage: StageRecord, record: PlanReco
   return flags.some((flag) => whos.includes(formerVictimOf(flag, stage) ?? ''))
 }
 
-/** For a stage at whose barrier nobody was killed. */
+/**
+ * Returns the cause KILL_MISSED if a report up to format 9 has a `--kill` flag that names this released stage. Call it only for a stage at
+ * whose barrier nobody was killed.
+ */
 export function missedUpToFormat9(stage: StageRecord): Cause[] {
   const kill = figuredAgents(stage).find((one) => formerVictimOf(one.kill, stage) !== undefined)?.kill
   return kill === undefined || stage.decision?.kind !== 'release' ? [] : [causeOf('KILL_MISSED', { kill })]

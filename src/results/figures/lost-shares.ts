@@ -4,7 +4,10 @@ import { type Cause, causeOf, type IterationOutline, type RunSummary, type Stage
 import { sum } from '../../shared/numbers.ts'
 import { figuredProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 
-/** Adds whose shares the others have finished, and how many objects a run with `--prepare-only` lacks. */
+/**
+ * Returns the summary of a prepare or cleanup with two more facts: which lost agents' shares the other agents have finished, and how many
+ * objects a run with `--prepare-only` lacks.
+ */
 export function withLostShares(
   summary: StageSummary,
   stage: StageRecord,

@@ -6,9 +6,13 @@ import { mergeStats } from '../../work/results/stats.ts'
 import { figuredAgents, type StageRecord } from '../reports/plan-record.ts'
 import { byOp, summaryOfOp } from './by-op.ts'
 
-/** Merging histograms is costly; the stage's table and the summary need the same. */
+/**
+ * The merged statistics of each record, at its `version`. Merging histograms is costly, and the stage's table and the summary need the
+ * same.
+ */
 const known = new WeakMap<StageRecord, { readonly version: number; readonly merged: readonly OpStats[] }>()
 
+/** Returns the statistics of an iteration, added up over the agents whose work counts. The result is cached until the record changes. */
 export function mergedStats(stage: StageRecord): readonly OpStats[] {
   const kept = known.get(stage)
   if (kept?.version === stage.version) return kept.merged
@@ -17,7 +21,10 @@ export function mergedStats(stage: StageRecord): readonly OpStats[] {
   return merged
 }
 
-/** Does the expensive work for a stage's summary in small steps, so that other work can run in between. */
+/**
+ * Merges the histograms of an iteration ahead of its summary, and caches the results. It takes small steps, so that other work can run in
+ * between.
+ */
 export async function mergeAhead(stage: StageRecord, yielder: Yielder): Promise<void> {
   for (const { result } of stage.agents) {
     for (const stats of byOp(result.stats)) {

@@ -28,7 +28,10 @@ interface Load {
   readonly isSuccessor?: boolean
 }
 
-/** Null if no rates are added. */
+/**
+ * Returns the cause which says whether the agents' loads overlapped enough for their rates to be added, or why that is unknown. Null if
+ * fewer than two agents worked.
+ */
 export function overlapIn(stage: Stage): Cause | null {
   const figured = stage.agents.filter((one) => stage.counted.includes(one.name) || stage.partial.includes(one.name))
   const working = figured.filter(({ ops }) => ops.some(({ count }) => count > 0))

@@ -17,7 +17,10 @@ export interface Iteration extends IterationOutline {
   readonly result: StageSummary
 }
 
-/** It also sets `repeated` and `steady` in the last iteration of each point. `countsWaiting`: see that function. */
+/**
+ * Joins the iterations of a stage that have the same settings into points, with the median of their runs or of their steady window. It also
+ * sets `repeated` and `steady` in the result of each point's last iteration. `countsWaiting`: see that function.
+ */
 export function pointsOf(stage: StageOutline, iterations: readonly Iteration[], countsWaiting: boolean): Point[] {
   const groups = Map.groupBy(
     iterations.filter(({ role }) => role !== 'setup'),
@@ -36,7 +39,7 @@ export function pointsOf(stage: StageOutline, iterations: readonly Iteration[], 
   return points
 }
 
-/** Iterations with the same key make one point. */
+/** Returns a key that is the same for the iterations that make one point: the runs or rounds of one part and step. */
 export function pointKeyOf({ part, steps, repeat }: IterationOutline): string {
   return JSON.stringify([part, steps, repeat?.word])
 }
@@ -103,8 +106,9 @@ function rateOf({ agents, counted, partial }: StageSummary): number {
 }
 
 /**
- * The median counts, so that one unusual iteration changes nothing, unless the metric asks for the worst. `countsWaiting`: see that
- * function. `isWorst`: the worst counts for all metrics.
+ * Joins the metrics of repeated iterations into one reading for each metric and operation, with the lowest and highest value. The median
+ * counts, so that one unusual iteration changes nothing, unless the metric asks for the worst.
+ * `countsWaiting`: see that function. `isWorst`: the worst counts for all metrics.
  */
 export function joinReadings(
   results: readonly Pick<StageSummary, 'name' | 'metrics'>[],

@@ -20,7 +20,10 @@ import { silenceCauses } from './silences.ts'
 
 type Facts = FactsOf<StageSummary>
 
-/** `before`: the iteration before this one. */
+/**
+ * Returns the causes that the reports and the decision of one iteration show, such as failed operations, lost agents and the agents' own
+ * warnings. `before`: the iteration before this one.
+ */
 export function reportedCauses(stage: StageRecord, facts: Facts, before: StageRecord | undefined): Cause[] {
   const { decision } = stage
   const figured = figuredAgents(stage)

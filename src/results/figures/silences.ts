@@ -11,6 +11,7 @@ import { processesOf } from '../reports/processes.ts'
 type Periods = Pick<StageSummary, 'outages' | 'silences'>
 type Period = Periods['outages'][number]
 
+/** Returns the periods in which agents were cut off from their peers, as they reported themselves, in ms on the leader's clock. */
 export function outagesOf({ agents }: StageRecord): Period[] {
   return agents
     .flatMap(processesOf)
@@ -19,12 +20,16 @@ export function outagesOf({ agents }: StageRecord): Period[] {
     )
 }
 
+/** Returns the field `silences`: the periods in which the leader heard nothing from an agent, as the iteration's decision lists them. */
 export function silencesOf({ decision }: StageRecord): Pick<Periods, 'silences'> {
   const silences = decision?.silences?.map(({ name, from, until }) => ({ agent: name, from, until }))
   return silences === undefined ? {} : { silences }
 }
 
-/** One cause for each time out of touch. An outage at a barrier is a silence of the iteration `before`, and is only reported after it. */
+/**
+ * Returns one cause for each period in which an agent was out of touch with its peers. It leaves out an outage at a barrier, which is a
+ * silence of the iteration `before` already, and is only reported after it.
+ */
 export function silenceCauses({ outages, silences = [] }: Periods, before: StageRecord | undefined): Cause[] {
   const told = (before && silencesOf(before).silences) ?? []
   const cutOff = outages.filter((one) => !overlaps(one, told))

@@ -21,8 +21,8 @@ export function startSpread(agents: readonly Began[]): number | null {
 }
 
 /**
- * The most by which that time can be wrong: two agents may be off in opposite directions. Null if the error of some offset is unknown.
- * Undefined for fewer than two agents, and if none has reported an error, as up to format 9.
+ * Returns the most by which `startSpread` can be wrong, ms: two agents may be off in opposite directions. Null if the error of some offset
+ * is unknown. Undefined for fewer than two agents, and if none has reported an error, as up to format 9.
  */
 export function startSpreadError(agents: readonly Pick<Began, 'offsetErrorMs'>[]): number | null | undefined {
   const errors = agents.flatMap(({ offsetErrorMs }) => offsetErrorMs ?? [])
@@ -33,11 +33,18 @@ export function startSpreadError(agents: readonly Pick<Began, 'offsetErrorMs'>[]
   return Math.round((largest + second) * 1000) / 1000
 }
 
-/** Null if fewer than two members have reported their start. */
+/**
+ * Returns the time between the first and the last member's start of the stage that a decision ends, ms. Null if fewer than two members have
+ * reported their start.
+ */
 export function startSpreadOf(decision: Decision): number | null {
   return startSpread(beginningsOf(decision))
 }
 
+/**
+ * Returns the most by which `startSpreadOf` can be wrong because of the clocks' offsets, ms. Null and undefined are as in
+ * `startSpreadError`.
+ */
 export function startSpreadErrorOf(decision: Decision): number | null | undefined {
   return startSpreadError(beginningsOf(decision))
 }

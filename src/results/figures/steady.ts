@@ -6,7 +6,10 @@ import { sum } from '../../shared/numbers.ts'
 
 type Steadiness = NonNullable<AnswerPoint['steady']>
 
-/** `rates`: those of all rounds so far, in order. The last ones are the window. */
+/**
+ * Returns whether a rate has become steady by SNIA's rule, with its range and slope as shares of the mean. `rates`: those of all rounds so
+ * far, in order. The last ones are the window.
+ */
 export function steadinessOf(rates: readonly number[], rule: NonNullable<StageOutline['steady']>): Steadiness {
   const { window, range: allowedRange, slope: allowedSlope } = rule
   const last = rates.slice(-window)
@@ -17,7 +20,7 @@ export function steadinessOf(rates: readonly number[], rule: NonNullable<StageOu
   return { rounds: rates.length, window, isSteady, range, slope, allowedRange, allowedSlope }
 }
 
-/** "range 24 %, allowed 20 %". */
+/** Says why a rate isn't steady: "range 24 %, allowed 20 %". */
 export function describeUnsteady({ rounds, window, range, slope, allowedRange, allowedSlope }: Steadiness): string {
   if (rounds < window) return `${window} rounds with results are needed`
   if (range <= allowedRange && slope <= allowedSlope) return 'no operation succeeded'

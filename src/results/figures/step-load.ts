@@ -23,7 +23,10 @@ export function exceedsErrorShare(causes: readonly { readonly code: string }[]):
   return causes.some(({ code }) => code === 'ERROR_SHARE_EXCEEDED')
 }
 
-/** Undefined if no operation succeeded, failed or waited. */
+/**
+ * Reduces an agent's result to what the members need to decide whether a curve goes on: its totals, latencies and signs of overload.
+ * Undefined if no operation succeeded, failed or waited.
+ */
 export function stepLoadOf(result: StageResult): StepLoad | undefined {
   const { stats, seconds, measuring } = result
   const all = mergeIgnoringBucket(stats.filter(({ op }) => countsInTotals(op)))
@@ -59,7 +62,7 @@ export interface StepRate {
   readonly busy?: number
 }
 
-/** All agents together; null without any. */
+/** Joins the loads of all agents in one step into the mean rate of an agent and the p99 of all. Null for an empty list. */
 export function stepRateOf(loads: readonly StepLoad[]): StepRate | null {
   if (loads.length === 0) return null
   const ops = loads.reduce((sum, load) => sum + load.ops, 0)
@@ -127,7 +130,10 @@ interface Worker {
   readonly hungMs?: number | undefined
 }
 
-/** Names the agents that hung or were left out in any run; null if there are none. The latencies of the others can't speak for them. */
+/**
+ * Returns the reason `late` for a step to be outside its limit, with the agents that hung for longer than `limitUs` or were left out in any
+ * run; null if there are none. The latencies of the other agents can't speak for them.
+ */
 export function leftOutOf(runs: readonly StepRun[], limitUs: number): Outside | null {
   const out = runs
     .flatMap(({ workers }) => workers)
@@ -150,7 +156,10 @@ export function overloadIn(runs: readonly StepRun[]): Outside | null {
   return errors ?? missedRate(runs)
 }
 
-/** Whether the storage did what a step asked for. Only overload after such a step shows that the load was the reason. */
+/**
+ * Tells whether the storage kept up with a step: few operations failed, and it reached its fixed rate. Only overload after such a step
+ * shows that the load was the reason.
+ */
 export function wasCarried(runs: readonly StepRun[]): boolean {
   return (tooManyErrors(runs) ?? missedRate(runs)) === null
 }

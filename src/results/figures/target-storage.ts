@@ -15,6 +15,9 @@ const foundIn = memo(
   (stage) => stage.version,
 )
 
+/**
+ * Returns the device and file system of each target of a plan, as the agents reported them. Agents that report the same share one entry.
+ */
 export function storageOf({ stages }: PlanRecord): TargetOnStorage[] {
   const all = stages.flatMap((stage) => foundIn(stage))
   // An agent that has come back reports its targets again, and doesn't know that it created their folders.
@@ -34,7 +37,10 @@ export function namesItsDevice(target: TargetOnStorage): boolean {
   return isRaw(target) && target.uri.endsWith(`://${target.device}`)
 }
 
-/** "/dev/sda1 (ext4, mounted at /mnt)". A folder that had to be created may mean that a disk isn't mounted. */
+/**
+ * Says what a target is stored on: "/dev/sda1 (ext4, mounted at /mnt)". It also says if the folder had to be created, which may mean that a
+ * disk isn't mounted.
+ */
 export function describeStorage(target: TargetOnStorage): string {
   const { fileSystem, device, mountPoint, createdBy } = target
   // For a disk such as /dev/sdb, the file system of /dev would be misleading.

@@ -18,7 +18,11 @@ export const LOST_MS_MAX = 2000
 /** The time of a loss is that of a message at the leader, so it may be this much too late, ms. */
 const DELAY_MS = 1000
 
-/** Nothing if every member has one final report. timeline/left-open.ts adds the disturbances whose end nobody saw. */
+/**
+ * Returns the fields `unseen` and `atWorst` of a released iteration: the work of lost or late processes that no report shows, and the
+ * figures if all of it failed. Both are missing if every member has one final report. timeline/left-open.ts adds the disturbances whose end
+ * nobody saw.
+ */
 export function unseenIn(
   stage: StageRecord,
   format: number,

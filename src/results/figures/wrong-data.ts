@@ -9,7 +9,10 @@ import { heardIn } from '../reports/format-5.ts'
 import { attemptsBefore } from '../reports/plan-note.ts'
 import { newestProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 
-/** It counts the reads of the warm-up too, and those of agents whose work is in no total. */
+/**
+ * Returns the causes for the wrong data that `verify` has read in an iteration: WRONG_DATA if it proves that the storage has changed the
+ * data, and WRONG_DATA_UNSURE if not. It counts the reads of the warm-up too, and those of agents whose work is in no total.
+ */
 export function wrongDataIn(stage: StageRecord, { stages, start, format }: PlanRecord): Cause[] {
   const reads = [...newestProcesses(stage), ...heardIn(stage)].flatMap(({ agent, result }) =>
     result.failures.flatMap((one) => (one.origin === undefined ? [] : { agent, ...one })),

@@ -10,7 +10,7 @@ import { shortfallOf } from './rates.ts'
 import type { SlowEndpoint } from './slow-endpoints.ts'
 import type { JudgedHost } from './slow-hosts.ts'
 
-/** By the sequence of their iteration. */
+/** Finds the slow or failing hosts and endpoints of a run, and its full links. Returns their causes by the sequence of their iteration. */
 export function hostCausesIn(run: Pick<RunSummary, 'outline' | 'stages'>): Map<number, Cause[]> {
   // The iterations of a diagnosis must not name anybody whom its answer doesn't.
   const isNamed = (one: Suspect): boolean => (run.outline.name === DIAGNOSIS ? one.isConfirmed : one.isEvident)

@@ -20,12 +20,14 @@ const LEAD_OF_FEW = 2.5
 const LONE_STANDARD_AMONG_MAX = 4
 
 /**
- * The ones whose median is the standard, the fastest first. That is all of them, unless the slow ones are at least half:
+ * Returns the hosts or endpoints whose median speed is the standard, the fastest first. That is all, unless at least half are slow:
  *
  *   100, 100, 40          all: the median is 100
  *   100, 100, 60, 60, 60  the first two
  *   100, 30, 30           the first
  *   100, 50, 50           all: one may be that lucky
+ *
+ * `loneAmongMax`: among more than this many, a single fast one can't set the standard.
  */
 export function healthyAmong<One>(
   all: readonly One[],
@@ -48,12 +50,12 @@ export function healthyAmong<One>(
   return farAhead.length >= needed ? farAhead : sorted
 }
 
-/** The rate of a healthy one; 0 without rates. */
+/** Returns the median of the rates that `healthyAmong` takes as the standard; 0 without rates. */
 export function healthyRate(rates: readonly number[]): number {
   return medianOf(healthyAmong(rates, (rate) => rate))
 }
 
-/** Of two in the middle, the first. The list must not be empty. */
+/** Returns the middle item of a sorted list, or the first of the two in the middle. The list must not be empty. */
 export function middleOf<One>(sorted: readonly One[]): One {
   return sorted[Math.floor((sorted.length - 1) / 2)] as One
 }
@@ -70,18 +72,20 @@ export interface Measurement {
   readonly isSignificant: boolean
 }
 
+/** Returns how many times as slow a host or path was as the healthy ones: 2.5 for 40 ops/s instead of 100. */
 export function lagIn({ speed, usualSpeed }: Pick<Measurement, 'speed' | 'usualSpeed'>): number {
   return usualSpeed / speed
 }
 
 /**
- * The lag of a suspect at its best. Below `LAG.behind` it is cleared: a disturbance can slow a healthy host down, but nothing lets a
- * slow one keep up. Say that healthy hosts reach 100 ops/s alone, and a suspect only 20, twice:
+ * Returns how many times as slow as the healthy ones a suspect was at its best. Below `LAG.behind` it is cleared: a disturbance can slow a
+ * healthy host down, but nothing lets a slow one keep up. Say that healthy hosts reach 100 ops/s alone, and a suspect only 20, twice:
  *
  * - If all got 100 when they worked together, its lag is 1. Something disturbed its two turns.
  * - If all got 20 together, because they share a limit, its lag stays 5. That iteration didn't ask much of it.
  *
- * What healthy ones reach is a median, so that a lucky iteration doesn't count against all others: that of their own turns, or of all iterations
+ * What healthy ones reach is a median, so that a lucky iteration doesn't count against all others: that of their own turns, or of all
+ * iterations
  * if that is higher.
  */
 export function lagAtBest(measurements: readonly Measurement[]): number {
@@ -92,7 +96,10 @@ export function lagAtBest(measurements: readonly Measurement[]): number {
   return Math.min(...measurements.map(({ speed, usualSpeed }) => Math.max(usualSpeed, reached) / speed))
 }
 
-/** Whether a run names it: it isn't cleared, and was significantly slow in two iterations, or in its only one. */
+/**
+ * Tells whether the measurements of a host or path are enough for a warning: it isn't cleared by its best one, and was significantly slow
+ * in two iterations, or in its only one.
+ */
 export function isEvidentIn(measurements: readonly Measurement[]): boolean {
   const significant = measurements.filter(({ isSignificant }) => isSignificant)
 
@@ -101,7 +108,7 @@ export function isEvidentIn(measurements: readonly Measurement[]): boolean {
   )
 }
 
-/** In how many iterations it had at least this lag. */
+/** Counts the iterations in which a host or path was at least `lag` times as slow as the healthy ones. */
 export function iterationsWithLag(measurements: readonly Measurement[], lag: number): number {
   return countIterations(measurements.filter((one) => lagIn(one) >= lag))
 }
@@ -125,6 +132,10 @@ const SCHEDULER_US = 5000
 /** Operations that are this many times as large are other work. */
 const SIZE_TIMES = 1.5
 
+/**
+ * Tells whether the latencies `own` exceed the `usual` ones by the margin of `rule`, and neither chance, busy CPUs nor larger operations
+ * explain that.
+ */
 export function isSignificantlyLate(
   own: Latencies,
   usual: Latencies,
@@ -144,7 +155,7 @@ export function isSignificantlyLate(
 }
 
 /**
- * By which share a median or a rate varies by chance: 0.07 for 100 operations whose p90 is twice their p50.
+ * Returns the share by which a median or a rate varies by chance: 0.07 for 100 operations whose p90 is twice their p50.
  *
  * For log-normal latencies, p90 is 1.28 standard deviations above the median, and the error is 1.25 of them divided by the root of the
  * count. The two factors nearly cancel.
@@ -163,7 +174,10 @@ export interface Suspect {
   readonly isConfirmed: boolean
 }
 
-/** Whether the requests of this host to this endpoint are those of the suspect. */
+/**
+ * Tells whether a suspect (a host, an endpoint, or the path between two) includes the requests of `agent` to `endpoint`. With `endpoint`
+ * null, only a suspected host does.
+ */
 export function covers(suspect: Pick<Suspect, 'agent' | 'endpoint'>, agent: string, endpoint: string | null): boolean {
   return (suspect.agent ?? agent) === agent && (suspect.endpoint ?? endpoint) === endpoint
 }

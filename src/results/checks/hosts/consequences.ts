@@ -12,6 +12,7 @@ const SLOW: readonly string[] = ['SLOW_AGENT', 'SLOW_AGENT_LATENCY', 'SLOW_ENDPO
 /** An operation that took this long may have been part of a pause, µs. */
 const LONG_US = 1_000_000
 
+/** Tells whether a cause blames a slow or failing host, endpoint, or path between the two. */
 export function namesCulprit({ code }: Cause): boolean {
   return FAILING.includes(code) || SLOW.includes(code)
 }
@@ -20,13 +21,18 @@ export function isFailingHost({ code }: Cause): boolean {
   return code === 'HOST_FAILED'
 }
 
-/** One cause for each culprit. */
+/**
+ * Returns the causes that blame a slow or failing host, endpoint or path, with only the first of those that have the same code and culprit.
+ */
 export function culpritsAmong(causes: readonly Cause[]): Cause[] {
   const subjectOf = ({ code, agents, values }: Cause): string => `${code} ${agents} ${values.endpoint}`
   return groupsOf(causes.filter(namesCulprit), subjectOf).map(([first]) => first)
 }
 
-/** In which way a cause may follow from a culprit; null if it can't. `backlog`: a fixed rate fell behind. */
+/**
+ * Returns which kind of symptom a cause is, if a slow or failing host or endpoint could explain it, and null otherwise. `backlog`: a fixed
+ * rate fell behind.
+ */
 export function roleOf(cause: Cause, stage: StageSummary): 'count_of_errors' | 'errors' | 'wait' | 'backlog' | null {
   switch (cause.code as CauseCode) {
     case 'OPERATIONS_FAILED':
@@ -55,7 +61,10 @@ function hasOnlyFailedForErrors({ status, code, ops }: StageSummary['agents'][nu
   return status === 'ok' || code === 'TOO_MANY_ERRORS' || hasOnlyErrors
 }
 
-/** Whether all operations that failed were those of failing culprits. Nothing explains wrong data. */
+/**
+ * Tells whether all failed operations of an iteration were those of the failing hosts, endpoints and paths in `culprits`. Nothing explains
+ * wrong data.
+ */
 export function explainsErrors(culprits: readonly Cause[], stage: StageSummary): boolean {
   if (stage.failures.some(({ hasWrongData }) => hasWrongData)) return false
 
@@ -66,7 +75,7 @@ export function explainsErrors(culprits: readonly Cause[], stage: StageSummary):
   })
 }
 
-/** Whether all operations that took long were those of culprits. */
+/** Tells whether all operations of an iteration that took a second or more were those of the hosts, endpoints and paths in `culprits`. */
 export function explainsWaits(culprits: readonly Cause[], stage: StageSummary): boolean {
   const isQuick = ({ maxUs = 0 }: { readonly maxUs?: number | undefined }): boolean => maxUs < LONG_US
 

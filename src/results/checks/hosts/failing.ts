@@ -30,6 +30,7 @@ export interface Failing extends Suspect {
   readonly attempts: readonly Attempts[]
 }
 
+/** Returns the hosts, endpoints and paths whose requests fail much more often than the others' in the iterations of one load. */
 export function failingIn(iterations: readonly LoadIteration[]): Failing[] {
   // In its own turn, an endpoint is asked for all objects.
   const haveOwnTurns = iterations.some(({ endpoint }) => endpoint !== '')
@@ -52,7 +53,10 @@ export function failingIn(iterations: readonly LoadIteration[]): Failing[] {
   return [...hosts, ...others]
 }
 
-/** Whether errors spoil the speed of a host in this iteration: through one endpoint, or with null through all. */
+/**
+ * Tells whether the errors of a `failing` suspect spoil a host's speed in the iteration of `sample`: through one endpoint, or with null
+ * through all.
+ */
 export function failsIn(sample: HostSample, endpoint: string | null, failing: readonly Failing[]): boolean {
   return failing
     .filter((suspect) => covers(suspect, sample.name, endpoint))
@@ -174,6 +178,7 @@ function tallyOf(all: readonly Tally[]): Tally {
   return { failed: sum(all, ({ failed }) => failed), tried: sum(all, ({ tried }) => tried) }
 }
 
+/** Returns the share of all these attempts that failed, 0..1; 0 without attempts. */
 export function failedShare(attempts: readonly Tally[]): number {
   const { failed, tried } = tallyOf(attempts)
   return tried === 0 ? 0 : failed / tried

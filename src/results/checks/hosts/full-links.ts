@@ -32,6 +32,7 @@ export interface FullLink {
   readonly isEvident: boolean
 }
 
+/** Returns the network links of agents that the reads or writes of an iteration have saturated, with an entry for each direction. */
 export function fullLinksIn(iteration: LoadIteration): FullLink[] {
   const whole = iteration.samples.filter(({ name }) => iteration.stage.counted.includes(name))
 

@@ -19,7 +19,10 @@ export interface Judgement {
   readonly fullLinks: readonly FullLink[]
 }
 
-/** Errors make an endpoint look slow, and a slow endpoint its hosts. So each step leaves out what the steps before it explain. */
+/**
+ * Compares the hosts and endpoints in the iterations of one load, and returns which fail, which are slow, and which links are full.
+ * Errors make an endpoint look slow, and a slow endpoint its hosts. So each step leaves out what the steps before it explain.
+ */
 export function judgeLoad(all: readonly LoadIteration[]): Judgement {
   const iterations = all.filter(isComparable)
 

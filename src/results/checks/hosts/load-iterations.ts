@@ -60,7 +60,10 @@ export interface LoadIteration {
   readonly samples: readonly HostSample[]
 }
 
-/** The iterations of a run, by their load. In a diagnosis, the keys are the names of its loads. */
+/**
+ * Groups the iterations of a run that repeat the same load, so that their hosts can be compared. It leaves out set-ups and skipped
+ * iterations. In a diagnosis, the keys are the names of its loads.
+ */
 export function loadsIn({ outline, stages }: Pick<RunSummary, 'outline' | 'stages'>): Map<string, LoadIteration[]> {
   const ran = new Map(stages.filter(({ skipped }) => skipped === '').map((one) => [one.sequence, one]))
   const loads = new Map<string, LoadIteration[]>()
@@ -102,6 +105,10 @@ function loadOf(outlined: IterationOutline, planned: StageOutline, ran: readonly
   return JSON.stringify([planned.sameWorkloadAs ?? part, settings, descriptionOfAll])
 }
 
+/**
+ * Returns an iteration in the form in which hosts are compared: the rate and endpoints of each host that worked, and whether one host or
+ * endpoint worked alone.
+ */
 export function loadIterationOf(stage: StageSummary, planned?: IterationOutline, stageName = ''): LoadIteration {
   const step = (wanted: string): string => planned?.steps.find(({ setting }) => setting === wanted)?.value ?? ''
   const endpoint = step('endpoint')
@@ -151,7 +158,10 @@ function pathsOf({ endpoints = [], addresses = [], hasEndpointsAlike }: Agent, i
   }))
 }
 
-/** A pause or an outage that a command caused hits hosts unevenly, so the figures of that iteration say nothing about them. */
+/**
+ * Tells whether hosts can be compared in an iteration: it is a measurement, and didn't have both a command and a pause or outage. A pause
+ * or outage that a command caused hits hosts unevenly.
+ */
 export function isComparable({ stage }: LoadIteration): boolean {
   return isMeasurement(stage) && (stage.actions.length === 0 || interruptionsOf(stage).length === 0)
 }

@@ -25,13 +25,19 @@ interface Work {
   readonly otherWork?: readonly (readonly string[])[] | undefined
 }
 
-/** How far a slow host is below the median host, or below the healthy ones if the median host is slow too. */
+/**
+ * Returns by how many percent a slow host's rate is below the median rate. If the median host is slow too (`isMajority`), it compares with
+ * the healthy rate.
+ */
 export function shortfallOf(rate: number, median: number, healthy: number): { percent: number; isMajority: boolean } {
   const isMajority = median === 0 || rate > median / LAG.behind
   return { percent: Math.round(100 * (1 - rate / (isMajority ? healthy : median))), isMajority }
 }
 
-/** The slowest first, each with how far it is behind. `noise`: standard deviations of a random count that don't matter. */
+/**
+ * Returns the agents with at most 80 % of a healthy agent's rate, the slowest first, each with how many percent it is behind.
+ * `noise`: standard deviations of a random count that don't matter.
+ */
 export function slowAgents(agents: readonly Rated[], noise = 0): { name: string; percent: number }[] {
   const rates = agents.map(({ rate }) => rate)
   const median = medianOf(rates)
@@ -43,7 +49,10 @@ export function slowAgents(agents: readonly Rated[], noise = 0): { name: string;
     .map(({ name, rate }) => ({ name, percent: shortfallOf(rate, median, healthy).percent }))
 }
 
-/** The same for the last second of a stage that runs. Rates of a longer time may be compared among `fewest` agents. */
+/**
+ * Returns the agents of a running stage that were slow in the last second, each with how many percent it is behind. It only compares groups
+ * of at least `fewest` agents with the same work; rates of a longer time allow smaller groups.
+ */
 export function slowAgentsNow(
   agents: readonly Running[],
   work: Work = {},
@@ -65,7 +74,10 @@ export function medianRate(stage: StageSummary): number | null {
   return rates.length < 2 || FINDINGS.some((kind) => kind.isUneven?.(stage)) ? null : medianOf(rates)
 }
 
-/** `comparisons`: rates by agent, measured in the same way. The suspects come slowest first. At least one agent is typical, at most two. */
+/**
+ * Chooses the agents that are worth measuring alone: the suspects, slowest first, and one or two typical agents to compare them with.
+ * Each of the `comparisons` has rates by agent that were measured in the same way.
+ */
 export function chooseSuspects(
   agents: readonly string[],
   comparisons: readonly ReadonlyMap<string, number>[],

@@ -47,7 +47,10 @@ export interface SlowEndpoint extends Suspect {
 /** All measurements of one path. */
 type History = readonly [PathMeasurement, ...PathMeasurement[]]
 
-/** `failing`: their retries take time, so they aren't called slow too. */
+/**
+ * Returns the endpoints, and the paths from one host to one endpoint, that are suspected of high latency in the iterations of one load. It
+ * leaves out the `failing` ones, because their retries take time.
+ */
 export function slowEndpointsIn(iterations: readonly LoadIteration[], failing: readonly Failing[]): SlowEndpoint[] {
   const used = iterations
     .flatMap((iteration) =>

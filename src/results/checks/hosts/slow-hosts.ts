@@ -57,7 +57,10 @@ export interface JudgedHost extends Suspect {
   readonly latencies: readonly LatencyMeasurement[]
 }
 
-/** Every host that could be compared, slow or not. */
+/**
+ * Compares the rates and latencies of the hosts of one load, and returns a judgement of every host that could be compared, slow or not. It
+ * leaves out the figures that `failing` and `slowEndpoints` explain.
+ */
 export function judgeHosts(
   iterations: readonly LoadIteration[],
   failing: readonly Failing[],

@@ -47,7 +47,10 @@ interface Process {
 /** An interval is left out if more than this share of it lies in a pause. The last one may lack as much. */
 const SPOILED_SHARE = 0.1
 
-/** The earliest first. A new one begins whenever an agent comes or goes. */
+/**
+ * Cuts an iteration into the periods in which the agents asked for a constant load, the earliest first, each with the work done in equal
+ * intervals. A new period begins whenever an agent comes or goes. Short periods are left out.
+ */
 export function evenLoadsIn(stage: StageRecord, planned: IterationOutline | undefined): EvenLoad[] {
   const reports = figuredProcesses(stage).filter(({ result }) => result.perf.length > 0)
   const startAt = Math.min(...reports.filter(({ isOffsetUnknown }) => !isOffsetUnknown).map(startOf))

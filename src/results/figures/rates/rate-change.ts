@@ -42,7 +42,10 @@ const WEIGHT_MAX = 2
 /** The search for a ramp begins with this many places for each of its ends. */
 const COARSE_PLACES = 32
 
-/** `counts`: operations or bytes in intervals of one length. `ops`: the operations. `inFlight`: how many run at once. */
+/**
+ * Finds where a series of counts has moved to another level for good. Undefined if it only varies, or is too short.
+ * `counts`: operations or bytes in intervals of one length. `ops`: the operations in these intervals. `inFlight`: how many run at once.
+ */
 export function changeIn(counts: readonly number[], ops: readonly number[], inFlight: number): Change | undefined {
   if (counts.length < INTERVALS_MIN) return undefined
 

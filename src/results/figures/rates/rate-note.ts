@@ -22,7 +22,10 @@ const SUDDEN = { intervals: 2, share: 0.05 }
 /** An agent that stood still for a while only explains a level that is at most this many times as long. */
 const STALL_FACTOR = 3
 
-/** At most one cause: the first change. `type`: the kind of the stage. */
+/**
+ * Returns the cause RATE_CHANGED if an iteration's rate fell or rose for good under a constant load. It only states the first change.
+ * `type`: the kind of the stage.
+ */
 export function changedRateIn(
   stage: StageRecord,
   facts: KindValues & Pick<StageSummary, 'ops'>,
