@@ -38,11 +38,15 @@ const agentReportSchema = z
     }),
   )
 
-/** An agent may have several reports of a stage: 02_load_report.json, 02_load.2_report.json, and so on. `index` counts from 0. */
+/**
+ * Returns the path of an agent's report in a result folder, without the ending `_report.json`. An agent may have several reports of a
+ * stage: 02_load_report.json, 02_load.2_report.json, and so on. `index` counts from 0.
+ */
 export function reportStem(agent: string, sequence: number, stage: string, index: number): string {
   return `${agentFolder(agent)}/${stagePrefix(sequence, stage)}${index === 0 ? '' : `.${index + 1}`}`
 }
 
+/** Returns the contents of a report's file: one line of JSON. */
 export function agentReportText({ payload, undelivered, ...rest }: AgentReport): string {
   const head = JSON.stringify({ ...rest, ...(undelivered ? { undelivered } : {}) })
   // The payload is a large JSON document that was read before, so it is copied unchanged.
@@ -64,12 +68,14 @@ export async function reportFilesIn(dir: string): Promise<Map<number, string[]>>
   )
 }
 
+/** Reads and checks these report files, whose paths are relative to `dir`. Throws ResultsError. */
 export async function readReports(dir: string, files: readonly string[]): Promise<AgentReport[]> {
   return await Promise.all(
     files.map(async (file) => checkJson(dir, file, agentReportSchema, await readText(path.join(dir, file), null))),
   )
 }
 
+/** Reads the report files of all agents about the iteration `sequence` from a result folder. Throws ResultsError. */
 export async function readReportsOf(dir: string, sequence: number): Promise<AgentReport[]> {
   return await readReports(dir, (await reportFilesIn(dir)).get(sequence) ?? [])
 }

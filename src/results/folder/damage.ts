@@ -15,7 +15,7 @@ import {
 import type { Disagreement } from './decision-logs.ts'
 import { ResultsError } from './errors.ts'
 
-/** For a folder of which too little is left to say anything about its run. */
+/** Returns the error for a result folder of which too little is left to say anything about its run. */
 export function damageError(dir: string, damaged: readonly Damage[]): ResultsError {
   return new ResultsError(
     'RESULTS_DAMAGED',
@@ -23,20 +23,28 @@ export function damageError(dir: string, damaged: readonly Damage[]): ResultsErr
   )
 }
 
+/** Returns the cause FOLDER_DAMAGED, which names each damaged file and its problem. */
 export function damageCause(damaged: readonly Damage[]): Cause {
   return causeOf('FOLDER_DAMAGED', Object.fromEntries(damaged.map(({ file, problem }) => [file, problem])))
 }
 
+/** Returns a copy of a summary that lists these damaged files, and has them as a cause in its check `complete` and its verdict. */
 export function withDamage(summary: RunSummary, damaged: readonly Damage[]): RunSummary {
   return incomplete({ ...summary, damaged: [...damaged] }, damageCause(damaged))
 }
 
-/** For results in memory whose folder couldn't be written. `why`: the message of that error. */
+/**
+ * Returns a copy of a summary in memory whose check `complete` and verdict say that its folder couldn't be written. `why`: the message of
+ * that error.
+ */
 export function withUnwritten(summary: RunSummary, why: string): RunSummary {
   return incomplete(summary, causeOf('FOLDER_UNWRITTEN', { reason: why }))
 }
 
-/** For results whose folder can't be made again. */
+/**
+ * Returns a copy of a summary whose check `complete` and verdict say that two decision logs differ. It is for results whose folder can't be
+ * made again.
+ */
 export function withDisagreement(summary: RunSummary, disagreement: Disagreement): RunSummary {
   return incomplete(summary, causeOf('DECISIONS_DIFFER', disagreement))
 }

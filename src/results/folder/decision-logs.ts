@@ -23,7 +23,10 @@ export interface ComparedLogs {
   readonly disagreement: Disagreement | null
 }
 
-/** One file after another, because the logs of a thousand agents don't fit into memory. */
+/**
+ * Compares several copies of decisions.jsonl, and returns the earliest decision on which two differ, and whose logs could be read. It reads
+ * one file after another, because the logs of a thousand agents don't fit into memory.
+ */
 export async function compareDecisionLogs(logs: readonly DecisionLog[]): Promise<ComparedLogs> {
   const known = new Map<number, { readonly owner: string; readonly text: string }>()
   const read: { owner: string; decisions: number }[] = []

@@ -12,12 +12,13 @@ import type { Observation } from './observed.ts'
 import type { ResultsEnd, ResultsInit } from './types.ts'
 import { type How, ResultsFolder } from './writer.ts'
 
+/** Writes a command's result folder, but only as a journal until `catchUp` or `finish`, so that no sync disturbs a short measurement. */
 export class DeferredFolder extends ResultsFolder {
   /** Null after `catchUp`. */
   #journal: Journal | null
   readonly #deferred: (() => Promise<void>)[] = []
 
-  /** Throws ResultsError. */
+  /** Creates the result folder and its journal. Throws ResultsError. */
   static async open(init: ResultsInit): Promise<DeferredFolder> {
     return new DeferredFolder(await Journal.open(init), init)
   }

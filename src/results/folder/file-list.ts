@@ -24,7 +24,10 @@ export type FileList = z.infer<typeof fileListSchema>
 const LISTED =
   /^(plan\.yaml|(outline|failover)\.json|(decisions|observed)\.jsonl|perf_log(_all)?\.tsv|latency\.hlog|latency_over_time\.tsv|\d+_.*_results\.tsv|agents\/[^/]+\/\d+_.*\.(tsv|json|txt))$/
 
-/** Throws ResultsError. */
+/**
+ * Writes files.json, which says how the plan ended and how large each result file is. `sampleFiles`: the agents' files of samples that the
+ * logs were made from. Throws ResultsError.
+ */
 export async function writeFileList(
   dir: string,
   end: FileList['end'],
@@ -41,7 +44,7 @@ export async function writeFileList(
   await writeWhole(path.join(dir, FILE_LIST), `${JSON.stringify(list)}\n`)
 }
 
-/** Throws ResultsError. */
+/** Reads a result folder's files.json: how the plan ended, and the sizes of its files. Throws ResultsError. */
 export async function readFileList(dir: string): Promise<FileList> {
   return checkJson(dir, FILE_LIST, fileListSchema, await readText(path.join(dir, FILE_LIST), null))
 }

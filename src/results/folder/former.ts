@@ -38,7 +38,10 @@ export async function ownersIn(out: string, { planId, agent }: Owner): Promise<(
   return owners
 }
 
-/** True only if this folder is gone and a later process has one beside it. A folder that a person has deleted has no heir. */
+/**
+ * Tells whether this result folder is gone, and a later process of the same agent has one beside it. A folder that a person has deleted has
+ * no heir.
+ */
 export async function hasHeir(dir: string, owner: Owner): Promise<boolean> {
   if (await isOwn(dir, owner)) return false
   return (await ownersIn(path.dirname(dir), owner).catch(() => [])).length > 0
@@ -51,12 +54,15 @@ async function isOwn(dir: string, owner: Owner): Promise<boolean> {
   )
 }
 
-/** Lets a later process of this agent find the folder. Throws ResultsError. */
+/** Writes owner.json into a result folder, so that a later process of this agent can find it. Throws ResultsError. */
 export async function markOwner(dir: string, owner: Owner): Promise<void> {
   await writeWhole(path.join(dir, OWNER), textOf(owner))
 }
 
-/** True if a later process has moved this folder into its own. Then it removes what this process has written to the old path since. */
+/**
+ * Tells whether a later process has moved this result folder into its own. If so, it also deletes what this process has written to the old
+ * path since.
+ */
 export async function wasTakenOver(folder: Pick<OpenFolder, 'dir' | 'saveHeard'>, owner: Owner): Promise<boolean> {
   if (await isOwn(folder.dir, owner)) return false
   if ((await readdir(folder.dir).catch((): string[] => [])).includes('plan.yaml')) return false

@@ -18,6 +18,10 @@ export const ARCHIVE = 'failover-0.jsonl'
 /** The other file gets its turn when this one is longer. */
 const CHARS_MAX = 1024 * 1024
 
+/**
+ * Appends each state that a peer hears on the channel to failover-*.jsonl at once, so that it survives a crash before failover.json is
+ * written again.
+ */
 export class HeardJournal {
   readonly #dir: string
   readonly #waiting = new Map<string, Post>()
@@ -33,14 +37,20 @@ export class HeardJournal {
     this.#dir = dir
   }
 
-  /** If it can't be written, failover.json still gets it, and reports the failure. */
+  /**
+   * Queues a state for writing, in the place of a waiting one with the same key. If it can't be written, failover.json still gets it, and
+   * reports the failure.
+   */
   add(key: string, post: Post): void {
     this.#wasUsed = true
     this.#waiting.set(key, post)
     this.#writing ??= this.#writeWaiting()
   }
 
-  /** Call it before failover.json is written, and the returned function afterwards: all that the other file has is safe then. */
+  /**
+   * Returns a function that lets a full file give way to the other one. Call this before failover.json is written, and the returned
+   * function afterwards: all that the other file has is safe then.
+   */
   beforeSave(): () => void {
     const rotations = this.#rotations
     return () => {
@@ -48,7 +58,10 @@ export class HeardJournal {
     }
   }
 
-  /** Resolves to whether these states are safe without failover.json. Only the peer that writes the journal keeps an archive. */
+  /**
+   * Appends states to the archive, and resolves to whether they are safe without failover.json. Only the peer that writes the journal keeps
+   * an archive.
+   */
   async archive(posts: readonly Post[]): Promise<boolean> {
     if (!this.#wasUsed) return false
     const lines = posts.map((post) => JSON.stringify(new Packer().pack('', post)))
@@ -102,7 +115,10 @@ export class HeardJournal {
   }
 }
 
-/** Leaves out lines that a crash has torn: each state says itself how old it is. Throws ResultsError. */
+/**
+ * Reads the states that a peer has heard on the channel from the journal files of a result folder. It leaves out lines that a crash has
+ * torn: each state says itself how old it is. Throws ResultsError.
+ */
 export async function readHeardJournal(dir: string, names: readonly string[] = FILES): Promise<Post[]> {
   const posts: Post[] = []
   for (const name of names) {

@@ -39,6 +39,10 @@ export interface Heard extends z.infer<typeof actionsSchema> {
   journalOf<Message>(topic: Topic<Message>): readonly Message[]
 }
 
+/**
+ * Keeps the newest states that a peer has heard on the channel, and writes them to failover.json about once a second, for `paceline
+ * verify`.
+ */
 export class HeardLog {
   readonly #dir: string
   readonly #journal: HeardJournal
@@ -63,7 +67,7 @@ export class HeardLog {
     this.#journal = new HeardJournal(dir)
   }
 
-  /** Ignores a post whose topic isn't kept. */
+  /** Keeps the state in a post if it is new, and journals it. It ignores a post whose topic isn't kept. */
   addPost(post: Post): void {
     if (this.#keep(post)) this.#journal.add(stateKeyOf(post) ?? '', post)
   }
@@ -88,7 +92,7 @@ export class HeardLog {
     this.#timer ??= setTimeout(() => void this.#saveNow().catch(() => {}), Math.max(0, this.#dueAt - performance.now()))
   }
 
-  /** Leaves all in failover.json. Throws ResultsError. */
+  /** Writes all states to failover.json at once, and removes the journal. Throws ResultsError. */
   async save(): Promise<void> {
     this.#finishing++
     try {
@@ -149,7 +153,10 @@ export class HeardLog {
   }
 }
 
-/** The newest of all that the file and the journal have. Empty if the folder has neither. Throws ResultsError. */
+/**
+ * Reads the newest states that a peer has heard on the channel from its failover.json and that file's journal. Empty if the folder has
+ * neither. Throws ResultsError.
+ */
 export async function readHeard(dir: string): Promise<Heard> {
   const file = path.join(dir, FILE)
   // In this order nothing is missed while a peer still writes.

@@ -59,12 +59,15 @@ const SOURCE = /^(plan\.yaml|failover\.json|(decisions|observed|journal)\.jsonl)
 /** A folder with any of these is a result folder. */
 const TELLTALES = [SUMMARY, DECISIONS, JOURNAL, FILE_LIST, OUTLINE]
 
-/** `names`: what a folder contains. */
+/** Tells whether a folder that contains these file names is a result folder. */
 export function hasResultFiles(names: readonly string[]): boolean {
   return TELLTALES.some((name) => names.includes(name))
 }
 
-/** Throws ResultsError if `dir` isn't a result folder, or a newer version wrote it. */
+/**
+ * Checks the files of a result folder, and returns what could be read, and which files are missing or damaged. It only reads. Throws
+ * ResultsError if `dir` isn't a result folder, or a newer version wrote it.
+ */
 export async function inspect(dir: string, progress: Progress = () => {}): Promise<Inspected> {
   const files = await Files.of(dir, progress)
   if (!TELLTALES.some((name) => files.has(name))) {

@@ -63,17 +63,20 @@ const entrySchema = z
   .partial()
 type Entry = z.infer<typeof entrySchema>
 
+/** Appends the decisions of a running plan, with the reports of all agents, to journal.jsonl. It also writes decisions.jsonl. */
 export class Journal {
-  /** For the files that only this agent has. */
+  /** The result folder, for the files that only this agent has. */
   readonly folder: Pick<OpenFolder, 'dir' | 'logFile' | 'keepWhole' | 'addPost' | 'saveHeard'>
   readonly #init: ResultsInit
   readonly #start: StartDecision
+  /** The member's name for each peer ID, also for the processes that came back. */
   readonly #names: Map<PeerId, string>
   readonly #journal: JsonLog<Entry>
-  /** Small, and read by those who only want to know how far a plan has come. */
+  /** decisions.jsonl, which is small, and read by those who only want to know how far a plan has come. */
   readonly #decisionLog: JsonLog<DecisionLine>
   /** The processes of which a decision had only an edition. */
   readonly #unfinished: Omit<Report, 'payload'>[] = []
+  /** How many observations it was given, including the dropped ones. */
   #observations = 0
 
   /** Creates the result folder. Throws ResultsError. */
@@ -92,12 +95,15 @@ export class Journal {
     this.#journal.waiting.push({ run: runId })
   }
 
-  /** Call it in order of sequences, and wait for each call. Throws ResultsError. */
+  /**
+   * Appends a decision and its reports. `unilateral`: this agent made it alone. Call it in order of sequences, and wait for each call.
+   * Throws ResultsError.
+   */
   async record(decision: Decision, unilateral: boolean): Promise<void> {
     await this.recordAll([{ decision, unilateral }])
   }
 
-  /** If the disk is full, all of them wait for the next call. */
+  /** Appends several decisions at once, like `record`. If the disk is full, it throws, and all of them wait for the next call. */
   async recordAll(all: readonly { readonly decision: Decision; readonly unilateral: boolean }[]): Promise<void> {
     for (const { decision, unilateral } of all) this.#add(decision, unilateral)
     await this.#save()
@@ -114,6 +120,7 @@ export class Journal {
     }
   }
 
+  /** Queues the lines of a decision and its reports for the next `#save`. */
   #add(decision: Decision, unilateral: boolean): void {
     const line = decisionLine(this.#start, decision, unilateral)
     if (decision.kind === 'release') for (const { peer, name } of decision.returned ?? []) this.#names.set(peer, name)
@@ -127,17 +134,21 @@ export class Journal {
     this.#decisionLog.waiting.push(line)
   }
 
+  /** Passes a post of the channel to the folder, which keeps its state in failover.json. */
   addPost(post: Post): void {
     this.folder.addPost(post)
   }
 
-  /** It is written with the next decision, or at the end. */
+  /** Queues an observation, which is written with the next decision, or at the end. It drops those beyond `OBSERVATIONS_MAX`. */
   observe(observation: Observation): void {
     this.#observations += 1
     if (this.#observations <= OBSERVATIONS_MAX) this.#journal.waiting.push({ observation })
   }
 
-  /** `undelivered`: reports that no decision contained. `self`: the name of this agent. Throws ResultsError. */
+  /**
+   * Appends how the plan ended, and syncs. `undelivered`: reports that no decision contained. Those of this agent, whose name is `self`,
+   * also get files of their own. Throws ResultsError.
+   */
   async end(end: ResultsEnd, undelivered: readonly StageReport[], self: string): Promise<void> {
     const isOfMember = ({ peer, name }: StageReport) => this.#names.has(peer) || mayReturnAs(this.#start, name)
     const reports = undelivered.filter(isOfMember).map((one) => this.#reportOf(one))
@@ -160,7 +171,10 @@ export class Journal {
     }
   }
 
-  /** Writes nothing, and includes the entries that a full disk has kept in memory. Throws ResultsError. */
+  /**
+   * Makes the run's summary from the journal. It writes nothing, and includes the entries that a full disk has kept in memory. Throws
+   * ResultsError.
+   */
   async summary(): Promise<RunSummary> {
     const { runId, start, outline } = this.#init
     const { dir } = this.folder
@@ -176,10 +190,12 @@ export class Journal {
     return results.summary((await play(dir, init, results, entries())).end)
   }
 
+  /** Returns a report as the journal stores it, with its member's name. */
   #reportOf({ peer, name, sequence, payload }: StageReport): Report {
     return { agent: this.#names.get(peer) ?? name, process: peer, sequence, payload }
   }
 
+  /** Writes the queued lines: first the journal, then decisions.jsonl. */
   async #save(): Promise<void> {
     await this.#journal.flush()
     await this.#decisionLog.flush()
@@ -187,18 +203,20 @@ export class Journal {
 }
 
 interface Played {
+  /** The decisions that the journal has, in order. */
   readonly lines: readonly DecisionLine[]
   readonly end: ResultsEnd
-  /** False if the agent was killed, or is still at work. */
+  /** Whether the journal has the end of its plan. False if the agent was killed, or is still at work. */
   readonly isClosed: boolean
 }
 
+/** Yields the checked lines of a folder's journal; none if it has no journal. Throws ResultsError. */
 async function* entriesIn(dir: string): AsyncGenerator<Entry> {
   for await (const lines of linesIn(dir, JOURNAL))
     for (const line of lines) yield checkJson(dir, JOURNAL, entrySchema, line)
 }
 
-/** Throws ResultsError. */
+/** Reads all decisions from a result folder's journal, without their reports. Throws ResultsError. */
 export async function decisionsInJournal(dir: string): Promise<DecisionLine[]> {
   const lines: DecisionLine[] = []
   for await (const { decision } of entriesIn(dir)) if (decision !== undefined) lines.push(decision)
@@ -215,7 +233,10 @@ export async function reportsInJournal(dir: string, sequence: number): Promise<R
   return reports
 }
 
-/** Null if the folder has no journal with a start. */
+/**
+ * Reads what is needed to make a folder's results again: the run ID and the start from its journal, and its plan and outline. Null if the
+ * folder has no journal with a start.
+ */
 export async function initOf(dir: string): Promise<ResultsInit | null> {
   let runId = ''
   for await (const { run, decision } of entriesIn(dir)) {
@@ -230,7 +251,10 @@ export async function initOf(dir: string): Promise<ResultsInit | null> {
   return null
 }
 
-/** One stage after another, because the reports of a long run don't fit into memory. */
+/**
+ * Replays a folder's journal into `reader`, and returns its decisions and how the plan ended. If the journal has no end, `reader` also gets
+ * the folder's editions. It passes on one stage after another, because the reports of a long run don't fit into memory.
+ */
 export async function play(
   dir: string,
   { start, outline }: ResultsInit,
@@ -283,7 +307,10 @@ export async function unpackJournal(dir: string): Promise<RunSummary | null> {
   }
 }
 
-/** The times of the files can't tell: they are coarse, a copy changes them, and the agent goes on while a summary is made. */
+/**
+ * Tells whether a folder's journal has a decision or an end that its summary.json lacks. The times of the files can't tell: they are
+ * coarse, a copy changes them, and the agent goes on while a summary is made.
+ */
 async function isJournalAhead(dir: string): Promise<boolean> {
   if ((await sizeOf(dir, JOURNAL)) === 0) return false
   if ((await sizeOf(dir, 'summary.json')) === 0) return true

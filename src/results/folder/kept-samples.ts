@@ -22,12 +22,12 @@ const WAITING_MAX = 10_000
 /** The files of 1,000 agents are read side by side. */
 const CHUNK_BYTES = 16 * 1024
 
-/** `process`: its peer ID. */
+/** Returns the name of the file in which one process keeps every sample of an iteration. `process`: its peer ID. */
 export function keptSamplesName(sequence: number, process: string): string {
   return `samples_${String(sequence).padStart(2, '0')}_${process.slice(-8).replace(/\W/g, '_')}.tsv`
 }
 
-/** Writes the file of one process in one stage. It never syncs. */
+/** Appends every sample of one process in one stage to a TSV file. It never syncs. */
 export class SampleFile {
   readonly #file: () => Promise<string | null>
   #path: Promise<string | null> | undefined
@@ -39,13 +39,18 @@ export class SampleFile {
     this.#file = file
   }
 
-  /** True if the caller has to call `flush`: otherwise an earlier call is still to come. */
+  /**
+   * Queues a sample, or drops it if too many wait. Returns true if the caller has to call `flush`: otherwise an earlier call is still to
+   * come.
+   */
   add(sample: ToldSample): boolean {
     if (this.#waiting.length >= WAITING_MAX) return false
     return this.#waiting.push(`${sampleLine(sample, '\t')}\n`) === 1
   }
 
-  /** Rows that can't be written are dropped. It only rejects the first time, so that a full disk gives one warning. */
+  /**
+   * Appends the queued rows, and drops those that can't be written. It only rejects the first time, so that a full disk gives one warning.
+   */
   async flush(): Promise<void> {
     const head = this.#path === undefined ? HEAD : ''
     const text = this.#waiting.splice(0).join('')
@@ -61,7 +66,7 @@ export class SampleFile {
   }
 }
 
-/** The paths of these files in a result folder, relative to it. */
+/** Returns the paths of the agents' samples_*.tsv files in a result folder, relative to it. */
 export async function keptSamplesIn(dir: string): Promise<string[]> {
   const files: string[] = []
   for (const agent of await readdir(path.join(dir, 'agents')).catch(() => [])) {
@@ -71,7 +76,10 @@ export async function keptSamplesIn(dir: string): Promise<string[]> {
   return files
 }
 
-/** From another folder of the same run. A file that is there already only gives way to a longer one. Throws ResultsError. */
+/**
+ * Copies the agents' samples_*.tsv files into `dir` from another result folder of the same run. A file that is there already only gives way
+ * to a longer one. Throws ResultsError.
+ */
 export async function copyKeptSamples(from: string, dir: string): Promise<void> {
   for (const name of await keptSamplesIn(from)) {
     if ((await sizeOf(from, name)) <= (await sizeOf(dir, name))) continue

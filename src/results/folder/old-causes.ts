@@ -12,7 +12,10 @@ import { withFormerTimeline } from '../timeline/former.ts'
 import { conclude } from '../verdict/conclude.ts'
 import { diagnosticOf } from '../verdict/views.ts'
 
-/** For formats 1 to 4, whose checks are made from their figures. The sentences that they were written with stay. */
+/**
+ * Returns a summary of formats 1 to 4 with today's timeline, causes, checks and verdict, which are made from its figures. The sentences
+ * that it was written with stay.
+ */
 export function concludedAgain(summary: RunSummary): RunSummary {
   const timed = summary.stages.map((stage) => {
     const planned = summary.outline.stages.find(({ iterations }) =>
@@ -29,7 +32,10 @@ export function concludedAgain(summary: RunSummary): RunSummary {
   return { ...run, stages }
 }
 
-/** For format 5, which keeps its checks and its verdict. It is only judged again to learn which of its causes have an excuse. */
+/**
+ * Returns a summary of format 5 with `causes` that are made from its `diagnostics`. It keeps its checks and its verdict, and is only judged
+ * again to learn which of its causes have an excuse.
+ */
 export function withOldCauses(summary: RunSummary): RunSummary {
   const judged = conclude({ ...summary, stages: summary.stages.map(withCauses) })
 

@@ -35,7 +35,7 @@ export function upgraded(summary: RunSummary, written: unknown, planned: Outline
   return concludedAgain({ ...summary, outline, stages })
 }
 
-/** Format 4 has no `isBackInTime`. */
+/** Returns a copy of an old summary with `isBackInTime`, which format 4 lacks, for each lost agent that the same barrier admitted again. */
 export function withReturns(summary: RunSummary): RunSummary {
   const stages = summary.stages.map((stage) => ({
     ...stage,

@@ -6,6 +6,7 @@
 import { NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import { describedOutline, readablePlan } from '../../plan/mod.ts'
 
+/** Parses the YAML of a plan, and returns its outline for these members. NO_OUTLINE if this version can't read the plan. */
 export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
   const plan = readablePlan(yaml)
   return plan === null ? NO_OUTLINE : describedOutline(plan, members)

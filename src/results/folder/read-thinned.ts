@@ -30,8 +30,8 @@ const POINTS_MAX = 1200
 const POINTS_OF_ALL_MAX = 120_000
 
 /**
- * Of larger logs than `logBytesMax`, rows are joined, without new rates, and each operation of a stage has a single
- * histogram, with an empty agent name. `inspected`: the summary from `rebuildResults`. Throws ResultsError.
+ * Reads a result folder for a report. If a log is larger than `logBytesMax`, rows are joined, without new rates, and each operation of a
+ * stage has a single histogram, with an empty agent name. `inspected`: the summary from `rebuildResults`. Throws ResultsError.
  */
 export async function readForReport(
   dir: string,
@@ -52,7 +52,10 @@ export async function readForReport(
   }
 }
 
-/** What a page can show of a folder that isn't whole. `summary` names the damaged files, so their errors aren't thrown. */
+/**
+ * Reads what a page can show of a damaged result folder. A file that can't be read counts as empty, because `summary` names the damaged
+ * files already.
+ */
 export async function readRemains(dir: string, summary: RunSummary): Promise<ResultFolder> {
   const isLarge = (await sizeOf(dir, 'latency.hlog')) > LOG_BYTES_MAX
   return {
@@ -66,13 +69,13 @@ export async function readRemains(dir: string, summary: RunSummary): Promise<Res
   }
 }
 
-/** Only the performance log; rows of a large one are joined. Throws ResultsError. */
+/** Reads the rows of a result folder's perf_log.tsv. Those of a large log are joined into longer intervals. Throws ResultsError. */
 export async function readPerf(dir: string, summary: RunSummary): Promise<PerfRow[]> {
   if ((await sizeOf(dir, 'perf_log.tsv')) > LOG_BYTES_MAX) return await thinnedPerf(dir, summary)
   return await all(perfRowsIn(dir, summary.format))
 }
 
-/** How many intervals of each agent fit on a page. */
+/** Returns how many intervals of each agent the charts of a report's page have room for, in a run with this many agents. */
 export function pointsOfEach(agents: number): number {
   return Math.max(50, Math.min(POINTS_MAX, Math.floor(POINTS_OF_ALL_MAX / Math.max(1, agents))))
 }
@@ -80,7 +83,10 @@ export function pointsOfEach(agents: number): number {
 /** By the summary that was read with the log. So the check of a folder and its page share one pass over millions of rows. */
 const thinned = new WeakMap<RunSummary, PerfRow[]>()
 
-/** Reads every row. Throws ResultsError. */
+/**
+ * Reads every row of perf_log.tsv, and joins each agent's rows into as many intervals as a page can show. The result is cached for this
+ * `summary`. Throws ResultsError.
+ */
 export async function thinnedPerf(dir: string, summary: RunSummary, progress?: Progress): Promise<PerfRow[]> {
   const rows = thinned.get(summary) ?? (await joinedRows(dir, summary, progress))
   thinned.set(summary, rows)

@@ -42,7 +42,10 @@ export interface ResultFolder {
   readonly plan: string
 }
 
-/** All files except the summary may be missing: a plan that ended early has none. Throws ResultsError. */
+/**
+ * Reads a whole result folder into memory. All files except the summary may be missing: a plan that ended early has none. Throws
+ * ResultsError.
+ */
 export async function readResults(dir: string): Promise<ResultFolder> {
   const rest = await readRest(dir)
   for (const name of ['perf_log.tsv', 'latency.hlog']) await checkSize(path.join(dir, name))
@@ -53,7 +56,7 @@ export async function readResults(dir: string): Promise<ResultFolder> {
   }
 }
 
-/** Everything but the logs, which may be too large for memory. */
+/** Reads a result folder except for perf_log.tsv and latency.hlog, which may be too large for memory. */
 export async function readRest(dir: string): Promise<Omit<ResultFolder, 'perf' | 'latencies'>> {
   const summary = await readSummary(dir)
   return {
@@ -65,6 +68,7 @@ export async function readRest(dir: string): Promise<Omit<ResultFolder, 'perf' |
   }
 }
 
+/** Collects all batches of an async iterable into one array. */
 export async function all<T>(parts: AsyncIterable<readonly T[]>): Promise<T[]> {
   const lists: (readonly T[])[] = []
   for await (const part of parts) lists.push(part)
@@ -88,7 +92,7 @@ export async function* perfRowsIn(dir: string, format: number, onShare?: OnShare
   }
 }
 
-/** Throws ResultsError. */
+/** Reads latency_over_time.tsv, and joins its rows into few enough for a page. Empty if the file is missing. Throws ResultsError. */
 export async function readLatencyRows(dir: string, { stages }: RunSummary): Promise<LatencyRow[]> {
   const seconds = columnSeconds(stages)
   const rows: LatencyRow[] = []
@@ -112,7 +116,10 @@ export async function* latenciesIn(dir: string): AsyncGenerator<Latency[]> {
   }
 }
 
-/** About 1 MiB of lines at a time, without an incomplete last line. */
+/**
+ * Yields the lines of a file, about 1 MiB at a time, without an incomplete last line. A missing file has none. `onShare` gets the share
+ * that has been read, 0..1. Throws ResultsError.
+ */
 export async function* linesIn(
   dir: string,
   name: string,
@@ -138,10 +145,15 @@ export async function* linesIn(
   }
 }
 
+/** Reads a result folder's decisions.jsonl. Empty if the file is missing. Throws ResultsError. */
 export async function readDecisions(dir: string): Promise<DecisionLine[]> {
   return await readLines(dir, 'decisions.jsonl', decisionLineSchema)
 }
 
+/**
+ * Reads a result folder's observed.jsonl: what its peer saw of elections, and of peers that came and went. Empty if the file is missing.
+ * Throws ResultsError.
+ */
 export async function readObserved(dir: string): Promise<Observation[]> {
   return await readLines(dir, 'observed.jsonl', observationSchema)
 }
@@ -186,7 +198,10 @@ async function readSummaryDocument(dir: string): Promise<unknown> {
   })
 }
 
-/** Folders of formats 1 and 2 have no such file. Then the outline is made from the plan and the names of its members. */
+/**
+ * Reads a result folder's outline.json. Formats 1 and 2 have no such file: then the outline is made from the plan's YAML and the names of
+ * its members.
+ */
 export async function readOutline(dir: string, yaml: string, members: readonly string[]): Promise<Outline> {
   const text = await readText(path.join(dir, 'outline.json'), '')
   return text === '' ? await outlineOfPlan(yaml, members) : checkJson(dir, 'outline.json', outlineSchema, text)
@@ -201,7 +216,10 @@ export async function outlineOfPlan(yaml: string, members: readonly string[]): P
   )
 }
 
-/** `absent`: returned if the file is missing; null if that is an error. */
+/**
+ * Reads a result file as text. `absent`: returned if the file is missing; null if that is an error. Throws ResultsError, also for a file
+ * that is too large.
+ */
 export async function readText(file: string, absent: string | null): Promise<string> {
   await checkSize(file)
   try {
@@ -212,7 +230,7 @@ export async function readText(file: string, absent: string | null): Promise<str
   }
 }
 
-/** 0 if the system doesn't tell. Reading the file then says why. */
+/** Returns the size in bytes of the file with these path segments; 0 if the system doesn't tell. Reading the file then says why. */
 export async function sizeOf(...file: string[]): Promise<number> {
   return (await stat(path.join(...file)).catch(() => null))?.size ?? 0
 }
@@ -222,6 +240,9 @@ async function checkSize(file: string): Promise<void> {
   throw new ResultsError('RESULTS_DAMAGED', `${file} is too large to be a Paceline result file`)
 }
 
+/**
+ * Returns the error for a file that can't be read, which says that its folder isn't a result folder. A ResultsError is returned as it is.
+ */
 export function unreadable(file: string, error: unknown): ResultsError {
   if (error instanceof ResultsError) return error
   return new ResultsError(
@@ -230,6 +251,10 @@ export function unreadable(file: string, error: unknown): ResultsError {
   )
 }
 
+/**
+ * Parses JSON from the file `name` in `dir`, checks it against `schema`, and returns it. Throws a ResultsError that calls the file damaged
+ * if either fails.
+ */
 export function checkJson<T>(dir: string, name: string, schema: z.ZodType<T>, text: string): T {
   return checkDocument(dir, name, schema, parseJson(dir, name, text))
 }
@@ -249,6 +274,7 @@ function checkDocument<T>(dir: string, name: string, schema: z.ZodType<T>, docum
   return damaged(dir, name, `${issue?.path.join('.')}: ${issue?.message}`)
 }
 
+/** Throws a ResultsError which says that the file `name` in `dir` is damaged, and why. */
 export function damaged(dir: string, name: string, why: string): never {
   throw new ResultsError('RESULTS_DAMAGED', `${path.join(dir, name)} is damaged: ${why}`)
 }

@@ -103,6 +103,10 @@ async function damagedSummary(dir: string, found: Inspected): Promise<RunSummary
   return marked({ ...results.summary(end), notReached: [] })
 }
 
+/**
+ * Returns what is needed to make an inspected folder's results again: the start of its plan in `init`, and how it ended. Throws
+ * ResultsError if the folder has no decisions.
+ */
 export function restoredFrom(
   dir: string,
   { summary, list, lines, yaml, outline }: Inspected,
@@ -114,7 +118,10 @@ export function restoredFrom(
   return { end, init: { out: path.dirname(dir), runId: end.run, start, outline } }
 }
 
-/** Gives `results` all that a whole folder has, and returns how its plan ended. It writes nothing. Throws ResultsError. */
+/**
+ * Replays the decisions and reports of an undamaged result folder into `results`, and returns how its plan ended. It writes nothing. Throws
+ * ResultsError.
+ */
 export async function restoreInMemory(results: ResultsSoFar, dir: string, found: Inspected): Promise<ResultsEnd> {
   const { init, end } = restoredFrom(dir, found)
   if (!found.hasJournal) return await restore(results, dir, found, init.start).then(() => end)

@@ -9,23 +9,28 @@ import type { Observation } from './observed.ts'
 import { holdsSyncs, SyncHold } from './sync-hold.ts'
 import type { OpenFolder } from './types.ts'
 
+/** Queues the writes to the result folder of a running plan, and runs them one at a time, so that no stage waits for them. */
 export class Recorder<Results extends Pick<OpenFolder, 'observe' | 'addPost'>> {
-  /** Null until the folder is open. */
+  /** The open folder or journal that the writes go to. Null until the folder is open. */
   results: Results | null = null
   /** Resolves when all writes so far have ended. It never rejects. */
   written: Promise<unknown> = Promise.resolve()
-  /** Tell it the progress of the running stage. */
+  /** Decides when syncs are held back. Tell it the progress of the running stage. */
   readonly hold: SyncHold = new SyncHold()
+  /** Gets the error of each failed write, with words for what couldn't be written. */
   readonly #onFailure: (what: string, error: unknown) => void
   #editionJournal: EditionJournal | null = null
-  /** While no folder takes states, the newest one of each key waits here. */
+  /** The newest state of each key, while no folder takes states. Null while one does. */
   #waiting: Map<string | null, Post> | null = new Map()
 
   constructor(onFailure: (what: string, error: unknown) => void) {
     this.#onFailure = onFailure
   }
 
-  /** `make` opens the folder, or rewrites it, so no write may run meanwhile. If it throws, the former results stay in use. */
+  /**
+   * Calls `make`, and sends later writes to the results that it returns. `make` opens the folder, or rewrites it, so no write may run
+   * meanwhile. If it throws, the former results stay in use.
+   */
   async use(make: () => Promise<Results>): Promise<Results> {
     const waiting = this.#waiting ?? new Map()
     this.#waiting = waiting
@@ -38,16 +43,18 @@ export class Recorder<Results extends Pick<OpenFolder, 'observe' | 'addPost'>> {
     }
   }
 
+  /** Starts to write `editions` to `dir` whenever they change, until `closeEditions`. */
   keepEditions(dir: string, editions: Editions, spec: PlanSpec): void {
     const onFailure = (error: unknown): void => this.#onFailure('the results of the running stage', error)
     this.#editionJournal = new EditionJournal(dir, editions, onFailure, () => holdsSyncs(spec) && this.hold.isOn)
   }
 
+  /** Queues a write after all earlier ones. It gets null if no folder is open. If it fails, `onFailure` gets `what` and the error. */
   write(what: string, write: (results: Results | null) => unknown): void {
     this.written = this.written.then(() => write(this.results)).catch((error) => this.#onFailure(what, error))
   }
 
-  /** The editions of a stage stay until its decision is written. */
+  /** Queues the write of the decision `sequence`. The editions of its stage stay until it is written. */
   writeDecision(sequence: number, write: (results: Results | null) => unknown): void {
     this.hold.decided(sequence)
     this.write(`decision ${sequence}`, async (results) => {
@@ -56,15 +63,18 @@ export class Recorder<Results extends Pick<OpenFolder, 'observe' | 'addPost'>> {
     })
   }
 
+  /** Queues an observation for the folder. */
   observe(observation: Observation): void {
     this.write('an observation', (results) => results?.observe(observation))
   }
 
+  /** Passes a post of the channel to the folder, or keeps it until one is open. */
   addPost(post: Post): void {
     if (this.#waiting === null) this.results?.addPost(post)
     else this.#waiting.set(stateKeyOf(post), post)
   }
 
+  /** Stops writing editions, and waits for the last write. */
   async closeEditions(): Promise<void> {
     await this.#editionJournal?.close()
   }

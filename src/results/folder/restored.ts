@@ -16,6 +16,7 @@ function membersOf(names: readonly string[]): Member[] {
   return names.map((name) => ({ peer: name, name, incarnation: '' }))
 }
 
+/** Rebuilds the decision that started a plan from the first line of decisions.jsonl. Throws ResultsError if that line isn't the start. */
 export function startOf(line: DecisionLine, spec: StartDecision['spec']): StartDecision {
   if (line.sequence !== 0) throw new ResultsError('RESULTS_DAMAGED', 'decisions.jsonl does not begin with the start')
 
@@ -23,7 +24,10 @@ export function startOf(line: DecisionLine, spec: StartDecision['spec']): StartD
   return { ...baseOf(line), kind: 'start', sequence: 0, spec: noted, startAt: line.startAt ?? 0, armMs: 0 }
 }
 
-/** If this version couldn't read the plan of an old folder, the decisions still name its stages. */
+/**
+ * Rebuilds the spec of a plan from its YAML and outline, without timeouts, on which results don't depend. If this version couldn't read the
+ * plan of an old folder, the decisions in `lines` still name its stages.
+ */
 export function specOf(lines: readonly DecisionLine[], yaml: string, outline: Outline): StartDecision['spec'] {
   const outlined = outline.stages.flatMap(({ iterations }) => iterations).sort((a, b) => a.sequence - b.sequence)
   const decided = lines.flatMap(({ sequence, stage, policy }) =>
@@ -65,6 +69,10 @@ function baseOf(line: DecisionLine) {
   }
 }
 
+/**
+ * Rebuilds a release or an abort from its line in decisions.jsonl. `here`: the reports that it contained. `ready`: the names of the members
+ * that had reached the barrier.
+ */
 export function decisionOf(line: DecisionLine, here: readonly Report[], ready: readonly string[]): Decision {
   const common = {
     ...baseOf(line),
@@ -91,11 +99,18 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
   }
 }
 
+/**
+ * Turns a report that a result folder has stored into the form that decisions carry. Its status is always `ok`: the payload has the true
+ * one.
+ */
 export function stageReport({ agent, process = agent, sequence, payload }: Report): StageReport {
   return { peer: process, name: agent, sequence, status: 'ok', payload }
 }
 
-/** `told`: what the folder says. A peer that was killed couldn't write the end, but its decisions may show it. */
+/**
+ * Returns how the plan of a result folder ended. `told`: what the folder says, if anything. A peer that was killed couldn't write the end,
+ * but its decisions may show it. If they don't, the status is `running`.
+ */
 export function endOf(dir: string, told: End | null, lines: readonly DecisionLine[], outline: Outline): End {
   if (told !== null && told.status !== 'running') return told
   const last = lines.at(-1)

@@ -11,6 +11,7 @@ import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
 import type { ResultFolder } from './reader.ts'
 import type { ResultsEnd } from './types.ts'
 
+/** Keeps the results of a running plan in memory, and makes from them the same content as its result folder has. */
 export class ResultsSoFar extends PlanRecord {
   readonly observed: Observation[] = []
   readonly #runId: string
@@ -20,14 +21,14 @@ export class ResultsSoFar extends PlanRecord {
     this.#runId = runId
   }
 
-  /** False if there are too many already. */
+  /** Keeps an observation. Returns false, and drops it, if there are too many already. */
   observe(observation: Observation): boolean {
     if (this.observed.length >= OBSERVATIONS_MAX) return false
     this.observed.push(observation)
     return true
   }
 
-  /** For iterations whose files are lost. */
+  /** Removes the iterations whose files are lost, as `isLost` says. */
   leaveOut(isLost: (stage: StageRecord) => boolean): void {
     const kept = this.stages.filter((stage) => !isLost(stage))
     this.stages.splice(0, this.stages.length, ...kept)
@@ -37,6 +38,7 @@ export class ResultsSoFar extends PlanRecord {
     return summaryOf(this, this.#runId, end)
   }
 
+  /** Returns the results in the form in which `readResults` reads a result folder. */
   folder(end: ResultsEnd, observed: readonly Observation[] = this.observed): ResultFolder {
     const logs = { perf: perfRowsOf(this.stages), latencies: latenciesOf(this.stages) }
     const summary = this.summary(end)

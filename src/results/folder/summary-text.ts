@@ -3,7 +3,7 @@
 import type { RunSummary } from '../../criteria/mod.ts'
 import { jsonParts } from '../../shared/json-parts.ts'
 
-/** All parts together equal `JSON.stringify(summary, null, 2)` and a line end. */
+/** Yields the text of summary.json in parts, which together equal `JSON.stringify(summary, null, 2)` and a line end. */
 export function* summaryText(summary: RunSummary): Generator<string> {
   yield* jsonParts(summary)
   yield '\n'

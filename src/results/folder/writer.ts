@@ -54,13 +54,17 @@ export async function openResults(init: ResultsInit): Promise<OpenFolder> {
   return new ResultsFolder(dir, init, true)
 }
 
+/** Writes a result folder's outline.json. Throws ResultsError. */
 export async function writeOutline(dir: string, outline: Outline): Promise<void> {
   await writeWhole(path.join(dir, 'outline.json'), `${JSON.stringify(outline)}\n`)
 }
 
+/** How a decision came about: whether this peer made it alone, and how long its barrier waited, ms. */
 export type How = Parameters<PlanResults['recordDecision']>[1]
 
-/** Reports of older stages are rare, so their results are read again if one comes. */
+/**
+ * How many of the last stages keep their details in memory. Reports of older stages are rare, so their results are read again if one comes.
+ */
 const STAGES_REMEMBERED = 2
 
 /**
@@ -68,14 +72,22 @@ const STAGES_REMEMBERED = 2
  */
 const SUMMARY_BYTES_PER_MS = 2000
 
+/**
+ * Writes the files of a result folder as the decisions of its plan come in: the reports and tables of each stage, the logs, and
+ * summary.json.
+ */
 export class ResultsFolder implements OpenFolder {
   readonly dir: string
+  /** The results so far, in memory. */
   readonly #record: ResultsSoFar
+  /** The files that only grow. */
   readonly #logs: Readonly<Record<'perf' | 'perfOfAll' | 'latencyRows' | 'latencies', GrowingFile>> & {
     readonly observed: JsonLog<Observation>
     readonly decisions: JsonLog<DecisionLine>
   }
+  /** Writes the states that were heard on the channel to failover.json. */
   readonly #heard: HeardLog
+  /** The reports that no decision has contained, which wait for `finish`. */
   readonly #undelivered: StageReport[] = []
   /** Stages with results that aren't written yet. */
   readonly #unsaved = new Set<StageRecord>()
@@ -83,17 +95,20 @@ export class ResultsFolder implements OpenFolder {
   readonly #logged = { perf: new Set<string>(), latencies: new Set<string>() }
   /** Stages with an agent whose results may still be replaced. Logs only grow, so they wait for these results. */
   readonly #unlogged = new Set<StageRecord>()
+  /** Whether `finish` has begun, so that the logs wait for no more results. */
   #isFinishing = false
   /** Stages that are already in each log of all agents together. */
   readonly #totalled = { perfOfAll: new WeakSet<StageRecord>(), latencyRows: new WeakSet<StageRecord>() }
   /** The agents' files of samples. A new folder has none: they are only complete, or fetched, when the plan has ended. */
   #sampleFiles: Promise<ReadonlySet<string>> | undefined
+  /** The agents' rows whose tables are written. */
   readonly #savedRows = new WeakSet<AgentStage>()
   /** The start of the names of the files that each report was written to. */
   readonly #savedAs = new WeakMap<AgentStage, string>()
+  /** The earliest time at which summary.json is written again, by `performance.now()`. */
   #summaryDue = 0
 
-  /** Unless the folder `isNew`, its old logs stay until `finish` or `replaceLogs`. */
+  /** Writes nothing yet. Unless the folder `isNew`, its old logs stay until `finish` or `replaceLogs`. */
   constructor(dir: string, { runId, start, outline }: ResultsInit, isNew = false) {
     this.dir = dir
     this.#record = new ResultsSoFar(runId, start, outline)
@@ -109,6 +124,7 @@ export class ResultsFolder implements OpenFolder {
     if (isNew) this.#sampleFiles = Promise.resolve(new Set())
   }
 
+  /** Writes the results that a decision brings, then summary.json if it is due, and last the decision. Throws ResultsError. */
   async recordDecision(decision: Decision, { unilateral, waitedMs }: How): Promise<void> {
     this.#logs.decisions.waiting.push(decisionLine(this.#record.start, decision, unilateral))
     await this.add(decision, unilateral, waitedMs)
@@ -118,7 +134,10 @@ export class ResultsFolder implements OpenFolder {
     await this.#logs.decisions.flush()
   }
 
-  /** Only writes the files of stages: for a decision that is in decisions.jsonl already. */
+  /**
+   * Adds a decision to the results, and writes the files of its stages, but neither the summary nor decisions.jsonl. By itself, it is for a
+   * decision that this file has already.
+   */
   async add(decision: Decision, unilateral: boolean, waitedMs: number): Promise<void> {
     const reports = decision.kind === 'start' ? [] : decision.reports
     await this.#remember(reports)
@@ -126,6 +145,7 @@ export class ResultsFolder implements OpenFolder {
     await this.#saveStages()
   }
 
+  /** Marks these stages to be written again. */
   #changed(sequences: readonly number[]): void {
     for (const stage of this.#record.stages) if (sequences.includes(stage.sequence)) this.#unsaved.add(stage)
   }
@@ -153,7 +173,7 @@ export class ResultsFolder implements OpenFolder {
     this.#heard.addPost(post)
   }
 
-  /** For a folder of format 4 or older. */
+  /** Adds a command that the submitter ran, for a folder of format 4 or older. */
   addAction(sequence: number, action: Action): void {
     this.#record.addAction(sequence, action)
   }
@@ -173,6 +193,10 @@ export class ResultsFolder implements OpenFolder {
     await writeWhole(path.join(this.dir, agentFolder(agent), name), report)
   }
 
+  /**
+   * Writes all that is left, including the undelivered reports, and returns the summary. If the plan has ended, it writes files.json last.
+   * Throws ResultsError.
+   */
   async finish(end: ResultsEnd): Promise<RunSummary> {
     const undelivered = this.#undelivered.splice(0)
     this.#isFinishing = true
@@ -207,7 +231,10 @@ export class ResultsFolder implements OpenFolder {
     for (const log of Object.values(this.#logs)) await log.discard()
   }
 
-  /** Stops at the first stage that can't be written, so that a full disk doesn't cost more time with each stage. */
+  /**
+   * Writes the stages that have changed, and drops the details of old ones from memory. It stops at the first stage that can't be written,
+   * so that a full disk doesn't cost more time with each stage.
+   */
   async #saveStages(): Promise<void> {
     for (const stage of this.#unsaved) {
       await this.#saveStage(stage)
@@ -220,6 +247,7 @@ export class ResultsFolder implements OpenFolder {
     }
   }
 
+  /** Writes the tables and reports of a stage, and appends to the logs the results that no later report can replace. */
   async #saveStage(stage: StageRecord): Promise<void> {
     const yielder = new Yielder()
     await mergeAhead(stage, yielder)
@@ -257,7 +285,10 @@ export class ResultsFolder implements OpenFolder {
     for (const agent of [...stage.agents, ...stage.reports]) agent.result = { ...agent.result, perf: [] }
   }
 
-  /** Written only once, so an agent that reports later isn't included. The rows are made for each log, because they may not fit into memory. */
+  /**
+   * Appends a stage's rows of all agents together to perf_log_all.tsv and latency_over_time.tsv. It does so only once, so an agent that
+   * reports later isn't included. The rows are made for each log, because they may not fit into memory.
+   */
   async #logTotal(stage: StageRecord, samplesOf: SamplesOf, yielder: Yielder): Promise<void> {
     const { sequence, name } = stage
     for (const log of ['perfOfAll', 'latencyRows'] as const) {
@@ -270,6 +301,7 @@ export class ResultsFolder implements OpenFolder {
     }
   }
 
+  /** Yields the files that a stage needs written: its table, and the agents' tables, reports and outputs that are new. */
   *#stageFiles(stage: StageRecord): Generator<FileToWrite> {
     const { sequence } = stage
     const prefix = stagePrefix(sequence, stage.name)
@@ -294,6 +326,7 @@ export class ResultsFolder implements OpenFolder {
     }
   }
 
+  /** Writes summary.json, unless it isn't due yet. */
   async #saveSummary(end: ResultsEnd): Promise<void> {
     const now = performance.now()
     if (now < this.#summaryDue) return
@@ -313,7 +346,10 @@ export class ResultsFolder implements OpenFolder {
   }
 }
 
-/** Reports that decisions contain get their names first, so that these are the same in every folder. */
+/**
+ * Returns each report of a stage with the start of its files' paths. Reports that decisions contain get their names first, so that these
+ * are the same in every folder.
+ */
 function stemsOf({ reports, sequence, name }: StageRecord): [AgentStage, string][] {
   const ordered = reports.toSorted((a, b) => Number(b.delivered) - Number(a.delivered))
   return [...Map.groupBy(ordered, ({ agent }) => agent)].flatMap(([agent, own]) =>
@@ -321,7 +357,9 @@ function stemsOf({ reports, sequence, name }: StageRecord): [AgentStage, string]
   )
 }
 
-/** A barrier under `best_effort` has only an edition of a late member. A later decision brings its final report. */
+/**
+ * Tells whether a later decision may bring this agent's final report. A barrier under `best_effort` has only an edition of a late member.
+ */
 function mayBeReplaced({ agent, result }: AgentStage, { decision }: StageRecord): boolean {
   return result.soFar !== undefined && decision?.members.some(({ name }) => name === agent) === true
 }

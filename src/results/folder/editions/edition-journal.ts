@@ -33,6 +33,10 @@ const ROTATION_MS_MIN = 700
 
 const samplesLineSchema = toldEditionSchema.pick({ sequence: true, peer: true, samples: true }).required()
 
+/**
+ * Writes the editions (partial results of running stages) that a peer holds to its result folder whenever they change, so that they survive
+ * a crash. It removes a stage's files once its decision is on the disk.
+ */
 export class EditionJournal {
   readonly #dir: string
   readonly #editions: Editions
@@ -46,7 +50,10 @@ export class EditionJournal {
   #isClosed = false
   #writing: Promise<void> | null = null
 
-  /** `onFailure` gets the first ResultsError. Each later edition tries again. */
+  /**
+   * Starts to write `editions` to `dir`. `onFailure` gets the first ResultsError, and each later edition tries again. No file is synced
+   * while `isHeld` returns true.
+   */
   constructor(
     dir: string,
     editions: Editions,
@@ -61,13 +68,13 @@ export class EditionJournal {
     this.#writeSoon()
   }
 
-  /** Call it when the decision of `sequence` is on the disk. */
+  /** Allows the files of the stages up to `sequence` to be removed. Call it when the decision of `sequence` is on the disk. */
   recorded(sequence: number): void {
     this.#recorded = sequence
     this.#writeSoon()
   }
 
-  /** The files stay. */
+  /** Stops writing, and waits for the last write. The files stay. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#stopListening()
@@ -180,7 +187,10 @@ function lastingPartOf(told: ToldEdition): Partial<ToldEdition> | null {
   return samples.recent.length === 0 ? null : { sequence, peer, samples }
 }
 
-/** Sorted, so that the file with the whole reports of a stage comes after its other two. Throws ResultsError. */
+/**
+ * Returns the names of the editions-*.jsonl files in a result folder. They are sorted, so that the file with the whole reports of a stage
+ * comes after its other two. Throws ResultsError.
+ */
 export async function editionFilesIn(dir: string): Promise<string[]> {
   const names = await readdir(dir).catch((error: unknown) => {
     throw unreadable(path.join(dir, 'summary.json'), error)
@@ -188,7 +198,10 @@ export async function editionFilesIn(dir: string): Promise<string[]> {
   return names.filter((name) => EDITION_FILE.test(name)).sort()
 }
 
-/** Call it when the plan has ended, and other files have the reports. A file that can't be removed does no harm. */
+/**
+ * Deletes the editions-*.jsonl files of a result folder. Call it when the plan has ended, and other files have the reports. A file that
+ * can't be removed does no harm.
+ */
 export async function removeEditions(dir: string): Promise<void> {
   await Promise.allSettled((await editionFilesIn(dir)).map((name) => rm(path.join(dir, name))))
 }
@@ -214,7 +227,10 @@ export async function readEditions(dir: string, start: StartDecision): Promise<S
   })
 }
 
-/** The files with a line that `readEditions` has to pass over. Throws ResultsError. */
+/**
+ * Returns the names of the editions-*.jsonl files with an incomplete or damaged line, which `readEditions` has to skip. Throws
+ * ResultsError.
+ */
 export async function tornEditionFiles(dir: string): Promise<string[]> {
   const torn: string[] = []
   for (const name of await editionFilesIn(dir)) if (await isTorn(dir, name)) torn.push(name)

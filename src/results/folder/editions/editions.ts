@@ -45,8 +45,10 @@ export interface HeldEdition {
 
 type Key = Pick<StageReport, 'sequence' | 'peer'>
 
+/** Returns the key of one process's report of one stage. */
 export const keyOf = ({ sequence, peer }: Key): string => `${sequence} ${peer}`
 
+/** Keeps the newest edition (partial results of a running stage) of each process in memory, until a decision contains its report. */
 export class Editions {
   readonly #held = new Map<string, HeldEdition>()
   /** For each process, the last report that a barrier has carried. Editions that were on their way must not bring it back. */
@@ -54,7 +56,7 @@ export class Editions {
   readonly #listeners = new Set<() => void>()
   #gathering: NodeJS.Timeout | undefined
 
-  /** Ignores an edition that is older than the one it has. */
+  /** Keeps an edition and its new samples. It ignores an edition that is older than the one it has. */
   add({ sequence, peer, name, serial, pass, status, payload, samples: news }: ToldEdition): void {
     const report = {
       sequence,
@@ -98,7 +100,10 @@ export class Editions {
     return this.all().map((held) => wholeReport(held, start))
   }
 
-  /** Call it for each release or abort. An edition that is newer than the carried one stays, because it may have found wrong data. */
+  /**
+   * Drops the editions that a decision contains. Call it for each release or abort. An edition that is newer than the carried one stays,
+   * because it may have found wrong data.
+   */
   settle(decision: Decision): void {
     if (decision.kind === 'start') return
 
@@ -114,7 +119,9 @@ export class Editions {
     }
   }
 
-  /** For a submitter that has followed a peer which went on alone after `sequence`. */
+  /**
+   * Drops all that it knows of the stages after `sequence`. It is for a submitter that has followed a peer which went on alone from there.
+   */
   forgetAfter(sequence: number): void {
     for (const [key, { report }] of this.#held) if (report.sequence > sequence) this.#held.delete(key)
     for (const [peer, last] of this.#carried) if (last.sequence > sequence) this.#carried.delete(peer)
@@ -141,7 +148,10 @@ export class Editions {
   }
 }
 
-/** An edition with its samples, small enough for a decision. A damaged one stays as it is, and the results say that it is unreadable. */
+/**
+ * Joins an edition and its samples into a report that is small enough for a decision. A damaged edition stays as it is, and the results say
+ * that it is unreadable.
+ */
 export function wholeReport({ report, samples }: HeldEdition, { spec, members }: StartDecision): StageReport {
   const content = samples === null ? undefined : ifReadable(decodeReport, report.payload)
   if (samples === null || content === undefined) return report
@@ -150,7 +160,9 @@ export function wholeReport({ report, samples }: HeldEdition, { spec, members }:
   return { ...report, payload: toldReport({ ...content, result }, reportShare(spec, members.length)).payload }
 }
 
-/** Remembers what one receiver has got, so that it gets each edition and each sample once. The receiver may skip editions. */
+/**
+ * Remembers which editions (partial results) and samples one receiver has got, so that it gets each once. The receiver may skip editions.
+ */
 export class EditionCursor {
   readonly #told = new WeakSet<HeldEdition>()
   readonly #counts = new WeakMap<SampleLog, number>()
@@ -159,7 +171,7 @@ export class EditionCursor {
     return !this.#told.has(held)
   }
 
-  /** The edition with the samples that the receiver lacks. */
+  /** Returns the edition with the samples that the receiver lacks, and counts them as sent. */
   tell(held: HeldEdition): ToldEdition {
     const { report, samples } = held
     this.#told.add(held)
@@ -170,7 +182,7 @@ export class EditionCursor {
     return { ...report, samples: news }
   }
 
-  /** A message was lost, and the receiver has only `count` of these samples. */
+  /** Notes that the receiver has only `count` of these samples, because a message was lost. */
   rewind(samples: SampleLog, count: number): void {
     this.#counts.set(samples, count)
   }

@@ -28,7 +28,10 @@ const lineSchema = z
 const samplesSchema = z.array(lineSchema.or(toldSampleSchema)).max(PERF_SAMPLES_MAX).readonly()
 type Samples = z.infer<typeof samplesSchema>
 
-/** `recent`: samples without gaps between them. Those of a short interval are joined until they have at most `charsMax` characters. */
+/**
+ * Encodes an edition's new samples as lines. If these exceed `charsMax` characters, it joins samples of a short interval until they fit.
+ * `recent`: samples without gaps between them.
+ */
 export function samplesToTell(recent: readonly ToldSample[], charsMax: number): string[] {
   const lines = recent.map((one) => sampleLine(one, ','))
   const seconds = (recent.at(-1)?.sample.second ?? 0) - (recent[0]?.from ?? 0)
@@ -49,6 +52,7 @@ export const sampleNewsSchema = z.object({
 })
 export type SampleNews = z.infer<typeof sampleNewsSchema>
 
+/** Keeps the samples that one process has published in one stage, and compresses the older ones. */
 export class SampleLog {
   #count = 0
   #blocks: string[] = []
@@ -66,7 +70,10 @@ export class SampleLog {
     return { count, recent: [...this.#recent], blocks: [...this.#blocks] }
   }
 
-  /** Skips the samples that it has. Adds nothing if earlier samples are missing, so `count` then stays below that of the news. */
+  /**
+   * Appends the samples that it doesn't have yet. It adds nothing if earlier samples are missing, so `count` then stays below that of the
+   * news.
+   */
   add({ count, recent, blocks }: SampleNews): void {
     const lacking = count - this.#count
     if (lacking <= 0) return
@@ -81,7 +88,7 @@ export class SampleLog {
     while (this.#recent.length >= 2 * BLOCK_SAMPLES) this.#compress()
   }
 
-  /** Leaves out a damaged block. The result then says that it lacks samples. */
+  /** Returns all samples in order, but leaves out a damaged block. The result then says that it lacks samples. */
   all(): ToldSample[] {
     const all = [...this.#blocks.flatMap((block) => orElse(() => samplesIn(block), [])), ...this.#recent]
     return all.flatMap((one) => (typeof one === 'string' ? (sampleInLine(one, ',') ?? []) : one))

@@ -7,7 +7,10 @@ import { Yielder } from '../../../shared/system/yielding.ts'
 import { safeName } from '../../tables/safe-name.ts'
 import { ResultsError } from '../errors.ts'
 
-/** `text`: all of it, or parts, between which other work can run. Throws ResultsError. */
+/**
+ * Writes a file atomically: it syncs a temporary file, and renames it. It creates missing folders. `text`: all of it, or parts, between
+ * which other work can run. Throws ResultsError.
+ */
 export async function writeWhole(file: string, text: string | Iterable<string>): Promise<void> {
   const temporary = `${file}.${randomBytes(4).toString('hex')}.tmp`
   try {
@@ -52,7 +55,10 @@ export interface FileToWrite {
   readonly text: () => string
 }
 
-/** Like `writeWhole`, for each file. Throws the first error after all writes have ended. */
+/**
+ * Writes each file atomically with `writeWhole`, several at a time. After an error, it begins no more files, and throws the first error
+ * when all writes have ended.
+ */
 export async function writeAllWhole(files: Iterable<FileToWrite>, yielder: Yielder): Promise<void> {
   const writing = new Set<Promise<void>>()
   const errors: unknown[] = []
@@ -98,7 +104,10 @@ export async function checkWritable(out: string): Promise<void> {
   }
 }
 
-/** Like `mkdir` with `recursive`, which never returns on Node if a file system such as /proc answers ENOENT. */
+/**
+ * Creates a folder and its missing parents. It replaces `mkdir` with `recursive`, which never returns on Node if a file system such as
+ * /proc answers ENOENT.
+ */
 export async function makeFolder(dir: string): Promise<void> {
   if (await isFolder(dir)) return
   await makeFolder(path.dirname(dir))
@@ -121,11 +130,12 @@ export function agentFolder(agent: string): string {
   return `agents/${safeName(agent)}`
 }
 
-/** Names of a stage's files begin like this. */
+/** Returns how the names of an iteration's result files begin: "02_load". */
 export function stagePrefix(sequence: number, stage: string): string {
   return `${String(sequence).padStart(2, '0')}_${safeName(stage)}`
 }
 
+/** Returns the error which says that results can't be written to `file`, and why. */
 export function unwritable(file: string, error: unknown): ResultsError {
   const why = error instanceof Error ? error.message : String(error)
   return new ResultsError(

@@ -11,6 +11,7 @@ import { unwritable } from './atomic-files.ts'
 
 const CHUNK_CHARS = 64 * 1024
 
+/** Appends lines to a new file, or to a new version that later replaces the old file. A failed append leaves the file unchanged. */
 export class GrowingFile {
   /** Whether an append waits until the disk has the file. */
   syncs = true
@@ -21,14 +22,14 @@ export class GrowingFile {
   /** Number of bytes that are certainly written; null before the first append. */
   #length: number | null = null
 
-  /** `isNew`: the file doesn't exist yet. Otherwise the old one stays until `replace`. */
+  /** Writes nothing yet. `isNew`: the file doesn't exist. Otherwise the old one stays until `replace`. `head` precedes the first line. */
   constructor(file: string, isNew: boolean, head = '') {
     this.#file = file
     this.#head = head
     this.#temporary = isNew ? null : `${file}.${randomBytes(4).toString('hex')}.tmp`
   }
 
-  /** Throws ResultsError. */
+  /** Appends lines, which must have their line breaks, and syncs the file if `syncs` is set. Throws ResultsError. */
   async append(lines: Iterable<string>, yielder: Yielder = new Yielder()): Promise<void> {
     try {
       const handle = await open(this.#temporary ?? this.#file, constants.O_WRONLY | constants.O_CREAT)
@@ -91,12 +92,15 @@ async function writeAt(handle: FileHandle, text: string, position: number): Prom
   return position + written
 }
 
-/** One JSON document in each line. Documents that couldn't be written, because a disk was full, are written with the next ones. */
+/**
+ * Appends the documents in `waiting` to a file, as one line of JSON each. Documents that couldn't be written, because a disk was full, are
+ * written with the next ones.
+ */
 export class JsonLog<Document> extends GrowingFile {
   readonly waiting: Document[] = []
   #isCreated = false
 
-  /** `evenIfEmpty`: creates the file although it has no lines. Throws ResultsError. */
+  /** Appends the waiting documents. `evenIfEmpty`: creates the file although it has no lines. Throws ResultsError. */
   async flush(evenIfEmpty = false): Promise<void> {
     const count = this.waiting.length
     if (count === 0 && (this.#isCreated || !evenIfEmpty)) return

@@ -16,12 +16,18 @@ const LOOK_MS = { first: 100, later: 500 }
  */
 const PERIOD_MS = 5000
 
-/** Resolves at once if the folder's storage has no counters. */
+/**
+ * Waits until the disk of `dir` takes less than 10 MiB/s of writes, but for 5 to 10 s at most. Resolves at once if the folder's storage has
+ * no counters.
+ */
 export async function untilDiskIsQuiet(dir: string): Promise<void> {
   const folder = await stat(dir).catch(() => null)
   if (folder !== null) await untilFewWrites(async () => (await diskCountersOf(folder.dev)).writtenBytes)
 }
 
+/**
+ * Polls the counter `writtenBytes`, and waits until it grows by less than 10 MiB/s, but for 5 to 10 s at most. Resolves at once if it is 0.
+ */
 export async function untilFewWrites(writtenBytes: () => Promise<number>): Promise<void> {
   const endsAt = performance.now() + 2 * PERIOD_MS - (Date.now() % PERIOD_MS)
   let before = await writtenBytes()

@@ -27,7 +27,7 @@ function enqueue(work: () => Promise<void>): Promise<void> {
   return lastSync
 }
 
-/** The name of a new file must survive a power cut too. */
+/** Syncs a folder, so that the name of a new file survives a power cut too. It waits for earlier syncs, and ignores failures. */
 export function syncFolder(dir: string): Promise<void> {
   return enqueue(async () => {
     const folder = await open(dir, 'r')
@@ -44,6 +44,7 @@ export interface SyncRules {
 
 const AT_ONCE: SyncRules = { delay: async () => {}, isHeld: () => false }
 
+/** Appends lines of JSON to a file, and syncs it in the background, so that they survive a power cut and no write waits for a sync. */
 export class SyncedFile {
   /** Written since the file was opened or emptied. */
   chars = 0
@@ -58,7 +59,7 @@ export class SyncedFile {
   #syncing: Promise<void> | null = null
   #restsUntil = 0
 
-  /** Keeps what the file has. */
+  /** Opens a file for appending, or creates it. It keeps what the file has. */
   static async open(file: string, rules: SyncRules = AT_ONCE): Promise<SyncedFile> {
     return new SyncedFile(await open(file, 'a'), path.dirname(file), rules)
   }
