@@ -7,7 +7,10 @@ import { countsInTotals } from '../../work/operations.ts'
 /** A slower answer is an outage by itself. It may hide in a longer outage of errors. */
 const HANG_US = 5e6
 
-/** Whether a doubt about this iteration says no more than its limits allow. A hang, or a time in which all failed, is more than an error. */
+/**
+ * Tells whether a doubt about an iteration is only about errors that its `errors_below` limits allow. A hang, or a time in which all
+ * operations failed, is more than an error.
+ */
 export function isAllowedBy(limits: readonly MetricExpectation[], doubt: Cause, iteration: StageSummary): boolean {
   const isOfErrors = doubt.check === 'no_errors' && weightOf(doubt) === 'doubtful'
 

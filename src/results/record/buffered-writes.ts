@@ -6,7 +6,7 @@ import { transferOf } from '../../work/operations.ts'
 import { type CacheEvidence, REACHED_MIN, type WriteMode } from '../../work/results/evidence.ts'
 import { mostToDevice } from '../figures/device-shares.ts'
 
-/** Null if nothing suggests that the page cache has improved the figure of this limit. */
+/** Returns a cause if unsynced writes into the page cache may have improved the figure of this limit; null if nothing suggests that. */
 export function doubtAboutWrites(iteration: StageSummary, limit: MetricExpectation): Cause | null {
   const toDevice = mostToDevice(iteration)
   const writers = iteration.agents.filter(({ ops }) => ops.some(({ op, bytes }) => isWrite(op) && bytes > 0))

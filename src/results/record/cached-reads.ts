@@ -13,7 +13,10 @@ const WARM_MAX = 1 - REACHED_MIN + 1e-9
 
 const isRead = (op: string): boolean => transferOf(op) === 'get'
 
-/** Null if the plan lets no cache improve the figure of this limit. */
+/**
+ * Returns a cause if the plan lets a cache answer over a tenth of an iteration's reads or operations on names, which would improve the
+ * figure of this limit. Null if it doesn't, or if the counters show that they reached the storage.
+ */
 export function doubtAboutReads(
   iteration: StageSummary,
   limit: MetricExpectation,

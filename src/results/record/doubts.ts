@@ -25,12 +25,18 @@ export interface DirectedDoubt {
   readonly lowersVerdict: boolean
 }
 
+/**
+ * Makes a doubt about these iterations from a cause: in which direction it may have moved their figures, and whether it lowers the verdict.
+ */
 export function doubtOf(cause: Cause, iterations: readonly StageSummary[]): DirectedDoubt {
   const direction = rowOf(cause.code)?.direction ?? 'either'
   return { cause, direction, iterations, lowersVerdict: weightOf(cause) !== 'passed' }
 }
 
-/** `checks`, `iterations` and `limits`: those of one stage. */
+/**
+ * Returns a doubt for each cause of the checks of a valid measurement that didn't hold. It leaves out errors that `limits` allow, and
+ * causes that move no figure. `checks`, `iterations` and `limits`: those of one stage.
+ */
 export function doubtsIn(
   checks: readonly Check[],
   iterations: readonly StageSummary[],

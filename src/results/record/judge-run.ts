@@ -80,6 +80,10 @@ interface StageFacts {
   readonly caches: CacheHistory | null
 }
 
+/**
+ * Judges a run for an acceptance record. Returns a row for each limit and promise, with its result after the doubts about the measurement
+ * are weighed, and whether anything else prevents the acceptance.
+ */
 export function judgeRun(run: RunSummary): JudgedRun {
   const caches = run.format < 7 ? null : new CacheHistory(run.stages)
   const stages = run.outline.stages.map((stage) => factsOf(stage, run, caches))

@@ -16,7 +16,10 @@ import { timedIn } from '../../work/results/stats.ts'
 import { isOnFileServer } from '../checks/reached-storage.ts'
 import { checkOfStep, type MeasuredPoint } from './steps.ts'
 
-/** `point`: one that the limit was judged at. */
+/**
+ * Returns the caveats that an acceptance record notes about a limit that held, such as a run that missed it, or too few operations for its
+ * percentile. `point`: one that the limit was judged at.
+ */
 export function remarksOn(stage: StageOutline, limit: MetricExpectation, point: MeasuredPoint): Cause[] {
   if (limit.metric === 'pause' || limit.metric === 'recovery') return point.results.flatMap(effectOfCommands)
 

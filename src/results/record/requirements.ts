@@ -15,7 +15,10 @@ export interface Requirement {
   readonly limit: MetricExpectation | null
 }
 
-/** `checks`: those of the stage. They add what the outline doesn't list, such as the promises in older folders. */
+/**
+ * Returns the promises and limits of a stage, one for each row of an acceptance record. `checks`: those of the stage. They add what the
+ * outline doesn't list, such as the promises in older folders.
+ */
 export function requirementsOf(stage: StageOutline, checks: readonly Check[] = []): Requirement[] {
   const limits = new Map<string, Requirement['limit']>()
 

@@ -20,7 +20,10 @@ export type MeasuredPoint = AnswerPoint &
     readonly standing: readonly Cause[]
   }
 
-/** Without the rounds that only come before the runs. `iterations`: those of the stage. */
+/**
+ * Returns the points of a stage's answer in `run`, each with its iterations, but without the rounds that only come before the runs.
+ * `iterations`: those of the stage.
+ */
 export function pointsOf(stage: StageOutline, iterations: readonly StageSummary[], run: RunSummary): MeasuredPoint[] {
   const answering = new Set(stage.iterations.filter(({ role }) => role === 'answer').map(({ sequence }) => sequence))
   const among = (sequences: readonly number[]): StageSummary[] =>
@@ -38,7 +41,10 @@ export function pointsOf(stage: StageOutline, iterations: readonly StageSummary[
     }))
 }
 
-/** False for a limit on gets at a step or in a part that has only puts. */
+/**
+ * Tells whether a limit applies to a point. It doesn't if a complete point lacks its operation, as with a limit on gets at a step or in a
+ * part that has only puts.
+ */
 export function isAbout({ op }: MetricExpectation, { metrics, isWhole }: MeasuredPoint): boolean {
   if (op === null || !isWhole || metrics.length === 0) return true
   return readingIn(metrics, 'errors', op) !== undefined
@@ -51,6 +57,7 @@ export function mustMeet(step: MeasuredPoint, limit: MetricExpectation): boolean
   return (appliesToEachStep(limit) || limitsItsPauses) && isAbout(limit, step)
 }
 
+/** Judges one limit at one step, together with what that step's interrupted attempts had found, and returns the check. */
 export function checkOfStep(stage: StageOutline, limit: MetricExpectation, step: MeasuredPoint): Check | undefined {
   const standing = step.standing.filter(({ check }) => check === keyOf(limit))
   return checksFrom(stage.name, [...judgeLimitAtStep(limit, step, stage.iterations), ...standing])[0]

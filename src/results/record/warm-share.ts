@@ -5,7 +5,7 @@ import { sum } from '../../shared/numbers.ts'
 import { transferOf } from '../../work/operations.ts'
 import type { Touch } from '../../work/touches.ts'
 
-/** The touches of a run, by iteration and cache. */
+/** Keeps which files each host has read or written in each iteration of a run, and estimates how much of a read its cache could answer. */
 export class CacheHistory {
   /** The latest first. */
   readonly #iterations: readonly { readonly sequence: number; readonly byCache: Map<string, Touch[]> }[]
@@ -16,7 +16,10 @@ export class CacheHistory {
       .sort((a, b) => b.sequence - a.sequence)
   }
 
-  /** 0..1. `reader`: one of the touches of that iteration. */
+  /**
+   * Estimates the share of the operations of `reader` whose blocks or names its host had used before, 0..1. `reader`: one of the touches of
+   * the iteration `sequence`.
+   */
   warmShare(reader: Touch, sequence: number): number {
     let byOthers = 0
 
@@ -37,6 +40,7 @@ export class CacheHistory {
   }
 }
 
+/** Returns the touches of all agents in an iteration. A touch says which files an operation used, in which order and how often. */
 export function touchesIn({ agents }: Pick<StageSummary, 'agents'>): Touch[] {
   return agents.flatMap(({ touches = [] }) => touches)
 }

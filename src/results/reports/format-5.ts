@@ -20,7 +20,10 @@ export interface HeardProcess extends AgentStage {
   readonly heard: Witnessed['heard'][number]
 }
 
-/** The processes of which the stage has no report. */
+/**
+ * Returns the processes that have no report in a stage of format 5, with the newest that other agents had heard of their disturbances and
+ * errors. Empty for other formats.
+ */
 export function heardIn({ reports, isBeforeEditions }: StageRecord): HeardProcess[] {
   const newest = new Map<string, HeardProcess>()
   for (const reporter of isBeforeEditions ? reports : []) {
@@ -42,13 +45,19 @@ export function heardIn({ reports, isBeforeEditions }: StageRecord): HeardProces
   return [...newest.values()]
 }
 
-/** Without agents whose report is only late. An abort doesn't say who was replaced, but the report of a successor does. */
+/**
+ * Returns the lost processes among those of `heardIn`, without agents whose report is only late. An abort doesn't say who was replaced, but
+ * the report of a successor does.
+ */
 export function heardOfLost(stage: StageRecord): HeardProcess[] {
   const names = [...(stage.decision?.excluded ?? []).map(({ name }) => name), ...stage.agents.map(({ agent }) => agent)]
   return heardIn(stage).filter(({ agent }) => names.includes(agent))
 }
 
-/** The field `replaced`. `openMs`: how long the disturbances may have lasted in which the processes were lost. */
+/**
+ * Returns the field `replaced` for format 5: the operations of the lost processes, and the longest pause that their loss may hide, or null
+ * if that is unknown. `openMs`: how long the disturbances may have lasted in which the processes were lost.
+ */
 export function replacedOf(
   stage: StageSummary,
   reports: readonly AgentStage[],

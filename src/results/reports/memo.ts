@@ -1,6 +1,9 @@
 /** Merging histograms and finding percentiles is costly, and several files need the same results. */
 
-/** Keeps the result for each object, until `versionOf` gives another value for the arguments. */
+/**
+ * Returns a function that caches the result of `make` for each object in its first argument, until `versionOf` gives another value for the
+ * arguments.
+ */
 export function memo<Args extends [object, ...unknown[]], Result>(
   make: (...args: Args) => Result,
   versionOf: (...args: Args) => number = () => 0,

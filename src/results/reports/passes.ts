@@ -7,7 +7,10 @@ import { FAILURES_MAX } from '../../work/results/result-schema.ts'
 import type { StageResult } from '../../work/types.ts'
 import { amountsOf, evidenceOf, measuringOf } from './processes.ts'
 
-/** The samples and spans of `later` must count from the start of `earlier`. It may be an edition. */
+/**
+ * Joins two results of one process in one stage: its own share, and its later make-up of a lost agent's share. The samples and spans of
+ * `later` must count from the start of `earlier`. `later` may be an edition.
+ */
 export function joinPasses(earlier: StageResult, later: StageResult): StageResult {
   const both = [earlier, later]
   const { madeUp: _, ...first } = earlier

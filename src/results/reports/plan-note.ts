@@ -42,13 +42,16 @@ type Noted = Pick<PlanSpec, 'note'>
 
 const read = new WeakMap<Noted, PlanNote | undefined>()
 
-/** Undefined if the plan has none, or if it can't be read. */
+/**
+ * Returns the submitter's note in a plan's spec: how the run was started, and its earlier attempts. Undefined if the plan has none, or if
+ * it can't be read.
+ */
 export function noteOf(spec: Noted): PlanNote | undefined {
   if (spec.note !== undefined && !read.has(spec)) read.set(spec, noteSchema.safeParse(jsonIn(spec.note)).data)
   return read.get(spec)
 }
 
-/** The attempts before this one, the earliest first. */
+/** Returns the earlier attempts of a resumed plan, the earliest first. Empty if it wasn't resumed. */
 export function attemptsBefore(spec: Noted): readonly EndedAttempt[] {
   return noteOf(spec)?.attempts ?? []
 }
@@ -58,7 +61,10 @@ export function firstSequenceOf(spec: Noted): number {
   return attemptsBefore(spec).at(-1)?.sequence ?? 1
 }
 
-/** Each attempt begins with all agents, also those that the one before had lost. */
+/**
+ * Tells whether the plan was resumed at the iteration `sequence`. Each attempt begins with all agents, also those that the one before had
+ * lost.
+ */
 export function beginsAttempt(spec: Noted, sequence: number): boolean {
   return attemptsBefore(spec).some((attempt) => attempt.sequence === sequence)
 }

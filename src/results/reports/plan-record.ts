@@ -101,6 +101,7 @@ export interface CountedKill extends ToldKill {
 /** Reads the payload of a report; throws if it is damaged. */
 export type ReadReport = (payload: string) => ReportContent
 
+/** Collects the decisions of a plan in memory, and keeps the newest decoded report of each process in each iteration. */
 export class PlanRecord {
   readonly start: StartDecision
   outline: Outline
@@ -132,7 +133,10 @@ export class PlanRecord {
     return this.#stages
   }
 
-  /** Call it in order of sequences. It decodes all reports, which takes time. Returns the sequences of the stages that changed. */
+  /**
+   * Adds a decision and its reports, and returns the sequences of the stages that changed. Call it in order of sequences. It decodes all
+   * reports, which takes time.
+   */
   add(decision: Decision, unilateral: boolean, waitedMs: number, read: ReadReport = decodeReport): number[] {
     this.lines.push(decisionLine(this.start, decision, unilateral))
     if (decision.kind === 'start') return []
@@ -157,7 +161,7 @@ export class PlanRecord {
     return [...changed].sort((a, b) => a - b)
   }
 
-  /** A report that no decision contained. False if it adds nothing, or isn't from a member of this plan. */
+  /** Adds a report that no decision contained. Returns false if it adds nothing, or isn't from a member of this plan. */
   addUndelivered(report: StageReport): boolean {
     const { peer, name, sequence } = report
     // Only a release names the processes that came back, and the plan may end before it.
@@ -349,7 +353,7 @@ export function figuredProcesses(stage: Pick<StageRecord, 'reports' | 'decision'
   return reports.filter((one) => one.delivered || (!hasAgreedFigures(stage) && !decided.has(one.process)))
 }
 
-/** The same work with one entry for each name. */
+/** Returns one entry for each agent whose work the results of a stage contain, with the reports of its processes joined. */
 export function figuredAgents(stage: StageRecord): AgentStage[] {
   return stage.agents.filter(({ delivered }) => delivered || !hasAgreedFigures(stage))
 }
@@ -364,7 +368,7 @@ export function newestProcesses({ reports }: StageRecord): AgentStage[] {
   return [...new Map(reports.map((one) => [one.process, one])).values()]
 }
 
-/** The names that a decision admits again; nothing if there are none. */
+/** Returns the field `returned`: the names of the lost agents that a decision admits again. It is missing if there are none. */
 export function returnedAt(decision: Decision | null): { returned?: string[] } {
   const returned = decision?.kind === 'release' ? (decision.returned ?? []) : []
   return returned.length === 0 ? {} : { returned: returned.map(({ name }) => name) }

@@ -33,7 +33,10 @@ export interface AgentStage extends ReportContent {
   payload: string
 }
 
-/** From when to when the results have the work of a process, ms after its `startedAt`. That is the start of the stage, also for a successor. */
+/**
+ * Returns the period of a process's work that its result covers, in ms after its `startedAt`. That is the start of the stage, also for a
+ * successor.
+ */
 export function knownSpanOf({ startedAt, endedAt, lateByMs = 0, soFar }: StageResult): {
   fromMs: number
   untilMs: number
@@ -42,7 +45,7 @@ export function knownSpanOf({ startedAt, endedAt, lateByMs = 0, soFar }: StageRe
   return { fromMs: lateByMs, untilMs: Math.max(lateByMs, knownAt - startedAt) }
 }
 
-/** The reports that an entry of a stage's `agents` is made from. */
+/** Returns the report of each process that an agent's joined row is made from; the row itself if the agent had only one process. */
 export function processesOf(row: AgentStage): readonly AgentStage[] {
   return row.joined ?? [row]
 }
@@ -106,6 +109,7 @@ export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]])
   }
 }
 
+/** Adds up the fields that several results of one agent have amounts in, such as seconds, operations, errors and the traffic of devices. */
 export function amountsOf(results: readonly StageResult[]): Partial<StageResult> {
   const total = (of: (one: StageResult) => number): number => sum(results, of)
   const endpoints = addEndpoints(results.map((one) => one.endpoints ?? []))
@@ -172,7 +176,10 @@ function trafficOf(results: readonly StageResult[]): Pick<StageResult, 'traffic'
   return { traffic: { devices, ownRead, ...(hasResults && { hasResults }) } }
 }
 
-/** One process that was held back, or that missed the storage, is enough for a doubt. */
+/**
+ * Joins what several results of one agent say about its CPUs, caches and network. What can't be joined comes from `longest`, the result
+ * that measured longest. One process that was held back, or that missed the storage, is enough for a doubt.
+ */
 export function evidenceOf(results: readonly StageResult[], longest: StageResult): Partial<StageResult> {
   const mean = (of: (one: StageResult) => number | null | undefined): number | null => {
     const known = results.filter((one) => one.seconds > 0 && of(one) != null)
@@ -223,6 +230,10 @@ function withSums<Counters extends object>(one: Counters, all: readonly Counters
   return { ...one, ...Object.fromEntries(keys.map((key) => [key, sum(all, (other) => Number(other[key]))])) }
 }
 
+/**
+ * Joins the field `measuring` of several results of one agent: it adds up timeouts and stalls, and takes the highest lag and the last hang.
+ * The rest comes from `longest`, the result that measured longest.
+ */
 export function measuringOf(results: readonly StageResult[], longest: StageResult): Measuring {
   const all = results.map(({ measuring }) => measuring)
   const hungMs = all.findLast((one) => one.hungMs !== undefined)?.hungMs

@@ -15,7 +15,10 @@ const COARSE_BITS = [7, 8]
 export const EDITION_BITS: readonly number[] = [3, 4, 5]
 const LEFT_OUT_FILE = '{"leftOut":"Too large to be sent. See the file that ends with _whole.json"}'
 
-/** In the order in which to try them. What no figure is made from goes first. */
+/**
+ * Yields forms of a report with less detail, in the order in which to try whether they fit into a message. What no figure is made from goes
+ * first.
+ */
 export function* smallerReports<Report extends { readonly result: StageResult }>(report: Report): Generator<Report> {
   const short = withoutLongTexts(report.result)
   if (short !== report.result) yield { ...report, result: short }
@@ -41,7 +44,10 @@ function* rounded<Report extends { readonly result: StageResult }>(
   }
 }
 
-/** An edition whose histograms are rounded by at least `bits`. */
+/**
+ * Returns an edition (partial results) with coarser histograms, which lose `bits` bits of precision and so take less room. A final result,
+ * or an edition that is that coarse already, is returned as it is.
+ */
 export function roundedEdition(result: StageResult, bits: number): StageResult {
   const { soFar } = result
   const roundedShare = coarsenedShare(bits)

@@ -82,7 +82,7 @@ const envelope = z.object({
   result: z.string(),
 })
 
-/** Text of a report; `decodeReport` gives it back. */
+/** Encodes an agent's report of a stage as text, which `decodeReport` reads. */
 export function encodeReport({ result, ...more }: ReportContent): string {
   return JSON.stringify({ format: FORMAT, startedAt: result.startedAt, ...more, result: encodeResult(result) })
 }
@@ -105,8 +105,8 @@ export function reportShare({ stages }: Pick<PlanSpec, 'stages'>, members: numbe
 }
 
 /**
- * The report for other peers, with as much detail as fits into `shareBytes`. If even the smallest form doesn't fit, it is sent all the
- * same: other members may need less than their share. A result that no peer would accept becomes a failure that says why.
+ * Encodes a report for other peers, with as much detail as fits into `shareBytes`. If even the smallest form doesn't fit, it is sent all
+ * the same: other members may need less than their share. A result that no peer would accept becomes a failure that says why.
  */
 export function toldReport(report: ReportContent, shareBytes: number = barrierLimits.payloadCharsMax): ToldReport {
   const whole = encodeReport(report)
@@ -148,12 +148,13 @@ export async function readAhead(
   return (payload) => read.get(payload) ?? decodeReport(payload)
 }
 
-/** Throws IoError BAD_RESULT for text that isn't a report. */
+/** Decodes the text of `encodeReport`. Throws IoError BAD_RESULT for text that isn't a report. */
 export function decodeReport(payload: string): ReportContent {
   const opened = openEnvelope(payload)
   return contentOf(opened, decodeResult(opened.result))
 }
 
+/** Tells whether a payload is an undamaged report. */
 export function isWholeReport(payload: string): boolean {
   return orElse(() => {
     checkResult(openEnvelope(payload).result)
@@ -165,7 +166,7 @@ function contentOf({ startedAt, load, ...content }: z.infer<typeof envelope>, re
   return { ...content, result }
 }
 
-/** Undefined for a damaged report. The results of its stage say what is wrong with it. */
+/** Returns `read(payload)`, or undefined if that throws for a damaged report. The results of its stage say what is wrong with it. */
 export function ifReadable<T>(read: (payload: string) => T, payload: string): T | undefined {
   return orElse(() => read(payload), undefined)
 }
@@ -188,19 +189,28 @@ export function skippedIn(payload: string): string | undefined {
   return payload.length > SKIPPED_CHARS_MAX ? undefined : ifReadable(openEnvelope, payload)?.skipped
 }
 
-/** What the rules of a curve read in a report. Empty if it can't be read. */
+/**
+ * Reads what the rules of a load curve need from a report: the agent's totals in its step, and the `--kill` flags that end it. Empty if the
+ * report can't be read.
+ */
 export function stepIn(payload: string): Pick<ReportContent, 'load' | 'killedBy'> {
   return ifReadable(openEnvelope, payload) ?? {}
 }
 
-/** Undefined if the report has none, or can't be read. */
+/**
+ * Reads an agent's totals in a step of a load curve from its report, without decoding the whole result. Undefined if the report has none,
+ * or can't be read.
+ */
 export function loadIn(payload: string): StepLoad | undefined {
   return stepIn(payload).load
 }
 
 const receiptEnvelope = z.object({ receipt: receiptSchema })
 
-/** Undefined if the report has none, or can't be read. */
+/**
+ * Reads the receipt from a report, with which the other agents update their inventories of objects. Undefined if the report has none, or
+ * can't be read.
+ */
 export function receiptIn(payload: string): Receipt | undefined {
   return ifReadable((text) => receiptEnvelope.parse(JSON.parse(text)).receipt, payload)
 }

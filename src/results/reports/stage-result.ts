@@ -12,13 +12,13 @@ export function failedStage(error: unknown, now: number): StageResult {
   return { ...plainResult({ startedAt: now, endedAt: now }), status: 'failed', reason: message, code }
 }
 
-/** Whether something outside the stage stopped it, or it is an edition of unfinished work. It has the results up to then. */
+/** Tells whether a result lacks the end of its stage: something outside the stage stopped it, or it is an edition of unfinished work. */
 export function isPartial({ status, code, soFar }: StageResult): boolean {
   if (soFar === undefined || status === 'failed') return code === 'CANCELLED'
   return soFar.isOver !== true || soFar.unknown.includes('figures')
 }
 
-/** What operations of several kinds did together. */
+/** Adds up the operations, bytes and errors of several kinds of operations. */
 export function sumOf(figures: readonly Pick<OpStats, 'count' | 'bytes' | 'errors'>[]) {
   const all = (key: 'count' | 'bytes' | 'errors'): number => sum(figures, (one) => one[key])
   return { ops: all('count'), bytes: all('bytes'), errors: all('errors') }

@@ -22,13 +22,21 @@ export interface Decided {
 const NO_PAST: Past = { releases: [], states: [], servers: [], mounts: [], removals: { seen: 'unknown', taken: null } }
 const unpacked = new WeakMap<PlanSpec, Past>()
 
+/**
+ * Unpacks what a resumed plan carries from its earlier attempts, such as their releases and reports. It is empty if the plan wasn't
+ * resumed. Throws if it is damaged.
+ */
 export function pastOf(spec: PlanSpec): Past {
   const text = noteOf(spec)?.past
   if (text !== undefined && !unpacked.has(spec)) unpacked.set(spec, unpackPast(text))
   return unpacked.get(spec) ?? NO_PAST
 }
 
-/** The plan for the mesh, with its submitter's note. `version`: of this node. Throws a PacelineError. */
+/**
+ * Returns a plan's spec for the mesh with its submitter's note, `text`. For a resumed plan, it also asks for the same agents, and makes the
+ * finished iterations barriers that all must pass. Throws a PacelineError if the note can't be read, or if a resumed run had another
+ * version than this node's `version`.
+ */
 export function withNote(plain: PlanSpec, text: string | undefined, version: string): PlanSpec {
   if (text === undefined) return plain
 
@@ -56,7 +64,11 @@ export function withNote(plain: PlanSpec, text: string | undefined, version: str
   return { ...spec, stages, wanted, seats: agents }
 }
 
-/** The decisions that stand for one of the mesh. Unless the plan was resumed, that is the same one. */
+/**
+ * Translates a decision of the mesh into the decisions of the whole run. In a resumed plan, the start brings the releases of the earlier
+ * attempts, a barrier that is only passed brings none, and an abort there moves to the first iteration that is left. Any other decision
+ * stays as it is.
+ */
 export function inWholeRun(start: StartDecision, decided: Decided, past: Past = pastOf(start.spec)): Decided[] {
   const { decision } = decided
   if (decision.kind === 'start') return [decided, ...past.releases.map((release) => restored(release, start))]
@@ -85,7 +97,7 @@ function restored({ line, ready, reports }: Past['releases'][number], start: Sta
   return { decision, unilateral: line.unilateral === true, waitedMs: decision.waitedMs }
 }
 
-/** The codes with which agents have failed. */
+/** Returns the error codes of the agents that have failed, from the reports in an abort. */
 export function codesIn({ reports }: AbortDecision): string[] {
   return reports.flatMap(({ payload }) => ifReadable(decodeReport, payload)?.result.code || [])
 }

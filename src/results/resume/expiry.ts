@@ -8,7 +8,7 @@ const EXPIRED =
 /** The answer to a HEAD has no code. */
 const WITHOUT_CODE = /\(40[03]\)/
 
-/** False if anything else has failed too. */
+/** Tells whether an iteration has failures, and all of them come from expired credentials. */
 export function hasOnlyExpired({ failures, agents }: StageSummary): boolean {
   // A lane that hangs has no error to show.
   if (agents.some(({ code }) => code === 'LANE_LOST')) return false
@@ -23,12 +23,18 @@ export function hasOnlyExpired({ failures, agents }: StageSummary): boolean {
   return reasons.some((one) => EXPIRED.test(one)) && reasons.every((one) => EXPIRED.test(one) || WITHOUT_CODE.test(one))
 }
 
-/** Expired credentials cause errors, and a pause that never ends. One that had ended before was the storage's. */
+/**
+ * Tells whether expired credentials could explain a cause: errors, or a pause that never ends. A pause that had ended before was the
+ * storage's.
+ */
 export function isOfExpiry({ check, values }: Cause): boolean {
   return check === 'no_errors' || (check === 'no_pause' && Boolean(values.isOpen))
 }
 
-/** The same for a limit. Slow operations that had succeeded still count. `limit`: in the unit of its metric. */
+/**
+ * Tells whether expired credentials could explain a missed limit: one on errors, or one on pauses that only a pause without an end breaks.
+ * Slow operations that had succeeded still count. `limit`: in the unit of its metric.
+ */
 export function excusesLimit(metric: string, limit: number, { pauses, partialOutages = [] }: StageSummary): boolean {
   if (metric === 'errors') return true
   return metric === 'pause' && [...pauses, ...partialOutages].every(({ isOpen, ms }) => isOpen || ms / 1000 < limit)

@@ -9,13 +9,17 @@ export function firstUnreleased({ stages }: RunSummary): number {
   return 1 + (stages.findLast(isReleased)?.sequence ?? 0)
 }
 
-/** Whether all agents of the last iteration have stopped in good order. */
+/** Tells whether a run was aborted in good order: all agents agreed on it, and none of its last iteration died or was cut off. */
 export function hasEndedCleanly({ status, unilateral, stages }: RunSummary): boolean {
   const losses = stages.at(-1)?.excluded.filter(({ reason }) => reason !== 'failed' && reason !== 'left') ?? []
   const isCutOff = stages.at(-1)?.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
   return status === 'aborted' && !unilateral && losses.length === 0 && !isCutOff
 }
 
+/**
+ * Says whether the interrupted iterations of a run have removed objects, as deletes do: `some`, `none`, or `unknown` if the reports can't
+ * rule it out.
+ */
 export function removalsSeen(run: RunSummary): Removals['seen'] {
   const first = firstUnreleased(run)
   const interrupted = run.stages.filter(({ sequence }) => sequence >= first)

@@ -43,7 +43,10 @@ const pastSchema = z.object({
 
 export type Past = z.infer<typeof pastSchema>
 
-/** Null if the text would be longer than `charsMax`. */
+/**
+ * Compresses the finished iterations of a run into base64 text for the agents that resume it. Null if the text would be longer than
+ * `charsMax`, or if the reports are too large for an agent to unpack.
+ */
 export function packPast(past: Past, charsMax: number): string | null {
   const reports = past.releases.flatMap((release) => release.reports)
   if (sum(reports, ({ payload }) => payload.length) > PAYLOAD_CHARS_MAX) return null
@@ -52,13 +55,16 @@ export function packPast(past: Past, charsMax: number): string | null {
   return text.length > charsMax ? null : text
 }
 
-/** Throws if the text is damaged. */
+/** Decodes the text of `packPast`. Throws if the text is damaged. */
 export function unpackPast(text: string): Past {
   const bytes = brotliDecompressSync(Buffer.from(text, 'base64'), { maxOutputLength: UNPACKED_BYTES_MAX })
   return pastSchema.parse(JSON.parse(bytes.toString()))
 }
 
-/** Keeps what the agents need to go on. A cause in each report says that its figures are missing. */
+/**
+ * Returns a smaller copy of a run's past, whose final reports lack their statistics, samples and output. It keeps what the agents need to
+ * go on. A cause in each such report says that its figures are missing.
+ */
 export function withoutFigures(past: Past): Past {
   const releases = past.releases.map((release) => ({
     ...release,

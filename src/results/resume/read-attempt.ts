@@ -23,7 +23,10 @@ export interface ReadAttempt {
   readonly past: Past
 }
 
-/** `others`: folders of the same plan that may have newer editions. Throws ResultsError. */
+/**
+ * Reads from a result folder what is needed to resume its plan: the summary, the YAML, the start, and the finished iterations. `others`:
+ * folders of the same plan that may have newer editions. Throws ResultsError.
+ */
 export async function readAttempt(dir: string, others: readonly string[] = []): Promise<ReadAttempt> {
   const found = await inspect(dir)
   if (found.lost.length > 0) throw damageError(dir, found.lost)

@@ -53,7 +53,10 @@ const STORAGE_FAILURES: readonly string[] = [
   'CONNECTION_LOST',
 ] satisfies IoErrorCode[]
 
-/** `first`: the sequence of the first iteration without a release. */
+/**
+ * Returns the causes of an interrupted run that still count after a resume: lost data, failures of the storage, and limits that were broken
+ * for good. `first`: the sequence of the first iteration without a release.
+ */
 export function standingCauses(
   run: RunSummary,
   first: number,

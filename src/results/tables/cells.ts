@@ -4,6 +4,10 @@ const [TAB, POINT, ZERO] = [9, 46, 48]
 /** With up to this many digits, a division gives exactly the number that `Number` reads. */
 const EXACT_DIGITS = 15
 
+/**
+ * Reads the cells of a line with tabs one after another, as text or as numbers. Call `begin` for each line, and check `isWhole` after its
+ * last cell.
+ */
 export class Cells {
   #line = ''
   /** Where the next cell begins. */

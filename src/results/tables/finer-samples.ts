@@ -4,8 +4,9 @@ import type { PerfSample } from '../../work/results/measuring.ts'
 import type { ToldSample } from '../../work/results/so-far.ts'
 
 /**
- * Kept samples only replace reported ones that cover the same time and have the same counts. So the result adds up to the report, also if
- * the file has gaps, ends early, or has work that a lost process could no longer report.
+ * Yields the samples of a report, with the finer samples that the agent has kept in the place of those that cover the same time and have
+ * the same counts. So the result adds up to the report, also if the file has gaps, ends early, or has work that a lost process could no
+ * longer report.
  */
 export function* finerSamples(reported: readonly PerfSample[], kept: Iterable<ToldSample>): Generator<PerfSample> {
   /** By the time at which a reported sample ends: the position of the next one. */

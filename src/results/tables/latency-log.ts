@@ -23,7 +23,7 @@ export const LATENCY_LOG_HEAD = [
   '',
 ].join('\n')
 
-/** All size buckets of an op together. */
+/** Returns one latency histogram for each iteration, agent and operation, with all size buckets together. */
 export function latenciesOf(stages: readonly StageRecord[]): Latency[] {
   return stages.flatMap(({ sequence, agents }) =>
     agents.flatMap(({ agent, result }) =>
@@ -32,6 +32,7 @@ export function latenciesOf(stages: readonly StageRecord[]): Latency[] {
   )
 }
 
+/** Yields the lines of latency.hlog for these agents in one iteration: one histogram for each agent and operation. */
 export function* latencyLines({ sequence, name }: StageRecord, agents: readonly AgentStage[]): Generator<string> {
   for (const { agent, result } of agents) {
     for (const stats of byOp(result.stats)) {
@@ -44,12 +45,12 @@ export function* latencyLines({ sequence, name }: StageRecord, agents: readonly 
 
 const entry = /^Tag=(\d+)_[^/,]*\/([a-z]+)\/([^/,]+),[\d.]+,[\d.]+,[\d.]+,([A-Za-z0-9+/=]+)$/
 
-/** Comments, the heads of columns, and the end of the file. */
+/** Tells whether a line of latency.hlog has no histogram: it is a comment, the heads of the columns, or empty. */
 export function isLatencyLogNote(line: string): boolean {
   return line === '' || line.startsWith('#') || line.startsWith('"')
 }
 
-/** Null if it isn't an entry of such a log. */
+/** Parses a line of latency.hlog. Null if it isn't an entry of such a log. */
 export function parseLatencyLine(line: string): Latency | null {
   const [, sequence, op, agent, histogram] = entry.exec(line) ?? []
   if (sequence === undefined || op === undefined || agent === undefined || histogram === undefined) return null

@@ -28,10 +28,12 @@ export const LATENCY_ROWS_HEAD = tsvLine([
   ...BIN_NAMES,
 ])
 
+/** Returns the row of the latency heat map for one sample of all agents in the iteration `sequence`. */
 export function latencyRowOf(sequence: number, { from, sample: { second, maxNs = 0, bins } }: TimedSample): LatencyRow {
   return { sequence, from, second, maxUs: maxNs / 1000, bins }
 }
 
+/** Formats one sample of all agents as a line of latency_over_time.tsv. */
 export function latencyRowLine(sequence: number, stage: string, { at, from, sample }: TimedSample): string {
   const { second, warm, maxNs = 0, bins } = sample
   const counts = BIN_NAMES.map((_, bin) => (bins === undefined ? 0 : countIn(bins, bin)))
@@ -49,7 +51,7 @@ export function latencyRowLine(sequence: number, stage: string, { at, from, samp
 
 const cells = new Cells()
 
-/** Null for a line that isn't a row. */
+/** Parses a line of latency_over_time.tsv. Null for a line that isn't a row. */
 export function parseLatencyRow(line: string): LatencyRow | null {
   cells.begin(line)
   const sequence = cells.amount()
@@ -79,7 +81,10 @@ export function addLatencyRow(rows: LatencyRow[], row: LatencyRow, seconds: numb
 /** A page has room for about this many columns. */
 const COLUMNS_MAX = 900
 
-/** The `seconds` for `addLatencyRow` that leave few enough rows for one page. */
+/**
+ * Returns how many seconds a column of the latency heat map must cover, so that all these stages fit on one page. It is the `seconds` for
+ * `addLatencyRow`.
+ */
 export function columnSeconds(stages: readonly { readonly seconds: number }[]): number {
   return stages.reduce((sum, { seconds }) => sum + seconds, 0) / COLUMNS_MAX
 }

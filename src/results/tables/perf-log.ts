@@ -45,7 +45,7 @@ const reportedSamples: SamplesOf = ({ result }) => result.perf
 /** Rows are sorted in batches of this many ms. */
 const BATCH_MS = 1000
 
-/** Sorted by time. */
+/** Returns the rows of perf_log.tsv for these iterations: one for each sample of each agent, sorted by time. */
 export function perfRowsOf(stages: readonly StageRecord[]): PerfRow[] {
   const rows = stages.flatMap(({ name, agents }) =>
     agents.flatMap((agent) => [...rowsOf(name, agent, reportedSamples)]),
@@ -53,7 +53,7 @@ export function perfRowsOf(stages: readonly StageRecord[]): PerfRow[] {
   return rows.sort((a, b) => a.at - b.at)
 }
 
-/** The lines of some agents of a stage, sorted by time. */
+/** Yields the lines of perf_log.tsv for some agents of a stage, sorted by time. */
 export function* perfLines(
   stage: string,
   agents: readonly AgentStage[],
@@ -94,7 +94,7 @@ export interface TimedSample extends ToldSample {
   readonly at: number
 }
 
-/** The work of all agents together. Its seconds count from the start of the first one. */
+/** Yields the samples of all these agents added up over time. Their seconds count from the start of the first agent. */
 export function* totalOf(agents: readonly AgentStage[], samplesOf = reportedSamples): Generator<TimedSample> {
   const sampled = agents.filter(({ result }) => result.perf.length > 0)
   // A clock that wasn't compared may be hours off. Such an agent counts as having started with the first one.
@@ -107,6 +107,7 @@ export function* totalOf(agents: readonly AgentStage[], samplesOf = reportedSamp
   for (const row of totalSamples(tracks)) yield { ...row, at: Math.round(start + row.sample.second * 1000) }
 }
 
+/** Formats one sample of all agents as a line of perf_log_all.tsv. */
 export function totalLine(stage: string, row: TimedSample): string {
   return perfLine(perfRow('all', stage, row))
 }
@@ -167,7 +168,7 @@ export const PERF_LOG_HEAD = tsvLine([...columns, 'max_us'])
 /** Up to format 9. */
 export const PERF_LOG_HEAD_WITHOUT_MAX = tsvLine(columns)
 
-/** A log may have millions of lines, so only their names go through the checks of `tsvLine`. */
+/** Formats a row as a line of perf_log.tsv. A log may have millions of lines, so only their names go through the checks of `tsvLine`. */
 export function perfLine(row: PerfRow): string {
   const { meta, cpu, maxUs } = row
   const start = `${cellText(row.agent)}\t${row.at}\t${row.second.toFixed(3)}\t${cellText(row.stage)}`
@@ -191,15 +192,17 @@ function latencyCells({ meanUs, p50Us, p90Us, p99Us }: PerfGroup): string {
   return `${microseconds(meanUs)}\t${microseconds(p50Us)}\t${microseconds(p90Us)}\t${microseconds(p99Us)}`
 }
 
-/** With fewer decimals, operations at memory speed would seem to take no time. */
+/**
+ * Formats microseconds for a log, with one decimal below 100. With fewer decimals, operations at memory speed would seem to take no time.
+ */
 export function microseconds(us: number): string {
   if (us === 0) return '0.0'
   return us.toFixed(us < 100 ? 1 : 0)
 }
 
 /**
- * Reads lines of a log, which may have millions of them. `format`: that of its folder. Null for a line that isn't a
- * row.
+ * Returns a fast parser for the lines of perf_log.tsv, which may have millions. It gives null for a line that isn't a row.
+ * `format`: that of the log's folder. `hasMax`: the log has the column `max_us`.
  */
 export function perfRowReader(format: number, hasMax = true): (line: string) => PerfRow | null {
   // A name that is part of its line would keep the line in memory.

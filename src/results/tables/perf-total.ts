@@ -22,7 +22,10 @@ const STILL_LENGTHS = 3
 /** Its multiples are spread evenly between whole numbers. */
 const GOLDEN_RATIO = 0.618_033_988_75
 
-/** No row mixes samples of the warm-up with those of the measured time, although agents end their warm-ups a moment apart. */
+/**
+ * Adds up the samples of all agents by the time that they cover, and yields the totals in order. No total mixes samples of the warm-up with
+ * those of the measured time, although agents end their warm-ups a moment apart.
+ */
 export function* totalSamples(tracks: readonly Track[]): Generator<ToldSample> {
   const cursors = tracks.map((track, at) => new Cursor(track, (0.5 + at * GOLDEN_RATIO) % 1))
   yield* rowsWhile(cursors, ({ sample }) => sample?.warm === true)

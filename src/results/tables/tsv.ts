@@ -27,7 +27,9 @@ const aggregates: readonly { operation: string; index: number; ops: readonly str
   { operation: 'PUT', index: 99, ops: ['put'] },
 ]
 
-/** Rows by op and size bucket, then the aggregates. `seconds`: measured time. */
+/**
+ * Returns the text of a *_results.tsv file: a row for each operation and size bucket, then the aggregates. `seconds`: the measured time.
+ */
 export function resultsTsv(stats: readonly OpStats[], seconds: number): string {
   const rows = withoutJobs(stats).map((one) => row(one.op.toUpperCase(), one.bucket, one.bucketIndex, one, seconds))
   for (const { operation, index, ops } of aggregates) {

@@ -2,7 +2,10 @@
 
 import { type Absence, type Disturbance, isReleased, type StageSummary } from '../../criteria/mod.ts'
 
-/** `away`: the absences that barriers have timed. Without such a time, an agent is absent from the end of its known work. */
+/**
+ * Returns a disturbance for each period in which an agent was absent from an iteration's load, because it was lost or started late. `away`:
+ * the absences that barriers have timed. Without such a time, an agent is absent from the end of its known work.
+ */
 export function absencesIn(stage: StageSummary, away: readonly Absence[]): Disturbance[] {
   const { sequence, agents, returned = [] } = stage
   const startAt = Math.min(...agents.map(({ startedAt, offsetMs }) => startedAt + offsetMs))

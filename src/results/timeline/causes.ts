@@ -19,7 +19,10 @@ import { lagOf, longestOf, overlapping, SLACK_MS, startOf } from './seen.ts'
 /** Disturbances of one kind at the same time, such as the pause of gets and that of puts. They have one cause. */
 type Group = readonly [Disturbance, ...Disturbance[]]
 
-/** About the times in which the storage didn't answer. `figured`: the processes whose work is in the figures. */
+/**
+ * Returns the causes for the times in which the storage didn't answer in an iteration: one for each pause and outage, and one for the
+ * slowest single answer. `figured`: the processes whose work is in the figures.
+ */
 export function interruptionCauses(stage: StageSummary, figured: readonly AgentStage[], loadEndMs: number): Cause[] {
   const { disturbances = [] } = stage
   const outages = ofKind('outage', stage)
@@ -63,7 +66,10 @@ function mayLackSome({ result: { pauses = [], partialOutages = [] } }: AgentStag
   return partialOutages.length >= PAUSES_MAX && !partialOutages.some((one) => isSlowAnswer({ isOpen: false, ...one }))
 }
 
-/** About the faults that the user asked for, and the recovery from them. `outlasting`: the commands that ended after the load. */
+/**
+ * Returns the causes about the faults that the user asked for in an iteration: whether the load recovered, a command acted late, or a
+ * disturbance lay outside every fault. `outlasting`: the commands that ended after the load.
+ */
 export function faultCauses(stage: StageSummary, outlasting: readonly string[]): Cause[] {
   const { disturbances = [], windows, actions } = stage
   if (windows === undefined) return []

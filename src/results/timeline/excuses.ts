@@ -42,7 +42,10 @@ export interface Circumstances extends Losses {
   readonly acceptsBusy?: boolean
 }
 
-/** `eventful`: the iterations of the run that have `killed` or `returned`, in order. */
+/**
+ * Returns the agents whose loss the user asked for, by `--kill` or `rejoin`, as they stand in the iteration `result`. `eventful`: the
+ * iterations of the run that have `killed` or `returned`, in order.
+ */
 export function lossesIn(result: StageSummary, eventful: readonly StageSummary[]): Losses {
   const earlier = eventful.filter(({ sequence }) => sequence < result.sequence)
   const gone = earlier.flatMap(({ killed = [] }, at) =>
@@ -55,7 +58,10 @@ export function lossesIn(result: StageSummary, eventful: readonly StageSummary[]
   return { killed, excused: [...new Set([...killed, ...back])], restarted: earlier.flatMap(backInTime) }
 }
 
-/** The entries of one iteration in the timeline of its run. `away`: the absences that barriers have timed. */
+/**
+ * Returns an iteration's disturbances and absences for the timeline of its run, the earliest first. `isResult` marks those that follow from
+ * what the user asked for. `away`: the absences that barriers have timed.
+ */
 export function disturbancesOf(stage: StageSummary, given: Circumstances, away: readonly Absence[]): RunDisturbance[] {
   const all = [...(stage.disturbances ?? []), ...absencesIn(stage, away)].sort((a, b) => a.fromMs - b.fromMs)
   return all.map((one) => ({ sequence: stage.sequence, ...one, isResult: isResult(one, stage, given) }))
@@ -89,7 +95,10 @@ function areResults(disturbances: readonly Disturbance[], stage: StageSummary, g
   return disturbances.length > 0 && disturbances.every((one) => isResult(one, stage, given))
 }
 
-/** What the user asked for that has led to this cause. Undefined if there is nothing. */
+/**
+ * Returns the excuse of a cause: the kill, return, fault or overload that the user asked for, and that has led to it. Undefined if there is
+ * none.
+ */
 export function excuseOf(cause: Cause, stage: StageSummary, given: Circumstances): Excuse | undefined {
   switch (rowOf(cause.code)?.tells) {
     case 'absence':

@@ -20,7 +20,10 @@ interface Watch {
   readonly troubles: readonly Trouble[]
 }
 
-/** For each process that didn't reach the end of the load. `usualMs`: the p90 of the stage's slowest operation. */
+/**
+ * Returns, for each process that didn't reach the end of the load, the waits and failures that were still going on at its last report, and
+ * how long they can have lasted. `usualMs`: the p90 of the stage's slowest operation.
+ */
 export function leftOpenIn(load: Load, usualMs: number): Map<AgentStage, Unseen[]> {
   if (!load.agents.some(({ partial }) => partial)) return new Map()
 

@@ -10,8 +10,8 @@ export const RATE_SHARE_MIN = 0.9
 const SLACK_MS = 100
 
 /**
- * The causes of the iteration. One that would void its limits gets the name of the last `fault`, if its agents had their rate before the
- * first fault and got it back after the last one.
+ * Returns the causes of an iteration, and marks a missed fixed rate that the faults explain. Such a cause, which would void the limits,
+ * gets the name of the last `fault` if its agents had their rate before the first fault and got it back after the last one.
  */
 export function withFaultsOfRates(
   { causes, windows = [] }: StageSummary,

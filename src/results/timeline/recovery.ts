@@ -56,8 +56,8 @@ const FAR_FACTOR = 2
 const STAYS_TICKS = 2
 
 /**
- * `agents`: the samples of each. `isPaced`: the load has a fixed rate. `presences`: one for each agent. One entry
- * for each command, the earliest first.
+ * Returns how long the load took to get back to its usual rate and latency after each command, the earliest first. `ms` is null if that is
+ * unknown. `agents`: the samples of each. `isPaced`: the load has a fixed rate. `presences`: when each agent was there.
  */
 export function recoveriesOf(
   commands: readonly { readonly name: string; readonly atMs: number }[],
@@ -95,7 +95,10 @@ export function recoveriesOf(
   })
 }
 
-/** None if the command didn't disturb the load, or if that is unknown. */
+/**
+ * Returns the time of a recovery as one disturbance of the kind `slow`. Empty if the command didn't disturb the load, or if that is
+ * unknown.
+ */
 export function slowLoadOf({ name, fromMs, ms, isOpen }: Recovery, { counted, partial }: StageSummary): Disturbance[] {
   return ms ? [{ kind: 'slow', agents: [...counted, ...partial], op: null, fromMs, ms, isOpen, fault: name }] : []
 }

@@ -49,23 +49,27 @@ export function seenIn(load: Load): Disturbance[] {
     .sort((a, b) => a.fromMs - b.fromMs)
 }
 
-/** Times count from the first load, by the leader's clock. Each agent counts from its own. */
+/**
+ * Returns when the first of these agents began its load, in ms on the leader's clock. The timeline counts from then, while each agent
+ * counts from its own start.
+ */
 export function startOf(agents: readonly AgentStage[]): number {
   const watching = agents.filter(({ result }) => result.pauses !== undefined)
   const known = watching.filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
   return Math.min(...(known.length > 0 ? known : watching).map(({ result, offsetMs }) => result.startedAt + offsetMs))
 }
 
-/** How much later this agent's load began, as exact as a pause is. A clock that wasn't compared says nothing. */
+/** Returns how many ms after `startAt` this agent's load began, as exact as a pause is. 0 if its clock wasn't compared. */
 export function lagOf({ result, offsetMs, isOffsetUnknown }: AgentStage, startAt: number): number {
   return isOffsetUnknown === true ? 0 : Math.round(1000 * tenths(Math.max(0, result.startedAt + offsetMs - startAt)))
 }
 
-/** No operation began after this time, ms after the agent's own start. */
+/** Returns when an agent's load ended, in ms after its own start. No operation began after this time. */
 export function loadEndOf({ endedAt, startedAt, extendedMs = 0 }: StageResult, plannedMs: number): number {
   return Math.min(plannedMs + extendedMs, endedAt - startedAt)
 }
 
+/** Returns the pauses, outages and periods of failing operations that one process saw, in ms after its own start. */
 export function seenBy({ agent, result, samples }: AgentStage, load: Load): Disturbance[] {
   const dueMs = load.plannedMs + (result.extendedMs ?? 0)
   const failing = result.failing ?? failingIn(samples ?? [])
@@ -170,7 +174,10 @@ function haveStopped(
   return calm.ms >= LONG_CALM.ms && successes >= LONG_CALM.gaps * Math.max(...gaps)
 }
 
-/** Groups of spans that have a moment in common. Edges are inexact, so a span must begin before the middle of the others. */
+/**
+ * Groups the disturbances that have a moment in common. Edges are inexact, so a span must begin before the middle of the others in its
+ * group.
+ */
 export function overlapping(spans: readonly Disturbance[]): [Disturbance, ...Disturbance[]][] {
   const groups: [Disturbance, ...Disturbance[]][] = []
   for (const span of spans.toSorted((a, b) => a.fromMs - b.fromMs)) {

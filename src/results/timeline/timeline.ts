@@ -23,7 +23,10 @@ import { type Fault, windowsOf } from './windows.ts'
 
 type Views = Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs' | 'partialOutages' | 'longestOutageMs'>
 
-/** `stage` has its commands already. `targets`: the URIs of the plan's storage. */
+/**
+ * Returns an iteration's summary with its timeline: its pauses and outages, the windows of its faults, its recoveries, and the causes and
+ * metrics that come from them. `stage` must have its commands already. `targets`: the URIs of the plan's storage.
+ */
 export function withTimeline(
   stage: StageSummary,
   record: StageRecord,

@@ -20,7 +20,10 @@ export interface Windows {
   readonly disturbances: Disturbance[]
 }
 
-/** `seen`: the earliest first. `usualMs`: how long an operation of a kind takes. `loadEndMs`: when the last operation began. */
+/**
+ * Finds the window of each fault, which lasts until the storage works again, and marks each disturbance in a window with its fault.
+ * `seen`: the earliest first. `usualMs`: how long an operation of a kind takes. `loadEndMs`: when the last operation began.
+ */
 export function windowsOf(
   faults: readonly Fault[],
   seen: readonly Disturbance[],

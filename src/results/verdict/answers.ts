@@ -35,7 +35,10 @@ interface Concluded {
   readonly verdict: Verdict
 }
 
-/** None if nothing was measured and nothing is expected. */
+/**
+ * Returns a stage's entry in `answers` of summary.json: its figures with the headline first, its points and its verdict. The list is empty
+ * if nothing was measured and nothing is expected.
+ */
 export function answerOf(stage: StageOutline, concluded: Concluded, rules: AnswerRules): Answer[] {
   const { points, results, verdict } = concluded
   const expectations = results.flatMap((iteration) => iteration.expectations)

@@ -47,28 +47,35 @@ import { type AnswerRules, answerOf } from './answers.ts'
 import { showBrokenLimits, standingIn } from './earlier-attempts.ts'
 import { markPeaks } from './peaks.ts'
 
-/** For a stage that the outline doesn't know, and for a plan that only prepares or cleans up. */
+/** The metrics for a stage that the outline doesn't know, and for a plan that only prepares or cleans up. */
 const USUAL_METRICS = ['ops', 'throughput', 'p99']
 
 type Conclusions = Pick<RunSummary, 'answers' | 'checks' | 'disturbances'>
 
 /** What each stage needs to know about its run. Older formats keep the knee that their runs had, which was judged by the mean. */
 interface Run extends AnswerRules, Pick<CurveRules, 'latency'> {
+  /** The iterations that have results. */
   readonly bySequence: ReadonlyMap<number, StageSummary>
   /** The iterations at whose barrier `--kill` ended an agent, or an agent came back. */
   readonly losses: readonly StageSummary[]
-  /** By sequence: slow and failing hosts and endpoints. The iterations of one load may be in several stages. */
+  /** The causes about slow and failing hosts and endpoints, by sequence. The iterations of one load may be in several stages. */
   readonly hostCauses: ReadonlyMap<number, readonly Cause[]>
-  /** Its expectations can't be judged again. */
+  /** Whether the recorded outcomes of its limits stand, because formats 1 and 2 can't be judged again. */
   readonly isRecorded: boolean
-  /** Before format 8, agents only looked for outages of a tenth of the operations or more. */
+  /** Whether its agents looked for outages of less than a tenth of the operations, as they do from format 8 on. */
   readonly seesSmallShares: boolean
+  /** The URIs of the plan's storage. */
   readonly targets: readonly string[]
+  /** The earlier attempts of a resumed run. */
   readonly resumed: NonNullable<RunSummary['resumed']>
+  /** The absences of agents that barriers have timed. */
   readonly away: NonNullable<RunSummary['away']>
 }
 
-/** Adds the answers, the checks and the verdict. It also takes a summary that has these already, and makes them again. */
+/**
+ * Judges a run, and returns its summary with the answers, the checks and the verdict. It also takes a summary that has these already, and
+ * makes them again.
+ */
 export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): RunSummary {
   // The steps write into these copies.
   const stages = run.stages.map((stage) => ({ ...stage }))
@@ -114,7 +121,10 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
   }
 }
 
-/** `metrics`: those that the stage is judged by; none if it only sets up. */
+/**
+ * Returns the answer, checks and disturbances of one stage, and writes causes and excuses into the results of its iterations.
+ * `metrics`: those that the stage is judged by; none if it only sets up.
+ */
 function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclusions {
   const iterations = stage.iterations.flatMap((one) => {
     const result = run.bySequence.get(one.sequence)
@@ -199,10 +209,12 @@ function addCausesOfPoint(point: Point, stage: StageOutline, run: Run): void {
   }
 }
 
+/** Tells whether a point answers for its stage, or proves its rate. */
 function isJudged({ isChosen, provesRate = false }: Point): boolean {
   return isChosen || provesRate
 }
 
+/** Tells whether every planned round of a point has a result. */
 function hasAllRounds({ sequences }: Point, { iterations }: StageOutline, run: Run): boolean {
   const first = iterations.find(({ sequence }) => sequence === sequences[0])
   const rounds = iterations.filter((one) => first !== undefined && pointKeyOf(one) === pointKeyOf(first))
@@ -210,7 +222,9 @@ function hasAllRounds({ sequences }: Point, { iterations }: StageOutline, run: R
   return rounds.every(({ sequence }) => run.bySequence.has(sequence))
 }
 
-/** A summary that is concluded again has these causes already. */
+/**
+ * Appends causes to `result`, unless it has one with the same code and agents. A summary that is concluded again has these causes already.
+ */
 function addCauses(result: StageSummary, causes: readonly Cause[]): void {
   const subjectOf = ({ code, agents }: Cause): string => `${code} ${agents}`
   const known = new Set(result.causes.map(subjectOf))
@@ -218,14 +232,20 @@ function addCauses(result: StageSummary, causes: readonly Cause[]): void {
   result.causes = [...result.causes, ...causes.filter((cause) => !known.has(subjectOf(cause)))]
 }
 
+/** A stage whose answer is chosen and judged, with what decides its excuses. */
 interface AnsweredStage {
   readonly stage: StageOutline
   readonly points: readonly Point[]
+  /** The limits on pauses and recovery that it meets. */
   readonly limits: readonly MetLimit[]
+  /** Whether "busy" answers are excused: the plan accepts them, and some operations succeeded. */
   readonly acceptsBusy: boolean
 }
 
-/** The only place that gives causes their `excuse`. Checks and reports read that mark. */
+/**
+ * Sets `excuse` in the causes of an iteration's result, and returns the iteration as the checks read it, with its disturbances. This is the
+ * only place that gives causes their `excuse`. Checks and reports read that mark.
+ */
 function excuseIteration(
   { result, ...planned }: Iteration,
   { stage, points, limits, acceptsBusy }: AnsweredStage,
@@ -267,7 +287,10 @@ function excuseIteration(
   }
 }
 
-/** Undefined unless the iteration belongs to a step outside the limit of its curve. */
+/**
+ * Says whether an iteration's step is an overload that bounds the answer of its curve. Undefined unless the step is outside the limit of a
+ * curve that has an answer, and the load was the reason.
+ */
 function overloadOf(result: StageSummary, stage: StageOutline, points: readonly Point[]): Checked['overload'] {
   const chosen = points.filter(({ isChosen }) => isChosen)
   const outside = points.filter((point) => point.outside !== undefined)
@@ -298,6 +321,7 @@ function isOnSameCurve(a: Point, b: Point): boolean {
   return a.part === b.part && a.steps[1]?.value === b.steps[1]?.value
 }
 
+/** Returns each planned step of `steps: { agents }`, with its efficiency if it has one. */
 function scaledIn({ iterations }: StageOutline, points: readonly Point[]): Scaled[] {
   return iterations
     .filter(({ role, steps }) => role === 'answer' && steps.some(({ setting }) => setting === 'agents'))
@@ -309,7 +333,7 @@ function scaledIn({ iterations }: StageOutline, points: readonly Point[]): Scale
     })
 }
 
-/** `expected`: the causes of the stage's expectations. */
+/** Returns the upper limits on pauses and recovery that a stage meets. `expected`: the causes of the stage's expectations. */
 function metLimits({ expect }: StageOutline, expected: readonly Cause[]): MetLimit[] {
   return expect.flatMap((one) => {
     const own = expected.filter(({ check }) => check === keyOf(one))
@@ -319,7 +343,7 @@ function metLimits({ expect }: StageOutline, expected: readonly Cause[]): MetLim
   })
 }
 
-/** A cleanup by itself shows its figures, but its verdict only says whether the objects are gone. */
+/** Tells whether an iteration is a cleanup by itself. That shows its figures, but its verdict only says whether the objects are gone. */
 function onlyCleans({ metrics }: StageOutline, { ops }: StageSummary): boolean {
   return metrics.length === 0 && ops.length > 0 && ops.every(({ op }) => op === 'delete')
 }
@@ -343,10 +367,12 @@ function judgeInto(
   return judged.map(({ cause }) => cause)
 }
 
+/** Returns all limits that a stage is judged by: those in `expect`, and those in `limits` that are about one entry or each agent. */
 function limitsOf({ expect, limits = [] }: StageOutline): MetricExpectation[] {
   return [...expect, ...limits.filter(isNarrow)]
 }
 
+/** Makes up the outline of a stage for an iteration that the run's outline doesn't know. */
 function outlineOf({ sequence, name, policy }: StageSummary): StageOutline {
   const iteration = { sequence, name, optional: false, policy, part: name, steps: [], repeat: null }
   const iterations = [

@@ -13,7 +13,10 @@ import {
 } from '../../criteria/mod.ts'
 import type { Checked } from '../checks/iteration.ts'
 
-/** An interrupted step of a curve is judged like its repetition: only the answer has limits, and an overload may have errors. */
+/**
+ * Returns the causes of a resumed run's earlier attempts that count for this stage. An interrupted step of a curve is judged like its
+ * repetition in `checked`: only the answer has limits, and an overload may have errors.
+ */
 export function standingIn(
   stage: StageOutline,
   attempts: readonly EndedAttempt[],
@@ -33,7 +36,10 @@ export function standingIn(
     })
 }
 
-/** In `expectations`, a limit that was broken for good takes the place of the good value of the repetition. */
+/**
+ * Writes each limit that an earlier attempt broke for good into `expectations` of the `results`, where it takes the place of the
+ * repetition's good value.
+ */
 export function showBrokenLimits(results: readonly StageSummary[], standing: readonly Cause[]): void {
   for (const cause of standing.filter(({ code }) => code === 'LIMIT_MISSED')) {
     const values = cause.values as unknown as LimitValues

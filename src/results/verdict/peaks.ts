@@ -17,7 +17,7 @@ const SLOW_START_POWER = 1 / 4
 /** A step's share of busy CPUs includes its end, when lanes only wait. From this share on, they may have been full until then. */
 const BUSY_SHARE_MAX = 0.8
 
-/** Sets `limitedBy` in the chosen points. */
+/** Sets `limitedBy` in the chosen point of each curve: what limited its peak rate, such as the storage, the client or the queue depth. */
 export function markPeaks(points: readonly Point[]): void {
   for (const curve of curvesIn(points.filter(({ role }) => role === 'answer'))) {
     const peak = curve.find(({ isChosen }) => isChosen)

@@ -15,6 +15,10 @@ import { withViews } from './views.ts'
 
 type End = Pick<RunSummary, 'status' | 'reason' | 'unilateral'>
 
+/**
+ * Makes the content of summary.json from the decisions and reports of a plan: the figures and timeline of each iteration, the checks, and
+ * the verdict.
+ */
 export function summaryOf(record: PlanRecord, runId: string, { status, reason, unilateral }: End): RunSummary {
   const { start } = record
   const agents = start.members.map(({ name }) => name)
@@ -56,6 +60,7 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
   return { ...run, stages: run.stages.map((stage, at) => withViews(stage, stages[at]?.causes.length ?? 0)) }
 }
 
+/** Returns each leader and term of a run, with the sequence of its first decision. It leaves out decisions that an agent made alone. */
 function leadersOf(record: PlanRecord): RunSummary['leaders'] {
   const leaders: RunSummary['leaders'] = []
   for (const { sequence, term, leader, unilateral } of record.lines) {
@@ -66,6 +71,7 @@ function leadersOf(record: PlanRecord): RunSummary['leaders'] {
   return leaders
 }
 
+/** Returns what each member runs on, if it has reported that. */
 function machinesOf(record: PlanRecord): RunSummary['machines'] {
   return record.start.members.flatMap(({ name }) => {
     const about = record.machines.get(name)

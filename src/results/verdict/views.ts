@@ -17,7 +17,10 @@ const SENTENCES_MAX = 5
 /** By the code of a cause that an iteration may have hundreds of: the cause that counts those without a sentence. */
 const COUNTED_BY = { PAUSED: 'MORE_PAUSES', OUTAGE: 'MORE_OUTAGES' } as const
 
-/** `noted`: how many of its first causes belong in `notes`. As released, those that only the judging of a measurement adds don't. */
+/**
+ * Returns an iteration's summary with the released fields `diagnostics` and `notes`, which put its causes into words. `noted`: how many of
+ * its first causes belong in `notes`. As released, those that only the judging of a measurement adds don't.
+ */
 export function withViews(stage: StageSummary, noted: number): StageSummary {
   const viewOf = (causes: readonly Cause[]) => shortened(causes).map((cause) => diagnosticOf(cause, stage))
 
@@ -28,6 +31,7 @@ export function withViews(stage: StageSummary, noted: number): StageSummary {
   }
 }
 
+/** Turns a cause into an entry of `diagnostics`, with its severity and its sentence. */
 export function diagnosticOf(cause: Cause, stage: StageSummary): StageDiagnostic {
   const { code, agents, values } = cause
   const row = rowOf(code)
@@ -51,7 +55,10 @@ function namesOf({ code, agents }: Cause, { counted, partial }: StageSummary): s
   return agents.join(', ')
 }
 
-/** The causes of one iteration for people: of 8 pauses, 5 stay, and one more cause says that there are 3 others. */
+/**
+ * Shortens the causes of one iteration for people: of 8 pauses, 5 stay, and one more cause says that there are 3 others. It does the same
+ * with outages.
+ */
 export function shortened<Own extends Cause>(causes: readonly Own[]): (Own | Cause)[] {
   let kept: (Own | Cause)[] = [...causes]
 
