@@ -17,7 +17,7 @@ interface InPlan {
   readonly attempts?: readonly Attempt[]
 }
 
-/** The attempt whose run of the stage counts. Undefined unless the plan was resumed. */
+/** Returns the attempt whose run of the stage `sequence` counts. Undefined unless the plan was resumed. */
 export function attemptOf(context: InPlan, sequence: number = context.sequence): Attempt | undefined {
   return context.attempts?.findLast(({ from }) => from <= sequence)
 }

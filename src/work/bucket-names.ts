@@ -15,6 +15,7 @@ export interface S3Place {
 export const HOST = /^(?:[^/]+:\d{1,5}|\d{1,3}(?:\.\d{1,3}){3}|\[[0-9a-fA-F:]+\])$/
 const BUCKET = /^[A-Za-z0-9][A-Za-z0-9._-]{1,254}$/
 
+/** Splits the URI of a folder on object storage into its host, bucket and key prefix. */
 export function splitPlace(uri: string): S3Place {
   const [first = '', ...rest] = parseUri(asFolder(uri)).path.split('/')
   const host = HOST.test(first) ? first : null

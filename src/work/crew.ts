@@ -2,7 +2,10 @@
 
 import type { StageContext } from './types.ts'
 
-/** The agents that work share the work among them. The index of any other agent is beyond their list. */
+/**
+ * Returns the context with only the agents that work in this stage, and so share its work: the helpers of a make-up, the agent whose turn
+ * it is, or the first `working` agents. If this agent isn't among them, its `agentIndex` is outside their list.
+ */
 export function crewOf<Context extends Pick<StageContext, 'agent' | 'agents' | 'working' | 'turnOf' | 'makeUp'>>(
   context: Context,
 ): Context {

@@ -10,6 +10,7 @@ export interface Note<Question, Answer> {
   readonly answers: { readonly id: number; readonly body?: Answer }[]
 }
 
+/** Makes a channel topic whose messages carry questions and their answers, with these schemas for the two bodies. */
 export function askingTopic<Q, A>(name: string, question: z.ZodType<Q>, answer: z.ZodType<A>): Topic<Note<Q, A>> {
   const listOf = <Body>(body: z.ZodType<Body>) =>
     z.array(z.object({ id: z.int(), body: body.exactOptional() })).max(2000)

@@ -36,7 +36,7 @@ export interface Post {
   readonly message: unknown
 }
 
-/** The newest message for each key of one topic. */
+/** Keeps the newest message for each key of one topic. */
 export class States<Message = unknown> {
   readonly #rule: StateRule<Message>
   readonly #newest = new Map<string, Message>()
@@ -45,7 +45,7 @@ export class States<Message = unknown> {
     this.#rule = rule
   }
 
-  /** False if the message isn't newer than the one that is known. */
+  /** Keeps the message as the newest of its key. Returns false, and drops it, if it isn't newer than the known one. */
   add(message: Message): boolean {
     const key = this.#rule.keyOf(message)
     const known = this.#newest.get(key)
@@ -58,12 +58,13 @@ export class States<Message = unknown> {
     return [...this.#newest.values()]
   }
 
-  /** Does nothing if a newer message has replaced this one. */
+  /** Removes the message. Does nothing if a newer message has replaced it. */
   forget(message: Message): void {
     const key = this.#rule.keyOf(message)
     if (this.#newest.get(key) === message) this.#newest.delete(key)
   }
 
+  /** Strips the old messages of the details that only their own stage needed: see `StateRule.thinned`. */
   thin(isOld: (message: Message) => boolean): void {
     for (const [key, one] of this.#newest) if (isOld(one)) this.#newest.set(key, this.#rule.thinned?.(one) ?? one)
   }

@@ -18,7 +18,10 @@ export interface Form {
 let lastSpec: DataSpec | null = null
 let lastForm: Form = { copies: 1, filled: PAGE_BYTES }
 
-/** Keeps the last result, because most stages have only one DataSpec. */
+/**
+ * Turns the factors for deduplication and compression into the copies of each block and the filled bytes of each page. Keeps the last
+ * result, because most stages have only one DataSpec.
+ */
 export function formOf(spec: DataSpec): Form {
   if (spec === lastSpec) return lastForm
   const filled = Math.max(1, Math.round(PAGE_BYTES / Math.max(1, spec.compressFactor) / LINE_BYTES)) * LINE_BYTES

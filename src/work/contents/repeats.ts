@@ -10,7 +10,10 @@ const BLOCK_PAGES = 256
 const HALVINGS_MAX = 8
 const ALL_HALVINGS = Array.from({ length: HALVINGS_MAX + 1 }, (_, at) => at)
 
-/** Number of a page among those that differ. */
+/**
+ * Returns the number of a page among the distinct pages of its object, so pages with equal contents get the same number. Each block occurs
+ * `copies` times, and has 1 MiB halved `halvings` times.
+ */
 export function uniquePage(page: number, copies: number, halvings: number): number {
   if (copies === 1) return page
   const block = BLOCK_PAGES >> halvings
@@ -23,7 +26,10 @@ function uniqueIn(pages: number, copies: number, halvings: number): number {
   return Math.floor(pages / (block * copies)) * block + Math.min(block, pages % (block * copies))
 }
 
-/** For the largest block with which at most 5 % more pages differ than with the smallest. */
+/**
+ * Returns how often the deduplication block of 1 MiB is halved for an object of `size` bytes. It chooses the largest block with which at
+ * most 5 % more pages differ than with the smallest.
+ */
 export function halvingsFor(size: number, copies: number): number {
   if (copies === 1) return 0
   const pages = Math.ceil(size / PAGE_BYTES)
@@ -33,14 +39,17 @@ export function halvingsFor(size: number, copies: number): number {
   return halvings
 }
 
-/** What a reader may find; the likeliest comes first. Older releases never halved blocks. `size`: -1 if it isn't known. */
+/**
+ * Returns the values of `halvingsFor` with which an object may have been written, the likeliest first. Older releases never halved blocks.
+ * `size` is -1 if it isn't known.
+ */
 export function possibleHalvings(size: number, copies: number): readonly number[] {
   if (size < 0 && copies > 1) return ALL_HALVINGS
   const halvings = halvingsFor(size, copies)
   return halvings === 0 ? [0] : [halvings, 0]
 }
 
-/** The pages of an object for each one that differs. Below `copies` if the object has too few pages. */
+/** Returns the deduplication ratio of an object of `size` bytes: all pages by distinct pages. Below `copies` if it has too few pages. */
 export function dedupRatio(size: number, copies: number): number {
   const pages = Math.max(1, Math.ceil(size / PAGE_BYTES))
   return pages / uniqueIn(pages, copies, halvingsFor(size, copies))

@@ -12,6 +12,7 @@ import { refilled, withWritten } from './puts.ts'
 import { withTallies } from './tallies.ts'
 import { withComparedFolders, withSameFolders } from './twins.ts'
 
+/** Returns the inventory after a stage, from what the stage does to objects and what its agents have reported. */
 export function after(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
   const { isUnknown, fills = [], loads } = effects
   const { crew, receipts, late } = outcome

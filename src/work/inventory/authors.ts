@@ -4,7 +4,10 @@ import { isRemote } from '../../shared/uri.ts'
 import type { Outcome, Receipt } from './effects.ts'
 import type { Inventory, ObjectRange } from './inventory.ts'
 
-/** How many objects of a set its makers have kept. Null if that is unknown. `at`, `sets`: its position in the prepare, and their number. */
+/**
+ * Counts the objects of a set that a prepare found and kept instead of writing them. Null if the receipts don't tell. `at` is the set's
+ * position in the prepare, and `sets` the number of its sets.
+ */
 export function keptOf({ set, makers }: ObjectRange, at: number, sets: number, { receipts }: Outcome): number | null {
   const keptBy = ({ hasKeptObjects, forInventory }: Receipt): number | undefined => {
     if (hasKeptObjects === false) return 0
@@ -19,13 +22,19 @@ export function keptOf({ set, makers }: ObjectRange, at: number, sets: number, {
   return isTelling && counts.length === told.length ? counts.reduce((sum, count) => sum + count, 0) : null
 }
 
-/** For the objects of a set that weren't known to exist. `known`: how many of its `count` objects were, and are among the `kept`. */
+/**
+ * Says who wrote the objects of a set that weren't known to exist before a prepare. The prepare has kept `kept` of the set's `count`
+ * objects (null: unknown), which include the `known` ones that were known to exist.
+ */
 export function authorOfNew(kept: number | null, known: number, count: number): ObjectRange['author'] {
   if (kept === known) return 'this run'
   return kept === count ? 'another' : 'unknown'
 }
 
-/** After something that may have changed any file, such as a power cut. */
+/**
+ * Returns the inventory in which this run no longer counts as the author of any file's contents. Use it after something that may have
+ * changed any file, such as a power cut. Object storage isn't affected.
+ */
 export function withoutOwnFiles(inventory: Inventory): Inventory {
   const isOwnFile = ({ author, set }: ObjectRange): boolean => author === 'this run' && !set.baseUris.every(isRemote)
   return {

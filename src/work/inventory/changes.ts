@@ -14,7 +14,8 @@ const folderOf = (uri: string): string => asFolder(placeOf(uri))
 const originOf = (uri: string): string => shortUri(uri).split('/', 3).join('/')
 
 /**
- * `changed`: a folder of `Changes`. `targets`: those of all agents. `resolve` says where a folder is after links; undefined: unknown.
+ * Tells whether changes in the folder `changed` may alter what a pattern matches; true in doubt. `targets` are those of all agents.
+ * `resolve` says where a folder is after links, or gives undefined if that is unknown.
  *
  * Two mounts or endpoints may show the same storage, and other agents have the same paths below their own targets. So folders are only
  * apart if their paths below the targets are: `/mnt/a/new/` may be `/mnt/b/new/`, but not `/mnt/b/old/`.

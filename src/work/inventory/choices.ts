@@ -35,6 +35,7 @@ export interface Choice {
   readonly numbers: Selection
 }
 
+/** Tells whether an op deletes or renames objects, so that other entries can't find them any more. False for ops on folders. */
 export const takesAway = (op: WorkloadOp): boolean =>
   ['remove', 'rename'].includes(effectOf(op)) && !OPERATIONS[op.op].isOnFolders
 
@@ -45,12 +46,15 @@ export function canUse({ op, uris }: WorkloadOp, set: PreparedSet): boolean {
   return !OPERATIONS[op].makesNames || (!('count' in set) && uris.every((uri) => uri.endsWith('/')))
 }
 
-/** The sets that a workload chooses from. */
+/** Returns the prepared sets from which a workload chooses its objects: all but those with `isRepeat`. */
 export function setsInUse(work: Parameters<typeof setsIn>[0]): PreparedSet[] {
   return setsIn(work).filter(({ isRepeat }) => isRepeat !== true)
 }
 
-/** For each entry: the ranges in which its path matches objects, also deleted ones. Without any, it isn't a path of prepared objects. */
+/**
+ * Decides which prepared objects each entry of a workload may use. An entry gets a `Choice` for each object range in which its path matches
+ * objects, also deleted ones. An empty list means that its path isn't one of prepared objects.
+ */
 export function choicesOf(inventory: Inventory, work: ExecuteWork, crew: Crew): Choice[][] {
   const sets = new ByFolder(setsInUse(work), foldersOfSet)
   const visible = inventory.lots.flatMap((range) => {
@@ -109,6 +113,7 @@ function reachedBy(op: WorkloadOp, set: PreparedSet, inventory: Inventory, work:
 const recentMatches = new Map<string, Selection>()
 const RECENT_MAX = 8
 
+/** Returns the numbers of the set's objects that the op's path matches, whether they exist or not. Keeps the last few results. */
 export function matchesOf(op: WorkloadOp, set: PreparedSet): Selection {
   const collection = collectionOf(set)
   const key = JSON.stringify([op.uris, op.pattern, collection.id, collection.count, collection.layout])

@@ -8,6 +8,7 @@ import type { WorkloadOp } from '../types.ts'
 import type { Outcome } from './effects.ts'
 import type { CommonDevice, Inventory } from './inventory.ts'
 
+/** Returns the inventory with the agents that share each of this agent's raw devices, by the device IDs in the receipts. */
 export function afterDeviceIds(inventory: Inventory, { crew, receipts }: Outcome): Inventory {
   const idsOf = (agent: string) => receipts.get(agent)?.forInventory?.deviceIds ?? []
   const all = crew.agents.flatMap(idsOf)
@@ -21,7 +22,10 @@ export function afterDeviceIds(inventory: Inventory, { crew, receipts }: Outcome
   return { ...inventory, commonDevices: { agent: crew.agent, known } }
 }
 
-/** Null if the plan says that the hosts share the op's device, or if no validation has compared the devices. */
+/**
+ * Returns the op's raw device with the agents that are proven to reach it. Null if the op has no device, if the plan says that the hosts
+ * share it, or if no validation has compared the devices.
+ */
 export function commonDeviceOf({ uris, device }: WorkloadOp, { commonDevices }: Inventory): CommonDevice | null {
   if (commonDevices === undefined || device === undefined || device.isShared === true) return null
 
@@ -31,7 +35,7 @@ export function commonDeviceOf({ uris, device }: WorkloadOp, { commonDevices }: 
   return known.find((one) => one.name === name) ?? { name, agents: [agent], hasNamesakes: false }
 }
 
-/** The op in which only the agents of one device divide its blocks. */
+/** Returns the op with only those agents as the sharers of its raw device that are proven to reach it. They divide its blocks. */
 export function withCommonDevice(op: WorkloadOp, inventory: Inventory): WorkloadOp {
   const common = commonDeviceOf(op, inventory)
   if (common === null || op.device === undefined) return op

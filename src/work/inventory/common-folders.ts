@@ -16,16 +16,18 @@ import { foldersOfTwins } from './twins.ts'
 /** On each side. So the agents of up to 16 storages may take turns in the list. */
 const NEIGHBOURS = 16
 
+/** Returns the agents whose markers this agent looks for: up to 16 on each side of it in the list. */
 export function neighboursOf({ agent, agents }: Crew): string[] {
   const rank = agents.indexOf(agent)
   return agents.slice(Math.max(0, rank - NEIGHBOURS), rank + NEIGHBOURS + 1).filter((other) => other !== agent)
 }
 
-/** The agents that are proven to reach a place. None without a proof. */
+/** Returns the agents that markers have proved to see the same storage at a URI. Empty without a proof. */
 export function agentsAt(uri: string, { commonFolders }: Pick<Inventory, 'commonFolders'>): readonly string[] {
   return commonFolders.find(({ place }) => placeOf(uri).startsWith(place))?.agents ?? []
 }
 
+/** Tells whether markers have proved that all these agents see the same folder for a set. */
 export function isCommon(set: PreparedSet, agents: readonly string[], inventory: Inventory): boolean {
   const proven = new Set(foldersOfSet(set).flatMap((folder) => agentsAt(folder, inventory)))
   return agents.every((agent) => proven.has(agent))
@@ -39,7 +41,11 @@ export function hasOwnEndpoints({ prepares, loads }: Effects): boolean {
   return users.some(({ sharers }) => sharers !== undefined)
 }
 
-/** A prepare needs the proof if the agents have different endpoints for a set, or if it deals anew a twin, or what a lost agent has helped to make. */
+/**
+ * Returns the folders in which a stage's agents test with markers whether they have one storage, without those that are proven already. A
+ * prepare needs the proof if the agents have different endpoints for a set, or if it deals anew a twin, or what a lost agent has helped to
+ * make.
+ */
 export function marksOf(inventory: Inventory, { prepares, marks = [] }: Effects, crew: Crew): Mark[] {
   const { agents } = crew
   const present = new Set(agents)
@@ -57,6 +63,7 @@ export function marksOf(inventory: Inventory, { prepares, marks = [] }: Effects,
   return [...marks, ...ofSets].filter(({ folder }) => agents.length > 1 && agentsAt(folder, inventory).length === 0)
 }
 
+/** Returns the inventory with the folders that a stage's markers have proved to be common to this agent and others. */
 export function afterMarkers(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
   const { crew } = outcome
   const marks = marksOf(inventory, effects, crew)
@@ -85,7 +92,10 @@ function linkedIn({ crew, receipts }: Outcome): string[] {
   return crew.agents.filter((agent) => linked.has(agent))
 }
 
-/** The work in which the agents of one storage share its objects, as if they had the same target. The same goes for a raw device. */
+/**
+ * Returns the work in which agents that are proven to have one storage share its objects, as if they had the same target. The same goes for
+ * a raw device.
+ */
 export function withCommonFolders<Work extends StageWork>(work: Work, inventory: Inventory): Work {
   if (inventory.commonFolders.length === 0 && inventory.commonDevices === undefined) return work
 

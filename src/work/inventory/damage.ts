@@ -44,7 +44,10 @@ interface Entry extends Pick<Ended, 'isClean'> {
   readonly removals: Removals
 }
 
-/** `before`: the inventory with which the first interrupted stage began. */
+/**
+ * Works out which objects the interrupted stages may have removed or cut short, and which of them no prepare brings back. `before` is the
+ * inventory with which the first interrupted stage began.
+ */
 export function damageOf(before: Inventory, { begun, isClean }: Ended, removals: Removals): Damage {
   const all = begun.flatMap(({ effects: { loads }, crew }): (Piece | string)[] => {
     // The repeated prepare creates whatever is missing.
@@ -173,7 +176,10 @@ export interface Break {
   readonly inventory: Inventory
 }
 
-/** `later`: the stages that are left. Each agent repairs what it has made, because each host may have its own storage. */
+/**
+ * Returns what one agent must check and write again before an interrupted plan goes on with the `later` stages. Each agent repairs what it
+ * has made, because each host may have its own storage.
+ */
 export function restorationOf(
   { before, interruption, inventory }: Break,
   removals: Removals,

@@ -25,8 +25,9 @@ export interface Deal extends Choice {
 }
 
 /**
- * An agent gets what it has prepared, or with a shift what another one has. That is uneven if other agents delete than have prepared, if
- * the path is like `*7.dat`, or if it leaves one short of its `expected_tasks`. Then they take turns instead.
+ * Decides how the prepared objects of a delete are divided among its agents, with one deal for each choice that has objects. An agent gets
+ * what it has prepared, or with a shift what another agent has. That is uneven if other agents delete than have prepared, if the path is
+ * like `*7.dat`, or if it leaves an agent short of its `expected_tasks`. Then the objects are dealt round-robin instead.
  */
 export function dealsOf(op: WorkloadOp, choices: readonly Choice[], { shift = 0, opsMax }: ExecuteWork): Deal[] {
   const some = choices.filter(({ numbers }) => numbers.count > 0)
@@ -45,8 +46,9 @@ export function dealsOf(op: WorkloadOp, choices: readonly Choice[], { shift = 0,
 }
 
 /**
- * The agent's objects in a stage with a shift. Lanes divide objects by their positions, which only follow the makers until a delete leaves
- * gaps. Null if the lanes should divide them anyway. `isExclusive`: no two agents may get the same object.
+ * Returns the choices with only this agent's objects, for a stage with a shift, in which each agent uses what another has made. Lanes
+ * divide objects by their positions, which only follow the makers until a delete leaves gaps. Null if the lanes should divide them anyway.
+ * `isExclusive`: no two agents may get the same object.
  */
 export function shiftedTo(
   agent: string,
@@ -109,6 +111,7 @@ export function countsOf(deal: Deal): number[] {
   return performers.map((_, rank) => counts[modulo(rank + rotation, agents)] ?? 0)
 }
 
+/** Returns the numbers of the objects that a deal gives to one agent. */
 export function dealtTo(agent: string, { by, set, numbers, performers, rotation }: Deal): Selection {
   if (by === 'number')
     return madeBy(agent, { set, numbers, makers: { agents: performers, rotation, arePresumed: false } })
@@ -118,7 +121,10 @@ export function dealtTo(agent: string, { by, set, numbers, performers, rotation 
   return atPositions(numbers, shareOf({ agentIndex, agents: performers.length }, rotation, 0, numbers.count))
 }
 
-/** How many objects of a deal each performer has taken. `left`: its count for this deal and the later ones, which is lowered. Default: all. */
+/**
+ * Returns how many objects of a deal each performer has taken. `left` has each agent's count for this deal and the later ones, and is
+ * lowered by the result. An agent without a count has taken all.
+ */
 export function takeFrom(deal: Deal, left: Map<string, number | undefined>): number[] {
   const counts = countsOf(deal)
   return deal.performers.map((agent, rank) => {
@@ -129,7 +135,7 @@ export function takeFrom(deal: Deal, left: Map<string, number | undefined>): num
   })
 }
 
-/** The first objects of each performer, as many as `taken` says. It must not be more than they were dealt. */
+/** Returns the numbers of the first `taken[rank]` objects of each performer of a deal. No count may be more than was dealt. */
 export function firstOf(deal: Deal, taken: readonly number[]): Selection {
   const { numbers, performers } = deal
   const total = taken.reduce((sum, count) => sum + count, 0)

@@ -46,6 +46,7 @@ export const receiptSchema = resultSchema.pick({ taken: true, forInventory: true
 /** The little that the inventory needs of one agent's result. Reports carry it apart, so that nobody decodes histograms for it. */
 export interface Receipt extends Data<typeof receiptSchema> {}
 
+/** Extracts from an agent's result the little that the inventory needs, such as whether it finished and how many objects it took. */
 export function receiptOf({ status, stats, warmup, objects, taken, forInventory, lateByMs }: StageResult): Receipt {
   return {
     isFinished: status === 'ok',
@@ -69,7 +70,7 @@ export interface Outcome {
   readonly variant: number
 }
 
-/** Those of the agents that may have left something half done. */
+/** Returns the agents that may have left something half done: they have no receipt, didn't finish, or had errors. */
 export function troubledAmong(agents: readonly string[], { receipts }: Outcome): string[] {
   return agents.filter((agent) => {
     const receipt = receipts.get(agent)

@@ -19,7 +19,10 @@ import { alsoIn, areNear, foldersOfOp, foldersOfSet, performersAmong, sharedName
 import { isFed, makersFor, mayFind } from './puts.ts'
 import { countIn, findsAll, mayReach } from './tallies.ts'
 
-/** No agent is lost, and no operation fails. How far a timed or mixed delete gets stays unsure. */
+/**
+ * Returns the outcome that planning assumes for a stage: no agent is lost, and no operation fails. How far a timed or mixed delete gets
+ * stays unsure.
+ */
 export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
   const receiptOf = (agent: string): Receipt => {
     if (loads === undefined) return { isFinished: true }
@@ -44,7 +47,7 @@ export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
   }
 }
 
-/** Continues "this stage". Null if the prepare can work. */
+/** Says why a prepare can't work, because the names of its sets clash. The text continues "this stage". Null if it can work. */
 export function prepareFault({ lots: ranges }: Inventory, work: PrepareWork): string | null {
   const sets = setsIn(work)
   const clash = clashAmong(sets)
@@ -58,7 +61,7 @@ export function prepareFault({ lots: ranges }: Inventory, work: PrepareWork): st
   return `prepares a large set in ${large.baseUris[0]} over one with other shards or folders. Add a cleanup before it, or use another base_uri`
 }
 
-/** A set of a prepare that has objects of an earlier one, but another size or other contents. */
+/** Finds a set that shares object names with an earlier set of the list, but has another size or other contents. */
 export function clashAmong(sets: readonly PreparedSet[]): PreparedSet | undefined {
   return sets.find((set, at) => {
     const rivals = sets.slice(0, at).filter((other) => sharedNames(set, other)?.count !== 0)
@@ -84,6 +87,7 @@ export interface Hindsight {
   readonly isMissingHere: (path: string) => boolean
 }
 
+/** Finds the entries of a workload that can't or may not work even on healthy storage, such as a get of deleted objects. */
 export function entryFaults(inventory: Inventory, work: ExecuteWork, crew: Crew, hindsight: Hindsight): EntryFault[] {
   // Matching a large tree takes seconds, and most plans need none of it.
   let choices: Choice[][] | undefined

@@ -106,7 +106,10 @@ export interface Need<Wanted extends ToList = ToList> {
   readonly range?: ObjectRange
 }
 
-/** The objects that these stages use and don't make themselves. Each agent looks for the prepared ones that it has made. */
+/**
+ * Returns the listings that show whether the objects still exist which the `later` stages use and don't make themselves. Each agent looks
+ * for the prepared objects that it has made.
+ */
 export function needsOf(inventory: Inventory, later: readonly StageEffects[]): Need[] {
   const ofRanges = new Map<ObjectRange, Need<RangeToList>>()
   const ofPuts = new Map<string, Need>()

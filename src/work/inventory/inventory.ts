@@ -182,12 +182,15 @@ export function isGone({ state }: ObjectRange): boolean {
   return state === 'deleted' || state === 'cleaned'
 }
 
-/** A put with the distribution of the set draws other sizes than the prepare. */
+/**
+ * Tells whether each object of a range surely has the size that its set gives it. A put with the distribution of the set draws other sizes
+ * than the prepare.
+ */
 export function hasSizesOfSet({ set: { size }, otherSizes }: ObjectRange): boolean {
   return otherSizes.every((other) => other.kind === 'fixed' && size.kind === 'fixed' && other.bytes === size.bytes)
 }
 
-/** Splits a range, and changes the piece with these numbers. */
+/** Applies `change` to the objects of a range that have these numbers. Returns one range, or two if only some objects change. */
 export function changed(
   range: ObjectRange,
   numbers: Selection,
@@ -218,7 +221,7 @@ export function joined(ranges: readonly ObjectRange[]): ObjectRange[] {
   })
 }
 
-/** Without repetitions, in the order of their first appearance. */
+/** Returns the items without those that have the same JSON, in the order of their first appearance. */
 export function distinct<Item>(items: readonly Item[]): Item[] {
   return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()]
 }

@@ -14,7 +14,10 @@ import { assuming, madeBy } from './preparing.ts'
 import type { Leftovers } from './sources.ts'
 import { withoutProvenTwins } from './twins.ts'
 
-/** One for each of `collectionsIn`. An object that several sets have is in one of them. */
+/**
+ * Returns the prepared objects that this agent of a cleanup deletes, with one item for each of `collectionsIn`. An object that several sets
+ * have is in only one item.
+ */
 export function leftoversOf(
   inventory: Inventory,
   work: CleanupWork,

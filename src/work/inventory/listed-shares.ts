@@ -27,6 +27,7 @@ export interface Found extends PathToList {
   readonly isSpread?: boolean
 }
 
+/** Returns the numbers from 0 to `count - 1`. */
 export const allNumbers = ({ count }: Pick<Found, 'count'>): number[] =>
   Array.from({ length: count }, (_, number) => number)
 
@@ -48,7 +49,10 @@ export function rivalsOf(
   return rivals.length > 1 && rivals.some((one) => takesAway(one.op)) ? rivals : []
 }
 
-/** This agent's files or objects for the entry. Null: all. Unless they are dealt, the lanes divide them among the agents. */
+/**
+ * Returns the numbers of the listed names that this agent uses for an entry, or null for all. `rivals`: see `rivalsOf`. If `isDealt`, they
+ * are this agent's alone; otherwise the lanes still divide them among the agents.
+ */
 export function listedShare(
   found: Found,
   rivals: readonly PathToList[],
@@ -113,7 +117,10 @@ interface Dealt {
   readonly isEven: boolean
 }
 
-/** An agent gets what it has made, or with a shift what another one has. If that leaves one short, the others give it their surplus. */
+/**
+ * Divides listed objects among the agents by the maker's tag in each name, and returns this agent's share. An agent gets what it has made,
+ * or with a shift what another agent has. If that leaves an agent short, the others give it their surplus.
+ */
 export function dealByNames(found: Found, numbers: readonly number[]): Dealt {
   const { op, work, context, hasEachMade, isSameForAll } = found
   const performers = performersAmong(context.agents, op)

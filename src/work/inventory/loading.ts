@@ -57,6 +57,7 @@ const toDeleted = (): Partial<ObjectRange> => ({
   variant: UNKNOWN_VARIANT,
 })
 
+/** Returns the inventory after a workload or a replay, with the objects that it has put, rewritten, renamed or deleted. */
 export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
   const inventory = assuming(before, setsInUse(work))
   if (work.replay != null) return afterReplay(inventory, work, outcome)

@@ -23,7 +23,10 @@ interface Sources {
   readonly mayList: boolean
 }
 
-/** It is quick for any number of objects, and names too much if it can't tell. */
+/**
+ * Returns the prepared sets that an op's path may match, and whether the op may have to list its objects. It is quick for any number of
+ * objects, and names too much if it can't tell.
+ */
 export function possibleSources(op: WorkloadOp, work: ExecuteWork): Sources {
   return knownSources(work)(op)
 }
@@ -49,7 +52,10 @@ function findSources(op: WorkloadOp, work: ExecuteWork): Sources {
   }
 }
 
-/** False if the op reads no folder for its objects, unless they become unsure. It is quick for any number of objects. */
+/**
+ * Tells whether an op may have to list a folder to find its objects. It ignores that prepared objects may become unsure, which also takes a
+ * listing. It is quick for any number of objects.
+ */
 export function mayNeedListing(op: WorkloadOp, work: ExecuteWork): boolean {
   if (op.uris.every((uri) => kindOf(uri) === 'nothing')) return false
   if (op.op !== 'rmdir' && patternsOf(op).every(({ single }) => single)) return false

@@ -13,11 +13,12 @@ import type { Crew, ObjectRange } from './inventory.ts'
 const COMPARED_MAX = 100_000
 
 // A plan may have a thousand sets, and each stage asks about all of them.
+/** Returns the folders that hold a set's objects, one for each base URI, in the form of `placeOf`. */
 export const foldersOfSet = oncePer((set: PreparedSet): readonly string[] =>
   basesOfSet(set).map((base) => base + (set.subfolder ?? '')),
 )
 
-/** Without the subfolder of a step. The paths of entries are compared with these. */
+/** Returns a set's folders without the subfolder of a step. The paths of entries are compared with these. */
 export const basesOfSet = oncePer((set: PreparedSet): readonly string[] =>
   set.baseUris.map((base) => placeOf(asFolder(base))),
 )
@@ -45,7 +46,7 @@ export class ByFolder<Item> {
     this.#items.push(item)
   }
 
-  /** In the order in which they were added. */
+  /** Returns the items in any of these folders, in the order in which they were added. */
   in(folders: readonly string[]): Item[] {
     const lists = folders.map((folder) => this.#positions.get(folder) ?? [])
     const positions = lists.length === 1 ? (lists[0] ?? []) : lists.flat().sort((a, b) => a - b)
@@ -58,11 +59,12 @@ export function foldersOfRange({ set, otherWays }: ObjectRange): readonly string
   return otherWays.length === 0 ? foldersOfSet(set) : [...foldersOfSet(set), ...otherWays]
 }
 
+/** Returns the folder in which each of the op's paths begins, before any wildcard, in the form of `placeOf`. */
 export function foldersOfOp(op: WorkloadOp): string[] {
   return patternsOf(op).map(({ folder }) => placeOf(folder))
 }
 
-/** A set on all endpoints is in the same place as a set on one of them. */
+/** Tells whether two sets have a folder in common. So a set on all endpoints is in the same place as a set on one of them. */
 export function haveOnePlace(one: PreparedSet, other: PreparedSet): boolean {
   const others = foldersOfSet(other)
   return foldersOfSet(one).some((folder) => others.includes(folder))
@@ -73,7 +75,7 @@ export function areNear(folders: readonly string[], others: readonly string[]): 
   return folders.some((folder) => others.some((other) => folder.startsWith(other) || other.startsWith(folder)))
 }
 
-/** The same op through each of the agent's endpoints. */
+/** Returns the op with its path repeated below each of the agent's endpoints. */
 export function onAllEndpoints(op: WorkloadOp, crew: Crew): WorkloadOp {
   const others = belowAllEndpoints(op.uris, crew.targets).filter((uri) => uri.endsWith(op.pattern ?? ''))
   return { ...op, uris: [...new Set([...op.uris, ...others])] }
@@ -91,7 +93,10 @@ export function leadsTo(set: PreparedSet, range: ObjectRange): boolean {
   return haveOnePlace(set, range.set) || range.otherWays.some((folder) => foldersOfSet(set).includes(folder))
 }
 
-/** In the turn of an endpoint, a path below the target also means the objects that were prepared through another one only. */
+/**
+ * Returns the set as seen through the op's endpoint, if each uses a single, different endpoint, and otherwise the set itself. In a step for
+ * one endpoint, a path below the target also means the objects that were prepared through another endpoint only.
+ */
 export function throughEndpointOf(
   { uris, pattern }: WorkloadOp,
   set: PreparedSet,
@@ -150,6 +155,7 @@ export function sharersIn(crew: Crew, sharing: SharingMode, sharers: readonly st
   return crew.agents.filter((agent) => known.has(agent))
 }
 
+/** Returns those of the agents that run an op. Empty if its weight is 0. */
 export function performersAmong(agents: readonly string[], op: WorkloadOp): string[] {
   return op.weight > 0 ? agents.filter((agent) => isOwnOp(op, { agent })) : []
 }

@@ -68,7 +68,7 @@ export function hasObjectsOf({ lots: ranges }: Inventory, set: PreparedSet): boo
   )
 }
 
-/** Of sets that differ only in their counts, a prepare creates the largest: two lanes must not write one object at once. */
+/** Keeps only the largest of the sets that differ only in their counts: two lanes of a prepare must not write one object at once. */
 export function distinctSets(sets: readonly ObjectSet[]): ObjectSet[] {
   const alike = Map.groupBy(sets, (set) =>
     JSON.stringify({ ...set, count: 0, sharers: null, baseUris: foldersOfSet(set) }),
@@ -81,7 +81,7 @@ function unknownIn(set: PreparedSet, ranges: readonly ObjectRange[]): Selection 
   return ranges.reduce((left, range) => without(left, alsoIn(set, range)), allBelow(namesOfSet(set).count))
 }
 
-/** Adds the objects of these sets that no stage has touched yet, in this state. */
+/** Returns the inventory with the objects of these sets that no stage has touched yet. They are assumed to be in `state`. */
 export function assuming(
   inventory: Inventory,
   sets: readonly PreparedSet[],
@@ -115,7 +115,10 @@ function shareOfMaker(agent: string, set: PreparedSet, { agents, rotation }: Mak
   return shareOf({ agentIndex, agents: agents.length }, rotation, 0, collectionOf(set).count)
 }
 
-/** A sparse file has the right size, and a file system doesn't always show its holes. So a prepare of contents must not keep it. */
+/**
+ * Tells whether a prepare must write objects even if they exist with the right size: if it is forced to, or if it would keep sparse files
+ * where it needs contents. A sparse file has the right size, and a file system doesn't always show its holes.
+ */
 export function mustOverwrite({ lots: ranges }: Inventory, work: Preparation): boolean {
   if (work.forceOverwrite || work.skipVerification) return work.forceOverwrite
 
@@ -123,6 +126,7 @@ export function mustOverwrite({ lots: ranges }: Inventory, work: Preparation): b
   return setsIn(work).some((set) => set.isHollow !== true && sparse.some((range) => alsoIn(set, range).count > 0))
 }
 
+/** Returns the inventory after a prepare. The share of an agent that didn't finish becomes unsure, unless others made up for it. */
 export function afterPrepare(inventory: Inventory, work: Preparation, outcome: Outcome): Inventory {
   const overwrites = mustOverwrite(inventory, work)
   if (work.skipVerification && !overwrites) return assuming(inventory, setsIn(work))
@@ -146,7 +150,10 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
   return { ...inventory, lots: joined(replaced) }
 }
 
-/** Who creates the objects of each set. An agent gets those that it has made before, because each host may have its own storage. */
+/**
+ * Returns, for each set of a prepare, the agents that create its objects. An agent gets the objects that it has made before, because each
+ * host may have its own storage.
+ */
 export function makersIn({ lots: ranges }: Inventory, work: Preparation, crew: Crew): Makers[] {
   const { sharing } = work
   let before = 0
@@ -164,7 +171,7 @@ export function makersIn({ lots: ranges }: Inventory, work: Preparation, crew: C
   })
 }
 
-/** What these agents were given when a prepare began, of the sets that the crew's own agent sees. No share is empty. */
+/** Returns the shares that these agents were to create when a prepare began, of the sets that `crew.agent` sees. No share is empty. */
 export function sharesOfMakers(
   agents: readonly string[],
   inventory: Inventory,
@@ -295,7 +302,10 @@ function halfMade(done: ObjectRange, former: ObjectRange | null, agent: string):
   }
 }
 
-/** The same for a prepare that this run skips: it counts as done by an earlier run, which may also have rewritten the objects. */
+/**
+ * Returns the inventory after a prepare that this run skips. It counts as done by an earlier run, which may also have rewritten the
+ * objects.
+ */
 export function afterEarlierPrepare(inventory: Inventory, work: Preparation, crew: Crew): Inventory {
   const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, ONLY_FINISHED]))
   const { lots: ranges } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
@@ -307,7 +317,10 @@ export function afterEarlierPrepare(inventory: Inventory, work: Preparation, cre
   return { ...inventory, lots: ranges.map(presumed) }
 }
 
-/** A run that only cleans up doesn't know how far the entries of the earlier run have come. */
+/**
+ * Marks as unsure the objects that these ops of an earlier run may have deleted or renamed. A run that only cleans up doesn't know how far
+ * they have come.
+ */
 export function afterEarlierLoads(inventory: Inventory, ops: readonly WorkloadOp[]): Inventory {
   const mayBeTaken = ({ set }: ObjectRange): boolean => ops.some((op) => takesAway(op) && mayMatch(op, set))
   return {
@@ -316,6 +329,7 @@ export function afterEarlierLoads(inventory: Inventory, ops: readonly WorkloadOp
   }
 }
 
+/** Returns the inventory after a cleanup: its sets count as cleaned, but may remain if an agent had errors or didn't finish. */
 export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: Outcome): Inventory {
   const { agent, agents } = outcome.crew
   const isDone = troubledAmong(work.sharing === 'isolated' ? [agent] : agents, outcome).length === 0

@@ -62,6 +62,7 @@ export function isFed(op: WorkloadOp, { ops, dynamicPutPool }: ExecuteWork): boo
   )
 }
 
+/** Returns one data spec for each form of contents: specs with the same `formOf` count as one. */
 export function distinctForms(all: readonly DataSpec[]): DataSpec[] {
   return [...new Map(all.map((data) => [JSON.stringify(formOf(data)), data])).values()]
 }
@@ -99,7 +100,10 @@ export function mayTear(puts: readonly WorkloadOp[]): boolean {
   return onFiles.some(dependsOnSize) || sizes.some((size) => largestOf(size) > CHUNK_BYTES)
 }
 
-/** A program may give several stages one sequence. Their names are the same then, and tell no size. */
+/**
+ * Merges several records of the sizes of puts, by stage. A program may give several stages one sequence. Their names are the same then, so
+ * a sequence with conflicting sizes gets an empty list.
+ */
 export function joinedSizes(all: readonly PutSizes[]): PutSizes {
   const joined: Record<string, PutSizes[string]> = {}
   for (const [sequence, sizes] of all.flatMap((some) => Object.entries(some))) {
@@ -109,12 +113,15 @@ export function joinedSizes(all: readonly PutSizes[]): PutSizes {
   return joined
 }
 
-/** The same for entries that the inventory keeps as one. */
+/** Returns a key that is equal for the entries that `Inventory.written` keeps as one. */
 export function keyOf(op: WorkloadOp): string {
   return JSON.stringify([op.op, op.uris, op.data, op.prefixShards, op.hasLaneFolders, op.credentials])
 }
 
-/** Steps and rounds repeat an entry, so it is kept once. */
+/**
+ * Returns the inventory with a note that `op` has written objects or folders. Steps and rounds repeat an entry, so it is kept once.
+ * `agents` are those that created new names. `mayMix`: it may have left files with a mix of contents.
+ */
 export function withWritten(
   inventory: Inventory,
   op: WorkloadOp,
@@ -136,6 +143,7 @@ export function withWritten(
   return { ...inventory, written }
 }
 
+/** Returns the inventory with a note that these agents have run a delete or rmdir, also on the earlier puts that its path may match. */
 export function withRemoval(inventory: Inventory, removal: Removal, agents: readonly string[]): Inventory {
   const { op } = removal
   const deleters = new Set(agents)
@@ -148,7 +156,10 @@ export function withRemoval(inventory: Inventory, removal: Removal, agents: read
   return { ...inventory, written, removals: [...others, removal] }
 }
 
-/** After a stage that may have created objects in these folders. Null: anywhere. */
+/**
+ * Returns the inventory after a stage that may have created objects in these folders (null: anywhere). Paths near them that a delete had
+ * emptied no longer count as empty.
+ */
 export function refilled(inventory: Inventory, folders: readonly string[] | null, crew: Crew): Inventory {
   const removals = inventory.removals.map(({ op, isEmptied, isTimed }) => ({
     op,

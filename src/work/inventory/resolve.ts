@@ -68,6 +68,7 @@ export interface Resolved {
   readonly warnings: readonly AgentCause[]
 }
 
+/** Returns the objects that each entry of a workload uses on this agent, their expected contents, and what must be listed first. */
 export function resolve(inventory: Inventory, work: ExecuteWork, crew: Crew): Resolved {
   return new Resolver(assuming(inventory, setsInUse(work)), work, crew).resolve()
 }

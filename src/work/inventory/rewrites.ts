@@ -14,7 +14,10 @@ export interface Rewritten {
   readonly hasPuts: boolean
 }
 
-/** Two paths may lead to the same file. So a write to files that the plan hasn't created counts as a rewrite of all. */
+/**
+ * Says which object ranges a workload may overwrite, and whether it may overwrite the objects of puts. Two paths may lead to the same file,
+ * so a write to files that the plan hasn't created counts as a rewrite of all.
+ */
 export function rewrittenBy({ ops }: ExecuteWork, choices: readonly (readonly Choice[])[]): Rewritten {
   const writes = ops.flatMap((op, at) => (transferOf(op.op) === 'put' ? { op, own: choices[at] ?? [] } : []))
   const ranges = writes.flatMap(({ own }) => own.map(({ range }) => range))
@@ -42,6 +45,7 @@ export function mayRewrite({ prepares, loads }: Effects): boolean {
   })
 }
 
+/** Returns the inventory in which no object or device has a known variant of contents, so `verify` accepts any rewrite. */
 export function withoutVariants(inventory: Inventory): Inventory {
   return {
     ...inventory,

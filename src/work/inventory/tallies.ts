@@ -15,7 +15,10 @@ import { isFed, keyOf } from './puts.ts'
 /** What a listing is compared with. */
 export interface KnownPuts extends Pick<Inventory, 'written' | 'commonFolders'> {}
 
-/** Besides markers, the plan's word and its lock files tell that the agents have one storage below their targets. */
+/**
+ * Returns the puts that a listing is compared with, and which agents share their folders. Besides markers, the plan's `isShared` and its
+ * lock files tell that the agents have one storage below their targets.
+ */
 export function knownPutsOf(inventory: Inventory, { isShared }: ExecuteWork, crew: Crew): KnownPuts {
   const { written, commonFolders, seeingLocks, lots: ranges } = inventory
   const locked = seeingLocks.includes(crew.agent) ? ranges.filter(({ set }) => set.sharers === undefined) : []
@@ -30,10 +33,12 @@ export function knownPutsOf(inventory: Inventory, { isShared }: ExecuteWork, cre
   return { written, commonFolders: [...commonFolders, ...targets] }
 }
 
+/** Returns the inventory in which each entry of `written` has the tally (the counts of its puts and deletes) that `tallyOf` gives. */
 export function withTallies(inventory: Inventory, tallyOf: (one: Written) => Tally): Inventory {
   return { ...inventory, written: inventory.written.map((one) => ({ ...one, tally: tallyOf(one) })) }
 }
 
+/** Returns how many objects all agents together have put, without subtracting deletes. */
 export function countIn({ made }: Tally): number {
   return totalOf(made)
 }
@@ -42,7 +47,10 @@ export function totalOf(counts: CountsByAgent): number {
   return counts.values().reduce((sum, count) => sum + count, 0)
 }
 
-/** `choices`: for each entry of the workload. */
+/**
+ * Returns the tally of an earlier put with what a workload has put and deleted there. It is empty if nobody knows how many objects were
+ * removed. `choices` has a list for each entry of the workload.
+ */
 export function tallyAfter(
   { op: put, tally }: Written,
   work: ExecuteWork,
@@ -81,6 +89,7 @@ export function tallyAfter(
   return Number.isFinite(inAll) ? { ...tally, made, deleted, deletedMax: Math.min(inAll, totalOf(made)) } : NO_TALLY
 }
 
+/** Adds up several counts, agent by agent. */
 export function summed(all: Iterable<CountsByAgent>): CountsByAgent {
   const sums = new Map<string, number>()
   for (const counts of all) {
@@ -89,13 +98,16 @@ export function summed(all: Iterable<CountsByAgent>): CountsByAgent {
   return sums
 }
 
-/** Also through another mount or endpoint. */
+/** Tells whether the path of `op` may match objects that `put` creates, also through another mount or endpoint. */
 export function mayReach(op: WorkloadOp, put: WorkloadOp, { targets = [] }: Crew): boolean {
   const patterns = patternsOf(op)
   return patternsOf(put).some(({ folder }) => patterns.some((one) => mayAffect(folder, one, targets, (uri) => uri)))
 }
 
-/** What a listing of an op's path must find. A command may remove objects on purpose, so only `verify` still expects them after it. */
+/**
+ * Returns the counts of puts and deletes that tell how many objects a listing of an op's path must find. A command may remove objects on
+ * purpose, so only `verify` still expects them after it.
+ */
 export function tallyFor(op: WorkloadOp, written: readonly Written[], { verify }: ExecuteWork): Tally {
   const all = written.filter((one) => findsAll(op, one.op) && (verify || !one.tally.hasMetCommand))
   // A delete that reaches several entries is in each of their tallies. The oldest tally has all of it, and comes last.
@@ -109,7 +121,10 @@ export function tallyFor(op: WorkloadOp, written: readonly Written[], { verify }
   }
 }
 
-/** `new/`, `new/a-*` and `**` may match all that a put creates. `new/*7` doesn't. Other credentials may see other objects. */
+/**
+ * Tells whether the path of `op` surely matches all objects that `put` creates. `new/`, `new/a-*` and `**` may; `new/*7` doesn't. False if
+ * their credentials differ, because those may see other objects.
+ */
 export function findsAll(op: WorkloadOp, put: WorkloadOp): boolean {
   const tails = patternsOf(op).map(({ folder, prefix }, at) => op.uris[at]?.slice(folder.length + prefix.length) ?? '')
   if (op.op === 'rmdir' || !tails.every((tail) => /^([*/]*\*)?$/.test(tail))) return false

@@ -13,22 +13,32 @@ import { alsoIn, foldersOfSet, haveOnePlace, leadsTo, onOtherEndpoints, sharedNa
 /** Stands in for a receipt, so it knows of no marker. */
 export const ONLY_FINISHED: Receipt = { isFinished: true, forInventory: { hasUnknownTwins: true } }
 
-/** `moved`: the same set through other endpoints. */
+/**
+ * Tells whether a range has objects with the names of `set` on another endpoint, and isn't known to be in the set's folder. `moved` is the
+ * same set through the other endpoints.
+ */
 export function isTwin(set: PreparedSet, moved: PreparedSet, range: ObjectRange): boolean {
   return range.state !== 'cleaned' && !leadsTo(set, range) && alsoIn(moved, range).count > 0
 }
 
-/** Large sets with different layouts may have any name in common. A marker can't make them one, because nobody knows which. */
+/**
+ * Tells whether a set and a range in one folder are too large, with different layouts, to compare their names. They may have any name in
+ * common, and a marker can't make them one, because nobody knows which. `moved`: see `isTwin`.
+ */
 export function mayBeTwin(moved: PreparedSet, range: ObjectRange): boolean {
   return sharedNames(moved, range.set) === null
 }
 
-/** Whether the markers of a prepare have given an answer. The agents may have different endpoints, so one that has none is too many. */
+/**
+ * Tells whether the markers of a prepare have shown if its endpoints lead to one folder. The agents may have different endpoints, so it is
+ * false if any agent reports that it has no answer.
+ */
 export function haveCompared({ receipts }: Outcome): boolean {
   const all = [...receipts.values()]
   return all.some(({ isFinished }) => isFinished) && !all.some(({ forInventory }) => forInventory?.hasUnknownTwins)
 }
 
+/** Returns the inventory with a note that a prepare's markers have compared the folders of its twins, if they have. */
 export function withComparedFolders(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
   if (effects.prepares === undefined || !haveCompared(outcome)) return inventory
 
@@ -36,7 +46,7 @@ export function withComparedFolders(inventory: Inventory, effects: Effects, outc
   return { ...inventory, comparedFolders: [...new Set(folders)] }
 }
 
-/** The folders of the twins that a prepare makes, or a cleanup deletes. */
+/** Returns the folders of the twins (sets with equal names on different endpoints) that a prepare makes, or a cleanup deletes. */
 export function foldersOfTwins({ lots: ranges }: Inventory, { prepares, cleans }: Effects, crew: Crew): string[] {
   // Such a prepare only names what an earlier run has left.
   if (prepares?.skipVerification && !prepares.forceOverwrite) return []
@@ -54,7 +64,10 @@ export function foldersOfTwins({ lots: ranges }: Inventory, { prepares, cleans }
   return [...new Set(twins.flatMap(({ baseUris }) => baseUris.map(asFolder)))]
 }
 
-/** Each pair is there in both orders. Ranges whose numbers differ have no object in common. */
+/**
+ * Returns the pairs of ranges that may be the same objects through different endpoints, each pair in both orders. Ranges whose numbers
+ * differ have no object in common.
+ */
 export function twinsAmong(ranges: readonly ObjectRange[], crew: Crew): [ObjectRange, ObjectRange][] {
   return ranges.flatMap((range) => {
     const moved = onOtherEndpoints(range.set, crew)
@@ -66,7 +79,10 @@ export function twinsAmong(ranges: readonly ObjectRange[], crew: Crew): [ObjectR
   })
 }
 
-/** Adds what markers have proved. If A is B, and B is C, all three are one group. */
+/**
+ * Returns the inventory with these groups of URIs, which markers have proved to be one folder. If A is B, and B is C, all three become one
+ * group.
+ */
 export function withSameFolders(inventory: Inventory, groups: Inventory['sameFolders']): Inventory {
   if (groups.length === 0) return inventory
 
@@ -85,6 +101,7 @@ export function provenUris({ baseUris }: PreparedSet, { sameFolders }: Inventory
   return sameFolders.find((group) => group.some(isOwn)) ?? []
 }
 
+/** Returns the range with the folders that markers have proved to be its own added to `otherWays`. */
 export function withProvenUris(range: ObjectRange, inventory: Inventory): ObjectRange {
   const baseUris = provenUris(range.set, inventory)
   if (baseUris.length === 0) return range
@@ -93,7 +110,7 @@ export function withProvenUris(range: ObjectRange, inventory: Inventory): Object
   return { ...range, otherWays: [...all].filter((folder) => !foldersOfSet(range.set).includes(folder)) }
 }
 
-/** For ranges from before the proof. Of those that have one object, only the first keeps it. */
+/** Leaves each object only in the first range that has it, if markers have since proved that the ranges' folders are one. */
 export function withoutProvenTwins(ranges: readonly ObjectRange[], inventory: Inventory): ObjectRange[] {
   return ranges.map((range, at) => {
     const baseUris = provenUris(range.set, inventory)

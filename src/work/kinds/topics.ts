@@ -46,11 +46,12 @@ export const postSchema: z.ZodType<Post> = z.lazy(() =>
   z.discriminatedUnion('topic', TOPICS.map(postSchemaOf) as [PostSchema]),
 )
 
+/** Looks up the topic that a post names. Undefined if no kind has it. */
 export function topicOf(post: Post): Topic | undefined {
   return TOPICS.find(({ name }) => name === post.topic)
 }
 
-/** Posts with the same key replace each other. Null for an event. */
+/** Returns the key of the state that a post describes; posts with the same key replace each other. Null for an event. */
 export function stateKeyOf(post: Post): string | null {
   const state = topicOf(post)?.state
   return state === undefined ? null : `${post.topic} ${state.keyOf(post.message)}`

@@ -13,7 +13,10 @@ export interface LaneLimit {
   readonly reason: string
 }
 
-/** The limit on any host. It counts the lanes of all lane groups together. */
+/**
+ * Returns the most lanes that an agent can have on files on any host, in all lane groups together. It is higher if they only read and write
+ * blocks with direct I/O.
+ */
 export function fileLanesLimit(isDirectBlocks: boolean): LaneLimit {
   if (isDirectBlocks) {
     return { most: DEPTH_MAX, reason: `an agent keeps at most ${formatCount(DEPTH_MAX)} direct blocks in flight` }
@@ -22,6 +25,7 @@ export function fileLanesLimit(isDirectBlocks: boolean): LaneLimit {
   return { most: LANES_MAX, reason: `an agent has at most ${formatCount(LANES_MAX)} lanes on files, or ${ofBlocks}` }
 }
 
+/** Tells whether a workload only reads and writes blocks with direct I/O. False for a replay, or at the pace of accelerators. */
 export function hasOnlyDirectBlocks(work: LaneWork): boolean {
   if (!isWorkload(work) || work.replay != null || work.pace !== undefined) return false
   return work.ops.every(({ op }) => OPERATIONS[op].isOnBlocks) && urisOf(work).every((uri) => supports(uri, 'direct'))

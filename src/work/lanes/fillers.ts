@@ -12,7 +12,10 @@ const LANES_MAX = 8
 /** As `PAGES_MIN` in native/filler.c. */
 const BYTES_MIN = 256 * 1024
 
-/** Each lane and each filler needs a CPU: on a host with 16, one agent gets fillers for up to 8 lanes, and each of two for up to 4. */
+/**
+ * Tells whether each lane on files gets a filler: a thread that makes the contents of its next write meanwhile. Each lane and each filler
+ * needs a CPU: on a host with 16, one agent gets fillers for up to 8 lanes, and each of two for up to 4.
+ */
 export function getsFillers(
   work: LaneWork,
   { agentsOnHost = 1 }: Pick<StageContext, 'agentsOnHost'>,
@@ -21,7 +24,7 @@ export function getsFillers(
   return mayGetFillers(work) && 2 * mostLanes(work) * agentsOnHost <= cpus
 }
 
-/** On a host with enough CPUs. */
+/** Tells whether `getsFillers` is true on a host with enough CPUs: a few lanes write large blocks or objects to files. */
 export function mayGetFillers(work: LaneWork): boolean {
   const isOnFiles = urisOf(work).some((uri) => kindOf(uri) === 'files')
   return isOnFiles && mostLanes(work) <= LANES_MAX && sizesOfWrites(work).some((bytes) => bytes >= BYTES_MIN)

@@ -17,7 +17,7 @@ export interface JobPosition {
   readonly lane: number
 }
 
-/** One position for each lane. 8 lanes give 3 jobs the depths 3, 3 and 2. */
+/** Divides lanes evenly among jobs, and returns each lane's position in its job. 8 lanes give 3 jobs the depths 3, 3 and 2. */
 export function jobPositions(lanes: number, jobs = lanes): JobPosition[] {
   const count = Math.min(jobs, lanes)
 

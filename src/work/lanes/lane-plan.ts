@@ -11,11 +11,15 @@ import { movesData, OPERATIONS } from '../operations.ts'
 import { isFixedRate } from '../rates.ts'
 import type { CleanupWork, ExecuteWork, PrepareWork, RateSpec, StageWork, WorkloadOp } from '../types.ts'
 
+/** Tells whether lanes do a stage's work: it is a prepare, a workload or a cleanup. */
 export function isLaneWork(work: StageWork): work is LaneWork {
   return 'trees' in work && 'concurrency' in work
 }
 
-/** Like `needsRequests`, before a log is read: without a target, a replay works wherever its log says. */
+/**
+ * Tells whether a stage may send requests to object storage. Unlike `needsRequests`, it also works before a log is read: without a target,
+ * a replay works wherever its log says.
+ */
 export function mayRequest(work: LaneWork): boolean {
   const replay = isWorkload(work) ? work.replay : null
   return replay == null ? needsRequests(work) : replay.target === null || isRemote(replay.target)
@@ -27,11 +31,12 @@ export function mostLanes(work: LaneWork): number {
   return lanes === 0 ? work.concurrency : lanes
 }
 
+/** Tells whether a stage sends requests to object storage. */
 export function needsRequests(work: LaneWork): boolean {
   return urisOf(work).some(isRemote)
 }
 
-/** True if some of the stage's objects need no requests. */
+/** Tells whether a stage works on anything but object storage, such as files. Lanes take those operations from queues. */
 export function needsQueues(work: LaneWork): boolean {
   return !urisOf(work).every(isRemote)
 }
@@ -47,6 +52,7 @@ export function isWorkload(work: LaneWork): work is ExecuteWork {
   return 'ops' in work
 }
 
+/** Tells whether a workload groups its lanes into jobs, which have their own files and position, as in fio. */
 export function hasJobs(work: LaneWork): boolean {
   return isWorkload(work) && work.jobs !== undefined
 }
@@ -83,12 +89,12 @@ export interface LaneGroup {
   readonly credentials?: readonly string[] | undefined
 }
 
-/** The entries of each tenant. Those without `credentials` are one more. */
+/** Groups entries by their credentials. The entries without any form one more group. */
 export function byTenant<Entry extends Pick<LaneGroup, 'credentials'>>(entries: readonly Entry[]): Entry[][] {
   return [...Map.groupBy(entries, ({ credentials }) => JSON.stringify(credentials)).values()]
 }
 
-/** The entries that share lanes, unless they have a rate of their own: those of one tenant in one `lane_group`. */
+/** Groups the entries that share lanes, unless they have a rate of their own: those of one tenant in one `lane_group`. */
 export function bySharedLanes<Entry extends Pick<WorkloadOp, 'credentials' | 'laneGroup'>>(
   entries: readonly Entry[],
 ): Entry[][] {
@@ -96,8 +102,9 @@ export function bySharedLanes<Entry extends Pick<WorkloadOp, 'credentials' | 'la
 }
 
 /**
- * Each tenant and each `lane_group` has its own lanes, and so has an op with its own rate, so that they never wait for other ops. None if
- * the agent has nothing to do. `context` null: all ops.
+ * Divides an agent's ops into groups, each with its rate and number of lanes. Each tenant and each `lane_group` has its own lanes, and so
+ * has an op with its own rate, so that they never wait for other ops. Empty if the agent has nothing to do. With `context` null, it takes
+ * the ops of all agents.
  */
 export function laneGroups(work: LaneWork, context: { readonly agent: string } | null): LaneGroup[] {
   const lanes = Math.max(1, work.concurrency)
@@ -169,6 +176,7 @@ function bucketsOfPuts(work: ExecuteWork): number {
 /** A block is transferred in one system call, up to this size. */
 const TRANSFER_BYTES_MAX = 64 * CHUNK_BYTES
 
+/** Returns the most bytes that a lane transfers in one system call: the stage's largest block in whole pages, from 1 to 64 MiB. */
 export function transferBytes(work: LaneWork): number {
   const blocks = isWorkload(work) ? work.ops.map((op) => op.blockBytes ?? op.rangeBytes ?? op.callBytes ?? 0) : []
   return Math.ceil(Math.min(TRANSFER_BYTES_MAX, Math.max(CHUNK_BYTES, ...blocks)) / PAGE_BYTES) * PAGE_BYTES

@@ -59,7 +59,10 @@ export interface StageMemory {
 
 const NOTHING: StageMemory = { threads: 0, keptBytes: 0, entriesBytes: 0, listingsBytes: 0, otherBytes: 0 }
 
-/** Only of lanes. `hasModule`: the C module does the operations on files. */
+/**
+ * Returns upper bounds for the memory that a stage's lanes need on one agent; all are 0 for a stage without lanes. `hasModule`: the C
+ * module does the operations on files.
+ */
 export function memoryOf(work: StageWork, hasModule: boolean): StageMemory {
   if (!isLaneWork(work)) return NOTHING
   const threads = mayRequest(work) ? mostThreads(work) : 0

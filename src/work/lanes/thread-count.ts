@@ -35,7 +35,10 @@ const MEMORY_SHARE_MAX = 0.5
 
 type Agents = Pick<StageContext, 'agent' | 'agentsOnHost'>
 
-/** At most one for each of the `lanes` that run. For files, one thread only looks after those of the lanes. */
+/**
+ * Returns how many JavaScript threads send a stage's requests on this host, at most one for each of the `lanes` that run. For files it is
+ * 1: that thread only looks after the lanes' own threads.
+ */
 export function threadsFor(work: LaneWork, lanes: number, context: Agents, host: HostRoom): number {
   if (!needsRequests(work)) return 1
   const ofHost = Math.min(host.cpus, (MEMORY_SHARE_MAX * host.memoryBytes) / THREAD_BYTES)
@@ -45,7 +48,7 @@ export function threadsFor(work: LaneWork, lanes: number, context: Agents, host:
   return Math.max(1, Math.min(wanted, lanes, Math.floor(possible), THREADS_MAX))
 }
 
-/** The most that any agent takes on any host, if the work has requests. A replay is judged before its log is read. */
+/** Returns the most threads that any agent takes on any host, if the work has requests. A replay is judged before its log is read. */
 export function mostThreads(work: LaneWork): number {
   const needed = isWorkload(work) && work.replay != null ? THREADS_MAX : Math.ceil(neededBy(work, null))
   return Math.max(1, Math.min(work.threads ?? needed, mostLanes(work), THREADS_MAX))

@@ -90,14 +90,20 @@ export function bytesOfMix(mix: readonly WorkloadOp[], work: ExecuteWork, bound:
   return moving.reduce((sum, op) => sum + (op.weight / weights) * (bytesOfOp(op, work) ?? UNKNOWN_BYTES)[bound], 0)
 }
 
-/** Null unless a workload reads so little data that it may come from the memory of the host. */
+/**
+ * Returns the cause FITS_IN_MEMORY if a workload reads so little data that it may come from the host's page cache, and otherwise null.
+ * `hostBytes` is the host's memory, or null if unknown.
+ */
 export function fitsInMemory(work: StageWork, hostBytes: number | null): AgentCause | null {
   const bytes = cachedBytes(work)
   if (bytes === 0 || hostBytes === null || bytes > hostBytes) return null
   return causeOf('FITS_IN_MEMORY', { size: readable(bytes), memory: readable(hostBytes) })
 }
 
-/** The same as a sentence. */
+/**
+ * Returns a sentence that says that a workload's data fits into the host's memory, so reads may come from the page cache. Null if it
+ * doesn't: see `fitsInMemory`.
+ */
 export function cacheNote(work: StageWork, hostBytes: number | null): string | null {
   const found = fitsInMemory(work, hostBytes)
   return found === null ? null : describeAgentCause(found)

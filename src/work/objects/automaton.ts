@@ -24,10 +24,12 @@ const SLASH = 0x2f
 /** A pattern such as `*a????????????????????` has a million states. Beyond this many, they are forgotten and built again. */
 const STATES_MAX = 10_000
 
+/** Returns the steps of a pattern that matches exactly this text. */
 export function literalSteps(text: string): Step[] {
   return text.split('').map((char) => ({ kind: 'char', code: char.charCodeAt(0) }))
 }
 
+/** Matches names against glob patterns, piece by piece, so that a common start of many names is only followed once. */
 export class Automaton {
   readonly start: State
   readonly #steps: readonly Step[]
@@ -56,6 +58,7 @@ export class Automaton {
     return this.after(this.start, text).active.length > 0
   }
 
+  /** Returns the state that `text` leads to from the state `from`. */
   after(from: State, text: string): State {
     let state = from
     for (let at = 0; at < text.length; at++) {

@@ -27,6 +27,7 @@ export interface ObjectPath {
   name: string
 }
 
+/** Computes the path and the size of each object of a prepared set or tree from its number, without keeping any names. */
 export abstract class Collection {
   /** Folder URIs, one per endpoint, each ending with a slash. */
   readonly bases: readonly string[]
@@ -69,14 +70,15 @@ export abstract class Collection {
     return sizeOf(this.size, this.#seed, number)
   }
 
-  /** Which of `bases`. */
+  /** Returns the position in `bases` of the endpoint that an object uses. */
   baseOf(number: number): number {
     return this.bases.length === 1 ? 0 : number % this.bases.length
   }
 
+  /** Writes the folder and the name of an object into `into`. */
   abstract locate(number: number, into: ObjectPath): void
 
-  /** Below its base. */
+  /** Returns the path of an object below its base. */
   pathOf(number: number): string {
     const place = { dir: '', name: '' }
     this.locate(number, place)
@@ -103,10 +105,12 @@ export interface NameLayout {
   folderNames(): string[]
 }
 
+/** Returns the subfolder for an object's number, such as `0a/`. '' if there is only one shard. */
 export function shardFolder(number: number, shards: number): string {
   return shards > 1 ? `${(number % shards).toString(16).padStart(2, '0')}/` : ''
 }
 
+/** Returns the layout of numbered names in one folder, or spread over `shards` subfolders. Numbers are padded with zeros to `digits`. */
 export function flatLayout(prefix: string, suffix: string, digits: number, shards: number): NameLayout {
   const depth = shards > 1 ? 1 : 0
   const folderNames = (): string[] => shardFolders(shards)
@@ -114,7 +118,7 @@ export function flatLayout(prefix: string, suffix: string, digits: number, shard
   return { prefix, suffix, digits, padding: '0', ...folders }
 }
 
-/** In isolated mode, each agent has its own objects in a folder with its name. Otherwise all agents share one set. */
+/** Returns the agent's own subfolder in isolated mode, named after it and with a slash. Otherwise '': all agents share one set. */
 export function agentFolder(sharing: SharingMode, agent: string): string {
   if (sharing !== 'isolated') return ''
   const plain = /^[A-Za-z0-9_.-]{1,100}$/.test(agent) && !/^\.+$/.test(agent)
@@ -129,6 +133,7 @@ export function shardFolders(shards = 1): string[] {
 /** Of the numbers in the names of flat sets. Larger numbers have more. */
 const DIGITS = 8
 
+/** A collection with names like `prepared-00000042.dat`, in one folder or in its shards. */
 export class FlatSet extends Collection {
   readonly count: number
   readonly run = 1
@@ -243,6 +248,7 @@ export interface PutNames {
   readonly agentTag: string
 }
 
+/** Returns the tags that begin the names of the objects that this run and this agent put. */
 export function putNames({ run }: Pick<StageContext, 'run'>, agent: string): PutNames {
   // 64 bits, so that another run's objects in the same folder can't be mistaken for ours.
   const runTag = `obj_${hashHex(run)}${hashHex(`${run}\n`)}_`
@@ -251,23 +257,23 @@ export function putNames({ run }: Pick<StageContext, 'run'>, agent: string): Put
 
 type Tagged = Pick<StageContext, 'run' | 'plan' | 'attempts' | 'sequence' | 'agent' | 'incarnation' | 'lateByMs'>
 
-/** Follows the agent's tag in the names of a stage's puts. */
+/** Returns the part of a put's name that identifies the plan and the stage. It follows the agent's tag. */
 export function stageMark(context: Tagged): string {
   return `${planTagOf(context)}_${context.sequence}_`
 }
 
-/** Starts the names of the objects that one writer puts in one stage of one plan. */
+/** Returns the start of the names of the objects that one writer puts in one stage of one plan. */
 export function stageTag(context: Tagged): string {
   const number = writerNumber(context)
   return `${putNames(context, context.agent).agentTag}${stageMark(context)}${number === 0 ? '' : `r${number}_`}`
 }
 
-/** Starts the names of the objects that one lane puts in one stage of one plan. A number follows. */
+/** Returns the start of the names of the objects that one lane puts in one stage of one plan. A number follows. */
 export function laneTag(context: Tagged, lane: number): string {
   return `${stageTag(context)}${lane}_`
 }
 
-/** Starts the names that a rename gives files for a moment. The numbers of the entry and of the item follow. */
+/** Returns the start of the names that a rename gives files for a moment. The numbers of the entry and of the item follow. */
 export function renameTag(context: Tagged): string {
   return `${stageTag(context)}renamed_`
 }
@@ -294,12 +300,12 @@ export function isPutFolder(dir: string, { runTag, shards }: PutFolders): boolea
   return name === shardFolder(Number.parseInt(name, 16) || 0, shards) || (name.endsWith('_d/') && name.includes(runTag))
 }
 
-/** `a/` for `a/b/`. */
+/** Returns the parent of a folder, with its slash: `a/` for `a/b/`. */
 export function aboveOf(dir: string): string {
   return dir.slice(0, dir.lastIndexOf('/', dir.length - 2) + 1)
 }
 
-/** Without the shard or the folder of a lane in which a put of this run is: `new/0a/obj_…` gives `new/obj_…`. */
+/** Removes the shard or the lane's folder from the path of a put of this run: `new/0a/obj_…` gives `new/obj_…`. */
 export function withoutPutFolder(path: string, folders: PutFolders): string {
   const nameAt = path.lastIndexOf('/') + 1
   if (nameAt === 0 || !path.includes(folders.runTag, nameAt)) return path
@@ -310,7 +316,7 @@ export function withoutPutFolder(path: string, folders: PutFolders): string {
 
 export type PreparedSet = ObjectSet | TreeSpec
 
-/** `folder`: see `agentFolder`. */
+/** Returns the collection that computes the names and sizes of a set's objects. `folder`: see `agentFolder`. */
 export function collectionOf(set: PreparedSet, folder = ''): Collection {
   return 'count' in set ? new FlatSet(set, folder) : new Tree(set, folder)
 }

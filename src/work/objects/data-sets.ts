@@ -28,7 +28,7 @@ export function isKeptBase(base: string): boolean {
   return KEPT_BASE.test(base)
 }
 
-/** `base` ends with a slash. */
+/** Returns the folder of the data set that has the subfolder `base`, which must end with a slash. */
 export function dataSetOf(base: string): string {
   return aboveOf(base)
 }

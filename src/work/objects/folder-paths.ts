@@ -13,6 +13,7 @@ import { isMark } from './ownership.ts'
 
 type OpPath = Pick<WorkloadOp, 'uris' | 'pattern'>
 
+/** Tells whether a path names folders, as in a shell: it has a wildcard, and a slash at its end. */
 export function isPathOfFolders(path: string): boolean {
   return path.endsWith('/') && /[*?]/.test(path)
 }
@@ -24,7 +25,10 @@ export function namesFolders(op: WorkloadOp): boolean {
   return OPERATIONS[op.op].acceptsFolders === true && hasPathOfFolders(op)
 }
 
-/** One for each endpoint. `runTag`: see `PutNames`. */
+/**
+ * Returns, for each endpoint, the pattern of the folders that an op's path stands for: any that match if `isPathOfFolders`, and otherwise
+ * only those that a mkdir of this run has made. `runTag`: see `PutNames`.
+ */
 export function folderPatternsOf(op: OpPath, runTag: string): FolderPattern[] {
   if (!hasPathOfFolders(op)) return patternsOf(op).map((pattern) => madeFolders(pattern, runTag))
 
@@ -65,12 +69,13 @@ export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')))
 }
 
+/** Tells whether two ops work in the same folder of a file system, or one in a subfolder of the other's. */
 export function havePlaceInCommon(one: WorkloadOp, other: WorkloadOp): boolean {
   const foldersOf = (op: WorkloadOp): string[] => placesOf(op).flatMap((uri) => localPath(uri) ?? [])
   return foldersOf(one).some((a) => foldersOf(other).some((b) => a.startsWith(b) || b.startsWith(a)))
 }
 
-/** Null unless an op may work within a folder that another one renames. It would fail on a healthy storage. */
+/** Returns an error message if an op may work within a folder that another op renames, which would fail on healthy storage. Else null. */
 export function folderRenameFault(ops: readonly WorkloadOp[]): string | null {
   for (const rename of ops.filter((op) => op.op === 'rename' && namesFolders(op))) {
     // Entries with the same path divide its folders.

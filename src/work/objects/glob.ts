@@ -56,12 +56,12 @@ function readPattern(uri: string, pattern: string): Pattern {
   return { folder, prefix, steps, rest: new Automaton([steps]), single: wild === -1 && !isFolder, isFlat }
 }
 
-/** Matches the whole URIs of an op's objects, on any of its endpoints. */
+/** Returns an automaton that matches the whole URIs of an op's objects, on any of its endpoints. */
 export function pathsOf(op: Pick<WorkloadOp, 'uris' | 'pattern'>): Automaton {
   return new Automaton(patternsOf(op).map(({ folder, steps }) => [...literalSteps(folder), ...steps]))
 }
 
-/** Equal for ops with the same `pathsOf`. */
+/** Returns a cache key that is equal for ops with the same `pathsOf`. */
 export function keyOfPaths({ uris, pattern }: Pick<WorkloadOp, 'uris' | 'pattern'>): string {
   return JSON.stringify([pattern, uris])
 }
@@ -81,7 +81,7 @@ export function placesOf(op: Pick<WorkloadOp, 'op' | 'uris' | 'pattern' | 'isOnD
   return isOnRawDevice(op) ? op.uris : patternsOf(op).map(({ folder }) => folder)
 }
 
-/** `isFlat`: stars match no slash. */
+/** Compiles a glob into the steps of an `Automaton`. With `isFlat`, stars match no slash. */
 export function stepsOf(glob: string, isFlat: boolean): Step[] {
   // `**/*` means the same as `*`, and so do several stars in a row.
   const plain = glob.replace(/(?:\*\*\/)+(?!\*\*\/)\*+|\*{3,}/g, '*').replace(/(?:\*\*\/)+/g, '**/')

@@ -32,7 +32,7 @@ const PAGE_DIGITS = Math.log10(PAGE_NUMBERS)
 /** `matchesAny` gives up after this many folders and pages, which take a few ms. */
 const QUICK_STEPS = 20_000
 
-/** `paths`: matches whole URIs. In the worst case, the time grows with the number of folders. */
+/** Returns the numbers of a collection's objects whose whole URIs `paths` matches. At worst, the time grows with the number of folders. */
 export function matchCollection(collection: Collection, paths: Automaton): Selection {
   const matching = new Matching(collection, paths)
   if (matching.isElsewhere()) return NO_NUMBERS
@@ -40,7 +40,10 @@ export function matchCollection(collection: Collection, paths: Automaton): Selec
   return fromPages(collection.count, (index) => matching.pageAt(index))
 }
 
-/** Quick for any number of objects. Null if only `matchCollection` can tell. */
+/**
+ * Tells whether `paths` matches any object of a collection. It is quick for any number of objects, and returns null if only
+ * `matchCollection` can tell.
+ */
 export function matchesAny(collection: Collection, paths: Automaton): boolean | null {
   const matching = new Matching(collection, paths)
   if (matching.isElsewhere()) return false

@@ -19,7 +19,7 @@ export interface WrittenBlocks {
   readonly writer?: string | undefined
 }
 
-/** As `point_in_run` in native/choose.c. */
+/** Returns the file (by its position) and the block that this agent reads as its `item`. As `point_in_run` in native/choose.c. */
 export function blockAt({ runs, starts, share }: WrittenBlocks, item: number): { position: number; block: number } {
   const rank = share.first + item * share.step
   const run = lastUpTo(starts, rank)
@@ -33,6 +33,7 @@ export function blockAt({ runs, starts, share }: WrittenBlocks, item: number): {
   }
 }
 
+/** Builds the compact table of `WrittenBlocks` from rows of blocks. Rows that repeat at even steps become one run. */
 export class RunTable {
   readonly #runs: number[] = []
   readonly #starts: number[] = []
@@ -63,7 +64,7 @@ export class RunTable {
     return true
   }
 
-  /** Its share has all blocks. */
+  /** Returns the table, with a share that has all its blocks. */
   finish(): WrittenBlocks {
     const share = { first: 0, step: 1, count: this.#count }
     return { runs: Float64Array.from(this.#runs), starts: Float64Array.from(this.#starts), share }

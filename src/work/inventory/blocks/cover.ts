@@ -63,7 +63,10 @@ const endOf = ({ start, bytes, period, count }: Stripe): number => start + (coun
 const rising = (numbers: readonly number[]): number[] => [...new Set(numbers)].sort((a, b) => a - b)
 const commonDivisor = (a: number, b: number): number => (b === 0 ? a : commonDivisor(b, a % b))
 
-/** `stripes`: the oldest first. They may reach beyond the `size` bytes on both sides. */
+/**
+ * Finds the blocks of `block` bytes that the written stripes cover completely, in a file of `size` bytes. `stripes` has the oldest first;
+ * they may reach beyond the file on both sides.
+ */
 export function coverOf(stripes: readonly Stripe[], block: number, size: number): Cover {
   const [only] = stripes
   // Of many small files, nearly all are like this.

@@ -14,7 +14,7 @@ import { filesOfChoice } from './written-share.ts'
 const NO_WRITE =
   'has blocks: written, but no earlier stage of this run writes there with pattern: sequential or interleaved. Add one, or remove blocks'
 
-/** For an entry with `blocks: written`. Null if it can work. */
+/** Says why an entry with `blocks: written` can't work, such as that no earlier stage writes there. Null if it can work. */
 export function writtenFault(
   op: WorkloadOp,
   work: ExecuteWork,
@@ -59,7 +59,10 @@ function mayBeDeviceElsewhere(
   return hasOnlyWrites && pattern === '' && supports(uri, 'direct') && isMissingHere(localPath(uri) ?? '')
 }
 
-/** For any other entry. Null unless it reads sparse files that a timed or counted stage has begun to fill. */
+/**
+ * Returns a warning for an entry without `blocks: written` that may read holes, because a timed or counted stage has only begun to fill its
+ * sparse files. Null for any other entry.
+ */
 export function holesNotice(
   op: WorkloadOp,
   { lots: ranges, openWrites }: Inventory,

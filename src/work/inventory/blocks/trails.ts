@@ -12,7 +12,7 @@ import { haveOnePlace, performersAmong, sharersIn } from '../places.ts'
 /** In a receipt, it stands for the entry's raw device. */
 export const DEVICE_KEY = 'device'
 
-/** Names some prepared files in a receipt. It is the same through all mounts. `numbers` must not be empty. */
+/** Returns the key that names these prepared files in a receipt. It is the same through all mounts. `numbers` must not be empty. */
 export function keyOfFiles(set: PreparedSet, numbers: Selection, work: ExecuteWork): string {
   const place = setsIn(work).findIndex((one) => haveOnePlace(one, set))
   return hashHex(JSON.stringify([place, collectionOf(set).pathOf(numberAt(numbers, 0)), numbers.count]))
@@ -25,6 +25,7 @@ interface EndedEntry {
   readonly outcome: Outcome
 }
 
+/** Returns a trail (the record of written blocks) for each agent that ran an entry on these files. Empty unless `leavesTrail`. */
 export function trailsInFiles(entry: EndedEntry, { set, numbers, performers }: Choice): Trail[] {
   if (!leavesTrail(entry.op, entry.work) || numbers.count === 0) return []
 
@@ -32,6 +33,7 @@ export function trailsInFiles(entry: EndedEntry, { set, numbers, performers }: C
   return performers.map((agent) => trailOf(agent, entry, key, numbers))
 }
 
+/** Returns a trail (the record of written blocks) for each agent and each entry of a stage on raw devices that `leavesTrail`. */
 export function trailsOnDevices(work: ExecuteWork, outcome: Outcome): Trail[] {
   return work.ops.flatMap((op, position) => {
     if (!leavesTrail(op, work)) return []
@@ -51,11 +53,12 @@ function trailOf(agent: string, { op, position, outcome }: EndedEntry, key: stri
   return { ...common, files: atPositions(numbers, files), runs, isPartial, isSure, incarnation }
 }
 
-/** After a crash of the hosts, which may have had the blocks in their caches. */
+/** Marks the trails of unsynced writes as unsure after a crash of the hosts, whose caches may have held those blocks. */
 export function afterCrash(trails: readonly Trail[]): Trail[] {
   return trails.map((trail) => (trail.op.syncs ? trail : { ...trail, isSure: false }))
 }
 
+/** Tells whether the blocks that an op writes are recorded for reads with `blocks: written`. Random writes never are. */
 export function leavesTrail(op: WorkloadOp | null, { tracksWrites }: ExecuteWork): boolean {
   return tracksWrites === true && op?.op === 'write' && (op.order ?? 'random') !== 'random'
 }

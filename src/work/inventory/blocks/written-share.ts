@@ -33,6 +33,7 @@ export interface WrittenShare {
 /** The owner of the blocks that all readers divide evenly. Any other is a position among the readers. */
 const NOBODY = -1
 
+/** Returns the prepared files that an entry uses in one range, with their sizes, their readers and the trails of writes in them. */
 export function filesOfChoice({ range, numbers, performers }: Choice): ReadFiles {
   const collection = collectionOf(range.set)
   return {
@@ -43,7 +44,10 @@ export function filesOfChoice({ range, numbers, performers }: Choice): ReadFiles
   }
 }
 
-/** `unusable`: the trails in files that may be missing, or on a device that may be another one. */
+/**
+ * Returns the blocks that this agent reads for an entry with `blocks: written`, and warnings about what it leaves out. `unusable` has the
+ * trails in files that may be missing, or on a device that may be another one.
+ */
 export function writtenShare(
   all: readonly ReadFiles[],
   op: WorkloadOp,

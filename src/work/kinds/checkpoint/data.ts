@@ -5,11 +5,11 @@ import { amount, count } from '../../results/result-values.ts'
 
 /** One checkpoint, written or read. The stage's only op says where it is. */
 export interface CheckpointSpec {
-  /** Of all parts together. */
+  /** The size of all parts together. */
   readonly bytes: number
-  /** Null: one for each agent. */
+  /** The number of parts, each with its own writer. Null: one for each agent. */
   readonly ranks: number | null
-  /** The stage reads what was written this many stages earlier. Null: it writes. */
+  /** How many stages earlier the checkpoint that this stage reads was written. Null: the stage writes one. */
   readonly stagesAgo: number | null
   /** Least time since the start of the previous checkpoint, ms. */
   readonly everyMs: number
@@ -18,6 +18,7 @@ export interface CheckpointSpec {
 }
 
 export interface CheckpointWork {
+  /** The settings that turn a workload into a checkpoint. */
   readonly checkpoint?: CheckpointSpec
 }
 

@@ -12,7 +12,7 @@ export function isCheckpoint(work: StageWork): work is CheckpointStageWork {
   return 'checkpoint' in work && work.checkpoint !== undefined
 }
 
-/** A checkpoint puts and gets parts under names of its own, so it changes no other data. */
+/** Returns what a checkpoint does to objects: it puts and gets parts under names of its own, so it changes no other data. */
 export function effectsOfCheckpoint(work: ExecuteWork): Effects {
   return { ...claimsOfWorkload(work), scripts: work }
 }

@@ -3,7 +3,7 @@
 import type { Effects } from '../../inventory/effects.ts'
 import type { CleanupWork } from '../../types.ts'
 
-/** A cleanup deletes the objects that its work names, and counts them as the plan's own. */
+/** Returns what a cleanup does to objects: it deletes those that its work names, and counts them as the plan's own. */
 export function effectsOfCleanup(work: CleanupWork): Effects {
   return { cleans: work, owns: work }
 }

@@ -69,7 +69,7 @@ export const endpointSchema = z.object({
 })
 export type Endpoint = Data<typeof endpointSchema>
 
-/** Endpoints with one key lead to one storage. An address alone doesn't say that: each host has its own localhost. */
+/** Returns a key that is only equal for endpoints to one storage. An address alone doesn't say that: each host has its own localhost. */
 export const keyOfEndpoint = ({ host, through, base }: Endpoint): string => `${host} ${through} ${base}`
 
 const pairsSchema = z.array(z.tuple([endpointSchema, endpointSchema])).max(256)

@@ -3,7 +3,7 @@
 import type { Effects } from '../../inventory/effects.ts'
 import type { ConsistencyWork } from './data.ts'
 
-/** A consistency stage creates objects of its own below each base. */
+/** Returns what a consistency stage does to objects: it creates its own below each base. */
 export function effectsOfConsistency({ bases }: ConsistencyWork): Effects {
   return { fills: bases }
 }

@@ -5,7 +5,10 @@ import { type Endpoint, type KindCount, keyOfEndpoint, type PromiseName, type Re
 /** Of each kind. A fault that strikes in 1 of 7 such rounds then shows with a probability of 95 %. */
 export const ROUNDS_NEEDED = 20
 
-/** Each kind finds faults that the others can't: only a reader that has looked too early meets a cache of missing names. */
+/**
+ * Returns the kinds of test rounds that a promise needs. Each kind finds faults that the others can't: only a reader that has looked too
+ * early meets a cache of missing names.
+ */
 export function roundKindsOf(promise: PromiseName, isOnFiles: boolean): readonly RoundKind[] {
   switch (promise) {
     case 'exclusive_create':
@@ -28,12 +31,12 @@ interface Counted extends Omit<KindCount, 'lastMs'> {
   readonly lastMs?: RoundTimes | undefined
 }
 
-/** The last times are enough to tell whether a promise had its rounds after any moment. */
+/** Returns the latest ROUNDS_NEEDED times, in rising order. They are enough to tell whether a promise had its rounds after any moment. */
 export function lastOf(times: readonly number[]): number[] {
   return times.toSorted((a, b) => a - b).slice(-ROUNDS_NEEDED)
 }
 
-/** One count for each kind, from those of several agents or runs. */
+/** Adds up the counts of several agents or runs, and returns one count for each kind of round. */
 export function addKindCounts(counts: readonly Counted[]): Counted[] {
   return [...Map.groupBy(counts, ({ kind }) => kind)].map(([kind, own]) => {
     const times = own.flatMap(({ lastMs }) => lastMs ?? [])
@@ -53,18 +56,24 @@ export function countEndpoints(reports: readonly Report[]): number {
   return new Set(reports.flatMap((report) => report.ways.map(({ through }) => through))).size
 }
 
-/** With several mounts or endpoints, only rounds between them count: one mount has one cache and one table of locks. */
+/**
+ * Returns the number of rounds that count as proof. With several mounts or endpoints, only rounds between them do: one mount has one cache
+ * and one table of locks.
+ */
 export function countedRounds(rounds: Pick<KindCount, 'contested' | 'across'>, endpoints: number): number {
   return endpoints > 1 ? rounds.across : rounds.contested
 }
 
-/** The same for the rounds that began after this time, up to ROUNDS_NEEDED. */
+/** Returns the number of rounds that count as proof (see `countedRounds`) and began after `afterMs`, up to ROUNDS_NEEDED. */
 export function countedRoundsAfter({ lastMs }: Counted, endpoints: number, afterMs: number): number {
   const after = (times: readonly number[] = []): number => times.filter((ms) => ms > afterMs).length
   return countedRounds({ contested: after(lastMs?.contested), across: after(lastMs?.across) }, endpoints)
 }
 
-/** A writer and a reader that missed its names, unless some agent has seen them linked, also over other endpoints. */
+/**
+ * Finds the endpoints of a writer and a reader that may not lead to one storage, because the reader never found the writer's names. A pair
+ * doesn't count if some agent has seen the two linked, also over other endpoints.
+ */
 export function endpointsApart(reports: readonly Report[]): readonly [Endpoint, Endpoint] | undefined {
   const parents = new Map<string, string>()
   const rootOf = (endpoint: Endpoint): string => {
@@ -80,8 +89,8 @@ export function endpointsApart(reports: readonly Report[]): readonly [Endpoint, 
 }
 
 /**
- * The kinds of rounds that are worth more time, for each promise that has any. `reports`: the newest one of each agent. `afterMs`: only
- * later rounds count.
+ * Returns the kinds of rounds that are worth more time because they have too few, for each promise that has such kinds. `reports` has the
+ * newest report of each agent. With `afterMs`, only later rounds count.
  */
 export function roundsWanted(reports: readonly Report[], afterMs?: number): Map<PromiseName, RoundKind[]> {
   const wanted = new Map<PromiseName, RoundKind[]>()

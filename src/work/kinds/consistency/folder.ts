@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto'
 
+/** Returns the name of the folder for one run of a stage, below its base. */
 export function folderOf(run: string): string {
   return `consistency-${run}/`
 }

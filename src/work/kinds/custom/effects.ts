@@ -2,7 +2,7 @@
 
 import type { Effects } from '../../inventory/effects.ts'
 
-/** A command may do anything to any object. */
+/** Returns the effects of a custom command, which may do anything to any object. */
 export function effectsOfCommand(): Effects {
   return { isUnknown: true }
 }

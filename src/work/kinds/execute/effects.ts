@@ -7,12 +7,15 @@ import { effectOf, OPERATIONS } from '../../operations.ts'
 import type { ExecuteWork } from '../../types.ts'
 import { TRACED_FOLDERS } from '../table.ts'
 
-/** A workload loads the objects that its entries choose, or that its log names. Throws IoError BAD_WORK. */
+/** Returns what a workload does to objects: it works on those that its entries choose or its log names. Throws IoError BAD_WORK. */
 export function effectsOfWorkload(work: ExecuteWork): Effects {
   return { ...claimsOfWorkload(work), loads: work }
 }
 
-/** It owns the prepared objects that it knows of, and what its operations or its trace create. Throws IoError BAD_WORK. */
+/**
+ * Returns the data that a workload owns, and the folders that it fills or changes. It owns the prepared objects that it knows of, and what
+ * its operations or its trace create. Throws IoError BAD_WORK.
+ */
 export function claimsOfWorkload(work: ExecuteWork): Pick<Effects, 'owns' | 'fills' | 'changes'> {
   const { ops, prepared, trees, sharing } = work
   const patterns = ops.filter(({ op }) => OPERATIONS[op].does === 'create').flatMap((op) => patternsOf(op))

@@ -6,7 +6,7 @@ import { patternsOf } from '../../objects/glob.ts'
 import { OPERATIONS } from '../../operations.ts'
 import type { ExecuteWork, WorkloadOp } from '../../types.ts'
 
-/** Continues a sentence that begins with "skew". Null if the op has no skew, or can follow it. */
+/** Says why an op can't follow its skew, in a text that continues "skew". Null if the op has no skew, or can follow it. */
 export function skewFault(op: WorkloadOp, work: ExecuteWork): string | null {
   if (op.skew === undefined) return null
   return faultOfEntry(op, work) ?? faultOfStage(op, work)

@@ -2,7 +2,7 @@
 
 import type { Effects } from '../../inventory/effects.ts'
 
-/** fio may change any file, and writes contents that Paceline can't verify. */
+/** Returns the effects of a fio job: it may change any file, and writes contents that Paceline can't verify. */
 export function effectsOfFio(): Effects {
   return { isUnknown: true, hasOwnContents: true }
 }

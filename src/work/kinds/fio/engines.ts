@@ -27,5 +27,5 @@ const ENGINES: ReadonlyMap<string, DatalessEngine> = new Map<string, DatalessEng
   ['exec', { hasNoOps: true }],
 ])
 
-/** `name`: the value of `ioengine`. Undefined for an engine that transfers data. */
+/** Returns what the `ioengine` of this name does instead of transferring data. Undefined for an engine that transfers data. */
 export const datalessEngine = (name: string | null | undefined): DatalessEngine | undefined => ENGINES.get(name ?? '')

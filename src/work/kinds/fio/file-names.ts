@@ -17,7 +17,7 @@ export const WITHOUT_FILES: ReadonlySet<string> = new Set(
   ),
 )
 
-/** Paths are separated by colons, except after a backslash. */
+/** Splits a fio option such as `filename` into its paths. Colons separate them, except after a backslash. */
 export function splitPaths(value: string | null): string[] {
   const paths = (value ?? '').split(/(?<!\\):/).map((one) => one.replaceAll('\\:', ':'))
   return paths.filter((one) => one !== '')

@@ -7,7 +7,10 @@ import { refusalOf } from './refused.ts'
 /** Flags of the fio program that say how it reports. Most of its other flags have a hyphen, which no option of a job has. */
 const OF_OUTPUT = ['output', 'minimal', 'eta', 'debug']
 
-/** `given`: each NAME=VALUE. Throws IoError BAD_JOB. */
+/**
+ * Returns the text of a job with options from the command line, each NAME=VALUE, as defaults in a leading [global]. `section` keeps only
+ * the named sections, and `readonly` refuses a job that writes. Throws IoError BAD_JOB.
+ */
 export function jobWithOptions(text: string, given: readonly string[]): string {
   const valuesOf = (name: string): string[] =>
     given.flatMap((word) => (word.startsWith(`${name}=`) ? word.slice(name.length + 1) : []))

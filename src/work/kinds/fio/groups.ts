@@ -5,7 +5,7 @@ import { groupsOf, isOn, type JobSection, jobOfGroup, logsOf, optionOf, readJobF
 import { checkOptions } from './refused.ts'
 import { kbBaseFor, msIn, numberIn } from './values.ts'
 
-/** Names of its sections. */
+/** Returns the names of the sections of a fio job file. */
 export function jobNames(text: string): string[] {
   return readJobFile(text).map(({ name }) => name)
 }
@@ -39,7 +39,7 @@ export function describeJobs(text: string, env: Readonly<Record<string, string>>
   })
 }
 
-/** For each section, the values of these options. Null if one isn't set. */
+/** Returns the values of the options `names` for each section of a job, with the variables of `env` filled in. Null if one isn't set. */
 export function jobOptions(
   text: string,
   env: Readonly<Record<string, string>>,
@@ -49,11 +49,12 @@ export function jobOptions(
   return readJobFile(text).map((section) => Object.fromEntries(names.map((name) => [name, writtenIn(section, name)])))
 }
 
-/** Where its sections write, as the job names it. */
+/** Describes where each writing section of a job writes, as the job names it: see `placesOf`. */
 export function jobWrites(text: string, env: Readonly<Record<string, string>>): string[] {
   return placesOf(writersIn(text, env), env)
 }
 
+/** Tells whether any section of a job asks fio for a log file, as `write_lat_log` does. */
 export function jobHasLogs(text: string): boolean {
   return readJobFile(text).some((section) => logsOf(section).size > 0)
 }
@@ -63,6 +64,7 @@ export function jobNumjobs(text: string): string[] {
   return readJobFile(text).map((section) => optionOf(section, 'numjobs') ?? '1')
 }
 
+/** Describes for people where each section has its files: an absolute path, or a text such as "files in /mnt/a". */
 export function placesOf(sections: readonly JobSection[], env: Readonly<Record<string, string>>): string[] {
   const writtenIn = optionsWith(env)
   return sections.map((section) => {
@@ -74,8 +76,9 @@ export function placesOf(sections: readonly JobSection[], env: Readonly<Record<s
 }
 
 /**
- * The longest `runtime` of a group with its delay and ramp, and the sum of its sizes. Each is null unless all sections have one.
- * `spentMs`: the time of the groups before it, which counts for its delays.
+ * Estimates how long one group of a job runs and how much it transfers. `ms` is the longest `runtime` with its delay and ramp, and `bytes`
+ * the sum of the sizes; each is null unless all sections have one. `blocks` counts those bytes in blocks, or is NaN. `spentMs` is the time
+ * of the groups before it, which counts for its delays.
  */
 export function jobAmounts(
   text: string,
@@ -102,12 +105,13 @@ export function jobAmounts(
   return { ms: Number.isNaN(ms) ? null : ms, bytes: Number.isNaN(bytes) ? null : bytes, blocks }
 }
 
+/** Returns the sections of a job that write or trim, or whose engine creates or deletes files or folders. */
 export function writersIn(text: string, env: Readonly<Record<string, string>>): JobSection[] {
   const engineOf = (section: JobSection): string | null => optionsWith(env)(section, 'ioengine')
   return readJobFile(text).filter((section) => writes(section) || datalessEngine(engineOf(section))?.does !== undefined)
 }
 
-/** Reads options with the plan's variables filled in. */
+/** Returns a function that reads an option of a section, with the variables of `env` filled in. It gives null if there is no value. */
 export function optionsWith(
   env: Readonly<Record<string, string>>,
 ): (section: JobSection, name: string) => string | null {
@@ -123,6 +127,7 @@ export function isTimeBased(job: string): boolean {
   return readJobFile(job).every(runsByTime)
 }
 
+/** Tells whether a section is `time_based`, and has no option that keeps a new process from resuming it, such as `wait_for`. */
 export function runsByTime(section: JobSection): boolean {
   return isOn(section, 'time_based') && !NOT_RESUMED.some((name) => isOn(section, name))
 }

@@ -43,7 +43,10 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
 /** A line without its comment. fio ends a line at either character, even inside a value. */
 const withoutComment = (line: string): string => line.replace(/[;#].*$/s, '').trim()
 
-/** Throws IoError BAD_JOB with the line number. */
+/**
+ * Parses a fio job file into the sections that fio runs, each with the [global] options above it. Throws IoError BAD_JOB, with the line
+ * number if one line is at fault.
+ */
 export function readJobFile(text: string): JobSection[] {
   const sections: JobSection[] = []
   const defaults: JobOption[] = []
@@ -83,6 +86,7 @@ export function readJobFile(text: string): JobSection[] {
   return sections
 }
 
+/** Parses one line of a job file, such as `bs=4k`, and replaces an alias with fio's main name. `line` is the number of that line. */
 export function optionIn(written: string, line: number): JobOption {
   // `include other.fio` has no `=`.
   if (written.startsWith('include')) return { name: 'include', value: null, line }
@@ -91,7 +95,7 @@ export function optionIn(written: string, line: number): JobOption {
   return { name: ALIASES.get(own) ?? own, value: value?.trim() ?? null, line }
 }
 
-/** Names of the variables `${NAME}` that its options use. */
+/** Returns the names of the variables `${NAME}` that the options of a job file use. */
 export function jobVariables(text: string): string[] {
   const options = text.split('\n').map(withoutComment)
   const used = options.flatMap((line) => (line.startsWith('[') ? [] : [...line.matchAll(/\$\{([^}]+)\}/g)]))
@@ -104,7 +108,7 @@ export function isJobFile(text: string): boolean {
   return first !== undefined && /^\[.+\]$/.test(first)
 }
 
-/** Sections that run at the same time. One with `stonewall` begins a new group. */
+/** Splits sections into the groups that run at the same time. A section with `stonewall` begins a new group. */
 export function groupsOf(sections: readonly JobSection[]): JobSection[][] {
   const groups: JobSection[][] = []
   for (const section of sections) {
@@ -115,6 +119,7 @@ export function groupsOf(sections: readonly JobSection[]): JobSection[][] {
   return groups
 }
 
+/** Tells whether a section sets an option, to anything but 0. */
 export function isOn({ options }: JobSection, name: string): boolean {
   const last = options.findLast((option) => option.name === name)
   return last !== undefined && last.value !== '0'
@@ -125,6 +130,7 @@ export function optionOf({ options }: JobSection, name: string): string | null {
   return options.findLast((option) => option.name === name)?.value ?? null
 }
 
+/** Returns a copy of the section in which these options have these values, whatever the job file says. */
 export function overridden<Section extends JobSection>(
   section: Section,
   values: Readonly<Record<string, string>>,
@@ -133,20 +139,24 @@ export function overridden<Section extends JobSection>(
   return { ...section, options: [...section.options, ...added], overrides: { ...section.overrides, ...values } }
 }
 
-/** For each option that asks for a log: its path, or the start of that. Without a value, fio names the log after the section. */
+/**
+ * Returns the logs that a section asks for: by option, the log's path or the start of it. Without a value, fio names the log after the
+ * section.
+ */
 export function logsOf(section: JobSection): Map<string, string> {
   const logs = section.options.filter(({ name }) => /^write_(bw_log|lat_log|iops_log|hist_log|iolog)$/.test(name))
   return new Map(logs.map(({ name, value }) => [name, value || section.name]))
 }
 
-/** fio's output has one job for each such section, in their order. */
+/** Tells whether fio reports on a section, which it does unless `stats=0`. Its output has one job for each such section, in their order. */
 export const isReported = (section: JobSection): boolean => optionOf(section, 'stats') !== '0'
 
+/** Tells whether a section's `rw` is anything but `read` or `randread`. So trims and mixes count as writes. */
 export function writes(section: JobSection): boolean {
   return !/^(rand)?read(:|$)/.test(optionOf(section, 'rw') ?? 'read')
 }
 
-/** The job without its other groups. */
+/** Returns the text of a job without the sections outside `group`, and without `wait_for` lines that name earlier groups. */
 export function jobOfGroup(text: string, sections: readonly JobSection[], group: readonly JobSection[]): string {
   const others = sections.filter((section) => !group.includes(section))
   const gone = new Set(others.flatMap(({ from, end }) => Array.from({ length: end - from }, (_, at) => from + at)))

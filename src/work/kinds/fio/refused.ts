@@ -29,7 +29,7 @@ export function refusalOf(name: string, value: string | null): string | null {
   return refusal === undefined || refusal.unless?.includes(value ?? '') ? null : refusal.why
 }
 
-/** Throws IoError BAD_JOB for the first such option. */
+/** Throws IoError BAD_JOB for the first option that can't work if several hosts run the job in step: see `refusalOf`. */
 export function checkOptions(sections: readonly JobSection[]): void {
   for (const { options } of sections) {
     for (const name of Object.keys(REFUSED)) {

@@ -13,7 +13,10 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   d: 86_400_000,
 }
 
-/** In fio, 4k, 4KB and 4Ki are 4,096, but 4KiB is 4,000. A `kbBase` of 1000 swaps the two. Counts take the same units. */
+/**
+ * Parses a size or count by fio's rules: 4k, 4KB and 4Ki are 4,096, but 4KiB is 4,000. A `kbBase` of 1000 swaps the two. Null if the text
+ * is missing, or only fio can read it.
+ */
 export function numberIn(text: string | null, kbBase: string | null = null): number | null {
   const lower = text?.toLowerCase() ?? ''
   if (/^0x[\da-f]{1,13}$/.test(lower)) return Number(lower)
@@ -24,7 +27,10 @@ export function numberIn(text: string | null, kbBase: string | null = null): num
   return Number.isSafeInteger(number) ? number : null
 }
 
-/** fio stops reading at a point, so `1.5m` is 1 in the usual unit. */
+/**
+ * Parses a time by fio's rules, and returns it in ms, or null if only fio can read it. A bare number is in `usualUnit`. fio stops reading
+ * at a point, so `1.5m` is 1 in that unit.
+ */
 export function msIn(text: string, usualUnit = 's'): number | null {
   const [, digits, unit = usualUnit] = /^(\d+)(?:\.\d+[a-z]*|\s*(us|usec|ms|msec|s|m|h|d))?$/i.exec(text.trim()) ?? []
   return digits === undefined ? null : Number(digits) * (UNIT_MS[unit.toLowerCase()] ?? 1)
@@ -36,12 +42,15 @@ export function kbBaseFor({ options, from }: JobSection, name: string): string |
   return options.findLast((option) => option.name === 'kb_base' && (!isGlobal || option.line < from))?.value ?? null
 }
 
-/** Null also if the section lacks the option. */
+/** Returns a section's option as a size or count. Null if the section lacks the option, or only fio can read its value. */
 export function numberOf(section: JobSection, name: string): number | null {
   return numberIn(optionOf(section, name), kbBaseFor(section, name))
 }
 
-/** For an option with up to three values: for reads, writes and trims. The last one also stands for the rest. */
+/**
+ * Returns the three numbers of an option that has values for reads, writes and trims, as `bs` does. The last value also stands for the
+ * rest. `usual` is the default text. A number is null if only fio can read it.
+ */
 export function numbersOf(section: JobSection, name: string, usual = ''): (number | null)[] {
   const texts = (optionOf(section, name) ?? usual).split(',')
   return [0, 1, 2].map((at) => numberIn(texts[at] ?? texts.at(-1) ?? null, kbBaseFor(section, name)))

@@ -3,7 +3,7 @@
 import type { Effects } from '../../inventory/effects.ts'
 import type { IntegrityWork } from './data.ts'
 
-/** An integrity stage creates objects of its own below each base, unless it works on a raw device. */
+/** Returns what an integrity stage does to objects: it creates its own below each base, unless it works on a raw device. */
 export function effectsOfIntegrity({ bases, device }: IntegrityWork): Effects {
   return { fills: device === undefined ? bases : [] }
 }

@@ -12,7 +12,7 @@ export function runIn(folder: string): string {
   return /integrity-(\w+)\/$/.exec(folder)?.[1] ?? ''
 }
 
-/** Null for a name that no writer has made. */
+/** Returns the writer whose name begins the name of an object. Null for a name that no writer has made. */
 export function writerOf(name: string): string | null {
   return /^([^/]+)\.\d+\.\d+\.\d+\.dat$/.exec(name)?.[1] ?? null
 }
@@ -22,6 +22,7 @@ export function runOf(planId: string, loadSequence: number): string {
   return hashOf(`${planId} ${loadSequence}`)
 }
 
+/** Returns the first 12 hex digits of the text's SHA-256. */
 export function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12)
 }

@@ -28,13 +28,17 @@ export interface Write {
   readonly before: Acknowledged | null
 }
 
-/** The lanes of a writer that overwrite objects. It has the same number for cold ones. */
+/** Returns how many lanes of a writer overwrite objects. It has the same number for cold objects, which are written once. */
 export function hotLanes(objects: number, concurrency: number): number {
   return Math.min(objects, Math.ceil(concurrency / 2))
 }
 
 const NO_AGES: LaneLedger['ages'] = []
 
+/**
+ * Keeps which version of each object the storage has acknowledged to one lane of a writer, and says what the lane writes next. The lane
+ * writes its slots in turn, so a count of steps and a few exceptions are enough.
+ */
 export class LaneRecord {
   readonly slots: number
   readonly #writer: string
@@ -88,13 +92,13 @@ export class LaneRecord {
     }
   }
 
-  /** The write of the current step was acknowledged. */
+  /** Records that the write of the current step was acknowledged, and moves to the next step. */
   acknowledge(at: number): void {
     if (this.#aside.delete(this.#slot)) this.#lists = null
     this.#complete(at)
   }
 
-  /** The object of the current step read wrong. It stays as it is, and the lane goes on. */
+  /** Skips the current step, whose object read wrong. The object stays as it is, and the lane goes on. */
   setAside(at: number): void {
     const before = this.objectAt(this.#slot)
     if (before !== null) this.#aside.set(this.#slot, [before.version, before.at])
@@ -102,7 +106,9 @@ export class LaneRecord {
     this.#complete(at)
   }
 
-  /** The write of the current step may still land, so no later step writes that object. The step is repeated with a fresh one. */
+  /**
+   * Gives up the object of the current step, whose write may still land: no later step writes it. The step is repeated with a fresh one.
+   */
   retire(): void {
     const slot = this.#slot
     const [before, generation] = [this.objectAt(slot), this.#generationOf(slot)]
@@ -112,7 +118,7 @@ export class LaneRecord {
     this.#lists = null
   }
 
-  /** A retry of a failed write was acknowledged. That write may still land, so reads must accept its version. */
+  /** Records that a retry of a failed write was acknowledged. The failed write may still land, so reads must accept its version. */
   acknowledgeRetry({ slot, generation, version }: Write, at: number): Acknowledged {
     const index = this.#retired.findIndex((one) => one[0] === slot && one[1] === generation)
     this.#retired[index < 0 ? this.#retired.length : index] = [slot, generation, version, Math.round(at), version]
@@ -120,7 +126,7 @@ export class LaneRecord {
     return { ...this.#describe(slot, generation, version, Math.round(at)), attempted: version }
   }
 
-  /** Null if no write of the slot's current object was acknowledged. */
+  /** Returns the slot's current object with its last acknowledged write. Null if none was acknowledged. */
   objectAt(slot: number): Acknowledged | null {
     const [generation, firstVersion] = this.#replaced.get(slot) ?? [0, 1]
     const rounds = Math.ceil((this.#steps - slot) / this.slots)
@@ -137,7 +143,7 @@ export class LaneRecord {
     return [...current.flat(), ...retired]
   }
 
-  /** `at`: now. `times`: how many of the last steps get their time. */
+  /** Returns the lane's state for a ledger with the time `at`. Only the last `times` steps get their time. */
   snapshot(at: number, times: number): LaneLedger {
     const length = Math.min(times, this.slots, this.#steps)
     const ageOf = (step: number): number => Math.max(0, Math.round(at - (this.#times.get(step % this.slots) ?? at)))
@@ -181,6 +187,7 @@ export class LaneRecord {
   }
 }
 
+/** Rebuilds the record of each of a writer's lanes from its ledger. */
 export function recordsOf({ writer, lanes, at }: Ledger): LaneRecord[] {
   return lanes.map((lane, index) => new LaneRecord(writer, index, lane, at))
 }

@@ -33,7 +33,7 @@ export interface Item {
 
 export type Kind = Exclude<Finding['kind'], 'stale'>
 
-/** What a ledger says without an audit. */
+/** Returns a writer's entry of the audit's result with only the counts that its ledger has, and no findings. */
 export function unaudited(ledger: Ledger): Audited {
   const { writer, acknowledged, unknown, lasting, isFinal, at } = ledger
   const objects = recordsOf(ledger).reduce((sum, record) => sum + record.objects().length, 0)
@@ -46,7 +46,7 @@ export function unaudited(ledger: Ledger): Audited {
   }
 }
 
-/** What the audit's reads say. An endpoint that didn't answer is no evidence for the object. */
+/** Judges an object by the audit's reads through all endpoints. An endpoint that didn't answer is no evidence for the object. */
 export function verdictOf({ paths, isRightElsewhere }: Item): Kind | 'right' {
   const has = (state: Path['state']): boolean => paths.some((path) => path.state === state)
   if (!has('lost') && !has('corrupt')) return has('open') ? 'unchecked' : 'right'
@@ -54,6 +54,7 @@ export function verdictOf({ paths, isRightElsewhere }: Item): Kind | 'right' {
   return has('corrupt') ? 'corrupt' : 'lost'
 }
 
+/** Makes a finding about an object with this `detail`, cut to 600 characters. `wrong` is the wrong read, if there was one. */
 export function described(kind: Kind, folder: string, object: Acknowledged, detail: string, wrong?: Wrong): Finding {
   return findingOf(kind, folder, object, {
     kind: 'old',
@@ -64,7 +65,10 @@ export function described(kind: Kind, folder: string, object: Acknowledged, deta
   })
 }
 
-/** Returns what the load has found wrong with an object. `isExcused`: a missing object may have another cause than a loss. */
+/**
+ * Returns a function that says what the readers of the load have found wrong with an object of this writer, or null if nothing. `all` has
+ * the ledgers of those readers. `isExcused`: a missing object may have another cause than a loss.
+ */
 export function loadFindings(
   { run, writer }: Ledger,
   all: readonly Ledger[],
@@ -106,7 +110,10 @@ function vanishedOf(writer: string, readers: readonly Ledger[]): Map<string, { k
   return new Map(found)
 }
 
-/** What the last ledgers of a load say without an audit. Objects that the load found nothing wrong with aren't counted. */
+/**
+ * Returns each writer's lost, corrupt and diverged objects from the last ledgers of a load alone, without an audit. Objects that the load
+ * found nothing wrong with aren't counted.
+ */
 export function judgeLoad(ledgers: readonly Ledger[]): Audited[] {
   const audited = ledgers.map((ledger): Audited => {
     const [folder, duringLoad] = [ledger.base + folderOf(ledger.run), loadFindings(ledger, ledgers)]
@@ -129,16 +136,20 @@ export function judgeLoad(ledgers: readonly Ledger[]): Audited[] {
   return withUnlisted(audited, ledgers)
 }
 
+/** Returns the state of an object that the audit hasn't yet read through this folder. */
 export function unread(folder: string): Path {
   return { folder, state: 'open', wrong: null, wrongSince: 0, exists: false, oldReads: 0, oldMs: 0, failure: '' }
 }
 
-/** What is known of a writer without any ledger. */
+/** Returns the empty entry of the audit's result for a writer of which no ledger has arrived. */
 export function unheard(writer: string): Audited {
   return { writer, acknowledged: 0, unknown: 0, stale: 0, staleMsMax: 0, objects: 0, heardUntil: 0 }
 }
 
-/** Adds the objects that the load read corrupt and that no ledger names: their readers had heard more of the writer than this. */
+/**
+ * Adds to the audit's entries the objects that the load read corrupt and that no ledger names. Their readers had a newer ledger of the
+ * writer than these.
+ */
 export function withUnlisted(audited: readonly Audited[], ledgers: readonly Ledger[]): Audited[] {
   const unlisted = new Set(ledgers.flatMap(({ damaged }) => damaged))
   for (const record of ledgers.flatMap(recordsOf)) for (const { name } of record.objects()) unlisted.delete(name)
@@ -154,6 +165,7 @@ export function withUnlisted(audited: readonly Audited[], ledgers: readonly Ledg
   return [...all.values()]
 }
 
+/** Makes the finding that reports a wrong read of an object in `folder`, with the write that was acknowledged. */
 export function findingOf(kind: Finding['kind'], folder: string, object: Acknowledged, wrong: Wrong): Finding {
   const { writer, name, version: expected, at: acknowledgedAt, isTimeExact } = object
   const { offset, found, detail } = wrong

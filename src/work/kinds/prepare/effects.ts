@@ -4,7 +4,7 @@ import type { Effects } from '../../inventory/effects.ts'
 import { changedFolders } from '../../lanes/lane-plan.ts'
 import type { PrepareWork } from '../../types.ts'
 
-/** A prepare creates its objects and trees, which makes them the plan's own. */
+/** Returns what a prepare does to objects: it creates its sets and trees, which makes them the plan's own. */
 export function effectsOfPrepare(work: PrepareWork): Effects {
   const { objects, trees, sharing } = work
   const folders = changedFolders(work)
