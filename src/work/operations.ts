@@ -18,14 +18,15 @@ export type OpEffect =
   | 'annotate'
 
 export interface OpTraits {
+  /** The group in which samples count it. */
   readonly group: OpGroup
-  /** Only an operation that the engine can't perform may say `unknown`. */
+  /** What it does to objects. Only an operation that the engine can't perform may say `unknown`. */
   readonly does: OpEffect | 'unknown'
   /** It needs nothing that exists: it makes up names. In a prepared tree, it replaces files instead. */
   readonly makesNames?: true
   /** What it does to an existing object that can't be undone, as in "The workload deletes objects in …". It then needs `--allow`. */
   readonly destroys?: string
-  /** Only this kind of storage can do it. */
+  /** The only kind of storage that can do it. Default: both can. */
   readonly needs?: 'files' | 'objects'
   /** Its path names a folder, so prepared objects mean nothing to it. */
   readonly isOnFolders?: true
@@ -110,7 +111,7 @@ export const MEASURED_OPS = Object.keys(TABLE) as readonly MeasuredOp[]
 export const OPS = MEASURED_OPS.filter((op) => OPERATIONS[op].fio !== 'only') as readonly OpName[]
 const WRITING = OPS.map((op) => OPERATIONS[op].does !== 'read')
 
-/** For a name that was read from results. Undefined for an operation of a later release. */
+/** Looks up an operation by a name that was read from results. Undefined for an operation of a later release. */
 export function traitsOf(op: string): OpTraits | undefined {
   return Object.hasOwn(TABLE, op) ? OPERATIONS[op as MeasuredOp] : undefined
 }
@@ -121,30 +122,32 @@ export function transferOf(op: string): 'get' | 'put' | undefined {
   return group === 'meta' ? undefined : group
 }
 
-/** This doesn't compile if an operation of the engine has an unknown effect. */
+/** Returns what an entry's operation does to objects. This doesn't compile if an operation of the engine has an unknown effect. */
 export function effectOf({ op }: { readonly op: OpName }): OpEffect {
   return TABLE[op].does
 }
 
-/** Whether it works on existing objects or folders, and leaves them different. */
+/** Tells whether an entry's operation works on existing objects or folders, and leaves them different. */
 export function changesExisting(entry: { readonly op: OpName }): boolean {
   return effectOf(entry) !== 'read' && effectOf(entry) !== 'create'
 }
 
+/** Tells whether an operation reads or writes data, unlike a metadata operation or a copy within the storage. */
 export function movesData(op: OpName): boolean {
   return OPERATIONS[op].group !== 'meta'
 }
 
-/** Whether totals of all operations include it. */
+/** Tells whether the totals of all operations include this operation. A sync is left out, as a part of the writes before it. */
 export function countsInTotals(op: string): boolean {
   return traitsOf(op)?.isPartOfWrites !== true
 }
 
+/** Returns an operation's name in operation logs, such as `GET`, or `HEAD` for a stat. */
 export function logNameOf(op: OpName): string {
   return OPERATIONS[op].logName ?? op.toUpperCase()
 }
 
-/** Whether its answer is a number of names. */
+/** Tells whether an operation is a listing, whose answer is a number of names: `list` or `versions`. */
 export function listsNames(op: string): boolean {
   return op === 'list' || op === 'versions'
 }

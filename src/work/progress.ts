@@ -25,7 +25,10 @@ export interface Patience {
   readonly longCallMs: number
 }
 
-/** For work without an `op_timeout`. Released programs read `opTimeoutMs` as a number, and may replace it with a limit of their own. */
+/**
+ * Returns the time limits of work without an `op_timeout`: only `ms` without progress ends an operation. `opTimeoutMs` is set too, because
+ * released programs read it as a number, and may replace it with a limit of their own.
+ */
 export function onlySilence(ms: number = SILENCE_MS): { readonly opTimeoutMs: number; readonly silenceMs: number } {
   return { opTimeoutMs: ms, silenceMs: ms }
 }
@@ -35,6 +38,10 @@ export function givenTimeoutMs({ opTimeoutMs, silenceMs }: TimeLimits): number |
   return opTimeoutMs === silenceMs ? undefined : opTimeoutMs
 }
 
+/**
+ * Returns how long work may make no progress, and how long a call that can't show progress may last. A given `op_timeout` is both.
+ * Otherwise they are `silenceMs` and 30 times that.
+ */
 export function patienceOf(limits: TimeLimits): Patience {
   const givenMs = givenTimeoutMs(limits)
   if (givenMs !== undefined) return { silenceMs: givenMs, longCallMs: givenMs }
@@ -43,7 +50,10 @@ export function patienceOf(limits: TimeLimits): Patience {
   return { silenceMs, longCallMs: LONG_CALL_TIMES * silenceMs }
 }
 
-/** For work that `op_timeout` doesn't limit, such as a listing: the key can only make it wait longer. */
+/**
+ * Returns the limits for work that `op_timeout` doesn't limit, such as a listing: it may go without progress for the longer of `op_timeout`
+ * and `silenceMs`.
+ */
 export function onlyRaised({ opTimeoutMs = 0, silenceMs = SILENCE_MS }: TimeLimits): TimeLimits {
   return { silenceMs: Math.max(opTimeoutMs, silenceMs) }
 }
@@ -52,8 +62,9 @@ export function onlyRaised({ opTimeoutMs = 0, silenceMs = SILENCE_MS }: TimeLimi
 const DEAD_MS_MIN = 10_000
 
 /**
- * For a prepare or a cleanup on object storage. A short `op_timeout` is meant for the plan's measured operations, so it only says when a
- * server counts as dead that answers nothing at all, not even probes. Null if it doesn't shorten the default.
+ * Returns after how many ms a server that answers nothing, not even probes, counts as dead in a prepare or a cleanup on object storage.
+ * That is all that a short `op_timeout` sets there, because it is meant for measured operations. At least 10 s; null if `op_timeout`
+ * doesn't shorten the default.
  */
 export function deadServerMs({ opTimeoutMs, silenceMs = SILENCE_MS }: TimeLimits): number | null {
   if (opTimeoutMs === undefined || opTimeoutMs >= silenceMs) return null
@@ -61,12 +72,18 @@ export function deadServerMs({ opTimeoutMs, silenceMs = SILENCE_MS }: TimeLimits
   return Math.max(opTimeoutMs, DEAD_MS_MIN)
 }
 
-/** How long a sign of progress has stayed the same. It adds up its looks, so time in which this process was suspended doesn't count. */
+/**
+ * Measures how long a sign of progress has stayed the same. It adds up the planned times between its looks, so time in which this process
+ * was suspended doesn't count.
+ */
 export class Stillness {
   #sign = Number.NaN
   #ms = 0
 
-  /** `sign`: any number that changes with progress. `sinceMs`: the planned time since the last look. */
+  /**
+   * Returns for how many ms `sign`, any number that changes with progress, has stayed the same. `sinceMs`: the planned time since the last
+   * look.
+   */
   look(sign: number, sinceMs: number): number {
     this.#ms = sign === this.#sign ? this.#ms + sinceMs : 0
     this.#sign = sign

@@ -2,7 +2,7 @@
 
 const TWO_POW_32 = 4294967296
 
-/** Finalizer of MurmurHash3: every input bit changes about half of the output bits. Unsigned 32 bits. */
+/** Scrambles 32 bits with the finalizer of MurmurHash3: every input bit changes about half of the output bits. The result is unsigned. */
 export function mix32(value: number): number {
   let h = value | 0
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b)
@@ -29,12 +29,12 @@ export function hashText(text: string, seed = 0): number {
   return mix32(h)
 }
 
-/** 8 hexadecimal digits. */
+/** Returns `hashText` of a text as 8 hexadecimal digits. */
 export function hashHex(text: string): string {
   return hashText(text).toString(16).padStart(8, '0')
 }
 
-/** xoshiro128**: fast, and good enough to choose objects and fill buffers. */
+/** A seeded generator of random numbers (xoshiro128**): fast, and good enough to choose objects and fill buffers. */
 export class Random {
   #a: number
   #b: number
@@ -68,7 +68,7 @@ export class Random {
     return this.next() / TWO_POW_32
   }
 
-  /** The same with 53 bits instead of 32. */
+  /** Returns 0 <= x < 1 with 53 random bits, instead of the 32 of `fraction`. */
   fineFraction(): number {
     return (this.next() * 2097152 + (this.next() >>> 11)) / 9007199254740992
   }

@@ -18,13 +18,13 @@ export function bytesPerSecondOf({ amount, unitBytes }: ByteRate): number {
   return amount * unitBytes
 }
 
-/** For operations that move `meanBytes` on average. Infinite without a fixed rate. */
+/** Returns a rate in operations per second, for operations that move `meanBytes` on average. Infinite without a fixed rate. */
 export function opsPerSecondAt({ opsPerSecond, throughput }: RateSpec, meanBytes: number): number {
   if (throughput !== undefined) return bytesPerSecondOf(throughput) / meanBytes
   return opsPerSecond ?? Number.POSITIVE_INFINITY
 }
 
-/** The values of "Only 143 of 200 MB/s were reached". */
+/** Returns the reached and the planned throughput, rounded and in the plan's unit, for "Only 143 of 200 MB/s were reached". */
 export function missedThroughput(
   { amount, unit, unitBytes }: ByteRate,
   bytesPerSecond: number,
@@ -32,7 +32,10 @@ export function missedThroughput(
   return { moved: Number((bytesPerSecond / unitBytes).toPrecision(3)), wanted: Number(amount.toPrecision(7)), unit }
 }
 
-/** Operations per second for a sentence. The planned rate keeps its fraction, and the reached one never looks as high as that. */
+/**
+ * Rounds the reached and the planned operations per second for "Only 95 of 100 ops/s were reached". The planned rate keeps its fraction,
+ * and the reached one never looks as high as that.
+ */
 export function missedOps(reached: number, planned: number): { reached: number; planned: number } {
   const whole = Math.round(reached)
   return {

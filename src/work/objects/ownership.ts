@@ -20,10 +20,10 @@ export type Owners = Pick<StageContext, 'run' | 'agent' | 'agents' | 'heirOf'>
 
 /** What a plan owns in one folder. Paths are relative to that folder. */
 export interface Owned {
-  /** All paths start with it. */
+  /** The text with which all these paths start. */
   readonly start: string
   hasObject(path: string): boolean
-  /** `path` ends with a slash. */
+  /** Tells whether the plan makes this subfolder. `path` ends with a slash. */
   hasFolder?(path: string): boolean
 }
 
@@ -36,12 +36,17 @@ export interface OwnedPuts extends Owned {
   readonly nameStart: string
 }
 
+/** Tells which objects and folders belong to a plan and its run, from their names alone. It joins the claims of the plan's stages. */
 export class Ownership {
+  /** What the run's puts own, once for each folder and prefix. */
   readonly puts: readonly OwnedPuts[]
   readonly claims: readonly Claim[]
   readonly #owners: Owners
   readonly #runTag: string
-  /** By `placeOf` their folder. Built at the first question, because the lanes of a cleanup only need `puts`. */
+  /**
+   * What the plan owns in each folder, by `placeOf` that folder. Built at the first question, because the lanes of a cleanup only need
+   * `puts`.
+   */
   #byFolder: ReadonlyMap<string, readonly (readonly [string, Owned])[]> | undefined
 
   constructor(claims: readonly Claim[], owners: Owners) {
@@ -57,6 +62,7 @@ export class Ownership {
     return this.#isOwned(uri, (owned, path) => owned.hasObject(path))
   }
 
+  /** Tells whether `has` is true for the URI in any of the plan's folders above it. */
   #isOwned(uri: string, has: (owned: Owned, path: string) => boolean): boolean {
     this.#byFolder ??= Map.groupBy(this.#places(), ([folder]) => placeOf(folder))
     const place = placeOf(uri)
@@ -67,14 +73,17 @@ export class Ownership {
   }
 
   /**
-   * Whether an object of a listing is somebody else's. Marks aren't, and neither is a file that a rename of this run has given the
-   * run's tag for a moment. The plan doesn't own these two: a cleanup must not delete them.
+   * Tells whether an object of a listing is somebody else's. Paceline's lock files and probes aren't, and neither is a file that a rename
+   * of this run has given the run's tag for a moment. The plan doesn't own those either: a cleanup must not delete them.
    */
   isForeign(uri: string): boolean {
     return !hasNameStart(uri, this.#runTag) && !isMark(uri) && !this.has(uri)
   }
 
-  /** The same for one of an entry's folders. They may be mounts or gateways of one storage, so each may show the puts of the others. */
+  /**
+   * Tells whether the object at `path` in one of an entry's folders is somebody else's. A put of this run into one of the `aliases` isn't:
+   * they may be mounts or gateways of one storage, so each may show the puts of the others.
+   */
   isForeignIn(folder: string, path: string, aliases: readonly string[]): boolean {
     if (!this.isForeign(folder + path)) return false
 
@@ -82,22 +91,30 @@ export class Ownership {
     return !hasPutName || !aliases.some((alias) => this.has(alias + path))
   }
 
-  /** The same for a folder, without a slash at its end. Those of a mkdir have names like puts; a prepare makes trees and shards. */
+  /**
+   * Tells whether a folder, without a slash at its end, is somebody else's. The plan's own are those of a mkdir, which have names like
+   * puts, and the trees and shards of a prepare.
+   */
   isForeignFolder(uri: string): boolean {
     return this.isForeign(uri) && !this.#isOwned(uri, (owned, path) => owned.hasFolder?.(`${path}/`) === true)
   }
 
-  /** This folder, also below the other endpoints, and those that share a set with it. They may lead to one storage, and show each other's objects. */
+  /**
+   * Returns this folder, the same below the other endpoints, and the folders that share a set with it. They may lead to one storage, and
+   * show each other's objects.
+   */
   aliasesOf(folder: string, endpoints?: readonly string[]): string[] {
     const sets = this.claims.flatMap(({ objects, trees }) => [...objects, ...trees])
     const bases = sets.map(({ baseUris }) => baseUris.map(asFolder)).filter((all) => all.includes(folder))
     return [...new Set([folder, ...belowAllEndpoints([folder], endpoints), ...bases.flat()])]
   }
 
+  /** Tells whether a put of the plan has exactly this folder. */
   putsInto(folder: string): boolean {
     return this.puts.some((puts) => placeOf(puts.folder) === placeOf(folder))
   }
 
+  /** Yields each folder in which the plan has objects, with what it owns there. */
   *#places(): Iterable<readonly [string, Owned]> {
     for (const puts of this.puts) yield [puts.folder, puts]
     const { agent: self, agents, heirOf = [] } = this.#owners
@@ -113,8 +130,8 @@ export class Ownership {
 }
 
 /**
- * The objects of a collection in its base number `at`. Each object is in one base; the same name in another base isn't the plan's.
- * `includes` selects some of them by their numbers.
+ * Returns tests for the paths that a collection has in its base number `at`. Each object is in one base; the same name in another base
+ * isn't the plan's. `includes` selects some objects by their numbers.
  */
 export function ownedPrepared(
   collection: Collection,
@@ -133,6 +150,7 @@ export function ownedPrepared(
   }
 }
 
+/** Returns tests for the paths that the run's puts have created, one for each of the claim's `putUris`. */
 function ownedPuts(claim: Claim, runTag: string): OwnedPuts[] {
   const shards = new Set(shardFolders(claim.putShards))
   return putPatternsOf(claim).map(({ folder, prefix }) => {
@@ -144,6 +162,7 @@ function ownedPuts(claim: Claim, runTag: string): OwnedPuts[] {
   })
 }
 
+/** Tells whether a put's name comes from one of the claim's `onlyStages`. True if the claim has no such list. */
 function isOfStages(path: string, nameStart: string, { onlyStages }: Claim): boolean {
   if (onlyStages === undefined) return true
 
@@ -151,7 +170,7 @@ function isOfStages(path: string, nameStart: string, { onlyStages }: Claim): boo
   return onlyStages.some((mark) => path.startsWith(mark, afterAgent))
 }
 
-/** Where the puts of a claim are. */
+/** Returns the folder and the prefix of each path into which a claim puts objects, as patterns. */
 export function putPatternsOf({ putUris, putsAreLiteral }: Claim): Pattern[] {
   return putUris.map((uri) => parsePattern(uri, putsAreLiteral === true ? '' : uri))
 }
@@ -162,7 +181,7 @@ export function foldersOf(claim: Claim): string[] {
   return [...new Set([...bases, ...putPatternsOf(claim).map(({ folder }) => folder)])]
 }
 
-/** Lock files and the probes of a validation, of this run or another one. */
+/** Tells whether a path is one of Paceline's `.paceline-*` files: a lock file or the probe of a validation, of this run or another. */
 export function isMark(path: string): boolean {
   return hasNameStart(path, '.paceline-')
 }

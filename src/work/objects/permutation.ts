@@ -4,6 +4,7 @@ import { mix32 } from '../random.ts'
 
 const ROUNDS = 6
 
+/** Shuffles the numbers below `count` without keeping a list of them. The same seed gives the same order on every agent. */
 export class Permutation {
   readonly #count: number
   readonly #side: number
@@ -15,7 +16,7 @@ export class Permutation {
     this.#seed = seed
   }
 
-  /** 0 <= index < count. */
+  /** Returns the number at this position of the order. 0 <= index < count. */
   at(index: number): number {
     const side = this.#side
     let value = index

@@ -10,16 +10,23 @@ export const DRAWN_SIZES = 65_536
 
 const RUN_TAG_LENGTH = putNames({ run: '' }, '').runTag.length
 
+/** Returns entry `index` of the table of DRAWN_SIZES sizes from which lognormal and log-uniform puts choose. */
 export function drawnSize(spec: SizeSpec, index: number): number {
   return sizeOf(spec, 0, index)
 }
 
-/** For the names that start with this `laneTag`. The run's ID has no part in it, so a repeated run puts the same sizes. */
+/**
+ * Returns the seed for the sizes of the puts whose names start with this `laneTag`. The run's ID has no part in it, so a repeated run puts
+ * the same sizes.
+ */
 export function sizeSeedOf(context: Pick<StageContext, 'seed'>, laneTag: string): number {
   return hashText(laneTag.slice(RUN_TAG_LENGTH), context.seed)
 }
 
-/** `number`: the last one in the name. */
+/**
+ * Returns the size of a put, so that any agent can compute it from the name. `sizeSeed` comes from `sizeSeedOf`, and `number` is the last
+ * number in the name.
+ */
 export function putSizeOf(spec: SizeSpec, sizeSeed: number, number: number): number {
   if (spec.kind === 'fixed') return spec.bytes
 

@@ -20,7 +20,7 @@ export interface Section {
   readonly shares: readonly Share[]
 }
 
-/** Each object is in exactly one section. */
+/** Cuts a collection into sections whose paths start alike, so that each can be listed by itself. Each object is in exactly one. */
 export function sectionsOf(collection: Collection): Section[] {
   if (collection instanceof Tree) return ofTree(collection)
 
@@ -111,7 +111,7 @@ function ofTree(tree: Tree): Section[] {
   return [...above, ...subtrees]
 }
 
-/** How all paths start. They differ only in numbers, which may be padded with spaces. */
+/** Returns the prefix that all paths of a collection have: the text before the first number, which may be padded with spaces. */
 export function commonStart(collection: Collection): string {
   return collection.pathOf(0).replace(/[\d ].*/s, '')
 }

@@ -16,6 +16,7 @@ const STORED_WORDS = PAGE_BLOCKS + PAGE_WORDS
 /** One bit for each number, the lowest bit first. It doesn't change once it is filled in. */
 export type Page = Uint32Array
 
+/** Returns an empty bitmap for PAGE_NUMBERS object numbers. */
 export const newPage = (): Page => new Uint32Array(PAGE_WORDS)
 export const EMPTY_PAGE: Page = newPage()
 export const FULL_PAGE: Page = newPage().fill(0xffffffff)
@@ -38,13 +39,14 @@ export interface Selection extends Share {
 /** Objects that a prepare creates. `index`: the position of their collection among those of the stage. */
 export type SetShare = Share & Partial<Selection> & { readonly index: number }
 
+/** Returns the selection of the numbers from 0 to `count - 1`. */
 export function allBelow(count: number): Selection {
   return { first: 0, step: 1, count, table: null }
 }
 
 export const NO_NUMBERS: Selection = allBelow(0)
 
-/** 0 <= position < count. As `number_at` in native/choose.c. */
+/** Returns the selected number at a position, in rising order. 0 <= position < count. As `number_at` in native/choose.c. */
 export function numberAt({ first, step, table }: Selection, position: number): number {
   let left = first + position * step
   if (table === null) return left
@@ -73,7 +75,7 @@ export function has(all: Selection, number: number): boolean {
   return positionOf(all, number) >= 0
 }
 
-/** The reverse of `numberAt`; -1 if the number isn't selected. */
+/** Returns the position of a number in a selection, or -1 if it isn't selected. The reverse of `numberAt`. */
 export function positionOf({ first, step, count, table }: Selection, number: number): number {
   const member = table === null ? number : rankIn(table, number)
   const position = (member - first) / step
@@ -96,7 +98,9 @@ function rankIn({ before, stored, words }: NumberTable, number: number): number 
   return rank
 }
 
-/** Asks about each member in rising order, which takes about a second for 100 million. */
+/**
+ * Returns the selected numbers for which `keeps` is true. It asks about each in rising order, which takes about a second for 100 million.
+ */
 export function filtered(all: Selection, keeps: (number: number, position: number) => boolean): Selection {
   if (all.count === 0) return NO_NUMBERS
 
@@ -114,7 +118,7 @@ export function filtered(all: Selection, keeps: (number: number, position: numbe
   )
 }
 
-/** How many members leave each remainder. Equal pages are counted once. */
+/** Counts the selected numbers by their remainder modulo `divisor`. Equal pages are counted once. */
 export function countsByRemainder(all: Selection, divisor: number): number[] {
   const counts = new Array<number>(divisor).fill(0)
   const pageAt = pagesOf(all)
@@ -142,7 +146,10 @@ function remaindersIn(page: Page, divisor: number): Uint32Array {
   return counts
 }
 
-/** The position of the last of the sorted `values` that isn't above `value`. */
+/**
+ * Finds, by binary search from `from` to before `to`, the position of the last of the sorted `values` that isn't above `value`. Returns
+ * `from` if there is none.
+ */
 export function lastUpTo(values: ArrayLike<number>, value: number, from = 0, to = values.length): number {
   let low = from
   let end = to
@@ -227,7 +234,7 @@ function combine(a: Selection, b: Selection, end: number, join: (one: number, ot
 /** Pages mostly repeat with a short period or not at all, so keeping more would only cost memory. */
 const REMEMBERED_MAX = 1024
 
-/** The value of a key, which is only computed if the map doesn't have it. */
+/** Returns the cached value of a key, or computes it and stores it in `known`. A map that has `most` keys is emptied first. */
 export function remembered<Key, Value>(
   known: Map<Key, Value>,
   key: Key,
@@ -284,7 +291,7 @@ function thinned(page: Page, { first, step, count }: Share): Page {
   return result
 }
 
-/** Adds the members that `source` has from `first` to before `end`. */
+/** Sets in `into` the bits that `source` has from `first` to before `end`. */
 export function copyBits(source: Page, into: Page, first: number, end: number): void {
   for (let bit = first; bit < end; bit = (bit | 31) + 1) {
     const at = bit >>> 5
@@ -293,7 +300,7 @@ export function copyBits(source: Page, into: Page, first: number, end: number): 
   }
 }
 
-/** The members of the pages that have the numbers below `end`. */
+/** Builds a selection from bitmaps. `pageAt` gives each page that is needed for the numbers below `end`. */
 export function fromPages(end: number, pageAt: (index: number) => Page): Selection {
   const pages = Math.ceil(end / PAGE_NUMBERS)
   const before = new Float64Array(new SharedArrayBuffer(8 * (pages + 1)))

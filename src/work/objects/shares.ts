@@ -21,7 +21,7 @@ export interface Rank {
 
 type Shared = Pick<Collection, 'count' | 'sharers'>
 
-/** `sharers`: the agents that see the same objects; undefined means all. */
+/** Returns this agent's position among the agents that see the same objects, and their number. `sharers` undefined means all agents. */
 export function rankAmong(sharers: readonly string[] | undefined, context: Members): Rank {
   const { agent, agentIndex, agents } = context
   if (sharers === undefined) return { agentIndex, agents: agents.length }
@@ -44,6 +44,7 @@ export function deletionShares(sharing: SharingMode, collections: readonly Share
   })
 }
 
+/** Returns the remainder of a division, which unlike `%` isn't negative for a negative value. */
 export const modulo = (value: number, by: number): number => ((value % by) + by) % by
 
 /** An agent's share of the numbers from `low` to before `end`. The first agent has the number `rotation`, the next one the next. */
@@ -81,6 +82,7 @@ export function isIn({ first, step, count }: Share, number: number): boolean {
   return number >= first && number < first + count * step && (number - first) % step === 0
 }
 
+/** Counts the objects of all shares. */
 export function objectsIn(shares: readonly Share[]): number {
   return shares.reduce((sum, { count }) => sum + count, 0)
 }
@@ -114,13 +116,17 @@ export interface Partition extends Share {
   readonly foreign: number
 }
 
-/** According to `path_selection`. `run`: the objects of one folder, which belong to one partition. */
+/**
+ * Returns the part of a range of numbers from which an agent chooses its objects, according to `path_selection`. `run` is the number of
+ * objects in one folder, which all belong to one partition.
+ */
 export function partitionOf(run: number, { first: low, end }: NumberRange, rule: SelectionRule): Partition {
   const units = shareOf(rule, 0, Math.floor(low / run), Math.ceil(end / run))
   const all = rule.selection === 'random' || rule.agents === 1 || units.count === 0
   return { ...units, low, end, run, foreign: all ? 1 : rule.selection === 'exclusive' ? 0 : rule.overlap }
 }
 
+/** Draws a random object number from the agent's partition, or with the probability `foreign` from the whole range. */
 export function selectIn(partition: Partition, random: Random): number {
   const { first, step, count, low, end, run, foreign } = partition
   if (foreign === 1 || (foreign > 0 && random.fraction() < foreign)) return low + random.below(end - low)

@@ -17,7 +17,7 @@ export const BUCKET_LABELS = [
 
 export const BUCKETS = BUCKET_LABELS.length
 
-/** The index in BUCKET_LABELS. Upper bounds belong to the bucket: 8 KiB is in 1B-8KiB. */
+/** Returns the size bucket of this many bytes, as an index in BUCKET_LABELS. Upper bounds belong to the bucket: 8 KiB is in 1B-8KiB. */
 export function bucketOf(bytes: number): number {
   if (bytes === 0) return 0
   let bucket = 1
@@ -25,7 +25,7 @@ export function bucketOf(bytes: number): number {
   return bucket
 }
 
-/** For programs that only report totals: the bucket of their mean size. */
+/** Returns the size bucket of the mean size of some operations, for programs that only report totals. */
 export function meanBucket(ops: number, bytes: number): { bucket: string; bucketIndex: number } {
   const bucketIndex = bucketOf(ops === 0 ? 0 : bytes / ops)
   return { bucket: BUCKET_LABELS[bucketIndex] ?? 'zero', bucketIndex }
@@ -40,7 +40,10 @@ export function sizeOf(spec: SizeSpec, seed: number, number: number): number {
   return drawSize(distributionFor(spec, first), first / TWO_POW_32, mix32(first ^ 0x5bf03635) / TWO_POW_32)
 }
 
-/** `bits`: 32 random ones. They are mixed again, so the caller may also draw the size with them. */
+/**
+ * Picks one of the weighted choices of a size with 32 random `bits`; any other spec is returned as it is. The bits are mixed again, so the
+ * caller may also draw the size with them.
+ */
 export function distributionFor(spec: SizeSpec, bits: number): SizeDistribution {
   if (spec.kind !== 'weighted') return spec
 
@@ -54,6 +57,7 @@ export function distributionFor(spec: SizeSpec, bits: number): SizeDistribution 
   return (choices.at(-1) as SizeChoice).size
 }
 
+/** Returns the weighted choices of a size. A spec without weights is one choice with the share 1. */
 export function choicesOf(spec: SizeSpec): readonly SizeChoice[] {
   return spec.kind === 'weighted' ? spec.choices : [{ size: spec, share: 1 }]
 }
@@ -61,7 +65,7 @@ export function choicesOf(spec: SizeSpec): readonly SizeChoice[] {
 /** Sizes out of bounds are drawn again, this many times. */
 const DRAWS_MAX = 100
 
-/** `u` and `v`: independent, 0 <= x < 1. */
+/** Draws a size in bytes from a distribution, with two independent random numbers `u` and `v` (0 <= x < 1). */
 export function drawSize(spec: SizeDistribution, u: number, v: number): number {
   if (spec.kind === 'fixed') return spec.bytes
   if (spec.kind === 'uniform') return spec.min + Math.floor(u * (spec.max - spec.min + 1))
@@ -98,11 +102,12 @@ export function rangesOf(specs: readonly SizeSpec[]): [least: number, most: numb
   return specs.flatMap(choicesOf).map(({ size }) => [smallestOf(size), largestOf(size)])
 }
 
+/** Tells whether an object of this size can come from any of the specs. */
 export function isWithin(specs: readonly SizeSpec[], bytes: number): boolean {
   return specs.some((spec) => choicesOf(spec).some(({ size }) => smallestOf(size) <= bytes && bytes <= largestOf(size)))
 }
 
-/** "1.5 GiB". */
+/** Formats bytes with a binary unit, as in "1.5 GiB". */
 export function readable(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   let value = bytes

@@ -33,7 +33,7 @@ const SURE_RANK = 100_000
 const GOLDEN_SECTION = 0.6180339887498949
 const STRIDES_TRIED = 1000
 
-/** `count` is at least 1. */
+/** Computes the constants with which lanes draw from a Zipf or hot-spot distribution over `count` items. `count` is at least 1. */
 export function skewOf(spec: SkewSpec, count: number): Skew {
   const stride = evenStride(count)
   const blank = { count, stride, hotRanks: 0, hotShare: 0, exponent: 0, lowArea: 0, highArea: 0, sureDistance: 0 }
@@ -55,7 +55,7 @@ export function skewOf(spec: SkewSpec, count: number): Skew {
   }
 }
 
-/** From 1 to `count`. */
+/** Draws a random rank of popularity from 1 (the hottest) to `count`. `scatter` turns it into an object or block. */
 export function drawRank(skew: Skew, random: Random): number {
   const { count, hotRanks, hotShare } = skew
   if (hotRanks === 0) return drawZipfRank(skew, random)
@@ -64,7 +64,8 @@ export function drawRank(skew: Skew, random: Random): number {
 }
 
 /**
- * The number of a rank. With 100 objects, the stride is 73, and the ranks 1, 2 and 3 are the objects 73, 46 and 19.
+ * Returns the number of the object or block that has a rank of popularity. With 100 objects, the stride is 73, and the ranks 1, 2 and 3 are
+ * the objects 73, 46 and 19.
  *
  * A `Permutation` would leave it to chance whether the hottest ones share a file, and its six rounds would slow down cached reads.
  */

@@ -10,6 +10,7 @@ import { deletionShares, objectsIn, type Rank, rankAmong, type Share } from './s
 /** Enough for all lanes of an agent to finish at about the same time. */
 const SUBTREES_PER_AGENT = 64
 
+/** Divides a tree into the subtrees below the folders of one level, so that each lane of a cleanup can delete whole subtrees. */
 export class Subtrees {
   readonly #tree: Tree
   /** Level of their top folders. */
@@ -28,7 +29,10 @@ export class Subtrees {
     this.objects = (tree.count - this.objectsAbove) / this.count
   }
 
-  /** Null if the tree has so few folders that each agent can try to remove all of them. */
+  /**
+   * Cuts a tree at the first level with enough folders for this many agents. Null for a flat set, or if the tree has so few folders that
+   * each agent can try to remove all of them.
+   */
   static of(collection: Collection, agents: number): Subtrees | null {
     if (!(collection instanceof Tree)) return null
     const wanted = SUBTREES_PER_AGENT * agents
@@ -79,6 +83,7 @@ export interface Deletion {
 
 type Members = Pick<StageContext, 'agent' | 'agentIndex' | 'agents'>
 
+/** Returns what this agent deletes in a cleanup: its share of the subtrees of large trees, and of all other objects. */
 export function deletionOf(sharing: SharingMode, collections: readonly Collection[], context: Members): Deletion {
   const rankOf = ({ sharers }: Collection): Rank =>
     sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : rankAmong(sharers, context)

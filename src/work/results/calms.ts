@@ -61,10 +61,11 @@ interface Candidate extends Span {
 }
 
 /**
- * The calms of a load. Times are ms from the start of the stage.
+ * Finds the calms of a load: times in which so many operations succeeded in a row that they separate two faults. Times are ms from the
+ * start of the stage.
  *
- * Each kind of operation has its own, because a fault may only break puts. But a mix divides the evidence: 30 gets and 30 puts between
- * two faults say as much as 60 gets, and a put of a new name never shows that a broken object works again. So the kinds also count together.
+ * Each kind of operation has its own, because a fault may only break puts. But a mix divides the evidence: 30 gets and 30 puts between two
+ * faults say as much as 60 gets, and a put of a new name never shows that a broken object works again. So the kinds also count together.
  */
 export class Calms {
   readonly #successesOf: (op: string) => number
@@ -77,7 +78,7 @@ export class Calms {
     this.#successesOf = successesOf
   }
 
-  /** An object that had failed has worked again. */
+  /** Notes that an object that had failed has worked again. */
   recovered(op: string): void {
     this.#kinds.get(op)?.finder.recovered()
   }
@@ -94,7 +95,7 @@ export class Calms {
     this.#together.failed(fromMs, untilMs, total)
   }
 
-  /** The earliest first. */
+  /** Returns the calms of each kind of operation that has failed, the earliest first. */
   byKind(): Map<string, Calm[]> {
     const kinds = [...this.#kinds].map(([op, { finder }]) => ({ op, gaps: finder.calms() }))
     const recoveries = kinds.flatMap(({ gaps }) => gaps.filter(({ hasRecovery }) => hasRecovery))

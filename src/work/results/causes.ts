@@ -463,29 +463,33 @@ export const IO_CAUSES = {
 
 /** A cause as one agent reports it, in `StageResult.diagnostics`. */
 export interface AgentCause {
+  /** The key of its row in IO_CAUSES. */
   readonly code: string
+  /** The values that fill in the row's sentence. */
   readonly values: CauseValues
 }
 
 type IoCode = keyof typeof IO_CAUSES
 
+/** Makes a cause (a warning or note with a code) from the values that its sentence needs. The compiler checks that none is missing. */
 export function causeOf<Code extends IoCode>(code: Code, values: ValuesOf<(typeof IO_CAUSES)[Code]>): AgentCause {
   return { code, values }
 }
 
 const ROWS: Readonly<Record<string, CauseRow & { readonly text: string }>> = IO_CAUSES
 
-/** The sentence with its advice. */
+/** Returns the sentence that tells people about a cause, followed by its advice. An unknown code is returned as it is. */
 export function describeAgentCause({ code, values }: AgentCause): string {
   const { text = code, advice } = ROWS[code] ?? {}
   return fillIn(advice === undefined ? text : `${text}. ${advice}`, values)
 }
 
+/** Tells whether a cause says that something other than the storage limited the speed. */
 export function isLimit({ code }: AgentCause): boolean {
   return ROWS[code]?.severity === 'limit'
 }
 
-/** Whether it is known to change no verdict. */
+/** Tells whether a cause is known to change no verdict. False for an unknown code. */
 export function isHarmless({ code }: AgentCause): boolean {
   const row = ROWS[code]
   return row !== undefined && row.checks === undefined
@@ -493,11 +497,15 @@ export function isHarmless({ code }: AgentCause): boolean {
 
 export interface Diagnosed {
   readonly diagnostics?: readonly AgentCause[]
+  /** The sentences of the diagnostics that aren't limits. */
   readonly warnings: readonly string[]
+  /** The sentences of the diagnostics that say that something other than the storage limited the speed. */
   readonly limits: readonly string[]
 }
 
-/** The members of a result that show these diagnostics. `warnings` and `limits` are made only here. */
+/**
+ * Returns the fields of a result for these causes: the causes, and their sentences in `warnings` and `limits`, which are made only here.
+ */
 export function diagnosedWith(diagnostics: readonly AgentCause[]): Diagnosed {
   return {
     ...(diagnostics.length === 0 ? {} : { diagnostics }),
@@ -506,7 +514,7 @@ export function diagnosedWith(diagnostics: readonly AgentCause[]): Diagnosed {
   }
 }
 
-/** Adds diagnostics to a result, each one once. */
+/** Returns the result with more causes and their sentences. It leaves out nulls and duplicates. */
 export function withCauses<Result extends Diagnosed>(result: Result, more: readonly (AgentCause | null)[]): Result {
   const all = [...(result.diagnostics ?? []), ...more.filter((one) => one !== null)]
   const unique = new Map(all.map((one) => [JSON.stringify([one.code, one.values]), one]))

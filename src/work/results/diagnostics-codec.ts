@@ -14,7 +14,7 @@ import {
 } from './causes.ts'
 import { LIMITS_MAX, NOTE_CHARS_MAX, WARNINGS_MAX } from './result-schema.ts'
 
-/** The diagnostics to send. If a program has changed `warnings` or `limits`, its sentences count. */
+/** Returns a result's causes, cut down to what a peer accepts. If a program has changed `warnings` or `limits`, its sentences count. */
 export function diagnosticsToSend(result: Diagnosed): readonly AgentCause[] {
   const { diagnostics = [] } = result
   const { warnings, limits } = diagnosedWith(diagnostics)
@@ -22,7 +22,10 @@ export function diagnosticsToSend(result: Diagnosed): readonly AgentCause[] {
   return fitted(isUnchanged ? diagnostics : ofSentences(result))
 }
 
-/** Reports of releases up to 0.2.0 have sentences. Those of format 3 have codes too, except for sentences that were shortened. */
+/**
+ * Rebuilds the causes and their sentences from a report that has arrived. Reports of releases up to 0.2.0 have only sentences. Those of
+ * format 3 have codes too, except for sentences that were shortened.
+ */
 export function receivedDiagnostics({ diagnostics, warnings, limits }: Required<Diagnosed>): Diagnosed {
   const sentences = warnings.length + limits.length
   const known = diagnostics.filter(({ code }) => Object.hasOwn(IO_CAUSES, code))

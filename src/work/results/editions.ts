@@ -16,15 +16,16 @@ export type Edition = EditionOf<StageResult>
 export type Draft = DraftOf<StageResult>
 
 /**
- * The `bits` of `encodeRounded` for an edition with this many histograms. A full one takes up to 15 KB, and goes to 12 receivers each
- * second. Percentiles rise by up to 0.8 % with one histogram, 1.6 % with two or three, and 3.1 % with more.
+ * Returns how coarsely an edition (a partial result) with this many histograms rounds them, as the `bits` of `encodeRounded`. A full
+ * histogram takes up to 15 KB, and goes to 12 receivers each second. Percentiles rise by up to 0.8 % with one histogram, 1.6 % with two or
+ * three, and 3.1 % with more.
  */
 export function editionBits(histograms: number): number {
   if (histograms <= 1) return 3
   return histograms <= 3 ? 4 : 5
 }
 
-/** Whether work may still follow this result. */
+/** Tells whether a result is a partial one of a stage whose work may still go on. */
 export function isUnderWay({ soFar }: StageResult): boolean {
   return soFar !== undefined && soFar.isOver !== true
 }
@@ -35,7 +36,10 @@ export function withSoFar(result: StageResult, more: Partial<SoFar> = {}): Stage
   return { ...result, soFar: { at: result.endedAt, ageMs: 0, waitingMs: 0, ...result.soFar, ...more, unknown } }
 }
 
-/** Takes the samples out of a result. Earlier editions have brought those up to the second `toldUntil`. */
+/**
+ * Splits a running stage's result into a partial result with only its last sample, and the other samples that weren't sent yet. Earlier
+ * editions have brought those up to the second `toldUntil`.
+ */
 export function editionOf(result: StageResult, toldUntil: number): Edition {
   const { perf } = result
   const first = perf.findLastIndex(({ second }) => second <= toldUntil) + 1

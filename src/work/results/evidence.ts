@@ -99,7 +99,7 @@ const tlsUseSchema = z.object({ version: text(100), cipher: text(100) })
 const TLS_USES_MAX = 16
 export const tlsSchema = z.array(tlsUseSchema).max(TLS_USES_MAX)
 
-/** Each pair of version and cipher once, sorted. */
+/** Returns each pair of TLS version and cipher once, sorted, and at most 16. */
 export function distinctTls(uses: readonly TlsUse[]): TlsUse[] {
   const byName = new Map(uses.map((use) => [`${use.version} ${use.cipher}`, use]))
   const sorted = [...byName].sort(([one], [other]) => (one < other ? -1 : 1))

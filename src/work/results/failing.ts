@@ -29,6 +29,7 @@ export const failingSchema = z.object({
 })
 export type Failing = Data<typeof failingSchema>
 
+/** Records the bursts in which operations failed, and how many operations succeeded between the failures. */
 export class FailureLog {
   readonly #bursts: Burst[] = []
   #last = { succeeded: 0, failed: 0 }
@@ -81,7 +82,7 @@ export class FailureLog {
     this.#bursts.splice(at - 1, 2, { fromMs: before.fromMs, ms, failed: before.failed + burst.failed, gaps })
   }
 
-  /** Undefined if no operation has failed. */
+  /** Returns the bursts for a result, or undefined if no operation has failed. `again`: what came of the retries after the load. */
   failing(again = { succeeded: 0, failed: 0 }): Failing | undefined {
     if (this.#bursts.length === 0) return undefined
     const isRepeated = again.succeeded + again.failed > 0

@@ -21,7 +21,7 @@ export const HISTOGRAM_LENGTH = histogramIndex(HISTOGRAM_MAX_NS) + 1
 /** Counters of a coarse histogram with an eighth of the resolution, which is cheap enough to read every second. */
 export const COARSE_LENGTH = (HISTOGRAM_LENGTH >> 3) + 1
 
-/** The counter of a latency. 0 <= ns <= HISTOGRAM_MAX_NS; fractions are dropped. */
+/** Returns the index of the histogram's counter for a latency. 0 <= ns <= HISTOGRAM_MAX_NS; fractions are dropped. */
 export function histogramIndex(ns: number): number {
   if (ns < TWO_POW_31) {
     const value = ns | 0
@@ -33,7 +33,7 @@ export function histogramIndex(ns: number): number {
   return (shift << HALF_BITS) + Math.floor(ns / 2 ** shift)
 }
 
-/** A histogram from latencies in ns, each with how often it occurred. */
+/** Builds a histogram from latencies in ns, each with how often it occurred. If `counts` is given, it adds to that and returns it. */
 export function countsOf(
   latencies: Iterable<readonly [ns: number | string, times: number]>,
   counts: Float64Array = new Float64Array(HISTOGRAM_LENGTH),
@@ -54,13 +54,13 @@ export function isCapped(ns: number): boolean {
   return ns >= lowestAt(first) && ns <= lowestAt(first + 8)
 }
 
-/** Lowest value of a counter. */
+/** Returns the lowest latency, in ns, that the histogram's counter at this index counts. */
 export function lowestAt(index: number): number {
   const shift = Math.max(0, (index >> HALF_BITS) - 1)
   return (index - (shift << HALF_BITS)) * 2 ** shift
 }
 
-/** Highest value of a counter. */
+/** Returns the highest latency, in ns, that the histogram's counter at this index counts. */
 export function highestAt(index: number): number {
   const shift = Math.max(0, (index >> HALF_BITS) - 1)
   return lowestAt(index) + 2 ** shift - 1
@@ -105,7 +105,10 @@ export interface Percentiles {
   at(percent: number): number
 }
 
-/** Like `decodeHistogram`, but skips the empty counters: at each barrier, every peer reads the histograms of all agents. */
+/**
+ * Decodes the text of a histogram for reading percentiles. Unlike `decodeHistogram`, it skips the empty counters: at each barrier, every
+ * peer reads the histograms of all agents. Throws IoError BAD_RESULT for a damaged text.
+ */
 export function readPercentiles(text: string): Percentiles {
   const indexes: number[] = []
   const counts: number[] = []
@@ -126,7 +129,7 @@ const ZIGZAG_MAX = 2 ** 54
 /** A counter takes at most 9 bytes. */
 const RAW_BYTES_MAX = HEADER_BYTES + HISTOGRAM_LENGTH * 9
 
-/** V2, compressed, base64. Counts must be whole numbers up to 2^53. */
+/** Encodes a histogram as text: HdrHistogram V2, compressed, base64. Counts must be whole numbers up to 2^53. */
 export function encodeHistogram(counts: Counts): string {
   return encodeRounded(counts instanceof Float64Array ? counts : Float64Array.from(counts, (count) => count ?? 0), 0)
 }
@@ -178,19 +181,19 @@ export function addHistogram(into: Float64Array, text: string): void {
 }
 
 /**
- * A shorter text for the same operations: each 2^`bits` neighbouring counters are joined in the highest of them, with `bits` up to 10.
- * So no percentile falls. The lowest and the highest latency stay as they are.
+ * Encodes a histogram again as a shorter, less exact text: each 2^`bits` neighbouring counters are joined in the highest of them, with
+ * `bits` up to 10. So no percentile falls. The lowest and the highest latency stay as they are.
  */
 export function coarsened(text: string, bits: number): string {
   return encodePairs(pairsIn(text), bits)
 }
 
-/** The same from counts. With 0 `bits`, nothing is rounded. */
+/** Encodes a histogram as text, with its latencies rounded up as by `coarsened`. With 0 `bits`, nothing is rounded. */
 export function encodeRounded(counts: Float64Array, bits: number): string {
   return encodePairs(pairsOf(counts), bits)
 }
 
-/** Each counter that isn't empty, followed by its count. */
+/** Returns a flat list with the index and then the count of each counter that isn't empty. */
 export function pairsOf(counts: Float64Array): number[] {
   const pairs: number[] = []
   for (let at = 0; at < counts.length; at++) {
@@ -200,7 +203,7 @@ export function pairsOf(counts: Float64Array): number[] {
   return pairs
 }
 
-/** The same from the text of a histogram. */
+/** Decodes the text of a histogram into a flat list with the index and then the count of each counter that isn't empty. */
 export function pairsIn(text: string): number[] {
   const pairs: number[] = []
   readCounters(text, (at, count) => pairs.push(at, count))
@@ -210,7 +213,7 @@ export function pairsIn(text: string): number[] {
 /** Rounded histograms are short, and are made each second. zlib takes longer to set up its usual tables than to compress them. */
 const SMALL_TABLES: ZlibOptions = { windowBits: 10, memLevel: 5, chunkSize: 2048 }
 
-/** The same from the result of `pairsOf`. */
+/** Encodes the list of `pairsOf` as the text of a histogram, with its latencies rounded up as by `coarsened`. */
 export function encodePairs(pairs: readonly number[], bits: number): string {
   const highest = pairs.at(-2) ?? 0
   const payload: number[] = []
@@ -235,7 +238,7 @@ export function encodePairs(pairs: readonly number[], bits: number): string {
 
 let scratch: Float64Array | undefined
 
-/** Empty counts that are only valid until the next call. New ones of this size take 66 page faults. */
+/** Returns an empty histogram that is reused, so it is only valid until the next call. A new one of this size takes 66 page faults. */
 export function scratchCounts(): Float64Array {
   scratch ??= new Float64Array(HISTOGRAM_LENGTH)
   return scratch.fill(0)

@@ -31,7 +31,7 @@ export interface FullHistogram {
   readonly counts: Counts
 }
 
-/** One entry for each op that has latencies. */
+/** Adds up full histograms by operation, and reduces each sum to the few bins of BIN_BOUNDS_NS. Ops without latencies are left out. */
 export function binsByOp(histograms: readonly FullHistogram[]): LatencyBins[] {
   return [...Map.groupBy(histograms, ({ op }) => op)].flatMap(([op, parts]) => {
     const bins = new Array<number>(BIN_BOUNDS_NS.length + 1).fill(0)
@@ -57,6 +57,7 @@ export function trimmedBins(counts: readonly number[], first = 0): Bins | undefi
   return { first: first + from, counts: counts.slice(from, counts.findLastIndex((count) => count > 0) + 1) }
 }
 
+/** Returns the sum of two binned histograms. Undefined stands for an empty one. */
 export function addBins(a: Bins | undefined, b: Bins | undefined): Bins | undefined {
   if (a === undefined || b === undefined) return a ?? b
 
@@ -67,6 +68,7 @@ export function addBins(a: Bins | undefined, b: Bins | undefined): Bins | undefi
   return { first, counts }
 }
 
+/** Returns how many latencies are in the bin with this number. */
 export function countIn({ first, counts }: Bins, bin: number): number {
   return bin < first ? 0 : (counts[bin - first] ?? 0)
 }

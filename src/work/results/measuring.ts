@@ -49,11 +49,15 @@ export interface GroupCounts {
 /** Gets, puts and the others, in this order. */
 export type CounterReading = readonly GroupCounts[]
 
+/** Returns counters at zero for gets, puts and the other operations. */
 export function emptyReading(): CounterReading {
   return GROUPS.map(() => ({ ops: 0, bytes: 0, ns: 0, counts: new Float64Array(COARSE_LENGTH) }))
 }
 
-/** Adds `factor` times another reading. Nothing falls below 0. Groups without operations are skipped: most stages use only one. */
+/**
+ * Adds `factor` times another reading to `sum`, and returns `sum`. Nothing falls below 0. Groups without operations are skipped: most
+ * stages use only one.
+ */
 export function addReading(sum: CounterReading, more: CounterReading, factor: number): CounterReading {
   for (const [group, to] of sum.entries()) {
     const from = more[group]
@@ -70,7 +74,7 @@ function addTimes(to: Float64Array, from: Float64Array, factor: number): void {
 
 export type Interval = Omit<PerfSample, 'second' | 'cpu' | 'warm'>
 
-/** `reading`: what has happened within the interval. */
+/** Computes the totals and percentiles of one sample. `reading` has only what has happened within its interval. */
 export function intervalOf(reading: CounterReading, errors: number): Interval {
   const [get, put, meta] = [sampleOf(reading[0]), sampleOf(reading[1]), sampleOf(reading[2])]
   const [first = get, second] = [get, put, meta].filter(({ ops }) => ops > 0)
@@ -171,7 +175,7 @@ export class SampleList {
   }
 }
 
-/** Joins the samples in pairs. */
+/** Joins neighbouring samples in pairs, but never one of the warm-up with a measured one. */
 export function halved(samples: readonly PerfSample[]): PerfSample[] {
   const joined: PerfSample[] = []
   for (let at = 0; at < samples.length; at++) {
@@ -187,8 +191,8 @@ export function halved(samples: readonly PerfSample[]): PerfSample[] {
 }
 
 /**
- * The work of both, with the end of `b`. The maximum and the histogram stay exact. Exact percentiles of both intervals together can't be
- * computed from theirs: the higher one is an upper limit.
+ * Joins two consecutive samples into one that ends with `b`. The maximum and the histogram stay exact. Exact percentiles of both intervals
+ * together can't be computed from theirs, so it takes the higher one, which is an upper limit.
  */
 export function joinSamples(a: PerfSample, b: PerfSample): PerfSample {
   return {

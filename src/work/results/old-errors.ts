@@ -13,12 +13,16 @@ const WORDS: readonly (readonly [RegExp, ErrorClass])[] = [
   [/connection was (closed|reset)|no connection within|breaks off/, 'no_answer'],
 ]
 
+/** Returns the class of an error from its message, for results up to format 4, which have only the words. */
 export function classOfOldText(text: string): ErrorClass {
   const ofCode = classOf({ code: /\((E[A-Z_]+)\)$/.exec(text)?.[1] })
   return ofCode === 'other' ? (WORDS.find(([words]) => words.test(text))?.[1] ?? 'other') : ofCode
 }
 
-/** Results of format 1 have only messages, which begin with the operation and the name of an object. */
+/**
+ * Turns the error samples of a format 1 result into failures with an op and a class. They have only messages, which begin with the
+ * operation and the name of an object.
+ */
 export function failuresInOldSamples(
   samples: readonly { readonly message: string; readonly count: number }[],
 ): { op: string; reason: string; class: ErrorClass; count: number }[] {

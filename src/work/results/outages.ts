@@ -26,7 +26,7 @@ export interface WatchList {
   readonly count: Int32Array
 }
 
-/** The key of object `number` in a group of objects. Never 0. The same as `is_watched` in native/lane.c. */
+/** Returns the key by which an `OutageTracker` watches object `number` of a group. Never 0. The same as `is_watched` in native/lane.c. */
 export function keyOf(group: number, number: number): number {
   return (Math.imul(group + 1, 0x9e3779b1) + (number | 0)) | (1 << 30)
 }
@@ -82,7 +82,10 @@ interface Found extends Suspected {
   readonly isUnbroken: boolean
 }
 
-/** Times are ms from the start of the stage. A key stands for one kind of operation on one object. */
+/**
+ * Finds outages from the failures and successes of a load: times in which some objects couldn't be used while others could. Times are ms
+ * from the start of the stage. A key stands for one kind of operation on one object.
+ */
 export class OutageTracker {
   readonly #successesOf: (op: string) => number
   #list: WatchList = { keys: new Int32Array(WATCHED), count: new Int32Array(1) }
@@ -113,12 +116,12 @@ export class OutageTracker {
     this.#list = { keys: this.#list.keys.slice(), count: this.#list.count.slice() }
   }
 
-  /** While it is false, successes don't matter. */
+  /** Whether any failed object is watched. While it is false, successes don't matter. */
   get isWatching(): boolean {
     return this.#objects.size > 0
   }
 
-  /** `key`: null for an object that is never used again. */
+  /** Notes a failed operation, and watches its object. `key` is null for an object that is never used again. */
   failed(op: string, key: number | null, fromMs: number, untilMs: number): void {
     const first = { op, fromMs: Math.max(0, fromMs), untilMs, count: 0, waitedMs: 0, lastMs: 0 }
     this.#calms.failed(op, first.fromMs, untilMs)
@@ -276,7 +279,7 @@ function gapOf({ fromMs, untilMs, count }: Failures): number {
   return (untilMs - fromMs) / Math.max(1, count - 1)
 }
 
-/** Many objects and operations show the same outage. Joins them, and keeps at most PAUSES_MAX. */
+/** Joins the outages of one operation that mostly overlap, because many objects show the same outage. Keeps the PAUSES_MAX longest. */
 export function distinct<T extends Outage>(outages: readonly T[]): T[] {
   const kept: T[] = []
   for (const one of outages.toSorted((a, b) => b.ms - a.ms)) {

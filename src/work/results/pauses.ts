@@ -102,6 +102,10 @@ interface Wait extends Pause {
   readonly surelyMs: number
 }
 
+/**
+ * Finds pauses of the storage, and single operations that hang, from regular readings of a load's counters. In a pause, operations of one
+ * kind were waiting or failing, and none succeeded or made progress.
+ */
 export class PauseDetector {
   readonly #startAt: number
   readonly #intervalMs: number
@@ -138,13 +142,13 @@ export class PauseDetector {
     return Math.max(0, ...[...this.#ops.values()].map((watch) => watch.gapMs(this.#clock)))
   }
 
-  /** A pause or a hang may be going on. More frequent readings then find its end more exactly. */
+  /** Whether a pause or a hang may be going on. More frequent readings then find its end more exactly. */
   get needsCloseReadings(): boolean {
     const mayHang = (watch: OpWatch): boolean => watch.oldestMs(this.#clock) > CLOSE_SHARE * watch.limitMs(0)
     return this.gapMs > CLOSE_SHARE * PAUSE_MS_MIN || [...this.#ops.values()].some(mayHang)
   }
 
-  /** Undefined unless a pause is going on. */
+  /** Describes the pause that is going on, for progress reports. Undefined if there is none. */
   waiting(): Waiting | undefined {
     const paused = [...this.#ops.values()].filter((watch) => watch.gapMs(this.#clock) > watch.limitMs(0))
     if (paused.length === 0) return undefined
