@@ -51,7 +51,7 @@ const MOUNT_LOOK_MS = 200
 interface Stage {
   /** The work as the plan has it. */
   readonly whole: StageWork
-  /** Less than `whole` if this process has started in the middle of the stage. */
+  /** The work that this process does. It is less than `whole` if the process has started in the middle of the stage. */
   readonly work: StageWork
   readonly context: StageContext
   readonly effects: ReturnType<PlanRuntime['effectsOf']>
@@ -67,12 +67,15 @@ interface ReadyStage extends CheckedStage {
   readonly armed: Armed
   /** Arms the kind again with less work, after a missed start. */
   readonly armFor: (part: StageWork) => Promise<Armed>
-  /** For finding out whether agents or endpoints have one storage. */
+  /** What `withProofs` needs to find out whether agents or endpoints have one storage. */
   readonly proving: Parameters<typeof withProofs>[1]
   readonly warnings: readonly AgentCause[]
 }
 
-/** `containment` applies to every stage. Close the engine, or its threads keep the process alive. */
+/**
+ * Creates the engine that runs and measures the stages of one plan on an agent. `containment` says what every stage may access. Close the
+ * engine, or its threads keep the process alive.
+ */
 export function createEngine(containment: Containment, options: EngineOptions = {}): AgentEngine {
   const { works, stages } = options
   return new PlanEngine(containment, {
@@ -94,9 +97,12 @@ class PlanEngine implements AgentEngine {
   readonly #targetsOfGroups: readonly string[]
   #restorer: Restorer | undefined
   readonly #markResults: (result: StageResult) => StageResult
+  /** The stage that is armed and hasn't started. Null if there is none. */
   #armed: Armed | null = null
+  /** The stages from `recall` that their kinds haven't been told about yet. */
   #past: PastStage[] = []
   #hasCaughtUp = false
+  /** The outcome of `checkAllowed`. If it rejects, every stage fails. */
   #allowed: Promise<void> = Promise.resolve()
   /** Settles when the last requested stage is armed. Stages are armed one after another. */
   #arming: Promise<unknown>
@@ -130,12 +136,14 @@ class PlanEngine implements AgentEngine {
     return steps.map((step) => (own) => this.#enqueue(() => step(own)))
   }
 
+  /** Runs a task after all arming and restoring that was requested before it. */
   #enqueue<Result>(task: () => Promise<Result>): Promise<Result> {
     const done = this.#arming.then(task)
     this.#arming = done.catch(() => {})
     return done
   }
 
+  /** Checks that the servers and mounts are those of the earlier attempt, repeats the validation, and returns the restoring steps. */
   async #checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<RestoreStep[]> {
     const runtime = this.#runtime
     const { later, validation, mounts, isSameHost } = resumption
@@ -160,7 +168,10 @@ class PlanEngine implements AgentEngine {
     return await this.#restorer.check(signal)
   }
 
-  /** One failure doesn't keep the later stages from being recalled. Throws the first. */
+  /**
+   * Lets each kind learn what the recalled stages have left, before `next` is armed. One failure doesn't keep the later stages from being
+   * recalled. Throws the first.
+   */
   async #recallBefore(next: StageWork, isMounted: boolean): Promise<void> {
     const runtime = this.#runtime
     const stages = this.#past
@@ -197,7 +208,7 @@ class PlanEngine implements AgentEngine {
     return runner.loadAfterMs(work, context, this.#runtime)
   }
 
-  /** After a restart, the other agents say what the former processes have found and written. */
+  /** Asks the other agents, once after a restart, what this agent's former processes have found and written. */
   async #catchUp(context: StageContext): Promise<void> {
     if (this.#hasCaughtUp || (this.#past.length === 0 && context.lateByMs === undefined)) return
     const { handover, knownMounts, closing } = this.#runtime
@@ -319,12 +330,14 @@ class PlanEngine implements AgentEngine {
     return needsMounts(stage) && this.#runtime.knownMounts.fault(stage.targets) !== null
   }
 
+  /** Does what had to wait for the end of the stage before, such as a listing. False if the stage has failed or was replaced. */
   async #finishArming(stage: ReadyStage, options: ArmingOptions): Promise<boolean> {
     // An empty mount point must not be listed. `#run` waits for the mount, and arms the stage anew.
     if (this.#lacksMount(stage)) return true
     return this.#armed === stage.armed && ((await stage.armed.finishArming?.(options)) ?? true)
   }
 
+  /** Runs an armed stage under the lease, and returns its completed result. If a mount is missing, it first waits for that. */
   async #run(stage: ReadyStage, options: RunOptions): Promise<StageResult> {
     const runtime = this.#runtime
     const { work, context, armed, armFor } = stage
@@ -366,12 +379,16 @@ class PlanEngine implements AgentEngine {
     return complete
   }
 
+  /** Adds this host's raw devices and mounts to a result, and what it knows about its result folders. */
   #withHostFacts(result: StageResult, { isFinal }: { isFinal: boolean }): StageResult {
     const { devices, knownMounts } = this.#runtime
     return { ...this.#markResults(result), ...devices.forResult(), ...knownMounts.forResult(isFinal) }
   }
 
-  /** For a running stage that this process can't take up. The next stage learns what the former process may have left. */
+  /**
+   * Returns an idle stage in place of a running one that this process can't take up. The next stage learns what the former process may have
+   * left.
+   */
   #sitOut(work: StageWork, context: StageContext): ArmedStage {
     return {
       run: (options) => {
@@ -382,7 +399,7 @@ class PlanEngine implements AgentEngine {
     }
   }
 
-  /** For a stage that was armed and not run: the members changed, or the plan is over. */
+  /** Releases a stage that was armed and not run, because the members changed or the plan is over. */
   async #disarm(): Promise<void> {
     const armed = this.#armed
     this.#armed = null
@@ -405,19 +422,19 @@ class PlanEngine implements AgentEngine {
   }
 }
 
-/** Null if this process has started in the middle of a stage that it can't take up. */
+/** Returns the work that is left for this process. Null if it has started in the middle of a stage that it can't take up. */
 function workLeftOf(whole: StageWork, { lateByMs, agentIndex }: StageContext): StageWork | null {
   if (lateByMs === undefined) return whole
   if (agentIndex < 0) return null
   return runnerOf(whole).takeUp?.(whole, lateByMs) ?? null
 }
 
-/** A process that has started in the middle of a stage counts its times from the start of the others. */
+/** Makes a process that has started in the middle of a stage count its times from the start of the other agents. */
 function onClockOf({ lateByMs }: StageContext, stage: ArmedStage): ArmedStage {
   return lateByMs === undefined ? stage : onStageClock(stage, lateByMs)
 }
 
-/** A kind says with null that its stage runs without the mounts. Without the hook, a stage waits for the default time. */
+/** Tells whether a stage must wait for its mounts. It must, unless its kind's `mountWaitMs` returns null. */
 function needsMounts({ whole, context }: Stage): boolean {
   return runnerOf(whole).mountWaitMs?.(whole, context.lateByMs) !== null
 }
@@ -426,7 +443,10 @@ function usesObjects({ effects }: Stage): boolean {
   return (effects.prepares ?? effects.loads ?? effects.cleans) !== undefined
 }
 
-/** A stage is armed before the reports of the other agents arrive. If they change its objects, it is armed again. */
+/**
+ * Wraps a stage so that it is armed once more if it `isOutdated` when it is used. A stage is armed before the reports of the other agents
+ * arrive, and they may change its objects.
+ */
 function armedAgainIf(isOutdated: () => boolean, first: ArmedStage, arm: () => Promise<ArmedStage>): ArmedStage {
   let second: Promise<ArmedStage> | undefined
   const current = async (signal: AbortSignal): Promise<ArmedStage> => {
@@ -439,17 +459,24 @@ function armedAgainIf(isOutdated: () => boolean, first: ArmedStage, arm: () => P
   }
 }
 
-/** Arming may wait for a mount, but a cancelled stage must end at once. */
+/**
+ * Waits for the arming, or returns a failing stage if it fails or is cancelled. Arming may wait for a mount, but a cancelled stage must end
+ * at once.
+ */
 function unlessCancelled(arming: Promise<ArmedStage>, signal: AbortSignal): Promise<ArmedStage> {
   const cancelled = new IoError('CANCELLED', 'The stage was cancelled before it started')
   return within(Number.POSITIVE_INFINITY, arming, signal).catch((error) => failing(signal.aborted ? cancelled : error))
 }
 
+/** Returns a stage that fails at once with this error. */
 function failing(error: unknown): Required<ArmedStage> {
   return { finishArming: () => Promise.resolve(false), run: () => Promise.resolve(failedNow(error)) }
 }
 
-/** A kind that shows nothing, such as a custom stage, still gets what the steps around it add to its editions. */
+/**
+ * Wraps a stage so that it begins with an edition without figures. So a kind that shows nothing, such as a custom stage, still gets what
+ * the steps around it add to its editions.
+ */
 function withFirstDraft(stage: ArmedStage): ArmedStage {
   return {
     run: (options) => {

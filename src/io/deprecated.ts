@@ -22,7 +22,10 @@ export interface EngineOptions extends Options {
   }
 }
 
-/** `containment` applies to every stage. Close the engine, or its threads keep the process alive. */
+/**
+ * Creates the engine that runs and measures the stages of one plan. `containment` says what every stage may access. Close the engine, or
+ * its threads keep the process alive.
+ */
 export function createEngine(containment: Containment, { ledgers, ...options }: EngineOptions = {}): Engine {
   if (ledgers === undefined) return create(containment, options)
   const channel = new Channel({

@@ -21,11 +21,16 @@ import { surveyMemory } from './kinds/prepare/survey.ts'
 import { now, sleep } from './system/clock.ts'
 import { isAllowed } from './system/containment.ts'
 
+/**
+ * Restores the objects that the interrupted stage of a resumed plan first had: it deletes that stage's puts, and prepares again what the
+ * stage may have damaged.
+ */
 export class Restorer {
   readonly #runtime: PlanRuntime
   readonly #options: EngineOptions
   readonly #resumption: Resumption
   readonly #context: StageContext
+  /** How many objects the restoring steps have deleted and prepared. */
   readonly #counts = { deleted: 0, prepared: 0 }
   readonly #warnings: AgentCause[] = []
 
@@ -38,7 +43,10 @@ export class Restorer {
     this.#context = { ...context, stage: 'restoring' }
   }
 
-  /** Changes nothing. Throws IoError, such as NOT_RESTORABLE or OBJECTS_GONE. */
+  /**
+   * Checks that the objects can be restored and that the later stages have theirs, and returns the restoring steps. It changes nothing.
+   * Throws IoError, such as NOT_RESTORABLE or OBJECTS_GONE.
+   */
   async check(signal: AbortSignal): Promise<RestoreStep[]> {
     const runtime = this.#runtime
     const context = this.#context
@@ -65,7 +73,7 @@ export class Restorer {
     ]
   }
 
-  /** The first stage of the attempt says what was restored. */
+  /** Adds notes about what was restored to the result of the attempt's first stage. Other results stay as they are. */
   describeIn(result: StageResult, { sequence }: StageContext): StageResult {
     if (sequence !== this.#context.sequence) return result
 
@@ -74,6 +82,7 @@ export class Restorer {
     return withCauses(result, [note, ...this.#warnings])
   }
 
+  /** Deletes what the interrupted stages have put. If that fails, it only warns, unless the objects would change a later stage. */
   async #deletePuts(signal: AbortSignal): Promise<void> {
     const work = this.#cleanupOfPuts()
     if (work === null) return
@@ -92,7 +101,7 @@ export class Restorer {
     }
   }
 
-  /** Null if the stages without a release create nothing under new names. */
+  /** Returns the cleanup that deletes only the puts of the stages without a release. Null if they create nothing under new names. */
   #cleanupOfPuts(): CleanupWork | null {
     const { containment } = this.#runtime
     const stages = (this.#options.interruptions ?? [])
@@ -122,6 +131,7 @@ export class Restorer {
     return isUsed || !uris.every(isRemote)
   }
 
+  /** Prepares the damaged objects again, and then waits for the prepare's `postDelayMs` if it has written any. */
   async #repair(repairs: readonly Repair[], signal: AbortSignal): Promise<void> {
     await this.#checkSpace(repairs, signal)
 
@@ -146,7 +156,7 @@ export class Restorer {
     await inThread(this.#runtime.pool, watched, 'checkSpaceForRepairs', repairs, folder)
   }
 
-  /** With the lanes, credentials and headers of the stage that has prepared the set. */
+  /** Returns a prepare of only this set, with the lanes, credentials and headers of the stage that has prepared it. */
   #prepareOf({ set }: Repair): PrepareWork {
     const earlier = (this.#options.stages ?? []).slice(0, this.#context.sequence - 1)
     const prepares = earlier.flatMap((work) => this.#runtime.effectsOf(work).prepares ?? [])
@@ -157,7 +167,7 @@ export class Restorer {
     return { ...work, ...sets, forceOverwrite: false, skipVerification: false }
   }
 
-  /** Throws unless all operations succeed. */
+  /** Arms and runs lanes at once, and returns their result. Throws unless all operations succeed. */
   async #run(setUp: (stage: LaneStage) => Promise<SetUp>, signal: AbortSignal): Promise<StageResult> {
     const stage = new LaneStage(this.#context, this.#runtime)
     const { run } = await stage.arm(() => setUp(stage))
@@ -176,6 +186,7 @@ async function setUpRepair(stage: LaneStage, work: PrepareWork, { own, variant }
   return (options) => stage.watch(launched, options, { done: () => null })
 }
 
+/** Returns an error handler that throws NOT_RESTORABLE with "Cannot `deed`", the reason and advice. */
 function refuse(deed: string): (error: unknown) => never {
   return (error) => {
     const advice = 'Mend that and resume again, or run the plan from its start'

@@ -46,6 +46,7 @@ export function bucketFault(uri: string, isInHost = false): string | null {
   return null
 }
 
+/** Tells whether a bucket's name can be a part of a host name, as virtual-host addressing needs. */
 export function fitsHostName(bucket: string): boolean {
   return /^[a-z0-9][a-z0-9.-]*[a-z0-9]$/.test(bucket)
 }

@@ -5,13 +5,15 @@ import { isRemote } from '../shared/uri.ts'
 import type { StoreOptions } from './types.ts'
 
 export const remoteSchemeOf = (uri: string): RemoteScheme => uri.slice(0, uri.indexOf(':')) as RemoteScheme
+/** Returns the schemes of object storage among these URIs, each once. */
 export const schemesOf = (uris: readonly string[]): RemoteScheme[] => [
   ...new Set(uris.filter(isRemote).map(remoteSchemeOf)),
 ]
 
+/** Tells whether a service of object storage can take its credentials from profiles in `~/.aws`. */
 export const hasProfiles = (scheme: RemoteScheme): boolean => SCHEMES[scheme].features.includes('profiles')
 
-/** Sentences: what each agent needs to reach these URIs. */
+/** Says which credentials each agent needs to reach these URIs, in one text for each service of object storage. */
 export function storeNeeds(uris: readonly string[], { credentials, encryption }: StoreOptions = {}): string[] {
   return schemesOf(uris).map((scheme) => {
     const { name, credentials: usual } = SERVICES[scheme]

@@ -1,6 +1,9 @@
 /** Shortens a list of evidence, so that a frequent kind can't push out a rare one. Pure. */
 
-/** At most `max` items, in their order: the first of each kind, and then the first others. Of a1, a2, a3 and b1, three are a1, a2 and b1. */
+/**
+ * Shortens a list to `max` items, in their order. It keeps the first item of each kind, and then the earliest others: three of a1, a2, a3
+ * and b1 are a1, a2 and b1.
+ */
 export function keepingEachKind<T>(items: readonly T[], max: number, kindOf: (item: T) => string): T[] {
   if (items.length <= max) return [...items]
 

@@ -1,4 +1,4 @@
-/** What a plan says about requests to object storage. */
+/** What a plan says about requests to object storage, and whose credentials a request uses. */
 
 /** For one op, or for all. */
 export interface OpOptions {
@@ -50,7 +50,7 @@ export function credentialsIn(options: StoreOptions | undefined, uri: string): r
   return nearest?.credentials ?? options?.credentials
 }
 
-/** The options of an entry, which uses its own `credentials` or those of the plan, whoever owns the folder. */
+/** Returns the options for the requests of an entry, which uses its own `credentials` or those of the plan, whoever owns the folder. */
 export function signedBy(options: StoreOptions | undefined, credentials: readonly string[] | undefined): StoreOptions {
   return { ...options, owners: undefined, credentials: credentials ?? options?.credentials }
 }

@@ -34,7 +34,7 @@ export type SizeSpec =
 
 export interface SizeChoice {
   readonly size: SizeDistribution
-  /** Of the objects, above 0. The shares of all choices add up to 1. */
+  /** The share of the objects that get this size, above 0. The shares of all choices add up to 1. */
   readonly share: number
 }
 
@@ -78,7 +78,7 @@ interface Prepared {
   readonly isKept?: boolean
   /** The stage doesn't choose from it: its objects don't exist at that time, or are for another step. Default: no. */
   readonly isRepeat?: boolean
-  /** The objects are in this folder below each base, such as `size-4KiB/`. Paths match them as if they weren't. Default: none. */
+  /** The folder below each base that has the objects, such as `size-4KiB/`. Paths match them as if they were in the base. Default: none. */
   readonly subfolder?: string
   /** Agents that see the same objects there, including this one. Default: all. */
   readonly sharers?: readonly string[]
@@ -106,9 +106,9 @@ export interface TreeSpec extends Prepared {
 /** The part of a raw device that stands for a file, in bytes. */
 export interface DeviceRegion {
   readonly offset: number
-  /** Null: up to the end. */
+  /** Its length. Null: up to the end of the device. */
   readonly bytes: number | null
-  /** Without `bytes`: it ends here, or after the last whole MiB of a smaller device. */
+  /** The offset at which a region without `bytes` ends. On a smaller device, it ends after the last whole MiB. */
   readonly endMax?: number
 }
 
@@ -121,28 +121,32 @@ export interface DeviceUse extends DeviceRegion {
 
 export interface WorkloadOp {
   readonly op: OpName
+  /** How often it is chosen, relative to the other entries. 0: it isn't performed. */
   readonly weight: number
   /** Absolute URIs, one per endpoint. Each may end with a folder (`/`) or have wildcards (`*`, `?`). */
   readonly uris: readonly string[]
   /** The end of each URI that may have wildcards; what comes before it is taken literally. If omitted: the whole URI. */
   readonly pattern?: string
-  /** Only for put. */
+  /** The sizes of a put's objects. Null for other operations. */
   readonly size: SizeSpec | null
   readonly data: DataSpec
   /** Most lanes that perform this op at the same time. Null: no limit. */
   readonly concurrency: number | null
-  /** A get reads this many bytes at a random offset, a multiple of this size. Null: the whole object. */
+  /** The bytes that a get reads, at a random offset that is a multiple of this size. Null: the whole object. */
   readonly rangeBytes: number | null
   /** Part size of a put, or of a get in ranges. Null: one request per object, up to the service's limit for puts. */
   readonly partBytes: number | null
   readonly options?: OpOptions
   /** Profiles of its tenant, which has lanes of its own. Default: those of the plan. */
   readonly credentials?: readonly string[]
-  /** Entries with the same text share lanes and jobs that no other entry uses. Default: the entries without one do. */
+  /**
+   * The name of its group of lanes: entries with the same name share lanes and jobs that no other entry uses. Default: the group of all
+   * entries without a name.
+   */
   readonly laneGroup?: string
-  /** A delete removes this many objects with one request. */
+  /** How many objects a delete removes with one request. */
   readonly batch?: number
-  /** A put writes each object this many times. */
+  /** How many times a put writes each object. */
   readonly versions?: number
   /** A put or write ends when the device has its data. `end`: each lane waits for that once, after its last write. Default: no. */
   readonly syncs?: boolean | 'end'
@@ -150,37 +154,37 @@ export interface WorkloadOp {
   readonly blockBytes?: number
   /** Bytes of each system call in a put or a get of a whole file. Default: up to 1 MiB. */
   readonly callBytes?: number
-  /** Of the blocks. Default: random. */
+  /** The order of the blocks. Default: random. */
   readonly order?: 'random' | 'sequential' | 'interleaved'
   /** A read only uses the blocks that earlier stages with `tracksWrites` have written. Default: all. */
   readonly blocks?: 'written'
-  /** Some objects are chosen more often; with read and write, some blocks. Default: all equally often. */
+  /** The distribution by which some objects are chosen more often; with read and write, some blocks. Default: all equally often. */
   readonly skew?: SkewSpec
   /** Its path is outside /dev, but leads to a block device on the agent's host. Plans and the engine set it; see objects/raw-devices.ts. */
   readonly isOnDevice?: true
-  /** Only for a read or write on a raw device. Default: all of it. */
+  /** The part of a raw device that a read or write uses, and who shares it. Default: all of it. */
   readonly device?: DeviceUse
   /** Each lane creates its objects or folders in a folder of its own. Default: no. */
   readonly hasLaneFolders?: boolean
-  /** Results have a row with this name. Default: one row for all ops of a kind. */
+  /** The name of its row in the results. Default: one row for all ops of a kind. */
   readonly name?: string
   /** The agents that perform it. Default: all. */
   readonly agents?: readonly string[]
   /** The agents that see the same listed objects, including this one. They divide them. Default: all. */
   readonly sharers?: readonly string[]
-  /** It has lanes of its own, which keep this rate. Default: it shares the lanes and the rate of the stage. */
+  /** The rate of its own lanes. Default: it has none, and shares the lanes and the rate of the stage. */
   readonly rate?: RateSpec
-  /** Objects of a put are spread over this many folders. Default: 1, none. */
+  /** The number of folders over which a put spreads its objects. Default: 1, none. */
   readonly prefixShards?: number
 }
 
 /** Errors that end or slow down a workload on an agent. Those of the warm-up count too. */
 export interface ErrorLimitSpec {
-  /** The stage fails after this many errors. Null: no limit. */
+  /** The number of errors after which the stage fails. Null: no limit. */
   readonly total: number | null
-  /** Above this rate of errors, a lane pauses for `backoffMs` after each error. Null: it never does. */
+  /** The rate of errors above which a lane pauses for `backoffMs` after each error. Null: it never does. */
   readonly perSecond: number | null
-  /** The rate is measured over this time. */
+  /** The time over which that rate is measured. */
   readonly windowMs: number
   readonly backoffMs: number
 }
@@ -189,11 +193,12 @@ export interface ErrorLimitSpec {
 export interface RetrySpec {
   /** Number of attempts after the first one. */
   readonly max: number
+  /** The pause before the first retry. */
   readonly firstMs: number
-  /** Each pause is longer than the previous one by this factor. */
+  /** The factor by which each pause is longer than the previous one. */
   readonly factor: number
   readonly longestMs: number
-  /** 0..1: pauses are made shorter or longer by up to this share, at random. */
+  /** The share, 0..1, by which pauses are at most made shorter or longer, at random. */
   readonly jitter: number
 }
 
@@ -203,12 +208,12 @@ export interface ValidationWork extends TimeLimits, OnStores {
   readonly targets: readonly {
     readonly uri: string
     readonly writes: boolean
-    /** Of a tenant. A folder is listed once for each. Default: those of the plan. */
+    /** The profiles of a tenant. A folder is listed once for each tenant. Default: those of the plan. */
     readonly credentials?: readonly string[]
     readonly ranges?: readonly number[]
     readonly blocks?: readonly number[]
   }[]
-  /** If the agents have different targets: a folder below each of this one's, in which markers may show that they are one storage. */
+  /** A folder below each of this agent's targets, in which markers may show that agents with different targets have one storage. */
   readonly marked?: readonly string[]
   /** Maximum that the plan stores at any time, in bytes, for the check of free space. 0: unknown. */
   readonly bytesNeeded: number
@@ -236,7 +241,7 @@ export interface PrepareWork extends TimeLimits, OnStores {
   readonly trees: readonly TreeSpec[]
   readonly sharing: SharingMode
   readonly concurrency: number
-  /** Existing objects are kept. Normally their sizes are checked; this assumes that they all exist. */
+  /** Assume that all objects exist. Otherwise the prepare checks their sizes, and keeps those that are right. */
   readonly skipVerification: boolean
   readonly forceOverwrite: boolean
   readonly strategy: 'sequential' | 'parallel'
@@ -244,7 +249,7 @@ export interface PrepareWork extends TimeLimits, OnStores {
   readonly postDelayMs: number
   /** The buffers of direct I/O ask for huge pages. Default: yes. */
   readonly hugePages?: boolean
-  /** What S3 puts are sent with. If omitted: as the environment says. */
+  /** The checksum that S3 puts are sent with. If omitted: as the environment says. */
   readonly checksum?: 'crc32' | 'md5' | 'none'
 }
 
@@ -252,11 +257,11 @@ export interface PrepareWork extends TimeLimits, OnStores {
 export interface ReplaySpec {
   /** Path of an operation log on this host. */
   readonly log: string
-  /** 2: twice as fast as it was. Null: as fast as possible. */
+  /** The factor by which the replay is faster than the log: 2 is twice as fast. Null: as fast as possible. */
   readonly speed: number | null
   /** Another place for the objects. Null: where they were. */
   readonly target: string | null
-  /** What `target` takes the place of. Null: the folder that all objects have in common. */
+  /** The folder in the log that `target` replaces. Null: the folder that all objects have in common. */
   readonly from: string | null
 }
 
@@ -264,17 +269,20 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly type: 'execute' | 'hybrid'
   readonly ops: readonly WorkloadOp[]
   readonly concurrency: number
-  /** The lanes form this many jobs, each with its own files and one position. `auto`: one for each file of the agent. Default: no jobs. */
+  /**
+   * The number of jobs that the lanes form, each with its own files and one position. `auto`: one for each file of the agent. Default: no
+   * jobs.
+   */
   readonly jobs?: number | 'auto'
   /** The most files that each job uses. Default: no limit. */
   readonly filesPerJob?: number
   /** This agent has no jobs, but others may have `auto`. So it must take its share of the files as they do. Default: no. */
   readonly sharesAsJobs?: boolean
-  /** Null for a hybrid stage that ends after `opsMax`. */
+  /** How long the load runs after its warm-up. Null if it has no time limit, as a hybrid stage that ends after `opsMax`. */
   readonly durationMs: number | null
-  /** A hybrid stage ends after this many operations of this agent, without those of the warm-up. Null: no limit. */
+  /** The operations of this agent after which a hybrid stage ends, without those of the warm-up. Null: no limit. */
   readonly opsMax: number | null
-  /** The same, but only if it puts into a bucket that may keep versions. */
+  /** A limit like `opsMax` that only applies if the stage puts into a bucket that may keep versions. */
   readonly versionedOpsMax?: number
   /** The result says which blocks the sequential and interleaved writes have reached. Default: no. */
   readonly tracksWrites?: boolean
@@ -282,7 +290,7 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly onlyOwnFiles?: boolean
   readonly warmupMs: number
   readonly rate: RateSpec
-  /** Each agent works on the share of the agent this many places after it. Default: shares don't matter. */
+  /** An offset in the list of agents: each works on the share of the agent this many places after it. Default: shares don't matter. */
   readonly shift?: number
   readonly pathSelection: PathSelection
   /** Share of operations outside the agent's own partition, for `partitioned` and `weighted`. Default: 0.3. */
@@ -291,7 +299,7 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly prepared: readonly ObjectSet[]
   readonly trees: readonly TreeSpec[]
   readonly sharing: SharingMode
-  /** See `CleanupWork`. */
+  /** The plan says that all agents reach the same storage. Default: unknown. */
   readonly isShared?: boolean
   readonly endpointStrategy: 'round_robin' | 'least_connections'
   /** Endpoints whose operations are counted separately. Default: none. */
@@ -303,20 +311,20 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   /** Compare the data that gets return with what was written. */
   readonly verify: boolean
   readonly opTimeoutMs: number
-  /** Default: errors are only counted. */
+  /** The errors that end or slow down the load. Default: errors are only counted. */
   readonly errorLimits?: ErrorLimitSpec | null
-  /** Default: failed operations are not repeated. */
+  /** How failed operations are repeated. Default: they aren't. */
   readonly retries?: RetrySpec | null
-  /** The stage has failed if more than this share of its operations did, 0..1; by default no share fails it. */
+  /** The share of failed operations, 0..1, above which the stage has failed. By default no share fails it. */
   readonly errorShareMax?: number
   /** Throttling is a result, so the answers of object storage are counted. Unless it `isLimited`, `errorShareMax` leaves its errors out. */
   readonly throttling?: { readonly isLimited: boolean }
-  /** More timeouts and "busy" answers than that only give the cause ERROR_SHARE_EXCEEDED, because a search may explain them. */
+  /** A search may overload the storage. So timeouts and "busy" answers above `errorShareMax` only give the cause ERROR_SHARE_EXCEEDED. */
   readonly mayOverload?: boolean
   /** Lanes on object storage connect before the start. A busy server may need a whole short step to accept hundreds of them. */
   readonly connectsAhead?: boolean
   readonly perfLogIntervalMs: number
-  /** What S3 puts are sent with. If omitted: as the environment says. */
+  /** The checksum that S3 puts are sent with. If omitted: as the environment says. */
   readonly checksum?: 'crc32' | 'md5' | 'none'
   /** After the load, repeat operations that have failed, to see whether they work again. Default: no. */
   readonly takesLastLook?: boolean
@@ -336,19 +344,19 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
 
 export interface CleanupWork extends TimeLimits, OnStores {
   readonly type: 'cleanup'
-  /** Only these objects, those of `trees`, and what the run's own puts wrote to `putUris` are deleted. */
+  /** The prepared sets to delete. Only these, those of `trees`, and what the run's own puts wrote to `putUris` are deleted. */
   readonly objects: readonly ObjectSet[]
   readonly trees: readonly TreeSpec[]
   readonly putUris: readonly string[]
   /** True if `putUris` are taken literally. If omitted, they may have wildcards like the URIs of the puts. */
   readonly putsAreLiteral?: boolean
-  /** Puts are spread over this many folders (`key_prefix_shards`). Default: none. */
+  /** The number of folders over which puts are spread (`key_prefix_shards`). Default: none. */
   readonly putShards?: number
   /** The plan puts into no other subfolders than these shards, so the others needn't be listed. Default: they are listed. */
   readonly putsAreShallow?: boolean
   /** The run that may have begun multipart uploads of these objects. Default: none. */
   readonly uploadsBy?: 'this run' | 'an earlier run'
-  /** Only the puts of these stages are deleted, each named by `stageMark`. The folders of other puts stay. Default: all. */
+  /** The only stages whose puts are deleted, each named by `stageMark`. The folders of other puts stay. Default: all. */
   readonly onlyStages?: readonly string[]
   /** Agents that put into the same folders, including this one. Default: all. */
   readonly putSharers?: readonly string[]
@@ -356,11 +364,11 @@ export interface CleanupWork extends TimeLimits, OnStores {
   readonly isShared?: boolean
   /** Also remove the folders of the objects, up to the targets and with them, if they are empty. */
   readonly removesFolders?: boolean
-  /** For `removesFolders`, these stand for the targets. Default: the agent's. */
+  /** The folders up to which `removesFolders` goes. Default: the agent's targets. */
   readonly topFolders?: readonly string[]
   /** Folders of data sets, which are deleted too. Default: none. */
   readonly dataSets?: readonly string[]
-  /** Is deleted too. Its folders are below each of `bases`. */
+  /** What an earlier run has left beyond its plan, which is deleted too. Its folders are below each of `bases`. */
   readonly leftBehind?: LeftBehind & OnStores & { readonly bases: readonly string[] }
   readonly sharing: SharingMode
   readonly concurrency: number
@@ -389,20 +397,24 @@ export type StageWork = Works[keyof Works]
 
 /** Which agent does the work, and its share of it. */
 export interface StageContext {
+  /** The ID of the run. */
   readonly run: string
+  /** The number of the plan in its run. */
   readonly plan: number
+  /** The name of the stage. */
   readonly stage: string
+  /** The number of this iteration in the plan, from 1. */
   readonly sequence: number
   /** This agent's name and its position in `agents`: the members of this stage, in the same order on every member. */
   readonly agent: string
   readonly agentIndex: number
   readonly agents: readonly string[]
   /**
-   * 0 for the first process of this name in the plan, then 1, 2, ... Each is a new writer, with object names of its own, so no two
-   * processes may get the same number. Default: 0.
+   * The number of this process: 0 for the first of this name in the plan, then 1, 2, ... Each is a new writer, with object names of its
+   * own, so no two processes may get the same number. Default: 0.
    */
   readonly incarnation?: number
-  /** The same for the members' present processes, by name. For a PastStage: when it began. Default for a missing name: 0. */
+  /** The `incarnation` of each member's present process, by name. For a PastStage: when it began. Default for a missing name: 0. */
   readonly incarnations?: Readonly<Record<string, number>>
   /**
    * Only for a process that enters a running stage: the time from the start of its load until the `startAt` of `run`, ms. `agents` are
@@ -413,9 +425,9 @@ export interface StageContext {
    * Set it even if it is 0: the predecessor may have begun the stage. Only arm with it once the other agents hear this process.
    */
   readonly lateByMs?: number
-  /** Only this many of `agents` work, the first ones, and share the work among them. Default: all. */
+  /** How many of `agents` work: the first ones, which share the work among them. Default: all. */
   readonly working?: number
-  /** Only this agent works, as if it were the only one. Default: see `working`. */
+  /** The only agent that works in this step, as if there were no others. Default: see `working`. */
   readonly turnOf?: string
   /** How many of the working agents share this host, including this one. Default: 1. */
   readonly agentsOnHost?: number
@@ -423,7 +435,7 @@ export interface StageContext {
   readonly gone?: readonly string[]
   /** Lost agents whose own objects this one also cleans up. Default: none. */
   readonly heirOf?: readonly string[]
-  /** Only for an agent that has done its own share of a prepare or a cleanup. It now does its part of the shares of lost agents. */
+  /** Who finishes the shares of lost agents in a prepare or a cleanup. Only set for an agent that has done its own share, and now helps. */
   readonly makeUp?: MakeUpCrew
   /** Members that were late or failed in the stage before this one, and continue nevertheless. Default: none. */
   readonly unfinished?: readonly string[]
@@ -442,16 +454,18 @@ export interface StageContext {
 export interface MakeUpCrew {
   /** The agents among which the work was divided at first. The next two are some of them, in the same order. */
   readonly began: readonly string[]
+  /** The agents whose shares are unfinished. */
   readonly lost: readonly string[]
+  /** The agents that divide those shares among them. */
   readonly helpers: readonly string[]
   /** All lost agents had reported that they were done, so their objects only need a check. */
   readonly hadFinished: boolean
 }
 
 export interface StageResult extends CommonResults {
-  /** Missing if the stage doesn't look for pauses. */
+  /** The times in which no operation of one kind succeeded. Missing if the stage doesn't look for pauses. */
   readonly pauses?: readonly Pause[]
-  /** Missing if the stage doesn't look for outages. */
+  /** The times in which some objects couldn't be used while others could. Missing if the stage doesn't look for outages. */
   readonly partialOutages?: readonly Outage[]
   /** When operations failed. Missing if none did, or if the stage doesn't look for outages. */
   readonly failing?: Failing
@@ -461,19 +475,19 @@ export interface StageResult extends CommonResults {
 
 /** Progress of a running stage, at most every 200 ms. */
 export interface StageProgress {
-  /** Since the start of the load. 0: the load hasn't begun yet. */
+  /** The time since the start of the load. 0: the load hasn't begun yet. */
   readonly seconds: number
   readonly ops: number
   readonly bytes: number
   readonly errors: number
-  /** Over the last interval. */
+  /** The rate over the last interval, which the next two fields cover too. */
   readonly opsPerSecond: number
   readonly bytesPerSecond: number
   readonly p99Ns: number
-  /** As in a sample. They only count if `p99Ns` is above 0. */
+  /** The median and the highest latency, as in a sample. They only count if `p99Ns` is above 0. */
   readonly p50Ns?: number | undefined
   readonly maxNs?: number | undefined
-  /** 0..1 of the stage. Null if unknown. */
+  /** The share of the stage that is done, 0..1. Null if unknown. */
   readonly done: number | null
   /** Names that the agent has listed for this stage so far. Missing if it has listed none. */
   readonly listed?: number | undefined
@@ -483,17 +497,17 @@ export interface StageProgress {
   readonly isArmed?: boolean | undefined
   /** Why operations failed so far: the reason that most lanes met. Empty if none failed. */
   readonly failure?: string | undefined
-  /** Only while the storage pauses. */
+  /** The pause of the storage that is going on, if any. */
   readonly waiting?: Waiting | undefined
   /** The agent's work has ended, and it waits for the submitter's commands. */
   readonly isOver?: boolean | undefined
-  /** Since the end of the warm-up. */
+  /** The latencies of each operation since the end of the warm-up. */
   readonly latencies?: readonly LatencyBins[] | undefined
 }
 
 /** What the operator of this node allows. */
 export interface Containment {
-  /** URI prefixes, already resolved. */
+  /** The URI prefixes that plans may use, already resolved. */
   readonly allow: readonly string[]
   readonly allowExec: boolean
   /** `--insecure`: requests and their credentials may go to object storage whose certificate isn't checked. */
@@ -507,8 +521,8 @@ export interface Containment {
   /** `allow` is the default, because the operator has named nothing. */
   readonly isDefault?: boolean
   /**
-   * `allow` also contains what the plan of a user names. Only in these places may the plan destroy what it didn't create. Missing: in
-   * all of `allow`.
+   * The only places in which a plan may destroy what it didn't create, if `allow` also contains what the plan of a user names. Missing: all
+   * of `allow`.
    */
   readonly mayDestroyIn?: readonly string[]
   /** The folder in which a user has started the run on this machine. It allows nothing, but relative paths of jobs begin there. */
@@ -521,7 +535,7 @@ export interface RunOptions {
   readonly signal: AbortSignal
   /** The other agents have begun at `startAt`. A load with a duration then only gets the time that is left, and its result has `lateByMs`. */
   readonly hasMissedStart?: boolean
-  /** If it is at most this late, the shorter load has no `lateByMs`, so it doesn't count as an absence. Default: 0. */
+  /** How late a missed start may be without giving the shorter load a `lateByMs`, so that it doesn't count as an absence. Default: 0. */
   readonly excusedMs?: number
   readonly onStarted?: (at: number) => void
   /** Called before the start if the load begins later than the stage, as after a listing. Progress counts from the load. */
@@ -536,7 +550,7 @@ export interface RunOptions {
   readonly onEdition?: (edition: EditionOf<StageResult>) => void
   /** Gets every sample once, also those that the result of a long stage joins. Each comes when the next interval or the load has ended. */
   readonly onSample?: ((sample: ToldSample) => void) | undefined
-  /** The engine sets this for its own parts if there is an `onEdition`. */
+  /** Where the engine's own parts say what the editions contain. The engine sets it if there is an `onEdition`. */
   readonly draft?: DraftOf<StageResult> | undefined
   /** Time between progress reports, ms. The first one comes after 200 ms, which is also the default. fio reports once per second. */
   readonly progressIntervalMs?: number
@@ -546,7 +560,7 @@ export interface ArmingOptions {
   readonly signal: AbortSignal
   /** Gets the number of names that were listed so far. */
   readonly onListed?: (count: number) => void
-  /** The listing has ended. Cached files may still have to be dropped. */
+  /** Called when the listing has ended. Cached files may still have to be dropped. */
   readonly onAllListed?: () => void
 }
 
@@ -568,19 +582,19 @@ export interface ArmedStage {
 /** An iteration that ran before this process took the place of a lost one. */
 export interface PastStage<Work extends StageWork = StageWork> {
   readonly work: Work
-  /** With the members of that time. `agentIndex` is -1 if this agent was away. */
+  /** Its context, with the members of that time. `agentIndex` is -1 if this agent was away. */
   readonly context: StageContext
   /** When it was to start, by the engine's clock, ms. */
   readonly startAt: number
   /** A former process of this agent has finished it without a failure. */
   readonly isFinished: boolean
-  /** Null if no former process has reported. Decoding takes time. */
+  /** Returns the result that a former process of this agent has reported, or null if there is none. Decoding takes time. */
   ownResult(): StageResult | null
 }
 
 /** What the reports of an interrupted workload say about its deletes. */
 export interface Removals {
-  /** `unknown`: no report shows any, but some work is in no report. */
+  /** Whether the reports show deletes. `unknown`: no report shows any, but some work is in no report. */
   readonly seen: 'some' | 'none' | 'unknown'
   /** `taken` of the agents with a final report. Null if the stage lacked agents, and so divided its objects in another way. */
   readonly taken: readonly { readonly agent: string; readonly counts: readonly number[] }[] | null
@@ -590,12 +604,13 @@ export interface Removals {
 export interface Resumption {
   /** The stages that are left, in order. */
   readonly later: readonly Pick<PastStage, 'work' | 'context'>[]
-  /** Null if the plan has had no validation so far. */
+  /** The plan's validation, which is run again. Null if the plan has had none so far. */
   readonly validation: ValidationWork | null
   /** Where this agent's targets on object storage were. */
   readonly servers: readonly { readonly uri: string; readonly device: string }[]
-  /** The same for its folders, and whether it was on this host then. */
+  /** The mounts on which this agent's folders were. */
   readonly mounts: NonNullable<StageResult['mounts']>
+  /** This agent was on the same host then. */
   readonly isSameHost: boolean
   readonly removals: Removals
   /** What a cleanup of the whole plan would do, even if it has none. */
@@ -604,20 +619,22 @@ export interface Resumption {
 
 /** Runs the stages of one plan. Its lanes are kept from stage to stage. */
 export interface Engine {
+  /** Gets a stage ready, so that only its start is missing. It replaces a stage that was armed and not run. */
   arm(work: StageWork, context: StageContext): Promise<ArmedStage>
+  /** Ends the engine's threads, and releases its locks and devices. */
   close(): Promise<void>
 }
 
 export type RestoreStep = (signal: AbortSignal) => Promise<void>
 
 export interface AgentEngine extends Engine {
-  /** For an agent that comes back: the next `arm` first learns what these stages have left. */
+  /** Tells the engine of an agent that comes back which stages ran before. The next `arm` first learns what they have left. */
   recall(stages: readonly PastStage[]): void
-  /** Call it before the first `arm`. If one of these stages lacks an `--allow`, every stage fails with NOT_ALLOWED. */
+  /** Checks ahead that `--allow` covers these stages. If it doesn't, every stage fails with NOT_ALLOWED. Call it before the first `arm`. */
   checkAllowed(stages: Resumption['later']): void
   /**
-   * Call it after `recall`, with the context of the first stage that is left. Resolves to the steps that restore its objects, which must
-   * run in order before it is armed. It and they throw IoError if the plan can't go on.
+   * Checks that a resumed plan can go on, and resolves to the steps that restore its objects. They must run in order before the first stage
+   * that is left is armed. Call it after `recall`, with that stage's context. It and the steps throw IoError if the plan can't go on.
    */
   checkResumed(resumption: Resumption, context: StageContext, signal: AbortSignal): Promise<RestoreStep[]>
   /**

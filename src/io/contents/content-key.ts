@@ -13,7 +13,10 @@ export const PLACE_BYTES = 8
 /** Stands for the folder in an object that is too short to name it. */
 export const ANY_PLACE = 0
 
-/** Readers may reach an object through another gateway or mount. So a tiny object's contents only depend on its name. */
+/**
+ * Returns the key with which an object of `size` bytes is written. Below PLACE_BYTES it leaves out the folder: such an object is too short
+ * to tell it to readers, who may come through another gateway or mount.
+ */
 export function keyToWrite(key: ContentKey, size: number): ContentKey {
   return size < PLACE_BYTES ? { name: key.name, place: ANY_PLACE } : key
 }
@@ -21,10 +24,14 @@ export function keyToWrite(key: ContentKey, size: number): ContentKey {
 /** The name of a copy ends with the key of its source, whose contents it has. */
 const COPY = /_of([0-9a-f]{8})([0-9a-f]{8})$/
 
+/**
+ * Returns the end of the name for a copy of the object with this key. From it, `contentKey` knows that the copy has its source's contents.
+ */
 export function copySuffix({ name, place }: ContentKey): string {
   return `_of${name.toString(16).padStart(8, '0')}${place.toString(16).padStart(8, '0')}`
 }
 
+/** Returns the hashes of an object's name and folder, from which its contents are generated. A copy gets the key of its source. */
 export function contentKey(dir: string, name: string): ContentKey {
   const copy = name.at(-19) === '_' ? COPY.exec(name) : null
   if (copy !== null) return { name: Number(`0x${copy[1]}`), place: Number(`0x${copy[2]}`) }

@@ -49,7 +49,7 @@ export interface Edition extends ContentKey {
 /** Writes whole pages of an object, from its page `first`. native/contents.c does the same, faster. */
 export type Fill = (into: Uint8Array, edition: Edition, form: Form, first: number) => void
 
-/** The page from which all others are made. */
+/** Generates the fixed random page of 4 KiB from which all pages of all objects are made. */
 export function basePage(): Uint32Array {
   const random = new Random(SEED)
   return Uint32Array.from({ length: PAGE_WORDS }, () => random.next())
@@ -75,6 +75,7 @@ function writeKey(into: Int32Array, { name, place }: ContentKey, page: number): 
 const pageKey = new Int32Array(4)
 const lineKey = new Uint32Array(LINE_WORDS)
 
+/** Fills `into` with whole pages of an object's contents, from its page `first`. native/contents.c does the same, faster. */
 export const fillPages: Fill = (into, edition, { copies, filled }, first) => {
   const words = new Uint32Array(into.buffer, into.byteOffset, into.length / 4)
   if (filled < PAGE_BYTES) words.fill(0)
@@ -113,7 +114,7 @@ class OpenContent implements Content {
   }
 }
 
-/** The contents of one lane for one DataSpec. */
+/** Generates and verifies the contents of objects for one DataSpec, in one reused chunk of memory. */
 export class ContentPool {
   readonly #spec: DataSpec
   readonly #form: Form
@@ -130,7 +131,7 @@ export class ContentPool {
     this.#chunk = chunk
   }
 
-  /** The content of one object. All of them share the pool's memory. Without a `size`, blocks of 1 MiB are repeated. */
+  /** Returns the content of one object. All contents share the pool's memory. Without a `size`, blocks of 1 MiB are repeated. */
   open(key: ContentKey, size = 0, variant = 0): Content {
     const { name, place } = size === 0 ? key : keyToWrite(key, size)
     const { copies, filled } = this.#form
@@ -184,7 +185,7 @@ export class ContentPool {
     return isRight ? -1 : offset + at
   }
 
-  /** The key with the folder that the first bytes of an object name. */
+  /** Returns the key with which an object was written: it takes the folder's hash from the object's first bytes. */
   writersKey(key: ContentKey, start: Buffer): ContentKey {
     return this.#firstEdition(key, 0, start, 0, 0)
   }
@@ -283,7 +284,7 @@ export class ContentPool {
   }
 }
 
-/** The pools of a thread, by DataSpec. Most stages need only one. They share their memory. */
+/** Keeps a thread's `ContentPool` for each DataSpec. Most stages need only one. The pools share their memory. */
 export class ContentPools {
   readonly #pools = new Map<number, ContentPool>()
   readonly #fill: Fill
@@ -305,7 +306,10 @@ export class ContentPools {
   }
 }
 
-/** Not seeded: a second run of a plan must write other bytes than the first. */
+/**
+ * Returns a random variant of contents for a rewrite, never 0. It isn't seeded: a second run of a plan must write other bytes than the
+ * first.
+ */
 export function anyVariant(): number {
   return 1 + Math.floor(Math.random() * (2 ** 32 - 1))
 }

@@ -11,6 +11,7 @@ import { PAGE_BYTES } from '../../work/limits.ts'
 const KEY_BYTES = 16
 const ZEROS = new Uint8Array(PAGE_BYTES)
 
+/** Computes the CRC32 of generated pages from their keys with tables, many times faster than from their data. */
 export class PageCrc {
   readonly #page: number
   /** What each byte of a key adds, by its position and value. */

@@ -13,6 +13,7 @@ const STAMP_WORDS = 4
 const PAGE_WORDS = PAGE_BYTES / 4
 const SEED = 0x70616365
 
+/** Verifies data in the older format of contents, which existing data sets may have. Each of its pages starts with a stamp. */
 export class StampedContent {
   /** Pages in the circle: a multiple of `#group`. */
   readonly #circle: number

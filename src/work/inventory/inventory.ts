@@ -1,6 +1,6 @@
 /**
- * The inventory says which objects exist, with which sizes and contents. It is plain data that never changes: `after` makes the next one
- * from a stage's effects and its outcome, and `resolve` reads it. Agents fold the same reports, so they divide the objects alike. Pure.
+ * The inventory says which objects exist, with which sizes and contents. It is plain data that never changes: `afterStage` makes the next
+ * one from a stage's effects and its outcome, and `resolve` reads it. Agents fold the same reports, so they divide the objects alike. Pure.
  */
 
 import { oncePer } from '../../shared/once-per.ts'
@@ -178,6 +178,7 @@ export const EMPTY_INVENTORY: Inventory = {
 export type Crew = Pick<StageContext, 'agent' | 'agents' | 'targets' | 'agentsOnHost' | 'incarnation'> &
   Partial<Pick<StageContext, 'sequence' | 'makeUp' | 'gone' | 'incarnations'>>
 
+/** Tells whether a workload or a cleanup has deleted the objects of a range. */
 export function isGone({ state }: ObjectRange): boolean {
   return state === 'deleted' || state === 'cleaned'
 }

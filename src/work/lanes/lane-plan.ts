@@ -1,4 +1,4 @@
-/** Computes what a stage needs: folders, lanes, buffers, and memory for its statistics. */
+/** Says from a stage's work what it needs (folders, lanes, buffers, counters), and how its lanes and agents divide the work. */
 
 import { sum } from '../../shared/numbers.ts'
 import { asFolder, isRemote } from '../../shared/uri.ts'

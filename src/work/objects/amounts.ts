@@ -1,4 +1,4 @@
-/** How much data a plan creates and reads. Pure. */
+/** How much data a plan creates and reads, which sets an op may use, and whether that data fits into a host's memory. Pure. */
 
 import { oncePer } from '../../shared/once-per.ts'
 import { supports } from '../../shared/schemes.ts'

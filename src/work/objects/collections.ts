@@ -1,6 +1,6 @@
 /**
  * Computes the names of objects from their numbers, so that ten million objects need no memory: flat sets
- * (`prepared-00000042.dat`) and trees. The names are those of sai3-bench. Pure.
+ * (`prepared-00000042.dat`) and trees. The names are those of sai3-bench. It also makes the tags in the names of puts. Pure.
  */
 
 import { asFolder } from '../../shared/uri.ts'

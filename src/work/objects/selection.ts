@@ -184,6 +184,7 @@ export function intersection(a: Selection, b: Selection): Selection {
   return combine(a, b, Math.min(endOf(a), endOf(b)), (one, other) => one & other)
 }
 
+/** Returns the numbers of `a` that aren't in `b`. */
 export function without(a: Selection, b: Selection): Selection {
   if (areApart(a, b)) return a
   if (isRangeAround(b, a)) return NO_NUMBERS

@@ -188,7 +188,7 @@ export function coarsened(text: string, bits: number): string {
   return encodePairs(pairsIn(text), bits)
 }
 
-/** Encodes a histogram as text, with its latencies rounded up as by `coarsened`. With 0 `bits`, nothing is rounded. */
+/** Encodes a histogram as text, with its latencies rounded up as by `coarsenHistogram`. With 0 `bits`, nothing is rounded. */
 export function encodeRounded(counts: Float64Array, bits: number): string {
   return encodePairs(pairsOf(counts), bits)
 }
@@ -213,7 +213,7 @@ export function pairsIn(text: string): number[] {
 /** Rounded histograms are short, and are made each second. zlib takes longer to set up its usual tables than to compress them. */
 const SMALL_TABLES: ZlibOptions = { windowBits: 10, memLevel: 5, chunkSize: 2048 }
 
-/** Encodes the list of `pairsOf` as the text of a histogram, with its latencies rounded up as by `coarsened`. */
+/** Encodes the list of `pairsOf` as the text of a histogram, with its latencies rounded up as by `coarsenHistogram`. */
 export function encodePairs(pairs: readonly number[], bits: number): string {
   const highest = pairs.at(-2) ?? 0
   const payload: number[] = []
@@ -244,7 +244,7 @@ export function scratchCounts(): Float64Array {
   return scratch.fill(0)
 }
 
-/** By which share `coarsened` may raise a percentile: 1/64 for 4 bits. */
+/** By which share `coarsenHistogram` may raise a percentile: 1/64 for 4 bits. */
 export function coarsenedShare(bits: number): number {
   return 2 ** (bits - HALF_BITS)
 }

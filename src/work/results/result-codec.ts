@@ -33,7 +33,10 @@ export function encodeResult(result: StageResult): string {
   return deflateSync(JSON.stringify(sent)).toString('base64')
 }
 
-/** Throws IoError BAD_RESULT for text that is too long, damaged, or not a result. Histograms are checked too. */
+/**
+ * Decodes the text of `encodeResult`, and checks the result with its histograms. Throws IoError BAD_RESULT for text that is too long,
+ * damaged, or not a result.
+ */
 export function decodeResult(payload: string): StageResult {
   return checked(() => check(JSON.parse(inflateSync(packed(payload), INFLATE).toString('utf8'))))
 }
@@ -53,7 +56,10 @@ export async function decodeResultWith(
   }
 }
 
-/** Throws what `decodeResult` would throw, but leaves the samples to the checksum of the compressed text: they take most of the time. */
+/**
+ * Checks an encoded result, and throws what `decodeResult` would throw. It leaves the samples to the checksum of the compressed text,
+ * because they take most of the time.
+ */
 export function checkResult(payload: string): void {
   checked(() => {
     // Results shrink to about a fifth. In one chunk, they needn't be copied together.

@@ -4,6 +4,7 @@ import { z } from 'zod'
 
 export const amount = z.number().min(0).max(Number.MAX_SAFE_INTEGER)
 export const count = amount.int()
+/** Returns the schema of a string with at most `max` characters. */
 export const text = (max: number): z.ZodString => z.string().max(max)
 export const share = z.number().min(0).max(1)
 /** HDR histogram (V2, compressed, base64) of nanoseconds. */

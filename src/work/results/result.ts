@@ -72,13 +72,17 @@ export interface Removed {
   readonly failure?: string | undefined
 }
 
+/** Adds to a cleanup's result what it has deleted besides the objects of its lanes. A `failure` fails it with CLEANUP_INCOMPLETE. */
 export function withRemoved(result: StageResult, { deleted, notes = [], failure }: Removed): StageResult {
   const objects = { ...result.objects, deleted: result.objects.deleted + deleted }
   const cleaned = withCauses({ ...result, objects }, notes)
   return failure === undefined ? cleaned : failResult(cleaned, new IoError('CLEANUP_INCOMPLETE', failure))
 }
 
-/** Marks the final result of a make-up. `reached`: see the schema. */
+/**
+ * Adds `madeUp` to the final result of an agent that has helped to finish the shares of lost agents. `reached` has the lost agents whose
+ * whole share is on this agent's storage.
+ */
 export function asMadeUp(result: StageResult, { lost, helpers }: MakeUpCrew, reached: readonly string[]): StageResult {
   const { status, stats, objectsToDo } = result
   const isDone = status === 'ok' && stats.every(({ errors }) => errors === 0)

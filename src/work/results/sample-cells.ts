@@ -60,12 +60,12 @@ function sampleInCells(cellAt: (position: number) => string | undefined): PerfSa
 /** The names of the cells of `sampleLine`. */
 export const SAMPLE_LINE_CELLS: readonly string[] = ['from', ...SAMPLE_CELLS]
 
-/** About a third as long as the sample's JSON. */
+/** Formats a sample as one line with the cells of SAMPLE_LINE_CELLS. It is about a third as long as the sample's JSON. */
 export function sampleLine({ from, sample }: ToldSample, separator: ',' | '\t'): string {
   return [from, ...cellsOf(sample)].join(separator)
 }
 
-/** Null if the line isn't whole. */
+/** Parses a line of `sampleLine`. Null if it is incomplete or damaged. */
 export function sampleInLine(line: string, separator: ',' | '\t'): ToldSample | null {
   const cells = line.split(separator)
   const from = Number(cells[0])
@@ -73,13 +73,16 @@ export function sampleInLine(line: string, separator: ',' | '\t'): ToldSample | 
   return sample !== null && Number.isFinite(from) && from >= 0 ? { from, sample } : null
 }
 
-/** One text for each kind of cell. Similar numbers are then neighbours, and compress to two thirds of the size of whole samples. */
+/**
+ * Encodes samples column by column, with one comma-separated text for each field. Similar numbers are then neighbours, and compress to two
+ * thirds of the size of whole samples.
+ */
 export function columnsOf(samples: readonly PerfSample[]): string[] {
   const rows = samples.map(cellsOf)
   return SAMPLE_CELLS.map((_, position) => rows.map((row) => row[position]).join(','))
 }
 
-/** Throws if the texts aren't from `columnsOf`. A later release may add columns. */
+/** Decodes the samples from the texts of `columnsOf`, and throws if they are damaged. It ignores columns that a later release adds. */
 export function samplesInColumns(texts: readonly string[]): PerfSample[] {
   const columns = texts.map((text) => text.split(',', PERF_SAMPLES_MAX + 1))
   const [seconds = []] = columns

@@ -25,8 +25,8 @@ export type Pause = z.infer<typeof pauseSchema>
 export type Span = Pick<Pause, 'fromMs' | 'ms'>
 
 /**
- * At most PAUSES_MAX, the longest first. Those that a limit is judged by always stay: for each operation the longest, and the longest
- * that hasn't ended. Otherwise 200 pauses of gets would hide a shorter one of puts from `put: { pause_below }`.
+ * Returns the PAUSES_MAX longest spans, the longest first. Those that a limit is judged by always stay: for each operation the longest, and
+ * the longest that hasn't ended. Otherwise 200 pauses of gets would hide a shorter one of puts from `put: { pause_below }`.
  */
 export function longest<T extends Span & Partial<Pause>>(spans: readonly T[]): T[] {
   const sorted = spans.toSorted((a, b) => b.ms - a.ms)

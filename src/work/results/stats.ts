@@ -39,7 +39,7 @@ function namesIn(group: readonly OpStats[]): Pick<OpStats, 'names'> {
   return { names: done.reduce((sum, { names = 0 }) => sum + names, 0) }
 }
 
-/** The field is missing if there are none. */
+/** Returns the field `unanswered` to spread into statistics, or no field if the count is 0. */
 export function unansweredIn(unanswered = 0): { unanswered?: number } {
   return unanswered === 0 ? {} : { unanswered }
 }
@@ -68,6 +68,7 @@ function extremesOf(group: readonly OpStats[]): Pick<OpStats, 'minNs' | 'maxNs' 
   }
 }
 
+/** Adds a histogram's counters to those of `into`. */
 export function addCounts(into: Float64Array, counts: Counts): void {
   for (let i = 0; i < into.length; i++) {
     const more = counts[i]
@@ -75,6 +76,7 @@ export function addCounts(into: Float64Array, counts: Counts): void {
   }
 }
 
+/** Compares statistics for sorting: by the order of operations in results, and then by size bucket. */
 export function byOpAndBucket(a: OpStats, b: OpStats): number {
   return MEASURED_OPS.indexOf(a.op) - MEASURED_OPS.indexOf(b.op) || a.bucketIndex - b.bucketIndex
 }
@@ -102,7 +104,10 @@ export interface Summary {
   readonly maxUs: number
 }
 
-/** `seconds` is the measured time; if it is 0, so are the rates. Throws IoError BAD_RESULT for a damaged histogram. */
+/**
+ * Computes the rates and the latency percentiles of one op's statistics. `seconds` is the measured time; if it is 0, so are the rates.
+ * Throws IoError BAD_RESULT for a damaged histogram.
+ */
 export function summarize(stats: OpStats, seconds: number): Summary {
   const values = readPercentiles(stats.histogram)
   const at = (percent: number): number => values.at(percent) / 1000
@@ -129,11 +134,12 @@ export function summarize(stats: OpStats, seconds: number): Summary {
 
 type EndpointCounts = Omit<EndpointTotals, 'times'>
 
+/** Groups totals by their endpoint, address and kind of request. */
 export function byEndpoint<One extends EndpointCounts>(all: readonly One[]): One[][] {
   return [...Map.groupBy(all, ({ uri, address, request }) => `${uri} ${address} ${request}`).values()]
 }
 
-/** For one endpoint. It leaves out the latencies. */
+/** Adds up the totals of one endpoint, without their latencies. `group` must not be empty. */
 export function addEndpointCounts(group: readonly EndpointCounts[]): EndpointCounts {
   const { times: _, ...first } = group[0] as EndpointTotals
   const total = (key: 'ops' | 'bytes' | 'errors' | 'retries'): number => sum(group, (one) => one[key] ?? 0)
@@ -155,6 +161,7 @@ export function addEndpoints(all: readonly (readonly EndpointTotals[])[]): Endpo
   })
 }
 
+/** Merges the times to the first byte into one histogram for gets and one for puts. */
 export function addFirstBytes(all: readonly FirstByte[]): FirstByte[] {
   const sums = [...Map.groupBy(all, ({ op }) => op)].map(([op, group]) => ({ op, ...addTimes(group) }))
   return sums.sort((a, b) => MEASURED_OPS.indexOf(a.op) - MEASURED_OPS.indexOf(b.op))
@@ -166,6 +173,7 @@ function addTimes(all: readonly Times[]): Times {
   return { totalNs: all.reduce((sum, { totalNs }) => sum + totalNs, 0), histogram: encodeHistogram(counts) }
 }
 
+/** Computes the mean, percentiles and maximum of encoded latencies, in microseconds. */
 export function summarizeTimes({
   totalNs,
   histogram,

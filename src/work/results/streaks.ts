@@ -55,12 +55,15 @@ export function coveredPercent(operations: number): number {
   return Math.min(100, Math.max(COVERED.percent, Math.round((100 * COVERED.failures) / operations)))
 }
 
-/** Times are ms from the start of the stage. */
+/**
+ * Finds streaks for each kind of operation: times whose failures may all belong to one outage, because nothing shows that they don't. Times
+ * are ms from the start of the stage.
+ */
 export class Streaks {
   readonly #open = new Map<string, OpenStreak>()
   #ended: Streak[] = []
 
-  /** `successes`: of this kind of operation, so far. */
+  /** Notes a failed operation. `successes`: how many of its kind have succeeded so far. */
   failed(op: string, fromMs: number, untilMs: number, successes: number): void {
     const known = this.#open.get(op)
     if (known !== undefined) {
@@ -87,7 +90,9 @@ export class Streaks {
     streak.last = streak.latest
   }
 
-  /** Failed objects have worked at their next attempt more often than they have failed again. */
+  /**
+   * Notes that failed objects have worked at their next attempt more often than they have failed again. The second time ends the streak.
+   */
   lookedRandom(op: string): void {
     const streak = this.#open.get(op)
     if (streak === undefined) return
@@ -103,7 +108,7 @@ export class Streaks {
     if (this.#ended.length > 2 * PAUSES_MAX) this.#ended = longest(this.#ended)
   }
 
-  /** All until `atMs`, the longest first. `calms`: by kind of operation. */
+  /** Returns all streaks until `atMs`, cut at the calms that can't be luck, the longest first. `calms`: by kind of operation. */
   dividedBy(calms: ReadonlyMap<string, readonly Calm[]>, atMs: number): Pause[] {
     const parts = [...this.#ended, ...this.#open.values()].flatMap((streak) => {
       const { op, failures } = streak

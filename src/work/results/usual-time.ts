@@ -15,6 +15,7 @@ const KNOWN_MIN = 10
 /** After this many unusually slow operations in a row, the storage has become slower, and nothing hangs. */
 const SLOW_IN_ROW = 3
 
+/** Learns how long the operations of one kind usually take, so that a pause or a hang can be told from slow storage. */
 export class UsualTime {
   /** Operations by the class of their time. */
   readonly #counts: number[] = []
@@ -23,6 +24,7 @@ export class UsualTime {
   #unusualSince: number | null = null
   #isLearning = true
 
+  /** The time that 90 % of the operations need at most, rounded up by as much as a fifth. */
   get ms(): number {
     let index = 0
     for (let seen = 0; index < this.#counts.length; index++) {
