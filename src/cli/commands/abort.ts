@@ -38,6 +38,10 @@ type AbortOutcome =
   /** `silent`: peers that didn't answer and may be running a plan. */
   | { readonly kind: 'unknown'; readonly silent: readonly string[] }
 
+/**
+ * Runs `paceline abort`: aborts the run's plan, or cancels one that waits for agents, and prints the outcome. Returns the exit code: 0 if
+ * the plan was aborted or cancelled or none was running, otherwise 1.
+ */
 export async function abortPlan(command: Options<'abort'>): Promise<number> {
   const outcome = (await abortByLogin(command)) ?? (await abortOnHosts(command)) ?? (await abortOnNodes(command))
   const isStopped =
@@ -133,7 +137,10 @@ async function abortOnHosts(command: Options<'abort'>): Promise<AbortOutcome | n
   }
 }
 
-/** Only members know about a plan, so ask all peers for their status first. Each member is asked to abort as soon as it has answered. */
+/**
+ * Asks the members of the running plan to abort it, waits for their answers, and returns the outcome. Only members know about a plan, so it
+ * first asks all peers for their status, and asks each member to abort as soon as it has answered.
+ */
 export async function askMembers(mesh: AskedMesh, reason: string): Promise<AbortOutcome> {
   const stopper = new AgentStopper(mesh, { type: 'abort', reason }, ABORT_TIMEOUT_MS)
   try {

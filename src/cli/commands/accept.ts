@@ -34,6 +34,10 @@ interface Prepared {
   readonly plan: Plan
 }
 
+/**
+ * Runs `paceline accept`: runs the plans of `--for` on the target, one after another, writes record.html, and returns the exit code.
+ * Without a target, it lists the requirements that ship with Paceline.
+ */
 export async function acceptTarget(given: Options<'accept'>): Promise<number> {
   const { target } = given
   if (target === null) return await listShipped(given.json)

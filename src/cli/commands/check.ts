@@ -7,6 +7,7 @@ import type { Options } from '../arguments/command-table.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
 import { endpointsOf } from './own-target.ts'
 
+/** Runs `paceline check`: tests what the target promises, with a generated plan in a temporary subfolder. Returns the exit code. */
 export async function checkTarget(given: Options<'check'>): Promise<number> {
   const isObjects = isRemote(given.target)
   const [fault] = (given.promises ?? []).flatMap((name) => promiseFault(name, isObjects) ?? [])

@@ -23,6 +23,10 @@ export const LARGE = { objects: 64, files: 16, blocksPerFile: 4 }
 export const PUT_BYTES_MAX = 2 ** 30
 const SMALL = '4KiB'
 
+/**
+ * Returns the YAML of the plan that `paceline diagnose` runs. It measures three loads with all hosts together, through each endpoint, and
+ * on single hosts.
+ */
 export function planOfDiagnosis({ uris, timeMs, bytes, concurrency }: DiagnosisSettings): string {
   const isObjects = uris.some(isRemote)
   const [size, hasEndpoints] = [sizeText(bytes), uris.length > 1]

@@ -8,6 +8,10 @@ import type { SessionEnd } from '../session/session.ts'
 import { LARGE, ONE_STORAGE, PUT_BYTES_MAX, planOfDiagnosis } from './diagnose-plan.ts'
 import { badTarget, endpointsOf } from './own-target.ts'
 
+/**
+ * Runs `paceline diagnose`: looks for the bottleneck of the storage behind the targets, and returns the exit code. Throws if a folder has
+ * no direct I/O.
+ */
 export async function diagnoseTargets(given: Options<'diagnose'>): Promise<number> {
   const { command, parents, disks } = await endpointsOf('diagnose', [given.target, ...given.others], given)
   const buffered = parents.find((_, at) => disks[at]?.hasDirect === false)

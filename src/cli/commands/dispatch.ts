@@ -14,7 +14,10 @@ const WITH_VERDICT = ['run', 'submit', 'load', 'profile', 'check', 'diagnose', '
 const WITH_PLAN = ['run', 'submit', 'validate']
 const EXIT_USAGE = 2
 
-/** Resolves to the exit code; never rejects. */
+/**
+ * Parses the arguments after "paceline", runs the command that they name, and returns its exit code. Never rejects: it prints errors
+ * itself.
+ */
 export async function runCommand(argv: readonly string[]): Promise<number> {
   const json = argv.includes('--json')
 
@@ -41,7 +44,7 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
   }
 }
 
-/** Returns the exit code. */
+/** Prints an error for the user, and returns its exit code. An unexpected error is printed as a bug, with its stack. */
 export function printFailure(error: unknown): number {
   const { expected, code, message, exitCode } = describeFailure(error)
   // The code is for docs/reference/troubleshooting.md. Further lines may be an excerpt of the plan, or a command to copy.
@@ -50,7 +53,10 @@ export function printFailure(error: unknown): number {
   return exitCode
 }
 
-/** Loads each command only when needed: loading libp2p alone takes longer than most commands do. */
+/**
+ * Runs a parsed command, and returns its exit code. It imports each command only when needed: loading libp2p alone takes longer than most
+ * commands do.
+ */
 async function dispatch(command: CommandLine, argv: readonly string[]): Promise<number> {
   switch (command.name) {
     case 'help': {
@@ -103,12 +109,14 @@ async function dispatch(command: CommandLine, argv: readonly string[]): Promise<
   }
 }
 
+/** Runs `paceline run`: starts a new run, resumes one, or attaches to one. Returns the exit code. */
 async function runPlan(command: Options<'run'>): Promise<number> {
   if (command.resume !== null) return await (await import('../launch/resume.ts')).resumeRun(command, command.resume)
   if (command.attach === null) return await (await import('../launch/launch.ts')).launch(command)
   return await (await import('../launch/remote/attach-hosts.ts')).attachToRun(command, command.attach)
 }
 
+/** Returns what `--json` prints for an error. For `validate`, the document also lists the plan's problems. */
 function failureDocument(error: unknown, command: string | undefined): object {
   const { code, message, exitCode: exit } = describeFailure(error)
   const placed = error instanceof PlanError ? error.problems.map(withoutPlaceOfFlag) : []
@@ -116,6 +124,7 @@ function failureDocument(error: unknown, command: string | undefined): object {
   return { error: { code, message }, ...(command === 'validate' ? { problems } : {}), exit }
 }
 
+/** Returns the problem with null for its line and column if it comes from a flag, which line 0 stands for. */
 function withoutPlaceOfFlag(problem: PlanProblem): object {
   return problem.line === 0 ? { ...problem, line: null, column: null } : problem
 }

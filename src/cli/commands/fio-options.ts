@@ -12,7 +12,10 @@ import { say } from '../terminal/say.ts'
 import { hintOnTypo, knownName } from './load/fio/options.ts'
 import { isValue } from './load/fio/words.ts'
 
-/** `argv`: with the name of the command. It stays as it is unless its operand is a job file. */
+/**
+ * Returns the arguments with fio's options rewritten as `--set fio.NAME=VALUE`. `argv` begins with the name of the command, and is returned
+ * as it is unless its operand is a fio job file.
+ */
 export async function withFioOptions(argv: readonly string[]): Promise<readonly string[]> {
   const [command = '', ...words] = argv
   const spec = COMMANDS.find(({ name, operand }) => name === command && operand?.key === 'plan')

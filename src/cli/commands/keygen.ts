@@ -7,6 +7,10 @@ import { describeFailure } from '../../shared/system/failure.ts'
 
 const KEY_BYTES = 32
 
+/**
+ * Runs `paceline keygen`: writes a new random key for a private mesh to `file`, or to stdout if that is null. Returns the exit code 0, and
+ * throws if the file exists or can't be written.
+ */
 export async function makeKey(command: { readonly file: string | null }): Promise<number> {
   const key = `/key/swarm/psk/1.0.0/\n/base16/\n${randomBytes(KEY_BYTES).toString('hex')}\n`
   if (command.file === null) {

@@ -21,6 +21,10 @@ import { printJson } from '../terminal/json.ts'
 import { lookOf } from '../terminal/say.ts'
 import { readRuns } from './read-runs.ts'
 
+/**
+ * Runs `paceline report --compare`: compares the runs in these result folders, writes the page, and prints the comparison. Returns the exit
+ * code, which isn't 0 if `--fail-above` fails or a folder can't be read.
+ */
 export async function compareFolders(dirs: readonly string[], options: Options<'report'>): Promise<number> {
   const { runs, unread, untried } = await readRuns(dirs, 2, { onlyTried: true })
   const comparison = compareMany(runs, { baseline: options.baseline, unread, untried })
@@ -38,6 +42,10 @@ export async function compareFolders(dirs: readonly string[], options: Options<'
   return exit
 }
 
+/**
+ * Prints a list of the runs in these result folders or their parents, and writes their measurements for `--csv`. Returns the exit code,
+ * which isn't 0 if a folder can't be read.
+ */
 export async function listFolders(dirs: readonly string[], options: Options<'report'>): Promise<number> {
   const { runs, unread } = await readRuns(dirs, 1)
   const listed = runs.map(({ about, answers }) => ({ ...about, answers }))

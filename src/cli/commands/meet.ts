@@ -28,6 +28,10 @@ const EXIT_OF_CODE: Readonly<Record<GroupErrorCode, number>> = {
 /** The longest timer, almost 25 days. */
 const NO_TIMEOUT_MS = 2 ** 31 - 1
 
+/**
+ * Runs `paceline meet`, a barrier for shell scripts: waits until `--size` processes have joined the group, prints the data of all as JSON,
+ * and returns the exit code.
+ */
 export async function meet(command: Options<'meet'>): Promise<number> {
   const data = command.data === '-' ? await text(process.stdin) : command.data
   const stop = new AbortController()

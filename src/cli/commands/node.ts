@@ -35,6 +35,10 @@ const DRAIN_MS = 2000
 const LEAVE_MS = 3000
 const CANNOT_MARK = 'Cannot note in TMPDIR whether this agent is cut off'
 
+/**
+ * Runs `paceline node`: joins the run's mesh as an agent, and takes part in its plans until it is told to leave or, with `--once`, until
+ * its plan has ended. Returns the exit code.
+ */
 export async function runNode(command: Options<'node'>): Promise<number> {
   if (command.envFile !== null) await setEnvironment(command.envFile)
   const name = command.name ?? defaultName()

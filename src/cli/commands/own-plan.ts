@@ -12,7 +12,10 @@ export const CLEANUP: Keys = {
   barrier: { type: 'best_effort', wait_for_silent: true },
 }
 
-/** Writes a raw device in order, without being a result. `end`: the key that ends it. */
+/**
+ * Returns a setup stage that fills a raw device with sequential writes, and isn't a result. `end`: the key that ends the stage. `region`:
+ * the keys that limit it to a part of the device.
+ */
 export function deviceFill(
   blockSize: string,
   end: Keys,
@@ -22,7 +25,10 @@ export function deviceFill(
   return { name: 'fill', type: 'execute', setup: true, ...end, concurrency: 4, workload }
 }
 
-/** A validation comes first. `verb`: the name of the command, and of the plan. */
+/**
+ * Returns the YAML of a generated plan with these top-level keys and stages, after a validation stage. `verb`: the name of the command, and
+ * of the plan.
+ */
 export function planText(verb: string, keys: Keys, stages: readonly Keys[]): string {
   const plan = { name: verb, ...keys, stages: [{ name: 'check', type: 'validation' }, ...stages] }
   const document = new Document(plan, { aliasDuplicateObjects: false })

@@ -26,7 +26,10 @@ export interface Endpoints {
   readonly disks: readonly Disk[]
 }
 
-/** For targets that lead to one storage: mounts, or endpoints. */
+/**
+ * Checks targets that lead to one storage (several mounts, or several endpoints), and returns them normalized, with the options of a new
+ * run that works in them. Throws BAD_TARGET if they mix folders with object storage, or if a folder of this machine isn't writable.
+ */
 export async function endpointsOf(
   verb: string,
   targets: readonly string[],
@@ -70,7 +73,10 @@ export interface Target {
   readonly command: Endpoints['command']
 }
 
-/** Writes nothing. `mayBeDevice`: on other hosts, `--allow` for the path says that it is a device. */
+/**
+ * Finds out whether a target is a folder, object storage or a raw device, and returns it with the options of a new run that works on it.
+ * Writes nothing. `mayBeDevice`: on other hosts, `--allow` for the path says that it is a device.
+ */
 export async function chooseTarget(verb: string, target: string, given: Given, mayBeDevice = true): Promise<Target> {
   const { allow = [] } = given
   const isHere = runsHere(given)
@@ -96,7 +102,10 @@ export function deviceUri(place: string): string {
   return devicePath(`file://${place}`) === null ? `direct://${place}` : place
 }
 
-/** For a device of this machine. The agents check the same, but this needs no run to say what is wrong. `allow`: empty for reads. */
+/**
+ * Returns the facts of a block device of this machine. Throws BAD_TARGET if it is in use, or if `allow` doesn't permit writing to it;
+ * `allow` is empty for reads. The agents check the same, but this needs no run to say what is wrong.
+ */
 export function usableDevice(place: string, allow: readonly string[]): ReturnType<typeof lookAtDevice> {
   try {
     const device = lookAtDevice(place)
@@ -108,7 +117,10 @@ export function usableDevice(place: string, allow: readonly string[]): ReturnTyp
   }
 }
 
-/** What to say after reads of a device that the run hasn't written. `bytes`: the part that it has read; null: all. */
+/**
+ * Returns lines that offer the command that fills the devices, for a run that has read them without writing them. `bytes`: the part that it
+ * has read; null: all.
+ */
 export function adviceOnFill(
   targets: readonly [Target, ...Target[]],
   bytes: number | null,
@@ -128,7 +140,10 @@ export function adviceOnFill(
   ]
 }
 
-/** A full path; null for object storage. */
+/**
+ * Returns the full path that a target names, or null for object storage. Throws BAD_TARGET for a wrong URI, and for a relative path if the
+ * agents run on other hosts (`isHere` is false).
+ */
 export function folderOf(verb: string, target: string, isHere: boolean): string | null {
   if (isRemote(target)) {
     const fault = uriFault(`${target.replace(/\/+$/, '')}/`)
@@ -144,7 +159,10 @@ export function folderOf(verb: string, target: string, isHere: boolean): string 
   return path.resolve(folder)
 }
 
-/** For a folder of this machine. `ofFile`: what to do if it is a file. */
+/**
+ * Probes a folder of this machine with a small file, and returns what its file system offers. Throws BAD_TARGET if no file can be created
+ * there. `ofFile`: the advice to give if the path is a file.
+ */
 export async function writableDisk(verb: string, folder: string, ofFile: string): Promise<Disk> {
   const looking = lookAtDisk(folder).catch(({ code = '' }: NodeJS.ErrnoException) => {
     const whys: Record<string, string> = {
@@ -157,6 +175,7 @@ export async function writableDisk(verb: string, folder: string, ofFile: string)
   return await whileAnswering(folder, looking)
 }
 
+/** Returns the error BAD_TARGET with the message "Cannot VERB TARGET: WHY". */
 export function badTarget(verb: string, target: string, why: string): PacelineError {
   return inputError('BAD_TARGET', `Cannot ${verb} ${target}: ${why}`)
 }

@@ -48,7 +48,10 @@ export interface ReadRuns {
 /** As in "nightly-1-20270115T080000Z". */
 const NAME_OF_RESULTS = /-\d+-\d{8}T\d{6}Z(-\d+)?$/
 
-/** The result folders in a folder that is no result itself. None if it is one, or can't be read: opening it then says why. */
+/**
+ * Returns the result folders directly inside `parent`. Empty if `parent` is itself a result folder, or can't be read: opening it then says
+ * why.
+ */
 export async function runFoldersIn(parent: string): Promise<string[]> {
   const names = await readdir(parent).catch(() => [])
   if (hasResultFiles(names)) return []
@@ -61,7 +64,10 @@ export async function runFoldersIn(parent: string): Promise<string[]> {
   return folders
 }
 
-/** `given`: result folders, or their parents. Throws the error of a folder only if none is whole, or if fewer than `least` are results. */
+/**
+ * Reads the runs in result folders, or in their parents, and warns on stderr of each folder that it leaves out. Throws the error of a
+ * folder only if no folder is whole, or if fewer than `least` are results.
+ */
 export async function readRuns(given: readonly string[], least: number, { onlyTried = false } = {}): Promise<ReadRuns> {
   const folders: Folder[] = []
   const failures: { dir: string; error: unknown }[] = []

@@ -29,7 +29,10 @@ const plansSchema = z.object({
     .min(1),
 })
 
-/** Only reads the folders. One that can't be read stays in the record, which then isn't accepted. */
+/**
+ * Runs `paceline report --record`: joins the runs of these folders into one acceptance record, writes and prints it, and returns the exit
+ * code. It only reads the folders. A folder that can't be read stays in the record, which then isn't accepted.
+ */
 export async function recordFolders(dirs: readonly string[], options: Options<'report'>): Promise<number> {
   const found = await Promise.all([...new Set(dirs.map((dir) => path.resolve(dir)))].map(runsIn))
   const runs: RecordedRun[] = []
@@ -67,7 +70,10 @@ async function readRun(folder: string): Promise<RecordedRun> {
   }
 }
 
-/** `page`: its file; the JSON gets the same name with .json. Returns the exit code. */
+/**
+ * Prints the acceptance record of these runs, writes it to the HTML file `page`, and returns the exit code. It also writes JSON under the
+ * same name with .json, and the file of `--junit`.
+ */
 export async function tellRecord(
   runs: readonly RecordedRun[],
   page: string,

@@ -8,6 +8,7 @@ import { type Options, run } from '../arguments/command-table.ts'
 import { launch } from '../launch/launch.ts'
 import { checkAnswering } from '../session/mounts.ts'
 
+/** Runs `paceline replay`: runs a generated plan that repeats the operations of a log or a trace, and returns the exit code. */
 export async function replayLog(command: Options<'replay'>): Promise<number> {
   const { log, speed, target, from, concurrency, cacheBlocks, blockSize } = command
   const isOnHosts = command.hosts !== null || command.hostsFile !== null

@@ -29,6 +29,10 @@ import { say } from '../terminal/say.ts'
 const NAME_WIDTH = 24
 const ASK_AGAIN_MS = 250
 
+/**
+ * Runs `paceline status`: prints the state of each peer of a run. Returns the exit code, which is 1 if `--until-all-back` has waited in
+ * vain.
+ */
 export async function showStatus(command: Options<'status'>): Promise<number> {
   const mesh = await joinAsClient(command).catch((error: unknown) => {
     if (!(error instanceof PacelineError) || error.code !== 'NO_PEER' || command.peer.length > 0) throw error
@@ -55,8 +59,9 @@ export async function showStatus(command: Options<'status'>): Promise<number> {
 }
 
 /**
- * Null if the plan has all agents of its start, and their loads have begun. The leader needs seconds to notice a silent host, so each member must also answer
- * itself, and know that it is one. Pure.
+ * Returns why `--until-all-back` must still wait, such as "the plan lacks h2". Null if the plan has all agents of its start, and their
+ * loads have begun. The leader needs seconds to notice a silent host, so each member must also answer itself, and know that it is a member.
+ * Pure.
  */
 export function whyNotAllBack(rows: readonly Pick<PeerRow, 'status'>[]): string | null {
   const running = rows.flatMap(({ status }) =>
@@ -122,7 +127,10 @@ const WORK_HEADS = ['NAME', 'STATE', 'DONE', 'LEFT', 'IOPS', 'THROUGHPUT', 'ERRO
 /** The long address goes last, so that the other columns stay aligned on a narrow terminal. */
 const DETAIL_HEADS = ['NAME', 'RUNTIME', 'VERSION', 'ROLE', 'TERM', 'STAGE', 'READY', 'OFFSET', 'ROUND TRIP', 'ADDRESS']
 
-/** What a peer does in the running stage: fits into 80 columns. */
+/**
+ * Returns a peer's row in the table of `paceline status`: its name, its state, and its progress and rates in the running stage. The row
+ * fits into 80 columns.
+ */
 export function workCells({ name, status, gone }: Pick<PeerRow, 'name' | 'status' | 'gone'>): string[] {
   const row = (...cells: string[]) => WORK_HEADS.map((_, at) => [clip(name, NAME_WIDTH), ...cells][at] ?? '-')
   if (status === null) return row(gone ? 'gone' : 'no answer')

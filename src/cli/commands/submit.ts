@@ -29,6 +29,10 @@ import { say } from '../terminal/say.ts'
 
 type Task = Pick<SessionOptions, 'plan' | 'agents' | 'attachedTo' | 'noted'>
 
+/**
+ * Runs `paceline submit`: sends a plan to running nodes, or resumes one, or attaches to one, and follows it to its end unless `--detach` is
+ * given. Returns the exit code.
+ */
 export async function submitPlan(given: Options<'submit'>): Promise<number> {
   const unfinished =
     given.resume === null ? null : await readUnfinished(given.resume, { ...given, runId: given.runId || null })

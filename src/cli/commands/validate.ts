@@ -15,6 +15,10 @@ import { checkAnswering } from '../session/mounts.ts'
 import { printJson } from '../terminal/json.ts'
 import { fitted } from '../terminal/say.ts'
 
+/**
+ * Runs `paceline validate`: parses a plan and prints what it would do, without touching the storage. Returns the exit code 0, and throws if
+ * the plan is invalid.
+ */
 export async function validatePlan(command: Options<'validate'>): Promise<number> {
   await checkAnswering(command.plan)
   const read = await readPlanFile(command.plan, skippedTypes(command), null, command.set)

@@ -18,6 +18,10 @@ import { lookOf, sayVerdict } from '../terminal/say.ts'
 /** Without one of these, objects would go unchecked, or those that a cleanup has deleted would look lost. */
 const NEEDED = ['plan.yaml', 'failover.json', 'decisions.jsonl']
 
+/**
+ * Runs `paceline verify`: checks that the storage still has what the run of a result folder wrote, prints the findings, and returns the
+ * exit code. It only reads.
+ */
 export async function verifyResults(command: Options<'verify'>): Promise<number> {
   if (command.onHost) {
     printJson(await (await import('../launch/ssh/audit-hosts.ts')).auditForCaller())

@@ -17,7 +17,10 @@ export interface Disk {
 
 const MEMORY_TYPES = [0x01021994, 0x858458f6]
 
-/** Creates a small file there and deletes it. Rejects with the error of the file system if that isn't possible. */
+/**
+ * Returns a folder's free space, and whether it has direct I/O or is in memory. To find out, it creates a small file there and deletes it.
+ * Rejects with the error of the file system if that isn't possible.
+ */
 export async function lookAtDisk(folder: string): Promise<Disk> {
   const file = path.join(folder, `.paceline-probe-${randomBytes(6).toString('hex')}`)
   const probe = await open(file, 'wx')

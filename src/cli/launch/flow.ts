@@ -18,14 +18,14 @@ export const FIND_PEER_MS = 30_000
 
 /** The peers that a launcher has started for one run. */
 export interface StartedPeers {
-  /** Of all agents of the plan. */
+  /** The names of all agents of the plan. */
   readonly names: readonly string[]
   /** The plan with these names, if it needs them. */
   readonly plan?: Plan
   /** Rejects when a peer has failed. */
   readonly failure: Promise<never>
   readonly session: Pick<SessionOptions, 'isPatient' | 'cutOff' | 'onHeard' | 'onView'>
-  /** Joins their mesh as a client. `stop` ends the search. */
+  /** Joins the peers' mesh as a client. `stop` ends the search. */
   join(stop: Promise<unknown>): Promise<Mesh>
   /** Called when the plan has started. `stopWanted`: the first Ctrl-C. */
   onStarted?(mesh: Mesh, stopWanted: Promise<unknown>): void
@@ -35,15 +35,20 @@ export interface StartedPeers {
 
 /** The part of a run that differs among launchers. */
 export interface PeerSet {
-  /** On this machine, leaving is quick. Other hosts may be gone, so the user gets the results first. */
+  /**
+   * Whether the peers run on this machine, where leaving them is quick. Other hosts may be gone, so there the user gets the results first.
+   */
   readonly isHere: boolean
   /** The flags with which another command gets the same hosts. */
   flags(): Partial<Options<'run'>>
-  /** Resolves to null if `leave` was called meanwhile. `cancelled`: the first Ctrl-C. */
+  /** Starts the peers. Resolves to null if `leave` was called meanwhile. `cancelled`: the first Ctrl-C. */
   start(cancelled: Promise<unknown>): Promise<StartedPeers | null>
   /** For `--kill`: brings the peers' logs into the result folder, as far as it can. `leave` fetches them from other hosts. */
   fetchLogs(end: SessionEnd, leave: () => Promise<void>): Promise<void>
-  /** Called once, also after an error. */
+  /**
+   * Stops the peers or lets them go on, depending on how the plan has ended, and releases what the launcher holds. Called once, also after
+   * an error.
+   */
   leave(leaving: Leaving): Promise<void>
 }
 
@@ -59,7 +64,10 @@ interface Run {
   readonly plan: Plan
 }
 
-/** Settles when the peers have been left. */
+/**
+ * Starts a launcher's peers, submits the plan and follows it, tells the caller its end, and leaves the peers. Resolves to that end, and
+ * settles only when the peers have been left.
+ */
 export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promise<SessionEnd> {
   const { signals } = caller
   const plan: { started: Answer } = { started: 'no' }
@@ -94,7 +102,9 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
   return end
 }
 
-/** Decision logs that differ fail the run, also in its folder. */
+/**
+ * Returns the end with what the peers' logs say about the kills of `--kill`. Decision logs that differ fail the run, also in its folder.
+ */
 async function withKillLogs(end: SessionEnd, dir: string, given: RunSummary): Promise<SessionEnd> {
   const killLogs = await readKillLogs(dir, given.agents)
   const { disagreement } = killLogs.decisions
@@ -110,7 +120,10 @@ async function withKillLogs(end: SessionEnd, dir: string, given: RunSummary): Pr
   }
 }
 
-/** A peer that can't start ends the run at once. Once the plan has started, its policy decides about lost peers. */
+/**
+ * Joins the peers, submits the plan and follows it to its end. It updates `known.started`. A peer that can't start ends the run at once.
+ * Once the plan has started, its policy decides about lost peers.
+ */
 async function follow(
   peers: StartedPeers,
   { command, runId, plan, live }: Run & { readonly live: LiveView | null },

@@ -9,7 +9,10 @@ import { settingsOf } from './settings.ts'
 import type { Stage } from './stages.ts'
 import { planOfLine } from './translate.ts'
 
-/** Throws PacelineError USAGE: the lines of a plan that nobody has seen would be no help. */
+/**
+ * Builds and parses the plan of a `paceline load` line, with its `--set` applied, and checks that it stays in its own folders. Throws
+ * PacelineError USAGE instead of a PlanError, because line numbers in a plan that nobody has seen would be no help.
+ */
 export async function checkedPlan(line: Line, site: Site, stages: readonly Stage[]): Promise<Plan> {
   const text = planOfLine(line, site, stages)
   try {

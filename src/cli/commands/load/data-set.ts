@@ -8,7 +8,10 @@ import { load } from '../../arguments/load-command.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
 import { concurrenciesOf, type Line, plainSetting, sizeSet, USUAL_DEPTH, valueSet, withoutFlags } from './line.ts'
 
-/** A wrong value counts as the default, because the check of the plan refuses it. */
+/**
+ * Returns the fill, deduplication and compression that the line's `--set` asks for. A wrong value counts as the default, because the check
+ * of the plan refuses it.
+ */
 export function contentsOf(line: Line): DataSpec {
   const factorOf = (key: string): number => parseCount(valueSet(line, key) ?? '1') ?? 1
   return {
@@ -18,7 +21,10 @@ export function contentsOf(line: Line): DataSpec {
   }
 }
 
-/** Such as `kept-1GiB-compress2/`. It has all that decides about the bytes of an object, so no line meets other contents than it expects. */
+/**
+ * Returns the name of the subfolder of the `--data` set that holds the line's objects, such as `kept-1GiB-compress2/`. The name has all
+ * that decides the bytes of an object, so no line meets other contents than it expects.
+ */
 export function keptFolderOf(line: Line): string {
   const { fill, dedupFactor, compressFactor } = contentsOf(line)
   const factors = [

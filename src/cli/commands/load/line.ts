@@ -42,7 +42,7 @@ export function targetsOf({ target, otherTargets }: Line): string[] {
   return [target, ...otherTargets]
 }
 
-/** The part of a line that names these. */
+/** Returns the fields of a line that name these targets. */
 export function withTargets([target = '', ...otherTargets]: readonly string[]): Pick<Line, 'target' | 'otherTargets'> {
   return { target, otherTargets }
 }
@@ -71,6 +71,7 @@ const LISTS = load.flags
   .flatMap(({ key, sweep, print = String }) => (sweep === undefined ? [] : { key: key as ListFlag, print, ...sweep }))
   .sort((a, b) => a.rank - b.rank)
 
+/** Returns the flags that the line sweeps: those to which it gives more than one value. The first one changes slowest. */
 export function listsOf(line: Line): ListFlag[] {
   return LISTS.map(({ key }) => key).filter((flag) => (line[flag]?.length ?? 0) > 1)
 }
@@ -81,7 +82,7 @@ export function wordsOfCombination(combination: Line, lists: readonly ListFlag[]
   return varied.map(({ key, prefix, print }) => prefix + print(combination[key]))
 }
 
-/** A line without lists for each combination. */
+/** Expands a sweep: returns one line for each combination of the listed values, in which each flag has a single value. */
 export function combinationsOf(line: Line): Line[] {
   let lines = [line]
   for (const flag of listsOf(line)) {
@@ -97,7 +98,10 @@ export function concurrenciesOf({ concurrency, jobs, depth }: Line): readonly nu
   return [...new Set((jobs ?? [1]).flatMap((count) => (depth ?? [1]).map((each) => count * each)))]
 }
 
-/** Only such a phase has jobs. Others get the line's total as their concurrency. */
+/**
+ * Tells whether all operations of the phase read or write blocks within files. Only such a phase has jobs; other phases get the line's
+ * total as their concurrency.
+ */
 export function hasOnlyBlocks(phase: Phase): boolean {
   return opsIn(phase).every(isOnBlocks)
 }
@@ -114,23 +118,30 @@ export const readsData = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].group 
 export const writesData = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].group === 'put'
 export const movesData = (op: LoadOp): boolean => readsData(op) || writesData(op)
 export const changesNothing = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].does === 'read'
+/** Tells whether the operation removes an object or a folder, which another operation must have made. */
 export const removes = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].maker !== undefined
-/** It makes up its names, and needs no objects. */
+/** Tells whether the operation creates objects or folders under new names, and so needs no prepared objects. */
 export const makes = (op: LoadOp): boolean => op === 'put' || op === 'mkdir'
 
+/** Returns the operations of all these phases, without their weights. */
 export function opsIn(...phases: readonly Phase[]): LoadOp[] {
   return phases.flat().map(({ op }) => op)
 }
 
+/** Returns a phase that has only this operation. */
 export function phaseOf(op: LoadOp): Phase {
   return [{ op, weight: 1 }]
 }
 
-/** Nothing can be deleted twice, so such a phase implies `--once`. */
+/**
+ * Tells whether the phase makes a single pass instead of running for a duration. Nothing can be deleted twice, so a phase that only removes
+ * implies `--once`.
+ */
 export function runsOnce(phase: Phase, { once }: Line): boolean {
   return once || opsIn(phase).every(removes)
 }
 
+/** Returns the phase as it is typed, such as `get` or `get:70,put:30`. */
 export function phaseText(phase: Phase): string {
   return phase.map(({ op, weight }) => (phase.length === 1 ? op : `${op}:${weight}`)).join(',')
 }
@@ -146,16 +157,20 @@ export function valueSet({ set }: Line, key: string): string | undefined {
   return word?.slice(word.indexOf('=') + 1).trim()
 }
 
-/** With `--set reserve`, all writes begin with empty files. */
+/** Tells whether the line has `--set reserve`, with which all writes begin with empty files. */
 export function wantsEmptyFiles(line: Line): boolean {
   return valueSet(line, 'reserve') !== undefined
 }
 
+/** Tells whether the line has `--set skew`, which makes some objects or blocks more popular than others. */
 export function hasSkew({ set }: Line): boolean {
   return set.some((word) => /^skew\b/.test(plainSetting(word)))
 }
 
-/** Undefined also for a wrong value, which the check of the plan explains. */
+/**
+ * Returns the object size, or the distribution of sizes, that `--set size` gives. Undefined if it is missing, and also for a wrong value,
+ * which the check of the plan explains.
+ */
 export function sizeSet(line: Line): SizeSpec | undefined {
   const text = valueSet(line, 'size')
   if (text === undefined) return undefined
@@ -164,7 +179,7 @@ export function sizeSet(line: Line): SizeSpec | undefined {
   return objectSize.safeParse(valueAt(value, ['size'])).data
 }
 
-/** The whole command, to be copied. */
+/** Returns the whole `paceline load` command for this line, to be copied into a shell. */
 export function lineText(line: Line): string {
   const flags = load.flags.filter((flag) => isGiven(flag, line)).flatMap((flag) => wordsOf(flag, line))
   const phases = line.phases.map(phaseText)

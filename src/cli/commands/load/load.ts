@@ -17,7 +17,10 @@ import type { Stage } from './stages.ts'
 import { hasTemporaryData, stagesOfLine } from './translate.ts'
 import { typedLine } from './typed-line.ts'
 
-/** `words`: all after "paceline". Returns the exit code. */
+/**
+ * Runs `paceline load`: checks the line, translates it into a plan, and runs or prints that plan. Returns the exit code. `words`: all
+ * arguments after "paceline", which the results keep.
+ */
 export async function runLoad(line: Line, words: readonly string[]): Promise<number> {
   const { targets, agents } = await chooseTargets(line)
   const site = siteOf(line, targets, agents)

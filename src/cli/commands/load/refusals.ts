@@ -88,7 +88,10 @@ const RULES: readonly Rule[] = [
   ofSpace,
 ]
 
-/** Throws PacelineError USAGE. */
+/**
+ * Throws PacelineError USAGE if the line can't do what it says on this storage. The message says why, and offers the nearest line that
+ * would work, if there is one.
+ */
 export function checkLine(line: Line, site: Site, room: Room = {}): void {
   const fault = faultOf(line, site, room)
   if (fault === null) return

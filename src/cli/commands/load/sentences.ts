@@ -32,7 +32,10 @@ import { makesFolder, storedBy, USUAL_DEVICE_BYTES, usesStartOfDevice } from './
 
 const amount = (bytes: number): string => withoutZeros(formatBytes(bytes))
 
-/** All that the line writes and deletes. Places may be long, so each sentence with one has few words and a line of its own. */
+/**
+ * Returns the text that tells the user, before the start, all that the line writes and deletes. Paths may be long, so each sentence with a
+ * path has few words and a line of its own.
+ */
 export function announcementOf(line: Line, targets: Targets, site: Site, stages: readonly Stage[]): string {
   const all = (placeIn: typeof ownPlace): string => printable(targets.map((target) => placeIn(line, target)).join(', '))
   const each = targets.length > 1 ? ' in each target' : ''
@@ -107,7 +110,10 @@ function aboutDevices(line: Line, targets: Targets, site: Site): string {
   return isDivided ? `${what} Hosts that share a device divide its blocks, and each other host uses all blocks.` : what
 }
 
-/** Advice in the words of the flags. */
+/**
+ * Returns lines of advice after a run of `paceline load`, in terms of its flags: for example, what to change if the storage was full. Empty
+ * if there is no advice.
+ */
 export function adviceOnLoad(line: Line, targets: Targets, { status, summary }: SessionEnd): string[] {
   if (targets[0].kind === 'device') {
     const isUnfilled = status === 'completed' && !line.existing && opsIn(...line.phases).every(changesNothing)
@@ -133,7 +139,10 @@ export function adviceOnLoad(line: Line, targets: Targets, { status, summary }: 
   return hasRunOut ? ['--count sets the number of objects. A mix keeps them if it puts more than it deletes'] : []
 }
 
-/** The command can't try out a mount of other hosts, so only the run shows what that lacks. */
+/**
+ * Returns lines that offer a command that would work, if a FUSE mount has refused an operation of the run; otherwise none. The command
+ * can't try out a mount of other hosts, so only the run shows what that mount lacks.
+ */
 export function adviceOnMount(line: Line, site: Site, { summary }: Pick<SessionEnd, 'summary'>): string[] {
   const isOnFuse = summary?.storage.some(({ fileSystem }) => fileSystem.startsWith('fuse'))
   const wasRefused = summary?.stages.some(({ agents }) => agents.some(({ cause = '' }) => isUnsupported(cause)))
@@ -142,7 +151,10 @@ export function adviceOnMount(line: Line, site: Site, { summary }: Pick<SessionE
   return cured === null || cured === line ? [] : ['On a mounted bucket, this line would work:', lineText(cured)]
 }
 
-/** For --data: what the line has added to its set, and the line that deletes it. */
+/**
+ * Returns what to say after a run with `--data`: what the run has added to the data set, and the command that deletes the set. Empty if the
+ * run has prepared no such set.
+ */
 export function linesOnDataSet(
   line: Line,
   targets: Targets,
@@ -168,7 +180,10 @@ export function linesOnDataSet(
   ]
 }
 
-/** For --no-cleanup. `folder`: the results. */
+/**
+ * Returns what to say after a run with `--no-cleanup`: the commands that read the data again, and the command that deletes it. `folder`:
+ * the result folder.
+ */
 export function linesOnKept(
   line: Line,
   targets: Targets,

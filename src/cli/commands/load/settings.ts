@@ -43,7 +43,10 @@ export const PART_KEYS = ['part_size', 'part_concurrency']
 const CHANGES_DATA =
   /ensure_objects|key_prefix_shards|directory_structure|\b(op|path|type|keep|workload|data_sets)$|steps\.size/
 
-/** Each KEY=VALUE as `run` takes it. Throws PacelineError USAGE. */
+/**
+ * Expands each `--set KEY=VALUE` of the line into settings as `run` takes them: one for each stage or workload entry that takes the key.
+ * Throws PacelineError USAGE for a key that has no effect, or that conflicts with the line.
+ */
 export function settingsOf(line: Line, stages: readonly Stage[]): string[] {
   return line.set.flatMap((typed) => {
     const word = plainSetting(typed)
@@ -81,6 +84,7 @@ function placesOfReserve(stages: readonly Stage[]): string[] {
   )
 }
 
+/** Tells whether the line's gets download whole objects in parts, because it has `--set part_size` and no `range_size`. */
 export function getsInParts(line: Line): boolean {
   const getsWholeObjects = opsIn(...line.phases).includes('get') && valueSet(line, 'range_size') === undefined
   return getsWholeObjects && valueSet(line, 'part_size') !== undefined

@@ -12,6 +12,10 @@ const CALL_BYTES = MIB
 /** Of each device. One job can't make the contents for a fast drive. */
 const FILL_JOBS = 4
 
+/**
+ * Chooses the concurrency of a line's unmeasured stages: prepares, fills and the cleanup. It follows the line's highest concurrency, within
+ * limits on lanes and on bytes in flight.
+ */
 export class SetupLanes {
   readonly #site: Site
   /** For all targets together. */
@@ -23,7 +27,10 @@ export class SetupLanes {
     this.#highest = Math.max(...(concurrenciesOf(line) ?? [USUAL_DEPTH])) * site.places.length
   }
 
-  /** `count`: the objects in each target. `line`: it has their sizes. */
+  /**
+   * Returns the `concurrency` key of a prepare, or no key if the default is enough. `count`: the objects in each target. `line` has their
+   * sizes.
+   */
   ofPrepare(count: number, line: Line): Keys {
     const size = sizeSet(line)
     const bytes = Math.max(1, ...(size === undefined ? (line.size ?? []) : [meanBytes({ size })]))
@@ -33,18 +40,21 @@ export class SetupLanes {
     return this.#upTo(Math.min(requests, Math.floor(BYTES_IN_FLIGHT_MAX / inFlight)))
   }
 
-  /** `objects`: in each target; infinite if their number is unknown. */
+  /**
+   * Returns the `concurrency` key of the cleanup, or no key if the default is enough. `objects`: in each target; infinite if their number
+   * is unknown.
+   */
   ofCleanup(objects: number): Keys {
     return this.#upTo(objects * this.#site.places.length)
   }
 
-  /** For each target. */
+  /** Returns the `concurrency` key, for each target, of a stage that creates folders. */
   ofFolders(): Keys {
     const targets = this.#site.places.length
     return { concurrency: Math.max(USUAL_DEPTH, Math.floor(Math.min(this.#highest, LANES_MAX) / targets)) }
   }
 
-  /** For each device. */
+  /** Returns the `jobs` and `concurrency` keys, for each device, of a stage that fills devices. */
   ofFill(blockBytes: number): Keys {
     const inAll = Math.min(this.#highest, LANES_MAX, BYTES_IN_FLIGHT_MAX / blockBytes)
     return { jobs: FILL_JOBS, concurrency: Math.max(FILL_JOBS, Math.floor(inAll / this.#site.places.length)) }

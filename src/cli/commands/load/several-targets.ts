@@ -20,7 +20,10 @@ interface Identity {
   readonly inode: string | null
 }
 
-/** Throws PacelineError USAGE. */
+/**
+ * Throws PacelineError USAGE if the line's targets can't be measured side by side: for example, if they differ in kind or scheme, or if two
+ * are the same place.
+ */
 export async function checkTargets(line: Line, targets: readonly [Target, ...Target[]]): Promise<void> {
   const typed = targetsOf(line)
   const apart = typed.flatMap((one) => one.split(/,(?=\/|\w+:\/\/)/))

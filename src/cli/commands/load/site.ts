@@ -45,7 +45,10 @@ type Run = Target['command']
 /** They all have the same command. */
 export type Targets = readonly [Target, ...Target[]]
 
-/** Writes nothing. */
+/**
+ * Finds out what each target of the line is (a folder, object storage or a device), checks that the targets fit together, and counts the
+ * agents that will be started. Writes nothing.
+ */
 export async function chooseTargets(line: Line): Promise<{ targets: Targets; agents: number }> {
   // The text of the plan will have what --set and --no-cleanup say.
   const flags = {
@@ -99,22 +102,29 @@ async function withAgentsCounted(command: Run): Promise<{ command: Run; agents: 
   return { command: { ...command, hosts: used, hostsFile: null, agents: null }, agents }
 }
 
-/** A target as a plan or another line names it. A folder ends with a slash. */
+/** Returns a target as a plan or another line names it. A folder ends with a slash. */
 export function uriOf(line: Line, { kind, place }: Target): string {
   if (kind === 'device') return deviceUri(place)
   return `${/^(file|direct):\/\//.exec(line.target)?.[0] ?? ''}${place.replace(/\/+$/, '')}/`
 }
 
-/** The same for the place of the line's temporary or existing objects. */
+/**
+ * Returns the URI at which the line works in a target: the run's new subfolder, or the target itself for a device and with `--existing`.
+ */
 export function ownPlace(line: Line, target: Target): string {
   const uri = uriOf(line, target)
   return target.kind === 'device' || line.existing ? uri : `${ownFolderIn(uri, target.command.runId)}/`
 }
 
+/** Returns the URI of the folder that `--data` names in a target. */
 export function dataSetIn(line: Line, target: Target): string {
   return `${uriOf(line, target)}${line.data}/`
 }
 
+/**
+ * Returns what the translation into a plan must know besides the line: the kind of storage, the URIs and paths to work in, and the number
+ * of agents. Throws for a wrong bucket or wrong gateways.
+ */
 export function siteOf(line: Line, targets: Targets, agents: number): Site {
   const [first] = targets
   const { kind, command } = first
@@ -167,7 +177,10 @@ function throughEach(uri: string, gateways: readonly string[]): string[] {
   )
 }
 
-/** What holds for each target. Throws if a folder or a device of this machine can't be used. The agents check other storage themselves. */
+/**
+ * Probes the targets on this machine, and returns the limits that hold for all of them: free space and inodes, the sector size, and
+ * unsupported operations. Throws if a folder or a device of this machine can't be used. The agents check other storage themselves.
+ */
 export async function roomOf(line: Line, targets: Targets): Promise<Room> {
   const rooms: TargetRoom[] = []
   for (const target of targets) rooms.push(await roomIn(line, target))

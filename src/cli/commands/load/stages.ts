@@ -89,6 +89,10 @@ const NO_STOCK: Stock = { folder: '', origin: 'put' }
 /** The prepared objects that all later passes can use, by their size and whether they are kept. */
 type Shelf = Map<string, Stock & { readonly count: number }>
 
+/**
+ * Returns the stages for these passes through a line's phases: one measured stage for each phase, after the prepares that it needs. Later
+ * passes reuse prepared objects.
+ */
 export function stagesOf(passes: readonly Pass[], site: Site, lanes: SetupLanes): Stage[] {
   const shelf: Shelf = new Map()
   return passes.flatMap((pass) => {

@@ -38,10 +38,15 @@ const USUAL_BYTES_MAX = 2 * GIB
 /** Without --size, a line that reads and writes uses this much of a device, because it may have to fill that first. */
 export const USUAL_DEVICE_BYTES = GIB
 
+/**
+ * Returns the measured stages of a line and their prepares, with the defaults of `--size` and `--count`. The validation and the cleanup
+ * aren't among them.
+ */
 export function stagesOfLine(line: Line, site: Site): Stage[] {
   return stagesOfPasses(withDefaults(line, site), site, line)
 }
 
+/** Tells whether the line creates one file for each job, as it does in a folder with `--jobs` and without `--count`. */
 export function hasFileForEachJob({ jobs, count, existing }: Line, { kind }: Site): boolean {
   return jobs !== null && count === null && kind === 'files' && !existing
 }
@@ -51,7 +56,7 @@ function stagesOfPasses(line: Line, site: Site, typed = line): Stage[] {
   return stagesOf(passesOf(line, site, typed), site, new SetupLanes(line, site))
 }
 
-/** In each target. */
+/** Adds up the objects and bytes that these stages store in each target. A stage that has no bound counts as 0. */
 export function storedBy(stages: readonly Stage[]): Amount {
   return {
     objects: sum(stages, ({ stores }) => stores?.objects ?? 0),
@@ -59,11 +64,16 @@ export function storedBy(stages: readonly Stage[]): Amount {
   }
 }
 
+/**
+ * Tells whether the line uses only the first USUAL_DEVICE_BYTES of a device: it reads and writes, and has neither `--size` nor
+ * `--existing`.
+ */
 export function usesStartOfDevice({ phases, size, existing }: Line, { kind }: Site): boolean {
   const ops = opsIn(...phases)
   return kind === 'device' && size === null && !existing && ops.some(readsData) && ops.some(writesData)
 }
 
+/** Returns the YAML of a line's plan: a validation, these stages, and a cleanup if the line needs one. `--set` isn't applied yet. */
 export function planOfLine(line: Line, site: Site, stages: readonly Stage[]): string {
   const { verify, notShared } = line
   const { kind, uris, places } = site
@@ -115,7 +125,7 @@ function cleanupOf(line: Line, site: Site, stages: readonly Stage[]): Keys[] {
   ]
 }
 
-/** The line with a size and a count, if it makes its own objects. */
+/** Returns the line with the defaults of `--size` and `--count` filled in. A line that makes no objects of its own is returned as it is. */
 export function withDefaults(line: Line, site: Site): Line {
   if (site.kind === 'device' || line.existing || line.deleteData) return line
 

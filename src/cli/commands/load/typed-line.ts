@@ -7,7 +7,10 @@ const CHARS_MAX = 4000
 /** Their values may be passwords, whatever the key is called. */
 const FREE_TEXT = /\b(command|args|env|headers|tags|during)\b/
 
-/** `words`: all after "paceline". */
+/**
+ * Returns the command line as results keep it: without passwords, signatures and other secrets, and cut if it is very long. `words`: all
+ * arguments after "paceline".
+ */
 export function typedLine(words: readonly string[]): string {
   const shown = words.map((word, at) => {
     if (word.startsWith('--set=')) return `--set=${withoutSecret(word.slice('--set='.length))}`

@@ -18,7 +18,10 @@ export const BYTES_MIN = 4 * MIB
 /** The large files get at least three quarters of the space, so less than this share means that something else has ended their stage. */
 const USED_SHARE_MIN = 0.7
 
-/** A line if the profile has measured with less data than it has announced: a cache may hold that. `bytes`: as below. */
+/**
+ * Returns a note if the profile has measured with much less data than it has announced, because a cache may hold that much. `bytes`: the
+ * most that each agent was to store.
+ */
 export function noteOnData({ summary }: Pick<SessionEnd, 'summary'>, bytes: number): string[] {
   const agents =
     summary?.stages.find(({ name }) => name === 'create-large' || name === 'sequential-write')?.agents ?? []
@@ -32,7 +35,10 @@ export function noteOnData({ summary }: Pick<SessionEnd, 'summary'>, bytes: numb
   return [`${who} wrote and read only ${amounts} allowed. If a cache can hold that much, use a longer --time`]
 }
 
-/** The rows say which stages have ended early. `isChosen`: the user has named them with `--only`. */
+/**
+ * Returns advice to use a larger `--size` if a measured stage has ended early because its space was full. The result rows say which stage.
+ * `isChosen`: the user has named the stages with `--only`.
+ */
 export function noteOnEarlyEnds({ summary }: SessionEnd, isChosen: boolean): string[] {
   const measured = summary?.stages.filter(({ name }) => !name.startsWith('create-')) ?? []
   if (!measured.some(({ causes }) => causes.some(({ code }) => code === 'WORK_ENDS_LOAD'))) return []
@@ -40,7 +46,10 @@ export function noteOnEarlyEnds({ summary }: SessionEnd, isChosen: boolean): str
   return [`A stage ends early when its space is full. For more, ${isChosen ? 'raise' : 'use --only and'} --size`]
 }
 
-/** Lines for people. `bytes`: the most that each agent was to store. */
+/**
+ * Returns lines that say how to repeat a profile that couldn't delete its objects, or that filled the storage; otherwise none. `bytes`: the
+ * most that each agent was to store.
+ */
 export function adviceOnProfile({ summary, results }: SessionEnd, command: Options<'run'>, bytes: number): string[] {
   const agents = summary?.stages.flatMap((stage) => stage.agents) ?? []
   if (results !== null && agents.some(({ code }) => code === 'NOT_DELETABLE')) {

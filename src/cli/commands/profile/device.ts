@@ -10,7 +10,7 @@ import { loadOf } from './load.ts'
 import { planOfDevice } from './plan.ts'
 import { onlyReads } from './stages.ts'
 
-/** Returns the exit code. */
+/** Runs `paceline profile` on a raw device, and returns the exit code. It only reads, unless `--allow` names the device. */
 export async function profileDevice(given: Options<'profile'>, target: Target): Promise<number> {
   const { time, size, allow, only } = given
   const { place: device, isHere, command } = target

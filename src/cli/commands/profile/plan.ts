@@ -75,8 +75,9 @@ interface Filling {
 }
 
 /**
+ * Returns the YAML of a profile of a folder or a bucket, with notes for the user. Throws PacelineError if the flags don't fit together.
  * The first stage writes until its time or its space is used up, and the next ones use what it wrote. So the plan fits storage of any
- * speed, and no read hits a part of a file that was never written. Throws PacelineError if the flags don't fit together.
+ * speed, and no read hits a part of a file that was never written.
  */
 export function planOfProfile(settings: ProfileSettings): ProfilePlan {
   const { target, timeMs } = settings
@@ -101,7 +102,10 @@ export function planOfProfile(settings: ProfileSettings): ProfilePlan {
   return { text: profileText({ target }, stages, durations), notes }
 }
 
-/** If it may write, its reads use only the blocks that a sequential write has reached. Throws like `planOfProfile`. */
+/**
+ * Returns the YAML of a profile of a raw device, with notes for the user. If the plan may write, its reads use only the blocks that a
+ * sequential write has reached. Throws PacelineError if the flags don't fit together.
+ */
 export function planOfDevice(settings: DeviceSettings): ProfilePlan {
   const { target, timeMs, bytes, writes, only } = settings
   checkSectors(settings)

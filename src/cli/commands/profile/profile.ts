@@ -14,6 +14,7 @@ import { planOfProfile } from './plan.ts'
 /** For each agent. On other hosts the free space is unknown, so less is used there. */
 const USUAL_BYTES = { here: 4 * 2 ** 30, elsewhere: 2 ** 30 }
 
+/** Runs `paceline profile`: measures a folder, a bucket or a raw device with a generated plan, and returns the exit code. */
 export async function profileTarget(given: Options<'profile'>): Promise<number> {
   const chosen = await chooseTarget('profile', given.target, given)
   if (chosen.kind === 'device') return await profileDevice(given, chosen)

@@ -47,6 +47,7 @@ export const WRITE_WARMUP_SHARE = 1 / 3
 /** In a shorter step, the ramp-up decides the rate, and nobody can tell whether the client had CPU time to spare. */
 const STEP_MS_MIN = 600
 
+/** Tells whether a stage of the profile searches for a peak rate by raising the queue depth step by step. */
 export function isPeak(name: string): boolean {
   return name.startsWith('peak-')
 }
@@ -55,11 +56,15 @@ export function onlyReads(name: StageName): boolean {
   return name.endsWith('-read') || name === 'latency' || name === 'peak-iops'
 }
 
+/** Returns the profile's stages that `--only` names, or all of them, in their usual order. */
 export function chosenStages({ only }: ProfileLoad): StageName[] {
   return PROFILE_STAGES.filter((name) => only?.includes(name) ?? true)
 }
 
-/** 16, 64 and 256; with `--concurrency 100`, 16 and 100. Each is at least twice the one before, so that a flat curve means something. */
+/**
+ * Returns the queue depths that a peak stage steps through, such as 16, 64 and 256; with `--concurrency 100`, 16 and 100. Each is at least
+ * twice the one before, so that a flat curve means something.
+ */
 export function depthsOf(peak: StageName, { concurrency, blockSize, depthMax = DEPTH_MAX }: ProfileLoad): number[] {
   const largest = concurrency ?? Math.min(depthMax, Math.floor(BYTES_IN_FLIGHT_MAX / (blockSize ?? 1)))
   const first = Math.min(USUAL_LANES[peak], Math.ceil(largest / DEPTH_FACTOR))
@@ -70,8 +75,8 @@ export function depthsOf(peak: StageName, { concurrency, blockSize, depthMax = D
 }
 
 /**
- * The duration of each stage, or of each step of a peak with its warm-up, ms. It lacks the peaks if their steps would be too short.
- * `sharedMs`: the time that some stages have together.
+ * Divides the profile's time, and returns the milliseconds of each stage, or of each step of a peak with its warm-up. The map lacks the
+ * peaks if their steps would be too short. `sharedMs` returns the time that the given stages have together.
  */
 export function durationsOf(
   names: readonly StageName[],

@@ -8,7 +8,10 @@ import type { FioOption } from './words.ts'
 
 export type Direction = 'read' | 'write'
 
-/** `what`: the options for which we have no flags, or their meaning. */
+/**
+ * Returns the usage error that says that no `paceline load` line can stand for a fio job. `what`: the options for which we have no flags,
+ * or their meaning.
+ */
 export function noLineFor(what: string, hint = ''): PacelineError {
   return usageError(
     `These are fio's flags, and no line of ours can stand for ${printable(what)}${hint && `.${hint}`}\n` +
@@ -21,7 +24,10 @@ export const LONG_UNIT = /(?<=\ds)ec$|(?<=\dm)in$/i
 
 const startsJob = ({ name, value }: FioOption): boolean => name === 'name' && value !== 'global'
 
-/** The constructor and all methods throw PacelineError USAGE. */
+/**
+ * Holds the options of a fio command line, and reads their values as fio does. The constructor and all methods throw PacelineError USAGE
+ * for what is wrong or can't be translated.
+ */
 export class FioJob {
   readonly #options: readonly FioOption[]
 
@@ -41,7 +47,10 @@ export class FioJob {
       throw noLineFor(`several jobs: ${jobs.map(({ typed }) => typed).join(', ')}`)
   }
 
-  /** One for each `name`, with the options before the first one. They differ only in their places. */
+  /**
+   * Returns one job for each `name`, each with the options that stand before the first `name`. The jobs differ only in their files or
+   * folders.
+   */
   sections(): FioJob[] {
     const starts = this.#options.flatMap((one, at) => (startsJob(one) ? at : []))
     if (starts.length < 2) return [this]
@@ -50,7 +59,7 @@ export class FioJob {
     return starts.map((start, at) => new FioJob([...common, ...this.#options.slice(start, starts[at + 1])]))
   }
 
-  /** Of options that set the same thing, the last one counts. */
+  /** Returns the last option that has one of these names: of options that set the same thing, the last one counts. */
   last(...names: readonly string[]): FioOption | undefined {
     return this.#options.findLast(({ name = '' }) => names.includes(name))
   }
@@ -61,10 +70,12 @@ export class FioJob {
     return value
   }
 
+  /** Returns the option as the user typed it, for messages. */
   typed(name: string): string {
     return printable(this.last(name)?.typed ?? `--${name}`)
   }
 
+  /** Returns a usage error that names the option, followed by `why`. */
   wrong(name: string, why: string): PacelineError {
     return usageError(`fio's ${this.typed(name)} ${why}`)
   }
@@ -73,7 +84,7 @@ export class FioJob {
     return (this.number(name) ?? 0) > 0
   }
 
-  /** At least 1, which is also the default. */
+  /** Returns the option's number, which must be at least 1. The default is 1. */
   count(name: string): number {
     const count = this.number(name) ?? 1
     if (count < 1) throw this.wrong(name, 'must be at least 1')
@@ -85,14 +96,17 @@ export class FioJob {
     return text === undefined ? undefined : this.#numberIn(text, name)
   }
 
-  /** "4k" is for both directions, "4k,8k" for reads and writes, and ",8k" only for writes. */
+  /**
+   * Returns the option's number for reads or for writes. "4k" is for both directions, "4k,8k" for reads and writes, and ",8k" only for
+   * writes.
+   */
   numberFor(name: string, direction: Direction): number | undefined {
     const [ofReads = '', ofWrites = ofReads] = (this.text(name) ?? '').split(',')
     const text = direction === 'read' ? ofReads : ofWrites
     return text === '' ? undefined : this.#numberIn(text, name)
   }
 
-  /** Undefined also for 0, which means no limit. */
+  /** Returns the option's time in milliseconds. Undefined if it is missing or 0, which means no limit. */
   ms(name: string): number | undefined {
     const text = this.text(name) ?? '0'
     const ms = text.includes('.') ? null : fioMs(text.replace(LONG_UNIT, ''))

@@ -7,7 +7,10 @@ import type { Requests, Translated } from './requests.ts'
 
 const PAGE_BYTES = 4096
 
-/** Throws PacelineError USAGE. */
+/**
+ * Translates the size and number of a fio job's files, or its part of a device, into our flags, with notes on what still differs. Throws
+ * PacelineError USAGE.
+ */
 export function layoutOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
   const { words, notes } = place.kind === 'device' ? onDevice(job, place, requests) : inFolder(job, place, requests)
   return { words, notes: [...notes, ...notesOnSharing(job, place, requests)] }

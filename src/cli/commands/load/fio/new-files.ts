@@ -22,7 +22,10 @@ export function writesNewFiles(job: FioJob, { kind }: FioPlace, { reads }: Reque
   return kind === 'files' && !reads && (!job.isOn('overwrite') || job.isOn('create_on_open'))
 }
 
-/** Throws PacelineError USAGE. */
+/**
+ * Translates the state in which a fio job finds its files (filled, preallocated or sparse) into our flags, with notes on what still
+ * differs. Throws PacelineError USAGE.
+ */
 export function newFilesOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
   if (place.kind === 'device') return { words: [], notes: [] }
   if (!writesNewFiles(job, place, requests)) return filledFilesOf(job, requests)
@@ -45,7 +48,10 @@ export function newFilesOf(job: FioJob, place: FioPlace, requests: Requests): Tr
   return { words: ['--set', `reserve=${allocation.reserves}`], notes }
 }
 
-/** Each job lays out a shared file by itself, and first deletes one that is too short for it. */
+/**
+ * Returns a note if fio's jobs may replace each other's shared file. With `create_serialize=0`, each job lays the file out by itself, and
+ * first deletes one that is too short for it.
+ */
 export function notesOnRace(job: FioJob, { kind, sharedFiles }: FioPlace): Translated {
   const mayRace =
     kind === 'files' && sharedFiles > 0 && job.number('create_serialize') === 0 && job.count('numjobs') > 1

@@ -12,7 +12,10 @@ import { fioLineIn } from './words.ts'
 
 const OF_AGENTS = ['--agents', '--hosts', '--hosts-file', '--slurm', '--kubernetes']
 
-/** `argv`: the words after "load". Throws PacelineError USAGE if they are fio's. */
+/**
+ * Throws PacelineError USAGE if the words after "load" are fio's flags. Its message offers the same job as a `paceline load` line, or says
+ * why there is no such line. Does nothing for our own flags.
+ */
 export async function refuseFioFlags(argv: readonly string[]): Promise<void> {
   const given = fioLineIn(argv)
   if (given === null) return

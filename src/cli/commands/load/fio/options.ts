@@ -75,7 +75,10 @@ const KNOWN = [...TRANSLATED, ...NOTED, ...OF_OUTPUT, ...WITHOUT_EFFECT, ...BATC
 /** A shorter word may be the start of an option that isn't listed here, or a flag of another tool. */
 const ABBREVIATION_MIN = 6
 
-/** The option's main name; undefined if it is unknown. Like fio, it takes the start of a name, such as `numjob`. */
+/**
+ * Returns the main name of a fio option, or undefined if the option is unknown. Like fio, it takes aliases and the start of a name, such as
+ * `numjob`.
+ */
 export function knownName(typed: string): string | undefined {
   const name = ALIASES.get(typed) ?? typed
   if (KNOWN.includes(name)) return name

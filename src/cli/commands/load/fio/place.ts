@@ -22,7 +22,10 @@ export interface FioPlace {
   readonly spread: number
 }
 
-/** `operand`: a folder or a device before fio's flags. Throws PacelineError USAGE. */
+/**
+ * Finds the folders or devices in which a fio job works, and their size if it can be seen from here. `operand`: a folder or a device before
+ * fio's flags. Throws PacelineError USAGE.
+ */
 export async function placeOf(job: FioJob, operand: string | undefined): Promise<FioPlace> {
   if (operand !== undefined && (job.last('directory') || /\.(fio|ini|job)$/.test(operand))) {
     throw noLineFor(`the job file ${operand}`)

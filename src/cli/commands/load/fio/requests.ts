@@ -27,7 +27,10 @@ const USUAL_BLOCK_BYTES = 4096
 /** The most passes of a line. */
 export const REPEAT_MAX = 100
 
-/** Throws PacelineError USAGE. */
+/**
+ * Returns what a fio job's requests are like: their directions, pattern and block size, and whether they are direct. Throws PacelineError
+ * USAGE.
+ */
 export function requestsOf(job: FioJob): Requests {
   const [, random, kind] = /^(rand)?(read|write|rw|readwrite)$/.exec(job.text('rw') ?? 'read') ?? []
   if (kind === undefined) throw noLineFor(job.typed('rw'))

@@ -20,7 +20,10 @@ const SECTOR_BYTES = 512
 const LARGE_BLOCK_BYTES = 64 * 1024
 const NOTHING: Translated = { words: [], notes: [] }
 
-/** Its words follow "paceline load". Throws PacelineError USAGE. */
+/**
+ * Translates a fio job into the words that follow "paceline load", with notes on where the two loads still differ. Throws PacelineError
+ * USAGE.
+ */
 export function translateJob(job: FioJob, place: FioPlace): Translated {
   const requests = requestsOf(job)
   const parts = [

@@ -22,7 +22,10 @@ export interface FioLine {
 /** Both tools have these flags, so they don't show whose line it is. */
 const COMMON = ['size', 'sync', 'verify']
 
-/** `argv`: the words after "load". Null for a line of our own, also if it has a stray flag of fio. */
+/**
+ * Splits the words after "load" into fio's options, our own flags and operands, if they are a command line of fio. Null for a line of our
+ * own, also if it has a stray flag of fio.
+ */
 export function fioLineIn(argv: readonly string[]): FioLine | null {
   if (argv.includes('--help') || argv.includes('-h')) return null
 
@@ -68,6 +71,10 @@ function withoutProgram(argv: readonly string[]): string[] {
   return argv.slice(isProgram ? at + 1 : 0)
 }
 
+/**
+ * Tells whether the word `next` is the value of the fio option `name` before it. A switch only takes digits, and other options take
+ * anything but a flag.
+ */
 export function isValue(next: string | undefined, name = ''): boolean {
   if (next === undefined) return false
   return SWITCHES.includes(name) ? /^\d+$/.test(next) : !/^-\D/.test(next)
