@@ -159,7 +159,7 @@ async function follow(
   })
 }
 
-/** Closes the mesh afterwards. `stop` may come before a peer is found. */
+/** Calls `use` with the joined mesh, and closes the mesh afterwards. Returns QUIT_BY_HAND if `stop` comes before a peer is found. */
 async function whileJoined(
   joining: Promise<Mesh>,
   stop: Promise<string>,

@@ -36,7 +36,10 @@ export interface FormerPeers {
 /** How long a peer on this machine may take to answer. */
 const ANSWER_MS = 3000
 
-/** Throws STILL_RUNNING. */
+/**
+ * Looks on this machine for the peers of a run that is to be resumed. Returns the agents that are known to have stopped, and the result
+ * folders that they left. Throws STILL_RUNNING if they still run the plan.
+ */
 export async function formerHere(unfinished: Unfinished, { secretFile }: Options<'run'>): Promise<FormerPeers> {
   const { run, machines } = unfinished.summary
   const flags = { runId: run, secretFile, noMdns: true, peer: [], wait: 0, busyPeerMs: ANSWER_MS }
@@ -71,7 +74,10 @@ async function leftInTemp(run: string): Promise<string[]> {
   return folders.filter((folder) => path.basename(folder).startsWith(safeName(run)))
 }
 
-/** Only asks the hosts that the flags name. `draft`: an empty folder for copies of their results. Throws STILL_RUNNING. */
+/**
+ * Looks on the hosts that the flags name for the peers of a run that is to be resumed, and copies their results into the empty folder
+ * `draft`. Returns the agents that have stopped, and those copies. Throws STILL_RUNNING if a peer still works.
+ */
 export async function formerOnHosts(
   unfinished: Unfinished,
   command: Options<'run'>,

@@ -11,7 +11,10 @@ import type { Leaving } from './leave.ts'
 /** After this time, the user is told why the command hasn't ended yet. */
 const TELL_AFTER_MS = 5000
 
-/** Call it when the peers' files have been fetched. Never rejects: the results are whole without these rows. */
+/**
+ * Rebuilds a finished run's logs and report with the rows of `perf_log.interval` that only the agents' own files had. Call it when those
+ * files have been fetched. Never rejects: the results are whole without these rows.
+ */
 export async function useKeptRows({ end, quit }: Leaving): Promise<void> {
   const dir = end?.isWhole === true && end.status !== 'interrupted' ? end.results?.dir : undefined
   if (dir === undefined || (await keptSamplesIn(dir)).length === 0) return

@@ -37,7 +37,10 @@ interface Generated extends MadePlan {
   readonly isResumable: boolean
 }
 
-/** Returns the exit code. */
+/**
+ * Reads the plan file of `paceline run`, or takes the `text` that a command has generated, and runs that plan on the agents that the flags
+ * choose. Returns the exit code.
+ */
 export async function launch(
   command: Options<'run'>,
   {
@@ -67,7 +70,7 @@ export async function launch(
   return await launchPlan(command, { plan, inputs, tell, announcement: whole, noted }, ownFolders)
 }
 
-/** The rules for flags that depend on the environment. */
+/** Throws a usage error for flags that don't fit the way the agents are started: `--kill` under srun, or `--port` for local agents. */
 export function checkFlags(command: Options<'run'>): void {
   const isTask = isSlurmTask(command)
   if (isTask && command.kill.length > 0) throw usageError('--kill: use "paceline run --slurm" instead of srun')
@@ -76,6 +79,7 @@ export function checkFlags(command: Options<'run'>): void {
   }
 }
 
+/** Returns where the command's agents run: on "hosts" or on "this machine". */
 export function agentsOn(command: Options<'run'>): Origin['agentsOn'] {
   return hasLauncher(command) || isSlurmTask(command) ? 'hosts' : 'this machine'
 }
@@ -95,7 +99,10 @@ function originOf(command: Options<'run'>, { stages }: Plan, inputs: readonly st
   }
 }
 
-/** For a plan that has been read. Returns the exit code. */
+/**
+ * Runs a plan that has been read already: as a task of srun if this process is one, otherwise with the launcher that the flags choose.
+ * Returns the exit code.
+ */
 export async function launchPlan(
   command: Options<'run'>,
   launched: Launch,

@@ -21,13 +21,14 @@ interface Start extends NewRun {
 /** The flags that choose a launcher, and find the hosts of an earlier run. */
 type Choice = Pick<Options<'run'>, 'hosts' | 'hostsFile' | 'ssh' | 'slurm' | 'kubernetes' | 'namespace'>
 
-/** Each row loads its code when it is needed. */
+/** One way to start peers. Each row loads its code when it is needed. */
 interface Row {
   readonly isChosen: (command: Choice) => boolean
   /** Start of a generated run ID. */
   readonly idPrefix: string
+  /** Returns the peers for a new run, which aren't started yet. */
   readonly peersFor: (start: Start) => Promise<PeerSet>
-  /** For `--attach`. Null: the peers end with their command. */
+  /** Loads what makes this launcher, for `--attach`. Null if the peers end with their command, so that nobody can attach to them. */
   readonly maker: (() => Promise<LauncherMaker>) | null
 }
 
@@ -36,6 +37,7 @@ interface HostRow extends Row {
   readonly maker: () => Promise<LauncherMaker>
 }
 
+/** Returns the row of a launcher that starts its peers on other hosts. */
 function onHosts(isChosen: Row['isChosen'], maker: HostRow['maker']): HostRow {
   const peersFor = async (start: Start): Promise<PeerSet> => {
     const { HostPeers } = await import('./remote/run-hosts.ts')
@@ -65,6 +67,7 @@ const LAUNCHERS: Readonly<Record<Site['kind'], HostRow> & { local: Row }> = {
   },
 }
 
+/** Returns the launcher that the flags choose; undefined if they choose none. */
 function chosenBy(command: Choice): Row | undefined {
   return Object.values(LAUNCHERS).find(({ isChosen }) => isChosen(command))
 }
@@ -91,12 +94,16 @@ export async function runWithLauncher(
   return (await runOnPeers(peers, start, { signals, onEnd, noted })).exit
 }
 
+/** Returns a launcher that reaches the hosts of an earlier run, from the state that this machine has saved about it. */
 export async function launcherOfSaved({ run, site }: RunState): Promise<Launcher> {
   const maker = await LAUNCHERS[site.kind].maker()
   return await maker.forAttach({ hosts: null, hostsFile: null, namespace: null }, run, site)
 }
 
-/** For `--attach` and `abort`: the flags count first, then the `site` that this machine has saved. */
+/**
+ * Returns a launcher that reaches the hosts of an earlier run, for `--attach` and `abort`. The flags count first, then the `site` that this
+ * machine has saved. Throws RUN_UNKNOWN if neither names a launcher.
+ */
 export async function launcherOfRun(command: Choice, runId: string, site: Site | null): Promise<Launcher> {
   const maker = (chosenBy(command) ?? LAUNCHERS[site?.kind ?? 'local']).maker
   if (maker !== null) return await (await maker()).forAttach(command, runId, site)

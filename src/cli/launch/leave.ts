@@ -38,7 +38,10 @@ export interface Leaving {
   readonly quit: Promise<unknown> | null
 }
 
-/** Resolves to the peers whose results may not have arrived. Their files stay, so their hosts must stay too. */
+/**
+ * Stops each peer, fetches its files, and removes them from its host once they have arrived. Resolves to the peers whose results may not
+ * have arrived. Their files stay, so their hosts must stay too.
+ */
 export async function leavePeers<Peer extends PeerToLeave>(peers: readonly Peer[], leaving: Leaving): Promise<Peer[]> {
   const kept = new Set(peers)
   const awaited = new Set(peers)

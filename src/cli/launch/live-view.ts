@@ -35,7 +35,10 @@ const LINGER_TOLD_MS = 3000
 /** A scrape waits no longer for a slow home. */
 const SAVE_MS = 500
 
-/** Null without `--http`. Call it before any agent starts: it throws if the address or the token can't be used. */
+/**
+ * Starts the command's web server for the live view and the metrics; null without `--http`. Call it before any agent starts: it throws if
+ * the address or the token can't be used.
+ */
 export async function startLiveView(flags: Flags, run: Run): Promise<LiveView | null> {
   const at = splitHostPort(flags.http ?? '')
   if (at === null) return null
@@ -54,6 +57,7 @@ interface Parts {
   readonly lingerMs: number | null
 }
 
+/** Serves the live view and the metrics of the plan that a command follows, and shows the results at its end. */
 export class LiveView {
   readonly #parts: Parts
   #pages: CommandPages | null = null

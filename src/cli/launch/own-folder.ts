@@ -21,13 +21,16 @@ import { removalCommand } from './remote/started.ts'
 /** Other signals that end a process and can be caught. Schedulers send some of them before a time limit. */
 const RARE_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGABRT'] as const
 
-/** `name`: of the command. All tasks of srun get the same ID, because they must make the same plan. */
+/**
+ * Returns a new run ID that begins with the command's `name`. All tasks of srun (`isTask`) get the same ID, because they must make the same
+ * plan.
+ */
 export function newRunId(name: string, isTask: boolean): string {
   const { SLURM_JOB_ID, SLURM_STEP_ID } = process.env
   return `${name}-${isTask ? `${SLURM_JOB_ID}-${SLURM_STEP_ID}` : randomBytes(4).toString('hex')}`
 }
 
-/** `parent`: a full path, or a URI of object storage. */
+/** Returns the path of the subfolder in `parent` that only this run uses. `parent`: a full path, or a URI of object storage. */
 export function ownFolderIn(parent: string, runId: string): string {
   return `${parent.replace(/\/+$/, '')}/${ownFolderName(runId)}`
 }
@@ -41,8 +44,9 @@ export interface Ending {
 }
 
 /**
- * `made`: a plan with a cleanup, which works only in `ownFolderIn(parent, command.runId)` of its `parents`: all folders or all URIs.
- * With an `announcement`, the plan's details are left out before and after the run. Returns the exit code.
+ * Runs a generated plan in a new subfolder of each parent, removes those subfolders however the run ends, and returns the exit code.
+ * `made`: a plan with a cleanup, which works only in `ownFolderIn(parent, command.runId)` of its `parents`: all folders or all URIs. With
+ * an `announcement`, the plan's details are left out before and after the run.
  */
 export async function launchInOwnFolder(
   command: Options<'run'> & { readonly runId: string },
@@ -65,7 +69,10 @@ export async function launchInOwnFolder(
 
 const WRONG_KEY = /SignatureDoesNotMatch|InvalidAccessKeyId/
 
-/** A bucket policy that demands a header only answers "access denied", and these commands have no plan to edit. */
+/**
+ * Returns lines that suggest `--set` for encryption or headers, if a bucket has denied the run's requests; otherwise none. A bucket policy
+ * that demands a header only answers "access denied", and these commands have no plan to edit.
+ */
 export function adviceOnDenial({ summary }: SessionEnd, parents: readonly string[]): string[] {
   const isDenied = summary?.stages.some(
     ({ agents, failures }) =>

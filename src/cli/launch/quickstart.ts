@@ -11,7 +11,10 @@ import { lookAtDisk } from './disk.ts'
 const USUAL_FOLDER = '/tmp/paceline/'
 const WRITTEN = `direct://${USUAL_FOLDER}`
 
-/** The text of a built-in example with another place. Null if the plan runs as it is written. */
+/**
+ * Returns the text of a built-in example plan, with its folder replaced by one that suits this machine and user. Null if the plan runs as
+ * it is written.
+ */
 export async function fittedExample(command: Options<'run'>): Promise<string | null> {
   const file = path.resolve(command.plan)
   if (file === QUICKSTART) return await fittedQuickstart(command)
@@ -23,7 +26,10 @@ export async function fittedExample(command: Options<'run'>): Promise<string | n
   return text.includes(USUAL_FOLDER) ? text.replaceAll(USUAL_FOLDER, folder) : null
 }
 
-/** With `--kill`, as in `npm start`, the quickstart shows a takeover. Its tables would hide that, and the report has them. */
+/**
+ * Returns the function that prints the end of a run: `tellEnd`, or for the quickstart with `--kill`, as in `npm start`, a form without
+ * tables. That run shows a takeover, which the tables would hide. The report has them.
+ */
 export function usualTell({ plan, kill }: Options<'run'>): typeof tellEnd {
   if (kill.length === 0 || path.resolve(plan) !== QUICKSTART) return tellEnd
   return (end, runId, started, _, advice) => tellEnd(end, runId, started, 'story', advice)

@@ -67,6 +67,7 @@ export interface KubernetesOptions {
   readonly isCleanup?: boolean
 }
 
+/** Creates, finds, replaces and deletes the pods of one run through kubectl, and offers each pod as a host. */
 export class KubernetesLauncher implements Launcher {
   #options: KubernetesOptions
   readonly #selector: string
@@ -233,7 +234,10 @@ export class KubernetesLauncher implements Launcher {
     return pods.map(({ name }) => name)
   }
 
-  /** A label may differ from its run ID, but selects the same pods. */
+  /**
+   * Returns a launcher for each run that has pods. Its run ID is the pods' label, which may differ from the real ID, but selects the same
+   * pods.
+   */
   async ofAllRuns(): Promise<Launcher[]> {
     const format = `jsonpath={.items[*].metadata.labels.${RUN_LABEL}}`
     const labels = await this.#kubectl('list the pods', ['get', 'pods', `--selector=${RUN_LABEL}`, '-o', format])
@@ -253,7 +257,10 @@ export class KubernetesLauncher implements Launcher {
     return host
   }
 
-  /** A pod that has ended keeps its name until it is deleted. Kubernetes never has two pods with one name. */
+  /**
+   * Deletes a lost pod if it is still listed, and otherwise creates it again. A pod that has ended keeps its name until it is deleted, and
+   * Kubernetes never has two pods with one name.
+   */
   async replace(target: string): Promise<void> {
     const { runId, pods } = this.#options
     if (pods === null || this.#isReleased) return

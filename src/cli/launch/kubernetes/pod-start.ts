@@ -27,7 +27,10 @@ export function readEvents(json: string): ClusterEvent[] {
   return z.object({ items: z.array(eventSchema) }).parse(JSON.parse(json)).items
 }
 
-/** A cluster may create 1,000 volumes one after another, so a pod is only late if no pod gets any further. */
+/**
+ * Measures for how long no starting pod has made progress. A cluster may create 1,000 volumes one after another, so a pod is only late if
+ * no pod gets any further.
+ */
 export class StartProgress {
   readonly #reached = new Set<string>()
   #lastAt = 0
@@ -47,7 +50,7 @@ export interface Wait {
   readonly limitMs: number
 }
 
-/** `events`: null if they can't be read. */
+/** Returns why a pod isn't running yet, and how long to wait for it. `events`: the cluster's events, or null if they can't be read. */
 export function waitOf({ name, uid, state, reason }: Pod, events: readonly ClusterEvent[] | null): Wait {
   if (state === 'failed' || state === 'running') return { reason, limitMs: 0 }
   // Events outlive their pod, and an earlier run may have had the same ID.

@@ -67,7 +67,7 @@ const templateSchema = z.strictObject(
 
 export type PodTemplate = z.output<typeof templateSchema>
 
-/** Throws a PacelineError `BAD_POD_TEMPLATE`. */
+/** Reads and checks the file of `--pod-template`. Throws a PacelineError `BAD_POD_TEMPLATE`. */
 export async function readPodTemplate(file: string): Promise<PodTemplate> {
   try {
     return parsePodTemplate(await readText(file))
@@ -77,7 +77,7 @@ export async function readPodTemplate(file: string): Promise<PodTemplate> {
   }
 }
 
-/** `text`: YAML or JSON. */
+/** Parses a pod template in YAML or JSON, and checks the fields that Paceline depends on. Throws an Error that names the problems. */
 export function parsePodTemplate(text: string): PodTemplate {
   const tooLarge = new Error(`it has more than ${CHARS_MAX} characters`)
   if (text.length > CHARS_MAX) throw tooLarge
@@ -95,6 +95,7 @@ function isDeeper(value: unknown, levels: number): boolean {
   return levels === 0 || Object.values(value).some((inner) => isDeeper(inner, levels - 1))
 }
 
+/** Returns the template's container in which the agent runs, or an empty one if the template has none. */
 export function peerOf(template: PodTemplate): Container {
   return template.spec?.containers?.find(({ name }) => name === CONTAINER) ?? {}
 }
@@ -112,7 +113,10 @@ const MATCHED_BY = new Map([
 const isMapping = (value: unknown): value is Mapping =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Mappings are merged key by key, and null removes a key. Other values of `patch` replace those of `base`. */
+/**
+ * Returns the manifest `base` with `patch` applied. Mappings are merged key by key, and null removes a key. Containers, variables and
+ * volumes are matched by name, and mounts by path. Other values of `patch` replace those of `base`.
+ */
 export function merged(base: Mapping, patch: Mapping): Mapping {
   const result = new Map(Object.entries(base))
   for (const [key, value] of Object.entries(patch)) {

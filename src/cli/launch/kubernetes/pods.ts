@@ -55,7 +55,10 @@ export function runLabel(runId: string): string {
   return `${plain.slice(0, 31)}-${createHash('sha256').update(runId).digest('hex').slice(0, 8)}`
 }
 
-/** Inputs below the volume are expected to be there: a run doesn't write what it didn't announce. */
+/**
+ * Returns the input files and folders that must be copied into each pod. Inputs below the volume are expected to be there already: a run
+ * doesn't write what it didn't announce.
+ */
 export function inputsToCopy({ inputs, volume }: PodOptions): string[] {
   return inputs.filter((input) => volume === null || !input.startsWith(`${volume.path}/`))
 }
@@ -65,7 +68,7 @@ export function hasOwnClaims({ volume, isReplaced }: PodOptions): boolean {
   return isReplaced === true && volume !== null && 'storageClass' in volume
 }
 
-/** The name that Kubernetes also gives to an ephemeral claim. */
+/** Returns the name of a pod's own volume claim. Kubernetes gives the same name to an ephemeral claim. */
 export const claimOf = (pod: string): string => `${pod}-storage`
 
 export function podNames(runId: string, agents: number): string[] {
@@ -87,7 +90,10 @@ function labelsOf(runId: string): Record<string, string> {
   return { 'app.kubernetes.io/name': 'paceline', [RUN_LABEL]: runLabel(runId) }
 }
 
-/** Unless the template changes that, the pod passes the `restricted` level of Pod Security. */
+/**
+ * Returns the manifest of one agent's pod, with the user's template and flags merged in. Unless the template changes that, the pod passes
+ * the `restricted` level of Pod Security.
+ */
 export function podNamed(name: string, runId: string, options: PodOptions): object {
   const { image, user, volume, template, isOnOneNode } = options
   const limits = peerOf(template).resources?.limits ?? {}

@@ -61,7 +61,10 @@ export function isStandalone(): boolean {
   return Deno.build.standalone === true
 }
 
-/** Flags of `deno run`. `folders`: files and folders that a peer uses. */
+/**
+ * Returns the flags of `deno run` that give a local peer the permissions of this process, and no more. `folders`: the files and folders
+ * that a peer uses.
+ */
 export function ownPermissions(folders: readonly string[]): string[] {
   const has = (question: Question): boolean => Deno.permissions.querySync(question).state === 'granted'
   const partial = NAMES.filter((name) => !has({ name }))

@@ -71,6 +71,10 @@ interface Started {
 /** Starts the name of the peers' folder in the temp folder. */
 export const SCRATCH_PREFIX = 'paceline-run-'
 
+/**
+ * Starts and stops the agent processes of a run on this machine, and keeps their logs in a temporary folder. It restarts a killed agent if
+ * the plan lets that agent come back.
+ */
 export class LocalPeers {
   /** Folder for the peers' logs and result folders. */
   readonly scratch: string
@@ -122,12 +126,12 @@ export class LocalPeers {
     return path.join(this.scratch, `${name}.jsonl`)
   }
 
-  /** Of the peer's processes before the latest, in order. */
+  /** Returns the log files of the peer's processes before the latest, in order. */
   formerLogsOf(name: string): readonly string[] {
     return this.#formerLogs.get(name) ?? []
   }
 
-  /** Its result folders. */
+  /** Returns the result folders that the peer has written. */
   async resultsOf(name: string): Promise<string[]> {
     const out = this.#outOf(name)
     const names = existsSync(out) ? await readdir(out) : []

@@ -32,7 +32,10 @@ import { LocalPeers, type SlurmTask } from './local-peers.ts'
 
 type LocalRun = Omit<NewRun, 'inputs'>
 
-/** For the command line. */
+/**
+ * Returns the local peers of a run from the command line, which aren't started yet. It first checks the flags, applies `--env-file`, and
+ * prints the run's first lines.
+ */
 export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
   const { command } = given
   const names = localPeerNames(given.plan, command.agents)
@@ -80,7 +83,10 @@ function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, peers: readon
   return `${start}. Each runs the load, so the storage gets it ${names.length === 2 ? 'twice' : `${names.length} times`}.${advice}`
 }
 
-/** For programs, and for a task of srun: there, the tasks on other nodes start the other agents. */
+/**
+ * Starts peers on this machine, runs the plan on them, and returns its end. Programs use it, and so does a task of srun: there, the tasks
+ * on other nodes start the other agents.
+ */
 export async function runOnLocalPeers(
   command: Options<'run'>,
   plan: Plan,

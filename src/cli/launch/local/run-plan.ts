@@ -62,6 +62,7 @@ export interface RunResult extends RunSummary {
   readonly exit: number
 }
 
+/** The error that `runPlan` throws for a wrong option or a failed run. It has the results so far. */
 export class RunError extends PacelineError {
   override readonly name = 'RunError'
   /** What was measured; null if the plan didn't start. */

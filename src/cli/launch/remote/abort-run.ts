@@ -53,7 +53,10 @@ export interface Aborted {
   readonly mayGoOn: readonly string[]
 }
 
-/** Each host is told as soon as it is connected, because the login to a dead one takes long to fail. Throws if no host has the run. */
+/**
+ * Logs in to the run's hosts, signals each of its peers to abort the plan, and returns how they ended and which hosts may go on. Each host
+ * is told as soon as it is connected, because the login to a dead one takes long to fail. Throws if no host has the run.
+ */
 export async function abortRun(launcher: Launcher, runId: string, reason: string): Promise<Aborted> {
   const events: LastEvent[] = []
   const unstopped: string[] = []

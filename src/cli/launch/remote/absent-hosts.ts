@@ -4,7 +4,10 @@ import { type Plan, parsePlan, withLeftBehind } from '../../../plan/mod.ts'
 import { plural } from '../../../shared/format.ts'
 import type { PlannedHost } from './host-list.ts'
 
-/** `nodes`: how many the command has asked Slurm for. Slurm doesn't say which of the run's nodes it has left out. */
+/**
+ * Returns the cleanup plan of an earlier run, with the planned hosts that aren't ready noted as absent. `nodes`: how many the command has
+ * asked Slurm for. Slurm doesn't say which of the run's nodes it has left out.
+ */
 export function withAbsent(
   plan: Plan,
   planned: readonly PlannedHost[],

@@ -43,7 +43,7 @@ interface Attached extends Attaching {
 
 type StateWithKey = RunState & { readonly secret: string }
 
-/** Returns the exit code. */
+/** Runs `paceline run --attach`: finds a run on its hosts, follows it to its end, and fetches its results. Returns the exit code. */
 export async function attachToRun(command: Options<'run'>, runId: string): Promise<number> {
   const state = await loadRun(runId)
   const launcher = await launcherOfRun(command, runId, state?.site ?? null)
@@ -53,6 +53,10 @@ export async function attachToRun(command: Options<'run'>, runId: string): Promi
   )
 }
 
+/**
+ * Finds a run on the hosts of this launcher, follows it to its end, and fetches its results. Returns the exit code, and throws if no host
+ * has the run.
+ */
 export async function attachWith(launcher: Launcher, attaching: Attaching): Promise<number> {
   const { command, runId, state } = attaching
   await checkOut(command.out)

@@ -45,8 +45,10 @@ export interface Needs {
 }
 
 /**
- * Names the runs that are running there. Throws a PacelineError `HOSTS_NOT_READY` with a table of all problems, and then closes all connections.
- * `cleanupRun`: the cleanup of that run leaves out the hosts that have problems, and throws STILL_RUNNING if a host has an agent of that run.
+ * Connects to all hosts, checks that the run can start on each, and returns the hosts that are ready. It also warns of other runs that are
+ * running there. Throws a PacelineError `HOSTS_NOT_READY` with a table of all problems, and then closes all connections.
+ * `cleanupRun`: the cleanup of that run leaves out the hosts that have problems, and throws STILL_RUNNING if a host has an agent of that
+ * run.
  */
 export async function checkHosts(
   hosts: readonly PlannedHost[],
@@ -127,7 +129,7 @@ export function problemIn(error: unknown, target: string): string {
   return describeFailure(error).message.replace(`${target}: `, '')
 }
 
-/** The one table of all that keeps a run from starting. */
+/** Returns the error `HOSTS_NOT_READY`, with one table of all problems that keep a run from starting. */
 export function hostsNotReady(rows: readonly Problem[], hostCount: number): PacelineError {
   const count = new Set(rows.map(([target]) => target)).size
   const text = `Cannot start: ${count} of ${hostCount} hosts ${count === 1 ? 'has' : 'have'} problems\n${tableOf(rows).join('\n')}`
@@ -135,8 +137,9 @@ export function hostsNotReady(rows: readonly Problem[], hostCount: number): Pace
 }
 
 /**
- * Returns the host's problems if it has any. With `onListed`, a host that seems to have another run is asked for it.
- * Throws a PacelineError `NO_PROGRAM` if this machine has no executable for it.
+ * Checks one host's port, limits, folders and platform, and chooses its folder for the program. Returns the ready host, or its problems if
+ * it has any. With `onListed`, a host that seems to have another run is asked for it. Throws a PacelineError `NO_PROGRAM` if this machine
+ * has no executable for the host.
  */
 export async function checkHost(
   planned: PlannedHost,

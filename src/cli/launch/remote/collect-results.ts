@@ -18,7 +18,10 @@ import { fetchFiles, type PeerFolder, planIdOn, type Recorded, recordedBy } from
 
 const FETCHES_AT_ONCE = 32
 
-/** `begun`: the folder that this command wrote while it heard the agents. Results with a decided end take its place. */
+/**
+ * Fetches the result files of peers that have ended into one folder below `out`, and returns the end of the run that this folder shows.
+ * `begun`: the folder that this command wrote while it heard the agents. Results with a decided end take its place.
+ */
 export async function collectResults(
   peers: readonly HostedPeer[],
   { runId, out }: Pick<RunOnHosts, 'runId' | 'out'>,
@@ -66,7 +69,10 @@ export async function collectResults(
   return { ...end, results: { dir: begun.dir } }
 }
 
-/** No host that has answered has the run. `again`: the command that has looked for it. */
+/**
+ * Returns the error for a run that no answering host has: RUN_UNKNOWN, or NO_PEER if some hosts were silent. `again`: the command that has
+ * looked for the run.
+ */
 export function nothingFound(
   runId: string,
   { targets, silent }: Pick<FoundRun, 'targets' | 'silent'>,

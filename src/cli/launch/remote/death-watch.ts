@@ -31,6 +31,7 @@ done
 wait
 `
 
+/** Starts a detached shell process that stops the peers on their hosts if this command dies before it calls `dismiss`. */
 export class DeathWatch {
   readonly #watcher: ChildProcess
 

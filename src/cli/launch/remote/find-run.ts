@@ -21,7 +21,10 @@ export interface FoundRun {
   readonly gone: readonly string[]
 }
 
-/** `saved` names the hosts and folders. Without it, the launcher's hosts are searched. `onSaved` gets a peer as soon as its host is connected. */
+/**
+ * Connects to a run's hosts, and returns its peers there and the hosts that are silent or gone. `saved` names the hosts and folders.
+ * Without it, the launcher's hosts are searched. `onSaved` gets a peer as soon as its host is connected.
+ */
 export async function findRun(
   launcher: Launcher,
   runId: string,
@@ -61,7 +64,10 @@ function savedOn(hosts: readonly Host[], saved: RunState): PeerFolder[] {
   })
 }
 
-/** Null for a run of an earlier release. Throws if it is unknown: a printed cleanup could then go to another server. */
+/**
+ * Reads from the peers' folders the flags with which the run was started. Null for a run of an earlier release. Throws if no host answers:
+ * a printed cleanup could then go to another server.
+ */
 export async function howStarted(peers: readonly HostedPeer[], runId: string): Promise<HowStarted | null> {
   let hasAnswer = false
   for (const { at } of peers) {

@@ -79,7 +79,8 @@ export interface Home {
 }
 
 /**
- * `storage`: the local places of the plan. `known`: the first places, if they are known to be unfit. Throws a PacelineError
+ * Chooses and creates Paceline's folder on a host: the first of PACELINE_HOME, the user's cache and /var/tmp in which the program can be
+ * stored and run. `storage`: the local places of the plan. `known`: the first places, if they are known to be unfit. Throws a PacelineError
  * `HOST_UNUSABLE` if no place is left.
  */
 export async function chooseHome(

@@ -35,7 +35,10 @@ export interface HostsFile {
   readonly note: string | null
 }
 
-/** Also takes MPICH's `host:4`, and a host on several lines, as PBS and LSF list it for each slot. Throws `BAD_HOSTS`. */
+/**
+ * Parses the text of a hosts file, and returns each host once. It also takes MPICH's `host:4`, and a host on several lines, as PBS and LSF
+ * list it for each slot. Throws `BAD_HOSTS`.
+ */
 export function readHostsFile(text: string): HostsFile {
   const targets = new Set<string>()
   let note: string | null = null
@@ -77,8 +80,8 @@ function withoutRemarks(text: string): string {
 }
 
 /**
- * Lines or comma-separated words, with Slurm's ranges such as `node[01-16,20]`; `#` begins a comment. Throws `BAD_HOSTS`, with `place`
- * before the cause.
+ * Parses a list of hosts, and expands Slurm's ranges such as `node[01-16,20]`. Lines or commas separate the hosts, and `#` begins a
+ * comment. Throws `BAD_HOSTS`, with `place` before the cause.
  */
 export function readHostList(text: string, place = ''): string[] {
   const words = wordsOfList(withoutRemarks(text))
@@ -124,7 +127,10 @@ export function withUser(target: string, user: string | null): string {
   return target.replace(/^(ssh:\/\/)?(.*@)?/, (_, scheme = '') => `${scheme}${user === null ? '' : `${user}@`}`)
 }
 
-/** Words from which `readHostList` makes these targets in this order. In a long list, neighbors become ranges such as `node[01-16]`. */
+/**
+ * Shortens a long list of hosts by folding neighbors into ranges such as `node[01-16]`. From the result, `readHostList` makes the same
+ * targets in the same order.
+ */
 export function inRanges(targets: readonly string[]): string[] {
   if (targets.length <= UNFOLDED_MAX) return [...targets]
 
@@ -153,7 +159,7 @@ function longestRange(targets: readonly string[], at: number): { readonly word: 
   return longest
 }
 
-/** Hosts for a sentence. It stays short at any number. */
+/** Returns the hosts as a short list for a sentence, with ranges and "and N more". It stays short at any number. */
 export function nameHosts(targets: readonly string[]): string {
   const shown = inRanges(targets).slice(0, 2 * UNFOLDED_MAX)
   const expanded = expandRanges(shown, targets.length, 'hosts')
@@ -162,8 +168,8 @@ export function nameHosts(targets: readonly string[]): string {
 }
 
 /**
- * Agents that the plan names go to the hosts of the same name, the others to the remaining hosts in order. Without names in the plan,
- * agents are named after their hosts. Throws a PacelineError `BAD_HOSTS`.
+ * Assigns an agent's name to each host that the run uses. Agents that the plan names go to the hosts of the same name, and the other agents
+ * to the remaining hosts in order. Without names in the plan, agents are named after their hosts. Throws a PacelineError `BAD_HOSTS`.
  */
 export function planHosts(targets: readonly string[], agents: readonly string[]): PlannedHost[] {
   const twice = targets.find((target, at) => targets.indexOf(target) !== at)
@@ -205,7 +211,7 @@ export function planHosts(targets: readonly string[], agents: readonly string[])
   })
 }
 
-/** `user@host1.example.com:2222` becomes `host1`; an address stays whole. */
+/** Returns the name that a host's agent gets by default: `user@host1.example.com:2222` becomes `host1`; an address stays whole. */
 export function agentNameOf(target: string): string {
   const { host } = destinationOf(target)
   const short = /^[\d.]+$|:/.test(host) ? host : (host.split('.')[0] ?? '')

@@ -9,6 +9,7 @@ import { spinnerAt } from '../../terminal/spinner.ts'
 /** A log can't redraw the line, so it gets a new one this often while hosts get further. */
 const LOG_EVERY_MS = 15_000
 
+/** Shows on stderr how many hosts have finished a step of the start, such as "Checking hosts: 3 of 16". */
 export class HostProgress {
   #hide: (() => void) | null = null
   #isClosed = false

@@ -30,6 +30,7 @@ export interface Output {
 /** A line of the table of problems: what is wrong with a host, then a semicolon and the cure. */
 export type Problem = readonly [target: string, problem: string]
 
+/** Runs shell scripts on another host, and opens tunnels to its ports. SSH, Slurm and Kubernetes each have a subclass. */
 export abstract class Host {
   /** The name that people know: a host name, an SSH alias, a Slurm node or a pod. */
   readonly target: string
@@ -104,17 +105,17 @@ export abstract class Host {
   }
 }
 
-/** One line, from which `printf %b` makes the text again. */
+/** Escapes backslashes and line breaks, and so returns one line from which `printf %b` makes the text again. */
 export function escapedLine(text: string): string {
   return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
 }
 
-/** `address`: an IP address or a host name. */
+/** Returns the libp2p address of a TCP port, such as `/ip4/10.0.0.1/tcp/4001`. `address`: an IP address or a host name. */
 export function multiaddrOf(address: string, port: number): string {
   return `/${isIP(address) === 0 ? 'dns' : `ip${isIP(address)}`}/${address}/tcp/${port}`
 }
 
-/** Writes `input` to a process and waits for its end. Rejects if it can't be started. */
+/** Writes `input` to a process, waits for its end, and returns its exit code and output. Rejects if it can't be started. */
 export async function outputOf(
   child: Script,
   input: Input = [],

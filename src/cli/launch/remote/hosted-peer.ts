@@ -9,6 +9,7 @@ import { leaveRun, lookAt, type PeerFolder, type PeerState, type RemotePeer } fr
 const LOOK_MS = 60_000
 const GONE_MS = 10_000
 
+/** Tracks the state of one agent's process on a host, by looking at its folder there, and can stop that process. */
 export class HostedPeer implements Watched {
   readonly #launcher: Launcher
   #at: PeerFolder
@@ -36,7 +37,9 @@ export class HostedPeer implements Watched {
     return this.#at.host.target
   }
 
-  /** At the last look. An exit code counts without an answer, because the nodes of a Slurm job that has ended give none. */
+  /**
+   * The peer's state at the last look. An exit code counts without an answer, because the nodes of a Slurm job that has ended give none.
+   */
   get state(): PeerState {
     return this.#answer === 'unknown' && this.#process?.hasEnded === true ? 'ended' : this.#answer
   }
@@ -85,7 +88,7 @@ export class HostedPeer implements Watched {
     return this.#at.host.refusal !== null
   }
 
-  /** Resolves to false if it may still run. */
+  /** Stops the peer. Resolves to false if it may still run. */
   async stop(): Promise<boolean> {
     // After a break, the connection of its start may hang without a word.
     const isStopped = await (this.#process === null || this.#wasSeen ? leaveRun(this.#at) : this.#process.stop())

@@ -54,6 +54,10 @@ export interface HostedRunOptions extends Omit<RunOnHosts, 'gone'> {
   readonly targets: readonly string[]
 }
 
+/**
+ * Looks after a run whose peers are on hosts: it watches the peers, restarts lost ones, completes the end from their files, and then stops
+ * them and fetches their logs.
+ */
 export class HostedRun {
   readonly #options: HostedRunOptions
   readonly #peers: HostedPeer[]
@@ -82,7 +86,7 @@ export class HostedRun {
     return this.#lookout.isStarted
   }
 
-  /** For the session that follows the plan. It waits for silent agents until the lookout gives up. */
+  /** The options for the session that follows the plan. That session waits for silent agents until the lookout gives up. */
   get session(): Required<Pick<SessionOptions, 'isPatient' | 'cutOff' | 'onHeard' | 'onView'>> {
     return {
       isPatient: true,
@@ -100,7 +104,7 @@ export class HostedRun {
     }
   }
 
-  /** Call it once the plan is accepted. */
+  /** Starts to watch the peers through their hosts. Call it once the plan is accepted. */
   watch(): void {
     this.#lookout.start()
   }
@@ -117,7 +121,7 @@ export class HostedRun {
     if (this.#peers.some(({ at }) => at === process.at)) await this.#ended?.exited(process.at.name)
   }
 
-  /** The user has asked to stop the plan, and shouldn't wait long for hosts that can't be told. */
+  /** Notes that the user has asked to stop the plan, and shouldn't wait long for hosts that can't be told. */
   wantStop(): void {
     this.#isStopWanted = true
     this.#lookout.wantStop()
@@ -273,14 +277,17 @@ export class HostedRun {
     if (end?.results != null && end.isWhole && isDecided(end)) await removePartialFolders(end.results.dir)
   }
 
-  /** The peers go on. */
+  /** Stops watching and restarting the peers. The peers themselves go on. */
   async close(): Promise<void> {
     this.#lookout.close()
     await this.#restarts?.close()
   }
 }
 
-/** Null if the launcher knows no cause, or doesn't answer. */
+/**
+ * Asks the launcher why the run's hosts have ended, such as a time limit of Slurm or a deleted pod. Null if the launcher knows no cause, or
+ * doesn't answer.
+ */
 export async function whyEnded({
   launcher,
   targets,
