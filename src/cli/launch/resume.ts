@@ -19,7 +19,7 @@ import { agentsOn, checkFlags, launchPlan } from './launch.ts'
 import { loadRun } from './remote/run-state.ts'
 import { listedHosts } from './ssh/maker.ts'
 
-/** Returns the exit code. */
+/** Runs `paceline run --resume`: starts the next attempt of the unfinished run in the result folder `dir`, and returns the exit code. */
 export async function resumeRun(given: Options<'run'>, dir: string): Promise<number> {
   checkFlags(given)
   const read = await readUnfinished(dir, { runId: given.runId, agents: given.agents ?? given.nodes })

@@ -30,7 +30,10 @@ ls "$1" "$1/.." > /dev/null
 if [ -x "$1/paceline" ]; then echo 'installed yes'; else echo 'installed no'; fi
 `
 
-/** Hosts that share a folder get one copy. Throws a PacelineError `HOSTS_NOT_READY`. */
+/**
+ * Copies the program to each host that lacks this version, and returns the hosts with the folder that each uses. Hosts that share a folder
+ * get one copy. Throws a PacelineError `HOSTS_NOT_READY`.
+ */
 export async function installOnAll(hosts: readonly ReadyHost[], progress = new HostProgress()): Promise<ReadyHost[]> {
   const outcomes = new Map<ReadyHost, ReadyHost | Problem>(hosts.map((ready) => [ready, ready]))
   const claim = `claim.${randomUUID()}`
@@ -76,7 +79,10 @@ export async function installOnAll(hosts: readonly ReadyHost[], progress = new H
   return installed
 }
 
-/** Only the copy itself shows a quota, so the result may have another folder. Throws a PacelineError. */
+/**
+ * Copies the program to one host, unless it has this version, and returns the host. Only the copy itself shows a quota, so the result may
+ * have another folder than `ready`. Throws a PacelineError.
+ */
 export async function installOn(ready: ReadyHost): Promise<ReadyHost> {
   const { host, facts, program, storage } = ready
   const why = facts.isInstalled ? null : await installProgram(host, facts, program)
@@ -104,7 +110,10 @@ export function programWords({ facts: { home }, program }: ReadyHost): string[] 
 /** `$0`: a grant, or nothing. It stays in the peer's folder, so that a peer that replaces this one gets it too. */
 const WITH_GRANT = '[ -z "$0" ] || echo "$0" > grant; [ ! -s grant ] || umask "$(cat grant)"; exec "$@"'
 
-/** The same for an agent, which starts in the folder of its peer. */
+/**
+ * Returns the words that call the installed program as an agent, with the wider umask of the host's grant, if it has one. The agent starts
+ * in the folder of its peer.
+ */
 export function agentWords(ready: ReadyHost): string[] {
   return ['sh', '-c', WITH_GRANT, ready.grant ?? '', ...programWords(ready)]
 }

@@ -40,7 +40,10 @@ let keeper: ChildProcess | null = null
 let keptCount = 0
 let lastNumber = 0
 
-/** A program that was started with `detached`, so that it leads a process group. */
+/**
+ * Makes sure that a local child process ends even if this process is killed: it registers the child with a watchdog shell. The child must
+ * have been started with `detached`, so that it leads a process group.
+ */
 export class KeptProgram {
   readonly #pid: number
   readonly #folders: readonly string[]
@@ -63,7 +66,10 @@ export class KeptProgram {
     if (!this.#hasEnded) this.#tell([this.#pid, seconds, ...this.#folders].join('\t'))
   }
 
-  /** Also call it when the program has ended by itself: its children may be left, and its process ID will be used again. */
+  /**
+   * Ends the program's process group, and removes its folders. Also call it when the program has ended by itself: its children may be left,
+   * and its process ID will be used again.
+   */
   end(): void {
     if (this.#hasEnded) return
     this.#hasEnded = true

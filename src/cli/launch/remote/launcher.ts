@@ -84,7 +84,10 @@ export function attachCommand(runId: string, flags: HostFlags, out: string = OUT
   return ['paceline', 'run', ...words].map(shellWord).join(' ')
 }
 
-/** Without `flags`, it only works on the machine that has started the run. */
+/**
+ * Returns the `paceline abort` command for a run, for a shell. Without `flags`, that command only works on the machine that has started the
+ * run.
+ */
 export function abortCommand(runId: string, flags: HostFlags = {}): string {
   return ['paceline', 'abort', ...flagWords({ runId, ...flags })].map(shellWord).join(' ')
 }

@@ -33,7 +33,10 @@ export interface HostPeer {
   stop(): Promise<boolean>
 }
 
-/** Says how to fetch or remove whatever stays on a host. */
+/**
+ * Ends a run on its hosts: stops the peers, fetches and removes their files and the run's own folders, and gives the hosts back. It tells
+ * the user how to fetch or remove whatever stays on a host.
+ */
 export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leaving: Leaving): Promise<void> {
   const { runId, launcher, ownFolders } = run
   const peers = all.filter(({ at }) => !run.gone.includes(at.host.target))
@@ -125,13 +128,13 @@ async function fetchOwnFiles(at: PeerFolder, dir: string, { end }: Leaving): Pro
   )
 }
 
-/** Patterns of the files that no other peer has. */
+/** Returns the name patterns of the files in a peer's folder that no other peer has, such as its logs. */
 export function ownFilesOf({ name }: PeerFolder): string[] {
   const own = `results/*/${agentFolder(name)}`
   return ['log*.jsonl', `${own}/*.tsv.zst`, `${own}/fio_*`, `${own}/samples_*`, `${own}/*_whole.json`]
 }
 
-/** Where a file from the folder of a peer belongs in a result folder. */
+/** Returns a function that maps the name of a file in a peer's folder to its path in the local result folder `dir`. */
 export function placeIn(dir: string, { name }: PeerFolder): (file: string) => string {
   return (file) =>
     /^log(\.\d+)?\.jsonl$/.test(file)

@@ -39,7 +39,9 @@ export interface Machine {
   readonly threads: readonly ThreadRoom[]
 }
 
-/** Throws a PacelineError `LIMIT_TOO_LOW`. */
+/**
+ * Throws a PacelineError `LIMIT_TOO_LOW` if this machine's limits on open files, processes or threads are too low to drive this many hosts.
+ */
 export function checkThisMachine(hosts: number, kind: Site['kind'], machine: Machine = thisMachine()): void {
   const each = FOR_EACH_HOST[kind]
   const files = OWN_FILES + each.files * hosts
@@ -93,7 +95,10 @@ function roomsOfCgroups(): ThreadRoom[] {
   return rooms
 }
 
-/** Rows for the table of problems. Any agent may become the leader, which has a connection to each other one. */
+/**
+ * Returns a sentence for each limit of a host (open files, processes, address space) that is too low for an agent of this run. Any agent
+ * may become the leader, which has a connection to each other one.
+ */
 export function limitProblems({ limits, uid }: Pick<HostFacts, 'limits' | 'uid'>, agents: number): string[] {
   const problems: string[] = []
   const files = OWN_FILES + agents
@@ -111,13 +116,17 @@ export function limitProblems({ limits, uid }: Pick<HostFacts, 'limits' | 'uid'>
   return ofAddresses === null ? problems : [...problems, `${ofAddresses}; raise that limit there`]
 }
 
+/** Prints a note for the hosts whose limit on address space (`ulimit -v`) affects their agents. */
 export function noteAddressLimits(hosts: readonly { readonly target: string; readonly facts: HostFacts }[]): void {
   for (const [note, same] of Map.groupBy(hosts, ({ facts }) => addressNote(facts.limits))) {
     if (note !== null) say(`note: on ${nameHosts(same.map(({ target }) => target))}, ${note}`)
   }
 }
 
-/** Only a warning, because hosts behind a router take no entry. */
+/**
+ * Prints a warning if the kernel's ARP table, here or on a host, is too small for `count` hosts. It is only a warning, because hosts behind
+ * a router take no entry.
+ */
 export function warnOfNeighbors(
   hosts: readonly { readonly target: string; readonly facts: Pick<HostFacts, 'neighborsMax'> }[],
   count: number,

@@ -62,7 +62,10 @@ export interface Listing {
   readonly silent: readonly string[]
 }
 
-/** Never rejects, and takes a bounded time. */
+/**
+ * Asks a host which peers of any run it has, running or ended. Never rejects, and takes a bounded time: a host that doesn't answer is
+ * listed as silent.
+ */
 export async function listOn(host: Host): Promise<Listing> {
   const { target } = host
   const all = await askHost(host, LIST, []).catch(() => null)
@@ -83,7 +86,10 @@ export async function listOn(host: Host): Promise<Listing> {
   return { peers, foreign, silent: [] }
 }
 
-/** Connects to a host for its listing. `use` may work on its peers before the connection is closed. Rejects if there is no connection. */
+/**
+ * Connects to a host, and returns the peers of any run that it has. `use` may work on those peers before the connection is closed. Rejects
+ * if there is no connection.
+ */
 export async function visit(
   launcher: Launcher,
   target: string,
@@ -99,7 +105,10 @@ export async function visit(
   }
 }
 
-/** A scheduler gives each run its own hosts, so the hosts of a wrong ID show nothing. This asks those of all its runs. */
+/**
+ * Lists the peers on the hosts of all runs that the launcher's scheduler knows. A scheduler gives each run its own hosts, so the hosts of a
+ * wrong ID show nothing. Empty for a launcher without a scheduler.
+ */
 export async function listScheduled(launcher: Launcher): Promise<Listing> {
   const listings: Listing[] = []
   try {
@@ -113,6 +122,7 @@ export async function listScheduled(launcher: Launcher): Promise<Listing> {
   return joined(listings)
 }
 
+/** Returns the listing of a host that hasn't answered. */
 export function unanswered(target: string): Listing {
   return { peers: [], foreign: [], silent: [target] }
 }

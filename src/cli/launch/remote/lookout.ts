@@ -47,6 +47,10 @@ interface Silence {
   decidedAt: number | null
 }
 
+/**
+ * Polls the hosts for the state of their peers while no agent is heard, and decides when the command stops waiting, which resolves
+ * `outcome`.
+ */
 export class Lookout {
   readonly #peers: readonly Watched[]
   readonly #outcome = Promise.withResolvers<Outcome>()
@@ -61,7 +65,7 @@ export class Lookout {
     this.#peers = peers
   }
 
-  /** Stays pending while agents are heard. */
+  /** Resolves to the reason why the command stops waiting. Stays pending while agents are heard. */
   get outcome(): Promise<Outcome> {
     return this.#outcome.promise
   }
@@ -74,7 +78,7 @@ export class Lookout {
     return this.#awakeMs - this.#silence.since < QUIET_MS
   }
 
-  /** Call it once the plan is accepted. */
+  /** Starts to watch for silence. Call it once the plan is accepted. */
   start(): void {
     let tickAt = performance.now()
     this.#timer ??= setInterval(() => {

@@ -14,7 +14,10 @@ const ENDED_MAX = 10
 
 type Place = Pick<Launcher, 'site' | 'flagsFor'>
 
-/** Lines for all runs, the running ones first. `out`: where the commands put results. */
+/**
+ * Returns lines that name the runs of a listing, the running ones first, with the commands that follow, stop or fetch each. `out`: where
+ * those commands put results.
+ */
 export function nameRuns(listing: Listing, place: Place, out?: string): string[] {
   const ended = runsOf(listing.peers).filter(({ isRunning }) => !isRunning)
   const lines = nameRunning(listing, place, out)
@@ -31,7 +34,7 @@ export function nameRuns(listing: Listing, place: Place, out?: string): string[]
   return lines
 }
 
-/** Lines for the runs that still have a process. */
+/** Returns lines that name the runs that still have a process, also those of other users, with the commands that follow and stop each. */
 export function nameRunning({ peers, foreign }: Listing, place: Place, out?: string): string[] {
   const own = runsOf(peers)
     .filter(({ isRunning }) => isRunning)
@@ -42,7 +45,10 @@ export function nameRunning({ peers, foreign }: Listing, place: Place, out?: str
   return [...own, ...nameForeign(foreign, out)]
 }
 
-/** Lines for the runs that this machine remembers. No host was asked, so they may have ended. */
+/**
+ * Returns lines that name the runs that this machine remembers, with the commands that follow and stop each. No host was asked, so they may
+ * have ended.
+ */
 export function nameSaved(states: readonly RunState[]): string[] {
   return states.flatMap(({ run, hosts }) => [
     `This machine has started run ${run} on ${someOf(hosts.map(({ target }) => target))}`,

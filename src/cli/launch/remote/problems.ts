@@ -20,6 +20,7 @@ export interface SharedProblem {
   readonly kind: string
 }
 
+/** Groups the hosts whose messages differ only in names and addresses, and returns one message for each group. */
 export function sharedProblems(rows: readonly Problem[]): SharedProblem[] {
   const forms = rows.map(([target, whole]) => {
     const unnamed = withoutName(whole, target)
@@ -39,7 +40,10 @@ function withoutName(text: string, target: string): string {
   return text.replaceAll(new RegExp(`(?<![\\w.-])(${patterns.join('|')})(?![\\w-])`, 'g'), 'HOST')
 }
 
-/** The lines of a table. `title`: of its first column. */
+/**
+ * Returns the lines of a table of hosts and their problems, in which hosts with the same problem share a row. `title`: the heading of the
+ * first column.
+ */
 export function tableOf(rows: readonly Problem[], title = 'host'): string[] {
   const shared = sharedProblems(rows).map(({ targets, text }) => ({ hosts: nameHosts(targets), text }))
   const cells = shared.map(({ hosts, text }) => [hosts.length > CELL_CHARS_MAX ? '' : hosts, text])

@@ -29,7 +29,10 @@ export interface Program {
 
 const known = new Map<string, Promise<Program>>()
 
-/** Throws a PacelineError `NO_PROGRAM` if there is none for the platform, such as "linux-arm64". */
+/**
+ * Returns the Paceline executable to copy to hosts of a platform, such as "linux-arm64". In a checkout or an npm package, it builds that
+ * file if needed. Throws a PacelineError `NO_PROGRAM` if there is none.
+ */
 export async function programFor(platform: string): Promise<Program> {
   const found = known.get(platform) ?? findProgram(platform)
   known.set(platform, found)

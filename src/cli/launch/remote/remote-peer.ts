@@ -179,7 +179,10 @@ export interface PeerFolder {
   readonly folder: string
 }
 
-/** No other peer has this folder, even if hosts share a home or an earlier run had the same ID. */
+/**
+ * Returns the path of a peer's working folder on its host. No other peer has this folder, even if hosts share a home or an earlier run had
+ * the same ID.
+ */
 export function peerFolder(home: string, run: string, startedAt: Date, name: string): string {
   return `${home}/runs/${run}@${startedAt.toISOString().replace(/[-:]|\.\d+/g, '')}@${name}`
 }
@@ -226,7 +229,7 @@ export async function findPeers(
 
 type Variables = Readonly<Record<string, string | undefined>>
 
-/** A shell can't set other names than these. Paceline reads no others, so they are left out with a warning. */
+/** Returns the environment variables whose names a shell can set. Paceline reads no others, so those are left out with a warning. */
 export function shellVariables(variables: Variables): Variables {
   const others = Object.keys(variables).filter((name) => !/^[A-Za-z_]\w*$/.test(name))
   if (others.length > 0) {
@@ -245,6 +248,7 @@ export interface PeerInput {
   readonly ownFolders: readonly string[]
 }
 
+/** Starts one agent's process on a host, sends it the key and signs of life through its standard input, and notices when it ends. */
 export class RemotePeer {
   readonly at: PeerFolder
   readonly #child: Script
@@ -305,7 +309,7 @@ export class RemotePeer {
   }
 }
 
-/** False if it can't be ended, or its host can't be reached. */
+/** Stops a peer's process on its host with SIGTERM, and then SIGKILL. Returns false if it can't be ended, or its host can't be reached. */
 export async function leaveRun({ host, folder }: PeerFolder): Promise<boolean> {
   return (await ask(host, LEAVE, folder)) === ''
 }
@@ -329,15 +333,18 @@ export interface Look {
   readonly pulse: number | null
 }
 
+/** Asks a host for the state of its peer. The state is `unknown` if the host doesn't answer. */
 export async function lookAt({ host, folder }: PeerFolder): Promise<Look> {
   const [word, pulse] = ((await ask(host, STATE, folder)) ?? '').split(' ')
   return { state: PEER_STATES.find((state) => state === word) ?? 'unknown', pulse: Number(pulse) || null }
 }
 
+/** Asks a host whether its peer is working, idle, ended or gone; `unknown` if the host doesn't answer. */
 export async function stateOf(peer: PeerFolder): Promise<PeerState> {
   return (await lookAt(peer)).state
 }
 
+/** Asks a host whether its peer has begun a result folder; `unknown` if the host doesn't answer. */
 export async function hasResults({ host, folder }: PeerFolder): Promise<Answer> {
   const word = await ask(host, HAS_RESULTS, folder)
   return word === 'yes' || word === 'no' ? word : 'unknown'
@@ -351,7 +358,10 @@ export interface Recorded {
   readonly alone: number
 }
 
-/** Null if the peer has started no plan. Throws a PacelineError `NOT_FETCHED` if that is unknown. */
+/**
+ * Asks a host for the name of its peer's result folder, and for the number of decisions in it. Null if the peer has started no plan. Throws
+ * a PacelineError `NOT_FETCHED` if that is unknown.
+ */
 export async function recordedBy({ host, folder: own }: PeerFolder): Promise<Recorded | null> {
   const answer = await ask(host, DECISIONS, own)
   if (answer === 'none') return null
@@ -361,7 +371,10 @@ export async function recordedBy({ host, folder: own }: PeerFolder): Promise<Rec
   return { folder, agreed: Number(all) - Number(alone), alone: Number(alone) }
 }
 
-/** Some stages name their files after it. Undefined if the host hasn't answered, and for peers of earlier releases. */
+/**
+ * Reads from a peer's log the unique ID of the plan that it has accepted. Some stages name their files after that ID. Undefined if the host
+ * hasn't answered, and for peers of earlier releases.
+ */
 export async function planIdOn({ host, folder }: PeerFolder): Promise<string | undefined> {
   const event = jsonIn((await ask(host, ACCEPTED, folder)) ?? '')
   return z.object({ uid: z.string() }).safeParse(event).data?.uid
@@ -372,7 +385,7 @@ export async function startedOn({ host, folder }: PeerFolder): Promise<string | 
   return await ask(host, STARTED, folder)
 }
 
-/** Rejects if the folder may still be there. */
+/** Deletes a folder on a host with all that is in it. Rejects if the folder may still be there. */
 export async function removeFolder(host: Host, folder: string): Promise<void> {
   const output = await host.run(REMOVE, [folder])
   if (output.code !== 0) throw new Error(`${host.target}: cannot remove ${folder}: ${whyFailed(output)}`)

@@ -57,6 +57,7 @@ export interface RestartOptions {
   readonly onWorking?: (agent: string) => void
 }
 
+/** Watches the agents of a plan with `rejoin`, and starts a new peer for each lost one as soon as its host can run it again. */
 export class Restarts {
   readonly #options: RestartOptions
   readonly #onPeer: (peer: RemotePeer) => void

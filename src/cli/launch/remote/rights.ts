@@ -84,7 +84,11 @@ interface Writer {
   readonly trial: string
 }
 
-/** `writtenBy`: the local places to which an agent writes. Throws a PacelineError `HOST_UNUSABLE` if a host stops answering. */
+/**
+ * Tests on the storage whether agents with different uids can write into each other's folders. Returns the permissions that they must add
+ * to their umask, and the problems that no umask solves. `writtenBy`: the local places to which an agent writes. Throws a PacelineError
+ * `HOST_UNUSABLE` if a host stops answering.
+ */
 export async function tryRights(
   hosts: readonly SurveyedHost[],
   writtenBy: (agent: string) => readonly string[],
@@ -119,6 +123,7 @@ function someOfEachUid(writers: readonly Writer[]): readonly Writer[] {
   return rounds.flat().slice(0, MAKERS_MAX)
 }
 
+/** Returns the note that tells the user why the agents make their files writable for the group or for all users. */
 export function describeGrant(grant: Grant, hosts: readonly SurveyedHost[]): string {
   const uids = someOf([...new Set(hosts.map(({ facts }) => facts.uid))])
   const who = grant === 'g+rwx' ? 'the group' : 'all users'

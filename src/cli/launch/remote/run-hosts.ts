@@ -28,6 +28,10 @@ import { needsOf, startPeer } from './start-peer.ts'
 import { startedText } from './started.ts'
 import { tryNetwork } from './try-network.ts'
 
+/**
+ * Runs the peers of a new run on a launcher's hosts: it checks the hosts, installs the program, starts a peer on each, and leaves them at
+ * the end.
+ */
 export class HostPeers implements PeerSet {
   readonly isHere = false
   readonly #runId: string
@@ -54,7 +58,10 @@ export class HostPeers implements PeerSet {
     this.#ownFolders = ownFolders
   }
 
-  /** A file of hosts may be a pipe, or be edited by then. With `--ssh`, the plan names them. */
+  /**
+   * Returns the flags with which another command gets the same hosts. They name no file of hosts, which may be a pipe, or be edited by
+   * then. With `--ssh`, the plan names the hosts.
+   */
   flags(): Partial<Options<'run'>> {
     return this.#command.ssh ? {} : { hostsFile: null, ...this.#launcher.flagsFor(this.#targets) }
   }

@@ -39,7 +39,7 @@ export function inCache(name: string): string {
   return path.join(process.env.XDG_CACHE_HOME || path.join(homedir(), '.cache'), 'paceline', name)
 }
 
-/** Only this user can read the file, and nobody sees half of it. */
+/** Writes a file atomically, so that nobody sees half of it, and creates its folder. Only this user can read the file. */
 export async function writePrivate(file: string, text: string): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true, mode: 0o700 })
   await writeFile(`${file}.part`, text, { mode: 0o600 })
@@ -48,11 +48,12 @@ export async function writePrivate(file: string, text: string): Promise<void> {
 
 const fileOf = (run: string): string => inCache(`detached/${run}.json`)
 
+/** Saves a run's hosts and key in this user's cache, so that `--attach` and `abort` find the run later. */
 export async function saveRun(state: RunState): Promise<void> {
   await writePrivate(fileOf(state.run), JSON.stringify(state))
 }
 
-/** Null if this user hasn't started it here. */
+/** Reads what this machine has saved about the run with this ID. Null if this user hasn't started it here. */
 export async function loadRun(run: string): Promise<RunState | null> {
   try {
     // Release 0.1.0 saved `ssh` instead of `site`.
@@ -75,7 +76,10 @@ export function hasPeerIn({ hosts }: RunState, folders: readonly string[]): bool
   return hosts.some(({ folder }) => folders.includes(folder))
 }
 
-/** Nobody needs the key after the end. */
+/**
+ * Marks a saved run as over, and drops its key, which nobody needs after the end. `folders`: those of its peers, which tell it from another
+ * run with the same ID.
+ */
 export async function noteEnd(run: string, folders: readonly string[]): Promise<void> {
   const state = await loadRun(run)
   if (state !== null && hasPeerIn(state, folders))

@@ -23,6 +23,7 @@ interface OnePeer {
   readonly others: readonly (readonly string[])[]
 }
 
+/** Starts `paceline node` on a checked host, as an agent that joins the other hosts and runs only this plan. */
 export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, others }: OnePeer): RemotePeer {
   const { host, name, facts } = ready
   const { runId, plan } = settings
@@ -48,6 +49,7 @@ export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, ot
   return new RemotePeer({ host, name, folder }, [...agentWords(ready), ...options], settings)
 }
 
+/** Returns what a plan needs from the hosts of its agents, for the checks before the start: a free port, perhaps fio, and local folders. */
 export function needsOf(plan: Plan, { port, allow }: PeerSettings['command'], agents: readonly string[]): Needs {
   const pathsOf = (uris: readonly string[]) => [...new Set(uris.flatMap((uri) => localPath(uri) ?? []))]
   const storageOf = (agent: string) =>

@@ -21,13 +21,16 @@ const schema = z.object({
   more: z.array(z.string()).default([]),
 })
 
-/** One line of JSON. It names the files with credentials, and has none of their content. */
+/**
+ * Returns the content of started.json, one line of JSON that says how a run was started. It names the files with credentials, and has none
+ * of their content.
+ */
 export function startedText({ command, ownFolders }: HowStarted): string {
   const [ownFolder = null, ...more] = ownFolders
   return JSON.stringify({ flags: flagWords(placeFlags(command)), ownFolder, more })
 }
 
-/** Null unless `startedText` has made the text for this run. */
+/** Parses the content of started.json. Null unless `startedText` has made the text for this run. */
 export function readStarted(text: string, runId: string): HowStarted | null {
   try {
     const { flags, ownFolder, more } = schema.parse(JSON.parse(text))

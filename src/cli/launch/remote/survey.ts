@@ -71,7 +71,10 @@ const PLATFORMS: Readonly<Record<string, string>> = {
 /** The values of the lines with this name. */
 export type Answers = (name: string) => string[]
 
-/** Runs a script that prints at least one `name value` line. Throws a PacelineError `HOST_UNUSABLE` if it doesn't. */
+/**
+ * Runs a script that prints `name value` lines on a host, and returns a function that looks up the values by name. Throws a PacelineError
+ * `HOST_UNUSABLE` if the script fails, hangs or prints nothing.
+ */
 export async function askHost(
   host: Host,
   script: string,
@@ -104,6 +107,7 @@ async function runCheck(
   throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${describeHang(host)}`)
 }
 
+/** Returns the message, with advice, for a host on which a check got no answer in time. */
 export function describeHang({ checkMs }: Host): string {
   const what = `a check got no answer for ${checkMs / 1000} s, so its home, its storage or its login shell may hang`
   return `${what}; check that "df" ends there, or set PACELINE_HOME there to a local folder`
@@ -114,7 +118,10 @@ function answersIn(text: string): Answers {
   return (name) => lines.flatMap((line) => (line.startsWith(`${name} `) ? [line.slice(name.length + 1)] : []))
 }
 
-/** Throws a PacelineError `HOST_UNUSABLE` if the host can't run Paceline's scripts. */
+/**
+ * Collects a host's platform, addresses and limits with one script, and looks whether `port` is taken and which `folders` exist. Throws a
+ * PacelineError `HOST_UNUSABLE` if the host can't run Paceline's scripts.
+ */
 export async function surveyHost(host: Host, port: number, folders: readonly string[]): Promise<HostFacts> {
   const all = await askHost(host, SCRIPT, [String(port), ...folders], [Buffer.from(`${INPUT}\n`)])
   if (all('input')[0] !== INPUT) {

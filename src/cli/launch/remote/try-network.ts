@@ -42,7 +42,10 @@ export interface HostTrials {
   readonly trials: ReadonlyMap<string, PathTrial>
 }
 
-/** If two hosts have no working path, it closes the mesh and throws a PacelineError `HOSTS_NOT_READY`. `stop` ends the trial. */
+/**
+ * Waits for the agents, and lets them test the network paths between their hosts. If two hosts have no working path, it closes the mesh and
+ * throws a PacelineError `HOSTS_NOT_READY`. `stop` ends the trial.
+ */
 export async function tryNetwork(
   mesh: Mesh,
   hosts: readonly PlannedHost[],
@@ -197,7 +200,7 @@ function failureOf(from: HostTrials, to: HostTrials): Failed | null {
   return trial.problem === 'large_packets' || to.trials.get(from.peer)?.result === 'failed' ? trial : null
 }
 
-/** Rows for the table of problems: one for each host and cause. Pure. */
+/** Returns the rows for the table of problems that the failed network trials give: one for each unreachable host and cause. Pure. */
 export function networkProblems(hosts: readonly HostTrials[], port: number): [target: string, problem: string][] {
   const rows: [string, string][] = []
   const pairs = Map.groupBy(pairsOf(hosts), ({ to }) => to)

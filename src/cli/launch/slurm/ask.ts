@@ -15,11 +15,15 @@ export const FORGOTTEN = 'Invalid job id'
  */
 const SETTING = /^(SSH_CONNECTION$|SRUN_|SQUEUE_|SLURM_(?!CONF|CLUSTERS|JWT))/
 
+/** Returns this process's environment without the variables that would change what srun and squeue do. */
 export function plainEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !SETTING.test(name)))
 }
 
-/** Throws a PacelineError `SLURM_FAILED` if the answer is unknown. */
+/**
+ * Runs one of Slurm's commands, and returns its output. A job that Slurm has forgotten isn't an error. Throws a PacelineError
+ * `SLURM_FAILED` for any other failure, because the answer is unknown then.
+ */
 export async function ask(program: string, ...args: readonly string[]): Promise<string> {
   const output = await runClient(program, args, '', plainEnvironment())
   if (output.code === 0 || output.stderr.includes(FORGOTTEN)) return output.stdout.toString('utf8')
@@ -27,7 +31,7 @@ export async function ask(program: string, ...args: readonly string[]): Promise<
   throw new PacelineError('SLURM_FAILED', text)
 }
 
-/** Null if Slurm has forgotten it. */
+/** Asks squeue for a job's state, time limit and nodes. Null if Slurm has forgotten the job. */
 export async function askAboutJob(id: string): Promise<Job | null> {
   const job = readJob(await ask('squeue', '-h', '-a', '-t', 'all', '-o', JOB_FORMAT, '-j', id), id)
   // Only the number of its first component names a whole heterogeneous job.
@@ -40,7 +44,7 @@ export async function askNodesUp(): Promise<number | null> {
   return nodesUpIn(rows, process.env.SALLOC_PARTITION ?? '') || null
 }
 
-/** Null if Slurm hasn't ended the job, or doesn't answer. */
+/** Asks Slurm why it has ended a job, and returns that as a sentence. Null if Slurm hasn't ended the job, or doesn't answer. */
 export async function askWhyEnded(id: string): Promise<string | null> {
   // A job that is COMPLETING usually shows its final state within seconds.
   for (let tries = 4; ; tries--) {

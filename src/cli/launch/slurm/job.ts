@@ -20,7 +20,7 @@ export interface Job {
   readonly nodes: ReadonlyMap<string, readonly string[]>
 }
 
-/** Null if the output of `squeue` doesn't list the job. */
+/** Parses one job from the output of `squeue` in JOB_FORMAT. Null if the output doesn't list the job. */
 export function readJob(text: string, job: string): Job | null {
   const rows = text.split('\n').flatMap((line) => (line.includes('|') ? [line.split('|')] : []))
   const own = rows.filter(([number, id]) => number === job || id === job || id?.startsWith(`${job}+`))
@@ -54,7 +54,10 @@ export function hasEnded({ state }: Job): boolean {
   return ENDED.split('|').includes(state)
 }
 
-/** Null if Slurm hasn't ended the job. */
+/**
+ * Returns a sentence that says why Slurm has ended a job, such as its time limit or scancel. Null if the job still runs, or has completed
+ * by itself.
+ */
 export function whyEnded(job: Job): string | null {
   const { id, state, reason, limit } = job
   if (state === 'COMPLETED' || !(hasEnded(job) || state === 'COMPLETING')) return null
@@ -150,7 +153,10 @@ export function cpusOn(node: string, nodes: string, counts: string): number | nu
 /** A star after a state says that the node doesn't respond. */
 const NODE_IS_DOWN = /^(down|drain|drng|fail|futr|inval|unk)|\*$/
 
-/** `rows`: from `sinfo -N -o '%N %P %t'`. `partitions`: those of the job, with commas; '' for the default one, which has a star. */
+/**
+ * Counts the nodes of a job's partitions that aren't down or drained. `rows`: from `sinfo -N -o '%N %P %t'`. `partitions`: their names,
+ * with commas; '' for the default one, which has a star.
+ */
 export function nodesUpIn(rows: string, partitions: string): number {
   const isWanted = (partition: string): boolean =>
     partitions === '' ? partition.endsWith('*') : partitions.split(',').includes(partition.replace(/\*$/, ''))

@@ -32,6 +32,10 @@ import { endOfOtherTask, TASK_FAILED } from './task-exit.ts'
 const KEY_WAIT_MS = 90_000
 const POLL_MS = 100
 
+/**
+ * Does the part of one srun task in `srun paceline run`: starts this node's peer, and returns the task's exit code. The first task also
+ * submits the plan and writes the results.
+ */
 export async function runAsTask(given: Options<'run'>, { tell, announcement, ...launched }: Launch): Promise<number> {
   const { SLURM_JOB_ID = '', SLURM_STEP_ID, SLURM_STEP_NODELIST = '', SLURM_NODEID, SLURM_LOCALID } = process.env
   // One agent on each node, however many tasks it has.

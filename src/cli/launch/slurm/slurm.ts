@@ -105,6 +105,7 @@ export interface SlurmOptions {
   readonly isCleanup?: boolean
 }
 
+/** Gets the hosts of a run from Slurm: the nodes of the job that this command runs in, or of a new job, which it gives back at the end. */
 export class SlurmLauncher implements Launcher {
   readonly #options: SlurmOptions
   #job: string | null
@@ -258,7 +259,7 @@ export class SlurmLauncher implements Launcher {
     }
   }
 
-  /** The files of a node outlive its job. */
+  /** Returns no host, because the files of a node outlive its job. */
   async goneOf(): Promise<readonly string[]> {
     return []
   }
@@ -272,7 +273,10 @@ export class SlurmLauncher implements Launcher {
   }
 }
 
-/** After a node has died, Slurm would run a batch job again, over its first output. Returns its batch node; null for other jobs. */
+/**
+ * Switches off requeueing for a batch job: after a node has died, Slurm would run the job again, over its first output. Returns the job's
+ * batch node; null for other jobs.
+ */
 export async function forbidRequeue({ id, nodes }: Job): Promise<string | null> {
   try {
     const shown = await ask('scontrol', '-o', 'show', 'job', id)

@@ -14,8 +14,8 @@ export interface TaskEnd {
 }
 
 /**
- * For a task that doesn't write the results. The first task may be dead, so a failure isn't left to it. `keeps`: its folder may lack
- * what this agent has.
+ * Returns the exit code of an srun task that doesn't write the results, and whether it `keeps` its own files, because the first task's
+ * folder may lack what this agent has. The first task may be dead, so a failure isn't left to it.
  */
 export function endOfOtherTask({ status, unilateral, own, first }: TaskEnd): { exit: number; keeps: boolean } {
   const isAlone = status === 'quorum_lost' || (status === 'aborted' && unilateral)

@@ -63,6 +63,10 @@ export function hostsOfAgents(
   throw inputError('BAD_HOSTS', `No agent of this run is known to have run on ${listed(strangers)}. ${advice}`)
 }
 
+/**
+ * Returns what runs the audits of `paceline verify --hosts` over SSH, with each agent of the past run assigned to its host. It connects to
+ * no host yet.
+ */
 export async function auditsOnHosts(command: Options<'verify'>, plan: Plan, run: PastRun): Promise<HostAudits> {
   const targets = (await listedHosts(command)) ?? []
   const own = hostsOfAgents(targets, plan, hostNamesOf(run))
@@ -73,6 +77,10 @@ export async function auditsOnHosts(command: Options<'verify'>, plan: Plan, run:
   ])
 }
 
+/**
+ * Sends audit requests to hosts over SSH, one at a time for each host, and returns their answers. It first copies the program to a host
+ * that lacks it.
+ */
 export class HostAudits implements AuditHosts {
   readonly own: ReadonlyMap<string, OwnHost>
   readonly other: string
@@ -137,7 +145,10 @@ async function askOn(ready: ReadyHost, line: string): Promise<unknown> {
   throw new Error(failureSchema.safeParse(document).data?.error.message ?? whyFailed({ code, stdout, stderr }))
 }
 
-/** The host's side. It gives up when its standard input closes, so that it doesn't outlive the command that asked. */
+/**
+ * Does the host's side of `paceline verify --hosts`: reads one audit request from standard input, performs it, and returns the answer. It
+ * gives up when its standard input closes, so that it doesn't outlive the command that asked.
+ */
 export async function auditForCaller(): Promise<object> {
   const lines = createInterface(process.stdin)[Symbol.asyncIterator]()
   const { data } = lineSchema.safeParse(jsonIn((await lines.next()).value ?? ''))

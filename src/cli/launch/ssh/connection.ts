@@ -68,14 +68,17 @@ rm -rf "$helpers"
 exit $code
 `
 
-/** The start of the paths of all sockets for one host. */
+/** Returns a new, random path in the temp folder, with which the paths of all SSH control sockets for one host begin. */
 export function newSocketPrefix(): string {
   const temp = FIT_FOR_SOCKETS.test(tmpdir()) ? tmpdir() : '/tmp'
   // Node warns if the prefix of a temp folder ends with X.
   return path.join(temp, `pl-ssh-${randomBytes(4).toString('hex')}`)
 }
 
-/** A command line up to the remote command, for after this process has ended. It prefers the connections that `outlive` it. */
+/**
+ * Returns an ssh command line, up to the remote command, that still works after this process has ended. It prefers the connections that
+ * `outlive` this process to a new login.
+ */
 export function lastSession(route: Route, socketPrefix: string, flags: readonly string[]): string[] {
   const words = sshWords(route, [...ONLY_A_SESSION, ...flags])
   return [
@@ -89,6 +92,7 @@ export function lastSession(route: Route, socketPrefix: string, flags: readonly 
   ]
 }
 
+/** Holds one SSH ControlMaster connection to a host, Paceline's own or the user's, and starts sessions and port forwardings on it. */
 export class Connection {
   /** It is the user's, so it stays open. */
   readonly isBorrowed: boolean
@@ -108,7 +112,7 @@ export class Connection {
     this.isBorrowed = isBorrowed
   }
 
-  /** Null unless the user has an open ControlMaster for the host. */
+  /** Returns a connection through the user's own ControlMaster. Null unless the user has an open one for the host. */
   static async borrow(route: Route): Promise<Connection | null> {
     if (route.controlPath === null) return null
     const { code } = await runClient('ssh', sshWords(route, ['-S', route.controlPath, '-O', 'check']))
@@ -169,7 +173,7 @@ export class Connection {
     return connection
   }
 
-  /** Its sessions must end with this: the user's master wouldn't end them. */
+  /** Aborts when the connection has ended. Its sessions must end with this signal: the user's master wouldn't end them. */
   get ended(): AbortSignal {
     return this.#ended.signal
   }
@@ -205,7 +209,7 @@ export class Connection {
     this.#master?.outlive(OUTLIVE_SECONDS)
   }
 
-  /** Call this whenever the host has answered. */
+  /** Stops the timer that takes a silent connection for broken. Call this whenever the host has answered. */
   heard(): void {
     clearTimeout(this.#silence)
     this.#silence = undefined

@@ -90,6 +90,7 @@ const CAUSES: readonly Cause[] = [
 /** All that newer versions of ssh say about a drop. */
 const CLOSED = /^Connection (closed|reset) by \S+ port \d+$/
 
+/** The error of a failed SSH login. From the messages of ssh, it tells the cause, what to do about it, and whether another try is safe. */
 export class LoginError extends PacelineError {
   readonly outcome: Outcome
   /** The connection ended before the host itself answered, so all hosts behind its gateway would fail alike. */

@@ -58,6 +58,10 @@ class Queue {
   }
 }
 
+/**
+ * Limits how many SSH logins are under way at once, directly and through each jump host. It retries logins that a server drops, and never
+ * retries a refused one.
+ */
 export class Logins {
   readonly #queues = new Map<string | null, Queue>()
   /** By target. */
