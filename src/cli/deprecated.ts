@@ -32,7 +32,11 @@ export interface Skipped extends Partial<plan.Skipped> {
   readonly cleanupOnly?: boolean
 }
 
-/** @deprecated Write `skip` in the plan. */
+/**
+ * Returns the types of the stages that these flags leave out of a plan.
+ *
+ * @deprecated Write `skip` in the plan.
+ */
 export function skippedTypes(flags: Skipped): ReturnType<typeof plan.skippedTypes> {
   return plan.skippedTypes({
     prepareOnly: flags.prepareOnly,
@@ -43,6 +47,7 @@ export function skippedTypes(flags: Skipped): ReturnType<typeof plan.skippedType
 }
 
 /**
+ * Returns the YAML of a plan that replays the operations in the file `log`.
  * The last argument is the number of lanes (null: the default), or whether a cleanup stage follows.
  *
  * @deprecated Write a plan with a `replay` stage.
@@ -76,15 +81,18 @@ function withReleasedMembers(folder: results.OpenFolder): FailoverFolder {
   })
 }
 
+/** Creates the result folder of a plan that has started, and returns it open for writing. Throws ResultsError. */
 export const openResults = (init: ResultsInit): Promise<FailoverFolder> =>
   results.openResults(outlined(init)).then(withReleasedMembers)
 
+/** Restores a result folder to its state after the decisions `kept`, and returns it open for writing. */
 export const rewindResults = (
   dir: string,
   init: ResultsInit,
   kept: Parameters<typeof results.rewindResults>[2],
 ): Promise<FailoverFolder> => results.rewindResults(dir, outlined(init), kept).then(withReleasedMembers)
 
+/** Collects the decisions and reports of one plan. Without an `outline`, it makes one from the plan. */
 export class PlanRecord extends results.PlanRecord {
   #planned: readonly plan.PlanStage[] | null = null
 
@@ -103,13 +111,14 @@ export class PlanRecord extends results.PlanRecord {
   }
 }
 
+/** Keeps a plan's results in memory, and summarizes them. Without an `outline`, it makes one from the plan. */
 export class ResultsSoFar extends results.ResultsSoFar {
   constructor(runId: string, start: StartDecision, outline: Outline = outlineOf(start)) {
     super(runId, start, outline)
   }
 }
 
-/** `plans`: YAML of the first and of the last plan. */
+/** Compares the measurements of two runs, from their summaries. `plans`: YAML of the first and of the last plan. */
 export function compareRuns(
   base: results.RunSummary,
   other: results.RunSummary,
@@ -124,7 +133,11 @@ export function compareRuns(
   return report.compareRuns(base, other, more, keys)
 }
 
-/** @deprecated Use `reportPage` or `writeComparison`. */
+/**
+ * Returns a self-contained HTML page for a report or a comparison.
+ *
+ * @deprecated Use `reportPage` or `writeComparison`.
+ */
 export function renderPage(options: report.PageOptions): string {
   const isComparison = options.main === 'compare' && options.data !== null
   return report.renderPage(

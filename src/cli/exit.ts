@@ -16,12 +16,13 @@ interface WithHandle {
   readonly _handle?: { setBlocking?(isBlocking: boolean): void } | null
 }
 
+/** Ends the process with this exit code, after up to half a second for calls to file systems that are still under way. */
 export async function exit(code: number): Promise<never> {
   for (let waited = 0; waited < GRACE_MS && isCalling(); waited += POLL_MS) await sleep(POLL_MS)
   return exitAtOnce(code)
 }
 
-/** Deno doesn't wait for threads. On Node, the process becomes a shell that only exits. */
+/** Ends the process without waiting for its threads. Deno does that by itself. On Node, the process becomes a shell that only exits. */
 export function exitAtOnce(code: number): never {
   if (process.versions.deno !== undefined) process.exit(code)
 

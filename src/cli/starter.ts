@@ -8,7 +8,10 @@ import { readFileSync } from 'node:fs'
 const STARTER_VARIABLE = 'PACELINE_STARTER_PID'
 const POLL_MS = 250
 
-/** Does nothing if no launcher started this process. */
+/**
+ * Makes this process stop or die when the launcher that started it does, which may also be `deno task`. Does nothing if no launcher started
+ * this process.
+ */
 export function followStarter(): void {
   const pid = Number(process.env[STARTER_VARIABLE])
   // Our own child processes must not follow the launcher.

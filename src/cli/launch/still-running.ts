@@ -11,7 +11,10 @@ import { loadRun, type RunState } from './remote/run-state.ts'
 /** How long a peer on this machine may take to answer. */
 const ANSWER_MS = 3000
 
-/** Asks the agents on this machine, and those that it has started on hosts. Throws STILL_RUNNING. */
+/**
+ * Throws STILL_RUNNING if agents of this run still work on its plan. It asks the agents on this machine, or those that this machine has
+ * started on hosts.
+ */
 export async function checkNotRunning(
   runId: string,
   secretFile: string | null,

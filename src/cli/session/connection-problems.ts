@@ -12,7 +12,10 @@ export interface Witness {
   readonly peers: readonly PeerInfo[]
 }
 
-/** One line per problem, for people. Pure. */
+/**
+ * Returns one line for each connection problem that these peers report: pairs that aren't connected, connections that have dropped, and
+ * addresses that can't be reached. Pure.
+ */
 export function describeConnections(witnesses: readonly Witness[]): string[] {
   return [...describeMissing(witnesses), ...describeBadLines(witnesses), ...describeAddresses(witnesses)]
 }

@@ -36,7 +36,7 @@ export async function folderOfSamePlan(out: string, folder: string): Promise<str
   return (await foldersOfSamePlan(out, folder))[0] ?? null
 }
 
-/** All such folders, the newest first. */
+/** Returns all folders in `out` that have the same plan of the same run as `folder`, the newest first. */
 export async function foldersOfSamePlan(out: string, folder: string): Promise<string[]> {
   const startOf = async (dir: string): Promise<string> => {
     const [start] = await readDecisions(dir).catch(() => [])

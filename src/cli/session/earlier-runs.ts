@@ -32,12 +32,12 @@ export async function foldersIn(out: string): Promise<string[]> {
   return names.filter(timeIn).sort((a, b) => timeIn(b).localeCompare(timeIn(a)))
 }
 
-/** Empty if the folder has none. */
+/** Returns the text of a result folder's plan.yaml; empty if the folder has none. */
 export async function planTextIn(dir: string): Promise<string> {
   return await readPlanText(path.join(dir, 'plan.yaml')).catch(() => '')
 }
 
-/** Null if the folder is another run's, or that of a cleanup. */
+/** Reads the plan and the results of the run `runId` from a result folder. Null if the folder is another run's, or that of a cleanup. */
 export async function runIn(dir: string, runId: string): Promise<EarlierRun | null> {
   const plan = readablePlan(await readPlanText(path.join(dir, 'plan.yaml')))
   if (!plan || plan.stages.every(({ cleans }) => cleans)) return null
@@ -46,7 +46,7 @@ export async function runIn(dir: string, runId: string): Promise<EarlierRun | nu
   return attempt.summary.run === runId ? { ...attempt, plan, dir } : null
 }
 
-/** The newest first, up to the first one that has worked on the storage. */
+/** Reads the result folders in `out` that have this run ID, the newest first, up to the first run that has worked on the storage. */
 export async function runsIn(out: string, runId: string): Promise<EarlierRun[]> {
   const runs: EarlierRun[] = []
   for (const name of await foldersIn(out)) {
@@ -59,7 +59,10 @@ export async function runsIn(out: string, runId: string): Promise<EarlierRun[]> 
   return runs
 }
 
-/** The newest first. The folder of a cleanup doesn't count, because it may have a mistyped ID too. */
+/**
+ * Returns the IDs of the last few runs that have a result folder in `out`, the newest first. The folder of a cleanup doesn't count, because
+ * it may have a mistyped ID too.
+ */
 export async function runIdsIn(out: string): Promise<string[]> {
   const ids = new Set<string>()
   for (const name of await foldersIn(out)) {
@@ -70,7 +73,10 @@ export async function runIdsIn(out: string): Promise<string[]> {
   return [...ids]
 }
 
-/** Prepared objects have no run ID in their names, so a cleanup would take them from any run that has them. Null if none is running. */
+/**
+ * Looks in `out` for a run that is still running, and uses prepared objects that `cleanup` would delete. Null if there is none. Prepared
+ * objects have no run ID in their names, so a cleanup would take them from any run that has them.
+ */
 export async function runningWithObjectsOf(cleanup: Plan, out: string): Promise<EarlierRun | null> {
   for (const name of await foldersIn(out)) {
     const dir = path.join(out, name)
@@ -122,6 +128,7 @@ function hasDataOnEachHost({ plan, summary }: EarlierRun): boolean {
   return plan.claimFor('').sharing === 'isolated' && usesOwnDisks(summary) && hasWorked(plan, summary)
 }
 
+/** Tells whether any storage of the run was a file system that only one host sees, such as a local disk. */
 export function usesOwnDisks({ storage }: RunSummary): boolean {
   return storage.some(({ fileSystem }) => isOfOneHost(fileSystem))
 }

@@ -130,7 +130,7 @@ function whyLines(end: Ended, look: TableOptions): string[] {
   return text === '' ? [] : checkLines([{ mark: tone === 'bad' ? mark : '!', text, tone }], look)
 }
 
-/** The same as one text. */
+/** Returns why the plan or the command didn't complete, as one text; empty if both did. */
 export function whyOf({ status, reason, summary, launcherCause, mayGoOn }: Ended): string {
   if (summary !== null && !mayGoOn) return describeEnd(launcherCause === undefined ? summary : { ...summary, reason })
   if (status === 'rejected' || status === 'lost' || status === 'interrupted') return `${OWN_ENDS[status]}: ${reason}`
@@ -144,7 +144,7 @@ function placeOf({ results, isWhole }: SessionEnd): string {
   return shortPath(isWhole ? path.join(results.dir, 'report.html') : results.dir)
 }
 
-/** Relative, if the file is below the working folder. */
+/** Returns a path for display: relative if the file is below the working folder, otherwise absolute. */
 export function shortPath(file: string): string {
   const relative = path.relative('.', file)
   return relative.startsWith('..') ? path.resolve(file) : relative

@@ -39,7 +39,10 @@ export async function setEnvironment(file: string): Promise<void> {
   Object.assign(process.env, await readEnvironment(file))
 }
 
-/** Throws a PacelineError `ENV_FILE`, also for a line that sets nothing: without it, the load could go to another account. */
+/**
+ * Reads the variables of an `--env-file`, without setting them. Throws a PacelineError `ENV_FILE`, also for a line that sets nothing:
+ * without that variable, the load could go to another account.
+ */
 export async function readEnvironment(file: string): Promise<Variables> {
   const content = await readText(file).catch((error: Error) => {
     throw inputError('ENV_FILE', `Cannot read the file for --env-file: ${error.message}`, error)

@@ -6,8 +6,9 @@ import { type Decided, noteOf, ResultsSoFar } from '../../results/mod.ts'
 import { isWatched, lookOf } from '../terminal/say.ts'
 
 /**
- * `decisions`: all so far. No lines unless the last one has released one of several measurements of `paceline load`. The next
- * load may have begun, so only the reports of this iteration are decoded.
+ * Returns the result row of the measurement that has just ended, to print while a sweep goes on. `decisions`: all so far. No lines unless
+ * the last decision has released one of several measurements of `paceline load`. The next load may have begun, so only the reports of this
+ * iteration are decoded.
  */
 export function linesOnFinishedRow(runId: string, decisions: readonly Decided[], outline: Outline): string[] {
   const start = decisions[0]?.decision

@@ -30,12 +30,18 @@ interface Obstacle {
 const MINUTE_MS = 60_000
 const ADVISED_BACK_AFTER_MS = 1000
 
-/** The `rejoin` that Paceline chooses, in ms: whole minutes, of which at least one is left for the restart. */
+/**
+ * Returns the barrier's `rejoin` time, in ms, that lets a killed agent come back after `backAfter` ms: whole minutes, of which at least one
+ * is left for the restart.
+ */
 export function rejoinFor(backAfter: number): number {
   return (Math.ceil(backAfter / MINUTE_MS) + 1) * MINUTE_MS
 }
 
-/** Returns a note for the user, or null. Throws a PacelineError `USAGE` if a kill can't take place. */
+/**
+ * Checks `--kill` and `--back-after` against the plan and its agents. Throws a PacelineError `USAGE` if a kill can't take place. Returns a
+ * note if the plan won't go on after the kills, or an agent can't come back; otherwise null.
+ */
 export function checkKills({ kill, backAfter }: KillFlags, plan: Plan, agents: readonly string[]): string | null {
   if (kill.length === 0) return null
   if (agents.length < 2) {

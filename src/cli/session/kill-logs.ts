@@ -30,12 +30,18 @@ export interface KillLogs {
 /** The owner of the result folder's own decisions.jsonl. No agent can have this name. */
 export const COMMAND = 'this command'
 
-/** Places for the decision logs of an agent's processes in the result folder `dir`. Each call gives the next one. */
+/**
+ * Returns a function that gives the next path for a decision log of an agent's processes in the result folder `dir`: decisions.1.jsonl,
+ * decisions.2.jsonl, and so on.
+ */
 export function placesOfDecisions(dir: string, agent: string): () => string {
   let count = 0
   return () => path.join(dir, agentFolder(agent), `decisions.${++count}.jsonl`)
 }
 
+/**
+ * Reads the agents' logs in a result folder. Returns the kills of `--kill` with their takeover times, and whether the decision logs agree.
+ */
 export async function readKillLogs(dir: string, agents: readonly string[]): Promise<KillLogs> {
   const processes: ProcessLog[] = []
   const decisionLogs = [{ owner: COMMAND, files: [path.join(dir, 'decisions.jsonl')] }]

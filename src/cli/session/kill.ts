@@ -10,7 +10,10 @@ import { flagWords } from '../arguments/parse-arguments.ts'
 import { COMMAND, type Killed, type KillLogs } from './kill-logs.ts'
 import { commandLine } from './leftovers.ts'
 
-/** `logs`: undefined if the command couldn't read any, as with nodes that the user has started. Null if no kill was asked for. */
+/**
+ * Returns all kills of a run, from the agents' logs and from its summary, with the comparison of the decision logs. Null if no kill was
+ * asked for. `logs`: undefined if the command couldn't read any, as with nodes that the user has started.
+ */
 export function chaosOf(summary: RunSummary | null, logs: KillLogs | undefined): KillLogs | null {
   if (logs === undefined && summary?.kills === undefined) return null
 
@@ -39,7 +42,10 @@ function killsIn({ stages, leaders }: RunSummary): Killed[] {
   )
 }
 
-/** The checks of the results name the kills that were missed. */
+/**
+ * Returns what the last screen says about `--kill`: each kill, whether the decision logs agree, and the flags that repeat the kills. The
+ * checks of the results name the kills that were missed.
+ */
 export function describeChaos(
   { kills, decisions }: KillLogs,
   summary: RunSummary | null,

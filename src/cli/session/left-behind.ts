@@ -44,8 +44,10 @@ interface CleanupFlags {
 }
 
 /**
- * `plan` was read from `file`. If that is the copy in the run's result folder, it gets names and mounts. Otherwise `out` may have the mounts.
- * Throws STILL_RUNNING if the run, or another one with the same prepared objects, still writes such a folder.
+ * Returns a plan that deletes an earlier run's data, with what only result folders know added to it: names, mounts and hosts. Other plans
+ * are returned as they are.
+ * `plan` was read from `file`. If that is the copy in the run's result folder, it gets names and mounts. Otherwise `out` may have the
+ * mounts. Throws STILL_RUNNING if the run, or another one with the same prepared objects, still writes such a folder.
  */
 export async function withFactsFromResults(plan: Plan, file: string, flags: CleanupFlags): Promise<Plan> {
   const run = flags.cleanupRun ?? plan.cleanupRun
@@ -89,7 +91,10 @@ async function withHostsOfDataSets(plan: Plan, file: string, out: string): Promi
   return hostsWithData.length === 0 ? plan : withFacts(plan, file, { hostsWithData })
 }
 
-/** For the cleanup of a run that hasn't ended. `sign`: what shows that. `abort`: the command that stops it. */
+/**
+ * Returns the error STILL_RUNNING for the cleanup of a run that hasn't ended. `sign`: what shows that. `abort`: the command that stops the
+ * run.
+ */
 export function runsOn(
   runId: string,
   sign: string,

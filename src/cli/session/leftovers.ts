@@ -29,7 +29,10 @@ export type Started = Options<'run'> | Options<'submit'>
 /** Saves a plan that no result folder has. Returns its file, or null if it couldn't. */
 type SavePlan = (yaml: string) => string | null
 
-/** Lines for people; none if the plan ended as it announced, or wrote nothing. */
+/**
+ * Returns lines that say what a run has left on the storage, and the command that deletes it. None if the plan ended as it announced, or
+ * wrote nothing. `save` stores the plan for that command if there is no result folder.
+ */
 export function describeLeftovers(end: SessionEnd, runId: string, command: Started, save?: SavePlan): string[] {
   const { source: plan, summary } = end
   const hasStarted = end.results !== null || summary !== null || end.lacksObjects === true
@@ -72,7 +75,7 @@ export function describeLeftovers(end: SessionEnd, runId: string, command: Start
   ]
 }
 
-/** Indented, so that a terminal doesn't break it. */
+/** Joins words into a shell command for the user to copy, with quotes where needed. It is indented, so that a terminal doesn't break it. */
 export function commandLine(words: readonly string[]): string {
   return `  ${words.map(shellWord).join(' ')}`
 }
@@ -82,7 +85,10 @@ export function cleanupLine(folder: string, end: SessionEnd, runId: string, comm
   return commandLine(cleanupWords(path.join(folder, 'plan.yaml'), end, runId, command, false))
 }
 
-/** For a task of srun, the start of a command on the same nodes. Other nodes would have other local disks. */
+/**
+ * Returns the `srun` words that start a command on the same nodes, if this process is a task of srun; otherwise none. Other nodes would
+ * have other local disks.
+ */
 export function srunWords(command: Parameters<typeof isSlurmTask>[0]): string[] {
   return isSlurmTask(command) ? ['srun', `--nodelist=${process.env.SLURM_STEP_NODELIST}`, '--ntasks-per-node=1'] : []
 }

@@ -13,15 +13,18 @@ import type { ClientFlags } from '../arguments/command-table.ts'
 import { say } from '../terminal/say.ts'
 import { noPeerError, type Search } from './no-peer.ts'
 
-/** One folder per user: peers on one host find each other, but not those of other users. */
+/**
+ * Returns the folder through which peers on one host find each other. Each user has their own, so that the peers of other users aren't
+ * found.
+ */
 export function rendezvousDir(): string {
   // Not `userInfo`, which needs more of Deno's permissions.
   return path.join(tmpdir(), `paceline-peers-${process.getuid?.() ?? userInfo().uid}`)
 }
 
 /**
- * Null if `file` is null. Warns about a file that everybody can read. Throws a PacelineError `SECRET_UNREADABLE`, or a
- * MeshError `MESH_SECRET` if the file doesn't contain a key.
+ * Reads the key of a private mesh from a file; null if `file` is null. Warns about a file that everybody can read. Throws a PacelineError
+ * `SECRET_UNREADABLE`, or a MeshError `MESH_SECRET` if the file doesn't contain a key.
  */
 export async function readSecret(file: string | null): Promise<Uint8Array | null> {
   if (file === null) return null

@@ -31,7 +31,10 @@ const OPEN_PORT = 'Open the TCP port of --listen between these hosts'
 const SAME_SECRET = 'Start all nodes with the same --secret-file'
 const WAIT_LONGER = 'To wait longer, add --set distributed.agent_ready_timeout=5m'
 
-/** The leader's refusal, with what the agents know of the missing ones. */
+/**
+ * Returns why the leader has refused to start a plan. If agents were missing, it asks the connected agents what they know of those, and
+ * adds that.
+ */
 export async function explainRefusal(
   { mesh, plan }: { readonly mesh: AskedMesh; readonly plan: Pick<Plan, 'wanted'> },
   { detail, gathered }: Refusal,
@@ -51,7 +54,10 @@ export async function explainRefusal(
   return [detail, ...describeMissing(gathered, answers, wanted)].join('. ')
 }
 
-/** Sentences without their last full stop. `wanted`: the names in the plan; null if any agent will do. Pure. */
+/**
+ * Returns sentences, without their last full stop, that say which agents were missing at the start, why, and what to do. `wanted`: the
+ * names in the plan; null if any agent will do. Pure.
+ */
 export function describeMissing(
   gathered: Gathered,
   answers: readonly Answer[],

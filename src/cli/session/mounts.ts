@@ -18,8 +18,9 @@ const PATIENCE_MS = 15_000
 const LOOK_MS_MAX = 120_000
 
 /**
- * The result of `work` on the file system of `place`. It may take `limitMs` while that file system answers: `statfs` asks the
- * server. Throws PacelineError MOUNT_HANGS after a silence, or if the user ends the wait. `isHurried`: the user has asked to quit at once.
+ * Waits for `work` on the file system of `place` and returns its result, unless that file system hangs. The work may take `limitMs` while
+ * the file system answers: `statfs` asks the server. Throws PacelineError MOUNT_HANGS after a silence, or if the user ends the wait.
+ * `isHurried`: the user has asked to quit at once.
  */
 export async function whileAnswering<T>(
   place: string,
@@ -53,7 +54,10 @@ async function waitFor(answer: Promise<null>, place: string, isHurried: boolean)
   if (end !== null) throw hangs(end === 'late' ? 2 : EXIT_INTERRUPTED)
 }
 
-/** Call it before reading a file that the user has named. A missing file is an answer. */
+/**
+ * Throws MOUNT_HANGS if the file system of `file` doesn't answer. Call it before reading a file that the user has named. A missing file is
+ * an answer.
+ */
 export async function checkAnswering(file: string): Promise<void> {
   await whileAnswering(
     file,
@@ -61,7 +65,10 @@ export async function checkAnswering(file: string): Promise<void> {
   )
 }
 
-/** Call it before the places of `--allow` are resolved, which blocks the thread. */
+/**
+ * Throws MOUNT_HANGS if the file system of a local place in `--allow` doesn't answer. Call it before those places are resolved, which
+ * blocks the thread.
+ */
 export async function checkAllowed(places: readonly string[]): Promise<void> {
   for (const place of places) {
     const folder = place.startsWith('/') ? place : localPath(place)

@@ -21,7 +21,7 @@ export function noPeerError(search: Search): PacelineError {
   return new PacelineError('NO_PEER', describeSearch(search), { exitCode: 4 })
 }
 
-/** Pure. */
+/** Returns the message for a search that found no peer of the run, with the likely cause and a remedy for each address. Pure. */
 export function describeSearch(search: Search): string {
   const { runId, peer: peers, wait, noMdns, refused } = search
   const within = `within ${wait / 1000} s`

@@ -19,13 +19,17 @@ export interface Viewer {
   readonly agents: readonly string[]
 }
 
+/** Returns what the iteration `sequence` does to objects on one agent, and the agents with which that agent shares the work. */
 export function effectsIn(plan: Plan, sequence: number, { agent, agents }: Viewer): StageEffects {
   const { workFor, turn, agents: working = agents.length } = plan.stages[sequence - 1] as PlanStage
   const crew = crewOf({ agent, agents, working, targets: plan.targetsFor(agent), ...(turn && { turnOf: turn }) })
   return { effects: effectsOf(workFor(agent, agents)), crew }
 }
 
-/** Summaries don't say which objects a workload has taken, so it counts as done according to plan. */
+/**
+ * Replays the results of these stages, and returns one agent's inventory of objects after them. Summaries don't say which objects a
+ * workload has taken, so it counts as done according to plan.
+ */
 export function inventoryAfter(plan: Plan, stages: readonly StageSummary[], viewer: Viewer): Inventory {
   let inventory = plan.objects?.beforeRun(viewer.agent, viewer.agents) ?? EMPTY_INVENTORY
   for (const stage of stages.filter(({ skipped }) => !skipped)) {

@@ -17,12 +17,19 @@ export interface Left {
 type Leaves = NonNullable<StageKind['leaves']>
 type Run = Pick<SessionEnd, 'summary' | 'planId'>
 
+/**
+ * Returns the description of the data that a stage's kind names itself and may leave on the storage, such as fio's files. Undefined if this
+ * stage has no such data.
+ */
 export function leavesOf(stage: PlanStage, summary: RunSummary | null): Leaves | undefined {
   const { leaves } = kinds[stage.type]
   return leaves?.appliesTo?.(stage.workFor(summary?.agents[0] ?? '', summary?.agents)) === false ? undefined : leaves
 }
 
-/** One entry for each kind. */
+/**
+ * Returns a sentence, with its places, for each kind of stage whose own data may still be on the storage after this end. `outlives` tells
+ * whether a place still exists after the run.
+ */
 export function ownDataLeft(plan: Plan, end: SessionEnd, outlives: (place: string) => boolean): Left[] {
   const { summary } = end
   // Only the agents know which names are devices on their hosts.
@@ -105,7 +112,10 @@ function plansThatRan(position: number, planId: string, summary: RunSummary | nu
   return ran.map(({ id }) => id)
 }
 
-/** The text of a plan for `--cleanup-run` outside the result folder. */
+/**
+ * Returns the plan's YAML with the folders that its begun stages have made added as `left_behind`, so that `--cleanup-run` finds them
+ * without the result folder.
+ */
 export function withOwnFolders(yaml: string, end: SessionEnd): string {
   const { source: plan, summary } = end
   if (plan === undefined || plan.stages.every((stage) => leavesOf(stage, summary) === undefined)) return yaml

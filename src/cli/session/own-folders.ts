@@ -18,18 +18,22 @@ const REMOVAL_MS_MAX = 30 * 60_000
 const TRIES = 5
 const RETRY_MS = 100
 
+/** Returns the name of the folder on the storage that only this run uses. */
 export function ownFolderName(runId: string): string {
   return `paceline-${runId}`
 }
 
-/** No other folder is ever removed, whoever names it. */
+/**
+ * Tells whether `folder` is an absolute path that ends in this run's own folder name. No other folder is ever removed, whoever names it.
+ */
 export function isOwnFolder(folder: string, runId: string): boolean {
   return path.isAbsolute(folder) && path.basename(folder) === ownFolderName(runId)
 }
 
 /**
- * On shared storage, other hosts may still write there, or remove it too. Throws MOUNT_HANGS if the user or a silence ends the wait;
- * the removal then goes on. `isHurried`: the user has asked to quit at once.
+ * Deletes a run's own folder with all that is in it, in several tries: on shared storage, other hosts may still write there, or remove it
+ * too. Throws MOUNT_HANGS if the user or a silence ends the wait; the removal then goes on. `isHurried`: the user has asked to quit at
+ * once.
  */
 export async function removeOwnFolder(folder: string, isHurried = false): Promise<void> {
   const removed = whileAnswering(path.dirname(folder), removeApart(folder), isHurried, REMOVAL_MS_MAX)

@@ -9,7 +9,10 @@ import { say } from '../terminal/say.ts'
 import { foldersOfSamePlan } from './earlier-results.ts'
 import type { SessionEnd } from './session.ts'
 
-/** Only the command that followed a cut-off agent may have heard of its wrong data. That still decides the verdict. */
+/**
+ * Returns the end with the exit code for lost data, if a partial result folder of the same plan shows a loss. Only the command that
+ * followed a cut-off agent may have heard of its wrong data, and that still decides the verdict.
+ */
 export async function withLossInPartial(end: SessionEnd): Promise<SessionEnd> {
   if (end.results === null || end.exit === EXIT_DATA_LOST) return end
 
@@ -28,7 +31,10 @@ async function showsLoss(dir: string): Promise<boolean> {
   return (await rebuildResults(dir)).verdict === 'data_lost'
 }
 
-/** Removes those beside the folder `whole`. Call it after the peers have left: a command that still listened has the end by then. */
+/**
+ * Deletes the result folders of the same plan beside `whole` that have fewer decisions than it. Call it after the peers have left: a
+ * command that still listened has the end by then.
+ */
 export async function removePartialFolders(whole: string): Promise<void> {
   for (const dir of await foldersOfSamePlan(path.dirname(whole), whole)) {
     if (dir === path.resolve(whole)) continue
@@ -40,7 +46,10 @@ export async function removePartialFolders(whole: string): Promise<void> {
   }
 }
 
-/** False if the folder stays, because it may have what no other has. */
+/**
+ * Deletes a partial result folder, and returns true. If the folder may have what no other has (lost data, or the hosts' logs), it warns
+ * instead, and returns false.
+ */
 export async function removePartial(dir: string): Promise<boolean> {
   const why = await whyNeeded(dir).catch((error: unknown) => describeFailure(error).message)
   if (why === null) await rm(dir, { recursive: true, force: true })

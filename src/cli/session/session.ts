@@ -152,6 +152,10 @@ export const QUIT_BY_HAND: SessionEnd = {
   summary: null,
 }
 
+/**
+ * Submits a plan to the mesh, or attaches to one, shows its progress, and writes its result folder. Resolves to how the plan ended, or to
+ * how the command lost or left it.
+ */
 export async function followSession(options: SessionOptions): Promise<SessionEnd> {
   const session = new Session(options)
   return { ...(await session.run()), source: options.plan, planId: session.planId, isGenerated: session.isGenerated }

@@ -19,7 +19,10 @@ export interface StopSignals {
 const COPY_TICKS = 10
 const TICK_MS = 50
 
-/** Watches until the process ends. `ignored` signals are caught and have no effect. */
+/**
+ * Catches SIGINT, SIGTERM and SIGHUP until the process ends, and returns promises for the first, the second and the next signal. `ignored`
+ * signals are caught and have no effect.
+ */
 export function watchSignals(ignored: readonly StopSignal[] = []): StopSignals {
   let coming = Promise.withResolvers<StopSignal>()
   const next = () => coming.promise

@@ -6,7 +6,10 @@ import type { RunSummary, StageSummary } from '../../results/mod.ts'
 import { effectsOf } from '../../work/kinds/effects.ts'
 import { foldersOf } from '../../work/objects/ownership.ts'
 
-/** `cleanupAt`: the position of that cleanup in the summary's stages. */
+/**
+ * Returns the agents whose objects a finished cleanup may have missed, because they didn't complete it themselves. `cleanupAt`: the
+ * position of that cleanup in the summary's stages.
+ */
 export function unreachedAgents(plan: Plan, summary: RunSummary, cleanupAt: number): string[] {
   const stages = summary.stages.slice(0, cleanupAt + 1)
   const rows = stages.at(-1)?.agents ?? []
@@ -46,7 +49,10 @@ export function isReached(agent: string, others: readonly string[], plan: Plan, 
   return haveStorageOf(described(agent), others.map(described), plan.claimFor(agent).sharing === 'isolated')
 }
 
-/** An agent has no report, or only an edition, so it may have done more than the results say. */
+/**
+ * Tells whether an agent has no report for the stage, or only an edition (its results so far), so that it may have done more than the
+ * results say. True for a missing stage.
+ */
 export function lacksReports(stage: StageSummary | undefined): boolean {
   if (stage === undefined || stage.missing.length > 0) return true
   return stage.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
@@ -55,6 +61,10 @@ export function lacksReports(stage: StageSummary | undefined): boolean {
 /** Causes of a cleanup that another one may mend. */
 const LEFT_OVER = ['OBJECTS_LEFT', 'UPLOADS_LEFT', 'VERSIONS_LEFT']
 
+/**
+ * Tells whether a cleanup stage has done all its work: it left nothing over, and each agent finished without errors, or the others did its
+ * share.
+ */
 export function hasCleaned({ outcome, agents, missing, causes, madeUp = [] }: StageSummary): boolean {
   if (outcome === 'aborted' || outcome === 'failed' || causes.some(({ code }) => LEFT_OVER.includes(code))) return false
 

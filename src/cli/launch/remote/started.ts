@@ -43,6 +43,7 @@ export function readStarted(text: string, runId: string): HowStarted | null {
   }
 }
 
+/** Returns the shell command with which the user can delete these folders. */
 export function removalCommand(folders: readonly string[]): string {
   return `rm -rf ${folders.map(shellWord).join(' ')}`
 }

@@ -23,7 +23,7 @@ export const ssh: LauncherMaker = {
   },
 }
 
-/** Null if the command line lists none. */
+/** Returns the hosts that `--hosts` or `--hosts-file` lists, with ranges expanded. Null if the command line lists none. */
 export async function listedHosts({
   hosts,
   hostsFile,

@@ -45,7 +45,10 @@ const CONNECT_SECONDS = 10
 /** A host behind a jump host gets this much longer, so that a jump host that is down is named as the cause. */
 const JUMP_SECONDS = 2
 
-/** Asks ssh for its configuration, without a connection. If that is faulty, the login will say so. */
+/**
+ * Returns how ssh reaches a host: the flags for each call, its jump host, and the user's ControlMaster. It asks ssh for its configuration,
+ * without a connection. If that is faulty, the login will say so.
+ */
 export async function routeTo(target: string, settings: SshSettings): Promise<Route> {
   const ofPlan = flagsOf(settings)
   // Without -N or a command, ssh fails on ForkAfterAuthentication.
@@ -88,6 +91,7 @@ function flagsOf({ user, keyFile, knownHosts }: SshSettings): string[] {
   ]
 }
 
+/** Returns these ssh options as arguments: `-o NAME=VALUE` for each. */
 export function options(values: Readonly<Record<string, string>>): string[] {
   return Object.entries(values).flatMap(([name, value]) => ['-o', `${name}=${value}`])
 }

@@ -32,6 +32,10 @@ export interface Tried {
   readonly stderr: string
 }
 
+/**
+ * Runs a script or a tunnel on an SSH host, and looks like a child process to its caller. It keeps the input until the host answers, so
+ * that it can try again on another connection.
+ */
 export class Session extends EventEmitter implements Script {
   readonly stdin = new PassThrough()
   readonly stdout = new PassThrough({ highWaterMark: UNREAD_BYTES })

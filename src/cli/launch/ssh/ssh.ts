@@ -27,7 +27,10 @@ const FULL_TRIES = 20
 const FULL_PAUSE_MS = 250
 const NO_SESSION = 'sshd opens no further session; close other sessions, or raise MaxSessions in its sshd_config'
 
-/** `targets`: names, addresses or aliases of the SSH configuration, as the user wrote them. */
+/**
+ * Returns the launcher for a fixed list of SSH hosts. `targets`: names, addresses or aliases of the SSH configuration, as the user wrote
+ * them.
+ */
 export function sshLauncher(targets: readonly string[], settings: SshSettings): Launcher {
   const logins = new Logins()
   return {

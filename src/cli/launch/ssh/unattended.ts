@@ -61,10 +61,9 @@ exec "$shell" -c "exec $program $PACELINE_HOP_FLAGS$words"
 `
 
 /**
- * Defines the shell function `unattended`, which sets the variables, or fails. It puts the programs into a new folder `$helpers`, below
- * `$1` unless that is mounted with noexec. The caller gives `$batch` to ssh, reads `REFUSAL_FILE` after it, and removes the folder once
- * each ssh has ended.
- *
+ * Returns shell code that defines the function `unattended`, which makes an ssh login safe without a terminal. That function sets the
+ * variables for two helper programs, or fails. It puts the programs into a new folder `$helpers`, below `$1` unless that is mounted with
+ * noexec. The caller gives `$batch` to ssh, reads `REFUSAL_FILE` after it, and removes the folder once each ssh has ended.
  * With a `DISPLAY`, each version of ssh uses `SSH_ASKPASS`, but only without a terminal. So a ProxyCommand with sshpass still works.
  */
 export function unattendedFunction({ gateway, hopFlags }: Route): string {

@@ -4,6 +4,7 @@ import type { StartDecision } from '../../../barrier/mod.ts'
 import { codesIn, type Decided, firstSequenceOf, inWholeRun, type Past } from '../../../results/mod.ts'
 import { REFUSALS } from './refusals.ts'
 
+/** Holds back the decisions of a resumed plan until its agents have accepted the storage, and keeps their reason if they refuse it. */
 export class ResumeCheck {
   /** Why the plan was aborted before it could go on; null if it wasn't. */
   refusal: string | null = null

@@ -20,6 +20,7 @@ export async function checkFolderIsQuiet({ dir, summary }: Unfinished): Promise<
   if (await isStillWritten({ dir, summary })) throw stillRunning(dir, summary.run, 'its folder still changes')
 }
 
+/** Tells whether a process still writes the result folder of an unfinished run. It watches the folder's logs for up to a few seconds. */
 export async function isStillWritten({ dir, summary }: Pick<Unfinished, 'dir' | 'summary'>): Promise<boolean> {
   if (summary.status !== 'running') return false
 
@@ -32,13 +33,17 @@ export async function isStillWritten({ dir, summary }: Pick<Unfinished, 'dir' | 
   return true
 }
 
+/** Returns when a log (*.jsonl) of a result folder was last changed, in ms since 1970; 0 if it has none. */
 export async function lastChangeIn(dir: string): Promise<number> {
   const logs = (await readdir(dir)).filter((name) => name.endsWith('.jsonl'))
   const all = await Promise.all(logs.map((name) => stat(path.join(dir, name)).catch(() => null)))
   return Math.max(0, ...all.map((stats) => stats?.mtimeMs ?? 0))
 }
 
-/** Returns the names of the nodes that have answered. Throws if one runs a plan, or has got further than the folder. */
+/**
+ * Asks a run's nodes whether it can be resumed from this folder, and returns the names of those that have answered. Throws if a node runs a
+ * plan, or has got further than the folder.
+ */
 export async function checkNodes(mesh: AskedMesh, { dir, id, summary, past }: Unfinished): Promise<string[]> {
   const rows = (await askPeers(mesh)).filter(({ status }) => status !== null)
   const busy = rows.filter(({ status }) => status?.plan?.status === 'running').map(({ name }) => name)
@@ -53,7 +58,10 @@ export async function checkNodes(mesh: AskedMesh, { dir, id, summary, past }: Un
   return rows.map(({ name }) => name)
 }
 
-/** `stopped`: the former agents that are known not to run the plan. */
+/**
+ * Prints a note that names the former agents that may still run the plan that is being resumed. `stopped`: the agents that are known not to
+ * run it.
+ */
 export function tellUnknown({ summary }: Unfinished, stopped: readonly string[]): void {
   const aborted = hasEndedCleanly(summary) ? (summary.stages.at(-1)?.members ?? []) : []
   const unknown = summary.agents.filter((name) => !stopped.includes(name) && !aborted.includes(name))

@@ -15,7 +15,10 @@ import { endedAttempt, hasWorked } from './resumed-run.ts'
 /** After a refusal in the first stage, the former folder is the one to resume. */
 const LASTING = ['BAD_WORK', 'BAD_URI', 'SAME_OBJECTS', ...REFUSALS]
 
-/** None if the plan has finished, may still be running, or if a resume would be refused or fail in the same way. */
+/**
+ * Returns lines that offer the `--resume` command after a run. None if the plan has finished, may still be running, or if a resume would be
+ * refused or fail in the same way.
+ */
 export function describeResuming(end: SessionEnd, runId: string, command: Started): string[] {
   const { source: plan, results, summary } = end
   if (plan === undefined || results === null || end.status === 'completed' || end.mayGoOn || end.isGenerated) return []

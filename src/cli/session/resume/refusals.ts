@@ -8,11 +8,15 @@ import type { IoErrorCode } from '../../../shared/io-errors.ts'
 import { shellWord } from '../../../shared/width.ts'
 import { damagesOf, interruptedIn } from './restoring.ts'
 
+/** Returns the error NOT_RESUMABLE for the result folder `dir`. */
 export function cannotResume(dir: string, why: string): PacelineError {
   return inputError('NOT_RESUMABLE', `Cannot resume ${dir}: ${why}`)
 }
 
-/** `sign`: what shows it. `abort`: the command that stops it. */
+/**
+ * Returns the error STILL_RUNNING for the resume of a run that hasn't ended. `sign`: what shows that. `abort`: the command that stops the
+ * run.
+ */
 export function stillRunning(
   dir: string,
   runId: string,
@@ -28,7 +32,7 @@ export function stillRunning(
 /** With these codes, agents refuse a resume as the command itself does: with exit code 2. */
 export const REFUSALS: readonly string[] = ['OTHER_STORAGE', 'NOT_RESTORABLE'] satisfies IoErrorCode[]
 
-/** Null if the interrupted iterations can run again as they did at first. */
+/** Returns why a run can't be resumed, and what to do instead. Null if the interrupted iterations can run again as they did at first. */
 export function whyNotResumable(plan: Plan, run: RunSummary, dir: string): string | null {
   for (const sequence of interruptedIn(run)) {
     const why = whyNotRepeatable(plan, sequence, dir)

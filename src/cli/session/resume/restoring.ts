@@ -24,7 +24,10 @@ export function interruptedIn(run: RunSummary): number[] {
   return [first, ...run.stages.map(({ sequence }) => sequence).filter((sequence) => sequence > first)]
 }
 
-/** One for each kind of agent. The plan must have an iteration left. */
+/**
+ * Returns what the interrupted iterations have deleted or damaged of the objects, with one entry for each group of agents that use the same
+ * places. The plan must have an iteration left.
+ */
 export function damagesOf(plan: Plan, run: RunSummary): Damage[] {
   const interrupted = interruptedIn(run)
   const released = run.stages.filter(({ sequence }) => !interrupted.includes(sequence))
@@ -41,7 +44,7 @@ export function damagesOf(plan: Plan, run: RunSummary): Damage[] {
   })
 }
 
-/** Sentences for the announcement; none if nothing has to be restored. */
+/** Returns the sentences that announce which objects a resume will first delete or prepare again; none if nothing has to be restored. */
 export function describeRestoring(plan: Plan, run: RunSummary, { mayHaveGoneOn }: EndedAttempt): string[] {
   const interrupted = interruptedIn(run)
   const next = Math.max(...interrupted) + 1

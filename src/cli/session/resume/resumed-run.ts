@@ -61,7 +61,10 @@ interface Flags {
   readonly agents: number | null
 }
 
-/** Throws a PacelineError that says what to do instead. */
+/**
+ * Reads the result folder of a run that is to be resumed. If the run can't be resumed with these flags, it throws a PacelineError that says
+ * what to do instead.
+ */
 export async function readUnfinished(dir: string, { runId, agents }: Flags): Promise<Unfinished> {
   await checkAnswering(dir)
   const read = await readAttempt(dir)
@@ -108,6 +111,7 @@ async function tellLaterAttempt({ dir, id, summary }: Unfinished): Promise<void>
   }
 }
 
+/** Throws NOT_RESUMABLE unless `count` is the number of agents that the unfinished run had. */
 export function checkAgents({ dir, summary }: Unfinished, count: number): void {
   const { length } = summary.agents
   if (count === length) return
@@ -155,8 +159,9 @@ export async function ofSameAttempt(
 }
 
 /**
- * A command that is killed may not have saved the last decision, or the last editions. `folders` may be those of its agents.
- * `fetch`: the command that gets their results, if these folders are only copies.
+ * Returns the unfinished run with what its agents' result `folders` know in addition: a command that is killed may not have saved the last
+ * decision, or the last editions. Throws NOT_RESUMABLE if they show that the plan has finished, or can't go on. `fetch`: the command that
+ * gets their results, if these folders are only copies.
  */
 export async function withNewsOf(
   unfinished: Unfinished,
@@ -197,7 +202,10 @@ async function readTogether(named: string, all: readonly string[]): Promise<{ fu
   return { furthest, read: await readAttempt(furthest, others) }
 }
 
-/** Throws a PacelineError if the results so far are too large. */
+/**
+ * Returns the plan that goes on at the first unfinished iteration, and the note that brings the earlier results to its agents. Throws a
+ * PacelineError if the results so far are too large.
+ */
 export function nextAttempt(unfinished: Unfinished, agentsOn?: Origin['agentsOn']): ResumedRun {
   const { dir, summary } = unfinished
   const origin = { ...unfinished.origin, agentsOn }
@@ -243,6 +251,10 @@ function tellUnrepeatableNext({ stages }: Plan, { sequence, interrupted, mayHave
   say(`warning: former agents may have begun the ${next.type} stage "${next.name}" unnoticed. ${advice}`)
 }
 
+/**
+ * Returns the record that a resumed run keeps of this earlier attempt: how and where it ended, and what it had done in the interrupted
+ * iterations.
+ */
 export function endedAttempt({
   dir,
   id,
