@@ -6,7 +6,10 @@ import type { LaunchedJob } from '../../lanes/launched.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { Accelerators } from './pace.ts'
 
-/** Adds how busy the accelerators were. An epoch ends when they have computed their last step. */
+/**
+ * Returns the result with how busy the simulated accelerators were. An epoch's end moves to when they have computed their last step. The
+ * result of a failed stage, or of a workload without a pace, stays as it is.
+ */
 export function withAccelerators(result: StageResult, work: ExecuteWork, job: LaunchedJob): StageResult {
   if (job.accelerators === null || work.pace === undefined || result.status === 'failed') return result
   const [startAt = 0] = new Float64Array(job.clock)
@@ -19,7 +22,10 @@ export function withAccelerators(result: StageResult, work: ExecuteWork, job: La
   return { ...result, accelerators, endedAt: startAt + endedAt, seconds: endedAt / 1000 }
 }
 
-/** Waits for the end of that last step. */
+/**
+ * Waits until the simulated accelerators have computed their last step, which is the result's `endedAt`. Returns early at the signal, and
+ * at once for a result without accelerators.
+ */
 export async function untilComputed({ accelerators, endedAt }: StageResult, signal: AbortSignal): Promise<void> {
   if (accelerators !== undefined && endedAt > now()) await sleep(endedAt - now(), signal).catch(() => {})
 }

@@ -11,11 +11,16 @@ const STATE = { TAKEN: 1, BEGUN: 2, FIRST_END: 3, LAST_END: 4, BUSY_MS: 5, LENGT
 /** A ring with the steps that are being read. `ROOM_AT`: when their reads may begin. */
 const STEP = { ARRIVED: 0, READY_AT: 1, ROOM_AT: 2, LENGTH: 3 } as const
 
+/**
+ * Allocates the shared memory of `Accelerators`, with room for `prefetch` steps that are read ahead. Without `prefetch`, it has room for
+ * enough steps to keep all lanes busy.
+ */
 export function acceleratorMemory({ prefetch, batch, accelerators }: PaceSpec, lanes: number): SharedArrayBuffer {
   const ahead = prefetch ?? 1 + Math.ceil(lanes / (batch * accelerators))
   return new SharedArrayBuffer(8 * (STATE.LENGTH + ahead * STEP.LENGTH))
 }
 
+/** Simulates the accelerators of one agent: it says when each sample may be read, and adds up how long they compute. */
 export class Accelerators {
   readonly #lock: Int32Array
   readonly #state: Float64Array
@@ -51,6 +56,7 @@ export class Accelerators {
     })
   }
 
+  /** Notes that a sample of `step` has been read at `at`, and computes the steps whose samples are complete. */
   arrive(step: number, at: number): void {
     this.#locked(() => {
       const slot = this.#slot(step)
@@ -60,7 +66,10 @@ export class Accelerators {
     })
   }
 
-  /** Call it once, when the last lane has ended at `at`. `busy`: 0..1, null without a second step. */
+  /**
+   * Returns the share of the measured time in which the accelerators computed (0..1, null without a second step), and when they ended. Call
+   * it once, when the last lane has ended at `at`.
+   */
   finish(at: number): { readonly busy: number | null; readonly endedAt: number } {
     // The last batches of an epoch may be smaller.
     if (this.#until === Number.POSITIVE_INFINITY && this.#arrived() > 0) this.#compute()

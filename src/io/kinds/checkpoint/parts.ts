@@ -22,6 +22,10 @@ interface Part {
   readonly bytes: number
 }
 
+/**
+ * Returns the script of this agent's operations in a checkpoint stage: a put for each part that it saves, or a get for each part that it
+ * restores. Each part has a lane, and the slowest part gives the result its time.
+ */
 export async function scriptOfCheckpoint(
   work: ExecuteWork,
   spec: CheckpointSpec,
@@ -69,7 +73,10 @@ export async function scriptOfCheckpoint(
   }
 }
 
-/** The listing of the parts that this agent has written. `work` reads them, and `context` is of the stage that wrote them. */
+/**
+ * Returns the listings that must show the checkpoint parts which this agent has written, each with the expected count. `work` reads the
+ * parts, and `context` is of the stage that wrote them.
+ */
 export function needsOfCheckpoint(work: ExecuteWork, spec: CheckpointSpec, context: StageContext): Need[] {
   return work.ops.flatMap((entry) => {
     const folders = patternsOf(entry).map(({ folder }) => folder)

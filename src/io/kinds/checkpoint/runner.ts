@@ -8,8 +8,9 @@ import { wantedFolder } from '../../engine/targets/locks.ts'
 import { armWorkload, workload } from '../execute/runner.ts'
 import { needsOfCheckpoint, scriptOfCheckpoint } from './parts.ts'
 
-/** The checkpoints whose parts a former process of this agent has written, by sequence. */
+/** Remembers the checkpoints whose parts a former process of this agent has written. */
 class SavedCheckpoints {
+  /** The context of each stage that wrote parts, by its sequence. */
   readonly contexts = new Map<number, StageContext>()
 
   async close(): Promise<void> {
@@ -17,6 +18,7 @@ class SavedCheckpoints {
   }
 }
 
+/** Runs the saves and restores of checkpoints as workloads with a script. */
 export const checkpoint: Runner<CheckpointStageWork> = {
   ...workload,
   // The names of the parts contain the run, so they need no lock.
@@ -42,7 +44,10 @@ export const checkpoint: Runner<CheckpointStageWork> = {
     })),
 }
 
-/** Each part is written once, with the variant of its stage. Agents without a link have each used another one. */
+/**
+ * Returns the variant of the contents that the stage writes or expects to read. Each part is written once, with the variant of its stage.
+ * Undefined if a restore can't know it, because agents without a link have each used another one.
+ */
 function variantOf(
   { checkpoint: { stagesAgo } }: CheckpointStageWork,
   context: StageContext,

@@ -7,7 +7,7 @@ import { FileStore } from '../../stores/file.ts'
 import type { Store } from '../../stores/types.ts'
 import { objectsOf } from './listing.ts'
 
-/** In batches that may be empty. Foreign subfolders aren't read. */
+/** Lists the names of the objects in a data set, in batches that may be empty. Foreign subfolders aren't read. */
 export function keptObjects(lane: LaneContext, store: Store): ReturnType<Store['walk']> {
   return store instanceof FileStore ? keptFiles(lane, store) : objectsOf(lane, store, KEPT)
 }
@@ -20,7 +20,7 @@ function* keptFiles(lane: LaneContext, store: FileStore): Iterable<readonly stri
   }
 }
 
-/** The subfolders of a data set, the deepest first. */
+/** Lists the subfolders of a data set, the deepest first. */
 export function keptFolders(lane: LaneContext, store: FileStore): string[] {
   const folders: string[] = []
   const enters = (dir: string): boolean => {

@@ -8,7 +8,10 @@ import { probeName } from '../../engine/targets/retention.ts'
 import { DeniedListing } from '../../stores/http/listing.ts'
 import type { Store } from '../../stores/types.ts'
 
-/** `error`: why the uploads couldn't be listed or aborted. */
+/**
+ * Tells whether unfinished uploads may be left after `error`, which is why they couldn't be listed or aborted. False only if the listing
+ * was denied and the run can't have left an upload open.
+ */
 export function mayHideUploads(error: unknown, store: Store, work: CleanupWork, context: StageContext): boolean {
   if (!(error instanceof DeniedListing) || store.hasOpenUploads === true) return true
   if (work.uploadsBy === undefined) return false
@@ -16,7 +19,10 @@ export function mayHideUploads(error: unknown, store: Store, work: CleanupWork, 
   return work.uploadsBy === 'an earlier run' || hasLostProcess(context)
 }
 
-/** `error`: why the old versions couldn't be listed or deleted. */
+/**
+ * Tells whether old versions may be left after `error`, which is why they couldn't be listed or deleted. False only if the listing was
+ * denied and a probe shows that the bucket keeps no versions.
+ */
 export async function mayHideVersions(error: unknown, store: Store, context: StageContext): Promise<boolean> {
   if (!(error instanceof DeniedListing)) return true
 

@@ -13,7 +13,10 @@ import { untilAnswering } from '../../system/answering.ts'
 const ADVICE =
   'Mount the former volume, and clean up again. To delete on this one, name the original plan, and an empty folder for --out'
 
-/** Throws IoError OTHER_STORAGE. Does nothing if the run's mounts are unknown. */
+/**
+ * Checks that the folders to clean up are on the same volumes as during the earlier run. Throws IoError OTHER_STORAGE if they aren't. Does
+ * nothing if the run's mounts are unknown.
+ */
 export async function checkFormerMounts(
   work: CleanupWork,
   { agent }: StageContext,

@@ -40,7 +40,10 @@ interface Place {
   readonly checked: readonly Listed[]
 }
 
-/** Call it after the agent's last lane has ended. One note for each folder in which something stays. Only one agent looks at a shared folder. */
+/**
+ * Ends a cleanup: removes old versions, unfinished uploads and the folders that may go, and returns a note for each folder in which objects
+ * stay. Only one agent looks at a shared folder. Call it after the agent's last lane has ended.
+ */
 export async function leftovers(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<AgentCause[]> {
   const places = [...preparedPlaces(lane, work), ...putPlaces(lane, work), ...dataSetPlaces(lane, work)]
   for (const place of places) if (!isStopped(lane)) await removeHidden(lane, work, place)

@@ -1,5 +1,6 @@
 /** Spreads the lanes of a cleanup over the folders that `folder: per_lane` has made, because each folder lets one lane delete at a time. */
 
+/** Hands out the folders that `folder: per_lane` has made to the lanes of a cleanup, so that few lanes delete in the same folder. */
 export class LaneFolders {
   readonly #waiting: string[] = []
   /** The folders that still have names to take, each with its number of lanes. */
@@ -9,7 +10,10 @@ export class LaneFolders {
     this.#waiting.push(dir)
   }
 
-  /** The folders for one lane: a new one if there is any, else the one with the fewest lanes. Go on when the folder has no names left. */
+  /**
+   * Yields the folders for one lane: a new one if there is any, else the one with the fewest lanes. Ask for the next folder when the
+   * current one has no names left.
+   */
   *forOneLane(): Iterable<string> {
     for (;;) {
       const dir = this.#waiting.pop() ?? this.#leastUsed()

@@ -58,7 +58,10 @@ const MEET_MS = 5
 const DELETE = OPS.indexOf('delete')
 const LIST = OPS.indexOf('list')
 
-/** The prepared objects, except for subtrees. Those are scripted like the run's puts, because their folders must follow their files. */
+/**
+ * Describes the deletes of this agent's prepared files as a load that the C module can run. It leaves out object storage and subtrees.
+ * Subtrees are scripted like the run's puts, because their folders must be deleted after their files.
+ */
 export function describeCleanup(job: Job, work: CleanupWork): LoadEntry[] {
   const { sections } = preparedShareOf(work, job)
   const parts = collectionsIn(work, job.context).flatMap((collection, index) => {
@@ -99,6 +102,7 @@ function deletesOf(job: Job, work: CleanupWork): Deletes {
   return deletes
 }
 
+/** Chooses the deletes of one lane of a cleanup (prepared objects, data sets, the run's puts), and records their outcomes. */
 export class CleanupLane implements Script {
   readonly #lane: LaneContext
   readonly #work: CleanupWork

@@ -22,14 +22,17 @@ const PAST_NAMES = '~'
 /** The `cursors` of a cleanup have one flag for each range from this position: whether it had any objects. */
 const FOUND = 2
 
+/** Allocates the shared `cursors` of a cleanup's lanes, with a flag for each range of puts (see `noteFound`). */
 export function cursorsFor({ ids }: PutShare): SharedArrayBuffer {
   return new SharedArrayBuffer(4 * (FOUND + ids))
 }
 
+/** Notes for all threads that the listing of this range of puts has found objects. */
 export function noteFound({ cursors }: LaneContext, { id }: PutRange): void {
   Atomics.store(cursors, FOUND + id, 1)
 }
 
+/** Tells whether any lane has found objects in this range of puts. */
 export function wasFound({ cursors }: LaneContext, { id }: PutRange): boolean {
   return Atomics.load(cursors, FOUND + id) === 1
 }
@@ -56,7 +59,10 @@ type Batches = Iterable<readonly string[]>
 
 export type Listed = Pick<PutRange, 'start' | 'hasObject' | 'skips'>
 
-/** The objects of a range, in batches that may be empty. Ends early at a stop. `later` gets the folders of lanes, which aren't read then. */
+/**
+ * Lists the names of the objects in a range, in batches that may be empty. Ends early at a stop. With `later`, the folders of single lanes
+ * aren't read, but added to it.
+ */
 export function objectsOf(
   lane: LaneContext,
   store: Store,
@@ -74,7 +80,10 @@ export function objectsOf(
   return listFiles(lane, store.walk('', undefined, { enters, onProgress: () => {} }), range)
 }
 
-/** The files of a range in the folder of a lane. Another agent may have removed that folder since it was seen. */
+/**
+ * Lists the files of a range in `dir`, the folder of one lane, in batches. It is no error if another agent has removed that folder since it
+ * was seen.
+ */
 export function* filesIn(lane: LaneContext, store: Store, range: Listed, dir: string): Batches {
   try {
     yield* listFiles(lane, store.walk(dir) as Batches, range)

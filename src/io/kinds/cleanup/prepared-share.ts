@@ -20,6 +20,7 @@ export interface PreparedShare {
   readonly count: number
 }
 
+/** Returns the part of the prepared objects that this agent deletes in a cleanup. */
 export function preparedShareOf(
   work: CleanupWork,
   { context, leftovers }: Pick<Job, 'context' | 'leftovers'>,
@@ -49,7 +50,10 @@ export function preparedShareOf(
   return { sections, trees, count: Math.round(counts.reduce((sum, count) => sum + count, 0)) }
 }
 
-/** The names of a section that have one of these numbers, in the collection's base number `at`. */
+/**
+ * Returns a filter for listings that accepts the objects of a section which have one of these `numbers`. `at`: the index of the
+ * collection's base that is listed.
+ */
 export function rangeOf(collection: Collection, at: number, { start, shares }: Section, numbers: Selection): Owned {
   const includes = (number: number): boolean => has(numbers, number) && shares.some((share) => isIn(share, number))
   return { ...ownedPrepared(collection, at, includes), start }

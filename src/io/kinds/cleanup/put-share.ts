@@ -39,6 +39,7 @@ export interface PutPlace {
   readonly ranges: readonly PutRange[]
 }
 
+/** Works out which of the run's puts this agent deletes in a cleanup: for each folder of puts, the ranges of names that it lists. */
 export class PutShare {
   readonly places: readonly PutPlace[]
   readonly #work: CleanupWork

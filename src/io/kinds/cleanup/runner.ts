@@ -21,6 +21,7 @@ import { preparedShareOf } from './prepared-share.ts'
 import { PutShare } from './put-share.ts'
 import { lookForDataSets, runFoundBy } from './typed-names.ts'
 
+/** Returns the runner of cleanup stages. `removers` delete what other kinds of stages have left behind in an earlier run. */
 export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork> => ({
   ...onLanes,
   inherits: true,
@@ -73,6 +74,10 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
   },
 })
 
+/**
+ * Gets the lanes of a cleanup ready, and returns the function that runs them. It changes `stage.containment`, so that they can only delete
+ * in the plan's own places. Throws IoError if a place isn't allowed.
+ */
 export async function setUpLanes(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<Armed['run']> {
   const { context, runtime } = stage
   await stage.connect(work, { createsBuckets: false })

@@ -11,7 +11,10 @@ import { within } from '../../system/clock.ts'
 const LOOK_MS = 10_000
 const NAMED_MAX = 20
 
-/** Call it before the deletes. A set about which the storage says nothing gets no cause. */
+/**
+ * Checks whether the data sets that a cleanup names exist, and returns DATA_SET_FOUND or DATA_SET_MISSING for each. A set about which the
+ * storage says nothing gets no cause. Call it before the deletes.
+ */
 export async function lookForDataSets(
   { dataSets = [], store }: CleanupWork,
   access: StorageAccess,
@@ -41,7 +44,10 @@ export async function lookForDataSets(
   return [...causes, ...missing.map(notFound)]
 }
 
-/** Prepared objects don't have the run's ID in their names. So unless a result folder has that ID, only its puts show that it is right. */
+/**
+ * Returns the cause RUN_FOUND if the deletes of a cleanup show that the run ID which the user gave is right, else null. Prepared objects
+ * don't have the run's ID in their names. So unless a result folder has that ID, only the run's puts show that it is right.
+ */
 export function runFoundBy({ leftBehind, putUris }: CleanupWork, { objects }: StageResult): AgentCause | null {
   if (leftBehind?.run === undefined || objects.deleted === 0) return null
 

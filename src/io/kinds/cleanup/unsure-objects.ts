@@ -12,7 +12,10 @@ import { rangeOf } from './prepared-share.ts'
 
 const NUMBERS_AT_ONCE = 1000
 
-/** Those of a section in the base number `at`. If the credentials may not list, it gives all that may exist. */
+/**
+ * Lists which of a section's `unsure` objects, which may be missing, do exist. Yields their names in batches. `at`: the index of the
+ * collection's base. If the credentials may not list, it warns and yields all that may exist.
+ */
 export async function* unsureObjects(
   lane: LaneContext,
   { collection, stores }: CollectionStores,

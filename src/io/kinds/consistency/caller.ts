@@ -33,6 +33,7 @@ export interface CallerOptions {
   ): Promise<T>
 }
 
+/** Makes the storage calls that the leaders of consistency rounds ask of this agent, and keeps the locks that it takes for them. */
 export class Caller {
   /** Whether the storage has taken any data from this agent. */
   hasWritten = false
@@ -46,7 +47,9 @@ export class Caller {
     this.#options = options
   }
 
-  /** `leader`: the name of its folder. Never rejects. */
+  /**
+   * Makes the call that a leader asks for, and returns its outcome and times. `leader`: the name of that leader's folder. Never rejects.
+   */
   async answer(leader: string, ask: NumberedAsk): Promise<Answer> {
     const { accesses, clock, measure, tag } = this.#options
     const heard = clock.now()
@@ -78,6 +81,7 @@ export class Caller {
     }
   }
 
+  /** Releases the locks that have been held for longer than `holdMs`. */
   releaseOldLocks(): void {
     const time = this.#options.clock.now()
     for (const [key, { until }] of this.#locks) if (until < time) void this.#unlock(key)

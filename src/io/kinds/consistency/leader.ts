@@ -75,6 +75,9 @@ export interface LeaderOptions {
   onRoundsEnd(): void
 }
 
+/**
+ * Leads this agent's rounds of a consistency stage: it chooses their participants, plays them for each promise, and adds up the verdicts.
+ */
 export class Leader {
   readonly #options: LeaderOptions
   readonly #scores: ReadonlyMap<PromiseName, Score>
@@ -116,7 +119,10 @@ export class Leader {
     return Math.max(0, Math.round(Math.min(this.#endsAt, this.#options.clock.now()) - this.#dueAt))
   }
 
-  /** Resolves when this agent's rounds are over and the others don't need it any more. Calls that hang delay that by less than OVERTIME_MS. */
+  /**
+   * Plays the rounds. Resolves when they are over and the other agents don't need this one any more. Calls that hang delay that by less
+   * than OVERTIME_MS.
+   */
   async run(): Promise<void> {
     const { agent, accesses, peers, caller, clock } = this.#options
     peers.serve(caller)
@@ -325,7 +331,7 @@ export class Leader {
     this.#options.tell(this.report())
   }
 
-  /** Of the rounds so far. */
+  /** Returns the report of the rounds so far, each time with a higher serial. */
   report(): Report {
     const { work, peers, run, accesses } = this.#options
     return {

@@ -57,6 +57,10 @@ export interface PeersOptions extends Pick<AskingOptions<Ask, Answer>, 'channel'
   readonly accesses: readonly unknown[]
 }
 
+/**
+ * Lets the leader of consistency rounds ask any agent for a storage call, and takes the other leaders' asks. It tracks each agent's clock
+ * offset, and which of its endpoints hang.
+ */
 export class Peers {
   readonly asking: Asking<Ask, Answer>
   /** This agent as a leader: its folder below that of the stage, and its name in reports. */
@@ -89,6 +93,7 @@ export class Peers {
     })
   }
 
+  /** Begins to answer asks with `caller`, also those that are waiting. */
   serve(caller: Caller): void {
     this.#caller.resolve(caller)
   }
@@ -100,6 +105,7 @@ export class Peers {
     return [...agents.slice(own + 1), ...agents.slice(0, own)].filter((name) => !this.asking.isSilent(name))
   }
 
+  /** Tells whether an agent's endpoint has calls, and has answered none for HANG_MS. */
   hangs({ agent, endpoint }: { readonly agent: string; readonly endpoint: number }): boolean {
     const { calls, since } = (this.#peers.get(agent) as Peer).waitingAt(endpoint)
     return calls > 0 && this.#options.clock.now() - since > HANG_MS
@@ -122,7 +128,10 @@ export class Peers {
     return this.#options.clock.now() + Math.min(LEAD_MS_MAX, tripMs + 1)
   }
 
-  /** `ask.at` and `deadline` are by this agent's clock. Never rejects. */
+  /**
+   * Asks an agent for a call, and returns its answer, which is `unknown` if none comes by `deadline`. `ask.at` and `deadline` are by this
+   * agent's clock. Never rejects.
+   */
   async ask(agent: string, ask: Ask, deadline: number): Promise<Timed> {
     const { clock } = this.#options
     const [peer, sent] = [this.#peers.get(agent) as Peer, clock.now()]

@@ -67,6 +67,10 @@ export interface Table {
   saw(write: Reply, read: Reply, ms: number): void
 }
 
+/**
+ * One test of a consistency promise on a fresh name. It has the steps that rules are made of: calls through its participants, races, and
+ * waits until a change is visible.
+ */
 export class Round {
   readonly table: Table
   readonly number: number
@@ -88,11 +92,15 @@ export class Round {
     this.participants = participants
   }
 
-  /** Lines that no other round, and no other label, has. Labels of one length give contents of one length. */
+  /** Returns lines of text to write, which no other round and no other label has. Labels of one length give contents of one length. */
   contents(label: string | number, lines = 1): string {
     return `${this.table.folder} round ${this.number} ${label}\n`.repeat(lines)
   }
 
+  /**
+   * Has a participant make one call, by default on the round's name. A write first waits if the storage throttles writes to one name, and
+   * is repeated once after a conflict.
+   */
   async call(participant: Participant, request: Request): Promise<Reply> {
     if (!WRITES.includes(request.op)) return await this.#ask(participant, request)
     await this.#rest()
@@ -152,7 +160,10 @@ export class Round {
     return this.table.peers.momentFor(this.participants.map(({ agent }) => agent))
   }
 
-  /** All participants try at the same moment. In some rounds they take turns, which finds a storage that ignores the condition for sure. */
+  /**
+   * Has all participants make their call at the same moment, and returns their replies. In some rounds they take turns, which finds a
+   * storage that ignores the condition for sure.
+   */
   async race(requestOf: (index: number) => Request): Promise<Reply[]> {
     const at = await this.moment()
     const attempt = (participant: Participant, index: number) =>

@@ -38,6 +38,7 @@ interface KindScore {
   lastMs?: Readonly<Record<'contested' | 'across', readonly number[]>>
 }
 
+/** Adds up the verdicts of one promise's rounds, with examples of violations and the times until changes were visible. */
 export class Score {
   /** The names that the examples are about. */
   readonly evidence = new Set<string>()
@@ -97,16 +98,17 @@ export class Score {
     for (const { name } of verdict.calls) this.evidence.add(name)
   }
 
-  /** Held rounds are undecided until `endLastLook`. */
+  /** Makes held rounds count as undecided until `endLastLook`. */
   needLastLook(): void {
     this.#lacks = 'the stage ended before the last look'
   }
 
-  /** `failure`: the call that left it incomplete. */
+  /** Notes the end of the last look, after which held rounds count. `failure`: the call that left it incomplete, or null. */
   endLastLook(failure: Reply | null): void {
     this.#lacks = failure === null ? '' : `the last look failed: ${whyUndecided([failure])}`
   }
 
+  /** Records how long a change took to become visible, ms. `isVisible`: false if the wait ended before it did. */
   took(ms: number, isVisible: boolean): void {
     this.#times ??= { bins: new Uint32Array(HISTOGRAM_LENGTH), count: 0, longestMs: 0, never: 0 }
     const times = this.#times

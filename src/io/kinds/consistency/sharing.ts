@@ -9,11 +9,12 @@ const PAIRS_MAX = 16
 /** The first wait between a write and the look for it, after a look at once has failed. */
 const DELAY_MS_MIN = 100
 
+/** Records which pairs of endpoints lead to one storage, from whether a name that was written through one is found through the other. */
 export class Sharing {
   /** By two endpoints in any order. One name that was seen outweighs all that were not: a cache may hide those. */
   readonly #pairs = new Map<string, { readonly endpoints: readonly [Endpoint, Endpoint]; readonly isShared: boolean }>()
 
-  /** `isShared`: the read `look` found the name of `write`. */
+  /** Records the evidence about the endpoints of two calls. `isShared`: the read `look` found the name of `write`. */
   note(write: Reply, look: Reply, isShared: boolean): void {
     const [one, other] = [keyOfEndpoint(write.way), keyOfEndpoint(look.way)]
     const key = [one, other].sort().join('\n')

@@ -17,6 +17,7 @@ interface StageFolder extends Pick<ConsistencyWork, 'bases' | 'opTimeoutMs' | 's
 
 type Runtime = Pick<PlanRuntime, 'containment' | 'endpoint' | 'openUploads' | 'lease'>
 
+/** Opens an access to the stage's folder through each base. If one fails, it closes the others and throws. */
 export async function openEndpoints(
   { bases, folder, opTimeoutMs: timeoutMs, store = {} }: StageFolder,
   { containment, endpoint, openUploads }: Runtime,
@@ -32,14 +33,14 @@ export async function openEndpoints(
   }
 }
 
-/** Those of an earlier run, whichever kind has made them. */
+/** Deletes the stage folders that an earlier run left behind, whichever kind of stage has made them. */
 export const removeLeftFolders: RemoveLeft = (left, { work, runtime, signal }) => {
   const opTimeoutMs = patienceOf(work).silenceMs
   const folders = left.bases.length === 0 ? [] : left.folders.map((folder) => ({ ...left, folder, opTimeoutMs }))
   return removeFolders(folders, runtime, signal)
 }
 
-/** With all that is in them. */
+/** Deletes stage folders with all that is in them. Returns the number of deleted files or objects, and the first failure. */
 export async function removeFolders(
   folders: readonly StageFolder[],
   runtime: Runtime,
@@ -70,7 +71,10 @@ export async function removeFolders(
   return { deleted, failure }
 }
 
-/** Through every endpoint, because they may have diverged. Only throws if it fails for all of them. */
+/**
+ * Deletes a stage's folder, apart from the names in `except`, and returns the number of deleted files or objects. It does so through every
+ * endpoint, because they may have diverged. Only throws if it fails for all of them.
+ */
 export async function removeThrough(
   accesses: readonly Access[],
   except: ReadonlySet<string>,

@@ -7,6 +7,7 @@ import type { ExecuteWork, StageResult } from '../../../work/types.ts'
 import { entryTotalOf } from '../../lanes/counters/entry-totals.ts'
 import type { Job } from '../../lanes/jobs.ts'
 
+/** Returns a warning for each entry of a workload that has made listings without any names. */
 export function emptyListings(
   { stats }: StageResult,
   { ops }: ExecuteWork,

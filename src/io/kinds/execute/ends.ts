@@ -7,6 +7,10 @@ import type { LaunchedJob } from '../../lanes/launched.ts'
 /** A load that lasts for this share of its duration needs no note. */
 const WHOLE_SHARE = 0.95
 
+/**
+ * Adds warnings to the result of a load with a fixed amount of work: if it has fewer operations than lanes, if its time limit left work
+ * undone, or if its work ran out well before its duration.
+ */
 export function withEnd(
   result: StageResult,
   work: ExecuteWork,

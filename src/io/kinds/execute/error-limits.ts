@@ -3,6 +3,7 @@
 import type { ErrorLimitSpec } from '../../../work/types.ts'
 import { CONTROL } from '../../lanes/counters/board.ts'
 
+/** Counts the errors of all lanes in shared memory, and says when a lane must pause or the stage must stop. */
 export class ErrorLimits {
   readonly #spec: ErrorLimitSpec
   readonly #control: Int32Array

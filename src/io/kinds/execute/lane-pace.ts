@@ -17,6 +17,9 @@ interface Window {
   readonly deadline: number
 }
 
+/**
+ * Gives the operations of one lane their due times, at a fixed rate or from a log. It records their waits, and those that were never sent.
+ */
 export class LanePace {
   /** Whether operations may be chosen ahead, because the lane's worker takes their times when it is free. */
   readonly choosesAhead: boolean
@@ -79,12 +82,12 @@ export class LanePace {
     return range > 0 ? Math.min(range, size) : size
   }
 
-  /** The current operation of a replay still waits for an earlier one on its object. */
+  /** Notes that the current operation of a replay still waits for an earlier one on its object. */
   noteBlocked(): void {
     this.#waits.blockedUntil = performance.now()
   }
 
-  /** After the last attempt of an operation. */
+  /** Records how long an operation waited, and corrects a rate in bytes by what it has moved. Call it after the last attempt. */
   noteEnded(op: Operation): void {
     if (this.#lastDue === null) return
     this.#waits.note(op, this.#window.measuredFrom, this.wasHeld)
@@ -94,7 +97,10 @@ export class LanePace {
     if (hasMoved && this.#schedule?.isInBytes) this.#schedule.settle(this.#takenBytes, op.answer)
   }
 
-  /** The lane has taken an operation, and the stage ended before it could begin. engine/meters/unsent.ts counts those that nobody took. */
+  /**
+   * Counts an operation as unanswered if the lane has taken it, and the stage ended before it could begin. engine/meters/unsent.ts counts
+   * those that no lane took.
+   */
   noteUnsent({ action, startAt, range, size, step, paths }: Operation): void {
     const { endsAt } = this
     const { measuredFrom } = this.#window

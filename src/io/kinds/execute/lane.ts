@@ -51,32 +51,46 @@ const WARM_LATE_SHARE_MAX = 0.1
 const LATE_MS_MIN = 1000
 const LATE_SHARE_MIN = 0.1
 
+/**
+ * Drives one lane of a workload: it chooses the next operation unless the C module runs the load, retries failed ones, and records each
+ * outcome on the board. Times are by the thread's clock, ms.
+ */
 export class ExecuteLane implements Script {
   readonly #lane: LaneContext
   readonly #work: ExecuteWork
+  /** The ops that the lane can still choose. An op leaves the list when its objects run out. */
   readonly #actions: LaneAction[]
-  /** Null if operations are chosen by weight. */
+  /** The log or script that gives the operations. Null if they are chosen by weight. */
   readonly #replay: ReplayScript | null
+  /** The simulated accelerators that consume what the lane reads. Null if the workload has none. */
   readonly #accelerators: Accelerators | null
-  /** Null without a fixed rate. */
+  /** The due times of the operations. Null without a fixed rate. */
   readonly #pace: LanePace | null
-  /** An operation that has a time, or that a step or a script waits for, isn't taken ahead: another lane may be free sooner. */
+  /**
+   * Whether the lane only chooses an operation after the one before has ended. An operation that has a time, or that a step or a script
+   * waits for, isn't taken ahead: another lane may be free sooner.
+   */
   readonly takesOne: boolean
   readonly wait = null
   heldUntil = 0
+  /** The chooser of each operation's object. */
   readonly #picker: Picker
+  /** The failed operations to repeat after the load. Null unless the work asks for that. */
   readonly #lastLook: LastLook | null
+  /** The sum of the weights of `#actions`. */
   #weights = 0
   /** An operation that was chosen and waits for other lanes. */
   #held: { readonly action: LaneAction; readonly op: Operation } | null = null
+  /** The limits on errors. Null if there are none, and before `begin`. */
   #limits: ErrorLimits | null = null
   measuredFrom = Number.NaN
   warmUntil = Number.NaN
   deadline = Number.NaN
   /** How long the last operation of the warm-up has reached into the measured time, ms. */
   #warmOverMs = 0
-  /** Whether the files that the lane writes to are closed, and when their sync ended. */
+  /** Whether the lane has begun to close its files. */
   #isClosed = false
+  /** When the sync at the end of the load ended; 0 without one. */
   #syncedAt = 0
   /** The part (0..1) of the last operation that was after the stage's time. */
   #lateShare = 0
@@ -106,10 +120,12 @@ export class ExecuteLane implements Script {
     this.#limits = errorLimits == null ? null : new ErrorLimits(errorLimits, control, timing.startAt)
   }
 
+  /** Whether accelerators or a script decide when the operations run. */
   get #isStepped(): boolean {
     return this.#accelerators !== null || this.#replay?.isScripted === true
   }
 
+  /** Tells whether an operation belongs to the warm-up. With `opsMax`, `#admit` has decided that. */
   #isWarm({ begunAt, startAt, isWarm }: Operation): boolean {
     return this.#work.opsMax === null ? this.#isInWarmup(startAt, begunAt) : isWarm
   }
@@ -120,10 +136,12 @@ export class ExecuteLane implements Script {
     return dueAt < this.measuredFrom && begunAt < this.warmUntil
   }
 
+  /** Updates `#weights` after a change of the actions. */
   #weigh(): void {
     this.#weights = this.#actions.reduce((sum, { weight }) => sum + weight, 0)
   }
 
+  /** Returns the next op of the log, or draws one by weight. Undefined if none is left. */
   #chooseAction(op: Operation): LaneAction | undefined {
     if (this.#replay !== null) return this.#replay.take(op)
     const actions = this.#actions
@@ -148,7 +166,7 @@ export class ExecuteLane implements Script {
     return this.#held === null ? 'ready' : 'later'
   }
 
-  /** Until when a lane with a fixed rate takes no operation; 0 if it takes one now. */
+  /** Returns until when a lane with a fixed rate takes no operation; 0 if it takes one now. */
   #restsUntil(): number {
     if (this.#pace === null || this.#pace.choosesAhead) return 0
     const at = performance.now()
@@ -157,7 +175,10 @@ export class ExecuteLane implements Script {
     return this.resumeAt > at ? Math.min(this.resumeAt, this.deadline) : 0
   }
 
-  /** Whether nothing holds a chosen operation back. */
+  /**
+   * Tries to take what a chosen operation needs to begin: its place at the op's gate, and a sample of the accelerators. False if it must
+   * wait.
+   */
   #enter({ gate }: LaneAction, op: Operation, isAlone: boolean): boolean {
     const limitedPace = gate?.isAhead === false ? this.#pace : null
     // An operation that isn't due yet would take the place of one that is.
@@ -175,6 +196,7 @@ export class ExecuteLane implements Script {
     return false
   }
 
+  /** Gives the operation its step of the accelerators, and its start time. False if earlier samples must arrive first. */
   #enterStep(accelerators: Accelerators, op: Operation): boolean {
     const sample = accelerators.take()
     if (sample === null) return false
@@ -183,6 +205,7 @@ export class ExecuteLane implements Script {
     return true
   }
 
+  /** Fills in the next operation with its object and due time, and returns its op. Null if the lane has nothing left to do. */
   #choose(op: Operation): LaneAction | null {
     while (this.#actions.length > 0) {
       op.renew()
@@ -234,6 +257,10 @@ export class ExecuteLane implements Script {
     this.#actions.length = 0
   }
 
+  /**
+   * Fills in an operation that follows the load: the close of the lane's files, then the repeats of failed operations. False if none is
+   * left.
+   */
   last(op: Operation): boolean {
     if (this.#held !== null) this.#pace?.noteUnsent(this.#held.op)
     this.#held = null
@@ -241,8 +268,9 @@ export class ExecuteLane implements Script {
   }
 
   /**
-   * Closes the files that the lane has written to. On network file systems, only then do other hosts see the data. A job also closes
-   * those that it has read: it may have thousands, and NFS can't delete an open file in the next stage.
+   * Fills in the operation that closes the files which the lane has written to; false if none is needed. On network file systems, only then
+   * do other hosts see the data. A job also closes those that it has read: it may have thousands, and NFS can't delete an open file in the
+   * next stage.
    */
   #close(op: Operation): boolean {
     const { entries, assignment } = this.#lane
@@ -264,6 +292,7 @@ export class ExecuteLane implements Script {
     return true
   }
 
+  /** Records a failed close, and the time of its sync. Returns 0, because a close is never retried. */
   #endClose(op: Operation, action: Purpose): number {
     if (op.error !== undefined) this.#fail(op, action)
     if (op.syncs !== 'end') return 0
@@ -288,6 +317,7 @@ export class ExecuteLane implements Script {
     }
   }
 
+  /** Records an attempt that has ended. Returns when to retry the operation, or 0 if it is finished. */
   end(op: Operation): number {
     const { recorder } = this.#lane
     const { action, begunAt, endedAt } = op
@@ -316,11 +346,12 @@ export class ExecuteLane implements Script {
     return 0
   }
 
+  /** Records each object of a bulk delete as an operation. */
   #recordEach(op: Operation, action: Purpose, from: number): void {
     forEachDeleted(op, () => this.#record(op, action, from))
   }
 
-  /** `from`: when its latency begins. */
+  /** Counts a finished operation on the board, logs it, and applies the limits on errors. `from`: when its latency begins. */
   #record(op: Operation, action: Purpose, from: number): void {
     const { recorder, endpoints, firstBytes } = this.#lane
     const { endedAt } = op
@@ -350,18 +381,20 @@ export class ExecuteLane implements Script {
     if (this.#limits !== null && op.error !== undefined && !isStopped(this.#lane)) this.#heed(this.#limits, op, action)
   }
 
+  /** Counts the names that a listing has returned, and the listings without any. */
   #countNames({ answer }: Operation, action: Purpose): void {
     this.#lane.recorder.addNames(action.row, answer)
     if (answer === 0) addToEntry(this.#lane.job, action, 1)
   }
 
-  /** After an operation of the warm-up: it isn't counted, so the lane's measured time can't begin before its end. */
+  /** Moves the start of the lane's measured time to the end of an operation of the warm-up, because that operation isn't counted. */
   #delayMeasuring({ endedAt }: Operation): void {
     const { recorder, timing } = this.#lane
     this.#warmOverMs = Math.max(0, endedAt - this.measuredFrom)
     recorder.set(HEAD.MEASURED_AT, this.measuredFrom + this.#warmOverMs + timing.toEngineClock)
   }
 
+  /** Notes which part of an operation came after the deadline, and its duration if it ended far too late. */
   #noteLate({ begunAt, endedAt, movingMs }: Operation, { op }: Purpose): void {
     const { recorder } = this.#lane
     if (begunAt < this.deadline) this.#lateShare = (endedAt - this.deadline) / (endedAt - begunAt)
@@ -374,6 +407,7 @@ export class ExecuteLane implements Script {
     recorder.set(HEAD.LATE_OP, op)
   }
 
+  /** Records a failed operation, and keeps it for a repeat after the load unless its data was wrong. `from`: when its latency begins. */
   #fail(op: Operation, action: Purpose, from = op.begunAt): void {
     const { row, name } = action
     if (!hasWrongData(op)) this.#lastLook?.keep(op, action)
@@ -386,7 +420,7 @@ export class ExecuteLane implements Script {
     recordFailure(this.#lane, failed, op, from, origin)
   }
 
-  /** After an error: ends the stage if there were too many, or lets the lane pause. */
+  /** Counts an error against the limits: it ends the stage if there were too many, or lets the lane pause. */
   #heed(limits: ErrorLimits, op: Operation, { name }: Purpose): void {
     const pauseMs = limits.count(op.endedAt)
     if (pauseMs !== 'stop') {
@@ -398,7 +432,7 @@ export class ExecuteLane implements Script {
     this.#lane.fail('TOO_MANY_ERRORS', reason, true)
   }
 
-  /** When to repeat a failed operation; 0 if there are no more attempts, or if there is no time for one. */
+  /** Returns when to retry a failed operation; 0 if there are no more attempts, or if there is no time for one. */
   #repeatAt(op: Operation): number {
     const { retries } = this.#work
     // A second read that is right would hide the wrong one.
@@ -410,6 +444,7 @@ export class ExecuteLane implements Script {
     return at
   }
 
+  /** Stops choosing an op whose objects have run out. */
   #exhaust(action: LaneAction): void {
     this.#actions.splice(this.#actions.indexOf(action), 1)
     this.#weigh()
@@ -420,6 +455,7 @@ export class ExecuteLane implements Script {
     if (this.#work.isEpoch !== true) this.#lane.warn(causeOf('OBJECTS_RAN_OUT', { op: name }))
   }
 
+  /** Writes the start and the end of the lane's measured time to the board, and ends the lane. `lastEnd`: when its last operation ended. */
   finish(lastEnd: number): void {
     const { recorder, timing } = this.#lane
     const at = Math.max(lastEnd, this.#syncedAt)
@@ -442,12 +478,15 @@ export class ExecuteLane implements Script {
   }
 }
 
-/** If the lanes of a job took their blocks ahead, they would send them out of order. */
+/** Tells whether the lane must take its blocks one at a time. If the lanes of a job took them ahead, they would send them out of order. */
 function keepsOrder({ assignment, entries }: LaneContext): boolean {
   return assignment.inJob.depth > 1 && entries.some(({ order }) => order === 'stretch')
 }
 
-/** Its time is without waiting for the intended start, which isn't the storage's fault. */
+/**
+ * Returns the error for an operation that succeeded, but took too long. Its time is without the wait for the intended start, which isn't
+ * the storage's fault.
+ */
 function timedOut({ begunAt, endedAt, movingMs }: Operation, limits: TimeLimits): IoError {
   const opTimeoutMs = givenTimeoutMs(limits)
   const ms = endedAt - begunAt

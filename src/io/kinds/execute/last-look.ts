@@ -16,6 +16,7 @@ const KEPT = 64
 /** Errors that come at random only show in many repeats, so a lane goes round until it has made this many. */
 const REPEATS = 256
 
+/** Keeps a lane's latest failed operations, and repeats them after the load to count whether they still fail. */
 export class LastLook {
   readonly #lane: LaneContext
   readonly #work: ExecuteWork
@@ -31,7 +32,7 @@ export class LastLook {
     this.#removes = work.ops.some((op) => ['remove', 'rename'].includes(effectOf(op)))
   }
 
-  /** Reads and puts can be repeated any number of times; a delete or a rename can't. */
+  /** Keeps a copy of a failed read or put. These can be repeated any number of times; a delete or a rename can't. */
   keep(op: Operation, { name }: Purpose): void {
     if ((OPERATIONS[name].does !== 'read' && name !== 'put') || !this.#isFault(op.error)) return
     const kept = (this.#failed.length < KEPT ? undefined : this.#failed.shift()) ?? new Operation()
@@ -39,7 +40,7 @@ export class LastLook {
     this.#failed.push(kept)
   }
 
-  /** Fills in the next repeat, the latest failure first. `deadline`: the end of the load. */
+  /** Fills in the next repeat, the latest failure first. False if there is none. `deadline`: the end of the load. */
   next(op: Operation, deadline: number): boolean {
     // A load may end before its deadline, or have none.
     this.#until ??= Math.min(deadline, performance.now()) + LAST_LOOK_MS
@@ -62,6 +63,7 @@ export class LastLook {
     return true
   }
 
+  /** Counts the outcome of a repeat. The first one that fails ends the repeats. */
   end(op: Operation): void {
     const { error } = op
     if (this.#isFault(error) || op.isOverdue(this.#work)) {

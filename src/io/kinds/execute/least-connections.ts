@@ -15,7 +15,7 @@ interface Gateway {
 
 const hostOf = (uri: string): string => uri.split('/')[2] ?? ''
 
-/** Undefined for another strategy. */
+/** Allocates the shared counters of the operations in flight at each gateway. Undefined unless the strategy is `least_connections`. */
 export function newGatewayLoads(work: Pick<ExecuteWork, 'endpointStrategy' | 'ops'>): GatewayLoads | undefined {
   if (work.endpointStrategy !== 'least_connections') return undefined
 
@@ -30,7 +30,7 @@ export interface BalanceOptions extends Pick<LaneContext, 'alternativesTo' | 'wa
   readonly mayMove: boolean
 }
 
-/** For one op of one lane. */
+/** Sends each operation to the gateway at which this agent has the fewest in flight. Each op of each lane has its own instance. */
 export class LeastConnections implements Balance {
   readonly #loads: GatewayLoads
   readonly #options: BalanceOptions

@@ -16,7 +16,10 @@ const isBuffered = (op: WorkloadOp): boolean => placesOf(op).some((uri) => suppo
 
 type Objects = Pick<Job, 'context' | 'sources' | 'listings'>
 
-/** A log or a script has no sources, so its files aren't searched for holes. */
+/**
+ * Describes how a workload's I/O goes to the storage: whether its reads use the page cache, how its writes are synced, and a sample of its
+ * files to search for holes. A log or a script has no sources, so it gets no sample.
+ */
 export function loadPathOf(work: ExecuteWork, objects: Objects): LoadPath {
   const writes = work.ops.filter(({ op }) => transferOf(op) === 'put')
   const isSynced = (op: WorkloadOp): boolean => op.syncs === true || work.syncsScripted === true || !isBuffered(op)

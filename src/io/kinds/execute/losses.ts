@@ -29,8 +29,8 @@ import { ReplayLogs } from '../replay/log-cache.ts'
 const LOOKUPS_AT_ONCE = 64
 
 /**
- * New objects get names that contain the run's ID, so they never replace anything.
- * `isAhead`: the stage is checked before the plan has changed anything.
+ * Yields the places in which a workload or replay would overwrite or delete data that the plan doesn't own. New objects get names that
+ * contain the run's ID, so they never replace anything. `isAhead`: the stage is checked before the plan has changed anything.
  */
 export async function* lossesOfWorkload(
   work: ExecuteWork,

@@ -20,7 +20,10 @@ export interface Chooser {
 /** Fills in the objects of an operation, and returns their store. Null if there are none. */
 export type Choose = (op: Operation) => Store | null
 
-/** Null for ops that need one object after another. `laneNumber`: for new names. */
+/**
+ * Returns the function that chooses the objects of a copy, a batch of deletes, or several versions of one object. Null for other ops, which
+ * need one object after another. `laneNumber` goes into the names of copies.
+ */
 export function specialChoice(
   spec: WorkloadOp,
   chooser: Chooser,

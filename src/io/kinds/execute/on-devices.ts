@@ -38,7 +38,7 @@ export interface DeviceLoad {
   readonly lost: AbortSignal
 }
 
-/** Throws IoError if an op can't work on its device. It writes nothing. */
+/** Checks that each of this agent's ops can work on its raw device, and throws IoError if one can't. It writes nothing. */
 export function checkDeviceOps({ ops }: ExecuteWork, context: StageContext, runtime: PlanRuntime): void {
   if (ops.some(isOnRawDevice)) for (const op of ops) if (isOwnOp(op, context)) usedBy(op, runtime)
 }
@@ -53,7 +53,10 @@ function usedBy(op: WorkloadOp, { devices }: PlanRuntime): OpRegion {
   return { op, path: device.path, ...regionIn(device, op.device ?? { offset: 0, bytes: null }, blockOf(op)) }
 }
 
-/** Holds the devices that this agent writes to. Throws IoError. */
+/**
+ * Sets up a workload on raw devices: it holds the devices that this agent writes to, and returns each op's region as a listing with one
+ * file, for the lanes. Throws IoError.
+ */
 export async function loadOnDevices(
   work: ExecuteWork,
   context: StageContext,

@@ -69,6 +69,7 @@ class Action implements LaneAction {
   }
 }
 
+/** Returns an action for each op of the workload that this lane performs. An action fills in that op's next operation. */
 export function buildActions(lane: LaneContext, work: ExecuteWork, picker: Picker): LaneAction[] {
   return lane.assignment.ops.flatMap((position) => {
     const entry = lane.entries[position]

@@ -11,7 +11,7 @@ import type { AgentJobs } from '../../lanes/lane-limit.ts'
 import { countJobs } from '../../lanes/load/workload-load.ts'
 import { objectsIn } from './supply.ts'
 
-/** Undefined for a workload without jobs. */
+/** Counts this agent's jobs, and the file descriptors that they need. Undefined for a workload without jobs. */
 export function jobsOfAgent(
   load: Pick<Job, 'context' | 'sources' | 'listings'>,
   work: ExecuteWork,
@@ -40,7 +40,7 @@ function jumpsBetweenFiles(op: WorkloadOp): boolean {
   return blockOf(op) > 0 && (op.order ?? 'random') === 'random' && op.uris.some((uri) => kindOf(uri) === 'files')
 }
 
-/** A lane that chooses blocks of more files than it keeps open measures the opens too. */
+/** Returns a warning if lanes choose random blocks of more files than they keep open, because their latencies then include the opens. */
 export function reopenNotes(
   { context, sources, listings, kept, lanes }: Pick<Job, 'lanes' | 'context' | 'sources' | 'listings' | 'kept'>,
   { ops, shift, jobs, sharing }: ExecuteWork,

@@ -10,10 +10,15 @@ import { WrongByte } from '../../lanes/compare-contents.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import type { Operation } from '../../stores/operation.ts'
 
+/** Tells whether an operation has failed because `verify` found wrong data. */
 export function hasWrongData({ verifies, error }: Operation): boolean {
   return verifies && classOf(error) === 'wrong_data'
 }
 
+/**
+ * Says what is known about an object in which `verify` has found wrong data: the run has `written` or `prepared` it, its contents were
+ * `recognized` by the right bytes before the wrong one, or its origin is `unknown`.
+ */
 export function originOf({ ref, region, error, action }: Operation, job: Job): Failure['origin'] {
   if (job.readsMixedFiles === true) return 'unknown'
   if (job.replay !== null || region !== null) return 'written'

@@ -7,6 +7,10 @@ import { keyOf } from '../../../work/results/outages.ts'
 import type { LaneContext } from '../../lanes/lane.ts'
 import type { Operation, Purpose } from '../../stores/operation.ts'
 
+/**
+ * Tells the lane's tracker of outages whether an attempt failed or succeeded. A cancelled attempt doesn't count, and wrong data counts as
+ * an answer.
+ */
 export function noteOutcome({ outages, timing }: LaneContext, op: Operation, action: Purpose): void {
   const [key, code] = [keyOfObject(op, action), op.error === undefined ? '' : codeOf(op.error)]
   if (op.isCalledOff || code === 'CANCELLED') return

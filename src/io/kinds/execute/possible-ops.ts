@@ -7,7 +7,7 @@ import { folderRenameFault } from '../../../work/objects/folder-paths.ts'
 import { OPERATIONS } from '../../../work/operations.ts'
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 
-/** Whether only object storage can do this. */
+/** Tells whether an op needs object storage, as batches of deletes and puts with versions do. */
 export function isSpecial({ op, batch, versions }: WorkloadOp): boolean {
   return OPERATIONS[op].needs === 'objects' || batch !== undefined || versions !== undefined
 }

@@ -8,7 +8,10 @@ import type { Quota } from '../../../work/results/so-far.ts'
 import type { ExecuteWork, StageResult, WorkloadOp } from '../../../work/types.ts'
 import type { LaunchedJob } from '../../lanes/launched.ts'
 
-/** Nothing if no loss can leave a limit open, or nothing bounds the operations. */
+/**
+ * Returns the result's `quota`: the fixed rates and counts that bound this agent's operations, and so the work that may go unreported if it
+ * is lost. Empty if the stage can't go on without a lost agent, or if nothing bounds the operations.
+ */
 export function quotaOf(
   work: ExecuteWork,
   { context, replay, epochLength }: Pick<LaunchedJob, 'context' | 'replay' | 'epochLength'>,

@@ -114,7 +114,10 @@ export const workload: Runner<ExecuteWork> = {
   arm: (work, context, runtime, inventory) => armWorkload(work, new LaneStage(context, runtime), inventory),
 }
 
-/** `script`: for a kind that chooses all operations before the start. */
+/**
+ * Gets a workload ready to start: it finds its objects, connects to the storage and launches the lanes. `script`: for a kind that chooses
+ * all operations before the start.
+ */
 export async function armWorkload(
   work: ExecuteWork,
   stage: LaneStage,

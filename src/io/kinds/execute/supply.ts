@@ -14,7 +14,10 @@ import type { Listed } from '../../engine/listings/op-listing.ts'
 import { entryTotalOf } from '../../lanes/counters/entry-totals.ts'
 import type { Job } from '../../lanes/jobs.ts'
 
-/** Warns of entries whose objects the plan has used up. Throws IoError NO_OBJECTS for others without any: they could only measure errors. */
+/**
+ * Checks that each entry of a workload has objects, and returns a warning for each whose objects the plan has used up. Throws IoError
+ * NO_OBJECTS for other entries without any: they could only measure errors.
+ */
 export function checkSupply(
   work: ExecuteWork,
   context: StageContext,
@@ -45,7 +48,9 @@ function noObjects(op: WorkloadOp, causes: readonly AgentCause[]): IoError {
 
 type Counted = Pick<Job, 'cursors' | 'entryTotals' | 'sources' | 'listings'>
 
-/** Adds what the other agents need to know which objects are new, and which are gone. */
+/**
+ * Adds to a result how many objects each entry has put or deleted, so that the other agents know which objects are new, and which are gone.
+ */
 export function withCounts(result: StageResult, work: ExecuteWork, job: Counted): StageResult {
   const told = withTaken(result, work, job)
   if (!work.ops.some(({ op }) => op === 'put' || op === 'delete')) return told
@@ -73,6 +78,7 @@ function withTaken(result: StageResult, work: ExecuteWork, job: Counted): StageR
   return { ...result, taken, forInventory: { hasDeletedAllTaken } }
 }
 
+/** Counts the prepared and listed objects of an entry's source. 0 if the source has no existing objects. */
 export function objectsIn(source: Source | undefined, listings: Job['listings']): number {
   if (source?.kind !== 'objects') return 0
 

@@ -33,8 +33,8 @@ const MIN = { major: 3, minor: 18 }
 const CHECKED_MAX = 100
 
 /**
- * The job with its variables and files on this host. Throws IoError BAD_JOB, or NOT_ALLOWED for a forbidden path or if
- * fio itself isn't allowed.
+ * Resolves a fio job for this host: its variables, its working folder and the paths of its files. It creates the job's folders within the
+ * allowed folder. Throws IoError BAD_JOB, or NOT_ALLOWED for a forbidden path or if fio itself isn't allowed.
  */
 export function placeJob(work: FioWork, context: StageContext, containment: Containment): PlacedJob {
   checkExecAllowed('fio', containment)
@@ -76,7 +76,10 @@ function expanded(written: string, env: PlacedJob['env']): string {
     .replaceAll('$ncpus', () => String(cpus().length))
 }
 
-/** Throws IoError with what to do about the first problem. */
+/**
+ * Checks that a fio job can run on this host: fio's version, the job's folders and devices, the free space, and its options. Returns the
+ * version and warnings. Throws IoError with what to do about the first problem.
+ */
 export async function checkJob(
   work: FioWork,
   context: StageContext,

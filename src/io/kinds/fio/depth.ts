@@ -5,7 +5,7 @@ import { numberIn } from '../../../work/kinds/fio/values.ts'
 import type { FioDocument } from './output.ts'
 import { isDirect } from './watch-job.ts'
 
-/** Of all sections together. 0 if it is unknown. */
+/** Returns the queue depth that a fio job can really reach, over all its sections and threads. 0 if it is unknown. */
 export function depthOf(sections: readonly JobSection[], { jobs }: FioDocument): number {
   const reported = sections.filter(isReported)
   const depth = sections.reduce((all, one) => {

@@ -18,7 +18,10 @@ const UNKNOWN_COUNT = '256'
 /** Options that name a file which fio writes to, whatever the section does. */
 const SIDE_FILES: readonly string[] = ['write_iolog', 'merge_blktrace_file', 'donorname']
 
-/** Holds the devices for this stage. The signal is aborted if one is no longer held. Throws IoError if the job must not start. */
+/**
+ * Holds the block devices that a fio job may write to, for this stage. The returned signal is aborted if one is no longer held. Throws
+ * IoError if the job must not start.
+ */
 export async function holdDevicesOf(job: PlacedJob, context: StageContext, devices: PlanDevices): Promise<AbortSignal> {
   const losses: AbortSignal[] = []
   for (const device of await writtenDevices(job)) {
@@ -29,7 +32,10 @@ export async function holdDevicesOf(job: PlacedJob, context: StageContext, devic
   return AbortSignal.any(losses)
 }
 
-/** Throws IoError BAD_JOB if the job would delete a device's name, or if its devices can't be known. */
+/**
+ * Returns the paths of the block devices that a fio job may write to. Throws IoError BAD_JOB if the job would delete a device's name, or if
+ * its devices can't be known.
+ */
 export async function writtenDevices({ sections, folder }: PlacedJob): Promise<string[]> {
   const all: string[][] = []
   for (const section of sections) {

@@ -24,7 +24,7 @@ interface OpFigures {
 
 const NO_LATENCY: FioLatency = { min: 0, max: 0, mean: 0, N: 0, bins: {} }
 
-/** What a job has done so far, also during its ramp time. */
+/** Returns the count, bytes, runtime and latencies of each kind of operation that a fio job has done so far, also during its ramp time. */
 export function opsOf(job: FioJobFigures): OpFigures[] {
   const { ioengine, verify_only } = job['job options']
   const engine = datalessEngine(ioengine)
@@ -48,12 +48,18 @@ const hasRamp = (job: FioJobFigures): boolean => !/^0\D*$/.test(job['job options
 const isInRamp = (job: FioJobFigures): boolean =>
   hasRamp(job) && TRANSFERS.every((op) => job[op].lat_ns.N === 0) && TRANSFERS.some((op) => job[op].total_ios > 0)
 
-/** The same as `opsOf`, but a job that is still in its ramp time has done nothing. */
+/**
+ * Returns the count, bytes, runtime and latencies of each kind of operation, like `opsOf`. But a job that is still in its ramp time counts
+ * as having done nothing.
+ */
 export function measuredOpsOf(job: FioJobFigures): OpFigures[] {
   return isInRamp(job) ? opsOf(job).map((one) => ({ ...one, count: 0, bytes: 0, runtimeMs: 0 })) : opsOf(job)
 }
 
-/** The entries of one job section, for each operation that did something or failed. `ms`: its measured time, if known. `bits`: see `encodeRounded`. */
+/**
+ * Converts fio's figures of one section to the result's statistics: an entry for each operation that did something or failed. `ms`: its
+ * measured time, if known. `bits`: see `encodeRounded`.
+ */
 export function statsOf(job: FioJobFigures, ms?: number, bits = 0): OpStats[] {
   const ops = measuredOpsOf(job)
   // Threads that start one after another take longer than fio says.
@@ -74,7 +80,7 @@ export function statsOf(job: FioJobFigures, ms?: number, bits = 0): OpStats[] {
   })
 }
 
-/** fio tells only the first error of a job. EILSEQ is its code for a block that fails its `verify`. */
+/** Returns the class of a fio job's error. fio tells only the first one. EILSEQ is its code for a block that fails its `verify`. */
 export function classOfJob(job: FioJobFigures | undefined): ErrorClass {
   const code = errnoName(job?.error ?? 0)
   return code === 'EILSEQ' ? 'wrong_data' : classOf({ code })
@@ -91,7 +97,10 @@ const binsOf = ({ bins }: FioLatency): Float64Array => countsOf(Object.entries(b
 /** fio counts all longer latencies in the bin that ends here. */
 const LAST_BIN_END_NS = 2 ** 34
 
-/** What a reader has to know about the figures. */
+/**
+ * Returns the warnings about fio's figures: percentiles that are cut off, engines that move no data, and jobs that ended in their ramp
+ * time. Null entries mean nothing.
+ */
 export function notesOf(document: FioDocument): (AgentCause | null)[] {
   const ofJobs = document.jobs.flatMap((figures) => {
     const { ioengine: engine = '' } = figures['job options']
@@ -106,6 +115,7 @@ export function notesOf(document: FioDocument): (AgentCause | null)[] {
 
 const NOTES_MAX = 10
 
+/** Returns a warning if latencies went beyond fio's last histogram bin (17 s), so that the percentiles may be too low. Else null. */
 export function percentileNote({ jobs }: FioDocument): AgentCause | null {
   const cut = jobs
     .flatMap(opsOf)
@@ -115,11 +125,13 @@ export function percentileNote({ jobs }: FioDocument): AgentCause | null {
   return causeOf('FIO_PERCENTILES_END', { seconds: (Math.max(...cut.map(({ max }) => max)) / 1e9).toFixed(1) })
 }
 
+/** Returns the latencies of a fio report as a histogram for each kind of operation, over all jobs. */
 export function latenciesOf({ jobs }: FioDocument): LatencyBins[] {
   const ops = jobs.flatMap(opsOf).filter(({ latency }) => latency.N > 0)
   return binsByOp(ops.map(({ op, latency }) => ({ op, totalNs: latency.mean * latency.N, counts: binsOf(latency) })))
 }
 
+/** Adds up the operations, bytes and errors of all jobs in a fio report. */
 export function totalsOf({ jobs }: FioDocument): { ops: number; bytes: number; errors: number } {
   const ops = jobs.flatMap(opsOf)
   return {
@@ -129,7 +141,7 @@ export function totalsOf({ jobs }: FioDocument): { ops: number; bytes: number; e
   }
 }
 
-/** Expected duration according to fio, in seconds; null if it doesn't know yet. */
+/** Returns the seconds that fio expects its slowest job still to take; null if it doesn't know yet. */
 export function etaOf({ jobs }: FioDocument): number | null {
   const longest = Math.max(0, ...jobs.map(({ eta }) => eta ?? 0))
   const isKnown = longest < 30 * 86_400
@@ -160,7 +172,10 @@ function measuredSeconds(job: FioJobFigures): number {
   return Math.max(0, ...measured.map((op) => job[op].runtime)) / 1000
 }
 
-/** fio's counters only grow, so a sample is the difference between two documents. They start again after a ramp time. */
+/**
+ * Turns fio's reports into samples for the timeline. fio's counters only grow, so a sample is the difference between two reports. They
+ * start again after a ramp time.
+ */
 export class FioSamples {
   #before: readonly CounterReading[] = []
   #second = 0
@@ -168,7 +183,10 @@ export class FioSamples {
   /** Positions of jobs whose ramp time is over. */
   readonly #ramped = new Set<number>()
 
-  /** `second`: time since the start of the stage. */
+  /**
+   * Returns the sample since the previous report; null if that was just now, and nothing has happened since. `second`: time since the start
+   * of the stage.
+   */
   next(document: FioDocument, second: number): PerfSample | null {
     const sum = emptyReading()
     const readings = document.jobs.map(readingOf)

@@ -9,13 +9,16 @@ import { isOn, type JobSection, logsOf, optionOf, writes } from '../../../work/k
 import type { Containment } from '../../../work/types.ts'
 import { namesDevice, type SectionFiles } from './paths.ts'
 
-/** The first allowed place that is a folder, or may become one. */
+/** Returns the path of the first allowed place that is a folder, or may become one. */
 export function allowedFolder({ allow }: Containment): string | undefined {
   const roots = allow.flatMap((uri) => (uri.startsWith('file://') ? [uri.slice('file://'.length)] : []))
   return roots.find((one) => statSync(one, { throwIfNoEntry: false })?.isDirectory() ?? !namesDevice(one))
 }
 
-/** A folder that `--allow` names comes first, then the folder in which the user has started the run, then the node's default. */
+/**
+ * Returns the folder in which fio runs. A folder that `--allow` names comes first, then the folder in which the user has started the run,
+ * then the node's default.
+ */
 export function workingFolder(containment: Containment): string {
   const { currentFolder, isDefault, mayDestroyIn } = containment
   const lacksAllow = isDefault === true || mayDestroyIn !== undefined
@@ -24,15 +27,17 @@ export function workingFolder(containment: Containment): string {
   return allowedFolder(containment) ?? currentFolder ?? tmpdir()
 }
 
-/** A sentence without its full stop. */
+/** Returns the sentence that tells the user fio's working folder, without a full stop. */
 export function describeFolder(folder: string): string {
   return `fio's working folder is ${folder}`
 }
 
+/** Tells whether the path `place` is `folder` or lies below it. */
 export function isInside(folder: string, place: string): boolean {
   return `${place}/`.startsWith(path.join(folder, '/'))
 }
 
+/** Tells whether a section of a fio job deletes its files, by its engine or by an `unlink` option. */
 export function deletesFiles(section: JobSection): boolean {
   const engine = datalessEngine(optionOf(section, 'ioengine'))
   return engine?.does === 'delete' || isOn(section, 'unlink') || isOn(section, 'unlink_each_loop')
@@ -64,6 +69,7 @@ export function checkWritable(sections: readonly (JobSection & SectionFiles)[], 
   for (const file of changedFiles) attempt(file, () => closeSync(openSync(file, 'r+')))
 }
 
+/** Returns the folder if it exists, or else its nearest parent that does. */
 export function nearestExisting(folder: string): string {
   return existsSync(folder) || folder === '/' ? folder : nearestExisting(path.dirname(folder))
 }

@@ -15,7 +15,10 @@ import { delayOf, fixedDelayOf } from './timing.ts'
  */
 export const REPORT_REQUEST = 'fio-dump-status'
 
-/** fio's environment, with what the job's lines expect. `folder`: of the gate. */
+/**
+ * Returns the environment for a fio process, with the variables that the lines of `gatedJob` expect. `folder`: the temporary folder of the
+ * gate, at which fio's threads wait for the common start.
+ */
 export const gateVariables = (folder: string, { sections, env }: PlacedJob): Record<string, string> => ({
   ...env,
   // No other fio may take the requests for reports. The job's lines still get the user's folder.
@@ -66,7 +69,10 @@ export interface Passage {
   readonly arrivesMs: number | null
 }
 
-/** One for each section. At least one is first. */
+/**
+ * Returns for each section of a fio job when its threads arrive at the gate, where they wait for the common start, and when they may leave
+ * it. At least one section is first.
+ */
 export function passagesOf(sections: readonly JobSection[]): Passage[] {
   const fixed = sections.flatMap((section) => fixedDelayOf(section)?.ms ?? [])
   const shortest = fixed.length === 0 ? 0 : Math.min(...fixed)
@@ -78,9 +84,10 @@ export function passagesOf(sections: readonly JobSection[]): Passage[] {
   })
 }
 
+/** Returns the name of the FIFO that releases fio's threads `opensMs` after the common start. */
 export const fifoOf = (opensMs: number): string => `go-${opensMs}`
 
-/** The job with what the gate and the results need. */
+/** Returns the text of a fio job with added options, which make its threads wait for the common start and report each section's figures. */
 export function gatedJob(text: string, sections: readonly JobSection[]): string {
   let threadsBefore = 0
   const gateLines = passagesOf(sections).map(({ threads, opensMs, spreadMs, arrivesMs }, at) => {

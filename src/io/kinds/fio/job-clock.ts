@@ -12,8 +12,9 @@ import { LEFT_MS_MIN } from '../../engine/running/late-start.ts'
 import { delayOf } from './timing.ts'
 
 /**
- * A group lasts from its common start to the common start of the next layout. Both are agreed, so all hosts get the same delays. The
- * layouts don't count: they would use up the rest that the job gives the storage.
+ * Tracks how much of a fio job's time its earlier groups have used. A group lasts from its common start to the common start of the next
+ * layout. Both are agreed, so all hosts get the same delays. The layouts don't count: they would use up the rest that the job gives the
+ * storage.
  */
 export class JobClock {
   /** The group that was laid out last, and the job's time at its start, ms. */
@@ -21,13 +22,14 @@ export class JobClock {
   /** When it started to run; null if it hasn't. */
   #startAt: number | null = null
 
-  /** The job's time at the start of the group whose layout starts at `startAt`, ms. */
+  /** Notes that the layout of a group starts at `startAt`, and returns the job's time at the start of that group, ms. */
   layOut(group: FioWork['group'], startAt: number): number {
     this.#last = { position: group?.position ?? 0, spentMs: this.#spentMs(group, startAt) }
     this.#startAt = null
     return this.#last.spentMs
   }
 
+  /** Notes the common start of the group that was laid out last. */
   run(startAt: number): void {
     this.#startAt = startAt
   }
@@ -45,7 +47,7 @@ export class JobClock {
   }
 }
 
-/** The section with what is left of its delay: of `startdelay=13`, 1 s is left after 12 s. */
+/** Returns the section with its `startdelay` shortened by `spentMs`: of `startdelay=13`, 1 s is left after 12 s. */
 export function withDelayLeft<Section extends JobSection>(section: Section, spentMs: number): Section {
   const delay = delayOf(section)
   if (delay === null || spentMs === 0) return section
@@ -56,8 +58,8 @@ export function withDelayLeft<Section extends JobSection>(section: Section, spen
 }
 
 /**
- * The group for a process that enters it `lateByMs` after its start: of `ramp_time=10` and `runtime=60`, 40 s without a ramp are left after
- * 30 s. Null unless every section is `time_based`, and has time left.
+ * Returns a group of a fio job with shortened times, for a process that enters it `lateByMs` after its start: of `ramp_time=10` and
+ * `runtime=60`, 40 s without a ramp are left after 30 s. Null unless every section is `time_based`, and has time left.
  */
 export function forTimeLeft({ group, ...work }: FioWork, lateByMs: number): FioWork | null {
   const writtenIn = optionsWith(work.env)

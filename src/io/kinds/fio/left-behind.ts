@@ -6,6 +6,7 @@ import type { RemoveLeft } from '../../engine/plan/runtime.ts'
 import { filesIn } from './new-files.ts'
 import { FileRemoval, foldersBetween } from './removal.ts'
 
+/** Deletes the files that fio has created in an earlier run. Returns their number, and why any are left. */
 export const removeLeftFiles: RemoveLeft = ({ files }, { work, agent, runtime, signal }) => {
   const removal = new FileRemoval(runtime.containment, runtime.lease, { ...patienceOf(work), signal })
   const parents = files.map(({ folder }) => folder)

@@ -16,7 +16,7 @@ const NAME_CHARS_MAX = 180
 /** What fio adds to the name of a log of rates or latencies. */
 const ENDING = /^_(bw|iops|[cs]?lat|clat_hist)(\.\d+)?\.log(\.fz)?$/
 
-/** Without a place for logs, the job stays as it is. */
+/** Returns the job with fio's logs redirected into this agent's results. If `logFile` has no place for logs, the job stays as it is. */
 export async function withOwnLogs(
   job: PlacedJob,
   { phase }: FioWork,

@@ -11,9 +11,10 @@ import { deletesFiles, isInside } from './folder.ts'
 import { namesDevice, type PlacedJob } from './paths.ts'
 
 /**
- * A job owns the files that fio names itself. It also owns a file that is empty, or has exactly the name and size that the job gives it,
- * because an earlier run of the job leaves such a file. That guess is too bold in the user's current folder: `filename=disk.img` with
- * `size=1g` may meet a real image there. `own`: files known to be the plan's; this adds those that it finds.
+ * Yields the files and devices that a fio job would overwrite or delete although it doesn't own them. A job owns the files that fio names
+ * itself. It also owns a file that is empty, or has exactly the name and size that the job gives it, because an earlier run of the job
+ * leaves such a file. That guess is too bold in the user's current folder: `filename=disk.img` with `size=1g` may meet a real image there.
+ * `own`: files known to be the plan's; this adds those that it finds.
  */
 export function* lossesOfJob({ sections, folder, isCurrentFolder }: PlacedJob, own: Set<string>): Generator<Loss> {
   const loss = (place: string, what: string): Loss => {

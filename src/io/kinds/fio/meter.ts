@@ -39,6 +39,7 @@ export interface MeteredJob {
   readonly meters: DelayedMeters
 }
 
+/** Follows the reports of a running fio, and turns them into live progress, results so far and the stage's final result. */
 export class FioMeter {
   readonly #job: MeteredJob
   readonly #options: RunOptions
@@ -153,7 +154,7 @@ export class FioMeter {
   }
 }
 
-/** Meters that leave out the delay and the ramp time of a job. */
+/** Starts the meters of the host only after the delay and the ramp time of a fio job, so that they leave out both. */
 export class DelayedMeters {
   /** When they started, in ms after the common start. */
   sinceMs = 0
@@ -215,7 +216,10 @@ function measured(result: StageResult, end: FioEnd, { sections, meters }: Metere
   )
 }
 
-/** fio prints the cause first, then its consequences. */
+/**
+ * Picks the line of fio's messages that says why it failed: the first that looks like an error, because fio prints the cause first, then
+ * its consequences.
+ */
 export function reasonIn(messages: readonly string[]): string {
   return (
     messages.find((line) => /error|fail|bad |cannot|not |need to/i.test(line)) ?? messages[0] ?? 'it gave no reason'

@@ -13,7 +13,10 @@ import { checkAllowed, checkExecAllowed } from '../../system/containment.ts'
 import { creationTimeOf } from '../../system/creation-time.ts'
 import { isInside, nearestExisting } from './folder.ts'
 
-/** `missing`: absolute paths. */
+/**
+ * Describes the files that fio will create in a compact form, by folder and as numbered series, so that they can be deleted later. Files
+ * beyond the size of one note are left out. `missing`: absolute paths.
+ */
 export function describeNewFiles(missing: readonly string[]): NewFiles[] {
   const groups: NewFiles[] = []
   let room = NOTE_CHARS_MAX
@@ -33,7 +36,10 @@ export function describeNewFiles(missing: readonly string[]): NewFiles[] {
   return groups
 }
 
-/** Returns the same group if `used` has none of its files, or if nothing is new. fio creates a file again if a later job needs it larger. */
+/**
+ * Returns the group with `newestAt`, the creation time of its newest file, or without it if a time is unknown. fio creates a file again if
+ * a later job needs it larger. Returns the same group if `used` has none of its files, or if nothing is new.
+ */
 export function withNewest(group: NewFiles, used: ReadonlySet<string>): NewFiles {
   const files = filesIn(group)
   if (!files.some((file) => used.has(file))) return group
@@ -61,13 +67,17 @@ function seriesOf(names: readonly string[]): Series[] {
   return all
 }
 
+/** Returns the absolute paths of all files in a group of `describeNewFiles`. */
 export function filesIn({ folder, series }: NewFiles): string[] {
   const namesIn = ({ stem, from, numbers }: Series): string[] =>
     numbers === 0 ? [stem] : Array.from({ length: numbers }, (_, at) => `${stem}${from + at}`)
   return series.flatMap(namesIn).map((name) => path.join(folder, name))
 }
 
-/** The paths that this agent may delete. None if the folder's path leads to another storage here, whose files are foreign. */
+/**
+ * Returns the paths of a group's files that this agent may delete. None if the folder's path leads to another storage here, whose files are
+ * foreign.
+ */
 export function reachedFiles(group: NewFiles, containment: Containment): string[] {
   const { folder, identity } = group
   if (identityOf(folder) !== identity) return []

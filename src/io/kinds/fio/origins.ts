@@ -6,6 +6,10 @@ import type { Failure } from '../../../work/types.ts'
 /** fio's words for a block that has its own header, but doesn't match the checksum in it. */
 const WRONG_CHECKSUM = /^(crc|md5|sha|xxhash)[\w-]*: verify failed/
 
+/**
+ * Says what is known about data that has failed fio's own `verify`: it is `recognized` by fio's header, the job has `written` it itself, or
+ * its origin is `unknown`, as when writers may overwrite each other's blocks.
+ */
 export function originIn(sections: readonly JobSection[], messages: readonly string[]): NonNullable<Failure['origin']> {
   const writers = sections.filter((one) => /write|rw/.test(optionOf(one, 'rw') ?? '') && !isOn(one, 'verify_only'))
   // Jobs and hosts may share a file that has a name, and then overwrite each other's blocks.

@@ -46,7 +46,10 @@ export type FioDocument = z.output<typeof fioDocument>
 export type FioJobFigures = z.output<typeof job>
 export type FioLatency = z.output<typeof latency>
 
-/** The document with the options that say what its figures mean. fio lists only those that a section sets itself. */
+/**
+ * Returns fio's report with each job's `ioengine`, `ramp_time` and `verify_only`, which say what its figures mean. fio lists only the
+ * options that a section sets itself.
+ */
 export function withOptions(document: FioDocument, sections: readonly JobSection[]): FioDocument {
   const reported = sections.filter(isReported)
   const jobs = document.jobs.map((job, at) => {
@@ -66,7 +69,7 @@ export function withOptions(document: FioDocument, sections: readonly JobSection
 const MESSAGES_MAX = 100
 const DOCUMENT_CHARS_MAX = 64 * 1024 * 1024
 
-/** Adds a piece of the output. */
+/** Parses fio's output as it arrives. It passes each complete JSON report to `onDocument`, and keeps the other lines as messages. */
 export class FioOutput {
   onDocument: (document: FioDocument) => void = () => {}
   readonly #messages: string[] = []
@@ -75,6 +78,7 @@ export class FioOutput {
   #chars = 0
   #last = ''
 
+  /** Adds a piece of the output. */
   add(text: string): void {
     const lines = (this.#rest + text).split('\n')
     this.#rest = lines.pop() ?? ''

@@ -15,7 +15,10 @@ type Section = JobSection & SectionFiles
 /** About this many files of a section are looked at, because each look blocks the agent. */
 const LOOKS_MAX = 200
 
-/** The sections of one group with their files on this agent. `folder`: fio's working folder. */
+/**
+ * Returns the sections of one group of a fio job with the paths of their files on this agent. With several agents, the names that fio
+ * generates begin with the agent's name. `folder`: fio's working folder.
+ */
 export function withFiles(sections: readonly JobSection[], folder: string, context: StageContext): Section[] {
   // The last agent that is left keeps its names.
   const isAlone = context.agents.length + (context.gone?.length ?? 0) <= 1
@@ -36,7 +39,10 @@ export function withFiles(sections: readonly JobSection[], folder: string, conte
   })
 }
 
-/** A `filename` gets no prefix. Under `fio --client` it does, if the section also has a `directory`. */
+/**
+ * Returns a warning if several agents use the same file, because a section has a `filename` and a `directory`. Such a name gets no prefix
+ * here, whereas it does under `fio --client`.
+ */
 export function sharedFileNotes({ text, sections }: PlacedJob, { agents }: StageContext): AgentCause[] {
   if (agents.length <= 1) return []
 

@@ -34,7 +34,7 @@ import { firstMeasuredMs, plannedMs } from './timing.ts'
 
 const UNREADABLE = 'fio ended without results that Paceline can read: check "fio --version" on this host'
 
-/** fio's files and processes of one plan. */
+/** Runs the fio jobs of one plan: it lays out their files, starts them at the common start, and deletes the files in a cleanup. */
 export class FioStages {
   readonly #containment: Containment
   readonly #devices: PlanDevices
@@ -104,7 +104,7 @@ export class FioStages {
     return this.#job
   }
 
-  /** Of the last job. */
+  /** The files of the job that was laid out last. */
   get files(): readonly string[] {
     return this.#job?.sections.flatMap(({ files }) => files) ?? []
   }
@@ -129,6 +129,7 @@ export class FioStages {
     return [...new Set(all)].map((place) => `file://${place}`)
   }
 
+  /** Returns the places and time limits by which a hang of the last job is noticed. */
   watchOf(signal: AbortSignal): FioWatch {
     return { ...this.#patience, uris: this.targets, signal }
   }
@@ -138,20 +139,23 @@ export class FioStages {
     return this.#atGate?.pid
   }
 
-  /** For a job that a former process has laid out. Its result only counts the files that it created, so they must be all. */
+  /**
+   * Takes over the files of a job that a former process has laid out, so that a cleanup deletes them. That process's result only counts the
+   * files that it `created`, so they must be all.
+   */
   adopt({ sections }: PlacedJob, created: number): void {
     const files = new Set(sections.flatMap((section) => section.files).filter((file) => !namesDevice(file)))
     const unknown = [...files].filter((file) => !this.#made.has(file))
     if (created === unknown.length) for (const file of unknown) this.#made.add(file)
   }
 
-  /** Only the agent knows its working folder, so it tells the user. */
+  /** Tells the user fio's working folder, which only the agent knows. */
   tellFolder({ agent }: StageContext): void {
     const folder = workingFolder(this.#containment)
     this.#devices.tellPlace(agent, folder, describeFolder(folder))
   }
 
-  /** Ends when every thread of the job waits at the gate. */
+  /** Starts fio, which creates the job's files. Ends when every thread of the job waits at the gate. */
   layOut(work: FioWork, context: StageContext, options: RunOptions): Promise<StageResult> {
     return runStage(options, async (startedAt) => {
       await this.close()

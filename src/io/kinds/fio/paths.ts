@@ -36,7 +36,10 @@ export const DEFAULT_FORMAT = '$jobname.$jobnum.$filenum'
 /** Maximum number of files per section to look for. Cleanup leaves any others. */
 const FILES_MAX = 100_000
 
-/** `folder`: fio's working folder, where relative paths begin. */
+/**
+ * Works out the folders and files that a section of a fio job uses, and the size of each file. `folder`: fio's working folder, where
+ * relative paths begin.
+ */
 export function filesOf(section: JobSection, folder: string): SectionFiles {
   const written = (name: string): string | null => optionOf(section, name)
   if (WITHOUT_FILES.has(written('ioengine') ?? '')) return { folders: [], files: [], bytes: null }
@@ -89,6 +92,7 @@ export function jobsOf(section: JobSection): number {
   return jobsIn(optionOf(section, 'numjobs'))
 }
 
+/** Returns the number of threads that a value of `numjobs` gives: 1 if it is missing or can't be read. */
 export function jobsIn(numjobs: string | null): number {
   return Math.max(1, numberIn(numjobs) ?? 1)
 }

@@ -35,6 +35,7 @@ interface Suspect extends Pause {
 
 const NOTHING: Reading = { atMs: 0, stalledMs: 0, count: 0, maxMs: 0, bins: new Map() }
 
+/** Finds the times in which the storage stood still, and operations that hung, from fio's successive reports. */
 export class FioPauses {
   /** By operation: the last report in which some had ended. */
   readonly #last = new Map<string, Reading>()
@@ -43,7 +44,7 @@ export class FioPauses {
   /** The slowest operation of each report, if it took long. */
   #waits: Pause[] = []
 
-  /** `atMs`: since the start. `stalledMs`: how long this agent has stood still so far. */
+  /** Takes fio's next report. `atMs`: since the start. `stalledMs`: how long this agent has stood still so far. */
   read(document: FioDocument, atMs: number, stalledMs: number): void {
     for (const [op, parts] of Map.groupBy(document.jobs.flatMap(opsOf), ({ op }) => op)) {
       const bins = new Map<number, number>()
@@ -80,7 +81,10 @@ export class FioPauses {
     this.#suspects = longest([...this.#suspects, suspect])
   }
 
-  /** fio doesn't say which files fail. An empty list of outages would claim that there were none, so it is left out. */
+  /**
+   * Returns the pauses, and the operations that hung while others went on. fio doesn't say which files fail. An empty list of outages would
+   * claim that there were none, so it is left out.
+   */
   found(): { pauses: Pause[]; partialOutages?: Outage[] } {
     const rates = new Map([...this.#counts].map(([op, counts]) => [op, usualRate(counts)]))
     const limits = new Map([...this.#last].map(([op, reading]) => [op, USUAL_TIMES * usualMs(reading)]))

@@ -59,6 +59,7 @@ export interface FioEnd {
   readonly departures: ReadonlyMap<number, readonly number[]>
 }
 
+/** Runs one fio process. fio creates its files, its threads wait at the gate until `open`, and its reports go to `onDocument`. */
 export class FioRun {
   /** Resolves when fio has ended for any reason. */
   readonly ended: Promise<FioEnd>
@@ -83,7 +84,7 @@ export class FioRun {
   readonly isSlow: boolean
   #report: NodeJS.Timeout | undefined
 
-  /** Throws IoError COMMAND_FAILED if fio can't be started. */
+  /** Starts fio. Throws IoError COMMAND_FAILED if it can't be started. */
   constructor(job: PlacedJob) {
     const { text, sections, folder } = job
     this.#folder = mkdtempSync(path.join(tmpdir(), 'paceline-fio-'))
@@ -154,7 +155,7 @@ export class FioRun {
     return { ...last, messages: [...missing, ...others, ...last.messages] }
   }
 
-  /** With fio's last report. */
+  /** Returns the state of the process at this moment, with fio's last report. */
   soFar(): FioEnd {
     // The gate's folder goes when fio ends.
     this.#departed = orElse(() => this.#departures(), this.#departed)

@@ -13,6 +13,7 @@ import type { Lease } from '../../system/lease.ts'
 import { reachedFiles } from './new-files.ts'
 import { type FioWatch, whileWorking } from './silence.ts'
 
+/** Deletes and counts files and folders that fio has created, without blocking the thread, and only while the agent has a lease. */
 export class FileRemoval {
   readonly #containment: Containment
   readonly #lease: Lease
@@ -28,7 +29,10 @@ export class FileRemoval {
     this.#permit = permitOf(lease, watch.signal)
   }
 
-  /** `act` calls the other methods. It fails if the storage of these folders hangs. */
+  /**
+   * Runs `act`, which calls the other methods, and adds the number of deleted files to its outcome. Returns a failure if the storage of
+   * these folders hangs.
+   */
   async watched(folders: readonly string[], act: () => Promise<Omit<Removed, 'deleted'>>): Promise<Removed> {
     const watch = { ...this.#watch, uris: [...new Set(folders)].map((folder) => `file://${folder}/`) }
     // A wait for the lease isn't silence of the storage.
@@ -39,19 +43,23 @@ export class FileRemoval {
     return { ...outcome, deleted: this.#deleted }
   }
 
-  /** Null if it is missing or out of reach. */
+  /** Returns the stats of a file; null if it is missing or out of reach. */
   async look(file: string): Promise<Stats | null> {
     await untilPermitted(this.#permit)
     this.#looks += 1
     return await stat(file).catch(() => null)
   }
 
+  /** Returns the files of a group that this agent may delete. */
   async reached(group: NewFiles): Promise<string[]> {
     // A dead mount must hang here, where it doesn't block the thread.
     return (await this.look(group.folder)) === null ? [] : reachedFiles(group, this.#containment)
   }
 
-  /** Returns why something is left. `madeBefore`: files that were created later stay; wall clock, ms. */
+  /**
+   * Deletes the files, and then the folders that are empty. Returns why something is left, or undefined. `madeBefore`: files that were
+   * created later stay; wall clock, ms.
+   */
   async remove(
     files: readonly string[],
     folders: readonly string[],
@@ -93,7 +101,7 @@ export class FileRemoval {
   }
 }
 
-/** The folders of these files, up to `top` and without it. */
+/** Returns all parent folders of these files that lie below `top`. */
 export function foldersBetween(top: string, files: readonly string[]): string[] {
   const { length } = path.resolve(top)
   const folders = new Set<string>()

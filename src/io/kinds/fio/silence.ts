@@ -29,7 +29,10 @@ interface RunningJob<T> {
   readonly ended: Promise<T>
 }
 
-/** Throws IoError LANE_LOST if a mount gives no answer, or if `progress` stays the same for longer than a long call may last. */
+/**
+ * Runs `act` and watches its storage for a hang. Throws IoError LANE_LOST if a mount gives no answer, or if `progress` stays the same for
+ * longer than a long call may last. `what` names the work in that error.
+ */
 export function whileWorking<T>(
   what: string,
   watch: FioWatch,
@@ -40,7 +43,10 @@ export function whileWorking<T>(
   return whileAnswering({ what, uris, signal, progress, ms: silenceMs, stillMs: longCallMs }, act)
 }
 
-/** fio's main thread creates the files. On a frozen file system, which answers probes, it stays in one short call. */
+/**
+ * Runs `act` while the fio process `pid` creates its files, and throws IoError if fio hangs. fio's main thread creates the files. On a
+ * frozen file system, which answers probes, it stays in one short call.
+ */
 export function whileLayingOut<T>(
   pid: number | undefined,
   watch: FioWatch,
@@ -60,8 +66,9 @@ export function whileLayingOut<T>(
 }
 
 /**
- * Waits for the end of a job. `reported`: its operations so far. A slow job may not report, so its threads count: one that works
- * or waits for its rate wakes at least once a second. On a frozen file system, each stays asleep in one short call.
+ * Waits for the end of a fio job, and throws IoError if it hangs. `reported`: its operations so far. A slow job may not report, so its
+ * threads count: one that works or waits for its rate wakes at least once a second. On a frozen file system, each stays asleep in one short
+ * call.
  */
 export function whileRunning<T>(
   { pid, isSlow, ended }: RunningJob<T>,

@@ -5,7 +5,7 @@ import { isOn, type JobSection, optionOf } from '../../../work/kinds/fio/job-fil
 import { msIn, numbersOf } from '../../../work/kinds/fio/values.ts'
 import { jobsOf, type SectionFiles } from './paths.ts'
 
-/** Bytes for each file of a section. Null if only fio can tell, or if it depends on the speed of the storage. */
+/** Returns the bytes that each file of a fio section will take. Null if only fio can tell, or if it depends on the speed of the storage. */
 export function spaceOfEach(section: JobSection & SectionFiles): number | null {
   const { bytes, files } = section
   const engine = datalessEngine(optionOf(section, 'ioengine'))

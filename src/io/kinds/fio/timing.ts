@@ -14,14 +14,17 @@ export interface Delay {
   readonly spreadMs: number
 }
 
-/** Null if only fio can read it. */
+/** Parses the `startdelay` of a fio section. Null if only fio can read it. */
 export function delayOf(section: JobSection): Delay | null {
   const ends = (optionOf(section, 'startdelay') ?? '0').split(/[,:-]/).map((end) => msIn(end))
   if (!ends.every((end) => end !== null)) return null
   return { ms: Math.min(...ends), spreadMs: Math.max(...ends) - Math.min(...ends) }
 }
 
-/** Null if the section waits for another one, or only fio can read its delay. */
+/**
+ * Returns the `startdelay` of a fio section, if that alone decides its start. Null if the section waits for another one, or only fio can
+ * read its delay.
+ */
 export const fixedDelayOf = (section: JobSection): Delay | null =>
   optionOf(section, 'wait_for') === null ? delayOf(section) : null
 
@@ -60,8 +63,9 @@ export interface Span {
 }
 
 /**
- * One for each section that has figures. Null if the start of such a section is unknown.
- * `departures`: by position of the section, when each of its threads left the gate. `endMs`: when fio ended.
+ * Returns when the measured time of each fio section began, and how long it lasted. Sections without figures are left out. Null if the
+ * start of a section with figures is unknown. `departures`: by position of the section, when each of its threads left the gate. `endMs`:
+ * when fio ended.
  */
 export function spansOf(
   { jobs }: FioDocument,

@@ -15,7 +15,11 @@ import { isDirect } from './watch-job.ts'
 
 type Section = PlacedJob['sections'][number]
 
-/** Call it when the job waits at the gate, so that its files exist. */
+/**
+ * Returns a function that adds a fio job's touches to its result: which files each section used and how often, which says what a cache may
+ * have answered. `isDropped`: the files were dropped from the cache before. Call it when the job waits at the gate, so that its files
+ * exist.
+ */
 export async function watchSections(
   { sections }: PlacedJob,
   isDropped: boolean,

@@ -25,7 +25,11 @@ export function placesOf({ sections }: PlacedJob): string[] {
   return [...new Set(sections.flatMap(({ files, folders }) => (files.length > 0 ? files.map(placeOf) : folders)))]
 }
 
-/** Call it when the job waits at the gate. It adds the evidence to a result that has `traffic` and `room`. */
+/**
+ * Starts to watch whether a fio job's load reaches the storage, and whether fio has enough CPU time. The returned watch adds that evidence
+ * to a result that has `traffic` and `room`. `isDropped`: the files were dropped from the cache before. Call it when the job waits at the
+ * gate.
+ */
 export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMounts): CacheEvidenceWatch {
   const sections = job.sections.filter((one) => !/^(null|cpp_null|cpuio|exec)$/.test(optionOf(one, 'ioengine') ?? ''))
   const readers = sections.filter((one) => !/^(rand)?(write|trim|trimwrite)(:|$)/.test(optionOf(one, 'rw') ?? 'read'))
@@ -49,6 +53,7 @@ export function watchJob(job: PlacedJob, isDropped: boolean, mounts: MissingMoun
   }
 }
 
+/** Tells whether a fio section uses direct I/O. */
 export const isDirect = (section: JobSection): boolean =>
   isOn(section, 'direct') || optionOf(section, 'buffered') === '0'
 
@@ -62,13 +67,20 @@ function syncOf(section: JobSection): WriteMode['sync'] {
   return ['fsync', 'fdatasync', 'end_fsync', 'fsync_on_close'].some((name) => isOn(section, name)) ? 'later' : 'never'
 }
 
+/**
+ * Says whether the writes of these fio sections get past the page cache: `each` if every write is direct or synced, `none` if no section is
+ * direct or ever syncs, else `some`.
+ */
 export function syncsOf(writers: readonly JobSection[]): CacheEvidence['syncs'] {
   const modes = writers.map(writeModeOf)
   if (modes.every((mode) => !mode.isDirect && mode.sync === 'never')) return 'none'
   return modes.every((mode) => mode.isDirect || mode.sync === 'each') ? 'each' : 'some'
 }
 
-/** If every section has reached a fixed rate: the longest latency in ms, because fio doesn't say how late operations began. */
+/**
+ * Returns a bound for how late operations at a fixed rate began, in ms. That is the longest latency, because fio doesn't say how late they
+ * began. Null unless every section has reached a fixed rate.
+ */
 export function waitOfRate(sections: readonly JobSection[], stats: readonly OpStats[]): number | null {
   const transfers = stats.filter(({ op }) => op !== 'sync')
   const isReached = ({ op, job, count, bytes, seconds = 0 }: OpStats): boolean => {
@@ -88,7 +100,10 @@ const cpuOfJobs = z.object({
   jobs: z.array(z.object({ jobname: z.string(), usr_cpu: z.number(), sys_cpu: z.number() })),
 })
 
-/** How busy the threads were that keep several operations in flight, 0..1. Threads that poll are always busy, and don't count. */
+/**
+ * Returns the highest CPU use, 0..1, of the fio threads that keep several operations in flight. Threads that poll are always busy, and
+ * don't count. `json`: fio's report.
+ */
 export function busiestThread(sections: readonly JobSection[], json = ''): number {
   const sharing = sections.filter(
     (one) =>

@@ -19,6 +19,10 @@ const RESOLVE_MS = 2000
 
 type Thread = FileThread<FileCalls>
 
+/**
+ * Starts the threads that make a consistency stage's calls on one mount, and returns the access to the stage's folder. Throws IoError if
+ * the folder isn't allowed, or for a null:// URI.
+ */
 export async function openFiles({ base, folder, timeoutMs, containment }: AccessOptions): Promise<Access> {
   const { scheme, path } = parseUri(base)
   if (scheme === 'null') throw new IoError('BAD_URI', `${base} stores nothing, so nothing can be checked there`)

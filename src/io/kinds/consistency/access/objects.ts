@@ -35,6 +35,10 @@ interface Bare404 {
   isProbed: boolean
 }
 
+/**
+ * Returns the access through which a consistency stage calls one endpoint of object storage, without retries. Throws IoError if the base
+ * isn't allowed.
+ */
 export async function openObjects(options: AccessOptions): Promise<Access> {
   const { base, folder, timeoutMs, containment, endpoint } = options
   checkAllowed(base, containment)

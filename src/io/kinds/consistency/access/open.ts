@@ -4,7 +4,10 @@ import { isRemote } from '../../../../shared/uri.ts'
 import type { Access, AccessOptions } from './access.ts'
 import { openFiles } from './files.ts'
 
-/** Changes nothing on the storage, and doesn't wait for one that hangs. Throws IoError. */
+/**
+ * Opens the access to a stage's folder through one endpoint or mount. It changes nothing on the storage, and doesn't wait for storage that
+ * hangs. Throws IoError.
+ */
 export async function openAccess(options: AccessOptions): Promise<Access> {
   return isRemote(options.base) ? await (await import('./objects.ts')).openObjects(options) : await openFiles(options)
 }

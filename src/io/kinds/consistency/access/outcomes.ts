@@ -6,10 +6,11 @@ import type { Outcome } from './access.ts'
 
 export const DONE: Outcome = { is: 'done', value: null }
 
+/** Returns the outcome of a call that failed or got no answer, and may still take effect. */
 export const unknown = (reason: string): Outcome<never> => ({ is: 'unknown', reason })
 const timedOut = (reason: string): Outcome<never> => ({ ...unknown(reason), hasTimedOut: true })
 
-/** Deno may hide it. */
+/** Returns the name of this host, or '' if Deno hides it. */
 export const hostName = (): string => orElse(hostname, '')
 
 /** Whether `name` is one of `kept`, or lies below one. */
@@ -21,7 +22,7 @@ export function isKept(name: string, kept: ReadonlySet<string>): boolean {
   })
 }
 
-/** Turns errors, late answers and the end of the stage into `unknown`. */
+/** Runs calls to the storage with a timeout. It turns errors, late answers and the end of the stage into the outcome `unknown`. */
 export class Deadlines {
   readonly #timeoutMs: number
   readonly #running = new Set<(outcome: Outcome<never>) => void>()
@@ -31,7 +32,10 @@ export class Deadlines {
     this.#timeoutMs = timeoutMs
   }
 
-  /** `onLate` gets a value that the caller never saw. `isLimited`: false if the call notices silence by itself. */
+  /**
+   * Makes a call and returns its outcome. Never rejects. `onLate` gets a value that came too late for the caller. `isLimited`: false if the
+   * call needs no timeout, because it notices silence by itself.
+   */
   run<Value>(
     call: () => Promise<Outcome<Value>>,
     onLate?: (value: Value) => void,
@@ -53,6 +57,7 @@ export class Deadlines {
     })
   }
 
+  /** Ends all running and later calls as `unknown`. */
   close(): void {
     this.#isClosed = true
     for (const end of [...this.#running]) end(unknown('the storage did not answer before the stage ended'))

@@ -8,6 +8,10 @@ const SAMPLES_MAX = 32
 /** A listing may be late. A name that no read finds only counts if listings keep it for this long. */
 const LISTED_MS = 3000
 
+/**
+ * Returns a new rule for the promise `delete_stays`. Each round deletes a name and checks that readers no longer find it. The rule
+ * remembers the names, and checks at the end of the stage that none has come back.
+ */
 export function deleteStays(): Rule {
   /** Rounds that weren't held. Their names may be there, or have been counted. */
   const excused = new Set<string>()

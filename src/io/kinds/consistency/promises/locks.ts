@@ -4,6 +4,7 @@ import type { LockKind } from '../access/access.ts'
 import { LATE_MS, type Round, type Rule } from '../round.ts'
 import { both, broken, held, isDone, isLost, pairsOf, type Reply, undecided, type Verdict } from '../verdict.ts'
 
+/** Returns the rule that tests one kind of file lock: all participants race for a lock, and exactly one must get it. */
 export function lockRule(op: LockKind): Rule {
   return {
     isRace: true,
