@@ -15,6 +15,7 @@ import { integrity } from './integrity/runner.ts'
 import { prepare } from './prepare/runner.ts'
 import { validation } from './validation/runner.ts'
 
+/** A runner for each type of work. */
 type Runners = { readonly [Type in keyof Works]: Runner<Works[Type]> }
 
 const runners: Runners = {
@@ -29,6 +30,7 @@ const runners: Runners = {
   consistency,
 }
 
+/** Returns the runner that performs this type of work. */
 export function runnerOf(work: StageWork): Runner {
   return isCheckpoint(work) ? checkpoint : runners[work.type]
 }

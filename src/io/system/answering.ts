@@ -20,8 +20,8 @@ const ASK_MS = 500
 const open = new Map<string, Promise<void>>()
 
 /**
- * Ignores URIs that aren't files. Throws IoError NOT_REACHABLE after `ms` without an answer. An error is an answer. `hasDisk`: a local
- * disk must show life too.
+ * Waits until the file system of each URI answers a statfs, without blocking this thread. An error is an answer. Ignores URIs that aren't
+ * files. Throws IoError NOT_REACHABLE after `ms` without an answer. `hasDisk`: a local disk must show life too.
  */
 export async function untilAnswering(
   uris: readonly string[],

@@ -36,7 +36,7 @@ function beginUrgently(at: number): number {
   }
 }
 
-/** `beginAt` for a stage. */
+/** Waits until the stage's agreed start, reports it to `onStarted`, and returns the actual start time. Rejects if the signal is aborted. */
 export async function announceStart({ startAt, signal, onStarted }: RunOptions): Promise<number> {
   const startedAt = await beginAt(startAt, signal)
   onStarted?.(startedAt)
@@ -66,7 +66,7 @@ export function resultSince(startedAt: number): StageResult {
   return plainResult({ startedAt, endedAt: Math.max(now(), startedAt) })
 }
 
-/** The result of a stage that couldn't start. */
+/** Returns the failed result of a stage that couldn't start because of `error`. Its time is now, or `notBefore` if that is later. */
 export function failedNow(error: unknown, notBefore = 0): StageResult {
   return failResult(resultSince(Math.max(now(), notBefore)), error)
 }

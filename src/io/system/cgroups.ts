@@ -20,7 +20,10 @@ export interface CpuGroup {
 
 const USUAL_PERIOD_US = 100_000
 
-/** This process's group and the parents that it can see. Null if the system doesn't say. */
+/**
+ * Reads the CPU quota and the throttling counters of this process's cgroup, and of the parents that it can see. Null if the system doesn't
+ * say.
+ */
 export function cpuGroups(read: ReadText): CpuGroup[] | null {
   const groups = foldersOf(read('/proc/self/cgroup'), read(MOUNT_TABLE)).flatMap(
     (folder) => groupIn(folder, read) ?? [],

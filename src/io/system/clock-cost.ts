@@ -7,7 +7,10 @@ const READS = 4000
 
 let known: number | null = null
 
-/** Nanoseconds, measured once per process. The fastest batch counts: others were interrupted or not compiled yet. */
+/**
+ * Returns how long one reading of the clock takes, in ns. It is measured once per process. The fastest batch counts: others were
+ * interrupted or not compiled yet.
+ */
 export function clockReadNs(): number {
   known ??= Math.round(native()?.clockCost() ?? measure())
   return known

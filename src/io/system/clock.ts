@@ -32,7 +32,10 @@ async function pause(ms: number, signal?: AbortSignal): Promise<void> {
   })
 }
 
-/** Rejects with IoError TIMED_OUT after `ms`, or at the signal. The work itself may hang in the kernel for longer. */
+/**
+ * Waits for `work`, and returns its value. Rejects with IoError TIMED_OUT after `ms`, or with the signal's reason. The work itself isn't
+ * stopped, and may hang in the kernel for longer.
+ */
 export async function within<T>(ms: number, work: Promise<T>, signal?: AbortSignal): Promise<T> {
   const done = new AbortController()
   const late = sleep(ms, AbortSignal.any([done.signal, signal ?? done.signal])).then(() => {

@@ -27,8 +27,8 @@ function resolvePrefix(prefix: string): string {
 }
 
 /**
- * For the plan of a user who started this node for it: adds its commands, and the places that it names, unless the user has named
- * places with `--allow`.
+ * Returns the containment for the plan of a user who started this node for it. It also allows the plan's commands, and the places that the
+ * plan names (`named`), unless the user has named places with `--allow`.
  */
 export function allowPlan(containment: Containment, named: readonly string[]): Containment {
   if (containment.isDefault !== true) return { ...containment, allowExec: true }
@@ -36,7 +36,10 @@ export function allowPlan(containment: Containment, named: readonly string[]): C
   return { ...rest, allow: [...allow, ...named.map(resolvePrefix)], allowExec: true, mayDestroyIn: allow }
 }
 
-/** The user of a plan has also allowed what a log of the plan only reads. */
+/**
+ * Returns the containment with these URIs allowed too, for a stage that only reads them, as those of a log. The user of a plan has allowed
+ * that with it, so this only applies if `allowPlan` has added the plan's places.
+ */
 export function allowReads(containment: Containment, uris: readonly string[]): Containment {
   if (containment.mayDestroyIn === undefined) return containment
   return { ...containment, allow: [...containment.allow, ...uris.map(resolvePrefix)] }
@@ -50,7 +53,10 @@ function defaultPrefixes(): string[] {
 
 const isLink = (place: string): boolean => orElse(() => lstatSync(place).isSymbolicLink(), false)
 
-/** Allows only these places, if they were allowed before. A cleanup then can't delete anywhere else, even if links have changed. */
+/**
+ * Returns a containment that allows only these places; local ones only if they were allowed before. A cleanup then can't delete anywhere
+ * else, even if links have changed.
+ */
 export function narrowed(containment: Containment, places: readonly string[]): Containment {
   const allow = places.filter(
     (place) => !place.startsWith('file://') || allowedRoot(containment, place.slice(7)) !== null,
@@ -72,7 +78,10 @@ export function allowedRoot(containment: Containment, resolved: string): string 
   return roots.find((root) => root === '/' || resolved === root || resolved.startsWith(`${root}/`)) ?? null
 }
 
-/** Throws IoError NOT_ALLOWED, with the flag that would allow the URI, or BAD_URI. `null:` is always allowed. */
+/**
+ * Checks that this node may use a URI. Throws IoError NOT_ALLOWED, with the flag that would allow it, or BAD_URI. `null:` is always
+ * allowed.
+ */
 export function checkAllowed(uri: string, containment: Containment): void {
   const { scheme, path: place } = parseUri(uri)
   if (scheme === 'null') return
@@ -101,6 +110,7 @@ export function checkNotBelowDevice(uri: string, resolved = resolvePath(parseUri
   throw new IoError('NOT_ALLOWED', `Cannot use ${uri} as a folder: it leads to the block device ${device}. ${advice}`)
 }
 
+/** Tells whether this node may use a URI. */
 export function isAllowed(uri: string, containment: Containment): boolean {
   try {
     checkAllowed(uri, containment)
@@ -120,7 +130,10 @@ export function isOrdinaryFolder(place: string): boolean {
   return /^\/dev\/(?!disk(\/|$))/.test(folder) && orElse(() => isMounted() || hasOnlyFiles(), false)
 }
 
-/** For a folder in which something is to be created or changed. Throws IoError NOT_ALLOWED if it leads into /dev. */
+/**
+ * Checks a folder in which something is to be created or changed, and throws IoError NOT_ALLOWED if it leads into /dev. Ordinary folders
+ * there, such as /dev/shm, pass.
+ */
 export function checkOutsideDev(uri: string): void {
   const place = kindOf(uri) === 'files' ? devicePath(resolveUri(uri)) : null
   if (place === null || isOrdinaryFolder(place)) return
@@ -140,12 +153,12 @@ export interface Loss {
   readonly needs?: string
 }
 
-/** False if the loss is in a place that only the plan itself names. */
+/** Tells whether the user has allowed a stage to destroy this data. False if it is in a place that only the plan itself names. */
 export function mayLose({ uri }: Loss, { mayDestroyIn }: Containment): boolean {
   return mayDestroyIn === undefined || isAllowed(uri, { allow: mayDestroyIn, allowExec: false })
 }
 
-/** Throws IoError NOT_ALLOWED unless `mayLose`. */
+/** Throws IoError NOT_ALLOWED, with the `--allow` flags to add, unless the user has allowed a stage to destroy this data. */
 export function checkLoss(loss: Loss, containment: Containment): void {
   if (mayLose(loss, containment)) return
 
@@ -160,6 +173,7 @@ export function checkLoss(loss: Loss, containment: Containment): void {
   throw new IoError('NOT_ALLOWED', `${what}. If that is what you want, add ${flags.join(' ')}`)
 }
 
+/** Returns the IoError NOT_ALLOWED for a URI outside the allowed places. `place`: where the URI leads, with links resolved. */
 export function refusal(uri: string, place: string, { ownOnly = false }: Containment): IoError {
   const text = ownOnly
     ? `${uri} now leads to ${place}, where this plan created nothing. A link was added or changed; nothing was deleted there.`

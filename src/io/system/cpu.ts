@@ -7,7 +7,7 @@ import { orElse } from '../../shared/io-errors.ts'
 import type { CpuRoom } from '../../work/types.ts'
 import { cpuGroups, quotaOf, type ReadText, throttledShare } from './cgroups.ts'
 
-/** Empty if the system doesn't have the file, or hides it. */
+/** Reads a file as text. Returns '' if the system doesn't have the file, or hides it. */
 export const textOf: ReadText = (file) => orElse(() => readFileSync(file, 'utf8'), '')
 
 export interface CpuTimes {
@@ -46,7 +46,7 @@ export interface CpuShare {
   readonly process: number | null
 }
 
-/** Starts a measurement. Call the returned function to end it. */
+/** Starts to measure how busy the CPUs are. The returned function gives the shares of the host and of this process since the call. */
 export function measureCpu(): () => CpuShare {
   const [before, used] = [readCores(textOf), measureProcess()]
   return () => {
@@ -58,7 +58,10 @@ export function measureCpu(): () => CpuShare {
   }
 }
 
-/** The same for the CPUs that this process may use, and for its quota. Child processes have the same ones. */
+/**
+ * Starts to measure how much CPU capacity this process has left. The returned function says how many CPUs it may use, how busy they were
+ * since the call, its quota, and how much that throttled it. Child processes have the same CPUs and quota.
+ */
 export function measureRoom(read: ReadText = textOf, clock = (): number => performance.now()): () => CpuRoom {
   const [cores, groups, at] = [readCores(read), cpuGroups(read), clock()]
   return () => {
@@ -88,8 +91,8 @@ function measureProcess(): () => number | null {
 }
 
 /**
- * The returned function says for which share of the time since the call this thread was busy, 0..1. Null if unknown. `spunMs`: all the
- * time so far in which it only seemed busy.
+ * Starts to measure this thread. The returned function says for which share of the time since the call it was busy, 0..1, or null if that
+ * is unknown. `spunMs`: all the time so far in which it only seemed busy.
  */
 export function measureThread(spunMs = (): number => 0): () => number | null {
   const busyMs = (): number => activeMs() - spunMs()
@@ -106,7 +109,10 @@ export function measureThread(spunMs = (): number => 0): () => number | null {
   return () => clamp((orElse(busyMs, Number.NaN) - before) / (performance.now() - at))
 }
 
-/** Shares of the machine's time since the last call, 0..1 of all cores; null if unknown. */
+/**
+ * Returns a function that gives the host's shares of user, system and iowait time since its last call: 0..1 of all cores, or null if
+ * unknown.
+ */
 export function cpuMeter(): () => CpuTimes | null {
   let before = readCores(textOf)
   return () => {

@@ -4,8 +4,9 @@ import { type BigIntStats, type Stats, statSync } from 'node:fs'
 import { orElse } from '../../shared/io-errors.ts'
 
 /**
- * Wall clock, ms; 0 if it is unknown. Without statx, as before Linux 4.11 and in some containers, the runtime gives the time of the last
- * change instead. /proc then seems to have a creation time too. Node may give up statx at any call, so each time is checked.
+ * Returns when a file was created, by the wall clock, ms; 0 if that is unknown. Without statx, as before Linux 4.11 and in some containers,
+ * the runtime gives the time of the last change instead. /proc then seems to have a creation time too. Node may give up statx at any call,
+ * so each time is checked.
  */
 export function creationTimeOf({ birthtimeMs, ctimeMs }: Stats | BigIntStats): number {
   const isLastChange = birthtimeMs === ctimeMs && orElse(() => statSync('/proc').birthtimeMs > 0, false)

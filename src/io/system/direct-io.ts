@@ -12,12 +12,12 @@ const WASM_PAGE_BYTES = 65_536
 /** Both runtimes have it, but the type libraries of this project don't. */
 declare const WebAssembly: { readonly Memory: new (size: { initial: number }) => { readonly buffer: ArrayBuffer } }
 
-/** O_DIRECT needs memory that starts at a page, like that of WebAssembly. */
+/** Allocates a buffer that starts at a page boundary, as O_DIRECT needs. The memory of WebAssembly does. */
 export function pageAligned(bytes: number): Buffer {
   return Buffer.from(new WebAssembly.Memory({ initial: Math.ceil(bytes / WASM_PAGE_BYTES) }).buffer, 0, bytes)
 }
 
-/** The alignment to try first if the system names none: see `guess_unit` in native/files.c. */
+/** Returns the alignment for direct I/O to try first on a file, in bytes, if the system names none: see `guess_unit` in native/files.c. */
 export function guessUnit(path: string | Buffer): number {
   const type = orElse(() => statfsSync(path).type >>> 0, 0)
   return FILE_SYSTEM_KINDS.some(({ buffersUnaligned }) => buffersUnaligned === type) ? PAGE_BYTES : SECTOR_MIN

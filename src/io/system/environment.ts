@@ -5,7 +5,10 @@ import process from 'node:process'
 import { orElse } from '../../shared/io-errors.ts'
 import type { StageContext } from '../../work/types.ts'
 
-/** Nothing of this node's environment except what most programs need. */
+/**
+ * Returns the environment for a command of a plan: `env`, and the PACELINE_ variables of the stage. Of this node's environment it only has
+ * what most programs need: PATH, HOME and TMPDIR.
+ */
 export function commandEnvironment(
   env: Readonly<Record<string, string>>,
   context: StageContext,
@@ -41,7 +44,10 @@ export function userEnvironment(): Record<string, string> {
 /** Shorter values, such as `1` or `root`, also occur in ordinary messages. */
 const HIDDEN_CHARS_MIN = 6
 
-/** For output that goes into the results: with TOKEN=abc123, "abc123 has expired" becomes "$TOKEN has expired". */
+/**
+ * Replaces the values of `env` with their names in output that goes into the results: with TOKEN=abc123, "abc123 has expired" becomes
+ * "$TOKEN has expired". Short values stay.
+ */
 export function withoutValues(output: string, env: Readonly<Record<string, string>>): string {
   const variables = Object.entries(env)
     .map(([name, value]) => ({ name, value: value.trim() }))

@@ -17,7 +17,10 @@ export interface SpaceNeed {
   readonly isTimed?: boolean
 }
 
-/** Adds up the needs of each file system. Throws IoError NO_SPACE with `advice`. Returns warnings about what is uncertain. */
+/**
+ * Checks that each file system has room for the sum of its needs. Throws IoError NO_SPACE with `advice` if one hasn't. Returns warnings
+ * about what is uncertain.
+ */
 export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): AgentCause[] {
   const placed = needs.filter(({ bytes }) => bytes > 0).map((need) => ({ need, folder: nearestExisting(need.folder) }))
   const warnings: AgentCause[] = []
@@ -70,7 +73,7 @@ function nearestExisting(place: string): string {
   return place === '/' || existsSync(place) ? place : nearestExisting(path.dirname(place))
 }
 
-/** 0 if the file is missing or hidden from us. */
+/** Returns the size of a file in bytes; 0 if it is missing or hidden from this process. */
 export function sizeOfFile(file: string): number {
   return orElse(() => statSync(file, { throwIfNoEntry: false })?.size ?? 0, 0)
 }

@@ -20,7 +20,10 @@ export function watchLease({ end, aheadOfWallMs }: SharedLease): () => boolean {
 
 const neverWoken = new Int32Array(new SharedArrayBuffer(4))
 
-/** Blocks the thread. `beat` must show progress, so that the wait doesn't count as silence of the storage. */
+/**
+ * Blocks the thread as long as `isHeld` returns true, and calls `beat` at each look. `beat` must show progress, so that the wait doesn't
+ * count as silence of the storage.
+ */
 export function blockWhile(isHeld: () => boolean, beat: () => void): void {
   while (isHeld()) {
     beat()
@@ -28,13 +31,14 @@ export function blockWhile(isHeld: () => boolean, beat: () => void): void {
   }
 }
 
+/** Keeps the time until which this agent may use the storage, in memory that all threads can read, and adds up the time without a lease. */
 export class Lease {
   /** Its only element is the end of the lease, by the engine's clock, ms. Infinite for work that needs none. */
   readonly end: Float64Array = new Float64Array(new SharedArrayBuffer(8)).fill(Number.POSITIVE_INFINITY)
   #renewedAt = 0
   #lapsedMs = 0
 
-  /** `until` may have passed. */
+  /** Sets the end of the lease to `until`, which may have passed. */
   renew(until: number): void {
     this.#lapsedMs = this.lapsedMs
     this.#renewedAt = now()
@@ -50,11 +54,12 @@ export class Lease {
     return this.#lapsedMs + Math.max(0, now() - Math.max(this.#renewedAt, this.end[0] as number))
   }
 
+  /** Returns the lease as data for another thread, which sees later renewals too. */
   share(): SharedLease {
     return { end: this.end, aheadOfWallMs: now() - Date.now() }
   }
 
-  /** Also resolves at the signal. */
+  /** Waits until the agent has a lease. Also resolves at the signal. */
   async untilValid(signal: AbortSignal): Promise<void> {
     while (this.hasLapsed && !signal.aborted) await sleep(LEASE_LOOK_MS)
   }

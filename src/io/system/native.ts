@@ -1,4 +1,4 @@
-/** Loads the C module that performs operations on files. Null on other systems, and if it isn't permitted. */
+/** Loads the C module that performs operations on files, and starts the lanes' threads with or without it. */
 
 import { createRequire } from 'node:module'
 import process from 'node:process'
@@ -56,11 +56,12 @@ export interface Native {
 
 let loaded: Native | null | undefined
 
-/** What to do if there is no module. */
+/** Returns the advice for a user whose process can't load the C module, as a part of a sentence. */
 export function moduleAdvice(): string {
   return 'Deno' in globalThis ? 'add --allow-ffi' : 'use Linux on x64 or arm64, with glibc'
 }
 
+/** Returns the C module for file I/O, and loads it at the first call. Null if this system has none, or if it isn't permitted. */
 export function native(): Native | null {
   if (loaded === undefined) loaded = load()
   return loaded
@@ -83,7 +84,10 @@ const NS_PER_MS = 1e6
 /** As `Interface` in native/lane.h. */
 export const INTERFACES = ['blocking', 'uring', 'aio'] as const
 
-/** Throws an error with the code LANE_LOST if a thread can't be started. */
+/**
+ * Starts the threads that perform the lanes' requests on files, and returns a queue for each lane. They are threads of the C module, or
+ * workers without it. Throws an error with the code LANE_LOST if a thread can't be started.
+ */
 export function openLanes(sizes: LaneSizes): LaneThreads {
   const library = native()
   if (library === null) return openWorkers(sizes)
@@ -123,7 +127,7 @@ export function openLanes(sizes: LaneSizes): LaneThreads {
   }
 }
 
-/** Writes contents by the C module; undefined without it. */
+/** Returns a function that fills a buffer with an object's contents through the C module; undefined without that module. */
 export function nativeFill(): Fill | undefined {
   const library = native()
   if (library === null) return undefined

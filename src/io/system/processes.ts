@@ -12,6 +12,7 @@ import { codeOf, orElse } from '../../shared/io-errors.ts'
 /** Environment variable of a command that holds its mark. */
 export const MARK_VARIABLE = 'PACELINE_COMMAND_ID'
 
+/** Returns a new random ID for a command's environment (MARK_VARIABLE), by which all processes that it starts can be found. */
 export function newMark(): string {
   return randomUUID()
 }
@@ -21,7 +22,7 @@ export function endProcesses(id: number, mark: string, signal: NodeJS.Signals): 
   for (const target of [-id, ...markedProcesses(mark)]) signalTo(target, signal)
 }
 
-/** Does nothing if the process or group has ended. */
+/** Sends a signal to a process, or to a process group if `id` is negative. Does nothing if it has ended. */
 export function signalTo(id: number, signal: NodeJS.Signals): void {
   try {
     process.kill(id, signal)
@@ -61,8 +62,9 @@ function mayRunShell(): boolean {
 }
 
 /**
- * Ends a command and all that it started if this process dies first, even by SIGKILL. Call `endGuard` when the command
- * has ended; it says whether processes that it left behind may continue. Without a shell, a command outlives such a death.
+ * Starts a command with `start`, and a guard process that ends the command and all that it started if this process dies first, even by
+ * SIGKILL. Call `endGuard` when the command has ended; it says whether processes that it left behind may continue. Without a shell, a
+ * command outlives such a death.
  */
 export function startGuarded<Child extends ChildProcess>(
   mark: string,

@@ -94,6 +94,7 @@ export const UPPER_HALF = 16
 export const REQUEST_BYTES = 128
 export const NAME_BYTES = 384
 
+/** Returns the size of the memory of a lane's queue with `queueLength` requests, each with `nameBytes` for its file name. */
 export function queueBytes(queueLength: number, nameBytes: number): number {
   return MARKS_BYTES + (queueLength + 1) * (REQUEST_BYTES + nameBytes)
 }

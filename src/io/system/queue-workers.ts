@@ -30,6 +30,10 @@ const START_WITHIN_MS = 10_000
 export const UP = 1
 export const CLOSED = 2
 
+/**
+ * Starts a worker thread for each lane, which performs its requests through `node:fs` instead of the C module. Blocks until they are up,
+ * and returns their queues.
+ */
 export function openWorkers({
   lanes,
   queueLength,
@@ -80,6 +84,9 @@ export function openWorkers({
   }
 }
 
+/**
+ * Tells whether a lane has a request to perform now: a retry, or a queued one unless the lane is halted. `words`: the memory of its queue.
+ */
 export function hasRequests(words: Int32Array): boolean {
   const halt = Atomics.load(words, MARK.HALT)
   if (halt === HALT.AGAIN) return true

@@ -30,6 +30,10 @@ interface Times {
   readonly warmUntil?: number
 }
 
+/**
+ * A lane's ring of file requests, in memory that JavaScript shares with the thread that performs them. It also starts, resumes and stops
+ * the lane.
+ */
 export class RequestQueue {
   /** The whole memory, as words of 4 bytes, and of 8 bytes. */
   readonly words: Int32Array
@@ -73,11 +77,12 @@ export class RequestQueue {
     this.resume(HALT.RUNS, 0)
   }
 
-  /** From this time on, ms, requests wait for a new lease. */
+  /** Sets the end of the lease, ms. From that time on, requests wait for a new one. */
   renew(leaseEnd: number): void {
     this.times[MARK_TIME.LEASE] = leaseEnd
   }
 
+  /** The number of requests that the lane has finished. */
   get finished(): number {
     return Atomics.load(this.words, MARK.TAIL)
   }
@@ -86,12 +91,12 @@ export class RequestQueue {
     return Atomics.load(this.words, MARK.HALT) === HALT.HALTED
   }
 
-  /** One of MARK. */
+  /** Reads the shared word at a position of MARK. */
   mark(position: number): number {
     return Atomics.load(this.words, position)
   }
 
-  /** One of MARK_TIME. */
+  /** Reads the shared number at a position of MARK_TIME. */
   time(position: number): number {
     return this.times[position] as number
   }
@@ -101,6 +106,7 @@ export class RequestQueue {
     Atomics.store(this.words, MARK.HEARD, told)
   }
 
+  /** Lets a halted lane go on, not before `at`, ms. `halt`: HALT.RUNS, or HALT.AGAIN to perform the request in the extra slot. */
   resume(halt: number, at: number): void {
     this.times[MARK_TIME.RESUME] = at
     Atomics.store(this.words, MARK.HALT, halt)

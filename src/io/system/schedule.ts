@@ -55,6 +55,7 @@ export interface ScheduleOptions extends Pick<SharedSchedule, 'meanBytes' | 'arr
   readonly durationMs: number | null
 }
 
+/** Creates the shared state of a fixed rate's schedule, with the time of its first operation. Each thread uses it through a `Schedule`. */
 export function newSchedule({
   perSecond,
   meanBytes,
@@ -90,6 +91,7 @@ export type Due = readonly [dueMs: number, count: number]
 /** A backlog has this many single operations, and then this many slices. */
 export const BACKLOG_STEPS = 1024
 
+/** Hands out the due times of operations at a fixed rate, in operations or bytes per second, to lanes in any thread. */
 export class Schedule {
   readonly #shared: SharedSchedule
   readonly #state: BigInt64Array
@@ -115,7 +117,7 @@ export class Schedule {
     return this.#timeOf(this.#get(STATE.TICKS))
   }
 
-  /** Takes that operation, and returns the same time. `bytes`: what it will move, if the rate is in bytes. */
+  /** Takes the next operation, and returns when it is due. `bytes`: what it will move, if the rate is in bytes. */
   take(bytes = 0): number {
     if (this.isInBytes) return this.#timeOf(this.#takeBytes(bytes))
 
@@ -136,14 +138,17 @@ export class Schedule {
     }
   }
 
-  /** An operation has moved other bytes than it has taken. Later ones make up for that, and the guess follows by an eighth. */
+  /**
+   * Corrects a rate in bytes after an operation has moved other bytes than it has taken. Later ones make up for that, and the guess follows
+   * by an eighth.
+   */
   settle(taken: number, moved: number): void {
     if (moved === taken) return
     this.#add(STATE.BYTES, moved - taken)
     Atomics.store(this.#state, STATE.GUESS, BigInt(Math.ceil((7 * this.guessedBytes + moved) / 8)))
   }
 
-  /** Lanes of the C module count in memory that other threads can't read. This shows how far they were at `atMs`. */
+  /** Stores how far the lanes of the C module were at `atMs`. They count in memory that other threads can't read. */
   copyFrom(ticks: number, drawn: number, atMs: number): void {
     Atomics.store(this.#state, STATE.TICKS, BigInt(ticks))
     Atomics.store(this.#state, STATE.DRAWN, BigInt(drawn))

@@ -3,6 +3,7 @@
 /** On a busy host, timers are late by less than this, ms. */
 const STALL_MIN_MS = 1500
 
+/** Adds up the time in which this process stood still, from long gaps between the calls of `tick`. */
 export class StallMeter {
   #last: number
   #total = 0
@@ -11,7 +12,7 @@ export class StallMeter {
     this.#last = startedAt
   }
 
-  /** Must be called often. `at`: ms. */
+  /** Notes that the process runs at the time `at`, ms. Must be called often. */
   tick(at: number): void {
     const gap = at - this.#last
     if (gap > STALL_MIN_MS) this.#total += gap

@@ -3,6 +3,7 @@
 import { getSystemErrorMap } from 'node:util'
 import { errnoName } from '../../shared/errno.ts'
 
+/** Returns an error like those of `node:fs` for a failed system call. `errno` is positive, and `path` may be empty. */
 export function systemError(errno: number, call: string, path: string): Error {
   const [code, message] = getSystemErrorMap().get(-errno) ?? [errnoName(errno), 'system error']
   const where = path === '' ? '' : ` '${path}'`

@@ -4,6 +4,7 @@ import { PROGRESS_BYTES } from '../../work/progress.ts'
 import type { RequestQueue } from './queue.ts'
 import { MARK_TIME } from './queue-layout.ts'
 
+/** Writes the progress of a worker's current request into its queue's memory, so that a slow request can be told from one that hangs. */
 export class WorkerProgress {
   readonly #queue: RequestQueue
   readonly #clock: () => number
@@ -21,7 +22,7 @@ export class WorkerProgress {
     this.#queue.times[MARK_TIME.BUSY] = at
   }
 
-  /** The storage has done a part of the request. */
+  /** Notes that the storage has done a part of the request. */
   note(): void {
     const queue = this.#queue
     const at = this.#clock()
@@ -31,7 +32,7 @@ export class WorkerProgress {
     queue.times[MARK_TIME.MOVED] = at
   }
 
-  /** The request has transferred `total` bytes so far. */
+  /** Notes that the request has transferred `total` bytes so far. */
   noteBytes(total: number): void {
     if (total < this.#queue.time(MARK_TIME.UNFINISHED) + PROGRESS_BYTES) return
 
@@ -39,7 +40,10 @@ export class WorkerProgress {
     this.note()
   }
 
-  /** `isLong`: the call works on so much data that it may take minutes. Then its time doesn't count as silence. */
+  /**
+   * Makes a system call, and returns its result. `isLong`: the call works on so much data that it may take minutes. Then its time doesn't
+   * count as silence.
+   */
   call<T>(isLong: boolean, perform: () => T): T {
     if (!isLong) return perform()
 

@@ -12,6 +12,7 @@ const PROBE_BYTES = 8
 const { O_RDONLY, O_NOFOLLOW = 0, O_NONBLOCK = 0, O_DIRECT = 0 } = constants
 const TO_READ = O_RDONLY | O_NOFOLLOW | O_NONBLOCK
 
+/** Guesses whether a file is sparse: it probes up to 64 pages, and is true if one of them begins with zeros. */
 export function hasHoles(path: Buffer, size: number): boolean {
   const fd = openSync(path, TO_READ)
   try {
@@ -29,8 +30,8 @@ export function hasHoles(path: Buffer, size: number): boolean {
 }
 
 /**
- * Finds a file that was only reserved, since Node can't ask for holes. The read is direct if possible, so that it leaves nothing in the
- * cache. `page`: aligned memory, which is overwritten.
+ * Tells whether the last page of a file begins with zeros. That finds a file that was only reserved, since Node can't ask for holes. The
+ * read is direct if possible, so that it leaves nothing in the cache. `page`: aligned memory, which is overwritten.
  */
 export function endsWithZeros(path: Buffer, size: number, page: Buffer): boolean {
   const last = Math.floor(Math.max(0, size - PROBE_BYTES) / PAGE_BYTES) * PAGE_BYTES
@@ -52,7 +53,7 @@ export function endsWithZeros(path: Buffer, size: number, page: Buffer): boolean
   }
 }
 
-/** In the folder and below, without our lock files and probes. */
+/** Counts the regular files in a folder and below it, without Paceline's lock files and probes. */
 export function countFiles(folder: Buffer, onProgress: () => void): number {
   let files = 0
   let names = 0

@@ -74,8 +74,8 @@ export async function scriptOfCheckpoint(
 }
 
 /**
- * Returns the listings that must show the checkpoint parts which this agent has written, each with the expected count. `work` reads the
- * parts, and `context` is of the stage that wrote them.
+ * Returns the listings by which a resumed plan checks that the checkpoint parts of this agent still exist, each with the expected count.
+ * `work` reads the parts, and `context` is of the stage that wrote them.
  */
 export function needsOfCheckpoint(work: ExecuteWork, spec: CheckpointSpec, context: StageContext): Need[] {
   return work.ops.flatMap((entry) => {

@@ -12,8 +12,8 @@ import { resolvePath } from '../../system/containment.ts'
 import { objectsIn } from './supply.ts'
 
 /**
- * Returns a warning if a shared load uses too few files on a file system that puts each file on one stripe: if the lanes of one agent share
- * a single file, or if there are fewer files than agents.
+ * Returns a warning if a shared load uses too few files on a parallel file system that puts each file on one target by default: if the
+ * lanes of one agent share a single file, or if there are fewer files than agents.
  */
 export function stripeNotes(
   { context, sources, listings }: Pick<Job, 'context' | 'sources' | 'listings'>,

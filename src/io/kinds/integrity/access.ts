@@ -62,7 +62,10 @@ export interface PlaceOptions {
   regionOf?(run: string, writer: string): Region | undefined
 }
 
-/** Doesn't touch the storage. Throws IoError. */
+/**
+ * Opens the storage of an integrity stage (files, objects or a raw device), with one access for each lane. It doesn't touch the storage
+ * yet. Throws IoError.
+ */
 export async function openPlace(options: PlaceOptions): Promise<Place> {
   const remote = options.bases.filter(isRemote)
   const local = options.bases.filter((base) => !isRemote(base))

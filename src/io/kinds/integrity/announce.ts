@@ -24,7 +24,10 @@ function witnessesOf(agent: string, agents: readonly string[]): { readonly names
   return { names, needed: Math.ceil(names.length / 2) }
 }
 
-/** Resolves when this writer may write. Throws IoError NOT_REACHABLE, or the reason of the signal. */
+/**
+ * Sends a writer's first ledger to the agents that are its witnesses, and waits until enough of them have it. Only then may the writer
+ * write. Throws IoError NOT_REACHABLE, or the reason of the signal.
+ */
 export async function announce(
   ledger: Ledger,
   { agent, agents, lateByMs }: Pick<StageContext, 'agent' | 'agents' | 'lateByMs'>,
@@ -49,7 +52,10 @@ export async function announce(
   throw new IoError('NOT_REACHABLE', `${what}. Check its network`)
 }
 
-/** For a writer without a ledger. `began`: the agents of its load. `left`: those of the audit, each of which reports the ledgers that it has. */
+/**
+ * Tells whether a writer whose ledger no agent has can't have written anything: so many of its witnesses are left that one would have the
+ * ledger. `began`: the agents of its load. `left`: those of the audit, each of which reports the ledgers that it has.
+ */
 export function hasNeverWritten(writer: string, began: readonly string[], left: readonly string[]): boolean {
   const { names, needed } = witnessesOf(writer, began)
   return names.filter((name) => !left.includes(name)).length < needed

@@ -10,7 +10,10 @@ import type { Clock } from './load.ts'
 const GATHER_MS = 5
 export type WrongObject = Data<typeof wrongSchema>
 
-/** Sends nothing while all is right. */
+/**
+ * Collects the objects that an audit finds wrong, and sends them to the other agents and the submitter. It sends nothing while all is
+ * right.
+ */
 export class AuditNotes {
   readonly #channel: Pick<Channel, 'send'>
   readonly #clock: Clock
@@ -25,7 +28,10 @@ export class AuditNotes {
     this.#author = author
   }
 
-  /** It replaces an earlier finding about the same object. */
+  /**
+   * Adds a finding, which is sent within GATHER_MS. It replaces an earlier one about the same object. Stale and unchecked objects are
+   * ignored.
+   */
   add(run: string, name: string, finding: Finding): void {
     const [key, { kind }] = [`${run} ${name}`, finding]
     if (kind === 'stale' || kind === 'unchecked') return
@@ -35,6 +41,7 @@ export class AuditNotes {
     this.#isTold = false
   }
 
+  /** Sends all findings at once, if any is new. */
   tell(): void {
     if (this.#isTold) return
     this.#isTold = true

@@ -60,6 +60,10 @@ export interface Checked {
   readonly idle: readonly string[]
 }
 
+/**
+ * Runs this agent's part of an integrity audit: it chooses the writers whose objects it reads, has another agent read the wrong ones again,
+ * and returns the findings.
+ */
 export class AuditStage {
   readonly #options: AuditStageOptions
   readonly #ledgers: readonly Ledger[]
@@ -132,7 +136,7 @@ export class AuditStage {
     return own === undefined ? [context.agent] : context.agents.filter((agent) => canRead(agent, own, all))
   }
 
-  /** 0..1. */
+  /** The share of the audit that is done, 0..1. */
   get done(): number {
     return this.#audit.done
   }
@@ -145,7 +149,10 @@ export class AuditStage {
       .map(({ ledger, audited }) => (ledger.run === run ? audited : asEarlier(ledger.run, audited, unaudited(ledger))))
   }
 
-  /** `audited` has one entry for each writer of each run, also for those that other agents audit. */
+  /**
+   * Runs the audit. `audited` has one entry for each writer of each run, also for those that other agents audit. `checked` says what a
+   * cleanup may remove.
+   */
   async run(): Promise<{ readonly audited: Audited[]; readonly checked: Checked[] }> {
     const { work, context, channel, runs, clock, signal } = this.#options
     const audit = this.#audit

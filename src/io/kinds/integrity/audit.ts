@@ -77,6 +77,7 @@ function batchesOf(ledgers: readonly Ledger[]): Ledger[][] {
   return [...Map.groupBy(ledgers, batchOf).values()]
 }
 
+/** Reads back every object that the writers' ledgers name, through every endpoint, and finds those that are lost or corrupt. */
 export class Audit {
   readonly #options: AuditOptions
   readonly #items = new Map<Ledger, readonly Item[]>()
@@ -106,13 +107,13 @@ export class Audit {
     return items
   }
 
-  /** 0..1. */
+  /** The share of the audit that is done, 0..1. */
   get done(): number {
     const { batch, batches, paths, closed } = this.#progress
     return (batch + Math.min(1, closed / Math.max(1, paths))) / batches
   }
 
-  /** Ends when all objects are judged, when the time is up, or at the signal. */
+  /** Reads the objects. Ends when all are judged, when the time is up, or at the signal. */
   async run(): Promise<void> {
     const { bases, place, clock, dead = [], patienceMs, settleMs, limitMs = Number.POSITIVE_INFINITY } = this.#options
     this.#limitAt = clock.now() + limitMs
@@ -156,7 +157,7 @@ export class Audit {
     return this.#indexes(ledger, ({ paths }) => paths.some(({ state }) => state === 'right'))
   }
 
-  /** Takes what `right` returned on another agent. */
+  /** Notes which objects another agent has read right. `indexes`: what `right` returned there. */
   hearRight(ledger: Ledger, indexes: ReadonlySet<number>): void {
     for (const item of this.#items.get(ledger) ?? []) item.isRightElsewhere ||= indexes.has(item.index)
   }
@@ -174,7 +175,7 @@ export class Audit {
     return await isOvertaken(ledger, read).finally(() => over.abort())
   }
 
-  /** One entry for each ledger. */
+  /** Returns the findings of the audit, with one entry for each ledger. */
   results(): (AuditResult & { readonly ledger: Ledger })[] {
     const { ledgers, earlier = [] } = this.#options
     return [...earlier, ...ledgers].map((ledger) => ({

@@ -51,8 +51,8 @@ interface Judged {
 }
 
 /**
- * Explains why all objects of a writer are missing although none was lost: one address leads to different storage. That is likely if the
- * writer finds its objects, and none of `readers` has ever found one. Null otherwise.
+ * Returns a sentence that explains why all objects of a writer are missing although none was lost: one address leads to different storage
+ * on each host. That is likely if the writer finds its objects, and none of `readers` has ever found one. Null otherwise.
  */
 export function unshared({ writer, seen }: Ledger, readers: readonly Ledger[]): string | null {
   const isUnseen = readers.length > 0 && !readers.some((reader) => reader.seen.includes(writer))
@@ -63,6 +63,10 @@ export function unshared({ writer, seen }: Ledger, readers: readonly Ledger[]): 
 /** Explains why all objects of a writer are missing although none was lost, if a cleanup may have run. */
 export const CLEANED = "all objects of a writer are gone, and the plan's cleanup may have deleted them unnoticed"
 
+/**
+ * Sums up the audit of one writer: how many of its objects are lost, corrupt, diverged or unchecked, with examples, and which ones a
+ * cleanup must leave as evidence. `items`: its objects, with what the reads have found.
+ */
 export function resultOf(
   ledger: Ledger,
   items: readonly Item[],

@@ -15,7 +15,10 @@ export function heardLoadAfterMs(channel: Channel, sequence: number): number {
   return Math.min(...ledgers.flatMap((one) => one.loadAfterMs ?? []))
 }
 
-/** For how long the load has run without this agent, ms; 0 if it is in time. `unheardMs`: its wait for its witnesses. */
+/**
+ * Returns for how long the load has run without this agent, ms; 0 if it is in time. If it may be late, it first asks the other agents for
+ * their ledgers. `unheardMs`: its wait for its witnesses.
+ */
 export async function missedMsOf(
   { channel, handover }: Pick<PlanRuntime, 'channel' | 'handover'>,
   context: StageContext,

@@ -17,7 +17,10 @@ interface Opened {
   readonly fds: Map<number, number>
 }
 
-/** `buffer`: aligned to a page, and as long as an object. `uri` is the same in all calls. */
+/**
+ * Returns the functions with which a lane's thread reads and writes objects on a raw device, with direct I/O. `buffer`: aligned to a page,
+ * and as long as an object. `uri` must be the same in all their calls.
+ */
 export function deviceCalls(containment: Containment, buffer: Uint8Array, syncs: boolean) {
   let opened: Opened | null = null
   /** The device that the first write has found. Another one that gets its name later must not be written to. */

@@ -14,8 +14,9 @@ interface Portion {
 const inPages = (bytes: number, round: (pages: number) => number): number => round(bytes / PAGE_BYTES) * PAGE_BYTES
 
 /**
- * Spreads the objects evenly over the region. `objects` is lower than that of the work if they don't all fit. Throws IoError BAD_WORK
- * if there isn't room for a hot and a cold object for each lane that writes.
+ * Returns the region of a raw device that one agent uses in one load, with its objects spread evenly over it. `whole`: the part of the
+ * device that the plan uses. `objects` is lower than that of the work if they don't all fit. Throws IoError BAD_WORK if there isn't room
+ * for a hot and a cold object for each lane that writes.
  */
 export function regionOf(
   { size, objects: wanted, concurrency }: Pick<IntegrityWork, 'size' | 'objects' | 'concurrency'>,
@@ -43,19 +44,25 @@ export function regionOf(
   return { region: { offset, stride, lanes: 2 * hot }, objects: Math.min(wanted, slots * hot) }
 }
 
-/** A later writer of the same agent uses the gaps between the objects of the first one. Null if they are too small. */
+/**
+ * Returns the region of an agent's writer, by its `number` from 0. A later writer, as after a restart, uses the gaps between the objects of
+ * the first one. Null if they are too small. `size`: of an object.
+ */
 export function regionOfWriter(region: Region, size: number, number: number): Region | null {
   const bytes = inPages(size, Math.ceil)
   return (number + 1) * bytes > region.stride ? null : { ...region, offset: region.offset + number * bytes }
 }
 
-/** The first byte of an object on the device. */
+/** Returns the offset on the raw device, in bytes, at which the object with this name begins. */
 export function placeOf({ offset, stride, lanes }: Region, name: string): number {
   const [lane = 0, slot = 0] = name.split('.').slice(-4).map(Number)
   return offset + (slot * lanes + lane) * stride
 }
 
-/** A vendor needs the place on the device, because the object's name only exists in Paceline. */
+/**
+ * Adds the byte offset on the raw device to a finding's detail. A vendor needs that, because the object's name only exists in Paceline.
+ * Without a region, the finding stays as it is.
+ */
 export function onDevice(finding: Finding, region: Region | undefined): Finding {
   if (region === undefined) return finding
   const byte = placeOf(region, finding.object) + finding.offset

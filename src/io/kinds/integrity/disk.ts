@@ -10,6 +10,7 @@ import { mountOf } from '../../stores/mounts.ts'
 import { resolvePath } from '../../system/containment.ts'
 import { textOf } from '../../system/cpu.ts'
 
+/** Returns the name of this host, or '' if the runtime hides it. */
 export function hostName(): string {
   return orElse(() => os.hostname(), '')
 }
@@ -26,7 +27,7 @@ function diskOf(folder: string): Disk | undefined {
   return { host: hostName(), boot: bootId(), mountPoint, fileSystem, blocks }
 }
 
-/** Undefined unless the folder is on a disk of this host. */
+/** Returns the identity of a folder, and of the local disk that it is on. Undefined unless the folder is on a disk of this host. */
 export function homeOf(folder: string): Home | undefined {
   const disk = diskOf(folder)
   if (disk === undefined) return undefined
@@ -34,6 +35,7 @@ export function homeOf(folder: string): Home | undefined {
   return { id: `${disk.boot} ${dev} ${ino}`, disk }
 }
 
+/** Returns the identity of a raw device, with its host and the marks by which it is recognized later. */
 export function homeOfDevice(device: Device): Home & { readonly disk: Disk } {
   const marks = marksOf(device)
   const disk = { host: hostName(), boot: bootId(), mountPoint: '', fileSystem: '', blocks: 0, ...marks }

@@ -12,6 +12,7 @@ interface Endpoint {
   restsUntil: number
 }
 
+/** Chooses the endpoint for each read and write of an integrity load, in round-robin order, and tracks which endpoints fail. */
 export class Endpoints {
   readonly #all: readonly Endpoint[]
   #reads: number
@@ -24,17 +25,21 @@ export class Endpoints {
     this.#writes = first
   }
 
-  /** All folders, beginning with the one whose turn it is. */
+  /** Returns the folders of all endpoints, beginning with the one whose turn it is. */
   forRead(): string[] {
     return this.#from(this.#reads++).map(({ folder }) => folder)
   }
 
-  /** Each failed write costs an exception in the ledger, so an endpoint that refuses writes gets few while another takes them. */
+  /**
+   * Returns the folder for the next write, and skips endpoints that have just failed one. Each failed write costs an exception in the
+   * ledger, so an endpoint that refuses writes gets few while another takes them.
+   */
   forWrite(now: number): string {
     const all = this.#from(this.#writes++)
     return (all.find(({ restsUntil }) => restsUntil <= now) ?? all[0])?.folder ?? ''
   }
 
+  /** Returns the folder of the endpoint that follows this one. */
   after(folder: string): string {
     return this.#from(this.#all.findIndex((one) => one.folder === folder) + 1)[0]?.folder ?? folder
   }

@@ -30,7 +30,10 @@ const FLIPPED_BYTES_MAX = 2
 /** A tear this close to either end of the random bytes may change only a few of them. */
 const EDGE_BYTES = 16
 
-/** `data`: null if the storage says that the object doesn't exist. Returns null if the read is right. */
+/**
+ * Compares what a read returned with the last acknowledged version of the object. Returns null if the read is right, or else how the data
+ * is old or corrupt. `data`: null if the storage says that the object doesn't exist.
+ */
 export function judge(data: Buffer | null, known: Known): Wrong | null {
   if (data === null) return { kind: 'old', offset: 0, found: null, detail: 'no object' }
   // File systems store a name and a size before the data, so a first write that is lost or late leaves zeros or a short file.

@@ -11,6 +11,10 @@ const GAP_SHARE = 0.002
 /** `heardAt` is by this agent's clock and `toldAt` by the writer's, both in ms. */
 type Entry = readonly [steps: number, heardAt: number, toldAt: number]
 
+/**
+ * Records when this agent heard of the writes (steps) of one writer's lane, to tell how old stale data is, and when lost writes were
+ * acknowledged.
+ */
 export class LaneTimes {
   readonly #slots: number
   #entries: Entry[] = []
@@ -23,6 +27,7 @@ export class LaneTimes {
     this.#slots = slots
   }
 
+  /** Records that the lane had done this many steps: at `heardAt` by this agent's clock, and at `toldAt` by the writer's. */
   note(steps: number, heardAt: number, toldAt = heardAt): void {
     if (steps <= (this.#entries.at(-1)?.[0] ?? -1)) return
     this.#entries.push([steps, heardAt, toldAt])
@@ -49,7 +54,10 @@ export class LaneTimes {
     }
   }
 
-  /** The writer has set an object aside, so the versions of the steps that skipped it were never written. */
+  /**
+   * Records that the object in `slot` still had `version` after this many steps. The writer has set it aside, so the versions of the steps
+   * that skipped it were never written.
+   */
   noteKept(slot: number, version: number, steps: number): void {
     this.#kept.set(`${slot} ${version}`, steps)
     for (const [key, until] of this.#kept) {
@@ -82,7 +90,7 @@ export class LaneTimes {
   }
 }
 
-/** The times of each lane of a writer, from its last ledger and the earlier ones that a journal has. */
+/** Rebuilds when each lane of a writer made its writes, from the writer's last ledger and the earlier ones that a journal has. */
 export function timesIn(last: Ledger, journal: readonly Ledger[]): LaneTimes[] {
   const ledgers = [...journal.filter(({ run, writer }) => run === last.run && writer === last.writer), last]
   return last.lanes.map(({ slots }, lane) => {

@@ -4,6 +4,10 @@ import { now, sleep } from '../../system/clock.ts'
 import type { Lease } from '../../system/lease.ts'
 import type { Clock, Measure } from './load.ts'
 
+/**
+ * Returns a `measure` that waits for a lease before each read of an audit, and a clock that stands still without a lease. Otherwise the
+ * audit would take its own wait for silent storage.
+ */
 export function leasedReads(lease: Lease, measure: Measure, signal: AbortSignal): { clock: Clock; measure: Measure } {
   const before = lease.lapsedMs
   return {

@@ -114,6 +114,10 @@ function marksOf(lanes: readonly Lane[], at: number): NonNullable<Ledger['marks'
   return lanes.map(({ times }) => times.marks(at, MARKS_MAX / lanes.length))
 }
 
+/**
+ * Runs the load of an integrity stage on one agent: some lanes overwrite its objects, and others read and check those of all agents. It
+ * keeps the ledger of the writes that the storage has acknowledged.
+ */
 export class Load {
   /** Set it before the first ledger is made or heard. */
   home: Home | undefined
@@ -157,7 +161,10 @@ export class Load {
     this.#own = { serial: 0, lanes }
   }
 
-  /** Only cold objects are written before `begun`. Lanes begin no operation after `stop`. Resolves when their last ones have ended. */
+  /**
+   * Runs the lanes. Only cold objects are written before `begun`. Lanes begin no operation after `stop`. Resolves when their last ones have
+   * ended.
+   */
   async run(stop: AbortSignal, begun = Promise.resolve()): Promise<void> {
     stop.addEventListener('abort', () => this.pace.end(), { once: true })
     const gate = begun.then(() => {
@@ -179,6 +186,7 @@ export class Load {
     await Promise.all(lanes)
   }
 
+  /** Takes another writer's ledger, so that reads know what to expect of its objects. Old ledgers, and those of other runs, are ignored. */
   hear(ledger: Ledger): void {
     const { run, agent, clock } = this.#options
     if (ledger.run !== run || ledger.writer === agent) return
@@ -227,24 +235,25 @@ export class Load {
     return (writer === this.#options.agent ? this.#own : this.#others.get(writer))?.lanes[lane]?.times
   }
 
-  /** Adds to the ledger of a writer that died when this agent heard of its steps. */
+  /** Returns the ledger of a writer that died, with the times of its steps as this agent heard of them. */
   withMarks(ledger: Ledger): Ledger {
     const lanes = this.#others.get(ledger.writer)?.lanes
     return lanes === undefined || ledger.marks !== undefined ? ledger : { ...ledger, marks: marksOf(lanes, ledger.at) }
   }
 
-  /** Undefined for a writer that this agent hasn't heard of. */
+  /** Returns a writer's region of the raw device. Undefined without a device, and for a writer that this agent hasn't heard of. */
   regionOf(writer: string): Region | undefined {
     return writer === this.#options.agent ? this.home?.region : this.#others.get(writer)?.region
   }
 
-  /** Writes that have no answer yet become unknown, and later answers are ignored. Returns the last ledger. */
+  /** Ends the load, and returns the last ledger. Writes that have no answer yet become unknown, and later answers are ignored. */
   finish(): Ledger {
     this.#isOver = true
     for (const record of this.#writing) this.#retire(record)
     return this.ledger()
   }
 
+  /** Returns this writer's ledger as it is now, each time with a higher serial. */
   ledger(timesMax: number = TIMES_MAX): Ledger {
     const { work, run, sequence, agent, agentIndex, clock } = this.#options
     const { lanes } = this.#own

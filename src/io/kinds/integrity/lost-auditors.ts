@@ -14,8 +14,8 @@ export interface Removable extends Checked {
 }
 
 /**
- * Adds the writers that this agent inherits and reaches, with their evidence. Its own note then tells `verify` that they were removed.
- * `unsettled`: the lost auditors of whose objects some may stay.
+ * Adds to what this agent's cleanup removes the writers that lost agents had audited, if it inherits and reaches them, with their evidence.
+ * Its own note then tells `verify` that they were removed. `unsettled`: the lost auditors of whose objects some may stay.
  */
 export function withLostAudits(
   own: Removable,
@@ -45,7 +45,9 @@ export function withLostAudits(
   return { removable, unsettled: heirOf.filter((auditor) => began.includes(auditor) && !isSettled(auditor)) }
 }
 
-/** For an auditor that has come back: the writers of a run whose objects a cleanup before this stage has removed. */
+/**
+ * Returns the writers of a run whose objects a cleanup before the stage `sequence` has removed. An auditor that has come back needs them.
+ */
 export function removedBefore(sequence: number, run: string, notes: readonly CheckedNote[]): string[] {
   return notes.flatMap((note) => (note.run === run && note.isRemoved && note.serial < sequence ? note.writers : []))
 }

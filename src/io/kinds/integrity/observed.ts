@@ -37,6 +37,9 @@ function addTo(writers: Map<string, StillOld>, { writer, reads, ms }: StillOld):
   writers.set(writer, { writer, reads: before.reads + reads, ms: Math.max(before.ms, ms) })
 }
 
+/**
+ * Collects what one agent's reads have found during an integrity load: stale, damaged and vanished objects, and whose objects it has seen.
+ */
 export class Observed {
   readonly #settleMs: number
   readonly #seen = new Set<string>()

@@ -11,7 +11,10 @@ const STEPS_AHEAD = 2
 /** Bounds the work for a damaged ledger. */
 const STEPS_MAX = 100_000
 
-/** `read` gives null if it finds nothing, or fails: the audit reports that. */
+/**
+ * Tells whether a writer went on long after its last known ledger, by reading whether the storage has versions that come well after it.
+ * `read` gives null if it finds nothing, or fails: the audit reports that.
+ */
 export async function isOvertaken(ledger: Ledger, read: (name: string) => Promise<Buffer | null>): Promise<boolean> {
   const { run, size, told, isFinal, coldFrom } = ledger
   if (isFinal || told === undefined) return false

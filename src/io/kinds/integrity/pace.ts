@@ -15,6 +15,7 @@ export interface Clock {
   sleep(ms: number, signal?: AbortSignal): Promise<void>
 }
 
+/** Holds the reads and writes of an integrity load to their fixed rate, if there is one, and reports whether that rate was missed. */
 export class Pace {
   readonly #clock: Clock
   /** Null without a fixed rate. */

@@ -18,7 +18,10 @@ import { type Removable, removedBefore, withLostAudits } from './lost-auditors.t
 
 type Open = (work: IntegrityWork) => Promise<Place>
 
-/** Its maps are by the ID of a run. */
+/**
+ * Remembers for each run which objects the audits have found right, and deletes them in a cleanup. Wrong ones stay as evidence. Its maps
+ * are by the ID of a run.
+ */
 export class Removal {
   readonly #runtime: PlanRuntime
   /** The loads before this process came back. */
@@ -34,6 +37,7 @@ export class Removal {
     this.#open = open
   }
 
+  /** Remembers what an audit has checked, and tells the other agents. */
   add(found: Checked, work: IntegrityWork, context: StageContext): void {
     // A cleanup leaves a device as it is.
     const one = work.device === undefined ? found : { ...found, writers: [] }
@@ -41,11 +45,12 @@ export class Removal {
     this.#tellChecked(one, context, false)
   }
 
+  /** Returns the names of a run's objects that a cleanup must leave. */
   evidenceOf(run: string): ReadonlySet<string> {
     return this.#removable.get(run)?.evidence ?? new Set()
   }
 
-  /** After a restart, this agent learns what its former processes have written and audited. */
+  /** Learns from their notes what this agent's former processes have written and audited before a restart. */
   catchUp(context: StageContext): void {
     const notes = this.#runtime.channel.snapshot(checkedTopic)
     for (const { run, agent, serial, writers, evidence, idle = [], isCut, isRemoved } of notes) {

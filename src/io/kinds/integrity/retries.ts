@@ -10,6 +10,7 @@ const PROBE_MS = 250
 /** More objects would delay the turn of each. */
 const PROBED_MAX = 16
 
+/** Queues the objects whose write has failed, and says which one to retry next. Objects that failed for a while are probed again later. */
 export class Retries<T> {
   /** Oldest first. The first one is tried until it succeeds. */
   readonly #failing: T[] = []
@@ -20,12 +21,12 @@ export class Retries<T> {
   #triedAt = Number.NEGATIVE_INFINITY
   #isTaken = false
 
-  /** `beganAt`: the start of the write that has failed. */
+  /** Queues an object whose write has failed. `beganAt`: the start of that write. */
   add(object: T, beganAt: number): void {
     if (this.#failing.push(object) === 1) this.#triedAt = beganAt
   }
 
-  /** Undefined if no object is due. Otherwise call `giveBack` afterwards. */
+  /** Returns the object to write again, or undefined if none is due. Call `giveBack` after that write. */
   take(now: number): T | undefined {
     if (this.#isTaken || now - this.#triedAt < (this.#failing.length > 0 ? AGAIN_MS : PROBE_MS)) return undefined
     if (this.#failing.length === 0) {
@@ -39,6 +40,7 @@ export class Retries<T> {
     return this.#failing[0]
   }
 
+  /** Reports how the write of the object from `take` has ended. */
   giveBack(outcome: 'done' | 'failed'): void {
     this.#isTaken = false
     if (outcome === 'failed') {

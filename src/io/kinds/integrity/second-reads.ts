@@ -34,7 +34,10 @@ export interface SecondReadsOptions {
   read(objects: Objects): Promise<Objects>
 }
 
-/** Returns the objects that this agent read wrong and the next one right. */
+/**
+ * Runs this agent's audit, has the next agent read the wrong objects again, and does the same for the agent before it. Returns the objects
+ * that this agent read wrong and the next one right.
+ */
 export async function auditTwice(options: SecondReadsOptions): Promise<Objects> {
   const { channel, run, agent, agents, ledgers, clock, signal } = options
   if (agents.length < 2) {

@@ -24,7 +24,10 @@ const LINE = /^paceline version=(\d+) offset=(\d+) run=(\w+) object=([^\n]*)\n/
 /** Versions have a fixed width, so that all versions of a sector have the same layout. */
 const startOf = (version: number): string => `paceline version=${String(version).padStart(10, '0')} offset=`
 
-/** The sectors of one version, from `from` on. `size` and `from` are multiples of SECTOR_BYTES. */
+/**
+ * Builds `size` bytes of one version of an object, from the offset `from` on. Each sector has a label and a checksum. `size` and `from` are
+ * multiples of SECTOR_BYTES.
+ */
 export function contentsOf({ run, name }: Identity, version: number, size: number, from = 0): Buffer {
   const words = new Uint32Array(size / 4)
   const data = Buffer.from(words.buffer)
@@ -77,7 +80,9 @@ function checksumOfWhole(size: number): number {
   return checksum
 }
 
-/** Null if the checksum is wrong. */
+/**
+ * Parses the line at the start of a sector: its run, object, offset and version. Null if the checksum is wrong, or there is no such line.
+ */
 export function labelOf(sector: Buffer): Label | null {
   if (crc32(sector.subarray(0, CHECKSUM_AT)) !== sector.readUInt32LE(CHECKSUM_AT)) return null
   const [, version, offset, run, name] = LINE.exec(sector.toString('utf8', 0, sector.indexOf('\n') + 1)) ?? []

@@ -26,8 +26,9 @@ export function isSilent(ledger: Ledger, ageMs: number): boolean {
 }
 
 /**
- * Goes on until the returned function is called, which sends the last ledger. `ledger` gives a higher serial each time. All agents
- * count their ticks from `startAt`, the agreed start, so their ledgers arrive together and share one write to a journal.
+ * Sends this writer's ledger to the other agents again and again, until the returned function is called, which sends the last ledger.
+ * `ledger` gives a higher serial each time. All agents count their ticks from `startAt`, the agreed start, so their ledgers arrive together
+ * and share one write to a journal.
  */
 export function keepTelling(
   channel: Channel,

@@ -47,7 +47,10 @@ const LANES = 4
 /** A busy host may need this long for an answer of a healthy mount, ms. */
 const ANSWER_MS_MIN = 5000
 
-/** `ledgers`: the last one of each writer to audit. Throws IoError if the place can't be used at all. */
+/**
+ * Audits a run again for `paceline verify`: it reads every object that the ledgers name, and returns the findings for each writer.
+ * `ledgers`: the last one of each writer to audit. Throws IoError if the place can't be used at all.
+ */
 export async function verifyLedgers(
   ledgers: readonly [Ledger, ...Ledger[]],
   given: VerifyOptions,
@@ -126,7 +129,10 @@ export async function verifyLedgers(
   }
 }
 
-/** What `verifyLedgers` finds if it can read nothing: all is unchecked, except what the run itself has found wrong. */
+/**
+ * Returns the outcome of `verifyLedgers` for storage that can't be read: all objects are unchecked, except those that the run itself has
+ * found wrong. `failure` says why.
+ */
 export function unreadLedgers(
   ledgers: readonly [Ledger, ...Ledger[]],
   { bases, isCopy, all = ledgers, audits }: VerifyOptions,

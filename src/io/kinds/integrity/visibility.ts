@@ -10,12 +10,15 @@ export function mayBeApart(one: Ledger['home'], other: Ledger['home']): boolean 
   return one !== undefined && other !== undefined && one.id !== other.id
 }
 
-/** The writers of one agent follow each other on one host. */
+/** Tells whether a ledger was written by this agent, in any of its processes. The writers of one agent follow each other on one host. */
 export function isOfAgent({ writer }: Pick<Side, 'writer'>, agent: string): boolean {
   return agentOfWriter(writer) === agentOfWriter(agent)
 }
 
-/** Different paths or addresses may lead to the same storage, so neither agent must ever have found an object of the other. */
+/**
+ * Tells whether two writers use separate storage. Different paths or addresses may lead to the same storage, so neither agent must ever
+ * have found an object of the other.
+ */
 export function isApart(one: Side, other: Side): boolean {
   if (isOfAgent(one, other.writer)) return false
   return mayBeApart(one.home, other.home) && !one.seen.includes(other.writer) && !other.seen.includes(one.writer)
@@ -27,15 +30,19 @@ export function isOnOwnStorage(ledger: Side, all: readonly Side[]): boolean {
   return others.length === 0 ? ledger.home?.disk !== undefined : others.every((other) => isApart(ledger, other))
 }
 
-/** An agent without a ledger took no part in the load, so nothing shows that it has the writer's storage. */
+/**
+ * Tells whether an agent reaches the objects of a ledger's writer. `all`: the ledgers of that load. An agent without a ledger took no part
+ * in the load, so nothing shows that it has the writer's storage.
+ */
 export function canRead(agent: string, ledger: Side, all: readonly Side[]): boolean {
   if (isOfAgent(ledger, agent) || ledger.home === undefined) return true
   return all.some((own) => isOfAgent(own, agent) && !isApart(own, ledger))
 }
 
 /**
- * The next agent that reaches a writer's objects audits them, or else the writer itself. Writers that have gone are dealt out in
- * turn. If no agent reaches one of them, the agent that gets it only reports it as unchecked.
+ * Returns the agent that audits a writer: the next agent that reaches its objects, or else the writer itself. Writers that have gone are
+ * dealt out in turn. If no agent reaches one of them, the agent that gets it only reports it as unchecked. `agents`: those of the audit.
+ * `writers`: those that began the load.
  */
 export function auditorOf(
   ledger: Side,
@@ -50,7 +57,7 @@ export function auditorOf(
   return able[ticket % able.length] ?? agents[ticket % agents.length]
 }
 
-/** Why the objects of a writer are unchecked, and the command that checks them. */
+/** Returns a sentence that says why the objects of a writer with its own storage are unchecked, with the command that checks them. */
 export function whyUnreadable({ writer, home }: Side): string {
   const host = home?.disk?.host || 'HOST'
   return `${writer} has storage of its own, which only its host can check: paceline verify RESULTS --hosts ${host}`

@@ -14,6 +14,7 @@ export interface Prefix {
 /** A prefix with a failed get is never loaded. So only this many are looked at again, which is more than there are lanes. */
 const OPEN_MAX = 4096
 
+/** Collects a histogram of how long the requests of a KV cache trace took to load their prefixes from the storage. */
 export class PrefixLoads {
   /** Up to the last request whose prefix is loaded. */
   counts: Prefix['counts'] = { requests: 0, blocks: 0, memoryHits: 0 }
@@ -42,7 +43,7 @@ export class PrefixLoads {
     this.#open = open.slice(-OPEN_MAX)
   }
 
-  /** `bits`: see `encodeRounded`. */
+  /** Returns the encoded histogram of the load times so far. `bits`: see `encodeRounded`. */
   histogram(bits: number): string {
     return encodeRounded(this.#histogram.slice(), bits)
   }

@@ -42,7 +42,10 @@ export const kvCacheTraces: TraceFormat = {
   },
 }
 
-/** Throws IoError if the blocks have no place, or don't fit there. */
+/**
+ * Simulates the cache for a KV cache trace, and returns the script of this agent's operations: a put for each new block, and a get for each
+ * hit that isn't in memory. Throws IoError if the blocks have no place, or don't fit there.
+ */
 export async function scriptOfTrace(work: ExecuteWork, trace: KvTrace, context: StageContext): Promise<Scripted> {
   const spec = work.kvCache
   if (spec === undefined || spec.folders.length === 0) {

@@ -97,7 +97,7 @@ function tableOf(line: string): Table<Column> | null {
     : null
 }
 
-/** Judges by the first line. False if the file can't be read. */
+/** Tells by its first line whether a file is a KV cache trace. False if the file can't be read. */
 export async function isKvTrace(file: string): Promise<boolean> {
   // The reader of operation logs reports errors.
   const first = (await firstRow(file).catch(() => ''))?.trim() ?? ''
@@ -111,7 +111,10 @@ function blocksIn(line: string): number {
   return /"hash_ids"\s*:\s*\[([^\]]*)/.exec(line)?.[1]?.split(',').length ?? 1
 }
 
-/** `most`: blocks. Throws IoError BAD_LOG. */
+/**
+ * Reads a KV cache trace, in JSONL or CSV, and returns its requests in order of time. Throws IoError BAD_LOG if it is damaged, or has more
+ * than `most` blocks.
+ */
 export async function readKvTrace(file: string, most = REPLAYED_OPS_MAX): Promise<KvTrace> {
   // Collecting the requests of a trace that is too long would take minutes and gigabytes, so they are counted first.
   const total = await sumOfLines(file, most, blocksIn).catch((error) => Promise.reject(unreadable(file, error)))

@@ -78,7 +78,10 @@ function sharesOf(job: Job, work: PrepareWork): { collections: Collection[]; who
 
 const SHUFFLE_SEED = 0
 
-/** None if the objects are assumed to exist, or if the script chooses them because it decides about their syncs. */
+/**
+ * Describes this agent's puts of a prepare as a load that the C module can run, without the large files that lanes write together. Empty if
+ * the objects are assumed to exist, or if the script chooses them because it decides about their syncs.
+ */
 export function describePrepare(job: Job, work: PrepareWork): LoadEntry[] {
   if ((work.skipVerification && !work.forceOverwrite) || job.syncsFiles === true) return []
   const { collections, whole } = sharesOf(job, work)
@@ -94,6 +97,10 @@ export function describePrepare(job: Job, work: PrepareWork): LoadEntry[] {
 const largeFilesOf = new WeakMap<Job, LargeFiles>()
 const surveyOf = new WeakMap<Job, Survey>()
 
+/**
+ * Drives one lane of a prepare: it takes objects from the agent's share, puts those that don't exist, retries failed puts, and records the
+ * outcomes.
+ */
 export class PrepareLane implements Script {
   readonly #lane: LaneContext
   readonly #work: PrepareWork
@@ -211,7 +218,10 @@ export class PrepareLane implements Script {
     this.#count = 0
   }
 
-  /** An incomplete file would be read as a good one later. But if this agent was stopped by its exclusion, others may have made it whole. */
+  /**
+   * Deletes the large files that weren't completed, which would be read as good ones later. But if this agent was stopped by its exclusion,
+   * they stay, because other agents may have made them whole.
+   */
   tidy(): void {
     if (this.#lane.assignment.index > 0) return
 

@@ -15,7 +15,10 @@ import { Operation } from '../../stores/operation.ts'
 const PIECE_BYTES = 8 * 1024 * 1024
 const LARGE_BYTES = 64 * 1024 * 1024
 
-/** Whether lanes would be idle if each file were written by one of them. */
+/**
+ * Tells whether a share has so few large files that lanes would be idle if each file were written by one lane. Then all lanes write them
+ * together.
+ */
 export function isLarge({ collection, count }: Pick<OwnPart, 'collection' | 'count'>, lanes: number): boolean {
   const { size, bases, isSparse } = collection
   const areFiles = bases.every((base) => kindOf(base) === 'files')
@@ -37,7 +40,7 @@ interface LargeFile {
   written: number
 }
 
-/** Shared by the lanes of one thread. */
+/** Hands out the pieces of a few large files to the lanes of one thread, which share it, and tracks when each file is complete. */
 export class LargeFiles {
   readonly #files: readonly LargeFile[]
   /** Those that it has tried to take. */
@@ -71,7 +74,10 @@ export class LargeFiles {
     })
   }
 
-  /** Files take turns, because many file systems let only one write into a file at a time. */
+  /**
+   * Fills in the creation of a file, or the write of its next piece. Files take turns, because many file systems let only one write into a
+   * file at a time.
+   */
   next(op: Operation): Next {
     for (const _ of this.#files) {
       const item = this.#pieces++ % this.#files.length
@@ -103,7 +109,7 @@ export class LargeFiles {
     return true
   }
 
-  /** Call it when a piece has ended for good. Returns the put of the whole file if that has ended with it. */
+  /** Notes that a piece has ended for good. Returns the put of the whole file if that has ended with it, else null. */
   end(op: Operation): Operation | null {
     const file = this.#files[op.item]
     if (file === undefined || file.state === 'done') return null

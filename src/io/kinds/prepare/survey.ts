@@ -36,7 +36,10 @@ const STAT = OPS.indexOf('stat')
 const THREADS_DONE = 1
 const BITS = 2
 
-/** The `cursors` of a prepare with a survey of `count` objects: 12.5 MB for a hundred million. */
+/**
+ * Allocates the shared `cursors` of a prepare, with a bit for each of `count` objects that says whether it exists: 12.5 MB for a hundred
+ * million.
+ */
 export function surveyMemory(count: number): SharedArrayBuffer {
   return new SharedArrayBuffer(4 * (BITS + Math.ceil(count / 32)))
 }
@@ -51,7 +54,7 @@ interface Area {
   readonly store: HttpStore
 }
 
-/** Shared by the lanes of one thread. */
+/** Finds out before the first put which objects of the agent's share already exist on object storage. The lanes of one thread share it. */
 export class Survey {
   readonly #lane: LaneContext
   readonly #parts: readonly OwnPart[]
@@ -63,7 +66,7 @@ export class Survey {
     this.#parts = parts
   }
 
-  /** The first call starts it. Resolves when all threads have ended it, or at a stop. */
+  /** Starts the survey at the first call. Resolves when all threads have ended it, or at a stop. */
   complete(): Promise<void> {
     this.#running ??= this.#run()
     return this.#running

@@ -29,7 +29,10 @@ export function needsFileSyncs(work: PrepareWork): boolean {
   return foldersOf(work).some((folder) => fileSystemKind(fileSystemOf(folder)).needsFileSyncs)
 }
 
-/** Call it when the lanes have ended. Returns their result, which has failed if the sync has. The wait isn't in its figures. */
+/**
+ * Syncs the file systems on which a prepare has created files. Call it when the lanes have ended. Returns their result, which has failed if
+ * the sync has. The wait isn't in its figures.
+ */
 export async function syncPrepared(
   result: StageResult,
   work: PrepareWork,

@@ -9,7 +9,10 @@ import type { PrepareWork, StageResult } from '../../../work/types.ts'
 import { everyNth, preparedFiles } from '../../engine/meters/touches/groups.ts'
 import { CachePlaces, withTouches } from '../../engine/meters/touches/places.ts'
 
-/** `shares`: this agent's. */
+/**
+ * Returns a function that adds a prepare's touches to its result: the files that it wrote or found, which may now be in this host's caches.
+ * `shares`: this agent's.
+ */
 export function watchPrepared(
   work: PrepareWork,
   collections: readonly Collection[],

@@ -13,7 +13,10 @@ import { ListedNames } from '../../lanes/load/parts.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 
-/** The operations of one lane. Their positions in the log are in `Operation.item`. */
+/**
+ * Gives one lane the next operations of a log, and holds each back until the earlier ones on its object have ended. Their positions in the
+ * log are in `Operation.item`.
+ */
 export class ReplayScript {
   /** Requests may be written ahead: once the earlier operations on its object have ended, nothing delays an operation. */
   readonly isAhead = true
@@ -74,6 +77,7 @@ export class ReplayScript {
     return Atomics.load(this.#ended, counter) >= (this.#after[item] ?? 0)
   }
 
+  /** Counts an operation as ended, so that later ones on its object may begin. */
   leave({ item }: Operation): void {
     const all = 2 * (this.#nameOf[item] ?? 0)
     Atomics.add(this.#ended, all, 1)

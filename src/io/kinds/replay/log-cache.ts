@@ -16,10 +16,14 @@ import { TRACE_FORMATS } from '../traces.ts'
 const DAY_MS = 24 * 3600_000
 const PAUSE_DAYS_MAX = 7
 
+/** Reads the operation logs and traces that a plan replays, and caches them, so that each is parsed once. */
 export class ReplayLogs implements KindState {
   readonly #known = new Map<string, Promise<ReplayLog | Trace>>()
 
-  /** Throws IoError if the log isn't allowed, can't be read, or would take for ever. */
+  /**
+   * Returns the parsed log or trace, from the cache if possible. Throws IoError if the log isn't allowed, can't be read, or would take for
+   * ever.
+   */
   async read(spec: ReplaySpec, containment: Containment, limits: TimeLimits = {}): Promise<ReplayLog | Trace> {
     checkAllowed(`file://${spec.log}`, containment)
     const log = await whileReading(spec.log, limits, () => this.#read(spec))
@@ -43,7 +47,10 @@ export class ReplayLogs implements KindState {
   }
 }
 
-/** Reads only the first lines. Throws IoError if the log isn't allowed, can't be read, or isn't one. */
+/**
+ * Checks by its first lines that a file is a log or trace that can be replayed. Throws IoError if it isn't allowed, can't be read, or isn't
+ * one.
+ */
 export async function checkReplayLog(log: string, containment: Containment, limits: TimeLimits = {}): Promise<void> {
   checkAllowed(`file://${log}`, containment)
   await whileReading(log, limits, async () => {

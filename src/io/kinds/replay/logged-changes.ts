@@ -29,6 +29,10 @@ interface Found extends Pick<LoggedChange, 'op'> {
 
 const nothingFound = (op: Found['op']): Found => ({ op, ranges: [], objects: 0, min: Number.MAX_SAFE_INTEGER, max: 0 })
 
+/**
+ * Returns which prepared objects a replay of the log puts or deletes: for each set and op, the ranges of their numbers, their count and
+ * their sizes.
+ */
 export async function loggedChanges(log: ReplayLog, work: ExecuteWork): Promise<LoggedChange[]> {
   const sets = setsIn(work).map((set) => ({
     numberOf: numbersIn(set),
