@@ -5,7 +5,10 @@ import { contentKey } from '../contents/content.ts'
 import { REQUEST_WORD, UPPER_HALF } from '../system/queue-layout.ts'
 import type { Operation } from './operation.ts'
 
-/** `word`: where the request begins in `words`. */
+/**
+ * Writes the keys, the form and the variant of an object's contents into a request, from which the lane makes or checks the bytes. `word`:
+ * where the request begins in `words`.
+ */
 export function writeContents(
   { data, ref, variant, region }: Operation,
   base: string,

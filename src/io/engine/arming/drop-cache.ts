@@ -26,7 +26,10 @@ const POLL_MS = 5
 const JUDGED_MAX = 32
 const END = Buffer.of(0)
 
-/** Waits until the files are written. Returns a warning if this isn't possible here; null otherwise. */
+/**
+ * Drops these files from the page cache, and waits until their dirty pages are written. Returns a warning if this isn't possible here; null
+ * otherwise.
+ */
 export async function dropCache(files: Iterable<string>, signal: AbortSignal): Promise<AgentCause | null> {
   const library = native()
   if (library === null) {
@@ -50,7 +53,10 @@ export async function dropCache(files: Iterable<string>, signal: AbortSignal): P
   return afterDrop(folders)
 }
 
-/** The same for a workload. Throws IoError LANE_LOST if a mount hangs. */
+/**
+ * Drops a workload's files from the page cache, within the workload's time limits. Returns a warning if they can't be dropped; null
+ * otherwise. Throws IoError LANE_LOST if a mount hangs.
+ */
 export function dropForWorkload(
   files: Iterable<string>,
   work: ExecuteWork,
@@ -102,6 +108,7 @@ function* cachedPaths(
   }
 }
 
+/** Tells whether an entry of a workload reads data, as a get does. */
 export function isRead(entry: { readonly op: string } | undefined): boolean {
   return entry !== undefined && transferOf(entry.op) === 'get'
 }

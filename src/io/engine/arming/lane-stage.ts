@@ -48,6 +48,10 @@ export type SetUp = Armed['run'] | { finish(options: ArmingOptions): Promise<Arm
 
 let nextJob = 1
 
+/**
+ * Takes one stage that runs on lanes through the steps that all such stages share: checks its folders, launches its lanes, and watches them
+ * until they end.
+ */
 export class LaneStage {
   readonly context: StageContext
   readonly runtime: PlanRuntime
@@ -65,7 +69,10 @@ export class LaneStage {
     this.containment = runtime.containment
   }
 
-  /** `setUp` gets the lanes ready. If it or a later step throws, the result of the stage says why. */
+  /**
+   * Calls `setUp`, which gets the lanes ready, and returns the armed stage. If `setUp` or a later step throws, the result of the stage says
+   * why.
+   */
   async arm(setUp: () => Promise<SetUp>): Promise<Required<Omit<Armed, 'shorten'>>> {
     let hasFailed = false
     const fail = (error: unknown): Armed['run'] => {

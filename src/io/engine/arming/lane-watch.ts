@@ -51,11 +51,11 @@ interface LaneFailure {
 
 /** What the kind of stage says about its lanes. */
 export interface WatchRules {
-  /** The share of the stage that is done, 0..1. Null if that is unknown. */
+  /** Returns the share of the stage that is done after `seconds`, 0..1. Null if that is unknown. */
   done(seconds: number): number | null
   /** The times of a stage that measures the storage. Only then are pauses looked for. */
   readonly load?: Pick<ExecuteWork, 'warmupMs' | 'durationMs' | 'perfLogIntervalMs' | 'takesLastLook'>
-  /** What a lane does if it doesn't name its operation. Default: put. */
+  /** The operation that a lane is taken to do if its board names none. Default: put. */
   readonly usualOp?: OpName
   /** Called in the middle of the measured time, with the time that is left. */
   readonly onHalfway?: (leftMs: number) => void
@@ -63,6 +63,7 @@ export interface WatchRules {
   readonly cacheEvidence?: CacheEvidenceWatch | undefined
 }
 
+/** Starts the launched lanes of a stage, reports their progress, gives up lanes that hang, and builds this agent's result. */
 export class LaneWatch {
   readonly #launched: Launched
   readonly #boards: readonly Board[]
@@ -75,8 +76,12 @@ export class LaneWatch {
   readonly #diagnostics: AgentCause[] = []
   readonly #facts: FactsOfThreads
   #failure: LaneFailure | null = null
+  /** Whether an earlier look has seen the start of a lane. */
   #startSeen = false
-  /** The start as it was reported. The result has the same, even if a lane that had no core notes an earlier one later. */
+  /**
+   * The start time that was reported; null until then. The result has the same time, even if a lane that had no core notes an earlier one
+   * later.
+   */
   #startedAt: number | null = null
 
   /** `devices`: null if they aren't known. */
@@ -108,6 +113,10 @@ export class LaneWatch {
     })
   }
 
+  /**
+   * Starts the lanes at `options.startAt`, and returns the result once they have ended or were given up. A failure or a cancellation is
+   * part of the result.
+   */
   async run(options: RunOptions): Promise<StageResult> {
     const [launched, meter, { signal, draft }] = [this.#launched, this.#meter, options]
     launched.onError = (lane, error) => {
@@ -166,7 +175,7 @@ export class LaneWatch {
     return this.#withLimits((await this.#cacheEvidence?.finish(result)) ?? result)
   }
 
-  /** What `#result` would give if all lanes were given up now. */
+  /** Returns the result so far: what `#result` would give if all lanes were given up now. */
   #soFar(startAt: number): StageResult {
     const at = now()
     const boards = stoppedAt(this.#boards, at)
@@ -186,12 +195,14 @@ export class LaneWatch {
     )
   }
 
+  /** Adds the warnings of the lanes to a result, and warnings about threads or CPUs that have limited the load. */
   #withLimits(result: StageResult): StageResult {
     const ofThreads = this.#facts.all.flatMap(({ diagnostics }) => diagnostics)
     const limits = [...threadLimits(this.#threads, result), ...cpuLimits(result), this.#deputyLimit()]
     return withCauses(result, [...this.#diagnostics, ...ofThreads, ...limits])
   }
 
+  /** Marks a result as failed if the stage was cancelled or a lane has failed. */
   #withFailure(result: StageResult, signal: AbortSignal): StageResult {
     if (signal.aborted)
       return failResult(result, new IoError('CANCELLED', `The stage was cancelled${reasonOf(signal)}`))
@@ -199,7 +210,7 @@ export class LaneWatch {
     return failure === null ? result : failResult(result, new IoError(failure.code as IoErrorCode, failure.message))
   }
 
-  /** Those of JavaScript that send requests, and those of the C module. */
+  /** How busy each thread was: the JavaScript threads that send requests, and the threads of the C module. */
   get #threads(): BusyThread[] {
     const { lanes, threads } = this.#launched.job
     const ofRequests = this.#facts.all.map(({ busy }, at) => ({ busy: busy ?? 0, isShared: at + threads < lanes }))
@@ -209,6 +220,7 @@ export class LaneWatch {
     return [...ofRequests, ...ofFiles]
   }
 
+  /** Returns a warning if lanes that share a thread were held up because no further thread could be started; null otherwise. */
   #deputyLimit(): AgentCause | null {
     const count = headSum(this.#boards, HEAD.RING_HELD_UP)
     return count > 0 ? causeOf('NO_MORE_THREADS', { count }) : null
@@ -241,6 +253,7 @@ export class LaneWatch {
     if (outcome === 'late') await this.#giveUp(all)
   }
 
+  /** Waits for a thread to end, and keeps its final facts. If the thread is lost, it stops all lanes. */
   async #collect(done: Launched['done'][number], thread: number): Promise<void> {
     try {
       const facts = await done
@@ -284,7 +297,10 @@ export class LaneWatch {
     return 'late'
   }
 
-  /** Requests can be cancelled, so their lanes get the time to end by themselves. */
+  /**
+   * Waits until the server is silent, then fails the stage and stops the lanes. Requests can be cancelled, so their lanes get the time to
+   * end by themselves.
+   */
   async #stopIfSilent(hasFaults: () => boolean, patience: AbortSignal): Promise<void> {
     const ms = await untilServerIsSilent(this.#launched, hasFaults, patience)
     const what = `The storage has not answered for ${ms / 1000} s (${this.#places})`
@@ -297,6 +313,7 @@ export class LaneWatch {
     await sleep(ABORT_GRACE_MS + GRACE_MS, patience)
   }
 
+  /** The first few URIs of the work, for messages. */
   get #places(): string {
     return [...new Set(urisOf(this.#launched.job.work))].slice(0, PLACES_NAMED_MAX).join(', ')
   }
@@ -348,7 +365,10 @@ export class LaneWatch {
     return measuredSeconds(own, this.#load.durationMs)
   }
 
-  /** `bits`: see `encodeRounded`. Only an edition has more than 0. */
+  /**
+   * Builds the result from the lanes' boards. `bits`: how much its histograms are rounded (see `encodeRounded`). Only an edition has more
+   * than 0.
+   */
   #result(startAt: number, boards: readonly Board[], bits: number): StageResult {
     const counted = collectStats(boards, bits)
     // Every edition has operations in flight. They must not add a row for an unknown size to a healthy load.
@@ -396,6 +416,7 @@ export class LaneWatch {
   }
 }
 
+/** Returns ": " and the reason of a cancellation, or '' if none was given. */
 function reasonOf(signal: AbortSignal): string {
   const reason = messageOf(signal.reason)
   return signal.reason instanceof DOMException || reason === '' ? '' : `: ${reason}`

@@ -14,7 +14,11 @@ export const idle: Armed = {
   run: ({ startAt }) => Promise.resolve(plainResult({ startedAt: startAt, endedAt: startAt })),
 }
 
-/** Unlike a process that replaces a lost one, this agent keeps its listings and the names of its objects. */
+/**
+ * Wraps an armed stage so that it ends together with the other agents even if this agent has missed the start: it then runs only for the
+ * time that is left. `arm` arms that shorter work. Unlike a process that replaces a lost one, this agent keeps its listings and the names
+ * of its objects.
+ */
 export function untilCommonEnd(
   armed: Armed,
   work: StageWork,

@@ -11,7 +11,7 @@ import type { PlanRuntime } from '../plan/runtime.ts'
 import { onServer } from '../targets/target-log.ts'
 import { LaneStage } from './lane-stage.ts'
 
-/** Sends no request. Throws IoError OTHER_ENDPOINT. */
+/** Checks that a resumed plan's URIs lead to the same servers as before, without sending a request. Throws IoError OTHER_ENDPOINT. */
 export async function checkServers({ servers, later }: Resumption, { endpoint }: PlanRuntime): Promise<void> {
   const [store] = later.flatMap(({ work }) => ('store' in work ? (work.store ?? []) : []))
   const urlsIn = (device: string): string[] => device.split(', ')
@@ -25,7 +25,10 @@ export async function checkServers({ servers, later }: Resumption, { endpoint }:
   }
 }
 
-/** `context`: of the first stage that will run. Throws IoError, such as OBJECTS_GONE. */
+/**
+ * Lists the storage to check that the objects which a resumed plan needs still exist. `context`: of the first stage that will run. Throws
+ * IoError, such as OBJECTS_GONE.
+ */
 export async function checkNeeded(
   needs: readonly Need[],
   context: StageContext,

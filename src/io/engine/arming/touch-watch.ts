@@ -24,7 +24,11 @@ interface PlacedGroup extends FileGroup {
   readonly places: readonly CachePlace[]
 }
 
-/** Call it before the lanes are launched. */
+/**
+ * Works out which files a workload will use, and returns a function that adds its touches to a result: how much of those files it read or
+ * wrote, and how often. They show what a cache may have answered. Call it before the lanes are launched. `isDropped`: the files were
+ * dropped from the page cache.
+ */
 export async function watchTouches(
   load: LoadFiles,
   work: ExecuteWork,
@@ -62,7 +66,10 @@ function filesToVisit({ sources, listings, replay }: LoadFiles): number {
   return ofOtherSizes + sum(listings, ({ count }) => count) + (replay?.log.count ?? 0)
 }
 
-/** Of the files that answer. It asks one at a time, because a call that hangs holds one of the runtime's few threads. */
+/**
+ * Returns the sizes of these files in bytes, up to the first that fails or until SIZES_MS have passed. It asks for one at a time, because a
+ * call that hangs holds one of the runtime's few threads.
+ */
 export async function sizesOf(uris: readonly string[]): Promise<number[]> {
   const sizes: number[] = []
   const ask = async (): Promise<void> => {

@@ -42,6 +42,7 @@ class Line<Question, Answer> {
   pings = 0
 }
 
+/** Sends questions to other agents and answers theirs, on one topic of the channel. Pings detect lost questions and silent agents. */
 export class Asking<Question, Answer extends object> {
   readonly #options: Required<AskingOptions<Question, Answer>>
   readonly #lines = new Map<string, Line<Question, Answer>>()
@@ -63,7 +64,10 @@ export class Asking<Question, Answer extends object> {
     this.#stopListening = options.channel.listen(options.topic, (note, from) => this.#hear(note, from))
   }
 
-  /** It lasts until that agent says something. Without a direct link, all other agents are silent. */
+  /**
+   * Tells whether an agent has missed too many pings. That lasts until the agent says something. Without a direct link, all other agents
+   * are silent.
+   */
   isSilent(agent: string): boolean {
     const { channel, self, silentPings } = this.#options
     return agent !== self && (!channel.isDirect || (this.#lines.get(agent)?.pings ?? 0) >= silentPings)
@@ -74,7 +78,7 @@ export class Asking<Question, Answer extends object> {
     return this.#isClosed || this.#options.clock.now() >= deadline
   }
 
-  /** Asks once, and never rejects. Call `watch` while it waits. */
+  /** Asks an agent once, and returns its answer or the reason why there is none. Never rejects. Call `watch` while it waits. */
   async ask(agent: string, body: Question, deadline = Number.POSITIVE_INFINITY): Promise<Answer | NoAnswer> {
     if (this.isOver(deadline)) return 'over'
     if (this.isSilent(agent)) return 'silent'
@@ -86,7 +90,10 @@ export class Asking<Question, Answer extends object> {
     })
   }
 
-  /** For a question that may be answered twice: repeats it if it is lost, and watches that agent. Null if it is silent, or at the signal. */
+  /**
+   * Asks an agent until it answers: repeats a lost question, and watches that agent. So the question may be answered twice. Returns null if
+   * the agent is silent, or at the signal.
+   */
   async insist(agent: string, body: Question, signal: AbortSignal): Promise<Answer | null> {
     for (let asked = this.ask(agent, body); !signal.aborted; ) {
       const got = await Promise.race([asked, this.#options.clock.sleep(PING_MS)])
@@ -97,7 +104,10 @@ export class Asking<Question, Answer extends object> {
     return null
   }
 
-  /** Call it every PING_MS. */
+  /**
+   * Pings the agents whose answers are late, and ends the questions that are past their deadline or wait for a silent agent. Call it every
+   * PING_MS.
+   */
   watch(agents: Iterable<string> = this.#lines.keys()): void {
     const time = this.#options.clock.now()
     for (const agent of agents) {
@@ -113,7 +123,7 @@ export class Asking<Question, Answer extends object> {
     }
   }
 
-  /** From now on, all questions end as `over`. */
+  /** Stops answering. All open and later questions end as `over`. */
   close(): void {
     this.#isClosed = true
     this.#stopListening()

@@ -10,13 +10,13 @@ import type { StageResult } from '../../../work/types.ts'
 
 /** How a channel reaches the world outside the engine. */
 export interface ChannelLink {
-  /** The same on all agents, and different for every plan that is run. */
+  /** The ID of the channel. It is the same on all agents, and different for every plan that is run. */
   readonly id: string
   /** Spreads a state to all other agents, a few times a second at most. */
   publish(post: Post): void
   /** Sends a post directly to the named agents, or to all others. Without it, all posts are published. */
   send?(post: Post, to: readonly string[] | undefined): void
-  /** True for an agent that nobody should wait for. */
+  /** Tells whether an agent is lost, so that nobody should wait for it. */
   isLost?(agent: string): boolean
   /** Gets every state that is news to this agent, including its own. */
   record?(post: Post): void
@@ -24,7 +24,10 @@ export interface ChannelLink {
   lastResults?(): readonly StageResult[]
 }
 
-/** One agent's end of the channel, for one plan. */
+/**
+ * One agent's end of the channel, for one plan. It sends messages to other agents, passes theirs to listeners, and keeps the newest states
+ * of each topic.
+ */
 export class Channel {
   readonly id: string
   readonly #link: ChannelLink
@@ -40,23 +43,30 @@ export class Channel {
     this.#link = link
   }
 
-  /** False for a link that is only good for a few messages a second. */
+  /** Whether messages can go directly to an agent. If not, the link is only good for a few messages a second. */
   get isDirect(): boolean {
     return this.#link.send !== undefined
   }
 
+  /** Tells whether an agent is lost, so that nobody should wait for it. */
   isLost(agent: string): boolean {
     return this.#link.isLost?.(agent) === true
   }
 
-  /** `to`: names of agents; by default all others. Own listeners don't get the message, and it must not change afterwards. */
+  /**
+   * Sends a message to the agents named in `to`; by default to all others. This agent's own listeners don't get the message, and it must
+   * not change afterwards.
+   */
   send<Message>(topic: Topic<Message>, message: Message, to?: readonly string[]): void {
     if (this.#link.send === undefined) return this.spread(topic, message)
     this.#link.send({ topic: topic.name, message }, to)
     this.#store(topic, message)
   }
 
-  /** For a state that many agents need only a few times a second. Others pass it on, so it needs no connection to each, but may be lost. */
+  /**
+   * Broadcasts a state that many agents need only a few times a second. Other agents pass it on, so it needs no connection to each, but may
+   * be lost.
+   */
   spread<Message>(topic: Topic<Message>, message: Message): void {
     this.#link.publish({ topic: topic.name, message })
     this.#store(topic, message)
@@ -91,7 +101,10 @@ export class Channel {
     return this.#link.lastResults?.() ?? []
   }
 
-  /** Takes a message that fits the topic's schema. `sender`: the agent that really sent it. */
+  /**
+   * Delivers an incoming message to the listeners, unless it names another author than `sender`, the agent that really sent it. The message
+   * must fit the topic's schema.
+   */
   receive<Message>(topic: Topic<Message>, message: Message, sender: string): void {
     if ((topic.authorOf?.(message) ?? sender) === sender) this.#deliver(topic, message, sender)
   }
@@ -101,7 +114,7 @@ export class Channel {
     for (const listener of this.#listeners) if (listener.topic === topic) listener.hear(message, sender)
   }
 
-  /** False for a state that isn't news. */
+  /** Keeps and records a message if it is a state. Returns false for a state that isn't news. */
   #store(topic: Topic, message: unknown): boolean {
     if (topic.state === undefined) return true
     const states = this.#states.get(topic) ?? new States(topic.state)

@@ -20,6 +20,10 @@ export function nextAgents({ agent, agents }: Members, count: number): string[] 
   return [...agents.slice(at + 1), ...agents.slice(0, Math.max(0, at))].slice(0, count)
 }
 
+/**
+ * Hands the channel's states over to an agent that has come back. It answers such agents, and fetches the states for this agent when it
+ * needs them.
+ */
 export class Handover {
   readonly #channel: Channel
   readonly #clock: AskingOptions<number, Page>['clock']
@@ -40,12 +44,12 @@ export class Handover {
     this.#asking = new Asking({ channel, clock, topic: handoverTopic, answer })
   }
 
-  /** `add` completes each state of the topic with what only this agent knows. */
+  /** Registers `add`, which completes each state of the topic with what only this agent knows before the state is handed over. */
   addTo<Message>(topic: Topic<Message>, add: (message: Message) => Message): void {
     this.#additions.set(topic, (message) => add(message as Message))
   }
 
-  /** All that was handed over, including states that weren't news. */
+  /** Returns all states of a topic that were handed over to this agent, including those that weren't news. */
   taken<Message>({ name }: Topic<Message>): Message[] {
     return this.#taken.flatMap(({ topic, message }) => (topic === name ? [message as Message] : []))
   }
@@ -56,7 +60,7 @@ export class Handover {
     await this.#asked
   }
 
-  /** The same for an agent that was only cut off, which may happen more than once. */
+  /** Fetches the states as `catchUp` does, but at every call. It is for an agent that was only cut off, which may happen more than once. */
   async askAgain(members: Members, signal: AbortSignal): Promise<void> {
     await Promise.all(nextAgents(members, ASKED_MAX).map((other) => this.#ask(other, signal)))
   }

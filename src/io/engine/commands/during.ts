@@ -12,7 +12,7 @@ import { runCommand } from './run-command.ts'
 const OUTPUT_CHARS = 300
 
 /**
- * When the load of a stage began. Commands count from there, as pauses and samples do. Agents may start later than planned, so their
+ * Tracks when the load of a stage began. Commands count from there, as pauses and samples do. Agents may start later than planned, so their
  * progress says when that was.
  */
 export class LoadStart {
@@ -25,12 +25,12 @@ export class LoadStart {
     this.at = plannedAt
   }
 
-  /** This agent's stage has started. So has its load, unless a report has said otherwise. */
+  /** Notes that this agent's stage has started. So has its load, unless a report has said otherwise. */
   started(at: number): void {
     if (!this.#hasReport) this.#move(at)
   }
 
-  /** The report that arrived fastest gives the earliest time. */
+  /** Notes a report that the load has run for `seconds`. The report that arrived fastest gives the earliest time, which is kept. */
   progressed(seconds: number): void {
     const at = seconds > 0 ? now() - seconds * 1000 : Number.POSITIVE_INFINITY
     if (!this.#hasReport || at < this.at) this.#move(at)
@@ -75,7 +75,10 @@ export interface ActionOptions {
   readonly onBegun?: () => void
 }
 
-/** Resolves when the command has ended, or can no longer begin. */
+/**
+ * Waits until a command of `during` is due, runs it, and returns its outcome. If the stage ends first, the outcome says that the command
+ * never ran.
+ */
 export async function runAction(timed: TimedCommand, options: ActionOptions): Promise<Action> {
   const { name, atMs, ...command } = timed
   const { context, containment, start, ended, signal, inherited = {} } = options
@@ -101,7 +104,10 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
   }
 }
 
-/** For a stage with `during`. `commands`: those of this agent. The stage ends when its work and these commands have ended. */
+/**
+ * Wraps a stage so that this agent's commands of `during` run beside its work, each at its time. The stage ends when its work and these
+ * commands have ended.
+ */
 export function withCommands(
   stage: ArmedStage,
   commands: readonly TimedCommand[],

@@ -76,7 +76,10 @@ function parseLine(text: string, number: number): OpStats {
   return statsOfReported(parsed.data)
 }
 
-/** `latency_ns`: the number of operations by their latency. */
+/**
+ * Converts the figures that a command has reported for one operation into a row of statistics. `latency_ns`: the number of operations by
+ * their latency.
+ */
 export function statsOfReported({ op, count: ops, bytes, errors, latency_ns }: z.output<typeof line>): OpStats {
   const latencies = Object.entries(latency_ns)
   const totalNs = sum(latencies.map(([ns, times]) => Number(ns) * times))

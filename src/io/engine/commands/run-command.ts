@@ -17,6 +17,10 @@ const OUTPUT_GRACE_MS = 200
 
 type Command = Omit<CustomWork, 'type'>
 
+/**
+ * Runs a plan's command at the start time, if this node allows it. Returns a stage result with the exit code, the end of the output and the
+ * figures that the command reports. A command that fails or times out gives a failed result.
+ */
 export function runCommand(
   work: Command,
   context: StageContext,

@@ -10,7 +10,10 @@ import type { ListedObjects } from './survey.ts'
 /** Sizes that are asked for at the same time. */
 const SIZES_AT_ONCE = 64
 
-/** Fills in the sizes that the listing lacks, so later stages have them too. `numbers` null: of all objects. */
+/**
+ * Asks the storage for the sizes that a listing lacks, and writes them into the listing, so later stages have them too. `numbers`: the
+ * objects to ask about; null for all.
+ */
 export async function findSizes(
   listing: ListedObjects['listing'],
   numbers: number[] | null,

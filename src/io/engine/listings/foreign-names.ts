@@ -6,7 +6,10 @@ import { outerFolders } from './folder-shares.ts'
 import { type ListAccess, openReader, pagesIn } from './listing.ts'
 import { type ListedObjects, type Query, survey } from './survey.ts'
 
-/** `claims` and `owners` stand for an Ownership, which can't be sent to a thread. */
+/**
+ * Lists a folder, and tells whether it holds an object that the plan doesn't own. `aliases`: other URIs of that folder. `claims` and
+ * `owners` stand for an Ownership, which can't be sent to a thread.
+ */
 export async function hasForeignObject(
   folder: string,
   aliases: readonly string[],
@@ -26,7 +29,7 @@ export async function hasForeignObject(
   }
 }
 
-/** The bases in which a listing has such objects, or such folders that a rename would take. */
+/** Returns the base URIs under which a listing has objects that the plan doesn't own, or foreign folders that a rename would take. */
 export function foreignBases(
   objects: Pick<ListedObjects, 'listing' | 'folders'>,
   claims: readonly Claim[],
@@ -49,7 +52,7 @@ export function foreignBases(
   return [...found]
 }
 
-/** Whether a path matches anything foreign. */
+/** Lists the storage, and tells whether the query's path matches an object or a folder that the plan doesn't own. */
 export async function hasForeignMatch(
   query: Query,
   claims: readonly Claim[],

@@ -17,7 +17,10 @@ export interface LaneFolder {
   readonly dir: string
 }
 
-/** Named as in lanes/load/picker.ts. None for an agent that comes back during the load, when the storage may be down. */
+/**
+ * Returns the folders that this agent's lanes will put into with `folder: per_lane`, named as in lanes/load/picker.ts. Returns none for an
+ * agent that comes back during the load, when the storage may be down.
+ */
 export function laneFoldersOf(work: ExecuteWork, context: StageContext, sources: readonly Source[]): LaneFolder[] {
   if (context.lateByMs !== undefined || !work.ops.some(({ hasLaneFolders }) => hasLaneFolders)) return []
   // Another agent may still be listing, and must not take them for folders that existed before the stage.
@@ -35,7 +38,7 @@ export function laneFoldersOf(work: ExecuteWork, context: StageContext, sources:
   })
 }
 
-/** It blocks the thread. */
+/** Creates the lanes' folders, and blocks the thread meanwhile. It stops at the first error, without throwing. */
 export async function makeLaneFolders(folders: readonly LaneFolder[], access: ListAccess): Promise<void> {
   const reader = await openReader(access)
   try {

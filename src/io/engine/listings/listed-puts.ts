@@ -31,6 +31,10 @@ interface Maker {
 /** The parts of a name that a put of this plan gives. */
 type OwnName = Record<'laneTag' | 'agentTag' | 'plan' | 'sequence' | 'lane' | 'number', string>
 
+/**
+ * Compares the listing of one op with the puts that the plan's agents have reported. It counts the missing objects, and works out the sizes
+ * that reads should find.
+ */
 export class ListedPuts {
   readonly #op: WorkloadOp
   readonly #all: Matches
@@ -94,7 +98,10 @@ export class ListedPuts {
     return listed > 0 || uris.every((uri) => agentsAt(uri, this.#stage).includes(agent))
   }
 
-  /** At least this many objects are missing, if it is above 0. Any of them may be among the names that a sample has left out. */
+  /**
+   * Returns how many objects are missing at least; 0 or less if none is known to be. Any of them may be among the names that a sample has
+   * left out.
+   */
   countMissing(): number {
     const { found, listing } = this.#all
     const unlisted = this.#here.reduce((sum, { count, listed }) => sum + Math.max(0, count - listed), 0)

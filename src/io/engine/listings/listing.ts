@@ -46,7 +46,10 @@ export interface Reader {
   close(): void
 }
 
-/** Its requests outlast a busy storage. A task needs no `signal`: it is cancelled by ending its thread. */
+/**
+ * Returns a Reader, which opens stores for listing and counts the progress. Its requests are retried while the storage is busy. A task
+ * needs no `signal`: it is cancelled by ending its thread.
+ */
 export async function openReader(
   { containment, remote, limits, counters, lease }: ListAccess,
   signal: AbortSignal = new AbortController().signal,
@@ -76,7 +79,7 @@ export async function openReader(
   }
 }
 
-/** The same reader for the listings of one tenant. */
+/** Returns the same reader, but it opens stores with the credentials of one tenant's profile; null for the agent's usual credentials. */
 export function withProfile(reader: Reader, profile: string | null): Reader {
   return { ...reader, open: (folder) => reader.open(folder, profile) }
 }
@@ -90,7 +93,10 @@ interface Wanted {
   readonly enters?: (dir: string) => boolean
 }
 
-/** A missing folder or bucket has no objects. It blocks the thread while it reads folders. */
+/**
+ * Lists a folder or a bucket prefix recursively, and yields the names page by page. A missing folder or bucket has no objects. It blocks
+ * the thread while it reads folders.
+ */
 export async function* pagesIn(folder: string, reader: Reader, wanted: Wanted = {}): AsyncIterable<ListedPage> {
   const { start = '', hasSizes = false, links, enters = () => true } = wanted
   const store = reader.open(folder)
@@ -117,7 +123,7 @@ function isGone(error: unknown): boolean {
   return error instanceof Error && 'code' in error && (error.code === 'ENOENT' || error.code === 'NOT_FOUND')
 }
 
-/** Pauses after each `atOnce` items, so that the agent can answer other peers. */
+/** Calls `act` for each item, and yields to the event loop after every `atOnce` items, so that the agent can answer other peers. */
 export async function forEachInSlices<T>(
   items: Iterable<T>,
   act: (item: T, at: number) => void,
@@ -130,6 +136,9 @@ export async function forEachInSlices<T>(
   }
 }
 
+/**
+ * Packs paths into a Listing in shared memory, which lanes in other threads can read. Throws IoError BAD_WORK if they take more than 2 GiB.
+ */
 export async function packNames(bases: readonly string[], names: readonly Kept[]): Promise<Listing> {
   // Names that aren't UTF-8 take up to 3 times their bytes by this count.
   const length = names.reduce((sum, { path }) => sum + Buffer.byteLength(path), 0)

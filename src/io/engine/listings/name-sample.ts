@@ -14,6 +14,10 @@ const TEXT_BYTES_MAX = 2 ** 31
 /** Positions in the row of a name. */
 const ROW = { START: 0, END: 1, BASE: 2, SIZE: 3, HASH: 4, LENGTH: 5 } as const
 
+/**
+ * Collects the names of a listing, and keeps an even sample of at most `most` of them. The sample depends only on the names and the seed,
+ * so all agents keep the same.
+ */
 export class NameSample {
   readonly #most: number
   readonly #seed: number
@@ -53,7 +57,10 @@ export class NameSample {
     return this.#textBytes + 8 * ROW.LENGTH * this.#count
   }
 
-  /** `size`: -1 if it isn't known. Throws IoError BAD_WORK. */
+  /**
+   * Adds a name that was listed under the base with this index. `size`: -1 if it isn't known. Throws IoError BAD_WORK if the names take
+   * more than 2 GiB.
+   */
   add(path: string, base: number, size: number): void {
     const hash = hashOf(path, this.#isDistinct ? this.#seed : this.#seed + base)
     this.#added[base] ??= { count: 0, checksum: 0 }
@@ -165,7 +172,10 @@ export class NameSample {
     return endOfA - inA - (endOfB - inB)
   }
 
-  /** `sorts`: by base and bytes; otherwise the names stay in the order in which they were added. `beat` is called while it works. */
+  /**
+   * Returns the kept names as a Listing. `sorts`: by base and bytes; otherwise the names stay in the order in which they were added. `beat`
+   * is called while it works.
+   */
   finish(bases: readonly string[], sorts: boolean, beat: () => void): Listing & { readonly sizes: SharedArrayBuffer } {
     this.#thin()
     const count = this.#count

@@ -90,7 +90,7 @@ function isOrdered(op: WorkloadOp, work: ExecuteWork): boolean {
 /** What decides about a listing. */
 export type Asked = RangeToList | (Pick<PathToList, 'op'> & Partial<PathToList>)
 
-/** The same for ops that can use the same listing. */
+/** Returns the key under which an op's listing is kept. It is the same for ops that can use the same listing. */
 export function listingKey(asked: Asked, work: ExecuteWork): string {
   const { op } = asked
   const names =
@@ -100,7 +100,10 @@ export function listingKey(asked: Asked, work: ExecuteWork): string {
   return JSON.stringify([names, isDivided(op, work), profileOf(op, work), work.store])
 }
 
-/** `allowed`: the agent's places. `targets`: the same with all of the plan's targets. */
+/**
+ * Returns the query that lists the objects of an op. `allowed`: the places that the agent may use, to which links may lead. `targets`: the
+ * same with all of the plan's targets.
+ */
 export function queryOf(
   asked: Asked,
   work: ExecuteWork,
@@ -152,11 +155,12 @@ export function foldersFor(asked: Asked, work: ExecuteWork, objects: Listed['obj
   return OPERATIONS[asked.op.op].acceptsFolders ? objects.get(listingKey(asked, work))?.folders : undefined
 }
 
+/** Returns the items of `toList` that name a path, and leaves out the ranges of prepared objects. */
 export function pathsIn({ toList }: Pick<ListJob, 'toList'>): PathToList[] {
   return toList.filter((one): one is PathToList => !('set' in one))
 }
 
-/** It blocks the thread. */
+/** Opens a reader, lists what a workload's ops need, and returns this agent's share for each op: see `listWith`. It blocks the thread. */
 export async function listAll(task: ListTask): Promise<Listed> {
   const reader = await openReader(task.access)
   try {
@@ -166,6 +170,10 @@ export async function listAll(task: ListTask): Promise<Listed> {
   }
 }
 
+/**
+ * Lists what a workload's ops need and isn't known yet. Returns this agent's share of the objects for each op, with warnings such as about
+ * missing objects.
+ */
 export async function listWith(reader: Reader, task: Omit<ListTask, 'access'>): Promise<Listed> {
   const objects = new Map([...task.known, ...(await survey(task.survey, reader))])
   const listed: Listed = { listings: [], haveMatches: [], warnings: [], objects }

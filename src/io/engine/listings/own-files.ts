@@ -17,7 +17,10 @@ const OWN_NAME = /^(prepared-\d{8,}\.dat|file_\d{8,}\.dat|obj_[\da-f]{16}_[\w.]+
 
 let pools: ContentPools | undefined
 
-/** Throws IoError NOT_ALLOWED for the first listed file that isn't Paceline's. */
+/**
+ * Checks that Paceline has written every listed file, so that it may be overwritten. Throws IoError NOT_ALLOWED for the first file that
+ * isn't Paceline's.
+ */
 export function checkOwnFiles(listing: Listing, data: DataSpec, { counters }: Pick<ListAccess, 'counters'>): void {
   const names = new ListedNames(listing)
   const folders = listing.bases.map((base) => parseUri(base).path)
@@ -29,8 +32,9 @@ export function checkOwnFiles(listing: Listing, data: DataSpec, { counters }: Pi
 }
 
 /**
- * Random contents follow from a file's name, so its first page proves who has written it, also after overwrites. Zeros prove nothing,
- * and neither does an empty file, so the name must be one of ours too. Throws IoError NOT_ALLOWED.
+ * Checks that Paceline has written a file, and throws IoError NOT_ALLOWED otherwise. Random contents follow from a file's name, so its
+ * first page proves who has written it, also after overwrites. Zeros prove nothing, and neither does an empty file, so the name must be one
+ * of ours too.
  */
 export function checkOwnFile(file: string, data: DataSpec): void {
   const name = path.basename(file)

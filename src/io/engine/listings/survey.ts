@@ -78,7 +78,10 @@ export interface Survey {
   readonly seed: number
 }
 
-/** The answers by the keys of their queries. Missing folders have no objects. */
+/**
+ * Lists the objects that match each query, and returns them by the query's key. Each folder is read once for all queries of a tenant.
+ * Missing folders have no objects.
+ */
 export async function survey(all: Survey, reader: Reader): Promise<Map<string, ListedObjects>> {
   // Other credentials may see other objects, so tenants share no listing.
   const byProfile = Map.groupBy(all.queries, ({ profile }) => profile)

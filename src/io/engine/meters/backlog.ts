@@ -35,6 +35,7 @@ export interface Halfway extends Progress {
   readonly leftMs: number
 }
 
+/** Adds up how many operations the lanes have ended so far, and their latencies. */
 export function progressIn(boards: readonly Board[]): Progress {
   const sum = (position: number): number => slotSum(boards, position)
   const after = headSum(boards, HEAD.SUCCEEDED_AFTER) + headSum(boards, HEAD.FAILED_AFTER)
@@ -63,8 +64,8 @@ export function rateBehind(half: Halfway, end: Progress, planned: number, durati
 }
 
 /**
- * Says so if the wait for a free lane is a large part of the mean or of the p99. Example: operations take 100 ms, and 3 % of them have
- * waited for 40 ms on average. That is 29 % of their latency. `boards`: of the lanes of one schedule.
+ * Returns a warning if the wait for a free lane is a large part of the mean latency or of the p99; null otherwise. Example: operations take
+ * 100 ms, and 3 % of them have waited for 40 ms on average. That is 29 % of their latency. `boards`: of the lanes of one schedule.
  */
 export function waitWarning(boards: readonly Board[], unsent: readonly Unsent[] = []): AgentCause | null {
   const { timed, totalMs } = progressIn(boards)

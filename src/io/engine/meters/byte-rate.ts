@@ -5,6 +5,7 @@ interface Reading {
   readonly bytes: number
 }
 
+/** Computes the current bytes per second for progress reports, from successive readings of a byte total. */
 export class ByteRate {
   /** The last two readings that had new bytes, or nothing to wait for. */
   #before: Reading = { seconds: 0, bytes: 0 }

@@ -39,7 +39,10 @@ export interface CacheEvidenceWatch {
   finish(result: StageResult): Promise<StageResult>
 }
 
-/** Call it when the stage is armed and its mounts answer. */
+/**
+ * Looks up what may keep a load from reaching the storage: a file system in memory, a missing mount, sparse files. Returns a watch that
+ * adds this evidence to results. Call it when the stage is armed and its mounts answer.
+ */
 export function watchCacheEvidence(load: LoadPath, mounts: MissingMounts): CacheEvidenceWatch {
   const { uris, reads, syncs, samples = [] } = load
   const paths = [...new Set(uris.flatMap((uri) => localPath(uri) ?? []))].map(resolvePath)
@@ -71,7 +74,10 @@ export function watchCacheEvidence(load: LoadPath, mounts: MissingMounts): Cache
   }
 }
 
-/** For a stage without lanes: runs `load`, and adds the traffic of the devices too. A mount that hangs leaves both unknown. */
+/**
+ * Returns a function that runs the `load` of a stage without lanes, and adds the cache evidence and the traffic of the devices to its
+ * result. A mount that hangs leaves both unknown.
+ */
 export async function armCacheEvidence(
   path: LoadPath,
   mounts: MissingMounts,

@@ -56,6 +56,9 @@ interface Running {
   readonly isAfterLoad?: boolean
 }
 
+/**
+ * Times reads and writes that run on the main thread, reports their progress, and builds a stage result with latencies, errors and pauses.
+ */
 export class CallMeter {
   /** Progress tells commands that the load has begun, so there is none before that. */
   isReporting = true
@@ -97,7 +100,7 @@ export class CallMeter {
     this.#meter = this.#start()
   }
 
-  /** No operation begins from now on. One that hung while others succeeded stays an outage, and starts no pause. */
+  /** Notes that no operation begins from now on. One that hung while others succeeded stays an outage, and starts no pause. */
   endLoad(): void {
     this.#load ??= { seconds: (now() - this.#startedAt) / 1000, ops: totalsOf([this.#board]).ops }
   }
@@ -142,7 +145,10 @@ export class CallMeter {
     return meter
   }
 
-  /** A `check` is a read. While it hangs or fails, so does the write that waits for it. `cold` writes aren't part of the rate. */
+  /**
+   * Runs `perform`, and counts its latency or its failure. A `check` is a read. While it hangs or fails, so does the write that waits for
+   * it. `cold` writes aren't part of the rate. `waitedMs`: its wait for a free lane, which its latency includes.
+   */
   readonly measure = async <T>(
     kind: Op | 'check' | 'cold',
     name: string,
@@ -193,7 +199,7 @@ export class CallMeter {
     return waitWarning([this.#board])
   }
 
-  /** Writes count as waiting until `needed` has settled. */
+  /** Waits for `needed`, and counts writes as waiting until it has settled. */
   async beforeWrites<T>(needed: Promise<T>): Promise<T> {
     const running = { ops: ['write'] as const, since: now() }
     this.#running.add(running)

@@ -25,7 +25,10 @@ type NetworkMount =
 /** `id`: the same for all processes of a host, and different on each host. */
 export type Device = { readonly id: string } & ({ readonly disk: Disk } | NetworkMount)
 
-/** `files`: absolute paths, which need not exist yet. Null if one of them is somewhere else. Empty if only the process's own reads are counted. */
+/**
+ * Returns the disks and the NFS or SMB mounts that hold these files, for counting their traffic. `files`: absolute paths, which need not
+ * exist yet. Null if one of them is somewhere else. Empty if only the process's own reads are counted.
+ */
 export function devicesOf(files: readonly string[]): readonly Device[] | null {
   const devices = new Map<string, Device>()
   try {
@@ -71,6 +74,7 @@ function deviceOf(place: string, host: string): Device | null {
 
 const SYSFS = '/sys/class/block'
 
+/** Reads from sysfs what a block device with this name consists of, and whether its I/O is counted. */
 export function diskCalled(name: string, sysfs = SYSFS): Disk {
   const folder = realpathSync(`${sysfs}/${name}`)
   // A partition has the settings of its disk, and counters of its own.
@@ -83,7 +87,10 @@ export function diskCalled(name: string, sysfs = SYSFS): Disk {
   }
 }
 
-/** The returned function marks the traffic of a result if one of these result folders is on one of its devices, and warns if the load has paused. */
+/**
+ * Returns a function that checks whether one of these result folders is on a device that a stage has used. If so, it marks the traffic of
+ * the stage's result, and warns if the load has paused.
+ */
 export function watchResultFolders(folders: readonly string[] = []): (result: StageResult) => StageResult {
   const ids = folders.flatMap((folder) => devicesOf([path.resolve(folder)]) ?? []).map(({ id }) => id)
 

@@ -27,7 +27,7 @@ export interface Totals {
   readonly errors: number
 }
 
-/** Totals without the warm-up. */
+/** Adds up the operations, bytes and errors of these lanes, without the warm-up. */
 export function totalsOf(boards: readonly Board[]): Totals {
   let [ops, bytes, errors] = [0, 0, 0]
   for (const { sums } of boards) {
@@ -40,6 +40,7 @@ export function totalsOf(boards: readonly Board[]): Totals {
   return { ops, bytes, errors }
 }
 
+/** Adds up one counter over the boards of all lanes. `position`: one of HEAD. */
 export function headSum(boards: readonly Board[], position: number): number {
   return boards.reduce((sum, { head }) => sum + (head[position] ?? 0), 0)
 }
@@ -55,7 +56,7 @@ export function objectsDone(boards: readonly Board[], count: number): number {
   return count === 0 ? 1 : Math.min(1, done / count)
 }
 
-/** Totals of the warm-up. */
+/** Adds up the operations, bytes and errors of these lanes during the warm-up. */
 export function warmupOf(boards: readonly Board[]): Totals {
   let [ops, bytes] = [0, 0]
   for (const { warm } of boards) {
@@ -67,7 +68,7 @@ export function warmupOf(boards: readonly Board[]): Totals {
   return { ops, bytes, errors: headSum(boards, HEAD.WARM_ERRORS) }
 }
 
-/** One of SUM, over all slots. */
+/** Adds up one counter over all lanes and all their slots (combinations of op and size). `position`: one of SUM. */
 export function slotSum(boards: readonly Board[], position: number): number {
   let sum = 0
   for (const { sums } of boards) for (let at = position; at < sums.length; at += SUM.LENGTH) sum += sums[at] ?? 0
@@ -150,7 +151,7 @@ export function loadOf(
   }
 }
 
-/** Latencies so far, without the warm-up. */
+/** Returns the distribution of the latencies so far for each operation, without the warm-up. */
 export function latenciesOf(boards: readonly Board[]): LatencyBins[] {
   const threads = Map.groupBy(boards, ({ fine }) => fine)
   const histograms = [...onePerThread(boards)].flatMap(({ slotOf, fine, rows }) =>
@@ -184,7 +185,10 @@ export function slotsUsed(boards: readonly Board[]): number {
   return Math.max(0, ...[...onePerThread(boards)].map(({ slotOf }) => Math.max(...slotOf)))
 }
 
-/** Exact sums over all lanes, by op and size bucket. `bits`: see `encodeRounded`. */
+/**
+ * Returns a result's rows of statistics: exact sums and a latency histogram over all lanes, by op and size bucket. `bits`: how much the
+ * histograms are rounded (see `encodeRounded`).
+ */
 export function collectStats(boards: readonly Board[], bits = 0): OpStats[] {
   const stats: OpStats[] = []
   for (const [row, { op, name }] of (boards[0]?.rows ?? []).entries()) {
@@ -209,13 +213,17 @@ export interface Waiting {
   readonly row?: OpStats | undefined
 }
 
+/** Returns, for each kind of operation, how many are unanswered and the age of the oldest. */
 export function inFlightOf(waiting: readonly Waiting[]): NonNullable<SoFar['inFlight']> {
   return [...Map.groupBy(waiting, ({ op }) => op)].map(([op, all]) => {
     return { op, count: all.length, oldestMs: Math.round(Math.max(...all.map(({ ms }) => ms))) }
   })
 }
 
-/** Nobody knows the size or the entry of such operations, unless all others of their kind have the same. */
+/**
+ * Returns the statistics with the operations that are still in flight added as unanswered, with their waits as latencies. Nobody knows the
+ * size or the entry of such operations, unless all others of their kind have the same.
+ */
 export function withWaiting(stats: readonly OpStats[], waiting: readonly Waiting[]): OpStats[] {
   const added = [...Map.groupBy(waiting, ({ op, row }) => row ?? op).values()].map((all): OpStats => {
     const { op, row: chosen } = all[0] as Waiting
@@ -279,7 +287,10 @@ function addOfOps(sums: Float64Array, head: Float64Array): void {
   }
 }
 
-/** Of a workload or replay, for each kind of operation that has begun. Lanes on files report at each beat, others at once. */
+/**
+ * Returns, for each kind of operation that has begun in a workload or replay, how many have succeeded, have failed and are waiting. Pauses
+ * are found from this. Lanes on files report at each beat, others at once.
+ */
 export function activityOf(boards: readonly Board[]): Activity[] {
   // This runs ten times per second for up to 8,192 lanes, on a core that they need.
   const sums = new Float64Array(HEAD.LENGTH)

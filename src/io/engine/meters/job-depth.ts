@@ -12,6 +12,10 @@ import { busyShareOf } from './warnings.ts'
 /** On a fast disk, a job's thread needs up to a third of the time to replace the requests that have ended. */
 const DEPTH_SHARE_MIN = 0.6
 
+/**
+ * Returns a note if a workload's jobs on files didn't reach their queue depth, or only got it through threads or the page cache; null
+ * otherwise.
+ */
 export function depthNote(
   work: ExecuteWork,
   { assignments, boards }: Launched,

@@ -39,6 +39,10 @@ export interface MeterOptions extends PerfLogOptions {
   streaks(): readonly Pause[]
 }
 
+/**
+ * Reads the lanes' counters on a timer while a stage runs. It reports progress, takes samples, finds pauses and outages, and adds what it
+ * has seen to the result.
+ */
 export class StageMeter {
   readonly #options: MeterOptions
   readonly #recentLatencies: ReturnType<typeof recentLatencies>
@@ -168,7 +172,7 @@ export class StageMeter {
     return this.#withSeen({ ...built, cpu, perf: this.#perf.finish((built.endedAt - this.#startAt) / 1000) })
   }
 
-  /** The same for an edition. The meter goes on as if nobody had asked. */
+  /** Adds what it has seen so far to an unfinished result, for an edition. The meter goes on as if nobody had asked. */
   soFar(built: StageResult): StageResult {
     const at = now()
     const perf = this.#perf.soFar((built.endedAt - this.#startAt) / 1000)

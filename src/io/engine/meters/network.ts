@@ -17,7 +17,10 @@ const THIS_HOST: NetworkHost = { read: textOf, interfaces: () => orElse(os.netwo
 const LOOPBACK = 'lo'
 const USUAL_PORTS: Readonly<Record<FileProtocol, number>> = { NFS: 2049, SMB: 445 }
 
-/** Call the returned function at the end. It returns null if the system doesn't say, or if the connections use several interfaces. */
+/**
+ * Reads the host's network counters, and returns a function to call at the end. That gives what the interface of these connections has
+ * carried since; null if the system doesn't say, or if the connections use several interfaces.
+ */
 export function measureNetwork(host: NetworkHost = THIS_HOST): (connections: readonly Ends[]) => NetworkUse | null {
   const look = () => ({
     dev: host.read('/proc/net/dev'),

@@ -15,7 +15,10 @@ const JUDGED_BYTES_MIN = 2 ** 20
 /** btrfs also uses the page cache for the first read into each buffer. */
 const REACHED_MIN = 0.5
 
-/** What to say after the page cache was dropped for files in these folders. */
+/**
+ * Returns a warning if dropping the page cache may not be enough for files in these folders, because their file system has a cache of its
+ * own or uses FUSE; null otherwise.
+ */
 export function afterDrop(folders: Iterable<string>): AgentCause | null {
   const fileSystems = [...new Set([...folders].map(fileSystemOf))]
   const own = fileSystems.find((name) => fileSystemKind(name).ownCache !== undefined)
@@ -28,7 +31,10 @@ export function afterDrop(folders: Iterable<string>): AgentCause | null {
   return fileSystem === undefined ? null : causeOf('CACHE_UNKNOWN', { fileSystem })
 }
 
-/** Call it before a workload on these URIs, and the returned function with its result. */
+/**
+ * Watches for direct reads that come from a cache anyway, as on old ZFS or with compressed files on btrfs. Call it before a workload on
+ * these URIs, and the returned function with the result: that gives a warning, or null.
+ */
 export function watchDirectReads(uris: readonly string[]): (result: StageResult) => AgentCause | null {
   const direct = uris.filter((uri) => supports(uri, 'direct'))
   const fileSystems = new Set(direct.map((uri) => fileSystemOf(parseUri(uri).path)))
@@ -45,7 +51,7 @@ export function watchDirectReads(uris: readonly string[]): (result: StageResult)
   }
 }
 
-/** An unknown version counts as an old one. */
+/** Tells whether this version of ZFS ignores O_DIRECT, as those before 2.3 do. An unknown version counts as an old one. */
 export function ignoresDirect(zfsVersion: string): boolean {
   const [major = 0, minor = 0] = /^(\d+)\.(\d+)/.exec(zfsVersion)?.slice(1).map(Number) ?? []
   return (major - 2 || minor - 3) < 0

@@ -21,7 +21,10 @@ export interface WriteLayout {
   readonly parts: readonly (Pick<Reached, 'key' | 'files'> & { readonly from: number; readonly to: number })[]
 }
 
-/** With many files of different sizes it takes a while. */
+/**
+ * Returns, for each entry of a workload whose written blocks are tracked, which files its item numbers stand for. With many files of
+ * different sizes it takes a while.
+ */
 export function writeLayouts(job: Pick<Job, 'context' | 'sources' | 'listings'>, work: ExecuteWork): WriteLayout[] {
   return describeWorkload({ ...job, lanes: 1 }, work).flatMap((described, entry) => {
     const source = job.sources[entry]
@@ -40,7 +43,7 @@ export function writeLayouts(job: Pick<Job, 'context' | 'sources' | 'listings'>,
   })
 }
 
-/** For the final result. */
+/** Adds to a final result the ranges of blocks that this agent's writes have covered, for the inventory. */
 export function withReached(
   result: StageResult,
   layouts: readonly WriteLayout[],

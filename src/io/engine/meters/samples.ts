@@ -58,7 +58,10 @@ function read(boards: readonly Board[]): Reading {
   return { groups, errors: totalsOf(boards).errors + warmupOf(boards).errors }
 }
 
-/** Of the operations since the last call. Progress needs them five times per second, on a core that lanes need, so it reuses its counters. */
+/**
+ * Returns a function that gives the median, the p99 and the maximum latency of the operations since its last call. Progress needs them five
+ * times per second, on a core that lanes need, so it reuses its counters.
+ */
 export function recentLatencies(boards: readonly Board[]): () => Pick<StageProgress, 'p50Ns' | 'p99Ns' | 'maxNs'> {
   const threads = [...onePerThread(boards)].map(({ coarse }) => ({ coarse, seen: coarse.slice() }))
   const counts = new Float64Array(COARSE_LENGTH)
@@ -159,7 +162,10 @@ class Sampler {
   }
 }
 
-/** Samples of a stage. If there are too many, pairs are joined and intervals become twice as long. */
+/**
+ * Takes a sample of the lanes' counters for each interval of a stage. If there are too many samples, pairs are joined and intervals become
+ * twice as long.
+ */
 export class PerfLog {
   readonly #boards: readonly Board[]
   readonly #options: PerfLogOptions

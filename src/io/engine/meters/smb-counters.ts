@@ -21,15 +21,18 @@ export interface ShareTraffic {
 /** Even a small folder takes one request for its names, and one to hear that there are no more. */
 const REQUESTS_PER_LISTING = 2
 
-/** `server/share`, both for `//Server/Share/folder` in the table of mounts and for `\\server\share` in the counters. */
+/**
+ * Returns `server/share` in lower case, both for `//Server/Share/folder` in the table of mounts and for `\\server\share` in the counters.
+ */
 export function shareOf(path: string): string {
   const [server, share] = path.split(/[\\/]/).filter((part) => part !== '')
   return `${server}/${share}`.toLowerCase()
 }
 
 /**
- * The traffic between two texts of the file; null if they don't tell. Mounts with different users or options have a connection each.
- * Nothing says which is whose, and a new one renumbers the others, so all connections to the share are added up.
+ * Returns the traffic of an SMB share between two readings of /proc/fs/cifs/Stats; null if they don't tell. Mounts with different users or
+ * options have a connection each. Nothing says which is whose, and a new one renumbers the others, so all connections to the share are
+ * added up.
  */
 export function trafficOfShare(share: string, statsBefore: string, statsAfter: string): ShareTraffic | null {
   const before = connectionsTo(share, statsBefore)

@@ -20,6 +20,7 @@ const NO_FACTS: ThreadFacts = {
   failure: null,
 }
 
+/** Keeps the newest report of each thread of a stage (errors, endpoints, connections and so on), and adds the reports up. */
 export class FactsOfThreads {
   readonly #facts: ThreadFacts[]
   readonly #heardAt: number[]
@@ -38,13 +39,13 @@ export class FactsOfThreads {
     return Math.min(...this.#heardAt)
   }
 
-  /** `at`: infinite if the thread has ended. */
+  /** Replaces the facts of a thread with newer ones. `at`: when they arrived, ms; infinite if the thread has ended. */
   hear(thread: number, facts: ThreadFacts, at: number): void {
     this.#facts[thread] = facts
     this.#heardAt[thread] = at
   }
 
-  /** A lane tells its first error of each kind at once. The next facts of its thread include that error. */
+  /** Adds an error ahead of a thread's next facts, which will include it. A lane tells its first error of each kind at once. */
   hearError(thread: number, error: ErrorCount): void {
     const facts = this.#facts[thread] ?? NO_FACTS
     this.#facts[thread] = { ...facts, errors: [...facts.errors, error] }
@@ -55,7 +56,7 @@ export class FactsOfThreads {
     return Math.max(...this.#facts.map(({ endpoints, firstByte }) => endpoints.length + firstByte.length))
   }
 
-  /** `bits`: see `encodeRounded`. */
+  /** Returns the times to the first byte, and the totals by endpoint and by address, over all threads. `bits`: see `encodeRounded`. */
   details(bits: number): Pick<StageResult, 'firstByte' | 'endpoints' | 'addresses'> {
     const firstByte = (['get', 'put'] as const).flatMap((op) => {
       const own = this.#facts.flatMap((facts) => facts.firstByte).filter((one) => one.op === op)

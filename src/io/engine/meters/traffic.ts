@@ -48,7 +48,10 @@ export interface TrafficOptions {
   readonly connections?: (() => readonly Ends[]) | undefined
 }
 
-/** The returned function gives the traffic so far. Its result lacks what the system doesn't say. */
+/**
+ * Reads the counters of these devices and of the network, and returns a function that gives their traffic since then. Its result lacks what
+ * the system doesn't say.
+ */
 export function measureTraffic(
   devices: readonly Device[] | null,
   { child, since, connections }: TrafficOptions = {},
@@ -100,6 +103,7 @@ function withWholeBytes(network: NetworkUse, whole: (bytes: number) => number): 
   return { ...network, receivedBytes: receivedBytes && whole(receivedBytes), sentBytes: sentBytes && whole(sentBytes) }
 }
 
+/** Adds up the RPC requests, their times and the retransmissions of these NFS mounts between two readings. */
 export function nfsUse(
   mountPoints: readonly string[],
   before: ReadonlyMap<string, MountCounters>,
@@ -131,6 +135,7 @@ function countersOf(devices: readonly Device[] | null): Counters | null {
   }
 }
 
+/** Returns the bytes that this process, and its children that have ended, have read from disks. Not a number if the system doesn't say. */
 export const ownReadBytes = (): number => ownReadIn(textOf('/proc/self/io'))
 
 /** What the threads of a process, and its children that have ended, have read from disks. Not a number if the system doesn't say. */
@@ -138,7 +143,10 @@ function ownReadIn(io: string): number {
   return Number(/^read_bytes: (\d+)$/m.exec(io)?.[1] ?? Number.NaN)
 }
 
-/** `diskstats`: see its page in the kernel's documentation. By name. */
+/**
+ * Parses the text of /proc/diskstats into the bytes read and written, by the name of the disk. The kernel's documentation has a page on its
+ * format.
+ */
 export function bytesByDisk(diskstats: string): Map<string, Bytes> {
   const rows = diskstats.split('\n').map((line) => line.trim().split(/\s+/))
   return new Map(
@@ -149,7 +157,7 @@ export function bytesByDisk(diskstats: string): Map<string, Bytes> {
   )
 }
 
-/** What NFS clients have exchanged with their servers. By mount point. */
+/** Parses the text of /proc/self/mountstats into what each NFS mount has exchanged with its server, by mount point. */
 export function countersByMount(mountstats: string): Map<string, MountCounters> {
   const mounts = new Map<string, MountCounters>()
   for (const section of mountstats.split(/^(?=device )/m)) {
@@ -198,8 +206,8 @@ function trafficOfNfs(before: MountCounters | undefined, after: MountCounters | 
 }
 
 /**
- * A mirror writes more to its disks than it is given, and a device that stands for others may not count at all. Null if nobody
- * counts.
+ * Returns the bytes that a disk has read or written between two readings; null if nobody counts. It also looks at the disks below: a mirror
+ * writes more to its disks than it is given, and a device that stands for others may not count at all.
  */
 export function movedByDisk(
   { name, isCounted, below }: Disk,

@@ -28,7 +28,10 @@ export interface Unsent {
   readonly untilMs: number
 }
 
-/** What is unsent at `at` (the engine's clock, ms), or was at the end of the stage's time or at its stop. It changes nothing. */
+/**
+ * Returns the operations of a fixed rate that were due but that no lane had taken at `at` (the engine's clock, ms), or at the end of the
+ * stage's time or at its stop if that is earlier. It changes nothing.
+ */
 export function unsentOf(lanes: Lanes, at: number): Unsent[] {
   const { job, assignments, boards } = lanes
   const { work } = job
@@ -62,6 +65,7 @@ export function unsentOf(lanes: Lanes, at: number): Unsent[] {
   })
 }
 
+/** Returns the number of operations in a backlog. */
 export function countOf(due: readonly Due[]): number {
   return due.reduce((sum, [, count]) => sum + count, 0)
 }
@@ -76,7 +80,10 @@ function workLeft({ job, boards }: Lanes, { allowance }: LaneAssignment): number
   return Math.max(0, job.epochLength - ended - boards.length)
 }
 
-/** No lane has chosen what these operations are, so each entry gets the share of its weight, from old and young ones alike. */
+/**
+ * Divides a backlog of due operations among a workload's entries. No lane has chosen what these operations are, so each entry gets the
+ * share of its weight, from old and young ones alike.
+ */
 export function dealOut(due: readonly Due[], entries: readonly WeightedOp[], untilMs: number): Unsent[] {
   const rest = due.map(([dueMs, count]) => ({ dueMs, count }))
   return entries.map((entry, position) => {
@@ -117,7 +124,10 @@ function unsentOfLog({ log, own }: ReplayPart, taken: number, speed: number, unt
   return found
 }
 
-/** Their sizes are unknown, so they join the size bucket in which their entry has most operations. */
+/**
+ * Returns the statistics with the operations that were due but never sent added as unanswered, with their waits as latencies. Their sizes
+ * are unknown, so they join the size bucket in which their entry has most operations.
+ */
 export function withUnsent(stats: readonly OpStats[], unsent: readonly Unsent[]): OpStats[] {
   const added = unsent.flatMap(({ entry, due, untilMs }): OpStats[] => {
     if (due.length === 0) return []

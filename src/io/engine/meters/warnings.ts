@@ -35,7 +35,10 @@ const CAUGHT_UP_MS = 1000
 const LAGGED_CODES = ['RATE_LAGGED', 'BYTE_RATE_LAGGED']
 const MISSED_CODES = ['RATE_NOT_REACHED', 'BYTE_RATE_NOT_REACHED', ...LAGGED_CODES]
 
-/** For all stages that measure. `throttled`: attempts that were retried because the storage was too busy. */
+/**
+ * Returns the warnings that any stage which measures may get: the agent stalled, or operations were retried. `throttled`: attempts that
+ * were retried because the storage was too busy.
+ */
 export function engineWarnings({ measuring, repeated }: StageResult, throttled: number): AgentCause[] {
   const found: AgentCause[] = []
   if (measuring.stalledMs > 0) found.push(causeOf('STALLED', { seconds: Math.round(measuring.stalledMs / 100) / 10 }))
@@ -44,7 +47,10 @@ export function engineWarnings({ measuring, repeated }: StageResult, throttled: 
   return found
 }
 
-/** For workloads: operations that ended long after the stage's time, and a fixed rate that wasn't reached. */
+/**
+ * Returns a workload's warnings about operations that ended long after the stage's time, a fixed rate that wasn't reached, and waits for a
+ * free lane. `halves`: the progress at half time of each of `pacedGroups`.
+ */
 export function loadWarnings(launched: Launched, result: StageResult, halves: readonly Halfway[]): AgentCause[] {
   const { boards, job } = launched
   const late = describeLate(boards)
@@ -86,6 +92,7 @@ interface PacedGroup {
   readonly throughput: ByteRate | undefined
 }
 
+/** Groups the lanes that run at a fixed rate by their schedule, and returns each group with its boards and its planned rate. */
 export function pacedGroups({ job: { work, context }, boards, assignments }: Launched): PacedGroup[] {
   const groups = laneGroups(work, context)
   const paced = assignments.filter(({ schedule }) => schedule !== undefined)
@@ -111,7 +118,10 @@ function describeLate(boards: readonly Board[]): string {
   return groups.join(', ')
 }
 
-/** What to say if more than `max` (0..1) of all operations failed; null otherwise. */
+/**
+ * Returns the reason to fail a stage if more than `max` (0..1) of all operations failed; null otherwise. `allowsThrottling`: throttled
+ * operations don't count as failed.
+ */
 export function errorShareFault({ stats, failures }: StageResult, max = 1, allowsThrottling = false): string | null {
   const total = (all: readonly { readonly count: number }[]): number => all.reduce((sum, { count }) => sum + count, 0)
   const errors = stats.reduce((sum, one) => sum + one.errors, 0)
@@ -192,7 +202,10 @@ export function busyShareOf({ durationMs }: ExecuteWork, { seconds, measuring }:
   return measuring.busyShare * (durationMs === null ? 1 : Math.max(1, (1000 * seconds) / durationMs))
 }
 
-/** Reasons other than the storage that limited the speed. `worked`: see `workedSeconds`. */
+/**
+ * Returns warnings if lanes were idle, ended early or starved, so that something other than the storage limited the speed. `worked`: see
+ * `workedSeconds`.
+ */
 export function engineLimits(work: ExecuteWork, result: StageResult, worked: number): AgentCause[] {
   const { seconds, stats, measuring } = result
   // These lanes wait on purpose.
@@ -234,7 +247,7 @@ export function engineLimits(work: ExecuteWork, result: StageResult, worked: num
   return limits
 }
 
-/** The CPUs that the agent may use were saturated, also by other programs, or its quota was used up. */
+/** Returns warnings if the CPUs that the agent may use were saturated, also by other programs, or if its CPU quota was used up. */
 export function cpuLimits(result: StageResult): AgentCause[] {
   const { seconds, room, cpu } = result
   if (seconds < JUDGED_SECONDS_MIN) return []
@@ -249,7 +262,11 @@ export function cpuLimits(result: StageResult): AgentCause[] {
   return limits
 }
 
-/** For a thread that ran for the share `busy` of the time. Null if it had time to spare. By default, it keeps several operations in flight. */
+/**
+ * Returns the load of a thread in percent if it was saturated: it ran for the share `busy` of the time, and that is at least `full`. Null
+ * if it had time to spare, or the stage was too short to judge. The default of `full` suits a thread that keeps several operations in
+ * flight.
+ */
 export function busyPercent({ seconds }: StageResult, busy: number, full = CPU_FULL): { percent: number } | null {
   return seconds < JUDGED_SECONDS_MIN || busy < full ? null : { percent: Math.round(100 * Math.min(1, busy)) }
 }
@@ -260,7 +277,7 @@ export interface BusyThread {
   readonly isShared: boolean
 }
 
-/** The threads that were the limit, however many CPUs were idle. */
+/** Returns a warning if one of the threads was so busy that it was the limit, however many CPUs were idle. */
 export function threadLimits(threads: readonly BusyThread[], result: StageResult): AgentCause[] {
   const busiest = (shared: boolean): number =>
     threads.reduce((most, { busy, isShared }) => (isShared === shared ? Math.max(most, busy) : most), 0)
@@ -273,7 +290,10 @@ export function threadLimits(threads: readonly BusyThread[], result: StageResult
   return ofOwn === null ? [] : [causeOf('LANE_THREAD_BUSY', ofOwn)]
 }
 
-/** `waitedMs`: see `CpuRoom`. Null if the load had no fixed rate, or didn't reach it. */
+/**
+ * Adds the longest wait of a load at a fixed rate to the result's `room`. `waitedMs`: see `CpuRoom`; null, which adds nothing, if the load
+ * had no fixed rate or didn't reach it.
+ */
 export function withWait(result: StageResult, waitedMs: number | null): StageResult {
   return result.room === undefined || waitedMs === null ? result : { ...result, room: { ...result.room, waitedMs } }
 }

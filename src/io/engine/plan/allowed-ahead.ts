@@ -12,7 +12,10 @@ import type { PlanRuntime } from './runtime.ts'
 /** A slower mount is left to the stage that uses it, ms. */
 const ANSWER_MS = 1000
 
-/** Throws IoError NOT_ALLOWED. Any other problem ends the check: its stage reports it. */
+/**
+ * Checks before a plan starts that this node allows what its stages will use and destroy. Throws IoError NOT_ALLOWED. Any other problem
+ * ends the check: its stage reports it.
+ */
 export async function checkAllowedAhead(stages: Resumption['later'], runtime: PlanRuntime): Promise<void> {
   try {
     for (const { work, context } of stages) {

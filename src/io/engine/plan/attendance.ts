@@ -2,6 +2,7 @@
 
 import type { StageContext } from '../../../work/types.ts'
 
+/** Records which agents began each stage, and which of them finished it. */
 export class Attendance {
   /** Members of each stage, by sequence. */
   readonly #members = new Map<number, readonly string[]>()
@@ -9,7 +10,10 @@ export class Attendance {
   readonly #finished = new Map<number, readonly string[]>()
   readonly #incarnations = new Map<number, StageContext['incarnations']>()
 
-  /** Called whenever a stage is armed. A stage is armed again if its members change; then the last call counts. */
+  /**
+   * Records the members of a stage. Call it whenever a stage is armed. A stage is armed again if its members change; then the last call
+   * counts.
+   */
   enter({ sequence, agents, unfinished = [], incarnations }: StageContext): void {
     this.#incarnations.set(sequence, incarnations)
     this.#members.set(sequence, agents)

@@ -19,6 +19,7 @@ import { compute, type Threads } from '../tasks/run-task.ts'
 /** Up to this many objects are divided on the calling thread, which takes less time than asking another one. The answer is the same. */
 const FEW_OBJECTS = 20_000
 
+/** Tells whether the inventory and the work have so few prepared objects that the calling thread can divide them itself. */
 export function areFew({ lots: ranges }: Inventory, work: LaneWork | undefined): boolean {
   const sets = [...ranges.map(({ set }) => set), ...(work === undefined ? [] : setsIn(work))]
   return sets.reduce((sum, set) => sum + collectionOf(set).count, 0) <= FEW_OBJECTS
@@ -65,6 +66,7 @@ interface Host extends Threads {
   effectsOf(work: StageWork): Effects
 }
 
+/** Keeps an agent's inventory (which objects exist) up to date from stage to stage, from the reports that the barriers have released. */
 export class InventoryKeeper {
   /** Only in a resumed plan, once `before` has been called for its first stage. */
   lastBreak: Break | undefined
@@ -101,7 +103,10 @@ export class InventoryKeeper {
     return this.#options.released !== undefined
   }
 
-  /** For a stage that writes each byte once. It is the same on all agents, and differs from stage to stage and from run to run. */
+  /**
+   * Returns the variant of the contents (the number that makes their bytes new) for a stage that writes each byte once. It is the same on
+   * all agents, and differs from stage to stage and from run to run.
+   */
   variantFor(context: StageContext): number {
     const { sequence, makeUp } = context
     const used = this.#used.get(sequence)
@@ -109,7 +114,7 @@ export class InventoryKeeper {
     return hashNumbers(hashText(attemptOf(context)?.id ?? this.#host.channel.id), sequence, used ?? 0) || 1
   }
 
-  /** Undefined unless this process has run the stage. */
+  /** Returns the variant of the contents that a stage has used. Undefined unless this process has run the stage. */
   variantUsedIn(sequence: number): number | undefined {
     return this.#used.get(sequence)
   }

@@ -59,6 +59,10 @@ interface Need {
   readonly work: ExecuteWork
 }
 
+/**
+ * Lists the objects of workloads in another thread. It keeps the listings that later stages need, until a stage or a command may have
+ * changed their folder.
+ */
 export class KeptListings {
   readonly #host: Host
   readonly #course: Course | null
@@ -72,7 +76,10 @@ export class KeptListings {
     this.#course = course
   }
 
-  /** Call it only when the stage before has been released. Throws IoError. */
+  /**
+   * Returns this agent's share of the objects for each op of a workload, and lists only what isn't kept. Call it only when the stage before
+   * has been released. Throws IoError.
+   */
   async list(job: ListJob, { signal, onListed }: ArmingOptions): Promise<Listed> {
     const { work, context } = job
     const { sequence } = context
@@ -129,7 +136,7 @@ export class KeptListings {
     return listed
   }
 
-  /** Call it when a stage starts. Frees what no later one needs. */
+  /** Frees the listings that no later stage needs. Call it when a stage starts. */
   release(sequence: number): void {
     for (const [key, { query }] of this.#kept) {
       // The plan doesn't say which stages will meet unsure objects.
@@ -235,7 +242,10 @@ function joinQueries(queries: readonly Query[]): Query[] {
   return [...joined.values()]
 }
 
-/** What a task needs to list these folders, and how to wait for it: only silence ends it. */
+/**
+ * Returns what a task needs to list these folders (`access`), and the limits for waiting for it (`watched`): the wait only times out if the
+ * listing makes no progress.
+ */
 export function watchListing(
   folders: readonly string[],
   { work, containment, remote }: Pick<ListJob, 'work' | 'containment' | 'remote'>,

@@ -30,18 +30,18 @@ import { InventoryKeeper, type InventoryOptions } from './inventory-keeper.ts'
 import { KeptListings, type Surroundings } from './kept-listings.ts'
 
 export interface Armed extends ArmedStage {
-  /** Called instead of `run` if the members change or the plan ends first. */
+  /** Frees what the stage has set up. Called instead of `run` if the members change or the plan ends first. */
   disarm?(): Promise<void>
   /** Gets ready for the result of `Runner.timeLeft` instead. Default: the stage is disarmed, and armed with that work. */
   shorten?(work: StageWork): Promise<ArmedStage>
 }
 
 export interface Runner<Work extends StageWork = StageWork> extends LockRules<Work> {
-  /** It also works on the objects of lost agents. Only then does its context have `heirOf`. */
+  /** Whether the stage also works on the objects of lost agents. Only then does its context have `heirOf`. */
   readonly inherits?: boolean
-  /** Called when the plan starts, for slow preparations. The first stage is armed when they are done. */
+  /** Does slow preparations when the plan starts. The first stage is armed when they are done. */
   ahead?(work: Work, runtime: PlanRuntime): Promise<unknown>
-  /** Called by a validation stage. Throws if the work is impossible. */
+  /** Throws if the work is impossible. Called by a validation stage. */
   check?(work: Work, context: StageContext, runtime: PlanRuntime): void
   /**
    * What the stage would destroy although the plan doesn't own it; nothing if it only uses the plan's own names. The stage is
@@ -58,19 +58,22 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   /** URIs that the stage uses beside the plan's targets. Results say what they are stored on. */
   targets?(work: Work, runtime: PlanRuntime, context: StageContext): readonly string[]
   /**
-   * For an agent that comes back: restores what the stage has left beside the inventory. Called for each earlier stage, in order.
-   * `later`: the works after it, up to the one that is being armed. If it throws, that one fails.
+   * Restores, for an agent that comes back, what the stage has left beside the inventory. Called for each earlier stage, in order. `later`:
+   * the works after it, up to the one that is being armed. If it throws, that one fails.
    */
   recall?(past: PastStage<Work>, runtime: PlanRuntime, later: readonly StageWork[]): void | Promise<void>
-  /** For a resumed plan: an earlier attempt may have begun this stage. It must not use the storage. */
+  /** Notes, in a resumed plan, that an earlier attempt may have begun this stage. It must not use the storage. */
   noteInterrupted?(work: Work, context: StageContext, runtime: PlanRuntime): void
-  /** For a resumed plan: the objects of earlier stages that this one reads, if the inventory doesn't count them. */
+  /** Returns, for a resumed plan, the objects of earlier stages that this stage reads, if the inventory doesn't count them. */
   needs?(work: Work, context: StageContext, runtime: PlanRuntime): readonly Need[]
   /** The work of a process that enters the running stage. Null, the default: it has none, and recalls the stage as unfinished. */
   takeUp?(work: Work, lateByMs: number): Work | null
   /** The work of an agent that has missed the common start. Null if too little is left; `work` itself, the default, if it has no duration. */
   timeLeft?(work: Work, missedMs: number): Work | null
-  /** For a kind whose load begins later than its stage. See `AgentEngine.loadAfterMs`; the other agents' states have arrived. Default: 0. */
+  /**
+   * Returns how long after the stage's start its load begins, ms. See `AgentEngine.loadAfterMs`; the other agents' states have arrived.
+   * Default: 0.
+   */
   loadAfterMs?(work: Work, context: StageContext, runtime: PlanRuntime): number
   /** How long the stage waits for a target's mount that has gone, ms. Null: it runs without the mount, and writes nothing there. */
   mountWaitMs?(work: Work, lateByMs?: number): number | null
@@ -80,9 +83,9 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
 
 /** What one kind keeps from stage to stage. See `PlanRuntime.stateOf`. */
 export interface KindState {
-  /** Called by a cleanup stage. Deletes the data whose names only this kind knows. */
+  /** Deletes the data whose names only this kind knows. Called by a cleanup stage. */
   remove?(signal: AbortSignal, context: StageContext): Removed | Promise<Removed>
-  /** Called when the plan is over. */
+  /** Frees what the kind holds. Called when the plan is over. */
   close?(): Promise<void>
 }
 
@@ -102,25 +105,33 @@ export type LogFile = (name: string) => Promise<string | null>
 export interface EngineOptions extends InventoryOptions {
   /** The plan's stages. If they need lanes, the engine starts their thread before the first stage is armed. */
   readonly works?: readonly StageWork[]
-  /** With this and `stages`, listings are kept from stage to stage. Default: each stage lists anew. */
+  /**
+   * The commands and targets of the whole plan. With this and `stages`, listings are kept from stage to stage. Default: each stage lists
+   * anew.
+   */
   readonly surroundings?: Surroundings
   /** S3 endpoint for `s3:` targets without a host. Default: from the environment and `~/.aws`. */
   readonly endpoint?: string | null
   /** A new file for a log of every operation (TSV, zstd); its name may be given later. Default: no log. */
   readonly opLog?: string | Promise<string | null> | null
-  /** For the logs of fio. Default: they go where the job says. */
+  /** Gives the paths for the logs of fio. Default: they go where the job says. */
   readonly logFile?: LogFile
   /** Where the caller writes during the stages. The counters of those devices then include those writes. Default: nowhere. */
   readonly resultFolders?: readonly string[]
   /** Connects the stages with those of the other agents. Default: this agent is alone. */
   readonly channel?: Channel
-  /** Another process may take this one's place, and must then recognize its volumes. Default: false. */
+  /** Whether another process may take this one's place, and must then recognize its volumes. Default: false. */
   readonly mayBeReplaced?: boolean
-  /** No operation begins after its end. Default: it never ends. */
+  /** The leader's permission to use the storage. No operation begins after its end. Default: it never ends. */
   readonly lease?: Lease
 }
 
+/**
+ * Holds what the stages of one plan share on an agent: threads, inventory, listings, locks, the channel and each kind's state. It also
+ * checks that a stage may destroy what it would.
+ */
 export class PlanRuntime {
+  /** The places that this node may use, and those in which it may destroy data. */
   readonly containment: Containment
   readonly endpoint: string | null
   readonly channel: Channel
@@ -138,7 +149,7 @@ export class PlanRuntime {
   readonly inventory: InventoryKeeper
   readonly listings: KeptListings
   readonly retention = new Retention((work) => this.effectsOf(work).cleans !== undefined)
-  /** See `StorageAccess`. */
+  /** A counter of unfinished multipart uploads, in shared memory: see `StorageAccess`. */
   readonly openUploads: Int32Array = new Int32Array(new SharedArrayBuffer(4))
   readonly pool = newPool()
   readonly mounts = new MissingMounts()
@@ -149,6 +160,7 @@ export class PlanRuntime {
   lastStart = 0
   /** Logs and files in which the check for losses has found nothing foreign. The plan's own stages may fill them afterwards. */
   readonly harmless = new Set<string>()
+  /** What each kind keeps from stage to stage, by its class: see `stateOf`. */
   readonly states = new Map<unknown, KindState>()
   /** What the plan's stages own, without repetitions. */
   readonly #claims = new Map<string, Claim>()
@@ -186,7 +198,7 @@ export class PlanRuntime {
     for (const work of options.works ?? []) this.claim(work)
   }
 
-  /** A stage with invalid work reports that when it is armed, and does nothing. */
+  /** Returns what a stage does to objects. Invalid work has no effects: its stage reports that when it is armed, and does nothing. */
   effectsOf(work: StageWork): Effects {
     return orElse(() => effectsOf(work), {})
   }
@@ -202,13 +214,16 @@ export class PlanRuntime {
     if (claim !== undefined) this.#claims.set(JSON.stringify(claim), claim)
   }
 
-  /** The plan's only instance of this class. */
+  /** Returns the plan's only instance of this class, and creates it at the first call. */
   stateOf<State extends KindState>(State: new (runtime: PlanRuntime) => State): State {
     if (!this.states.has(State)) this.states.set(State, new State(this))
     return this.states.get(State) as State
   }
 
-  /** The one check for everything that can destroy. Throws IoError NOT_ALLOWED, with the flags that would allow the stage. */
+  /**
+   * Checks that the node allows all that a stage would destroy. It is the one check for everything that can destroy. Throws IoError
+   * NOT_ALLOWED, with the flags that would allow the stage. `isAhead`: see `Runner.losses`.
+   */
   async checkConsent(work: StageWork, context: StageContext, isAhead: boolean): Promise<void> {
     // An operator who names places with --allow has given consent for all of them.
     if (this.containment.mayDestroyIn === undefined) return

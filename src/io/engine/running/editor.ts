@@ -11,7 +11,10 @@ export const AFTER_SAMPLE_MS = 5
 /** Urgent editions are at least this far apart, because hundreds of lanes may find the same fault, ms. */
 const URGENT_GAP_MS = 200
 
-/** Gives `run` a draft, and publishes it until `run` ends. If calls are nested, the outermost one publishes. */
+/**
+ * Runs a stage, and publishes its results so far (editions) every second until it ends. `run` gets options with a `draft`, to which it
+ * shows those results. If calls are nested, the outermost one publishes.
+ */
 export async function withEditions(
   options: RunOptions,
   run: (options: RunOptions) => Promise<StageResult>,
@@ -30,7 +33,10 @@ export async function withEditions(
   }
 }
 
-/** For code that adds to the result of an inner step: the editions of that step get the same. `amend` must have no side effects. */
+/**
+ * Returns options under which each edition (result so far) of an inner step passes through `amend`. Code that adds to that step's final
+ * result uses it to add the same to the editions. `amend` must have no side effects.
+ */
 export function amending(options: RunOptions, amend: (result: StageResult) => StageResult): RunOptions {
   const { draft } = options
   if (draft === undefined) return options
@@ -49,7 +55,10 @@ export function withoutFigures(startedAt: number): StageResult {
   return withSoFar(resultSince(startedAt), { unknown: ['figures'] })
 }
 
-/** For a mean since the time `since` that is costly to read: it is read again when its time has grown by a fifth. */
+/**
+ * Returns a function that caches the value of `read`, and only reads again when the time since `since` has grown by a fifth. It is for a
+ * mean over that time which is costly to read.
+ */
 export function rarely<T>(read: () => T, since: number): () => T {
   let last: { readonly value: T; readonly ms: number } | undefined
   return () => {

@@ -9,7 +9,10 @@ import { amending } from './editor.ts'
 /** A shorter load would measure little more than its own start, ms. */
 export const LEFT_MS_MIN = 1000
 
-/** Null if too little of the duration is left. */
+/**
+ * Returns the work with its warm-up and duration shortened for an agent that starts `lateByMs` late. Null if too little of the duration is
+ * left.
+ */
 export function forTimeLeft<Work extends { readonly durationMs: number; readonly warmupMs?: number }>(
   work: Work,
   lateByMs: number,
@@ -20,6 +23,10 @@ export function forTimeLeft<Work extends { readonly durationMs: number; readonly
   return { ...work, durationMs, ...(warmupMs > 0 && { warmupMs: Math.max(0, Math.round(warmupMs - lateByMs)) }) }
 }
 
+/**
+ * Wraps a stage that this agent starts `lateByMs` late, so that the times in its progress, samples and result count from the stage's common
+ * start.
+ */
 export function onStageClock(stage: ArmedStage, lateByMs: number): ArmedStage {
   return {
     run: async (options) => {

@@ -8,6 +8,10 @@ import { amending } from './editor.ts'
 /** The first lease of a plan may take this long, ms. */
 const UNTOLD_MS = 250
 
+/**
+ * Wraps a stage so that it only begins once this agent has a lease. Its result gets a warning if the agent had to wait for one, before or
+ * during the stage.
+ */
 export function withLease(stage: ArmedStage, lease: Lease): ArmedStage {
   return {
     run: async (options) => {

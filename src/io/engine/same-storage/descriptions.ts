@@ -10,7 +10,10 @@ export interface DescribedAgent {
   readonly devices: readonly string[]
 }
 
-/** `isIsolated`: each agent has objects of its own. */
+/**
+ * Tells whether the other agents that use the same folders as `agent` also have its storage, judging by the hosts and devices that they
+ * have described. `isIsolated`: each agent has objects of its own.
+ */
 export function haveStorageOf(agent: DescribedAgent, others: readonly DescribedAgent[], isIsolated: boolean): boolean {
   // An agent that is lost in its first stage has described no storage. It has that of the others if they agree.
   const alike = others.filter(({ folders }) => folders.join() === agent.folders.join())

@@ -15,7 +15,7 @@ import { within } from '../../system/clock.ts'
 /** If the storage doesn't answer in this time, the lanes find out why, ms. */
 const LOOK_MS = 10_000
 
-/** The lost agents that had the same places as this one for all sets. */
+/** Returns the lost agents whose objects this agent can reach in a make-up: they had the same places as this agent for all sets. */
 export function reachedBy(work: PrepareWork, { lost }: MakeUpCrew): string[] {
   if (work.sharing === 'isolated') return []
   return lost.filter((agent) => setsIn(work).every(({ sharers }) => sharers?.includes(agent) ?? true))
@@ -27,7 +27,10 @@ interface Sample {
   readonly path: string
 }
 
-/** One object of each other helper, unless they are known to have this agent's storage. Pure. */
+/**
+ * Returns one object that each other helper of a make-up has prepared, so that this agent can look for it. It leaves out helpers that are
+ * known to have this agent's storage. Pure.
+ */
 export function samplesOfHelpers(inventory: Inventory, work: PrepareWork, crew: Crew): Sample[] {
   const isAssumed = work.skipVerification && !work.forceOverwrite
   if (isAssumed || crew.agents.every((agent) => inventory.seeingLocks.includes(agent))) return []
@@ -48,8 +51,9 @@ export function samplesOfHelpers(inventory: Inventory, work: PrepareWork, crew: 
 }
 
 /**
- * One URI may lead to another storage on each host. A lost share would then be created where no later cleanup expects it. The other
- * helpers have finished their shares, so their objects show that without any marker. Throws IoError NOT_SHARED.
+ * Checks that this agent sees objects that the other helpers of a make-up have prepared, and throws IoError NOT_SHARED otherwise. One URI
+ * may lead to another storage on each host. A lost share would then be created where no later cleanup expects it. The other helpers have
+ * finished their shares, so their objects show that without any marker.
  */
 export async function checkOneStorage(
   inventory: Inventory,

@@ -12,6 +12,7 @@ import { type Folder, forEach, LOCK, LOOK_MS, markerOf, patiently, type SignedFi
 /** Time for another agent to write its marker, and for the storage to show it. */
 const FOUND_MS = 12_000
 
+/** Writes small marker files and looks for them elsewhere, to find out which agents share a storage and which URIs are one folder. */
 export class Markers {
   readonly #signed: SignedFiles
   #hasLookedForLocks = false
@@ -20,7 +21,10 @@ export class Markers {
     this.#signed = signed
   }
 
-  /** For a folder in which agents read each other's files. Throws IoError NOT_SHARED if it shows no marker of any other agent. */
+  /**
+   * Writes this agent's marker into a folder in which agents read each other's files, and waits for the marker of another agent. Throws
+   * IoError NOT_SHARED if none shows.
+   */
   async findOthers(folder: Folder, context: StageContext, signal: AbortSignal): Promise<void> {
     const { files, sharers } = folder
     const others = (sharers ?? context.agents).filter((agent) => agent !== context.agent)
@@ -39,7 +43,10 @@ export class Markers {
     }
   }
 
-  /** An agent that finds all locks of shared objects has the storage of their keeper. Only the first call looks, and false proves nothing. */
+  /**
+   * Tells whether this agent finds all locks of shared objects, and so has the storage of their keeper. Only the first call looks, and
+   * false proves nothing.
+   */
   async findLocks({ agents }: StageContext): Promise<boolean> {
     const folders = [...this.#signed.folders.values()].filter(({ lock }) => lock === LOCK)
     if (this.#hasLookedForLocks || folders.length === 0 || agents.length === 1) return false

@@ -32,7 +32,10 @@ export interface ProvingStage {
   readonly markers: Markers
 }
 
-/** A stage without twins (inventory/twins.ts) sends no request. */
+/**
+ * Uses markers to find out which folders of twins (sets that have the same object names under different URIs: see inventory/twins.ts) are
+ * really one folder. A stage without twins sends no request, and neither does a call with `mayTry` false.
+ */
 export async function compareTwins(stage: ProvingStage, mayTry = true): Promise<Comparison> {
   const { effects, inventory, context } = stage
   const folders = foldersOfTwins(inventory, effects, context)
@@ -41,7 +44,11 @@ export async function compareTwins(stage: ProvingStage, mayTry = true): Promise<
   return await compare(folders, (effects.prepares ?? effects.cleans)?.store, stage)
 }
 
-/** `mayTry`: false if the stage has failed or was cancelled, or if the agents can't tell each other the answer. */
+/**
+ * Looks for markers after a stage, and adds to its result which agents share this agent's storage and which URIs are one folder. It fails a
+ * prepare whose sets have overwritten each other. `mayTry`: false if the stage has failed or was cancelled, or if the agents can't tell
+ * each other the answer.
+ */
 export async function withProofs(
   result: StageResult,
   stage: ProvingStage,
@@ -100,7 +107,11 @@ function commonUris([one, other]: readonly [ObjectRange, ObjectRange], inventory
   return provenUris(one.set, inventory).filter((uri) => others.includes(uri))
 }
 
-/** Before a load. If no prepare has proved that twins are one, the agents would remove an object twice, or read one that is gone. */
+/**
+ * Checks before a load whether it would remove objects that belong to several sets, because their URIs are one folder. Returns an IoError
+ * SAME_OBJECTS if so, or if markers can't tell; null otherwise. If no prepare has proved that such twins are one, the agents would remove
+ * an object twice, or read one that is gone.
+ */
 export async function doubleRemoval({ ops, store }: ExecuteWork, stage: ProvingStage): Promise<IoError | null> {
   const { inventory, context } = stage
   const takers = ops.filter((op) => takesAway(op) && op.weight > 0)

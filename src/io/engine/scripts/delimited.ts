@@ -5,6 +5,9 @@ const SEPARATORS = ['\t', ',', ';'] as const
 /** The names that each column may have, the preferred one first. Letter case, spaces and punctuation don't matter. */
 export type ColumnNames<K extends string> = Readonly<Record<K, readonly string[]>>
 
+/**
+ * Describes a delimited text table by its header line: the separator, and where the known columns are. It splits further lines into cells.
+ */
 export class Table<K extends string> {
   /** Position of each column; -1 if the table doesn't have it. */
   readonly at: Readonly<Record<K, number>>
@@ -12,7 +15,7 @@ export class Table<K extends string> {
   readonly width: number
   readonly separator: string
 
-  /** Uses the separator that reveals most of the known columns. */
+  /** Reads a header line, with the separator that reveals most of the known columns. */
   static of<K extends string>(header: string, columns: ColumnNames<K>): Table<K> {
     const known = ({ at }: Table<K>): number => Object.values<number>(at).filter((position) => position >= 0).length
     const tables = SEPARATORS.map((separator) => new Table(header, columns, separator))
@@ -33,14 +36,17 @@ export class Table<K extends string> {
     return required.filter((key) => this.at[key] < 0)
   }
 
-  /** Spaces next to a tab are kept, because programs write names of objects there as they are. */
+  /**
+   * Splits a line into cells, without their quotes. Spaces next to a tab are kept, because programs write names of objects there as they
+   * are.
+   */
   cellsOf(line: string): string[] {
     const parts = (line.endsWith('\r') ? line.slice(0, -1) : line).split(this.separator)
     if (this.separator === '\t') return line.includes('"') ? parts.map(unquoted) : parts
     return joinQuoted(parts, this.separator).map((cell) => unquoted(cell.trim()))
   }
 
-  /** Null, or why the cells aren't in their columns. */
+  /** Returns why a line's cells aren't in their columns; null if they are. */
   faultOf(cells: readonly string[]): string | null {
     if (this.separator === '\t' || cells.slice(this.width).every((cell) => cell === '')) return null
     return `this line has ${cells.length} cells, but there are ${this.width} columns. Put quotes around cells that contain "${this.separator}"`
@@ -49,12 +55,15 @@ export class Table<K extends string> {
 
 const HEADER_CHARS_MAX = 65_536
 
-/** `Tier-2`, `tier 2` and `TIER_2` are the same word. */
+/** Returns only the letters and digits of a text, in lower case. So `Tier-2`, `tier 2` and `TIER_2` are the same word. */
 export function wordOf(text: string): string {
   return text.toLowerCase().replace(/[^a-z0-9]/g, '')
 }
 
-/** Spreadsheets save empty rows as separators alone. warp ends its logs with comments, and Excel may start with `sep=;`. */
+/**
+ * Tells whether a line is a row of a table, and not empty or a comment. Spreadsheets save empty rows as separators alone. warp ends its
+ * logs with comments, and Excel may start with `sep=;`.
+ */
 export function isRow(line: string): boolean {
   return !/^(#|"?sep=.|[\s,;]*$)/.test(line)
 }

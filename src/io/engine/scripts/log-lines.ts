@@ -18,8 +18,8 @@ const LINE_CHARS_MAX = 2 ** 24
 export const ARRAY_ADVICE = "A trace needs one request per line: jq -c '.[]' makes that from a JSON array"
 
 /**
- * Complete lines, those of one chunk at a time; at last, what comes after the last line end. Throws CUT_OFF, and IoError BAD_LOG for
- * a line that is too long.
+ * Reads a text file that may be packed with zstd or gzip. Yields the complete lines of one chunk at a time, and at last what comes after
+ * the last line end. Throws CUT_OFF if the packed data ends early, and IoError BAD_LOG for a line that is too long.
  */
 export async function* linesOf(file: string): AsyncIterable<readonly string[]> {
   let decoder: TextDecoder | null = null
@@ -73,7 +73,7 @@ export async function sumOfLines(file: string, most: number, weightOf: (line: st
   return sum
 }
 
-/** Undefined if the file has only empty lines and comments. */
+/** Returns the first line of a file that isn't empty or a comment; undefined if there is none. */
 export async function firstRow(file: string): Promise<string | undefined> {
   for await (const lines of linesOf(file)) if (lines.some(isRow)) return lines.find(isRow)
   return undefined

@@ -24,7 +24,7 @@ const REPLAYED: ReadonlyMap<string, OpName> = new Map(
   ]),
 )
 
-/** Operations that succeeded, in growing memory. */
+/** Collects the successful operations of a log in arrays that grow, and counts the rows that can't be replayed. */
 export class ReplayRows {
   count = 0
   /** Index in OPS. */
@@ -83,7 +83,10 @@ export class ReplayRows {
   }
 }
 
-/** `log`: a file, or a result folder with a log of each agent. `most`: rows. Throws IoError BAD_LOG. */
+/**
+ * Reads the operations that can be replayed from a log. `log`: a file, or a result folder with a log of each agent. Throws IoError BAD_LOG
+ * if it can't be read, has no such operation, or has more than `most` rows.
+ */
 export async function readReplayRows(log: string, most = REPLAYED_OPS_MAX): Promise<ReplayRows> {
   const rows = new ReplayRows()
   try {
@@ -123,7 +126,7 @@ function plural(count: number, word: string): string {
   return `${count} ${word}${count === 1 ? '' : 's'}`
 }
 
-/** Reads only the first lines. Throws IoError if the log can't be read, or isn't one. */
+/** Checks the header of each file of an operation log, and reads no further. Throws IoError if the log can't be read, or isn't one. */
 export async function checkReplayRows(log: string): Promise<void> {
   try {
     for (const file of await filesOf(log)) {
@@ -136,6 +139,7 @@ export async function checkReplayRows(log: string): Promise<void> {
   }
 }
 
+/** Turns an error from reading an operation log into an IoError BAD_LOG. An IoError is returned as it is. */
 export function unreadable(log: string, error: unknown): IoError {
   if (error instanceof IoError) return error
   const why = codeOf(error) === 'ENOENT' ? 'there is no such file on this host' : messageOf(error)
@@ -169,7 +173,10 @@ async function clockOffsets(log: string): Promise<ReadonlyMap<string, number>> {
   return new Map(agents.map(({ name, offsetMs }) => [name, offsetMs]))
 }
 
-/** For a summary that is too large for one string. The fields of `stages[].agents[]` are indented by ten spaces, and the name comes first. */
+/**
+ * Returns the clock offset of each agent in ms, from a summary.json that is too large for one string and is read line by line. The fields
+ * of `stages[].agents[]` are indented by ten spaces, and the name comes first.
+ */
 export async function offsetsByLines(file: string): Promise<ReadonlyMap<string, number>> {
   const offsets = new Map<string, number>()
   let name = ''

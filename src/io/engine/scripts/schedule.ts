@@ -9,7 +9,10 @@ import type { ReplayLog } from '../../lanes/jobs.ts'
 import { forEachInSlices, packNames } from '../listings/listing.ts'
 import { type ReplayRows, readReplayRows } from './log-rows.ts'
 
-/** Throws IoError BAD_LOG if the log can't be read, or says nothing about the places of its objects. */
+/**
+ * Reads an operation log for a replay: sorts its operations by time, maps their objects to the target, and packs them into shared memory.
+ * Throws IoError BAD_LOG if the log can't be read, or says nothing about the places of its objects.
+ */
 export async function readReplayLog({ log, from, target }: ReplaySpec): Promise<ReplayLog> {
   const rows = await readReplayRows(log)
   const { uris, warnings } = rows
@@ -20,7 +23,10 @@ export async function readReplayLog({ log, from, target }: ReplaySpec): Promise<
   return { ...(await packed(rows, order, first)), names: await packNames(bases, names), warnings }
 }
 
-/** The log of operations that a stage has chosen itself. They are in order, and their objects are directly in `folders`. */
+/**
+ * Packs operations that a stage has chosen itself into a log for lanes to replay. They must be in order, and their objects directly in
+ * `folders`.
+ */
 export async function ownLog(rows: ReplayRows, folders: readonly string[]): Promise<ReplayLog> {
   const names: { path: string; base: number }[] = []
   await forEachInSlices(rows.uris.keys(), (uri) => {

@@ -39,7 +39,7 @@ export interface TraceFormat {
   read(file: string): Promise<Trace>
 }
 
-/** `agentIndex` of `agents`. */
+/** Returns the operations of a log that agent number `agentIndex` of `agents` replays, with the shared memory that its lanes need. */
 export function partOf(log: ReplayLog, agentIndex: number, agents: number): ReplayPart {
   // Plain loops, because this runs on the main thread for up to ten million rows.
   const shares = new Uint32Array(log.shares)
@@ -60,7 +60,7 @@ export function partOf(log: ReplayLog, agentIndex: number, agents: number): Repl
   return part
 }
 
-/** All operations of a scripted stage, and how to read their times afterwards. */
+/** Returns all operations of a scripted stage as this agent's part, and a function that gives their times after the stage. */
 export function timedPartOf(log: ReplayLog): { readonly part: ReplayPart; readonly times: Times } {
   const memory = new SharedArrayBuffer(8 * NOTED_LENGTH * log.count)
   const noted = new Float64Array(memory).fill(-1)
@@ -71,7 +71,10 @@ export function timedPartOf(log: ReplayLog): { readonly part: ReplayPart; readon
   return { part: { ...partOf(log, 0, 1), times: memory }, times }
 }
 
-/** The work with the kinds of operations and the places that the log names. */
+/**
+ * Returns the work with an entry for each kind of operation in a log, on the log's folders, and with one agent's mean rate at the replay's
+ * speed. `used`: the kinds to include, as indexes in OPS.
+ */
 export function workOfLog(
   work: ExecuteWork,
   log: ReplayLog,

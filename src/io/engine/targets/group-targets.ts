@@ -3,7 +3,7 @@
 import { placesOf } from '../../../work/objects/glob.ts'
 import type { StageWork } from '../../../work/types.ts'
 
-/** The first place of each group stands for its storage. */
+/** Returns the URIs of the first entry of each lane group in these works, without repetitions. They stand for the group's storage. */
 export function targetsOfGroups(works: readonly StageWork[]): string[] {
   const ops = works.flatMap((work) =>
     'ops' in work ? work.ops.filter(({ laneGroup }) => laneGroup !== undefined) : [],

@@ -23,6 +23,7 @@ const RESUME_ADVICE = 'Mount the former volume, and resume again. To test anothe
 
 type Known = Data<typeof mountSchema>
 
+/** Remembers the mount and the volume that each target is on, and notices when a volume is no longer mounted or is another one. */
 export class KnownMounts {
   readonly #channel: Channel
   readonly #mountOf: typeof mountOf
@@ -40,12 +41,14 @@ export class KnownMounts {
     this.#mountOf = find
   }
 
-  /** Only the first look at a target counts. */
+  /** Remembers the mount of a target's folder. Only the first look at a target counts. */
   note(uri: string, folder: string): void {
     if (!this.#known.has(uri) && this.#known.size < TARGETS_MAX) this.#learn(this.#look(uri, folder))
   }
 
-  /** For the folders of a stage, which may be outside the targets, or on a mount below one. Call it when they have answered. */
+  /**
+   * Remembers the mounts of a stage's folders, which may be outside the targets, or on a mount below one. Call it when they have answered.
+   */
   noteFolders(uris: readonly string[]): void {
     for (const uri of uris) {
       if (this.#known.size >= TARGETS_MAX / 2) return
@@ -58,19 +61,22 @@ export class KnownMounts {
     }
   }
 
-  /** A command of the plan may have mounted other volumes. */
+  /** Looks at all mounts again after a command of the plan, which may have mounted other volumes. */
   noteCommand(): void {
     this.fault([...this.#known.keys()], true)
   }
 
-  /** Nothing once a final result has all that is known. */
+  /** Returns the known mounts as a field of a result; nothing once a final result has all that is known. */
   forResult(isFinal: boolean): Pick<StageResult, 'mounts'> {
     if (this.#isReported) return {}
     this.#isReported = isFinal
     return { mounts: [...this.#known.values()] }
   }
 
-  /** For `--resume` and `--cleanup-run`. Call it when the folders have answered. Throws IoError OTHER_STORAGE. */
+  /**
+   * Checks that the targets are on the same storage as in an earlier attempt, for `--resume` and `--cleanup-run`. Call it when the folders
+   * have answered. Throws IoError OTHER_STORAGE.
+   */
   checkSameAs(former: readonly Known[], isSameHost: boolean, advice = RESUME_ADVICE): void {
     for (const known of former.filter(({ mountPoint }) => mountPoint !== '')) {
       const found = this.#look(known.uri, folderOf(known.uri) ?? known.folder)
@@ -95,14 +101,20 @@ export class KnownMounts {
     this.#isTold = false
   }
 
-  /** Call it after the handover. It replaces what this process has found so far. */
+  /**
+   * Takes over the mounts that this agent's former process has found, in place of what this one has found so far. Call it after the
+   * handover.
+   */
   inherit(agent: string): void {
     this.#inherited = this.#channel.snapshot(mountsTopic).find((one) => one.agent === agent)?.all ?? []
     for (const one of this.#inherited) this.#known.set(one.uri, one)
     this.#isTold = false
   }
 
-  /** Null if these targets are still on their mounts. It doesn't wait for the storage. */
+  /**
+   * Returns an error if the volume of one of these targets is no longer mounted; null if they are still on their mounts. It doesn't wait
+   * for the storage.
+   */
   fault(uris: readonly string[], takesMarks = this.#takesMarks): IoError | null {
     for (const known of uris.flatMap((uri) => this.#known.get(uri) ?? [])) {
       const { uri, folder, mountPoint } = known
@@ -122,7 +134,7 @@ export class KnownMounts {
     return null
   }
 
-  /** Call it when a stage starts. */
+  /** Sends the known mounts to the next agents if there is news. Call it when a stage starts. */
   tell(context: StageContext, closing: AbortSignal): void {
     if (this.#isTold || !this.#channel.isDirect) return
     this.#isTold = true

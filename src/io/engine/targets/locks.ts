@@ -55,7 +55,10 @@ export interface LockRules<Work extends StageWork = StageWork> {
   readsShared?(work: Work): boolean
 }
 
-/** `isRead`: agents read each other's files there. */
+/**
+ * Describes a folder that a plan needs for itself: the first of these URIs, with the name of its lock file (null for none). `isRead`:
+ * agents read each other's files there.
+ */
 export function wantedFolder(
   { sharing, store }: Pick<PrepareWork, 'sharing' | 'store'>,
   [base = '']: readonly string[],
@@ -68,8 +71,8 @@ export function wantedFolder(
 }
 
 /**
- * For prepared objects. If each agent has its own, its marker is the lock. A data set has one lock for all its subfolders, because
- * the cleanup that deletes it doesn't know them.
+ * Returns the folders that a prepare or a cleanup must lock for its objects. If each agent has its own objects, its marker is the lock. A
+ * data set has one lock for all its subfolders, because the cleanup that deletes it doesn't know them.
  */
 export function locksOfObjects(work: PrepareWork | CleanupWork, context: StageContext, isRead: boolean): Wanted[] {
   const lock = work.sharing === 'isolated' ? markerOf(context.agent) : LOCK
@@ -80,6 +83,7 @@ export function locksOfObjects(work: PrepareWork | CleanupWork, context: StageCo
   return [...prepared, ...deleted.map((folder) => wantedFolder(work, [folder], lock, undefined, false))]
 }
 
+/** Takes, renews and removes a plan's lock files, which keep other runs from preparing or deleting the same objects. */
 export class Locks {
   /** After a restart or a second validation, another agent may have written a lock. To find it then proves nothing about the storage. */
   haveFirstKeeper = false
@@ -110,7 +114,10 @@ export class Locks {
     )
   }
 
-  /** The folders must exist. `onShared` gets each in which agents read each other's files. Throws IoError IN_USE, NOT_SHARED or NOT_WRITABLE. */
+  /**
+   * Takes the locks that the plan's stages need. The folders must exist. `onShared` gets each folder in which agents read each other's
+   * files. Throws IoError IN_USE, NOT_SHARED or NOT_WRITABLE.
+   */
   async make(
     { works = [], isAlone = false }: Pick<ValidationWork, 'works' | 'isAlone'>,
     context: StageContext,
@@ -134,7 +141,10 @@ export class Locks {
     )
   }
 
-  /** Under `best_effort`, a plan goes on after a failed validation. It must still leave another run's objects alone. */
+  /**
+   * Throws the IN_USE of the last validation again, if it had one. Under `best_effort`, a plan goes on after a failed validation. It must
+   * still leave another run's objects alone.
+   */
   throwIfRefused(): void {
     if (this.#refusal !== null) throw this.#refusal
   }
@@ -210,8 +220,9 @@ export class Locks {
   }
 
   /**
-   * Call it when a cleanup is armed. A plan without a validation, as with `--cleanup-run`, writes no locks. It still has to wait
-   * for those of other plans, and removes those that its own run has left. Returns that wait, which throws IoError IN_USE or NOT_REACHABLE.
+   * Looks for other plans' locks on the folders of a cleanup, and returns a function that waits for them and throws IoError IN_USE or
+   * NOT_REACHABLE. Call it when the cleanup is armed. A plan without a validation, as with `--cleanup-run`, writes no locks. It still has
+   * to wait for those of other plans, and removes those that its own run has left.
    */
   async guard(work: CleanupWork, context: StageContext): Promise<(signal: AbortSignal) => Promise<void>> {
     for (const base of urisOf(work).map(asFolder)) {

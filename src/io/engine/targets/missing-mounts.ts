@@ -25,7 +25,10 @@ const FOR_MOUNTS = ['/mnt', '/media', '/run/media']
 
 const isIn = (place: string, folder: string): boolean => place === folder || place.startsWith(`${folder}/`)
 
-/** `folder`: absolute, without links, as it is before the plan changes it. Null if nothing suggests a missing mount. */
+/**
+ * Returns a sign that a folder's volume isn't mounted: fstab lists a mount that is absent, or the folder is empty or missing in a usual
+ * place for mounts. Null if nothing suggests that. `folder`: absolute, without links, as it is before the plan changes it.
+ */
 export function signOfMissingMount(folder: string, host: HostView): MissingMount | null {
   const mounted = host.mountPointOf(folder)
   if (mounted === null) return null
@@ -68,11 +71,14 @@ function hasNoEntry(folder: string): boolean {
   }
 }
 
-/** Remembers the signs for the later stages of a plan, because its first stage creates the folders. */
+/**
+ * Looks for signs of a forgotten mount in a plan's folders. It remembers them for the later stages, because the first stage creates the
+ * folders.
+ */
 export class MissingMounts {
   readonly #signs = new Map<string, MissingMount | null>()
 
-  /** Call it before the plan creates anything in these folders. Their mounts must answer. */
+  /** Looks for signs in these folders. Call it before the plan creates anything in them. Their mounts must answer. */
   look(folders: readonly string[]): void {
     for (const folder of folders.map(resolvePath)) {
       if ([...this.#signs.keys()].some((known) => isIn(folder, known))) continue
@@ -82,7 +88,7 @@ export class MissingMounts {
     }
   }
 
-  /** `places`: absolute, without links. */
+  /** Returns a remembered sign that still holds for one of these paths; null if there is none. `places`: absolute, without links. */
   signFor(places: readonly string[]): MissingMount | null {
     const signs = [...this.#signs.values()].filter((sign) => sign !== null)
     // A command of the plan may have mounted it since.

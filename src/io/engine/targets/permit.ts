@@ -12,6 +12,7 @@ export interface Permit {
   readonly cancelled: Int32Array
 }
 
+/** Returns a view of the agent's lease and of the stage's cancellation that any thread can check before it deletes data. */
 export function permitOf(lease: Lease, signal: AbortSignal): Permit {
   const cancelled = new Int32Array(new SharedArrayBuffer(4)).fill(Number(signal.aborted))
   signal.addEventListener('abort', () => cancelled.fill(1), { once: true })
@@ -26,11 +27,15 @@ function mustWait({ lease, cancelled }: Permit): boolean {
   return true
 }
 
+/** Waits until the agent has a lease; without a permit, it doesn't wait. Throws IoError CANCELLED if the stage ends first. */
 export async function untilPermitted(permit: Permit | undefined): Promise<void> {
   while (permit !== undefined && mustWait(permit)) await sleep(LEASE_LOOK_MS)
 }
 
-/** For a `FileThread`. The wait counts as progress, because it isn't the storage's. */
+/**
+ * Blocks a `FileThread` until the agent has a lease, and throws IoError CANCELLED if the stage ends first. The wait counts as progress,
+ * because it isn't the storage's.
+ */
 export function blockUntilPermitted(permit: Permit | undefined): void {
   if (permit !== undefined) blockWhile(() => mustWait(permit), tellProgress)
 }

@@ -3,6 +3,7 @@
 import type { HttpStore } from '../../stores/http/store.ts'
 import { type Permit, untilPermitted } from './permit.ts'
 
+/** Returns the names of all objects in a store. Before the first page and after each one, it waits until the agent has a lease. */
 export async function listObjects(store: HttpStore, permit: Permit | undefined): Promise<string[]> {
   const names: string[] = []
   await untilPermitted(permit)
@@ -13,7 +14,10 @@ export async function listObjects(store: HttpStore, permit: Permit | undefined):
   return names
 }
 
-/** It goes on after an object that can't be deleted, and throws the first such error at the end. */
+/**
+ * Deletes these objects in batches, each only while the agent has a lease. It goes on after an object that can't be deleted, and throws the
+ * first such error at the end.
+ */
 export async function removeObjects(
   store: HttpStore,
   names: readonly string[],

@@ -37,6 +37,10 @@ export interface OpRegion extends Region {
 
 const nameOf = (uri: string): string => devicePath(uri) ?? uri
 
+/**
+ * Keeps track of the block devices that a plan uses on this agent. It checks that each may be used and is the same as before a restart,
+ * holds it while stages write to it, and describes it to the submitter.
+ */
 export class PlanDevices {
   readonly #containment: Containment
   readonly #channel: Channel
@@ -62,7 +66,10 @@ export class PlanDevices {
     if (stages.length > 0) this.#seen.clear()
   }
 
-  /** For a stage that only reads. Throws IoError if the device is missing, forbidden, in use, or not the one from before a restart. */
+  /**
+   * Checks and returns a device for a stage that only reads. Throws IoError if the device is missing, forbidden, in use, or not the one
+   * from before a restart.
+   */
   look(uri: string): Device {
     return this.#admit(uri, allowedDevice(uri, this.#containment))
   }
@@ -95,7 +102,9 @@ export class PlanDevices {
     return isSameBoot || name.startsWith(`${STABLE_NAMES}/`)
   }
 
-  /** Call it after `hold`, unless something else shows that this is the device from before a restart. Throws IoError. */
+  /**
+   * Throws IoError unless the device is known to be the one from before a restart. Call it after `hold`, unless something else shows that.
+   */
   checkRecognized(uri: string): void {
     if (this.#seen.has(nameOf(uri))) return
     throw new IoError(
@@ -110,12 +119,12 @@ export class PlanDevices {
     return this.#seen.size === 0 ? {} : { rawDevices: [...this.#seen.values()] }
   }
 
-  /** Of all devices that this process has looked at. The agents compare them, to learn which hosts share one. */
+  /** The global IDs of all devices that this process has looked at. The agents compare them, to learn which hosts share a device. */
   get ids(): { name: string; id: string }[] {
     return [...this.#ids].map(([name, id]) => ({ name, id }))
   }
 
-  /** For a stage that writes. The device stays held until a stage starts that doesn't ask for it. Throws IoError. */
+  /** Checks and holds a device for a stage that writes. It stays held until a stage starts that doesn't ask for it. Throws IoError. */
   async hold(
     uri: string,
     { run, sequence }: StageContext,

@@ -15,7 +15,10 @@ import type { ProbedWrites } from '../../stores/http/probe.ts'
 import { RemoteProbe, type StorageAccess } from '../../stores/remote.ts'
 import { isAllowed } from '../../system/containment.ts'
 
-/** A name for each agent, because all check one folder at the same time, and for each `mount`, whose cache may list another's probe. */
+/**
+ * Returns the name of the small object or file with which an agent tests a folder. It differs for each agent, because all check one folder
+ * at the same time, and for each `mount`, whose cache may list another's probe.
+ */
 export function probeName({ run, plan, agent }: StageContext, mount = ''): string {
   return `.paceline-probe-${hashHex(`${run}\n${plan}\n${agent}${mount}`)}`
 }
@@ -37,6 +40,10 @@ function holdsOf(work: StageWork): Hold[] {
   })
 }
 
+/**
+ * Probes whether objects in a plan's buckets can be deleted for good. If not, it stops a plan that has to delete them, and warns other
+ * plans.
+ */
 export class Retention {
   /** The folders that were probed. One that has failed isn't here, so the next stage tries again. */
   readonly #probed = new Map<string, ProbedWrites>()
@@ -53,7 +60,7 @@ export class Retention {
     this.#isCleanup = isCleanup
   }
 
-  /** Call it with the plan's stages before the first probe. */
+  /** Notes whether the plan's stages clean up, delete objects, or give them a retention. Call it before the first probe. */
   expect(works: readonly StageWork[]): void {
     this.#cleans ||= works.some(this.#isCleanup)
     for (const hold of works.flatMap(holdsOf)) this.#holds.set(JSON.stringify(hold), hold)
@@ -67,7 +74,7 @@ export class Retention {
     return [...this.#probed].some(([folder, { kept }]) => kept !== null && uri.startsWith(folder))
   }
 
-  /** On object storage, only a probe in this folder or above it can rule that out. */
+  /** Tells whether a delete may leave old versions behind. On object storage, only a probe in this folder or above it can rule that out. */
   mayKeepVersions(uri: string): boolean {
     if (!isRemote(uri)) return false
     if (schemeOf(uri) === 'gs') return true
@@ -116,8 +123,8 @@ export class Retention {
   }
 
   /**
-   * Call it before a stage creates objects in these folders: the plan may have no validation stage, or a policy that goes on after
-   * it. Throws IoError NOT_DELETABLE. The stage itself reports all other problems.
+   * Probes the folders that aren't known yet, if the plan promises a cleanup. Call it before a stage creates objects in them: the plan may
+   * have no validation stage, or a policy that goes on after it. Throws IoError NOT_DELETABLE. The stage itself reports all other problems.
    */
   async guard(
     folders: readonly string[],

@@ -15,6 +15,7 @@ export const LOOK_MS = 100
 /** A storage that hangs delays a stage, or the end of the plan, by at most this time. */
 export const PATIENCE_MS = 2000
 
+/** Returns the name of an agent's marker file. */
 export const markerOf = (agent: string): string => `${LOCK}-${hashHex(agent)}`
 
 export interface WantedFolder {
@@ -34,6 +35,7 @@ export interface Folder extends WantedFolder {
   levels: number
 }
 
+/** Writes and finds a plan's lock files and markers, which contain its signature, and removes them when the plan ends. */
 export class SignedFiles {
   /** By `keyOf`. */
   readonly folders = new Map<string, Folder>()
@@ -77,7 +79,9 @@ export class SignedFiles {
     return (await files.read(name))?.text === this.signature
   }
 
-  /** `writing`: a write that is under way, and would bring a file back. */
+  /**
+   * Removes this plan's files, and waits at most PATIENCE_MS for that. `writing`: a write that is under way, and would bring a file back.
+   */
   async close(writing: Promise<unknown> | null = null): Promise<void> {
     this.isClosed = true
     const folders = [...this.folders.values()]
@@ -97,16 +101,22 @@ export class SignedFiles {
   }
 }
 
-/** `file:` and `direct:` reach the same files. */
+/**
+ * Returns the key of a folder with its lock in `SignedFiles.folders`. `file:` and `direct:` reach the same files, so they get the same key.
+ */
 export function keyOf({ base, lock = null }: WantedFolder): string {
   return `${lock} ${kindOf(base) === 'files' ? base.slice(base.indexOf(':')) : base}`
 }
 
+/** Returns the run ID with which the text of a lock or marker begins; null if it has none. */
 export function runIn(signature: string | null): string | null {
   return /^[\w.-]+/.exec(signature ?? '')?.[0] ?? null
 }
 
-/** Ignores errors. Folders on file systems take turns: if a mount hangs, it then holds only one of the runtime's threads for files. */
+/**
+ * Runs `action` for each folder, and ignores errors. Buckets go in parallel, but folders on file systems one after another: if a mount
+ * hangs, it then holds only one of the runtime's threads for files.
+ */
 export async function forEach(folders: Iterable<Folder>, action: (folder: Folder) => Promise<void>): Promise<void> {
   const groups = Map.groupBy(folders, (folder) => (kindOf(folder.base) === 'files' ? null : folder))
   await Promise.all(
@@ -116,4 +126,5 @@ export async function forEach(folders: Iterable<Folder>, action: (folder: Folder
   )
 }
 
+/** Waits for `work` for at most PATIENCE_MS, and ignores its errors. */
 export const patiently = (work: Promise<unknown>): Promise<unknown> => within(PATIENCE_MS, work).catch(() => {})

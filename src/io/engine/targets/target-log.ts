@@ -16,6 +16,7 @@ const TARGETS_MAX = 32
 /** A target that takes longer to answer is left for a later stage, ms. */
 const PATIENCE_MS = 2000
 
+/** Finds out which file system, device or server each target of a plan is on, once for each target. */
 export class TargetLog {
   readonly #known = new Set<string>()
   readonly #missingMounts: MissingMounts
@@ -26,7 +27,10 @@ export class TargetLog {
     this.#knownMounts = knownMounts
   }
 
-  /** Call it before a stage, and the returned function after it. `endpoint`: from the command line. */
+  /**
+   * Looks at the targets that aren't known yet. Call it before a stage, and the returned function after it: that gives their storage, for
+   * the result. `endpoint`: from the command line.
+   */
   async watch(
     uris: readonly string[],
     endpoint: string | null,
@@ -72,7 +76,10 @@ function onFileSystem(uri: string, created: boolean): TargetStorage {
   return { uri, fileSystem, device, mountPoint, created, settings: hostSettingsOf(number, mount) }
 }
 
-/** None if the settings are wrong: the stage itself reports that. */
+/**
+ * Describes the object storage of a URI (its service and server URLs), in a list of one. The list is empty if the settings are wrong: the
+ * stage itself reports that.
+ */
 export async function onServer(uri: string, endpoint: string | null, options?: StoreOptions): Promise<TargetStorage[]> {
   // Only the profiles of the tenants below the target may name the endpoint.
   const owned = options?.owners?.map(({ folder }) => folder).filter((folder) => folder.startsWith(uri)) ?? []

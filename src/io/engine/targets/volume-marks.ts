@@ -12,7 +12,10 @@ const BY_UUID = '/dev/disk/by-uuid'
 /** The UUID's position in the superblock of ext2 to ext4, which the kernel keeps in memory. */
 const EXT_UUID_AT = 0x468
 
-/** It asks no server, so it doesn't hang with a network file system. */
+/**
+ * Returns what identifies a mounted volume: its UUID and creation time on a local disk, or else its source. It asks no server, so it
+ * doesn't hang with a network file system.
+ */
 export function volumeMarks({ device, fileSystem, mountPoint }: Mount): Marks {
   if (!device.startsWith('/dev/')) return { source: device }
   if (!/^(ext[234]|xfs|btrfs|f2fs)$/.test(fileSystem)) return {}

@@ -6,7 +6,10 @@ import { fsPath } from '../../system/names.ts'
 import { native } from '../../system/native.ts'
 import { systemError } from '../../system/system-error.ts'
 
-/** One call for each file system, however many files it has. Needs the C module. Throws IoError PREPARE_INCOMPLETE. */
+/**
+ * Flushes the file systems of these folders to their storage, with one syncfs for each, however many files it has. Needs the C module.
+ * Throws IoError PREPARE_INCOMPLETE.
+ */
 export function syncFileSystems(folders: readonly string[]): void {
   const synced = new Set<number>()
   for (const folder of folders) {

@@ -11,7 +11,10 @@ import { checkAllowed, checkOutsideDev } from '../../system/containment.ts'
 
 type Target = ValidationWork['targets'][number]
 
-/** Creates a missing folder if the plan writes to it, and writes a file `name` there. Throws IoError. */
+/**
+ * Checks that a target folder is allowed and can be read. If the plan writes to it, it creates a missing folder, and writes and removes a
+ * test file `name` there. Throws IoError.
+ */
 export function checkFolder(target: Target, name: string, containment: Containment): void {
   checkAllowed(target.uri, containment)
   if (target.writes) checkOutsideDev(target.uri)

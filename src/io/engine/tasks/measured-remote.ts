@@ -11,6 +11,10 @@ import {
 } from '../../stores/remote.ts'
 import { compute, newPool } from './run-task.ts'
 
+/**
+ * Opens a client for object storage whose credentials are renewed in another thread. It is for kinds that measure requests on the engine's
+ * own thread, which a renewal would block.
+ */
 export async function openMeasuredRemote(settings: RemoteSettings, options: RemoteOptions): Promise<Remote> {
   const remote = await openRemote(settings, options)
   if (settings.every(({ access }) => access.expiresAt === null)) return remote

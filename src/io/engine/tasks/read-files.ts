@@ -16,10 +16,15 @@ export type ReadLoad = Pick<Job, 'context' | 'sources' | 'listings'>
 /** For each prepared set and each listing, by its index: a bit for the number of each file. */
 export type ReadFiles = Record<'numbered' | 'listed', Map<number, Uint8Array>>
 
+/** Tells whether an entry of a workload reads files through the page cache. */
 export function readsCached({ op, uris }: WorkloadOp): boolean {
   return transferOf(op) === 'get' && uris.some((uri) => supports(uri, 'pageCache'))
 }
 
+/**
+ * Returns bitmaps of the files that this agent may read through the page cache in a workload, without those known to be empty. It reads no
+ * file itself.
+ */
 export function readFiles(load: ReadLoad, work: ExecuteWork): ReadFiles {
   const files: ReadFiles = { numbered: new Map(), listed: new Map() }
 

@@ -15,9 +15,13 @@ const FINISH_MS = 500
 type Tasks = typeof TASKS
 type Answer<Name extends keyof Tasks> = Promise<Awaited<ReturnType<Tasks[Name]>>>
 
+/** Returns a new pool of worker threads for lanes and tasks. */
 export const newPool = (): LanePool => new LanePool(ENTRY)
 
-/** Uses a thread of the pool, which must not have a job. Throws the task's error, or IoError LANE_LOST if a mount hangs. */
+/**
+ * Runs the task `name` in a thread of the pool, which must not have a job, and returns its result. Throws the task's error, or IoError
+ * LANE_LOST if a mount hangs.
+ */
 export async function inThread<Name extends keyof Tasks>(
   pool: LanePool,
   watched: Watched,
@@ -36,7 +40,10 @@ export async function inThread<Name extends keyof Tasks>(
   throw isIoErrorCode(code) ? new IoError(code, message, options) : Object.assign(new Error(message, options), { code })
 }
 
-/** The same for a listing. Its thread ends with it, which frees the memory of its names before the measurement. */
+/**
+ * Runs a task as `inThread` does, but in a new thread that ends with it. For a listing, that frees the memory of its names before the
+ * measurement.
+ */
 export async function inOwnThread<Name extends keyof Tasks>(
   watched: Watched,
   name: Name,
@@ -56,7 +63,10 @@ export interface Threads {
   readonly closing: AbortSignal
 }
 
-/** For a task that touches no storage, but whose time grows with the number of objects. */
+/**
+ * Runs the task `name` in a thread of the pool, without a time limit, and returns its result. It is for tasks that touch no storage, but
+ * whose time grows with the number of objects.
+ */
 export function compute<Name extends keyof Tasks>(
   { pool, closing }: Threads,
   name: Name,

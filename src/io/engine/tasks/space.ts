@@ -19,12 +19,15 @@ const SAMPLES = 2000
 const check = (needs: readonly SpaceNeed[]): AgentCause[] =>
   checkFreeSpace(needs, 'free some space, or use fewer or smaller objects')
 
-/** For new data that is spread over these folders. Throws IoError NO_SPACE. */
+/** Checks that there is room for `bytes` of new data, spread evenly over these folders. Returns warnings, or throws IoError NO_SPACE. */
 export function checkSpaceIn(uris: readonly string[], bytes: number): AgentCause[] {
   return check(spread(uris, bytes))
 }
 
-/** Throws IoError NO_SPACE. */
+/**
+ * Checks that each file system has room for what the plan will write to it, less the files that exist already. Returns warnings, or throws
+ * IoError NO_SPACE.
+ */
 export function checkSpace(
   { space, targets, bytesNeeded, works = [] }: ValidationWork,
   context: StageContext,
@@ -53,7 +56,7 @@ export function checkSpace(
   return check([...[...prepared.values()].flat(), ...others.flatMap(({ uris, bytes }) => spread(uris, bytes))])
 }
 
-/** For the objects that a resumed plan prepares again. `folder`: see `agentFolder`. Throws IoError NO_SPACE. */
+/** Checks that there is room for the objects that a resumed plan prepares again. `folder`: see `agentFolder`. Throws IoError NO_SPACE. */
 export function checkSpaceForRepairs(repairs: readonly Repair[], folder: string): void {
   const needs = repairs.flatMap(({ set, all }) => {
     const collection = collectionOf(set, folder)

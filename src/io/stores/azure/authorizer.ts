@@ -14,6 +14,7 @@ const sortKey = (name: string): string => name.replaceAll('-', '').replaceAll('_
 /** What a list of headers adds to the text to sign: before the length, between checksum and range, and after the range. */
 type Lines = readonly [string, string, string]
 
+/** Authorizes requests to Azure Blob Storage with the account's key, a SAS token or a bearer token. */
 export class AzureAuthorizer implements Authorizer {
   readonly secrets: readonly string[]
   readonly query?: string

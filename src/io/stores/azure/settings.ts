@@ -33,7 +33,7 @@ const EMULATOR =
   'AccountName=devstoreaccount1;BlobEndpoint=http://127.0.0.1:10000/devstoreaccount1;' +
   'AccountKey=Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw=='
 
-/** `parseUri` has checked the names. */
+/** Splits an `az://` URI into account, container and prefix. `parseUri` has checked the names. */
 export function parsePlace(uri: string): { account: string; container: string; prefix: string } {
   const [account = '', container = '', ...rest] = parseUri(asFolder(uri)).path.split('/')
   return { account, container, prefix: rest.join('/') }
@@ -47,6 +47,7 @@ function connectionValues(env: Variables): Map<string, string> {
   )
 }
 
+/** Reads the Azure account and endpoint from the environment. An endpoint that the user has chosen comes first. */
 export function readConnection({ endpoint }: Choice): AzureConnection {
   const env = new Variables(process.env)
   const values = connectionValues(env)
@@ -62,14 +63,17 @@ export function readConnection({ endpoint }: Choice): AzureConnection {
   }
 }
 
-/** Emulators have the account in the path. Throws IoError BAD_URI. */
+/** Returns the URL of an account's blob service. Emulators have the account in the path. Throws IoError BAD_URI. */
 export function accountUrl(account: string, { endpoint, protocol, suffix }: AzureConnection): string {
   const url = checkEndpoint(endpoint ?? `${protocol}://${account}.blob.${suffix}`)
   const { hostname, pathname } = new URL(url)
   return pathname === '/' && (isIP(hostname) !== 0 || !hostname.includes('.')) ? `${url}/${account}` : url
 }
 
-/** Throws IoError NO_CREDENTIALS. */
+/**
+ * Returns the endpoint and the credentials for Azure: the machine's identity if the user has chosen it, or else an account key, a SAS token
+ * or a token of Entra ID, as the environment says. Throws IoError NO_CREDENTIALS.
+ */
 export async function readAzureSettings(choice: Choice, keeper: Keeper): Promise<AzureSettings> {
   const env = new Variables(process.env)
   const values = connectionValues(env)

@@ -37,6 +37,7 @@ interface Blob {
 /** Accounts with a hierarchical namespace list their folders too. */
 const isFolder = ({ xml }: Blob): boolean => xml.includes('<ResourceType>directory<')
 
+/** Uploads, copies, tags, lists and deletes block blobs below one prefix of an Azure container. */
 export class AzureStore extends HttpStore {
   readonly #containerPath: string
 

@@ -11,7 +11,10 @@ const RESOURCE = 'https://storage.azure.com/'
 const METADATA_SERVICE = 'http://169.254.169.254'
 const AUTHORITY = 'https://login.microsoftonline.com'
 
-/** Throws IoError NO_CREDENTIALS. */
+/**
+ * Fetches a storage token for the managed identity of this Azure machine or container app, or for the workload identity of this pod. Throws
+ * IoError NO_CREDENTIALS.
+ */
 export async function azureVmToken(env: Variables, access: IssuerAccess): Promise<VmToken> {
   const tokenFile = env.get('AZURE_FEDERATED_TOKEN_FILE')
   try {

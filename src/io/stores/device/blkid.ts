@@ -49,7 +49,10 @@ function run(program: string, args: readonly string[], others: readonly number[]
   throw new IoError('COMMAND_FAILED', `${program} failed: ${why}`)
 }
 
-/** The signatures in a region of a device, or in all of it. Null if blkid isn't installed. Throws IoError if it fails. */
+/**
+ * Runs blkid, and returns the signatures in a region of a device, or in all of it if `region` is null. Null if blkid isn't installed.
+ * Throws IoError if it fails.
+ */
 export function probe(device: string, region: Region | null): Probed[] | null {
   const blkid = find('blkid')
   if (blkid === null) return null

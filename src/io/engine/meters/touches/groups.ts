@@ -29,7 +29,10 @@ const SAMPLES = 64
 /** The tag of the run and the agent in the name of a put. */
 const MAKER = /obj_[0-9a-f]{16}_[0-9a-f]{8}_/
 
-/** The first and the last position below `count`, and some between them. Even steps might all fall into one shard. */
+/**
+ * Returns at most 64 sample positions below `count`: the first, the last, and some between them. They are unevenly spaced, because even
+ * steps might all fall into one shard.
+ */
 export function samplesBelow(count: number): number[] {
   if (count <= SAMPLES) return Array.from({ length: count }, (_, at) => at)
 
@@ -37,6 +40,7 @@ export function samplesBelow(count: number): number[] {
   return [...between, count - 1]
 }
 
+/** Returns the longest prefix that all these paths share. */
 export function commonStart(paths: readonly string[]): string {
   let start = paths[0] ?? ''
   for (const path of paths) {
@@ -45,12 +49,16 @@ export function commonStart(paths: readonly string[]): string {
   return start.isWellFormed() ? start : start.slice(0, -1)
 }
 
+/** Describes the selected files of a prepared set by the common prefix of their URIs and a hash of sample names. */
 export function preparedFiles(collection: Collection, numbers: Selection): FileList {
   const paths = samplesBelow(numbers.count).map((at) => collection.pathOf(numberAt(numbers, at)))
   return listOf(collection.bases, commonStart(paths), numbers.count, paths)
 }
 
-/** It looks at each name, because a few may be in a folder of their own. */
+/**
+ * Describes the files of a listing by the common prefix of their URIs and a hash of sample names. For the prefix it looks at each name,
+ * because a few may be in a folder of their own.
+ */
 export function listedFiles(listing: Listing): FileList {
   const text = Buffer.from(listing.text)
   const offsets = new Uint32Array(listing.offsets)
@@ -77,12 +85,15 @@ function listOf(bases: readonly string[], start: string, count: number, samples:
   }
 }
 
-/** The piece that has every `step`-th prepared file. */
+/** Returns the label for the part of a prepared set that has every `step`-th file, beginning at `first`. Empty if that is the whole set. */
 export function everyNth(first: number, step: number): Touch['pieces'] {
   return step === 1 ? {} : { [`number % ${step}`]: String(first % step) }
 }
 
-/** An entry that chooses a file first, and then a block, repeats the blocks of small files sooner. The harmonic mean allows for that. */
+/**
+ * Returns the harmonic mean of the number of blocks in files of these sizes; 1 without sizes. That mean allows for an entry that chooses a
+ * file first and then a block, and so repeats the blocks of small files sooner.
+ */
 export function blocksOfEach(sizes: readonly number[], block: number): number {
   const chances = sizes.reduce((sum, size) => sum + 1 / Math.max(1, Math.floor(size / block)), 0)
   return sizes.length === 0 ? 1 : sizes.length / chances

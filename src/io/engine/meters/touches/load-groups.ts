@@ -29,6 +29,10 @@ const BAND_FACTOR = 4
 /** Files that are asked for their size. */
 const SIZED_MAX = 8
 
+/**
+ * Divides the files that this agent will use in a workload or replay into groups that are each used evenly. Deletes and rmdirs get no
+ * group.
+ */
 export function fileGroups(load: LoadFiles, work: ExecuteWork): FileGroup[] {
   const { context, replay } = load
   if (replay !== null) return groupsOfLog(replay, work, context)

@@ -8,6 +8,10 @@ import { type FileGroup, listedFiles } from './groups.ts'
 /** What the agent has used of a file. */
 const USED = { nothing: 0, name: 1, data: 2 } as const
 
+/**
+ * Returns a group of files for each kind of operation in this agent's part of a log, except deletes. Each counts the files that its
+ * operation is the first to use.
+ */
 export function groupsOfLog(
   { log, own }: ReplayPart,
   work: ExecuteWork,

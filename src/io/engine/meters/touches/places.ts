@@ -18,11 +18,14 @@ import { commonStart } from './groups.ts'
 
 export type CachePlace = Pick<Touch, 'op' | 'cache' | 'prefix' | 'skipsCache'>
 
-/** For one stage, while its mounts answer. */
+/**
+ * Finds out which cache holds some files, and whether an operation bypasses it. It remembers the mount of each folder, so use it for one
+ * stage, while its mounts answer.
+ */
 export class CachePlaces {
   readonly #folders = new Map<string, { readonly path: string; readonly mount: Mount | null }>()
 
-  /** `start`: of the URIs of the files. Null if they aren't files. */
+  /** Returns the cache of the files whose URIs begin with `start`, and whether `op` bypasses it. Null if they aren't files. */
   of(op: string, start: string): CachePlace | null {
     const cut = start.lastIndexOf('/') + 1
     const folder = orElse(() => localPath(start.slice(0, cut)), null)
@@ -42,6 +45,10 @@ export class CachePlaces {
   }
 }
 
+/**
+ * Tells whether an operation bypasses the client's cache: a read or write with direct I/O, or a metadata call that this mount always sends
+ * to its server.
+ */
 export function skipsCache(
   op: string,
   isDirect: boolean,
@@ -58,7 +65,10 @@ export function skipsCache(
   return isForced || findOption(mount.options, sendsStatsWith) !== undefined
 }
 
-/** Leaves out those without operations. Too many are joined into a few, which count as warm. */
+/**
+ * Adds touches (records of which files a stage has used, and how often) to a result, except those without operations. Too many are joined
+ * into a few, which count as warm.
+ */
 export function withTouches(result: StageResult, all: readonly Touch[]): StageResult {
   const touches = all.filter(({ count }) => count > 0)
   if (touches.length === 0) return result
