@@ -1,4 +1,4 @@
-/** Who has taken part in each stage, and who works in it. */
+/** Records which agents have taken part in each stage. */
 
 import type { StageContext } from '../../../work/types.ts'
 

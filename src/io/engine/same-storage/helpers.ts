@@ -28,8 +28,8 @@ interface Sample {
 }
 
 /**
- * Returns one object that each other helper of a make-up has prepared, so that this agent can look for it. It leaves out helpers that are
- * known to have this agent's storage. Pure.
+ * Returns one object that each neighbouring helper of a make-up has prepared, so that this agent can look for it. It leaves out helpers
+ * that are known to have this agent's storage. Pure.
  */
 export function samplesOfHelpers(inventory: Inventory, work: PrepareWork, crew: Crew): Sample[] {
   const isAssumed = work.skipVerification && !work.forceOverwrite
