@@ -60,9 +60,9 @@ function unitIn({ uri, writes }: Target, sizes: readonly number[], containment: 
 }
 
 /**
- * Opens one of the files in `folder`: `name`, or by default the first one. `sizes`: of ranges and blocks, by their key in the plan.
- * Throws IoError BAD_WORK if they aren't aligned as the device needs it, NOT_REACHABLE if there is no direct I/O at all. Does
- * nothing if the folder is empty.
+ * Checks that direct I/O works in `folder` with these sizes, by opening one of its files: `name`, or by default the first one. `sizes`: of
+ * ranges and blocks, by their key in the plan. Throws IoError BAD_WORK if they aren't aligned as the device needs it, NOT_REACHABLE if
+ * there is no direct I/O at all. Does nothing if the folder is empty.
  */
 export function checkDirect(
   folders: Folders,

@@ -20,7 +20,7 @@ const DIRENT_KINDS = { 4: 'folder', 8: 'file', 10: 'link' } as const
 const DIRENT_UNKNOWN = 0
 const DIRENTS_BYTES = 64 * 1024
 
-/** Reads a large folder in parts. */
+/** Yields the name and the kind of each entry of the folder with the path `prefix`. It reads a large folder in parts. */
 export function entriesOf({ prefix }: { readonly prefix: string }): Iterable<FolderEntry> {
   const library = native()
   return library === null ? readByRuntime(prefix) : readFolder(library, prefix)

@@ -21,6 +21,10 @@ interface Answer {
   readonly error?: { readonly code: string; readonly errorClass: ErrorClass; readonly message: string }
 }
 
+/**
+ * Starts a worker thread that makes blocking calls on files, one after another, and gives a promise for each call. A call that hangs blocks
+ * only that thread.
+ */
 export class FileThread<Own extends Calls> {
   readonly #worker: Worker
   /** Oldest first, which is the order of the answers. */
@@ -53,7 +57,7 @@ export class FileThread<Own extends Calls> {
     return this.#ask([name, args]) as Promise<ReturnType<Own[Name]>>
   }
 
-  /** For a call of any length that uses `tellProgress`. Throws IoError NOT_REACHABLE after `ms` without progress. */
+  /** Makes a call that may take any time, as long as it uses `tellProgress`. Throws IoError NOT_REACHABLE after `ms` without progress. */
   callWhileMoving<Name extends keyof Own>(
     ms: number,
     name: Name,
@@ -91,7 +95,7 @@ export class FileThread<Own extends Calls> {
 
 let toldAt = 0
 
-/** Call it after each step of a long call. */
+/** Tells the caller of this `FileThread`, at most every 100 ms, that a long call is still making progress. Call it after each step. */
 export function tellProgress(): void {
   if (performance.now() - toldAt < TELL_MS) return
 
@@ -112,8 +116,8 @@ export function serve(calls: Calls): void {
 }
 
 /**
- * `folder`: absolute, with a slash at its end. It doesn't stay open, because the file system may be unmounted and mounted again. Throws
- * IoError NOT_REACHABLE if it is missing.
+ * Opens a folder, runs `action` in it, and closes it again, because the file system may be unmounted and mounted again. `folder`: absolute,
+ * with a slash at its end. Throws IoError NOT_REACHABLE if it is missing, unless `creates` is true.
  */
 export function inFolder<T>(folders: Folders, folder: string, action: (held: HeldFolder) => T, creates = false): T {
   let held: HeldFolder
@@ -134,11 +138,12 @@ export function inFolder<T>(folders: Folders, folder: string, action: (held: Hel
   }
 }
 
-/** Follows no link, and doesn't wait for the other end of a pipe. */
+/** Opens a file, and returns its descriptor. It follows no link, and doesn't wait for the other end of a pipe. */
 export function openFile(file: string, flags: number): number {
   return openSync(file, flags | constants.O_NOFOLLOW | constants.O_NONBLOCK, 0o666)
 }
 
+/** Opens a file as `openFile` does, runs `action` with its descriptor, and closes it. */
 export function withFile<T>(file: string, flags: number, action: (fd: number) => T): T {
   const fd = openFile(file, flags)
   try {

@@ -24,11 +24,12 @@ const KINDS: Readonly<Partial<Record<Step, number>>> = {
   close: KIND.CLOSE,
 }
 
-/** `range`: bytes of a block, or 0. */
+/** Returns the KIND of the request that performs a step on a file. `range`: bytes of a block, or 0. */
 export function kindOf(step: Step, range: number): number {
   return step === 'get' && range > 0 ? KIND.RANGE : (KINDS[step] ?? KIND.REFUSED)
 }
 
+/** Returns the FLAG bits of a request for these options of an operation. */
 export function flagsOf({
   verifies,
   keeps,
@@ -42,6 +43,10 @@ export function flagsOf({
 /** Counts the kinds of files that lanes of this thread keep open. */
 let owners = 0
 
+/**
+ * The store for the files below one folder. It writes operations as requests into a lane's queue, and lists, reads and removes files and
+ * folders on the calling thread.
+ */
 export class FileStore implements QueueStore {
   readonly base: string
   readonly hasFolders = true
@@ -129,7 +134,10 @@ export class FileStore implements QueueStore {
     this.#folders.leave(held)
   }
 
-  /** After an error: the folder that is held open may have been removed, or belong to a mount that was replaced. */
+  /**
+   * Closes the open folders that an operation's error casts doubt on: a folder may have been removed, or belong to a mount that was
+   * replaced.
+   */
   forgetFolders({ ref, error }: Operation): void {
     if (error instanceof IoError) return
     if (['ENOENT', 'EEXIST', 'ENOTEMPTY', 'ENOTDIR'].includes(codeOf(error))) this.#folders.forget(this.#root + ref.dir)
@@ -145,7 +153,7 @@ export class FileStore implements QueueStore {
     return lstatSync(this.#pathOf(ref)).size
   }
 
-  /** Does nothing if the file has its own name. */
+  /** Gives a renamed file its own name again. Does nothing if it has that name. */
   renameBack({ ref, renaming }: Operation): void {
     try {
       if (renaming !== null) renameSync(this.#pathOf(ref, renaming.other), this.#pathOf(ref))
@@ -189,7 +197,7 @@ export class FileStore implements QueueStore {
     }
   }
 
-  /** Links aren't followed. */
+  /** Yields the paths of all files below `dir`, in batches. Links aren't followed; their paths are added to `links`. */
   *walk(dir: string, links?: string[], guide?: WalkGuide): Iterable<readonly string[]> {
     const folders = [dir]
     for (let folder = folders.pop(); folder !== undefined; folder = folders.pop()) {

@@ -44,6 +44,10 @@ export interface HeldFolder {
   isForgotten: boolean
 }
 
+/**
+ * Opens folders, checks that this node may use them, and keeps them open. Files are opened through the open folder, so a symbolic link put
+ * into the path later has no effect.
+ */
 export class Folders {
   readonly #containment: Containment
   readonly #heldMax: number
@@ -151,7 +155,7 @@ export class Folders {
     this.#last = held
   }
 
-  /** Call it after a folder was removed, or to have it checked again. */
+  /** Closes a folder as soon as no operation uses it. Call it after the folder was removed, or to have it checked again. */
   forget(folder: string): void {
     const held = this.#held.get(folder)
     if (held === undefined) return
@@ -161,7 +165,7 @@ export class Folders {
     this.#last = null
   }
 
-  /** An operation in the folder has ended. */
+  /** Notes that an operation in the folder has ended. After the last one, a forgotten folder is closed. */
   leave(held: HeldFolder): void {
     held.users--
     if (held.users === 0 && held.isForgotten && held.fd >= 0) closeSync(held.fd)

@@ -16,7 +16,10 @@ const PASSING_NAME = /addr|^ip$|host|^(fd|pgrp|pipe_ino|mountport|[rw]fd(no)?)$/
 /** Paths and URLs aren't plain: they may contain a password, or the ID of a container. */
 const PLAIN_OPTION = /^[\w.-]{1,40}(=[\w.:+%-]{0,32})?$/
 
-/** `number`: of the device, as `8:1`. `mount`: null for a raw device. What the system doesn't say is left out. */
+/**
+ * Returns how this host has tuned its access to a target: mount options, I/O scheduler, read-ahead and write cache. `number`: of the
+ * device, as `8:1`. `mount`: null for a raw device. What the system doesn't say is left out.
+ */
 export function hostSettingsOf(number: string | null, mount: Mount | null, sys = '/sys'): HostSettings {
   // A partition has the queue of its disk.
   const ofQueue = (name: string): string | null =>

@@ -12,7 +12,9 @@ import type { Store } from './types.ts'
 /** Folders that one thread keeps open, at most. */
 export const HELD_FOLDERS_MAX = 4096
 
-/** The stores of one thread by base URI. Opening touches nothing. */
+/**
+ * Creates and caches the stores of one thread by base URI: for files, object storage or `null:`. Opening a store doesn't touch the storage.
+ */
 export class Stores {
   readonly #stores = new Map<string, Store>()
   readonly #folders: Folders
@@ -29,7 +31,7 @@ export class Stores {
     this.#onListing = onListing
   }
 
-  /** `profile`: see `Remote.open`. */
+  /** Returns the store for a URI, and creates it at the first call. `profile`: see `Remote.open`. */
   open(uri: string, profile?: string | null): Store {
     const base = asFolder(uri)
     const key = profile != null && isRemote(base) ? `${profile} ${base}` : base

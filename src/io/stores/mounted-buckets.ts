@@ -26,11 +26,12 @@ const TRIALS: ReadonlyMap<OpName, (file: string) => Promise<void>> = new Map([
 /** The operations that a mounted bucket may lack. */
 export const CHANGES_OF_FILES: readonly OpName[] = [...TRIALS.keys()]
 
+/** Returns the local paths of those URIs that are on a FUSE mount. */
 export function fuseFoldersOf(uris: readonly string[]): string[] {
   return [...new Set(uris)].flatMap((uri) => localPath(uri) ?? []).filter((folder) => isFuse(fileSystemOf(folder)))
 }
 
-/** What the lanes must know about the mounts of these URIs. */
+/** Tells whether any of these URIs is on a FUSE mount, and whether any is on a mounted bucket, as with s3fs. The lanes must know both. */
 export function fuseFactsOf(uris: readonly string[]): { isOnFuse: boolean; isOnBucket: boolean } {
   const folders = fuseFoldersOf(uris)
   return { isOnFuse: folders.length > 0, isOnBucket: folders.some((folder) => isBucket(mountOf(resolvePath(folder)))) }

@@ -10,17 +10,17 @@ import { deviceNumberAt } from './device/device.ts'
 
 export type { Mount }
 
-/** `path`: absolute, without links. Null if the system has no `/proc/self/mountinfo`. */
+/** Returns the mount that a path is on. `path`: absolute, without links. Null if the system has no `/proc/self/mountinfo`. */
 export function mountOf(path: string): Mount | null {
   return orElse(() => findMount(path, readFileSync(MOUNT_TABLE, 'utf8')), null)
 }
 
-/** As in the table of mounts. Empty if the system doesn't say. */
+/** Returns the type of the file system that a path is on, as in the table of mounts. Empty if the system doesn't say. */
 export function fileSystemOf(path: string): string {
   return mountOf(resolvePath(path))?.fileSystem ?? ''
 }
 
-/** `8:16` if the path names a block device. */
+/** Returns the device number, such as `8:16`, if the path names a block device; null otherwise. */
 export function rawNumberOf(path: string): string | null {
   return isBlockDevice(path) ? deviceNumberAt(path) : null
 }
@@ -39,7 +39,10 @@ export function hasOneQueue(path: string): boolean {
   return [`${disk}/mq`, `${disk}/../mq`].some((queues) => orElse(() => readdirSync(queues).length === 1, false))
 }
 
-/** The last of the longest matches hides the others. */
+/**
+ * Returns the mount that a path is on, from the text of a mount table; null if none matches. The last of the longest matches hides the
+ * others.
+ */
 export function findMount(path: string, table: string): Mount | null {
   let found: Mount | null = null
   for (const mount of mountsIn(table)) {

@@ -6,6 +6,7 @@ import { writeContents } from './contents.ts'
 import type { Operation, QueueStore } from './operation.ts'
 import type { ObjectRef } from './types.ts'
 
+/** The store for `null:`. It keeps nothing and finds every object, to measure the engine itself. */
 export class NullStore implements QueueStore {
   readonly base: string
 

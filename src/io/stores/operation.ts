@@ -41,6 +41,7 @@ export interface DeviceFile {
 /** An agent may have thousands of operations, and few of them are bulk deletes. */
 const NO_FAILURES: ReadonlyMap<string, unknown> = new Map()
 
+/** Holds one operation of a lane: what to do on which object, and afterwards its times and its outcome. A lane reuses these objects. */
 export class Operation {
   step: Step = 'stat'
   readonly ref = new ObjectRef()

@@ -42,7 +42,10 @@ function choicesFor(uris: readonly string[], endpoint: string | null, options: S
   return [...new Set(profiles)].map((profile) => ({ endpoint, profile, options }))
 }
 
-/** `endpoint`: from the command line; null: as the environment says. Throws IoError NO_CREDENTIALS or BAD_URI. */
+/**
+ * Finds the credentials and the connection settings for these URIs of object storage, once for each service and profile. `endpoint`: from
+ * the command line; null: as the environment says. Throws IoError NO_CREDENTIALS or BAD_URI.
+ */
 export async function readSettings(
   uris: readonly string[],
   endpoint: string | null,
@@ -82,6 +85,7 @@ const renewals = new Map<string, Promise<Access>>()
 /** While this thread measures requests, it hands all its renewals to one of these, also those for lock files. */
 export const renewalHelpers: Set<(identity: Identity) => Promise<Access>> = new Set()
 
+/** Fetches fresh credentials and settings for one identity. Calls for the same identity share a renewal that is under way. */
 export function renewAccess({ scheme, choice }: Identity): Promise<Access> {
   const key = JSON.stringify([scheme, choice])
   const running = renewals.get(key)
@@ -116,7 +120,10 @@ export interface StorageAccess {
   readonly closing?: AbortSignal
 }
 
-/** `readSettings` for this node. */
+/**
+ * Finds the credentials and the connection settings for these URIs of object storage, as `readSettings` does, with what this node's
+ * operator has chosen.
+ */
 export async function settingsFor(
   uris: readonly string[],
   { containment, endpoint, openUploads, closing }: StorageAccess,
@@ -208,6 +215,10 @@ export interface RemoteOptions extends Partial<Watch> {
   readonly signal?: AbortSignal
 }
 
+/**
+ * Creates a client for each service and profile in the settings, and returns a Remote that opens their stores. It first renews credentials
+ * that may be stale. Close it when the stage ends.
+ */
 export async function openRemote(settings: RemoteSettings, options: RemoteOptions = {}): Promise<Remote> {
   const { timeoutMs = null, onRepeat = () => {}, retries = true, renew = renewAccess, signal, ...watch } = options
   const { ServiceClient } = await import('./http/client.ts')
@@ -248,7 +259,10 @@ export async function openRemote(settings: RemoteSettings, options: RemoteOption
   }
 }
 
-/** Checks folders one after another, with each set of credentials, until the signal is aborted. */
+/**
+ * Checks that folders on object storage can be read or written, with each set of credentials, and creates missing buckets if the plan asks
+ * for that. It checks one folder after another, until the signal is aborted.
+ */
 export class RemoteProbe {
   readonly #access: StorageAccess
   readonly #options: StoreOptions
@@ -273,14 +287,17 @@ export class RemoteProbe {
     return new RemoteProbe(this.#access, options, this.#signal, this.#timeoutMs)
   }
 
-  /** See `probeReads`. Throws IoError if there are no credentials, no bucket, no access or no server. */
+  /** Checks that a folder can be read: see `probeReads`. Throws IoError if there are no credentials, no bucket, no access or no server. */
   async checkReads(folder: string, sample: string | null): Promise<void> {
     const { probeReads } = await import('./http/probe.ts')
     await this.createBucket(folder)
     await this.#visit(folder, (store) => probeReads(store, sample))
   }
 
-  /** The same for `probeWrites`. It writes no further probe after one that stays. */
+  /**
+   * Checks that a folder can be written (see `probeWrites`), and throws as `checkReads` does. It writes no further probe after one that
+   * stays.
+   */
   async checkWrites(folder: string, name: string): Promise<ProbedWrites> {
     const { probeWrites } = await import('./http/probe.ts')
     await this.createBucket(folder)
@@ -291,7 +308,7 @@ export class RemoteProbe {
     return probed
   }
 
-  /** Only if the plan asks for it, and if the bucket is missing. */
+  /** Creates the folder's bucket if it is missing and the plan asks for that. */
   async createBucket(folder: string): Promise<void> {
     if (this.#options.createBucket === undefined) return
     const { provideBucket } = await import('./http/probe.ts')

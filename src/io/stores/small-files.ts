@@ -44,7 +44,10 @@ export interface SmallFiles {
   close(): void
 }
 
-/** Throws if the folder isn't allowed, or doesn't exist on a file system. */
+/**
+ * Opens a folder on a file system or in a bucket for reading and writing small text files, such as locks and markers. Throws if the folder
+ * isn't allowed, or doesn't exist on a file system.
+ */
 export async function openSmallFiles(
   uri: string,
   access: StorageAccess,

@@ -20,8 +20,8 @@ export interface Names {
 }
 
 /**
- * The object to work on. Its name is only built when somebody asks: reading through an open file doesn't. One ObjectRef serves
- * all operations of a lane.
+ * Points to the object that an operation works on, by its number or by its name. The name is only built when somebody asks: reading through
+ * an open file doesn't. One ObjectRef serves all operations of a lane.
  */
 export class ObjectRef {
   /** Null for objects that the plan didn't prepare. */
@@ -37,13 +37,13 @@ export class ObjectRef {
   #name = ''
   #located = true
 
-  /** An object of a collection. */
+  /** Points to an object of a collection. */
   point(collection: Collection, collectionIndex: number, number: number): void {
     this.collection = collection
     this.#pointTo(collection, collectionIndex, number)
   }
 
-  /** An object that listing number `listing` found. */
+  /** Points to an object that listing number `listing` found. */
   pointToListed(names: Names, listing: number, number: number): void {
     this.collection = null
     this.#pointTo(names, -1 - listing, number)
@@ -56,7 +56,7 @@ export class ObjectRef {
     this.#located = false
   }
 
-  /** Any other object. */
+  /** Points to any other object, by its name. */
   name(dir: string, name: string): void {
     this.collection = null
     this.number = -1

@@ -26,7 +26,10 @@ export interface Layout {
   readonly disk: { readonly name: string; readonly path: string | null; readonly bytes: number } | null
 }
 
-/** Throws a system error if the device itself can't be read. */
+/**
+ * Reads a block device, and returns the signatures (file systems, RAID or LVM members, partition tables) on it, on its partitions and on
+ * its disk. Throws a system error if the device itself can't be read.
+ */
 export function contentsOf({ path, bytes, sectorBytes, mapped, disk }: Layout): Contents {
   const failures: string[] = []
   let isCommonOnly = false

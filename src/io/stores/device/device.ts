@@ -28,7 +28,10 @@ export interface Device extends Contents {
   readonly uses: readonly string[]
 }
 
-/** `uri`: may also be a full path. Throws IoError NOT_REACHABLE if it is no block device, or can't be read. */
+/**
+ * Inspects a block device, and returns its size, model, signatures and current uses. `uri` may also be a full path. Throws IoError
+ * NOT_REACHABLE if it isn't a block device, or can't be read.
+ */
 export function lookAtDevice(uri: string): Device {
   const named = devicePath(uri) ?? localPath(uri) ?? uri
   try {
@@ -59,7 +62,7 @@ export function openFailure(code: IoError['code'], verb: string, place: string, 
   return new IoError(code, `Cannot ${verb} the device ${place}: ${why}`, { cause })
 }
 
-/** Linux spreads the two numbers over the bits of `rdev`: see makedev(3). */
+/** Returns a device number as `major:minor`. Linux spreads the two numbers over the bits of `rdev`: see makedev(3). */
 export function numberOf(rdev: bigint): string {
   const major = ((rdev >> 8n) & 0xfffn) | ((rdev >> 32n) & 0xfffff000n)
   const minor = (rdev & 0xffn) | ((rdev >> 12n) & 0xffffff00n)
@@ -139,7 +142,10 @@ function loopsOn(folder: string): string[] {
     .map((loop) => `${name} is behind /dev/${loop}`)
 }
 
-/** "/dev/sdb (1.82 TiB, model Samsung SSD 870) contains a GPT partition table". */
+/**
+ * Returns a sentence about a device and its signatures, such as "/dev/sdb (1.82 TiB, model Samsung SSD 870) contains a GPT partition
+ * table".
+ */
 export function describeDevice(device: Pick<Device, 'path' | 'bytes' | 'model'> & Contents): string {
   const { path: place, bytes, model, signatures, isCommonOnly, probeFailure } = device
   const power = Math.min(5, Math.floor(Math.log2(bytes) / 10))
@@ -163,8 +169,8 @@ function identityOf({ number, bytes, model }: Device): string {
 const UNIQUE_NAME = /^(naa\.|eui\.|uuid\.|(part\d+-)?mpath-(3|eui\.|uuid\.))(?!0*$)[\da-f-]{16,}$/i
 
 /**
- * Equal on two hosts only if they reach the same device. Without a unique name, it is only equal on one kernel. `read`: gives the text
- * of a file of the system, or nothing.
+ * Returns an ID of a device that is equal on two hosts only if they reach the same device. Without a unique name such as a WWN, it is only
+ * equal on one kernel. `read`: gives the text of a file of the system, or nothing.
  */
 export function globalIdOf({ number, bytes }: Pick<Device, 'number' | 'bytes'>, read = textOf): string {
   const own = `/sys/dev/block/${number}`
@@ -184,11 +190,18 @@ export interface DeviceMarks {
   readonly signatures?: readonly string[]
 }
 
+/**
+ * Returns what tells a disk from another one that gets its name after a restart: its size with its serial number or model, and its
+ * signatures.
+ */
 export function marksOf(device: Device): { identity: string; signatures: string[] } {
   return { identity: identityOf(device), signatures: device.signatures.map(({ what }) => what) }
 }
 
-/** Some disks have no serial number, so signatures count too: writes remove them, but add none. */
+/**
+ * Tells whether a device is the one that was seen before: it has the same identity, and no new signatures. Those count because some disks
+ * have no serial number; writes remove signatures, but add none.
+ */
 export function isSameDevice(former: DeviceMarks, { identity, signatures = [] }: DeviceMarks): boolean {
   // The name of a partition changes with that of its disk.
   const kindOf = (signature: string): string => signature.replace(/ on (the partition at byte )?\S+$/, '')

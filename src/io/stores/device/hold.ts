@@ -62,7 +62,10 @@ export function checkUnused(device: Device): void {
   )
 }
 
-/** Also finds mounts in other namespaces, by a short exclusive open for reading. Call it before any agent holds the device. */
+/**
+ * Throws IoError IN_USE if anything uses the device. Unlike `checkUnused`, it also finds mounts in other namespaces, by a short exclusive
+ * open for reading. Call it before any agent holds the device.
+ */
 export function checkUnclaimed(device: Device): void {
   checkUnused(device)
   const fd = claim(device, false)
@@ -75,7 +78,10 @@ function busy({ path }: Device, more = ''): IoError {
   return new IoError('IN_USE', `The device ${path} is in use: it can't be opened exclusively. ${why}${more}`)
 }
 
-/** Throws IoError IN_USE, NOT_WRITABLE or NOT_ALLOWED. Pure. */
+/**
+ * Checks that a device may be overwritten: nothing uses it, it isn't part of a volume group, array or pool, its signatures could be read,
+ * and `--allow` covers it. Throws IoError IN_USE, NOT_WRITABLE or NOT_ALLOWED. Pure.
+ */
 export function checkWritable(device: Device, containment: Containment, writer: Writer = 'engine'): void {
   checkUnused(device)
   const member = device.signatures.find(({ isMember }) => isMember)
@@ -105,7 +111,10 @@ export function checkWritable(device: Device, containment: Containment, writer: 
   )
 }
 
-/** Checks all rules, and keeps mounts and other runs away until `release`. Call it before any write. `target`: a URI, or a fresh look. Throws IoError. */
+/**
+ * Checks all rules for writing to a device, and opens it exclusively for this run, which keeps mounts and other runs away until `release`.
+ * Call it before any write. `target`: a URI, or a device that was just inspected. Throws IoError.
+ */
 export async function holdDevice(
   target: Device | string,
   containment: Containment,

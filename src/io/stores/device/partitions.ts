@@ -14,7 +14,10 @@ const [ENTRIES_MAX, LOGICAL_MAX] = [8192, 256]
 const EXTENDED_TYPES: readonly number[] = [0x05, 0x0f, 0x85]
 const PROTECTIVE_TYPE = 0xee
 
-/** `bytes`: the size of the disk. A partition that goes beyond the disk is cut. */
+/**
+ * Returns the byte ranges of the partitions in a disk's MBR and GPT tables. `bytes`: the size of the disk. A partition that goes beyond the
+ * disk is cut.
+ */
 export function partitionsOf(read: ReadAt, bytes: number, sectorBytes: number): Region[] {
   const at = (offset: number, length: number): Buffer =>
     Buffer.concat([offset < 0 ? Buffer.of() : read(offset, length)], length)

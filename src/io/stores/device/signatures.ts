@@ -116,7 +116,10 @@ export interface Probed extends Signature {
   readonly type: string
 }
 
-/** `bytes`: the size of the device. `probed`: what blkid has found there; null if it couldn't be asked. */
+/**
+ * Returns the signatures on a device: the common ones that it finds by their magic bytes, and the others that blkid has found. `bytes`: the
+ * size of the device. `probed`: what blkid has found there; null if it couldn't be asked.
+ */
 export function signaturesOf(read: ReadAt, bytes: number, probed: readonly Probed[] | null = null): Signature[] {
   const has = (offset: number, magic: string): boolean =>
     offset >= 0 && String.fromCharCode(...read(offset, magic.length)) === magic

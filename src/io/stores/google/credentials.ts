@@ -9,7 +9,10 @@ import type { S3Credentials } from '../s3/credentials.ts'
 import { sectionsIn } from '../s3/profile.ts'
 import { type Token, tokenOfAccount } from './tokens.ts'
 
-/** Variables have priority over files in the home folder. Throws IoError NO_CREDENTIALS. */
+/**
+ * Finds an HMAC key, or fetches an access token, from the places that Google's own tools use. Variables have priority over files in the
+ * home folder. Throws IoError NO_CREDENTIALS.
+ */
 export async function findGoogleCredentials(env: Variables, access: IssuerAccess): Promise<S3Credentials | Token> {
   const own = keyOf(env.get('GS_ACCESS_KEY_ID'), env.get('GS_SECRET_ACCESS_KEY'))
   if (own !== null) return own

@@ -8,7 +8,10 @@ import { type SignatureNames, Signer } from '../s3/signer.ts'
 
 const GOOGLE: SignatureNames = { version: 'GOOG4', service: 'storage', prefix: 'x-goog-' }
 
-/** A request with a header of Google gets Google's signature, and Google's names for all its headers. */
+/**
+ * Returns an authorizer that signs requests to Google with an HMAC key, as for S3. A request with a header of Google gets Google's
+ * signature, and Google's names for all its headers.
+ */
 export function keyAuthorizer(uri: string, settings: S3Settings): Authorizer {
   const usual = s3.authorizer(uri, settings)
   const { host } = new URL(s3.urlOf(uri, settings))

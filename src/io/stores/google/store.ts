@@ -47,6 +47,7 @@ function post(value: unknown): Pick<HttpRequest, 'method' | 'headers' | 'body'> 
   return { method: 'POST', headers: [['content-type', 'application/json']], body: Buffer.from(JSON.stringify(value)) }
 }
 
+/** Reads, writes, lists and deletes the objects below one prefix of a Google Cloud Storage bucket, through the JSON API. */
 export class JsonStore extends HttpStore {
   readonly #project: string
   readonly #uploadPath: string

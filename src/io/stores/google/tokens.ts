@@ -71,7 +71,10 @@ const tokenText = z.string().regex(/^[!-~]+$/)
 const tokenAnswer = z.object({ access_token: tokenText, expires_in: z.number().default(3600) })
 const impersonationAnswer = z.object({ accessToken: tokenText, expireTime: z.iso.datetime({ offset: true }) })
 
-/** `text`: of the file. The message of an error completes "Cannot get a token with FILE: ". */
+/**
+ * Fetches an access token with a Google credentials file. `text`: the file's JSON. The message of an error completes "Cannot get a token
+ * with FILE: ".
+ */
 export async function tokenOfAccount(text: string, access: IssuerAccess): Promise<Token> {
   const account = accountFile.safeParse(parse(text)).data
   if (account === undefined) {

@@ -9,7 +9,10 @@ const METADATA_SERVICE = 'http://metadata.google.internal'
 const HOST_VARIABLES = ['GCE_METADATA_HOST', 'GCE_METADATA_ROOT', 'GCE_METADATA_IP']
 const REQUEST = { method: 'GET', headers: { 'metadata-flavor': 'Google' } } as const
 
-/** Only a new bucket `needsProject`. Throws IoError NO_CREDENTIALS. */
+/**
+ * Fetches the token of this machine's or pod's service account from Google's metadata service. `needsProject`: it also finds the project,
+ * which only a new bucket needs. Throws IoError NO_CREDENTIALS.
+ */
 export async function googleVmToken(env: Variables, needsProject: boolean): Promise<Token> {
   try {
     const root = `${serviceIn(env)}/computeMetadata/v1`

@@ -15,6 +15,10 @@ interface Skipped {
   probeAt: number
 }
 
+/**
+ * Spreads requests round-robin over the IP addresses of one host name. It skips an address that takes no connections until a probe gets
+ * through.
+ */
 export class Addresses {
   /** How long a socket tries one address before the next, ms. Undefined: the runtime's default. */
   attemptMs: number | undefined

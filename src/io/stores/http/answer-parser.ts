@@ -41,6 +41,7 @@ export class MalformedAnswer extends IoError {
 
 type State = 'head' | 'body' | 'until close' | 'size' | 'chunk' | 'chunk end' | 'trailers' | 'done'
 
+/** Parses HTTP/1.1 responses from bytes that arrive in any pieces, and passes head and body to a sink. */
 export class AnswerParser {
   /** Whether the server takes another request on this connection. */
   keepsAlive = false
@@ -67,13 +68,13 @@ export class AnswerParser {
     return this.#state === 'done'
   }
 
-  /** The connection was closed in good order. Returns whether the answer is complete. */
+  /** Notes that the connection was closed in good order. Returns whether the answer is complete. */
   close(): boolean {
     if (this.#state === 'until close') this.#state = 'done'
     return this.isDone
   }
 
-  /** Call it before each answer. Answers to HEAD have no body, whatever their headers say. */
+  /** Resets the parser for the next answer; call it before each. Answers to HEAD have no body, whatever their headers say. */
   expect(isForHead: boolean): void {
     this.#isForHead = isForHead
     this.#held = this.#tail = ''
@@ -252,7 +253,10 @@ function keepsAlive(isUsual: boolean, connection: string): boolean {
   return !options.includes('close') && (isUsual || options.includes('keep-alive'))
 }
 
-/** `head`: from `onHead`. Most answers are never asked for a header, so the parser doesn't collect them. */
+/**
+ * Parses the headers of a response from the `head` that `onHead` got. Most answers are never asked for a header, so the parser doesn't
+ * collect them.
+ */
 export function headersIn(head: string): AnswerHeaders {
   const headers: Record<string, string | string[] | undefined> = Object.create(null)
   for (const line of head.split('\r\n').slice(1, -1)) {

@@ -7,7 +7,10 @@ import { answerError } from './faults.ts'
 import type { HttpRequest } from './operation.ts'
 import { Busy } from './persistence.ts'
 
-/** `deletes`: by the paths of their objects. Returns what couldn't be deleted. */
+/**
+ * Sends many deletes in one multipart/mixed request, and returns the errors of the objects that couldn't be deleted, by name. `deletes`:
+ * each object's name with its request. A missing object counts as deleted.
+ */
 export async function deleteInBatch(
   endpoint: Endpoint,
   batch: Pick<HttpRequest, 'path' | 'query' | 'call'>,

@@ -2,6 +2,7 @@
 
 import { CHUNK_BYTES, PAGE_BYTES } from '../../../work/limits.ts'
 
+/** A pool of buffers for request bodies. They are reused, so there are only as many as operations need at the same time. */
 export class BodyBuffers {
   readonly #free: Buffer[] = []
 

@@ -3,7 +3,10 @@
 import type { Endpoint } from './endpoint.ts'
 import { Busy } from './persistence.ts'
 
-/** `remove` sends one batch. Both return errors by the names of objects. An endpoint without persistence sends the batch once. */
+/**
+ * Deletes a batch with `remove`, and after a pause retries the objects that were answered with "busy". Both functions return errors by the
+ * names of objects. An endpoint without persistence sends the batch once.
+ */
 export async function removePersistently<Item extends { readonly name: string }>(
   endpoint: Endpoint,
   batch: readonly Item[],

@@ -27,13 +27,16 @@ const IS_DENO = 'Deno' in globalThis
 /** By the certificates to trust. A context takes longer to build than many handshakes, so a thread keeps it. */
 const built = new Map<string, TlsOptions>()
 
-/** Call it before the measured time. Throws IoError BAD_URI. */
+/**
+ * Returns the TLS options that trust the certificates in `caFile`, or the usual ones without it, or any with `insecure`. Building them is
+ * slow, so call it before the measured time. Throws IoError BAD_URI if the file can't be read.
+ */
 export function tlsOptionsFor({ caFile, insecure }: Trust): TlsOptions {
   if (insecure === true) return { rejectUnauthorized: false, secureContext: secureContext() }
   return caFile === null ? tlsOptionsAdding(null) : keptOptions([readBundle(caFile)], false)
 }
 
-/** Trusts the usual certificates, and those in this file. */
+/** Returns TLS options that trust the usual certificates, and those in this file. */
 export function tlsOptionsAdding(file: string | null): TlsOptions {
   const ca = orElse(() => usualCertificates(file), [])
   return keptOptions(ca, file === null)
@@ -111,7 +114,7 @@ const REFUSALS: readonly (readonly [pattern: RegExp, what: string, advice: strin
 /** In `cause.code` of the error for a refused certificate. */
 export const BAD_CERTIFICATE = 'BAD_CERTIFICATE'
 
-/** Null if `error` isn't about the server's certificate. */
+/** Turns a TLS error about the server's certificate into an IoError with advice. Null if `error` isn't about the certificate. */
 export function certificateError(error: unknown, trust?: Trust): IoError | null {
   const why = whyRefused(error, trust)
   if (why === null) return null

@@ -13,7 +13,7 @@ export type Checksum = (typeof CHECKSUMS)[number]
 /** Name and value. */
 export type Header = readonly [name: string, value: string]
 
-/** The headers that have a value. */
+/** Returns headers as a list of pairs, without those whose value is undefined or empty. */
 export function withValues(headers: Readonly<Record<string, string | undefined>>): Header[] {
   return Object.entries(headers).flatMap(([name, value]) =>
     value === undefined || value === '' ? [] : [[name, value] as const],
@@ -23,16 +23,18 @@ export function withValues(headers: Readonly<Record<string, string | undefined>>
 /** Chunks between two turns of the event loop, which other lanes wait for. */
 const CHUNKS_AT_ONCE = { md5: 4, crc32: 64 } as const
 
+/** Returns the Content-MD5 header for a body. */
 export function md5Of(data: Buffer): Header {
   return ['content-md5', hash('md5', data, 'base64')]
 }
 
+/** Returns the checksum header for a body; null for the kind `none`. */
 export function checksumOfBuffer(kind: Checksum, data: Buffer): Header | null {
   if (kind === 'none') return null
   return kind === 'md5' ? md5Of(data) : crcHeader(crc32(data))
 }
 
-/** `data`: all of `content`. */
+/** Returns the checksum header for a body of generated contents; null for the kind `none`. `data`: all of `content`. */
 export function checksumOf(kind: Checksum, content: Content, data: Buffer): Header | null {
   if (kind === 'none') return null
   if (kind === 'md5') return md5Of(data)
@@ -41,7 +43,7 @@ export function checksumOf(kind: Checksum, content: Content, data: Buffer): Head
   return crcHeader(whole === data.length ? crc : crc32(data.subarray(whole), crc))
 }
 
-/** For a body that is sent in chunks: `length` bytes of `content` from `offset`. */
+/** Returns the checksum header for a body that is sent in chunks: `length` bytes of `content` from `offset`. Null for the kind `none`. */
 export async function checksumOfPart(
   kind: Checksum,
   content: Content,

@@ -2,6 +2,7 @@
 
 import type { Verify } from '../types.ts'
 
+/** Collects a response body, which arrives in any pieces, into chunks of the buffer's size, and passes each chunk to `verify`. */
 export class ChunkCheck {
   readonly buffer: Buffer
   readonly #verify: Verify

@@ -18,7 +18,10 @@ export function secureContext(options: tls.SecureContextOptions = {}): tls.Secur
   return tls.createSecureContext({ ...options, ciphers })
 }
 
-/** Call it after the handshake. Older releases of Deno may not tell either name. */
+/**
+ * Returns the TLS version and the cipher of a connection. Call it after the handshake. Older releases of Deno may not tell either name,
+ * which is then "unknown".
+ */
 export function tlsUseOf(socket: tls.TLSSocket): TlsUse {
   return {
     version: orElse(() => socket.getProtocol(), null) || 'unknown',

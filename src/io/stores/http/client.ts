@@ -29,6 +29,10 @@ function untilRenewal({ expiresAt, isFromFile }: Access): number | null {
   return Math.min(TIMER_MS_MAX, Math.max(againMs, leftMs - RENEW_AHEAD_MS))
 }
 
+/**
+ * Opens the stores of one object storage service with one set of credentials, and renews those credentials. Its stores share connections.
+ * It serves one stage on one thread.
+ */
 export class ServiceClient {
   readonly #service: Service
   readonly #choice: Choice
@@ -52,7 +56,7 @@ export class ServiceClient {
     this.#planRenewal()
   }
 
-  /** While this is true, the thread must not block. */
+  /** Whether the credentials are being renewed. Meanwhile, the thread must not block. */
   get isRenewing(): boolean {
     return this.#renewing !== null
   }
@@ -61,7 +65,7 @@ export class ServiceClient {
     return [...this.#endpoints.values()].map(({ endpoint }) => endpoint)
   }
 
-  /** For settings that may have been read long ago. */
+  /** Renews the credentials if they come from a file or are about to expire, because the settings may have been read long ago. */
   async freshen(): Promise<void> {
     const { expiresAt, isFromFile } = this.#access
     const isExpiring = expiresAt !== null && expiresAt - Date.now() < 2 * RENEW_AGAIN_MS_MIN
@@ -108,7 +112,7 @@ export class ServiceClient {
     }
   }
 
-  /** Sends nothing yet. Throws IoError BAD_URI or NO_CREDENTIALS. */
+  /** Returns the store for the URI `base`, and sends nothing yet. Throws IoError BAD_URI or NO_CREDENTIALS. */
   open(base: string): HttpStore {
     const { options, profile } = this.#choice
     return this.#service.open(

@@ -39,6 +39,7 @@ export interface Receiver extends AnswerSink {
   onSent?(bytes: number): void
 }
 
+/** The error for a request that the server answered before it had taken the whole body. */
 export class UnsentBody extends IoError {
   constructor(status: number) {
     super('CONNECTION_LOST', `the storage answered with ${status}, but did not take all of the data`, NO_ANSWER)
@@ -48,6 +49,7 @@ export class UnsentBody extends IoError {
 /** Opens a socket, and calls `onReady` once requests may be written. `onLayer` gets a socket that takes its place: TLS in a tunnel. */
 export type Dial = (onread: OnReadOpts, onReady: () => void, onLayer: (socket: Socket) => void) => Socket
 
+/** One HTTP/1.1 connection. It sends one request at a time, and passes the response to that request's receiver. */
 export class Connection implements AnswerSink {
   /** Chooses the address: its position among them, counted in a circle. */
   ticket: number
@@ -87,7 +89,7 @@ export class Connection implements AnswerSink {
     return socket.on('close', () => this.#onClose(false))
   }
 
-  /** Of the other side. Undefined until it is connected. */
+  /** The IP address of the other side. Undefined until it is connected. */
   get address(): string | undefined {
     return this.#socket.remoteAddress
   }
@@ -104,7 +106,7 @@ export class Connection implements AnswerSink {
     return this.#state === 'closed'
   }
 
-  /** `head`: Latin-1. `body` must stay as it is until the receiver is told the end. */
+  /** Sends a request as soon as the connection is open. `head`: Latin-1. `body` must stay as it is until the receiver is told the end. */
   send(head: string, body: Buffer | BodyStream | undefined, isForHead: boolean, receiver: Receiver): void {
     this.#receiver = receiver
     this.#status = 0
@@ -113,14 +115,14 @@ export class Connection implements AnswerSink {
     else this.#onReady = () => this.#write(head, body)
   }
 
-  /** Tells the receiver nothing. */
+  /** Closes the socket, and tells the receiver nothing. */
   close(): void {
     this.#state = 'closed'
     this.#receiver = null
     this.#socket.destroy()
   }
 
-  /** Call it every `ms`; this spares each connection a timer. */
+  /** Ends the connection if it has been connecting or idle for too long. Call it every `ms`; this spares each connection a timer. */
   age(ms: number): void {
     this.#quietMs = this.#quietMs < 0 ? 0 : this.#quietMs + ms
     if (this.#state === 'connecting') {

@@ -41,6 +41,7 @@ export interface AddressWatch {
   onAttempt(attempt: Attempt): void
 }
 
+/** A pool of the connections to one host. If its name has several addresses, requests go to them round-robin. */
 export class Connections {
   readonly #origin: string
   readonly #watch: AddressWatch | undefined
@@ -95,7 +96,7 @@ export class Connections {
     return connection
   }
 
-  /** `isClean`: its answer is complete. */
+  /** Returns a connection to the pool. `isClean`: its answer is complete; otherwise it is closed. */
   giveBack(connection: Connection, isClean: boolean): void {
     if (--this.#busy === 0) this.#ticks?.unref()
     if (!isClean) connection.close()

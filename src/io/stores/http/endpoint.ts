@@ -78,6 +78,10 @@ interface Merged {
   readonly all: readonly Header[]
 }
 
+/**
+ * Sends the HTTP requests to one URL of an object storage. It signs them, enforces their deadlines, limits their retries, and notices if
+ * the server falls silent.
+ */
 export class Endpoint implements OperationHost {
   readonly rules: Access
   readonly connections: Connections
@@ -146,7 +150,7 @@ export class Endpoint implements OperationHost {
     return performance.now() + (timeoutMs ?? patienceOf(limits).longCallMs)
   }
 
-  /** Resolves with a successful answer; rejects with an IoError. */
+  /** Sends a request, with its retries. Resolves with a successful answer; rejects with an IoError. */
   request(request: HttpRequest): Promise<HttpResponse> {
     return this.perform(request, asItIs)
   }
@@ -181,7 +185,10 @@ export class Endpoint implements OperationHost {
     return this.request({ ...more, kind, method: 'GET', path, query })
   }
 
-  /** For `catch` of a request to a bucket itself. Some servers answer 404 for an empty folder, so only a path in the endpoint is suspect. */
+  /**
+   * Rethrows the error of a request to a bucket itself, and explains a 404 as `bucketError` does. Some servers answer 404 for an empty
+   * folder, so it only does that if the endpoint has a path.
+   */
   readonly failAtBucket = (error: unknown): never => {
     throw this.#base === '' ? error : bucketError(error)
   }

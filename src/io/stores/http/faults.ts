@@ -58,7 +58,7 @@ const MISSING_BUCKETS = new Map([
 
 export const NO_ANSWER = { errorClass: 'no_answer' } as const
 
-/** The server has closed or reset the connection without an answer. */
+/** The error for a connection that the server has closed or reset without an answer. */
 export class HungUp extends IoError {
   constructor(message: string) {
     super('CONNECTION_LOST', message, NO_ANSWER)
@@ -76,11 +76,15 @@ class MissingObject extends IoError {
   }
 }
 
-/** Whether other credentials may help. The answer to a HEAD has no code. */
+/**
+ * Tells whether a response rejects the credentials, so that other ones may help. `code`: the server's error code; the answer to a HEAD has
+ * none.
+ */
 export function refusesCredentials(status: number, code: string): boolean {
   return status === 401 || status === 403 || (status === 400 && (code === '' || BAD_TOKENS.has(code)))
 }
 
+/** Tells whether a response is a 404 for the object, and not for its bucket. */
 export function isMissingObject(status: number, code: string): boolean {
   return status === 404 && !MISSING_BUCKETS.has(code)
 }
@@ -95,7 +99,10 @@ export function refusesBatch(error: unknown): boolean {
 /** In `cause.code` of the error for a 404 that doesn't say that the bucket is missing. */
 export const NOT_A_BUCKET = 'NOT_A_BUCKET'
 
-/** Explains a 404 for a listing or a batch: the endpoint already has the bucket, and the server takes its second mention for a key. */
+/**
+ * Turns a 404 for a listing or a batch into an error that explains it: the endpoint already has the bucket, and the server takes its second
+ * mention for a key. Other errors are returned as they are.
+ */
 export function bucketError(error: unknown): unknown {
   if (!(error instanceof MissingObject)) return error
   const message = `the storage has no bucket at this address (${error.answer}): leave the bucket out of the endpoint, and check the bucket's name`
@@ -110,7 +117,10 @@ export interface FailedAnswer {
   readonly isPartOfBatch?: boolean
 }
 
-/** `redact`: removes credentials from the server's message. */
+/**
+ * Turns an error response into an IoError with a stable code, and advice for common cases. `redact`: removes credentials from the server's
+ * message.
+ */
 export function answerError(answer: FailedAnswer, redact: (text: string) => string): IoError {
   const { status, text } = answer
   const fault = parseFault(text, answer.headers)
@@ -136,7 +146,7 @@ export function answerError(answer: FailedAnswer, redact: (text: string) => stri
   return error
 }
 
-/** What the header `Retry-After` asks for, ms: seconds, or a date. */
+/** Returns the wait that the header `Retry-After` asks for with seconds or a date, in ms; 0 without it. */
 export function pauseAsked({ headers }: FailedAnswer): number {
   const header = headers['retry-after']
   if (typeof header !== 'string') return 0
@@ -171,12 +181,15 @@ function kindOf(answer: FailedAnswer, code: string): keyof typeof SENTENCES {
   return status === 401 || status === 403 ? 'FORBIDDEN' : 'STORE_REFUSED'
 }
 
-/** The one meaning of "busy": for the retries of a workload, the waits of a prepare, and the overload of a search. */
+/**
+ * Tells whether a response says that the storage is throttling. This is the one meaning of "busy": for the retries of a workload, the waits
+ * of a prepare, and the overload of a search.
+ */
 export function isBusy({ status, text }: FailedAnswer, code: string): boolean {
   return status === 503 || status === 429 || BUSY_CODES.has(code) || BUSY_REASON.test(text)
 }
 
-/** Whether the same request may succeed later. */
+/** Tells whether an error response is transient, so that the same request may succeed later. */
 export function isPassing(answer: FailedAnswer, code: string): boolean {
   return [408, 500, 502, 504].includes(answer.status) || PASSING.has(code) || isBusy(answer, code)
 }
@@ -199,7 +212,7 @@ const TRANSPORT: Readonly<Record<string, string>> = {
   ERR_SSL_PACKET_LENGTH_TOO_LONG: NO_TLS,
 }
 
-/** For a request without a complete answer. */
+/** Turns the socket or TLS error of a request without a complete answer into an IoError with a readable message. */
 export function transportError(error: unknown, trust?: Trust): IoError {
   if (error instanceof IoError) return error
   const refused = certificateError(error, trust)

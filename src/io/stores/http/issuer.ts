@@ -32,7 +32,10 @@ export interface IssuerRequest {
   readonly answerMs?: number
 }
 
-/** Sends the request once, and follows no redirect. */
+/**
+ * Sends one HTTP request to a service that issues credentials, and returns the status, headers and body. It doesn't retry, and follows no
+ * redirect. Throws if no complete answer arrives: a PassingError if a retry may help.
+ */
 export async function askIssuer(request: IssuerRequest, { proxy, caFile = null }: IssuerAccess) {
   const { origin, protocol, host, pathname, search } = new URL(request.url)
   const route = routeTo(origin, proxy)

@@ -23,7 +23,10 @@ export type Keeper = <T extends Expiring>(ask: () => Promise<T>) => Promise<T>
 const kept = new Map<string, Expiring>()
 let openPlans = 0
 
-/** Credentials are only kept while a plan runs on this thread: before the next one, the user may have logged in as somebody else. */
+/**
+ * Lets this thread cache temporary credentials until `closing` is aborted at the end of a plan. Before the next plan, the user may have
+ * logged in as somebody else.
+ */
 export function keepCredentialsUntil(closing: AbortSignal): void {
   if (closing.aborted) return
 
@@ -34,7 +37,10 @@ export function keepCredentialsUntil(closing: AbortSignal): void {
   })
 }
 
-/** For the start of a stage. */
+/**
+ * Returns the Keeper for the start of a stage. It gives the identity's cached credentials if they last long enough, and otherwise fetches
+ * new ones, retrying transient errors. If that fails, it gives the cached ones unless they have expired.
+ */
 export function reusing(identity: string, signal?: AbortSignal): Keeper {
   return async <T extends Expiring>(ask: () => Promise<T>): Promise<T> => {
     const known = kept.get(identity) as T | undefined
@@ -52,7 +58,10 @@ export function reusing(identity: string, signal?: AbortSignal): Keeper {
   }
 }
 
-/** For a running stage. Refused requests may wait for it, and its client tries again anyway, so it gives up sooner. */
+/**
+ * Returns the Keeper for a running stage, which always fetches new credentials and caches them. Refused requests may wait for it, and its
+ * client tries again anyway, so it gives up sooner than at the start of a stage.
+ */
 export function renewing(identity: string): Keeper {
   const patienceOf = ({ patienceMs }: PassingError): number => Math.min(patienceMs, PATIENCE_MS.unreached)
   return async (ask) => keep(identity, await patiently(ask, patienceOf))

@@ -5,6 +5,7 @@ import { hash } from 'node:crypto'
 const BLOCK_BYTES = 64
 const DIGEST_BYTES = 32
 
+/** Computes HMAC-SHA256 of many texts with one key, faster than an `Hmac` object does. */
 export class KeyedHash {
   #inner = Buffer.alloc(BLOCK_BYTES)
   /** The start of `#inner` that the last text has filled. The next one usually has the same length. */

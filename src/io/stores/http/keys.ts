@@ -9,12 +9,15 @@ export function encodeKey(key: string): string {
   return PLAIN.test(key) ? key : key.split('/').map(encodePart).join('/')
 }
 
-/** Encodes slashes too. */
+/** Percent-encodes everything except unreserved characters. Unlike `encodeKey`, it encodes slashes too. */
 export function encodePart(text: string): string {
   return encodeURIComponent(text).replace(/[!'()*]/g, (c) => `%${c.charCodeAt(0).toString(16).toUpperCase()}`)
 }
 
-/** A proxy on the way to the storage may resolve `..` in a path, so refuse it. `path` starts with a slash. Throws IoError NOT_ALLOWED. */
+/**
+ * Returns a request's path, or throws IoError NOT_ALLOWED if it has a part named `.` or `..`, which a proxy on the way to the storage may
+ * resolve. `path` starts with a slash.
+ */
 export function checkPath(path: string): string {
   if (path.includes('/.') && /\/\.\.?(?:\/|$)/.test(path)) {
     throw new IoError('NOT_ALLOWED', `A key may not have parts named "." or "..": ${path}`)
@@ -22,13 +25,19 @@ export function checkPath(path: string): string {
   return path
 }
 
-/** Leaves out empty values unless it `keepsEmpty`; null is a key without a value. For signatures, keys must be sorted. */
+/**
+ * Builds an encoded query string. It leaves out empty values unless it `keepsEmpty`; null is a key without a value. For signatures, keys
+ * must be sorted.
+ */
 export function queryOf(values: Readonly<Record<string, string | null>>, keepsEmpty = false): string {
   const entries = Object.entries(values).filter(([, value]) => keepsEmpty || value !== '')
   return entries.map(([key, value]) => `${encodePart(key)}=${encodePart(value ?? '')}`).join('&')
 }
 
-/** Removes slashes at the end. Throws IoError BAD_URI. */
+/**
+ * Returns an endpoint's URL without slashes at its end. Throws IoError BAD_URI unless it is an http or https URL without a user, query or
+ * fragment.
+ */
 export function checkEndpoint(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null
   const plain = url !== null && url.username === '' && url.password === '' && url.search === '' && url.hash === ''

@@ -3,7 +3,7 @@
 import { IoError } from '../../../shared/io-errors.ts'
 import type { Call } from '../types.ts'
 
-/** The credentials may not list versions or uploads. Unlike a denied delete, that doesn't show that there are any. */
+/** The error for credentials that may not list versions or uploads. Unlike a denied delete, that doesn't show that there are any. */
 export class DeniedListing extends IoError {}
 
 /** What a caller wants to have listed. Paths are relative to the store's base. */

@@ -62,6 +62,10 @@ export interface HttpRequest {
   readonly deadline?: number
 }
 
+/**
+ * Holds the status, the head and the body's size of a response, and the body as text unless it is an object's data. Headers are parsed at
+ * the first use.
+ */
 export class HttpResponse {
   readonly status: number
   /** Size of the body. */
@@ -140,6 +144,10 @@ const LONG_CALLS: ReadonlySet<RequestKind> = new Set([
   'batch',
 ])
 
+/**
+ * Sends one HTTP request, and retries it after transient errors or with renewed credentials. It checks the response, and resolves with it
+ * or rejects with an IoError.
+ */
 export class Operation implements Receiver {
   readonly request: HttpRequest
   /** By `performance.now()`; infinite if there is none. */
@@ -224,7 +232,10 @@ export class Operation implements Receiver {
     this.#move(bytes)
   }
 
-  /** `queues`: see `readSendQueues`. A full queue only grows after the storage has taken bytes, so each change is progress. */
+  /**
+   * Counts a change of the socket's send queue as progress: a full queue only grows after the storage has taken bytes. `queues`: see
+   * `readSendQueues`.
+   */
   noteQueue(queues: ReadonlyMap<string, number>): void {
     const queued = queues.get(this.#connection?.ports ?? '')
     if (queued === undefined) return

@@ -26,7 +26,10 @@ export interface PartRules {
   readonly countMax: number
 }
 
-/** Null if the object is sent in one request. `wanted`: the plan's part size, if it has one. Throws IoError BAD_WORK. */
+/**
+ * Returns the part size in bytes for uploading an object of `size`; null if it is sent in one request. `wanted`: the plan's part size, if
+ * it has one. Throws IoError BAD_WORK if that is too small for the service.
+ */
 export function partSize(size: number, wanted: number | null, rules: PartRules): number | null {
   if (wanted !== null && wanted < rules.smallest) {
     const advice = `part_size must be at least ${rules.smallest / 2 ** 20} MiB`
@@ -63,7 +66,10 @@ export interface UploadPart {
   readonly checksum: Header | null
 }
 
-/** Returns the results in the order of the parts. After an error, it waits for the parts under way, and starts no others. */
+/**
+ * Calls `send` for each part of an upload, several at a time, and returns the results in the order of the parts. After an error, it starts
+ * no more parts, waits for those under way, and throws.
+ */
 export async function sendParts<T>(upload: Upload, send: (part: UploadPart) => Promise<T>): Promise<T[]> {
   const { size, partBytes, content } = upload
   const count = Math.max(1, Math.ceil(size / partBytes))
@@ -106,7 +112,7 @@ export async function payloadHashOf(
   return hash.digest('hex')
 }
 
-/** `length` bytes of an object from `offset`. */
+/** Returns a request body for `length` bytes of an object from `offset`. Its chunks are generated while it is sent. */
 export function bodyOf({ content, buffers, call }: Upload, offset: number, length: number): BodyStream {
   return {
     length,

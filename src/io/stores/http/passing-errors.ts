@@ -10,7 +10,7 @@ export const PATIENCE_MS = {
   unreached: 10_000,
 } as const
 
-/** Another attempt may succeed. */
+/** A transient error of a service that issues credentials: another attempt may succeed. */
 export class PassingError extends Error {
   /** For how long to try again. 0: only if the issuer has answered before. */
   readonly patienceMs: number
@@ -21,7 +21,7 @@ export class PassingError extends Error {
   }
 }
 
-/** The error for an answer without credentials. */
+/** Returns the error for an issuer's answer without credentials: a PassingError if the status may be transient, or else a plain Error. */
 export function refusal(status: number, message: string): Error {
   if (status === 410) return new PassingError(message, PATIENCE_MS.update)
 

@@ -17,7 +17,7 @@ const LOOK_MS = 100
 const SUCCESSES = 0
 const UNDER_WAY = 1
 
-/** An answer that asks the client to slow down. */
+/** The error for an answer that asks the client to slow down. */
 export class Busy extends IoError {
   /** What the header `Retry-After` asks for, ms. */
   pauseMs = 0
@@ -44,6 +44,10 @@ export interface Repeater {
   onRepeat(isThrottle: boolean): void
 }
 
+/**
+ * Retries throttled requests with a growing backoff, for work that has to get done, such as a prepare. It gives up once no request has
+ * succeeded for `limitMs`.
+ */
 export class Persistence {
   readonly #options: PersistenceOptions
   readonly #limitMs: number

@@ -28,8 +28,8 @@ export interface KeptProbe {
 }
 
 /**
- * Lists a little. Throws IoError NOT_REACHABLE or FORBIDDEN. `sample`: a prepared object; a plan that knows the names of its objects
- * needs no right to list.
+ * Checks that a bucket's folder can be read, by listing one entry. Throws IoError NOT_REACHABLE or FORBIDDEN. `sample`: a prepared object,
+ * which gets a stat if the listing is denied; a plan that knows the names of its objects needs no right to list.
  */
 export async function probeReads(store: HttpStore, sample: string | null): Promise<void> {
   await attempt('list', store.base, 'NOT_REACHABLE', () => store.glance(), store).catch((error) => {
@@ -47,7 +47,10 @@ export interface ProbedWrites {
   readonly isVersioned: boolean
 }
 
-/** Puts, reads and deletes an object. Throws IoError NOT_REACHABLE, FORBIDDEN or NOT_WRITABLE. */
+/**
+ * Puts, reads and deletes a small test object. Returns whether the storage refused to delete it, and whether it got a version. Throws
+ * IoError NOT_REACHABLE, FORBIDDEN or NOT_WRITABLE.
+ */
 export async function probeWrites(store: HttpStore, name: string): Promise<ProbedWrites> {
   // Each agent has a probe of its own. Without its name, their errors are equal and are said once.
   const where = store.base

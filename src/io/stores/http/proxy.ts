@@ -29,6 +29,7 @@ function namesFor(word: string): string[] {
   return [`${word}_proxy`, `${word.toUpperCase()}_PROXY`]
 }
 
+/** Reads the proxy variables, such as https_proxy and no_proxy, from the environment. `isUsed`: `--proxy` was given. */
 export function readProxySettings(isUsed: boolean): ProxySettings {
   const env = new Variables(process.env)
   return { isUsed, variables: Object.fromEntries(PROXY_VARIABLES.map((name) => [name, env.get(name) ?? undefined])) }
@@ -57,7 +58,10 @@ function covers(entry: string, { hostname, port, protocol }: URL): boolean {
   }, false)
 }
 
-/** Throws IoError BAD_URI. */
+/**
+ * Returns whether requests to a URL go directly or through which proxy, with a note about that for error messages. Throws IoError BAD_URI
+ * if the proxy's URL can't be used.
+ */
 export function routeTo(url: string, { isUsed, variables }: ProxySettings = { isUsed: false, variables: {} }): Route {
   const variable = proxyVariable(url, variables)
   if (variable === null) return { proxy: null, note: '' }
@@ -69,7 +73,10 @@ export function routeTo(url: string, { isUsed, variables }: ProxySettings = { is
   throw new IoError('BAD_URI', `Cannot use the proxy in ${variable}: write it as ${form}`)
 }
 
-/** Connects to `target`, which is HOST:PORT. The socket gets an error if the proxy refuses. */
+/**
+ * Opens a CONNECT tunnel through a proxy to `target`, which is HOST:PORT, and calls `onOpen` when it is ready. The socket gets an error if
+ * the proxy refuses.
+ */
 export function openTunnel(proxy: URL, target: string, onOpen: () => void): net.Socket {
   const socket = net.connect({ host: proxy.hostname.replace(/^\[|\]$/g, ''), port: Number(proxy.port || 80) })
   const user = Buffer.from(`${decode(proxy.username)}:${decode(proxy.password)}`).toString('base64')

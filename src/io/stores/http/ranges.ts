@@ -30,7 +30,10 @@ export interface Download {
 /** The size of the object, or why it wasn't read. An empty object has no range. */
 export type RangesOutcome = number | 'replaced' | 'no range'
 
-/** After an error, it waits for the ranges under way, and starts no others. */
+/**
+ * Downloads one version of an object with ranged gets, several at a time. Returns its size, or why it wasn't read. After an error, it
+ * starts no more ranges, waits for those under way, and throws.
+ */
 export function getRanges(download: Download): Promise<RangesOutcome> {
   return new RangedGet(download).run()
 }
@@ -174,6 +177,7 @@ function sizeAfterRange({ headers }: HttpResponse, offset: number, length: numbe
   throw refusal(`the storage sent the bytes ${first} to ${last} instead of ${offset} to ${wantedLast}`)
 }
 
+/** Returns the error for a server that has answered a ranged get with the whole object. */
 export function ignoredRange(status: number): IoError {
   return refusal(`the storage ignored the range and sent all of the object (${status})`)
 }

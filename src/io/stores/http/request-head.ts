@@ -8,7 +8,10 @@ const VALUE = /^[\t -~\x80-\xff]*$/
 /** The client decides where a request goes and where it ends. */
 const RESERVED = /^(?:host|content-length|transfer-encoding|keep-alive|upgrade|expect)$/i
 
-/** For the requests to one host. Nothing that a key, a token or a plan contains can add a header or a request. */
+/**
+ * Builds the request line and the headers of requests to one host. It checks them, so nothing that a key, a token or a plan contains can
+ * add a header or a request.
+ */
 export class HeadWriter {
   readonly #start: string
   /** The headers of the latest request, each as name, value and line. Most of them recur, and needn't be checked again. */
@@ -18,7 +21,10 @@ export class HeadWriter {
     this.#start = [' HTTP/1.1', `host: ${host}`, ''].join('\r\n')
   }
 
-  /** `headers`: names and values in turn. `length`: of the body. Send the result as Latin-1. Throws IoError BAD_WORK. */
+  /**
+   * Returns the head of a request, to be sent as Latin-1. `headers`: names and values in turn. `length`: of the body. Throws IoError
+   * BAD_WORK.
+   */
   write(method: string, target: string, headers: readonly string[], length: number): string {
     if (!TARGET.test(target)) throw refusal('its path or query has a space or a control character; check the SAS token')
     const known = this.#known

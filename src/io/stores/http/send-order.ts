@@ -5,6 +5,7 @@
  * that send side by side push each other's buffers out of the CPU's cache, which costs a quarter more CPU time.
  */
 
+/** Lets connections send their large bodies one after another, a burst each, which saves CPU time with TLS. */
 export class SendOrder {
   /** The bursts of this round that haven't started. The next one is last. */
   #round: (() => void)[] = []
@@ -19,7 +20,7 @@ export class SendOrder {
     this.#schedule()
   }
 
-  /** Call it when a burst has ended. The others also get their turn if it never ends. */
+  /** Starts the next burst of this round. Call it when a burst has ended. The other bursts also start if it never ends. */
   startNext(): void {
     this.#round.pop()?.()
   }

@@ -18,6 +18,9 @@ export type Sign = 'answered' | 'waited' | 'given up' | 'alive'
 /** `deadMs`: see `deadServerMs`. With it, any request that waits makes probes go out. */
 type Limits = Patience & { readonly deadMs: number | null }
 
+/**
+ * Times out the requests to one endpoint that make no progress. A long call, such as a copy, may go on while the storage answers probes.
+ */
 export class SilenceWatch {
   /** Set by requests, and cleared at each look. */
   hasAnswered = false
@@ -49,7 +52,10 @@ export class SilenceWatch {
     if (this.#hasLostLongCall && operation.isLongCall) this.#hasLostLongCall = false
   }
 
-  /** Call it every `ms`. This spares each request a timer, and time in which the process was suspended doesn't count. */
+  /**
+   * Ages all requests by `ms`, and ends those that were silent for too long. Call it every `ms`. This spares each request a timer, and time
+   * in which the process was suspended doesn't count.
+   */
   look(ms: number): void {
     if (this.hasAnswered) this.#onSign?.('answered')
     else if (this.hasAsked || this.#underWay.length > 0) this.#onSign?.('waited')

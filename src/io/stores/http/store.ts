@@ -67,7 +67,10 @@ type Tolerates = NonNullable<HttpRequest['tolerates']>
 /** Errors by the path of their object, relative to the base. */
 export type Failures = Map<string, unknown>
 
-/** Operations return bytes (get, put), a size (stat) or a count (list). They throw IoError, some even before they return a promise. */
+/**
+ * The base class of the S3, Azure and Google stores: it gets, puts, lists and deletes the objects below one prefix of a bucket. Operations
+ * return bytes (get, put), a size (stat) or a count (list). They throw IoError, some even before they return a promise.
+ */
 export abstract class HttpStore implements Store {
   readonly base: string
   readonly place: string
@@ -105,7 +108,7 @@ export abstract class HttpStore implements Store {
   abstract copy(from: this, ref: ObjectRef, name: string, call?: Call): Promise<void>
   /** Replaces the object's tags. */
   abstract tag(ref: ObjectRef, call?: Call): Promise<void>
-  /** Also succeeds if another agent was faster. `note` gets what users should know about the new bucket. */
+  /** Creates the bucket, and also succeeds if another agent was faster. `note` gets what users should know about the new bucket. */
   abstract createBucket(note: (found: AgentCause) => void): Promise<void>
 
   get bucket(): string {
@@ -270,7 +273,7 @@ export abstract class HttpStore implements Store {
     }
   }
 
-  /** Returns -1 if the storage doesn't tell the size. */
+  /** Returns the object's size; -1 if the storage doesn't tell it. */
   async stat(ref: ObjectRef, call?: Call): Promise<number> {
     const path = this.pathOf(ref.dir + ref.file)
     const headers = this.layout.readHeaders
@@ -294,7 +297,7 @@ export abstract class HttpStore implements Store {
     return { kind: 'delete', method: 'DELETE', path: this.pathOf(name), query, tolerates: isMissingObject, call }
   }
 
-  /** Deleting something that doesn't exist succeeds. */
+  /** Deletes an object. That also succeeds if it doesn't exist. */
   async remove(ref: ObjectRef, call?: Call): Promise<number> {
     const request = this.deleteRequest({ name: ref.dir + ref.file }, call)
     await this.endpoint.request(ref.size > CHUNK_BYTES ? { ...request, isLongCall: true } : request)
@@ -399,7 +402,10 @@ export abstract class HttpStore implements Store {
     }
   }
 
-  /** Does nothing without an ID. Storage without versions may give IDs all the same, and answer 501 when they are used. */
+  /**
+   * Deletes one version of an object; does nothing without an ID. Storage without versions may give IDs all the same, and answer 501 when
+   * they are used.
+   */
   async removeVersion(name: string, id: string | undefined): Promise<void> {
     const tolerates: Tolerates = (status, code) => status === 501 || isMissingObject(status, code)
     if (id !== undefined) await this.endpoint.request({ ...this.deleteRequest({ name, id }), tolerates })
@@ -434,7 +440,10 @@ export abstract class HttpStore implements Store {
 
   async removeBase(_levels: number): Promise<void> {}
 
-  /** Without a `call`, it is a cleanup, which also deletes their versions on S3. Returns what couldn't be deleted. */
+  /**
+   * Deletes objects in batches, and returns what couldn't be deleted. Without a `call`, it is a cleanup, which also deletes their versions
+   * on S3.
+   */
   removeMany(paths: readonly string[], call?: Call): Promise<Failures> {
     return this.#removeAll(
       paths.map((name) => ({ name })),

@@ -13,7 +13,7 @@ export interface Success {
 }
 
 interface Rule {
-  /** For the message. */
+  /** What the answer must contain, in words for the error message. */
   readonly needs: string
   readonly isMet: (answer: Success) => boolean
 }
@@ -39,8 +39,8 @@ const NO_PAGE: Rule = { needs: 'confirmation', isMet: ({ text }) => text === '' 
 const ERROR = /<(?:\w+:)?(?:Error\w*|Code)[\s/>]/
 
 /**
- * XML with this value and no error, under any root: rclone begins an upload with InitiateMultipartUpload, where AWS has
- * InitiateMultipartUploadResult. `usualRoot` is enough without the value, if no later request needs that.
+ * Returns a rule that needs XML with this element and no error, under any root: rclone begins an upload with InitiateMultipartUpload, where
+ * AWS has InitiateMultipartUploadResult. `usualRoot` is enough without the element, if no later request needs its value.
  */
 function withValue(needs: string, element: string, usualRoot?: string): Rule {
   const isMet = ({ text }: Success): boolean => {
@@ -94,7 +94,10 @@ const SUCCESSES = {
 
 export type RequestKind = keyof typeof SUCCESSES
 
-/** For an answer with a status below 300. Null if it is a success. */
+/**
+ * Checks that an answer with a status below 300 contains what this kind of request must get. Returns an error if it doesn't, as with the
+ * web page of a proxy; null if it is a real success.
+ */
 export function falseSuccess(kind: RequestKind, answer: Success): IoError | null {
   const { needs, isMet }: Rule = SUCCESSES[kind]
   if (isMet(answer)) return null

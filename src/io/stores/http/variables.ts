@@ -2,7 +2,7 @@
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** Environment variables. Those that Deno hides from this process count as not set. */
+/** Reads environment variables. Empty ones, and those that Deno hides from this process, count as not set. */
 export class Variables {
   readonly #env: Environment
 

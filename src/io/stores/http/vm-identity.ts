@@ -21,18 +21,22 @@ export interface VmToken {
   readonly expiresAt: number
 }
 
-/** The last sentence of each message about missing credentials. */
+/** Returns the sentence that suggests `--vm-identity`. It ends each message about missing credentials. */
 export function vmIdentityHint(cloud: string): string {
   return `On a machine or pod at ${cloud}, --vm-identity uses its own identity`
 }
 
+/** Returns the IoError NO_CREDENTIALS for when `--vm-identity` got no credentials from a cloud. */
 export function noVmIdentity(cloud: string, cause: unknown, advice: string): IoError {
   const reason = messageOf(cause).replace(/\.$/, '')
   const message = `--vm-identity got no credentials from ${cloud}: ${reason}. ${advice}, or use keys without --vm-identity`
   return new IoError('NO_CREDENTIALS', message, { cause })
 }
 
-/** By default the request is direct, because no proxy can reach a metadata service. */
+/**
+ * Requests an access token from a metadata or identity service, and returns it with its expiry. By default the request is direct, because
+ * no proxy can reach a metadata service. `notFoundMs`: see `askService`.
+ */
 export async function askForToken(
   request: IssuerRequest,
   access: IssuerAccess = {},
@@ -46,7 +50,10 @@ export async function askForToken(
   return { token, expiresAt: Math.min(1000 * end, Date.now() + 1000 * left) }
 }
 
-/** Returns the text of a successful answer. `notFoundMs`: for how long a status of 404 may pass. */
+/**
+ * Sends one request to a metadata or identity service, and returns the text of a successful answer. Otherwise it throws: a PassingError if
+ * a retry may help. `notFoundMs`: for how long a status of 404 is worth retrying.
+ */
 export async function askService(
   request: IssuerRequest,
   access: IssuerAccess = {},

@@ -27,7 +27,10 @@ export interface Fault {
 
 const googleError = z.object({ error: z.object({ message: text }) })
 
-/** Texts are empty if the answer names no error. Azure has its code in a header too, which is all that a HEAD gets. */
+/**
+ * Reads the code, the message, and the region and host to use from an error response. Texts are empty if the answer names no error. Azure
+ * has its code in a header too, which is all that a HEAD gets.
+ */
 export function parseFault(text: string, headers: Readonly<Record<string, unknown>>): Fault {
   const inHeader = /^\w{1,100}$/.exec(String(headers['x-ms-error-code'] ?? ''))?.[0] ?? ''
   const plain = { code: inHeader, message: '', region: '', host: '' }
@@ -51,14 +54,14 @@ export function childOfRoot(text: string, name: string): string | null {
   return shortValue.safeParse(root?.[name]).data ?? null
 }
 
-/** Throws IoError STORE_REFUSED if there is none. */
+/** Returns the ID in the answer that begins a multipart upload. Throws IoError STORE_REFUSED if there is none. */
 export function parseUploadId(text: string): string {
   const id = childOfRoot(text, 'UploadId')
   if (id === null) throw new IoError('STORE_REFUSED', 'the answer has no upload ID')
   return id
 }
 
-/** XML or JSON. Null for other text, which the schemas then reject. */
+/** Parses XML or JSON. Returns null for other text, which the schemas then reject. */
 export function parse(text: string): unknown {
   return orElse(() => (text.startsWith('{') ? JSON.parse(text) : parser.parse(text)), null)
 }
@@ -122,7 +125,10 @@ export async function* pagesOf<Page>(
   }
 }
 
-/** For `pagesOf`: finds the texts of these elements in a page, '' for missing ones. */
+/**
+ * Returns a function for `pagesOf` that reads the markers for the next page from the XML elements with these names: '' for missing ones,
+ * and null after the last page.
+ */
 export function markersCalled(...names: string[]): (page: { readonly text: string }) => string[] | null {
   return ({ text }) => {
     // Some servers also say where a page after the last one would start.
@@ -134,7 +140,7 @@ export function markersCalled(...names: string[]): (page: { readonly text: strin
   }
 }
 
-/** Throws IoError STORE_REFUSED. */
+/** Decodes a URL-encoded key from the XML of a listing. Throws IoError STORE_REFUSED if its encoding is invalid. */
 export function decodeUrl(text: string): string {
   if (!/[%+&]/.test(text)) return text
   try {
@@ -155,10 +161,12 @@ export function textOf(text: string, name: string): string | null {
   return found === undefined ? null : decodeEntities(found)
 }
 
+/** Escapes a text for use in XML. */
 export function escapeText(text: string): string {
   return text.replace(/[&<>"'\t\r\n]/g, (character) => `&#${character.charCodeAt(0)};`)
 }
 
+/** Returns the XML element TagSet with these tags of an object. */
 export function tagSet(tags: Readonly<Record<string, string>> = { paceline: 'tagged' }): string {
   const all = Object.entries(tags).map(
     ([key, value]) => `<Tag><Key>${escapeText(key)}</Key><Value>${escapeText(value)}</Value></Tag>`,

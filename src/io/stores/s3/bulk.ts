@@ -47,11 +47,15 @@ export interface Upload {
 /** XML has no way to write most control characters. */
 const UNWRITABLE = /[\p{Cc}\ufffe\uffff]/u
 
+/** Tells whether a key can be written in XML, as a bulk delete needs it. */
 export function isWritable(key: string): boolean {
   return !UNWRITABLE.test(key) && key.isWellFormed()
 }
 
-/** One bucket, as a cleanup needs it. */
+/**
+ * Sends the S3 requests that a cleanup needs for many objects of one bucket: bulk deletes, listings of versions, and listing and aborting
+ * unfinished uploads.
+ */
 export class Bulk {
   readonly #endpoint: Endpoint
   readonly #bucketPath: string
@@ -203,7 +207,7 @@ export class Bulk {
     return seen
   }
 
-  /** `path`: of the object, encoded. */
+  /** Aborts a multipart upload, unless it is gone already. `path`: of the object, encoded. */
   async abort(path: string, id: string): Promise<void> {
     try {
       await this.#endpoint.request({ kind: 'delete', method: 'DELETE', path, query: `uploadId=${encodePart(id)}` })

@@ -60,7 +60,10 @@ const serviceError = z.object({ name: z.string(), $metadata: z.object({ httpStat
 /** The library takes the first answers of a metadata service for a token and a role, and Node refuses to send these on. */
 const UNUSABLE_ANSWER_CODES = ['ERR_INVALID_CHAR', 'ERR_UNESCAPED_CHARACTERS']
 
-/** `name`: only this profile counts. Throws IoError NO_CREDENTIALS. */
+/**
+ * Finds S3 credentials in the variables, else in the AWS profile, else by a web identity token file. `name`: only this profile counts.
+ * Throws IoError NO_CREDENTIALS.
+ */
 export async function findCredentials(
   environment: Environment,
   name: string | null = null,
@@ -84,7 +87,10 @@ export async function findCredentials(
   )
 }
 
-/** For `--vm-identity`: the role of the pod, the container or the instance, in the order of AWS's clients. Throws IoError NO_CREDENTIALS. */
+/**
+ * Fetches the credentials for `--vm-identity`: those of the role of the pod, the container or the instance, in the order of AWS's clients.
+ * Throws IoError NO_CREDENTIALS.
+ */
 export async function findVmCredentials(environment: Environment, access: IssuerAccess): Promise<S3Credentials> {
   const env = new Variables(environment)
   const take = (identity: Promise<Identity>, advice: string): Promise<S3Credentials> =>

@@ -45,7 +45,10 @@ export const service: Service<S3Settings> = {
   open: (parts, settings) => new S3Store(parts, withAddressing(parts, settings)),
 }
 
-/** Like AWS's clients, ignores the profile's style if it isn't possible. A plan must get what it asks for. */
+/**
+ * Returns the settings with virtual-host addressing switched off if the bucket or the endpoint doesn't allow it, as AWS's clients do with a
+ * profile's style. If the plan itself asks for it, it throws IoError BAD_URI instead.
+ */
 export function withAddressing(parts: StoreParts, settings: S3Settings): S3Settings {
   const isVirtual = settings.isVirtual && fitsHost(parsePlace(parts.base).bucket, parts.endpoint.url)
   if (parts.options.addressing === 'virtual_host' && !isVirtual) {

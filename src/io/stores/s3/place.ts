@@ -1,10 +1,10 @@
-/** Reads `s3:` and `gs:` URIs. Pure. */
+/** Checks and splits `s3:` and `gs:` URIs, and finds the endpoint of a host that they name. Pure. */
 
 import { IoError } from '../../../shared/io-errors.ts'
 import { asFolder, parseUri } from '../../../shared/uri.ts'
 import { bucketFault, HOST, type S3Place, splitPlace } from '../../../work/bucket-names.ts'
 
-/** Reads `s3://bucket/prefix/` and `s3://host:port/bucket/prefix/`. Throws IoError BAD_URI. */
+/** Splits `s3://bucket/prefix/` or `s3://host:port/bucket/prefix/` into host, bucket and prefix. Throws IoError BAD_URI. */
 export function parsePlace(uri: string): S3Place {
   const fault = bucketFault(uri)
   if (fault !== null) throw new IoError('BAD_URI', `Cannot use ${uri}: ${fault}`)

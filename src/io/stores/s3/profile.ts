@@ -8,7 +8,10 @@ import type { Variables } from '../http/variables.ts'
 /** ECS and EKS Pod Identity set one of these. */
 const CONTAINER_VARIABLES = ['AWS_CONTAINER_CREDENTIALS_RELATIVE_URI', 'AWS_CONTAINER_CREDENTIALS_FULL_URI']
 
-/** The chosen profile. Values in `~/.aws/credentials` have priority over those in `~/.aws/config`. Files are read when needed. */
+/**
+ * Reads the settings of one AWS profile, when they are first needed. Values in `~/.aws/credentials` have priority over those in
+ * `~/.aws/config`.
+ */
 export class Profile {
   readonly name: string
   readonly #env: Variables
@@ -66,7 +69,10 @@ export class Profile {
 
 type Sections = ReadonlyMap<string, ReadonlyMap<string, string>>
 
-/** Values by section and key. Those in the indented lines below `s3 =` have keys such as `s3.endpoint_url`. */
+/**
+ * Parses an INI file, such as `~/.aws/config`, into values by section and key. Those in the indented lines below `s3 =` have keys such as
+ * `s3.endpoint_url`.
+ */
 export function sectionsIn(text: string): Sections {
   const sections = new Map<string, Map<string, string>>()
   let section = new Map<string, string>()

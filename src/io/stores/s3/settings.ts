@@ -34,7 +34,10 @@ type Values = Pick<Profile, 'get' | 'getForS3'>
 
 const REGION_DEFAULT = 'us-east-1'
 
-/** Throws IoError NO_CREDENTIALS or BAD_URI. */
+/**
+ * Returns all that an S3 client needs: the connection settings, the credentials, and the key for SSE-C. Throws IoError NO_CREDENTIALS or
+ * BAD_URI.
+ */
 export async function readS3Settings(choice: Choice, keeper: Keeper): Promise<S3Settings> {
   const connection = connectionFor(choice)
   const access = { ...choice, caFile: connection.caFile }
@@ -66,7 +69,10 @@ function readCustomerKey(): string {
   )
 }
 
-/** With what the plan says. Throws IoError BAD_URI. */
+/**
+ * Returns the S3 connection settings from the environment and the profile, with the plan's checksum and addressing if it has them. Throws
+ * IoError BAD_URI.
+ */
 export function connectionFor({ endpoint, profile, options }: Choice): S3Connection {
   const connection = readConnection(endpoint, process.env, profile)
   const { checksum = connection.checksum, addressing } = options
@@ -77,7 +83,10 @@ export function connectionFor({ endpoint, profile, options }: Choice): S3Connect
   }
 }
 
-/** `endpoint`: from the command line, with priority over everything else. Settings that the profile `name` lacks come from the usual one. */
+/**
+ * Reads the S3 endpoint, region, addressing style and the like from the AWS variables and files. `endpoint`: from the command line, with
+ * priority over everything else. Settings that the profile `name` lacks come from the usual one.
+ */
 export function readConnection(
   endpoint: string | null,
   environment: Environment,

@@ -39,7 +39,7 @@ interface Template {
 
 const NO_HEADERS: readonly Header[] = []
 
-/** Signs requests to one host. */
+/** Signs requests to one host with AWS Signature Version 4, or with Google's variant of it. */
 export class Signer {
   readonly #credentials: Omit<S3Credentials, 'expiresAt'>
   readonly #region: string

@@ -39,6 +39,7 @@ export interface Dialect extends Pick<Layout, 'versionKey'> {
 
 const S3: Dialect = { batchesVersions: true, versionKey: 'versionId', versionHeaders: [] }
 
+/** Reads, writes, lists and deletes the objects below one prefix of a bucket, through the S3 API. */
 export class S3Store extends HttpStore {
   readonly #settings: S3Settings
   readonly #bucketPath: string

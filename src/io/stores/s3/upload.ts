@@ -15,7 +15,10 @@ interface SentPart {
   readonly crc: string | null
 }
 
-/** `creating`: headers of the first request. `headers`: of the others. */
+/**
+ * Writes an object with an S3 multipart upload: begins it, sends the parts and completes it. After an error, it aborts the upload and
+ * throws. `creating`: headers of the first request. `headers`: of the others.
+ */
 export async function upload(
   endpoint: Endpoint,
   path: string,
