@@ -86,7 +86,7 @@ const NONE: Incarnations = Object.create(null)
 
 type RunStage = Extract<Output, { type: 'run_stage' }>
 
-interface Part {
+interface OwnStage {
   readonly planned: PlanStage
   readonly work: StageWork
   readonly context: StageContext
@@ -219,7 +219,7 @@ export class AgentRuntime {
   }
 
   /** The stages whose missing `--allow` can be known at the start, but would only show when they begin. */
-  #unvalidatedIn(plan: Plan): Part[] {
+  #unvalidatedIn(plan: Plan): OwnStage[] {
     if (this.isReturned || this.firstSequence > 1 || plan.stages.some(({ validates }) => validates)) return []
 
     // A command may change links and files, so nothing is known about the stages after it.
@@ -229,7 +229,7 @@ export class AgentRuntime {
   }
 
   /** Returns, for each earlier attempt, the stages that it had begun when it ended. */
-  #interruptionsOf(plan: Plan): Interruption<Part>[] {
+  #interruptionsOf(plan: Plan): Interruption<OwnStage>[] {
     return attemptsBefore(this.start.spec).map((ended, at) => {
       const attempts = this.#attempts.slice(0, at + 1)
 
@@ -267,13 +267,13 @@ export class AgentRuntime {
     const { plan, engine } = await this.#prepared
     await this.#recalled
 
-    const partOf = ({ position }: PlanStage): Part => this.#partIn(plan, position, members)
+    const partOf = ({ position }: PlanStage): OwnStage => this.#partIn(plan, position, members)
     const later = plan.stages.slice(this.firstSequence - 1).map(partOf)
     const validated = plan.stages.slice(0, this.firstSequence - 1).findLast(({ validates }) => validates)
     const works = later.map(({ work }) => work)
     const validation = validated === undefined ? null : forRest(partOf(validated).work as ValidationWork, works)
 
-    const { context } = later[0] as Part
+    const { context } = later[0] as OwnStage
     const cleanup = (plan.objects as PlanObjects).cleanupFor(this.agent, context.agents)
     const former = formerStorageOf(this.agent, ownAbout().host, pastOf(spec))
     return await engine.checkResumed({ later, validation, cleanup, ...former }, context, signal)
@@ -503,7 +503,7 @@ export class AgentRuntime {
   }
 
   /** What this agent does in an iteration with these members. */
-  #partIn(plan: Plan, sequence: number, unordered: readonly Member[], incarnations = NONE): Part {
+  #partIn(plan: Plan, sequence: number, unordered: readonly Member[], incarnations = NONE): OwnStage {
     const { runId, start, sharesHost } = this.#options
     const { agent } = this
     const members = this.#inOrder(unordered)

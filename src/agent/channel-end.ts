@@ -31,7 +31,7 @@ const GATHER_MS = 2
 const LINE_KEYS_MAX = 16
 
 /** What this agent remembers about its traffic with one member. */
-class Line {
+class MemberTraffic {
   readonly packer = new Packer(LINE_KEYS_MAX)
   readonly unpacker = new Unpacker(LINE_KEYS_MAX)
   readonly name: string
@@ -48,7 +48,7 @@ export class ChannelEnd {
   onPost: (post: Post) => void = () => {}
   readonly #uid: string
   readonly #wires: Wires | undefined
-  readonly #lines = new Map<PeerId, Line>()
+  readonly #lines = new Map<PeerId, MemberTraffic>()
   readonly #self: PeerId
   readonly #gathered: Post[] = []
   #gathering: NodeJS.Timeout | undefined
@@ -74,7 +74,7 @@ export class ChannelEnd {
   admit(members: readonly Member[]): void {
     const names = new Set(members.map(({ name }) => name))
     for (const [peer, { name }] of this.#lines) if (names.has(name)) this.#lines.delete(peer)
-    for (const { peer, name } of members) if (peer !== this.#self) this.#lines.set(peer, new Line(name))
+    for (const { peer, name } of members) if (peer !== this.#self) this.#lines.set(peer, new MemberTraffic(name))
   }
 
   #gather(post: Post): void {

@@ -2,12 +2,12 @@
 
 export type Tone = 'good' | 'warning' | 'bad'
 
-export interface Line {
+export interface TonedText {
   readonly text: string
   readonly tone?: Tone | undefined
 }
 
-export interface Cell extends Line {
+export interface Cell extends TonedText {
   /** The exact number, for CSV files. */
   readonly value?: number
 }

@@ -48,7 +48,7 @@ import { now, sleep, within } from './system/clock.ts'
 const MOUNT_WAIT_MS = 30_000
 const MOUNT_LOOK_MS = 200
 
-interface Stage {
+interface StageToArm {
   /** The work as the plan has it. */
   readonly whole: StageWork
   /** The work that this process does. It is less than `whole` if the process has started in the middle of the stage. */
@@ -58,7 +58,7 @@ interface Stage {
   readonly targets: readonly string[]
 }
 
-interface CheckedStage extends Stage {
+interface CheckedStage extends StageToArm {
   readonly inventory: Inventory
   readonly describeTargets: Awaited<ReturnType<TargetLog['watch']>>
 }
@@ -218,7 +218,7 @@ class PlanEngine implements AgentEngine {
   }
 
   /** Arms the stage anew when its volumes are mounted, and fails if they aren't in time. */
-  async #runIfMounted({ whole: work, context, targets }: Stage, options: RunOptions): Promise<StageResult> {
+  async #runIfMounted({ whole: work, context, targets }: StageToArm, options: RunOptions): Promise<StageResult> {
     const fault = (): IoError | null => this.#runtime.knownMounts.fault(targets)
     const until = Math.max(now(), options.startAt) + (runnerOf(work).mountWaitMs?.(work) ?? MOUNT_WAIT_MS)
     await this.#disarm()
@@ -284,7 +284,7 @@ class PlanEngine implements AgentEngine {
   }
 
   /** Notes which storage the stage uses, and throws if it must not run there. */
-  async #checkStorage(stage: Stage): Promise<CheckedStage> {
+  async #checkStorage(stage: StageToArm): Promise<CheckedStage> {
     const runtime = this.#runtime
     const { work, context, effects, targets } = stage
     const store = ('store' in work ? work.store : undefined) ?? {}
@@ -326,7 +326,7 @@ class PlanEngine implements AgentEngine {
     return { ...stage, inventory, armed, armFor, proving, warnings: twins?.warnings ?? [] }
   }
 
-  #lacksMount(stage: Stage): boolean {
+  #lacksMount(stage: StageToArm): boolean {
     return needsMounts(stage) && this.#runtime.knownMounts.fault(stage.targets) !== null
   }
 
@@ -435,11 +435,11 @@ function onClockOf({ lateByMs }: StageContext, stage: ArmedStage): ArmedStage {
 }
 
 /** Tells whether a stage must wait for its mounts. It must, unless its kind's `mountWaitMs` returns null. */
-function needsMounts({ whole, context }: Stage): boolean {
+function needsMounts({ whole, context }: StageToArm): boolean {
   return runnerOf(whole).mountWaitMs?.(whole, context.lateByMs) !== null
 }
 
-function usesObjects({ effects }: Stage): boolean {
+function usesObjects({ effects }: StageToArm): boolean {
   return (effects.prepares ?? effects.loads ?? effects.cleans) !== undefined
 }
 

@@ -11,7 +11,7 @@ import { folderRenameFault } from '../work/objects/folder-paths.ts'
 import type { ExecuteWork } from '../work/types.ts'
 import type { Path } from './language/schema-walk.ts'
 import { type ChangedFrom, PlanSource } from './language/source.ts'
-import type { Stage } from './stages/read-stages.ts'
+import type { ParsedStage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 import type { Notice, ObjectFault, Plan } from './types.ts'
 
@@ -72,7 +72,7 @@ function* faultsOf(
     const { prepares, loads } = effects
     if (loads !== undefined && isTooLarge(loads)) return
 
-    const stage = schedule.stageAt(position) as Stage
+    const stage = schedule.stageAt(position) as ParsedStage
     const mayBeLeftOut = (stopWhen != null || stage.repeats.rounds !== null) && schedule.stageAt(position - 1) === stage
     const crew = crewOf({
       agent,
@@ -123,7 +123,7 @@ function renameFault({ ops }: ExecuteWork): string | null {
 }
 
 /** In the stage, or else where the plan has it for all stages. */
-function placeOfKey(key: string, { keys, path }: Stage, source: PlanSource): Path {
+function placeOfKey(key: string, { keys, path }: ParsedStage, source: PlanSource): Path {
   return [[...keys, key], [key], ['prepare', key]].find((one) => source.has(one)) ?? path
 }
 

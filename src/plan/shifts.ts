@@ -2,7 +2,7 @@
 
 import type { PlanContext } from './kinds/mod.ts'
 import type { PlanSource } from './language/source.ts'
-import type { Stage } from './stages/read-stages.ts'
+import type { ParsedStage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 
 /**
@@ -12,7 +12,7 @@ import type { Schedule } from './stages/schedule.ts'
 export function noteEqualShifts(
   source: PlanSource,
   plan: PlanContext,
-  stages: readonly Stage[],
+  stages: readonly ParsedStage[],
   schedule: Schedule,
 ): void {
   if (!schedule.whole.ops.some(({ op }) => op.op === 'write')) return

@@ -3,11 +3,16 @@
 import { skewFault } from '../work/kinds/execute/skew-fault.ts'
 import type { PlanContext } from './kinds/mod.ts'
 import type { PlanSource } from './language/source.ts'
-import type { Stage } from './stages/read-stages.ts'
+import type { ParsedStage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 
 /** Reports a problem for each `skew` (a Zipf or hot-spot access pattern) that its stage can't follow with the plan's objects. */
-export function checkSkews(source: PlanSource, plan: PlanContext, stages: readonly Stage[], schedule: Schedule): void {
+export function checkSkews(
+  source: PlanSource,
+  plan: PlanContext,
+  stages: readonly ParsedStage[],
+  schedule: Schedule,
+): void {
   const agents = plan.agents.length === 0 ? [''] : plan.agents.map(({ name }) => name)
 
   for (const stage of stages) {

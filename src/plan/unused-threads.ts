@@ -6,7 +6,7 @@ import type { StageWork } from '../work/types.ts'
 import type { WrittenPlan } from './keys/schema.ts'
 import type { Path } from './language/schema-walk.ts'
 import type { PlanSource } from './language/source.ts'
-import type { Stage } from './stages/read-stages.ts'
+import type { ParsedStage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 
 const ADVICE = 'For the operations in progress on each agent, use concurrency'
@@ -15,13 +15,13 @@ const ADVICE = 'For the operations in progress on each agent, use concurrency'
 export function noteUnusedThreads(
   source: PlanSource,
   written: WrittenPlan,
-  stages: readonly Stage[],
+  stages: readonly ParsedStage[],
   schedule: Schedule,
 ): void {
   const { agents } = written.distributed
   const named = agents.flatMap(({ id }) => id ?? [])
   const names = named.length > 0 && named.length === agents.length ? named : ['', ...named]
-  const worksOf = (some: readonly Stage[], who = names): StageWork[] =>
+  const worksOf = (some: readonly ParsedStage[], who = names): StageWork[] =>
     some.flatMap((stage) => who.flatMap((name) => schedule.worksOf(stage, name)))
   if (source.has(['threads'])) note(source, ['threads'], worksOf(stages))
   for (const stage of stages) {

@@ -5,14 +5,14 @@ import { stageKeys, type WrittenPlan } from './keys/schema.ts'
 import type { PlanContext } from './kinds/mod.ts'
 import type { PlanSource } from './language/source.ts'
 import { isBelow } from './language/storage.ts'
-import { listedStages, type Stage } from './stages/read-stages.ts'
+import { listedStages, type ParsedStage } from './stages/read-stages.ts'
 
 /** Adds notices about parts of a valid plan that have no effect, such as a workload that no stage runs, or unused endpoints. */
 export function noteUnused(
   source: PlanSource,
   written: WrittenPlan,
   plan: PlanContext,
-  stages: readonly Stage[],
+  stages: readonly ParsedStage[],
 ): void {
   noteObjects(source, plan, stages)
   if (listedStages(written) !== null) {
@@ -28,14 +28,14 @@ export function noteUnused(
   noteAccelerators(source, plan, stages)
 }
 
-function noteAccelerators(source: PlanSource, { agents }: PlanContext, stages: readonly Stage[]): void {
+function noteAccelerators(source: PlanSource, { agents }: PlanContext, stages: readonly ParsedStage[]): void {
   const first = agents.findIndex(({ accelerators }) => accelerators !== undefined)
   if (first < 0 || stages.some(({ keys }) => source.has([...keys, 'pace']))) return
   source.noEffect(['distributed', 'agents', first, 'accelerators'], 'has no effect: no stage has a pace')
 }
 
 /** Warns about objects in the prepare section that no stage creates. */
-function noteObjects(source: PlanSource, { prepare }: PlanContext, stages: readonly Stage[]): void {
+function noteObjects(source: PlanSource, { prepare }: PlanContext, stages: readonly ParsedStage[]): void {
   const prepared = stages.flatMap(({ prepares }) => prepares ?? [])
   if (prepare === null || prepared.length === 0 || prepared.includes(prepare)) return
   if (prepare.objects.length > 0 || prepare.tree !== null)
@@ -43,7 +43,7 @@ function noteObjects(source: PlanSource, { prepare }: PlanContext, stages: reado
 }
 
 /** A plan with stages does only what they say. Warns if other sections ask for more. */
-function noteSections(source: PlanSource, { prepare, workload }: PlanContext, stages: readonly Stage[]): void {
+function noteSections(source: PlanSource, { prepare, workload }: PlanContext, stages: readonly ParsedStage[]): void {
   const cleans = stages.some((stage) => stage.cleans)
   const noCleanup = 'has no effect: the plan has stages, but no cleanup stage'
   if (prepare?.written.cleanup_only === true) {
@@ -59,7 +59,7 @@ function noteSections(source: PlanSource, { prepare, workload }: PlanContext, st
 }
 
 /** sai3-bench counts the warm-up as part of the duration. Its plans have no `stages` at their top. */
-function noteWarmup(source: PlanSource, stages: readonly Stage[]): void {
+function noteWarmup(source: PlanSource, stages: readonly ParsedStage[]): void {
   const warm = stages.find(({ parts }) => parts.some(({ time }) => (time?.warmupMs ?? 0) > 0))
   if (warm === undefined || source.has(['stages'])) return
   const path = warm.path.length > 0 && source.has([...warm.keys, 'warmup_period']) ? warm.path : ['warmup_period']

@@ -6,14 +6,14 @@ import { transferOf } from '../work/operations.ts'
 import type { ExecuteWork, WorkloadOp } from '../work/types.ts'
 import { isStored, type PlanContext } from './kinds/mod.ts'
 import type { PlanSource } from './language/source.ts'
-import type { Stage } from './stages/read-stages.ts'
+import type { ParsedStage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 
 /**
  * Tells whether `verify: true` obliges the run to verify at least one read, or else be doubtful. It doesn't if the run only sets up or
  * cleans up, or has an audit of its own. `stages`: those of `all` that aren't skipped.
  */
-export function mustVerify(plan: PlanContext, stages: readonly Stage[], all: readonly Stage[]): boolean {
+export function mustVerify(plan: PlanContext, stages: readonly ParsedStage[], all: readonly ParsedStage[]): boolean {
   const onlySetsUp = stages.length < all.length && stages.every(({ metrics }) => metrics.length === 0)
   const onlyCleans = stages.every(({ cleans }) => cleans)
   const hasOwnAudit = stages.some(({ promises }) => promises?.includes('no_corruption'))
@@ -25,7 +25,7 @@ export function mustVerify(plan: PlanContext, stages: readonly Stage[], all: rea
 export function noteNothingToVerify(
   source: PlanSource,
   plan: PlanContext,
-  stages: readonly Stage[],
+  stages: readonly ParsedStage[],
   schedule: Schedule,
 ): void {
   if (stages.some(({ readsItsPuts }) => readsItsPuts)) return

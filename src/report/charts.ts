@@ -13,7 +13,7 @@ import { formatShare } from '../shared/format.ts'
 import type { Chart, ChartPoint } from './shown.ts'
 
 /** What a stage, or one part of it, measured. */
-export interface Part {
+export interface ChartedPart {
   readonly name: string
   readonly description: string
   /** The answer of its stage, if that is a sentence. Otherwise empty. */
@@ -52,11 +52,11 @@ const ITERATIONS_MIN = 3
  * Returns the chart of a stage's headline figure in each of its rounds or runs. Null if there are too few of them, or if the stage has
  * steps, which are drawn as a sweep.
  */
-export function chartOf(part: Part, headline: Reading): Chart | null {
+export function chartOf(part: ChartedPart, headline: Reading): Chart | null {
   return part.chosen.steps.length === 0 ? byIteration(part, headline) : null
 }
 
-function byIteration({ name, points, chosen }: Part, headline: Reading): Chart | null {
+function byIteration({ name, points, chosen }: ChartedPart, headline: Reading): Chart | null {
   const { repeat, all, counted, steady } = points.find((point) => point.steady !== null) ?? chosen
   if (repeat === null || all.length < (steady === null ? ITERATIONS_MIN : 2)) return null
   // Steadiness is judged by the rate, whatever the headline is.

@@ -30,9 +30,9 @@ import {
 import { sum } from '../shared/numbers.ts'
 import { countsInTotals, listsNames } from '../work/operations.ts'
 import { topicsOf } from './causes/topics.ts'
-import type { Part } from './charts.ts'
+import type { ChartedPart } from './charts.ts'
 import { fastestAmong, isSize, limitsOfHeadline, shownKnee } from './leading-step.ts'
-import type { Figure, Headline, Line } from './shown.ts'
+import type { Figure, Headline, TonedText } from './shown.ts'
 import { mergedSentence } from './warnings.ts'
 
 /** People say IOPS for these operations, which use blocks of a file. */
@@ -45,8 +45,8 @@ export const AFTER_KNEE = 'more load mostly raises the latency'
  * Returns the parts of stages that get a headline. A part without operations, such as an audit, gets none if the sentence of its stage
  * covers it. If its figure is the expected one, the part before it shows that figure.
  */
-export function partsWithLines(parts: readonly Part[]): Part[] {
-  const isCovered = (part: Part, at: number): boolean =>
+export function partsWithLines(parts: readonly ChartedPart[]): ChartedPart[] {
+  const isCovered = (part: ChartedPart, at: number): boolean =>
     part.statement !== '' &&
     parts[at - 1]?.statement === part.statement &&
     part.chosen.results.every(({ ops }) => ops.length === 0)
@@ -61,7 +61,7 @@ export function partsWithLines(parts: readonly Part[]): Part[] {
  * Returns the headline of a measured stage, or one for each size if it steps through sizes, which don't compete as depths do. A second
  * setting has the value of that size's fastest step, or else that of the answer.
  */
-export function headlinesOf(part: Part, notes: readonly Line[]): Headline[] {
+export function headlinesOf(part: ChartedPart, notes: readonly TonedText[]): Headline[] {
   const { name, points, chosen, main, headline } = part
   if (headline === undefined || !chosen.steps.some(isSize)) return [headlineLine(part, notes)]
 
@@ -94,7 +94,12 @@ export function stepsText({ steps }: Pick<AnswerPoint, 'steps'>): string {
 }
 
 /** The knee of the chosen step's curve with its rate, unless it is that step itself. */
-function otherKnee({ chosen, points, main, headline }: Part): { knee: Part['chosen']; rate: string } | undefined {
+function otherKnee({
+  chosen,
+  points,
+  main,
+  headline,
+}: ChartedPart): { knee: ChartedPart['chosen']; rate: string } | undefined {
   const knee = shownKnee(chosen, points, main)
   if (knee === undefined || knee === chosen) return undefined
 
@@ -103,13 +108,13 @@ function otherKnee({ chosen, points, main, headline }: Part): { knee: Part['chos
   return rate && { knee, rate: figureIn(rate, knee.results).text }
 }
 
-function kneeBeside(part: Part): Pick<Headline, 'knee'> {
+function kneeBeside(part: ChartedPart): Pick<Headline, 'knee'> {
   const other = otherKnee(part)
   return other === undefined ? {} : { knee: `${other.rate} at ${stepsText(other.knee)}` }
 }
 
 /** Returns the note that names the knee of a load curve, with its rate and p99. Empty if no knee is shown, or if it is the chosen step. */
-export function kneeLines(part: Part): Line[] {
+export function kneeLines(part: ChartedPart): TonedText[] {
   const other = otherKnee(part)
   if (other === undefined) return []
 
@@ -122,7 +127,11 @@ export function kneeLines(part: Part): Line[] {
  * Builds the one line of a measured stage: its load, main figure, rate, p99 and notes. `notes`: what else the line must say, such as the
  * step that it comes from. `apart`: the points that have lines of their own.
  */
-export function headlineLine(part: Part, notes: readonly Line[], apart: Part['points'] = []): Headline {
+export function headlineLine(
+  part: ChartedPart,
+  notes: readonly TonedText[],
+  apart: ChartedPart['points'] = [],
+): Headline {
   const { name, headline, chosen, verdict } = part
   const { metrics, results } = chosen
   const isRate = headline?.name === 'ops' || headline?.name === 'throughput'
@@ -135,7 +144,7 @@ export function headlineLine(part: Part, notes: readonly Line[], apart: Part['po
   const { fewest, all } = agentsIn(results)
   return {
     name,
-    load: hasSpeed ? loadOf(results) : '',
+    load: hasSpeed ? describeSizeAndDepth(results) : '',
     figure: headline === undefined ? null : named(headline),
     ...(isStated && { isStated }),
     ...(fewest < all && { lacksAgents: true }),
@@ -180,7 +189,7 @@ export function valueText(reading: Omit<Reading, 'op'>, results: readonly StageS
  * "4 KiB x 32": the mean size of the operations that move data, and how many each agent has in flight. "4 KiB x 8 x 4 jobs" has the
  * depth of each job.
  */
-function loadOf(results: readonly StageSummary[]): string {
+function describeSizeAndDepth(results: readonly StageSummary[]): string {
   const ops = results.flatMap((one) => one.ops).filter(({ op, bytes }) => countsInTotals(op) && bytes > 0)
   const bytes = sum(ops, (one) => one.bytes) / sum(ops, (one) => one.count)
   const isOneSize = Number.isInteger(bytes) && ops.every((one) => one.bytes === bytes * one.count)
@@ -208,7 +217,7 @@ export function isNoteOfStage({ code }: Cause): boolean {
 }
 
 /** A total, such as the verified reads, counts all steps. Other notes, such as how long the storage took to recover, are about the chosen step. */
-function answersOf({ chosen, points }: Part): Line[] {
+function answersOf({ chosen, points }: ChartedPart): TonedText[] {
   const ofAllSteps = [...new Set(points.flatMap(({ all }) => all))]
 
   return [
@@ -225,7 +234,7 @@ function isAboutFigures({ code }: Cause): boolean {
  * A line stands for all steps and runs of its part, so it has the notes of each, such as a rate that didn't hold. The chosen step
  * comes first. Early rounds that no figure counts are expected to differ.
  */
-function figureNotesOf({ chosen, points }: Part, apart: Part['points']): Line[] {
+function figureNotesOf({ chosen, points }: ChartedPart, apart: ChartedPart['points']): TonedText[] {
   const ofPoints = [chosen, ...points.filter((point) => !apart.includes(point))].flatMap(({ results }) => results)
   const iterations = [...new Set(ofPoints)]
   const notes = iterations.flatMap(({ name, causes }) =>
@@ -245,7 +254,7 @@ function isTotal(cause: Cause): boolean {
   return isNoteOfStage(cause) && typeof merge === 'object' && 'total' in merge
 }
 
-function answersIn(all: readonly StageSummary[], isWanted: (cause: Cause) => boolean): Line[] {
+function answersIn(all: readonly StageSummary[], isWanted: (cause: Cause) => boolean): TonedText[] {
   const notes = all.flatMap(({ sequence, causes }) => causes.filter(isWanted).map((cause) => ({ ...cause, sequence })))
 
   return [...topicsOf(notes, all).values()].map(({ told }) => {
@@ -256,7 +265,7 @@ function answersIn(all: readonly StageSummary[], isWanted: (cause: Cause) => boo
 }
 
 /** Rates leave failed operations out, and so do latencies unless they timed out. So the line must not look like a success. */
-function failuresIn(results: readonly StageSummary[]): Line[] {
+function failuresIn(results: readonly StageSummary[]): TonedText[] {
   const ops = results.flatMap((one) => one.ops)
   const errors = sum(ops, (one) => one.errors)
   if (errors === 0) return []
@@ -282,7 +291,7 @@ export function countWorkers({ counted, partial, agents, ops }: StageSummary): n
   return counted.length + partial.length - (ops.length > 0 ? failedEarly.length : 0)
 }
 
-function whoseWork(results: readonly StageSummary[]): Line[] {
+function whoseWork(results: readonly StageSummary[]): TonedText[] {
   const { fewest, all } = agentsIn(results)
   const inPart = results
     .filter(isReleased)
@@ -308,7 +317,7 @@ function whoseWork(results: readonly StageSummary[]): Line[] {
 }
 
 /** A rate of listings says little without their length. */
-function namesIn({ metrics, results }: Part['chosen']): Line[] {
+function namesIn({ metrics, results }: ChartedPart['chosen']): TonedText[] {
   const listings = results.flatMap(({ ops }) => ops).filter(({ op, count }) => listsNames(op) && count > 0)
 
   return [...new Set(listings.map(({ op }) => op))].map((op) => {

@@ -5,7 +5,7 @@ import { isCompared } from '../shared/compared-agents.ts'
 import { formatCount } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
 import { countsInTotals } from '../work/operations.ts'
-import type { Part } from './charts.ts'
+import type { ChartedPart } from './charts.ts'
 import type { Row, Table } from './shown.ts'
 import { textColumns, valueCell } from './tables.ts'
 
@@ -34,7 +34,7 @@ const COLUMNS = [
 ] as const
 
 /** Returns the table that compares slow agents with the others, for each stage that had slow agents. It has no rows if none was slow. */
-export function hostsTable(parts: readonly Part[], { machines }: Pick<RunSummary, 'machines'>): Table {
+export function hostsTable(parts: readonly ChartedPart[], { machines }: Pick<RunSummary, 'machines'>): Table {
   const hasHosts = new Set(machines.map(({ host }) => host)).size > 1
   const labelOf = (agent: string): string => {
     const host = machines.find(({ name }) => name === agent)?.host
@@ -54,7 +54,10 @@ export function hostsTable(parts: readonly Part[], { machines }: Pick<RunSummary
   return { title: 'Results by host', columns, rows }
 }
 
-function rowsOf({ name: stage, chosen: { results, slow = [] } }: Part, labelOf: (agent: string) => string): Row[] {
+function rowsOf(
+  { name: stage, chosen: { results, slow = [] } }: ChartedPart,
+  labelOf: (agent: string) => string,
+): Row[] {
   if (slow.length === 0) return []
   const all = results.flatMap((result) => result.agents.filter((one) => isCompared(result, one)))
   const others = [...new Set(all.map(({ name }) => name))].filter((name) => !slow.includes(name))

@@ -13,9 +13,9 @@ import {
   turnsIn,
 } from '../criteria/mod.ts'
 import { wasOverloaded } from '../results/mod.ts'
-import type { Part } from './charts.ts'
+import type { ChartedPart } from './charts.ts'
 
-type Point = Part['chosen']
+type Point = ChartedPart['chosen']
 
 /** The rate hasn't levelled off if a later step is faster by more than this factor. */
 const LEVEL_MAX = 1.25
@@ -29,7 +29,7 @@ export function isSize({ setting }: AnswerPoint['steps'][number]): boolean {
  * Returns the part with its fastest step as the chosen one, if it is a sweep with a knee; `judged` then has the step that `expect` judges.
  * Other parts are returned unchanged.
  */
-export function withLeadingStep(part: Part): Part {
+export function withLeadingStep(part: ChartedPart): ChartedPart {
   const chosen = fastestAmong(part.points, part) ?? part.chosen
   if (chosen === part.chosen) return part
 
@@ -42,13 +42,13 @@ export function withLeadingStep(part: Part): Part {
  * Returns the plan's limits if the first of them may choose the headline's metric, and otherwise none. The latency of a sweep's fastest
  * step isn't judged, so as a headline it would look like a broken limit.
  */
-export function limitsOfHeadline({ expect, judged, chosen }: Part): readonly MetricExpectation[] {
+export function limitsOfHeadline({ expect, judged, chosen }: ChartedPart): readonly MetricExpectation[] {
   const first = firstExpected(expect)
   return judged === undefined || isAlongSizes(chosen) || (first !== undefined && demandsRate(first)) ? expect : []
 }
 
 /** The fastest of these steps that wasn't overloaded. Undefined if there is none, or if the part keeps its answer as its headline. */
-export function fastestAmong(steps: readonly Point[], { points, chosen, main }: Part): Point | undefined {
+export function fastestAmong(steps: readonly Point[], { points, chosen, main }: ChartedPart): Point | undefined {
   // Curves with a latency limit, peaks and accelerators have no knee.
   if (!points.some(({ isKnee }) => isKnee) || turnsIn(chosen.steps).length > 0) return undefined
 

@@ -18,12 +18,12 @@ import { absencesTable } from './absences.ts'
 import { interruptedTable, resumedLines } from './attempts.ts'
 import { withAdviceOnce } from './causes/advice-once.ts'
 import { outcomeText } from './causes/outcome.ts'
-import type { Part } from './charts.ts'
+import type { ChartedPart } from './charts.ts'
 import { withDiagnosis } from './diagnosis.ts'
 import { headlinesOf, partsWithLines } from './headlines.ts'
 import { hostsTable } from './hosts-table.ts'
 import { withLeadingStep } from './leading-step.ts'
-import type { Line, Overview } from './shown.ts'
+import type { Overview, TonedText } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
 import { reasonsOf } from './shown-checks.ts'
 import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
@@ -61,7 +61,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
   const { mark, tone } = VERDICTS[summary.verdict]
   const { checks, remarks } = reasonsOf(summary, isRunning)
   // The answer of a curve with a limit is the check `within_limit`, whose line says it.
-  const isTold = ({ chosen: { all } }: Part): boolean => {
+  const isTold = ({ chosen: { all } }: ChartedPart): boolean => {
     const answer = summary.answers.find(({ sequences }) => sequences.includes(all[0]?.sequence ?? 0))
     const check = summary.checks.find(({ stage, name }) => stage === answer?.name && name === 'within_limit')
     const isOwn =
@@ -142,7 +142,7 @@ function setUpOf(stages: readonly StageSummary[], { outline }: RunSummary): Over
  * Returns the line about an iteration that wasn't a plain success: "3 read | degraded: d was lost | 3 of 4 agents | 20.0 s". `began`: how
  * many agents began the run.
  */
-function incompleteLine(stage: StageSummary, began: number): Line {
+function incompleteLine(stage: StageSummary, began: number): TonedText {
   const { sequence, name, outcome, counted, partial, seconds } = stage
   const of = (count: number): string =>
     count === began ? plural(count, 'agent') : `${count} of ${plural(began, 'agent')}`
@@ -194,7 +194,7 @@ function hugePageLines(stages: readonly StageSummary[]): string[] {
  * Returns the line that names the stages in which the storage, and not a cache, delivered most of the data read. Storage may read more than
  * it is asked for, so a high share doesn't prove that all data came from there.
  */
-function reachedLines(parts: readonly Part[]): string[] {
+function reachedLines(parts: readonly ChartedPart[]): string[] {
   const shares = parts.map(({ name, points }) => {
     const least = Math.min(...points.flatMap(({ all }) => all.map(({ fromDevice }) => fromDevice ?? 0)))
     return { name, least }

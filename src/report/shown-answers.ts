@@ -20,17 +20,17 @@ import {
 } from '../criteria/mod.ts'
 import { formatPercent, formatSeconds, formatShare, plural } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
-import { chartOf, type Part } from './charts.ts'
+import { type ChartedPart, chartOf } from './charts.ts'
 import { AFTER_KNEE, kneeLines, stepsText, valueText } from './headlines.ts'
 import { shownKnee } from './leading-step.ts'
-import type { Figure, Line, ShownAnswer, Table } from './shown.ts'
+import type { Figure, ShownAnswer, Table, TonedText } from './shown.ts'
 import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
 
 /**
  * Returns what each measured stage of a run has found, with its points, its chosen point and its headline. A stage has several parts if it
  * measures several things, such as writing and then reading.
  */
-export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
+export function partsOf({ answers, stages, outline }: RunSummary): ChartedPart[] {
   const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
   const planned = new Map(
     outline.stages.flatMap((stage) =>
@@ -80,10 +80,10 @@ export function partsOf({ answers, stages, outline }: RunSummary): Part[] {
 
 /** By the headline, then by failed operations. A turn without that value may have been the worst. */
 function worstTurn(
-  turns: Part['points'],
+  turns: ChartedPart['points'],
   main: readonly string[],
   expect: readonly MetricExpectation[],
-): Part['chosen'] | undefined {
+): ChartedPart['chosen'] | undefined {
   const heads = turns.flatMap((point) => headlineOf(point, main, expect) ?? [])
   const { name = '', op = null } = heads.find((one) => one.name === firstExpected(expect)?.metric) ?? heads[0] ?? {}
   const sign = metricOf(name)?.better === 'lower' ? -1 : 1
@@ -92,12 +92,12 @@ function worstTurn(
   return turns.toSorted((a, b) => score(a) - score(b) || failedIn(b) - failedIn(a))[0]
 }
 
-function failedIn({ results }: Part['chosen']): number {
+function failedIn({ results }: ChartedPart['chosen']): number {
   return sum(results, ({ ops }) => sum(ops, ({ errors }) => errors))
 }
 
 /** The figures show one turn, or the median of runs. These lines name another one that was worse in what the plan limits, or in failures. */
-function worstLines({ points, chosen, judged = chosen, expect, headline }: Part): Line[] {
+function worstLines({ points, chosen, judged = chosen, expect, headline }: ChartedPart): TonedText[] {
   const turns = points.filter(({ isChosen }) => isChosen)
   const all = turns.flatMap((turn) => turn.results.map((result) => ({ turn, result })))
   const limited = expect.flatMap(({ metric, op }) => {
@@ -117,12 +117,12 @@ function worstLines({ points, chosen, judged = chosen, expect, headline }: Part)
 }
 
 /** Tells whether a stage, or this part of it, had neither steps nor repeats. */
-export function ranOnce({ points, chosen }: Part): boolean {
+export function ranOnce({ points, chosen }: ChartedPart): boolean {
   return points.length === 1 && chosen.steps.length === 0 && chosen.repeat === null
 }
 
 /** Turns what a stage has measured into the figures, sentences, table and chart that the reports show. */
-export function shownAnswer(part: Part): ShownAnswer {
+export function shownAnswer(part: ChartedPart): ShownAnswer {
   const { name, description, points, chosen } = part
   const all = points.flatMap((point) => point.all)
   const readings = mainReadings(part, chosen)
@@ -149,7 +149,7 @@ export function shownAnswer(part: Part): ShownAnswer {
 }
 
 /** Returns the notes below a stage's headline, such as the step that its figures come from, and the range of its repeats. */
-export function notesOf(part: Part): Line[] {
+export function notesOf(part: ChartedPart): TonedText[] {
   const stated = part.statement === '' ? [] : [{ text: part.statement }]
   // The sentence of an audit covers all its runs.
   const repeats = stated.length > 0 ? [] : repeatLines(part, part.headline)
@@ -157,7 +157,7 @@ export function notesOf(part: Part): Line[] {
 }
 
 /** The rate of a stage counts until its last agent has finished, so it is lower than the sum of the agents' rates. */
-function allWorkingLines({ chosen }: Part): Line[] {
+function allWorkingLines({ chosen }: ChartedPart): TonedText[] {
   const all = chosen.results.flatMap((one) => (isMeasurement(one) && one.allWorking) || [])
   const speed = speedOf(chosen)
   if (speed === undefined || 2 * all.length <= chosen.results.length) return []
@@ -168,7 +168,7 @@ function allWorkingLines({ chosen }: Part): Line[] {
   return [{ text: `about ${rate} in the ${time} while all agents were working` }]
 }
 
-function mainReadings({ main, headline }: Part, { metrics }: AnswerPoint): Reading[] {
+function mainReadings({ main, headline }: ChartedPart, { metrics }: AnswerPoint): Reading[] {
   // Other metrics, such as the longest pause, only show if something happened.
   const others = metrics.map(({ name }) => name).filter((name) => !isUsual(name))
   const all = [...main, ...others].flatMap((name) => readingIn(metrics, name) ?? [])
@@ -177,7 +177,7 @@ function mainReadings({ main, headline }: Part, { metrics }: AnswerPoint): Readi
   )
 }
 
-function figureOf({ name, value, unit }: Reading, { chosen }: Part): Figure {
+function figureOf({ name, value, unit }: Reading, { chosen }: ChartedPart): Figure {
   const label = metricOf(name)?.title ?? name
   const shown = valueText({ name, value, unit }, chosen.results)
   const text = label === unit ? `${shown} ${unit}` : name === 'throughput' ? shown : `${label} ${shown}`
@@ -210,7 +210,7 @@ export const PEAK_ADVICE = {
   spaceKey: 'Raise versioned_tasks',
 }
 
-function peakLine(limit: PeakLimit, { points, chosen, isOfProfile }: Part): Line {
+function peakLine(limit: PeakLimit, { points, chosen, isOfProfile }: ChartedPart): TonedText {
   const wasBusy = points.slice(points.indexOf(chosen)).some((point) => point.wasBusy)
   const endings = {
     storage: wasBusy ? ', which answered "busy"' : '',
@@ -226,7 +226,7 @@ function peakLine(limit: PeakLimit, { points, chosen, isOfProfile }: Part): Line
 }
 
 /** What the row of a step says about it. Empty for most. */
-function markOf(point: Part['chosen'], { points, chosen, judged, main, expect }: Part): string {
+function markOf(point: ChartedPart['chosen'], { points, chosen, judged, main, expect }: ChartedPart): string {
   const { limitedBy, outside, outsideBy, isChosen, isKnee } = point
   if (limitedBy !== undefined) return `peak, ${PEAK_LIMITS[limitedBy]}`
   if (outside !== undefined) return `outside${OUTSIDE_NOTES[outsideBy?.why ?? 'p99']}`
@@ -241,7 +241,7 @@ function markOf(point: Part['chosen'], { points, chosen, judged, main, expect }:
 }
 
 /** A row for each step, or without steps for each iteration. */
-function tableOf(part: Part): Table {
+function tableOf(part: ChartedPart): Table {
   const { name, main, points, chosen } = part
   const settings = chosen.steps.map(({ setting }) => setting)
   const words = new Set(points.flatMap(({ repeat }) => repeat ?? []))
@@ -273,7 +273,7 @@ function tableOf(part: Part): Table {
 }
 
 /** Nothing for a curve with a limit: its statement names the step. */
-function stepLines(part: Part): Line[] {
+function stepLines(part: ChartedPart): TonedText[] {
   const { points, chosen, judged, main, statement, headline } = part
   if (chosen.limitedBy !== undefined) return [peakLine(chosen.limitedBy, part)]
 
@@ -306,7 +306,7 @@ function stepLines(part: Part): Line[] {
 }
 
 /** About the last step, which has the most agents unless the plan lists them in another order. */
-function scalingLines({ scaling, steps }: AnswerPoint): Line[] {
+function scalingLines({ scaling, steps }: AnswerPoint): TonedText[] {
   if (scaling === undefined) return []
   const agents = steps.find(({ setting }) => setting === 'agents')?.value
   return [
@@ -316,8 +316,8 @@ function scalingLines({ scaling, steps }: AnswerPoint): Line[] {
   ]
 }
 
-function repeatLines({ points, chosen }: Part, headline: Reading | undefined): Line[] {
-  const lines: Line[] = []
+function repeatLines({ points, chosen }: ChartedPart, headline: Reading | undefined): TonedText[] {
+  const lines: TonedText[] = []
   const { steady = null } = points.find((point) => point.steady !== null && isSameStep(point, chosen)) ?? {}
   if (steady !== null) lines.push(steadyLine(steady))
   if (headline?.lowest === undefined || headline.highest === undefined) return lines
@@ -338,7 +338,7 @@ function isSameStep(a: AnswerPoint, b: AnswerPoint): boolean {
   return a.steps.every(({ value }, at) => value === b.steps[at]?.value)
 }
 
-function steadyLine(steady: NonNullable<AnswerPoint['steady']>): Line {
+function steadyLine(steady: NonNullable<AnswerPoint['steady']>): TonedText {
   const { rounds, window, isSteady, range, slope, allowedRange, allowedSlope } = steady
   const after = `${isSteady ? 'steady' : 'not steady'} after ${plural(rounds, 'round')}`
   const ranged = `range ${formatShare(range)}, allowed ${formatShare(allowedRange)}`

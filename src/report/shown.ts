@@ -1,7 +1,7 @@
 /** Tables, sentences and charts, ready to show. The terminal, the page and Markdown only lay them out. Data only. */
 
 import type { Unit, Verdict } from '../criteria/answer-schema.ts'
-import type { Line, Table, Tone } from '../criteria/table.ts'
+import type { Table, Tone, TonedText } from '../criteria/table.ts'
 import type { ShownSweep } from './study/chart-types.ts'
 
 export type * from '../criteria/table.ts'
@@ -75,7 +75,7 @@ export interface ShownAnswer {
   /** The headline first. */
   readonly figures: readonly Figure[]
   /** How the answer came about: the median, the steady rounds, the knee. */
-  readonly sentences: readonly Line[]
+  readonly sentences: readonly TonedText[]
   /** Its iterations or steps. Null if it ran once, and is a row of `Overview.stages`. */
   readonly table: Table | null
   /** Of its runs or rounds. */
@@ -111,11 +111,11 @@ export interface Headline {
   readonly knee?: string
   readonly tone: Tone
   /** What belongs to the figure: the answer of an audit, the step of a curve, missing work. */
-  readonly notes: readonly Line[]
+  readonly notes: readonly TonedText[]
 }
 
 /** A reason for the verdict. Its text names its stages. It has no tone if it is only listed. */
-export interface ShownCheck extends Line {
+export interface ShownCheck extends TonedText {
   /** Of the checks in summary.json that it stands for. None for a slow host. */
   readonly names: readonly string[]
   readonly result: 'held' | 'unchecked' | 'broken'
@@ -128,7 +128,7 @@ export interface ShownCheck extends Line {
 }
 
 export interface ShownDiagnosis {
-  readonly causes: readonly (Line & { readonly cause: string; readonly loads: string })[]
+  readonly causes: readonly (TonedText & { readonly cause: string; readonly loads: string })[]
   /** One for each load. */
   readonly tables: readonly Table[]
 }
@@ -155,7 +155,7 @@ export interface Overview {
   /** Endpoints, times to first byte, and so on. None is empty. */
   readonly tables: readonly Table[]
   /** Iterations that weren't a plain success, and whose work they contain. */
-  readonly incomplete: readonly Line[]
+  readonly incomplete: readonly TonedText[]
   /** Stages that only set up or clean up. */
   readonly setUp: readonly { readonly name: string; readonly time: string; readonly description: string }[]
   /** What the storage is, and how much of the load reached it. */
@@ -175,7 +175,7 @@ export interface ShownRecord {
   /** The steps of each load curve. */
   readonly curves: readonly Table[]
   /** Why runs didn't pass, and what they couldn't check. */
-  readonly notes: readonly Line[]
+  readonly notes: readonly TonedText[]
   readonly runs: readonly { readonly name: string; readonly tested: readonly Tested[] }[]
 }
 
@@ -216,7 +216,7 @@ export interface BarChart {
     readonly interval: { readonly low: number; readonly high: number } | null
     /** The value with its unit. */
     readonly text: string
-    readonly difference: Line
+    readonly difference: TonedText
     readonly isBest: boolean
     readonly isFailed: boolean
   }[]
@@ -233,7 +233,7 @@ export interface ComparedCharts {
 
 export interface ShownComparison extends Omit<ComparedCharts, 'loads'> {
   /** Which group is the best, or what has changed. Null for a comparison that an older release saved. */
-  readonly sentence: Line | null
+  readonly sentence: TonedText | null
   /** The change of each headline over time. It has no rows for two runs, or for different tests. */
   readonly headlines: Table
   /** Null if nothing was to be judged. */

@@ -9,7 +9,6 @@ import { overviewOf } from './overview.ts'
 import type {
   Column,
   Headline,
-  Line,
   Overview,
   Row,
   ShownAnswer,
@@ -17,6 +16,7 @@ import type {
   ShownDiagnosis,
   Table,
   Tone,
+  TonedText,
 } from './shown.ts'
 
 export interface TableOptions {
@@ -170,7 +170,7 @@ export function warningLines(warnings: readonly string[], look: TableOptions): s
 }
 
 /** Breaks a text between words, and indents further lines. Names and server messages may have control characters: they show as text. */
-export function textLines({ text, tone }: Line, look: TableOptions, indent = ''): string[] {
+export function textLines({ text, tone }: TonedText, look: TableOptions, indent = ''): string[] {
   return wrap(printable(text), widthOf(look), indent, `${indent}  `).map((line) => painted(line, tone, look))
 }
 
@@ -180,7 +180,7 @@ export function textLines({ text, tone }: Line, look: TableOptions, indent = '')
  */
 export function tableLines({ columns, rows, isExact }: Table, look: TableOptions, indent = INDENT): string[] {
   if (rows.length === 0) return []
-  const all = [columns.map(({ title }): Line => ({ text: title })), ...rows.map(({ cells }) => cells)]
+  const all = [columns.map(({ title }): TonedText => ({ text: title })), ...rows.map(({ cells }) => cells)]
   const kept = columns.map((column, at) => {
     const texts = all.map((cells) => printable(cells[at]?.text ?? ''))
     return { ...column, at, texts, width: texts.reduce((most, text) => Math.max(most, columnsOf(text)), 0) }

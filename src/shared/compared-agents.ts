@@ -1,6 +1,6 @@
 /** Which agents of a stage can be compared with each other. The page uses it too. Pure. */
 
-interface Stage {
+interface StageOfAgents {
   readonly seconds: number
   readonly counted: readonly string[]
   readonly partial?: readonly string[]
@@ -13,7 +13,7 @@ interface Stage {
  * least half of a released stage. The storage may change over time, so an agent that was away for longer has met other conditions.
  */
 export function isCompared(
-  stage: Stage,
+  stage: StageOfAgents,
   { name, seconds }: { readonly name: string; readonly seconds: number },
 ): boolean {
   if (stage.counted.includes(name)) return true

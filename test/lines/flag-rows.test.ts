@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { command } from '../../src/cli/arguments/common-flags.ts'
 import { describeFlag, duration, flag, seconds, share, size, toggle } from '../../src/cli/arguments/flags.ts'
 import { load } from '../../src/cli/arguments/load-command.ts'
-import { type Line, lineText } from '../../src/cli/commands/load/line.ts'
+import { type LoadLine, lineText } from '../../src/cli/commands/load/line.ts'
 import { pacelineArguments } from '../docs/pages.ts'
 
 /** A value for each placeholder, in its printed form. */
@@ -39,7 +39,10 @@ describe('the printed form', () => {
     expect(sample, `SAMPLES needs a value for ${value}`).toBeDefined()
 
     // The schema has no rules, so a flag can stand without those that it needs.
-    const line: Line = load.schema.parse({ target: '/mnt/a', [key]: repeatable ? [sample, sample] : sample }).options
+    const line: LoadLine = load.schema.parse({
+      target: '/mnt/a',
+      [key]: repeatable ? [sample, sample] : sample,
+    }).options
     const words = sample === true ? [`--${name}`] : [`--${name}`, sample]
     const typed = ['load', '/mnt/a', ...words, ...(repeatable ? words : [])]
     expect(pacelineArguments(lineText(line).trim())).toEqual(typed)

@@ -2,7 +2,7 @@
 
 import { parseCommandLine } from '../../src/cli/arguments/parse-arguments.ts'
 import { checkedPlan } from '../../src/cli/commands/load/checked-plan.ts'
-import type { Line } from '../../src/cli/commands/load/line.ts'
+import type { LoadLine } from '../../src/cli/commands/load/line.ts'
 import { checkLine, type Room } from '../../src/cli/commands/load/refusals.ts'
 import { chooseTargets, siteOf } from '../../src/cli/commands/load/site.ts'
 import { stagesOfLine } from '../../src/cli/commands/load/translate.ts'
@@ -11,7 +11,9 @@ import { pacelineArguments } from '../docs/pages.ts'
 
 /** `text`: all after "paceline load". */
 export async function planOf(text: string, room?: Room): Promise<Plan> {
-  const { options: line } = parseCommandLine(pacelineArguments(`paceline load ${text}`) ?? [], {}) as { options: Line }
+  const { options: line } = parseCommandLine(pacelineArguments(`paceline load ${text}`) ?? [], {}) as {
+    options: LoadLine
+  }
   const { targets, agents } = await chooseTargets(line)
   const site = siteOf(line, targets, agents)
   checkLine(line, site, room)

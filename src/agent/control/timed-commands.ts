@@ -24,7 +24,7 @@ export function hasOwnCommands({ stages }: Plan): boolean {
   return stages.some(({ during = [] }) => during.some(({ on }) => on === null))
 }
 
-interface Stage {
+interface CommandsOfStage {
   readonly sequence: number
   readonly start: LoadStart
   readonly ended: AbortController
@@ -36,7 +36,7 @@ interface Stage {
   readonly told: Map<string, { readonly action: ToldAction; readonly begunAt: number | null }>
 }
 
-function newStage(sequence: number, startAt: number): Stage {
+function newStage(sequence: number, startAt: number): CommandsOfStage {
   return {
     sequence,
     start: new LoadStart(startAt),
@@ -47,14 +47,14 @@ function newStage(sequence: number, startAt: number): Stage {
   }
 }
 
-function timeOf({ plannedEnd, reportedEnd }: Stage): 'left' | 'over' | 'unknown' {
+function timeOf({ plannedEnd, reportedEnd }: CommandsOfStage): 'left' | 'over' | 'unknown' {
   const end = reportedEnd ?? plannedEnd
   if (end === null) return 'unknown'
   return Date.now() < end ? 'left' : 'over'
 }
 
 /** For a command whose wait is over: it starts unless the stage has ended by now. */
-function timingNow({ start, ended }: Stage): { start: LoadStart; ended: AbortSignal } {
+function timingNow({ start, ended }: CommandsOfStage): { start: LoadStart; ended: AbortSignal } {
   return { start: new LoadStart(start.at), ended: ended.signal.aborted ? ended.signal : new AbortController().signal }
 }
 
@@ -162,7 +162,7 @@ export class TimedCommands {
   }
 
   /** Whether a command before `atMs` may have silenced the agents: one that has begun here, or one of an agent. */
-  #mayHaveFault({ sequence, told }: Stage, atMs: number): boolean {
+  #mayHaveFault({ sequence, told }: CommandsOfStage, atMs: number): boolean {
     const earlier = this.#plan.stages[sequence - 1]?.during?.filter((one) => one.atMs < atMs) ?? []
     return earlier.some(({ on, name }) => on !== null || told.get(name)?.begunAt != null)
   }
@@ -171,7 +171,7 @@ export class TimedCommands {
    * Waits until a command is due and its iteration is known to be running, or until that has ended. After a fault, this command may
    * be the one that brings the agents back. If none answers, it then starts within the iteration's duration.
    */
-  async #untilDue(stage: Stage, atMs: number): Promise<void> {
+  async #untilDue(stage: CommandsOfStage, atMs: number): Promise<void> {
     const { signal } = stage.ended
     const leftMs = (): number => stage.start.at + atMs - now()
     for (let ms = leftMs(); !signal.aborted && ms > 0; ms = leftMs()) {

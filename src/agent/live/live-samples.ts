@@ -56,12 +56,12 @@ export class StageSamples {
   averagedUntil = 0
   readonly #heard = new Map<string, Heard>()
   readonly #reportSeconds: number
-  readonly #total: Line
-  readonly #lines: Map<string, Line> | null
+  readonly #total: BoundedRows
+  readonly #lines: Map<string, BoundedRows> | null
 
   constructor(agents = 1) {
     this.#reportSeconds = reportSecondsOf(agents)
-    this.#total = new Line(this.#reportSeconds)
+    this.#total = new BoundedRows(this.#reportSeconds)
     this.#lines = agents > OWN_LINES_MAX ? null : new Map()
   }
 
@@ -81,7 +81,7 @@ export class StageSamples {
     const grown = (key: keyof Counts): number => Math.max(0, progress[key] - (same?.last[key] ?? 0))
     const counts = { ops: grown('ops'), bytes: grown('bytes'), errors: grown('errors') }
 
-    if (this.#lines?.has(agent) === false) this.#lines.set(agent, new Line(this.#reportSeconds))
+    if (this.#lines?.has(agent) === false) this.#lines.set(agent, new BoundedRows(this.#reportSeconds))
     // After a longer gap, nobody knows when a slow operation was.
     const before = to - from <= this.#reportSeconds + 1 + JITTER ? same?.last : undefined
     const latencies = latenciesOf(progress, before)
@@ -176,7 +176,7 @@ function joined(a: Row = EMPTY, b: Row = EMPTY): Row {
 }
 
 /** Rows of equal length from the start of the load. Their number is bounded, however long the stage runs. */
-class Line {
+class BoundedRows {
   /** Seconds. */
   step = 1
   #rows: (Row | undefined)[] = []

@@ -67,7 +67,7 @@ export const savedWorkSchema = z.array(processSchema.extend({ agent: z.string().
 type SavedWork = z.infer<typeof savedWorkSchema>
 
 /** One agent in one stage. It has done at least what its processes have reported, and at least what its results say. */
-class Part {
+class AgentInStage {
   isFinal = false
   /** Operations, bytes, errors. */
   readonly work = new Counters()
@@ -114,7 +114,7 @@ interface Account {
   /** Totals of earlier plans. */
   readonly before: readonly number[]
   /** By sequence. */
-  readonly parts: Map<number, Part>
+  readonly parts: Map<number, AgentInStage>
 }
 
 /**
@@ -221,10 +221,10 @@ export class WorkTally {
     })
   }
 
-  #partOf(agent: string, sequence: number): Part | null {
+  #partOf(agent: string, sequence: number): AgentInStage | null {
     if (this.#accounts.size >= AGENTS_MAX && !this.#accounts.has(agent)) return null
     const { parts } = entryOf(this.#accounts, agent, () => ({ before: [], parts: new Map() }))
-    return entryOf(parts, sequence, () => new Part())
+    return entryOf(parts, sequence, () => new AgentInStage())
   }
 }
 

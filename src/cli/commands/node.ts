@@ -82,7 +82,7 @@ export async function runNode(command: Options<'node'>): Promise<number> {
   ])
 }
 
-interface Part {
+interface RunningNode {
   readonly command: Options<'node'>
   readonly mesh: Mesh
   readonly observers: Observers
@@ -91,7 +91,7 @@ interface Part {
   readonly look: Look | null
 }
 
-interface Leaving extends Pick<Part, 'command' | 'mesh' | 'observers'> {
+interface Leaving extends Pick<RunningNode, 'command' | 'mesh' | 'observers'> {
   /** Resolves at a signal, or at the parent's word. */
   readonly stopped: Promise<unknown>
   readonly agent: Agent
@@ -114,7 +114,7 @@ async function startLook({ http, httpTokenFile }: Options<'node'>): Promise<Look
   return { server, openNodePages }
 }
 
-async function takePart({ command, mesh, observers, containment, signals, look }: Part): Promise<number> {
+async function takePart({ command, mesh, observers, containment, signals, look }: RunningNode): Promise<number> {
   const { log } = observers
   const feed = new PlanFeed(
     mesh.name,

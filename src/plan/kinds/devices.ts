@@ -10,7 +10,7 @@ import { expandOps, isRelative, type OpTemplate, type PrepareTemplate, rawDevice
 import type { PlanContext, StageDraft } from './kind.ts'
 import { type StageType, WITH_DEVICE } from './table.ts'
 
-type Stage = Pick<StageDraft, 'ops' | 'prepares'> & {
+type StageToCheck = Pick<StageDraft, 'ops' | 'prepares'> & {
   readonly type: StageType
   readonly name: string
   readonly path: Path
@@ -20,7 +20,7 @@ type Stage = Pick<StageDraft, 'ops' | 'prepares'> & {
  * Checks how a plan uses raw devices, and reports problems to `source`: a stage or operation that needs files, a region out of bounds, or
  * `offset` and `size` without a device.
  */
-export function checkDevices(source: PlanSource, plan: PlanContext, stages: readonly Stage[]): void {
+export function checkDevices(source: PlanSource, plan: PlanContext, stages: readonly StageToCheck[]): void {
   const own = plan.agents.map(({ target, endpoints }) => ({
     target: target ?? plan.target,
     endpoints: endpoints ?? plan.endpoints,
@@ -46,10 +46,10 @@ export function checkDevices(source: PlanSource, plan: PlanContext, stages: read
 }
 
 /** Only the agents can see a device outside /dev on their hosts. They read the plan again, and refuse a region in a folder. */
-function mayBeDeviceElsewhere(target: string | null, stages: readonly Stage[]): boolean {
+function mayBeDeviceElsewhere(target: string | null, stages: readonly StageToCheck[]): boolean {
   if (target === null || !supports(target, 'direct') || target.endsWith('/') || devicePath(target) !== null)
     return false
-  const fits = ({ type, ops = [], prepares }: Stage): boolean =>
+  const fits = ({ type, ops = [], prepares }: StageToCheck): boolean =>
     WITH_DEVICE.includes(type) &&
     basesOf(prepares).length === 0 &&
     ops.every(({ op, path }) => OPERATIONS[op.op].isOnBlocks === true && path === '')
@@ -65,7 +65,7 @@ function placeFaults({ target, endpoints }: Place): string[] {
 
 const needsDirect = (device: string): string => `a raw device is only used with direct I/O. Write direct://${device}`
 
-function stageFaults(stage: Stage, place: Place, plan: PlanContext): string[] {
+function stageFaults(stage: StageToCheck, place: Place, plan: PlanContext): string[] {
   const { type, ops = [], prepares } = stage
   if (mayBeDeviceElsewhere(place.target, [stage])) return []
   const device = rawDeviceAt(place.target)

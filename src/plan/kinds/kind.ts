@@ -142,7 +142,7 @@ export interface StageDraft<Work extends StageWork = StageWork> {
   readonly promises?: readonly string[]
   /** Its own metrics, headline first. None: the stage only sets up or cleans up. */
   readonly metrics: readonly MetricName[]
-  readonly parts: readonly Part<Work>[]
+  readonly parts: readonly StagePart<Work>[]
   /** Objects with fixed names that it creates. Workloads find them without a listing, and a cleanup deletes them. */
   readonly prepares?: PrepareTemplate | null
   /** Its operations. A validation stage checks their folders, and a cleanup deletes what they put. */
@@ -162,7 +162,7 @@ export interface StageDraft<Work extends StageWork = StageWork> {
 }
 
 /** Most stages have one part. A stage that measures several things, such as writing and then reading, has one for each. */
-export interface Part<Work extends StageWork = StageWork> {
+export interface StagePart<Work extends StageWork = StageWork> {
   /** Default: the stage's name. */
   readonly name?: string
   /** How often the part itself runs in a row, and what each time is called. `isImplied`: names leave the word out, as in "save-1". */

@@ -7,7 +7,7 @@ import { kinds, type StageType } from '../kinds/mod.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
 import { noteOtherNames } from '../pitfalls.ts'
-import { listedStages, type Stage } from './read-stages.ts'
+import { listedStages, type ParsedStage } from './read-stages.ts'
 
 type Setting = Partial<BarrierSpec & { readonly waitsForSilent: boolean }>
 
@@ -66,7 +66,7 @@ function withLostAfter({ waitsForSilent, ...given }: Setting): Partial<BarrierSp
 }
 
 /** Refuses `rejoin` for a barrier that aborts the plan when an agent is lost. */
-export function checkRejoin(source: PlanSource, written: WrittenPlan, stages: readonly Stage[]): void {
+export function checkRejoin(source: PlanSource, written: WrittenPlan, stages: readonly ParsedStage[]): void {
   const refused = new Map<string, Path>()
   for (const { type, common, path } of stages) {
     const { policy, rejoinMs } = resolveBarrier(written, type, common.barrier, 'always')

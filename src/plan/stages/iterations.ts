@@ -8,9 +8,9 @@ import {
   acceleratorsMax,
   agentsMax,
   nameFrom,
-  type Part,
   type Reading,
   type StageKind,
+  type StagePart,
   type WrittenRepeats,
 } from '../kinds/mod.ts'
 import { blockSize, lanesMax } from '../language/schema-storage.ts'
@@ -74,7 +74,7 @@ export interface Repeats extends Omit<Turns, 'values'> {
 
 export interface Iteration extends Pick<IterationOutline, 'name' | 'part' | 'steps' | 'repeat' | 'role'> {
   /** The part of the stage that this iteration runs. */
-  readonly of: Part
+  readonly of: StagePart
   /** The duration without the warm-up; null if no duration ends the iteration. */
   readonly durationMs: number | null
 }
@@ -277,21 +277,21 @@ function readValue(source: PlanSource, setting: string, text: string, path: Path
 
 /** One pass through some parts of a stage. */
 interface Pass {
-  readonly parts: readonly Part[]
+  readonly parts: readonly StagePart[]
   readonly repeat: Iteration['repeat']
   /** Whether its iterations count for the stage's result. False for rounds that only lead up to the runs. */
   readonly answers: boolean
 }
 
 /** Counts the iterations of a stage without making them, so that a plan with too many is refused early. */
-export function countOf(parts: readonly Part[], repeats: Repeats): number {
+export function countOf(parts: readonly StagePart[], repeats: Repeats): number {
   const points = repeats.settings.reduce((product, { values }) => product * values.length, 1)
   const passes = passesOf(parts, repeats).flatMap((pass) => pass.parts)
   return points * passes.reduce((sum, { times, setup }) => sum + (times?.count ?? 1) * (setup === undefined ? 1 : 2), 0)
 }
 
 /** Yields the iterations of a stage in the order in which they run: one for each step, round or run, and part. `stage`: its name. */
-export function* iterationsOf(stage: string, parts: readonly Part[], repeats: Repeats): Generator<Iteration> {
+export function* iterationsOf(stage: string, parts: readonly StagePart[], repeats: Repeats): Generator<Iteration> {
   for (const steps of pointsOf(repeats)) {
     for (const pass of passesOf(parts, repeats)) {
       for (const of of pass.parts) {
@@ -324,8 +324,8 @@ function pointsOf({ settings }: Repeats): Iteration['steps'][] {
  * Returns the passes of one step: its rounds, and then its runs. Only the last part runs in rounds: earlier ones prepare it. The runs that
  * follow begin in the steady state.
  */
-function passesOf(parts: readonly Part[], { rounds, runs }: Repeats): Pass[] {
-  const once = (own: readonly Part[]): Pass => ({ parts: own, repeat: null, answers: true })
+function passesOf(parts: readonly StagePart[], { rounds, runs }: Repeats): Pass[] {
+  const once = (own: readonly StagePart[]): Pass => ({ parts: own, repeat: null, answers: true })
   if (rounds === null && runs === null) return [once(parts)]
   const own = rounds === null ? parts : parts.slice(-1)
   return [

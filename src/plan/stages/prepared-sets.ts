@@ -9,22 +9,22 @@ import { type PreparedSet, setsIn } from '../../work/objects/collections.ts'
 import { createdIn, type PlanContext, type Whole } from '../kinds/mod.ts'
 import type { AgentPlace } from '../language/places.ts'
 import { expandOps, type PrepareTemplate } from '../language/storage.ts'
-import type { Stage } from './read-stages.ts'
+import type { ParsedStage } from './read-stages.ts'
 
 /** Works out which prepared object sets exist before the run and before each stage, from the plan's prepares and cleanups. */
 export class PreparedSets {
   readonly #plan: PlanContext
   readonly #whole: Whole
-  readonly #running: ReadonlySet<Stage>
-  readonly #written: readonly Stage[]
+  readonly #running: ReadonlySet<ParsedStage>
+  readonly #written: readonly ParsedStage[]
   /** Without a prepare stage, the plan's prepare section says what an earlier run has left. */
   readonly #section: readonly PrepareTemplate[]
   /** By the target and the endpoints. */
   readonly #byPlace = new Map<string, History>()
-  readonly #positions: ReadonlyMap<Stage, number>
+  readonly #positions: ReadonlyMap<ParsedStage, number>
 
   /** `stages`: those that run. `written`: also the skipped ones. */
-  constructor(plan: PlanContext, whole: Whole, stages: readonly Stage[], written: readonly Stage[]) {
+  constructor(plan: PlanContext, whole: Whole, stages: readonly ParsedStage[], written: readonly ParsedStage[]) {
     this.#plan = plan
     this.#whole = whole
     this.#running = new Set(stages)
@@ -43,7 +43,7 @@ export class PreparedSets {
   }
 
   /** Tells whether stages before this one have prepared a set since the last cleanup. Only the agents learn what workloads do to it. */
-  existingBefore(stage: Stage, place: AgentPlace): (set: PreparedSet) => boolean {
+  existingBefore(stage: ParsedStage, place: AgentPlace): (set: PreparedSet) => boolean {
     const position = this.#positions.get(stage) ?? -1
     return (set) => this.#historyOf(place).has(set, position)
   }

@@ -22,7 +22,7 @@ import { type Repeats, readRepeats } from './iterations.ts'
 import { classifySteps } from './step-kinds.ts'
 
 /** What the user wrote as one stage. */
-export interface Stage extends StageDraft, Pick<Reading, 'name' | 'path' | 'keys' | 'timeoutMs'> {
+export interface ParsedStage extends StageDraft, Pick<Reading, 'name' | 'path' | 'keys' | 'timeoutMs'> {
   readonly type: StageType
   readonly common: WrittenCommon & Pick<WrittenStage, 'sweep'>
   readonly repeats: Repeats
@@ -46,7 +46,12 @@ export function listedStages(written: WrittenPlan): { readonly list: WrittenStag
  * Returns the stages of a plan in the order in which they run: those that it lists, or else those that its sections imply. Reports problems
  * to `source`.
  */
-export function readStages(source: PlanSource, written: WrittenPlan, plan: PlanContext, jobFiles: JobFiles): Stage[] {
+export function readStages(
+  source: PlanSource,
+  written: WrittenPlan,
+  plan: PlanContext,
+  jobFiles: JobFiles,
+): ParsedStage[] {
   const listed = listedStages(written)
   const around = { source, plan, jobFiles }
   if (listed === null) return impliedStages(written, around)
@@ -93,7 +98,7 @@ function typeOf({ type }: Pick<WrittenConfig, 'type'>): StageType {
 }
 
 /** Validation, then prepare and the workload if there is something to do, then a cleanup if the plan asks for it. */
-function impliedStages(written: WrittenPlan, around: Surroundings): Stage[] {
+function impliedStages(written: WrittenPlan, around: Surroundings): ParsedStage[] {
   const { source, plan } = around
   const onlyCleans = plan.prepare?.written.cleanup_only === true
   const hasWorkload = plan.workload.length > 0
@@ -119,11 +124,11 @@ function impliedStages(written: WrittenPlan, around: Surroundings): Stage[] {
 }
 
 /** Returns a stage that the plan doesn't list, with the defaults of its type. */
-export function impliedStage(type: StageType, around: Surroundings): Stage {
+export function impliedStage(type: StageType, around: Surroundings): ParsedStage {
   return readStage(type, { optional: false }, defaultsOf(type), [], [], around)
 }
 
-function readListed(stage: WrittenStage, path: Path, around: Surroundings): Stage {
+function readListed(stage: WrittenStage, path: Path, around: Surroundings): ParsedStage {
   const { source } = around
   const config: WrittenConfig = 'config' in stage ? stage.config : stage
   const keys: Path = 'config' in stage ? [...path, 'config'] : path
@@ -148,7 +153,7 @@ function readStage(
   path: Path,
   keys: Path,
   around: Surroundings,
-): Stage {
+): ParsedStage {
   const kind = kinds[type]
   const own = { name: common.name ?? type, path, keys, timeoutMs: common.timeout_secs ?? null }
   const at: Reading = { ...around, ...own, varied: Object.keys(config.steps ?? {}) }
@@ -173,7 +178,7 @@ function readStage(
 }
 
 /** Marks the expectation that the plan has first, because its metric is the headline. */
-function readLimits(config: WrittenRepeats, { source, keys }: Reading): Pick<Stage, 'expect' | 'limits'> {
+function readLimits(config: WrittenRepeats, { source, keys }: Reading): Pick<ParsedStage, 'expect' | 'limits'> {
   const pathOf = (one: MetricExpectation): Path => [...keys, 'expect', ...pathOfLimit(one)]
   const placeOf = (one: MetricExpectation) => source.placeOf(pathOf(one), 'key')
   const all = expectationsIn(config)

@@ -17,7 +17,7 @@ import type { PlanStage } from '../types.ts'
 import { resolveBarrier } from './barriers.ts'
 import { countOf, type Iteration, iterationsOf } from './iterations.ts'
 import { PreparedSets } from './prepared-sets.ts'
-import type { Stage } from './read-stages.ts'
+import type { ParsedStage } from './read-stages.ts'
 import { StepSets } from './step-sets.ts'
 
 /** Stages that end like this have a fixed amount of work, for which one host may need hours more than another. */
@@ -27,7 +27,7 @@ const FIXED_WORK = ['tasks_done', 'duration_or_tasks', 'validation_passed']
 const COMMAND_CHARS_MAX = 64 * 1024 * 1024
 
 interface Scheduled extends Iteration {
-  readonly stage: Stage
+  readonly stage: ParsedStage
   readonly sequence: number
 }
 
@@ -48,7 +48,7 @@ export class Schedule {
   readonly #needs = new WeakMap<AgentPlace, ReturnType<Whole['needs']>>()
 
   /** `stages`: those that run. `written`: also the skipped ones. */
-  constructor(source: PlanSource, plan: PlanContext, stages: readonly Stage[], written: readonly Stage[]) {
+  constructor(source: PlanSource, plan: PlanContext, stages: readonly ParsedStage[], written: readonly ParsedStage[]) {
     const { stagesMax } = barrierLimits
     const count = sum(stages, ({ parts, repeats }) => countOf(parts, repeats))
     if (count > stagesMax) {
@@ -98,7 +98,7 @@ export class Schedule {
     this.preparedSets = new PreparedSets(plan, this.whole, stages, written)
   }
 
-  stageAt(sequence: number): Stage | undefined {
+  stageAt(sequence: number): ParsedStage | undefined {
     return this.#all[sequence - 1]?.stage
   }
 
@@ -121,7 +121,7 @@ export class Schedule {
   }
 
   /** The work of an agent in each iteration of a stage. */
-  worksOf(stage: Stage, agent: string): StageWork[] {
+  worksOf(stage: ParsedStage, agent: string): StageWork[] {
     const place = this.placeOf(agent)
     return this.#all.filter((one) => one.stage === stage).map((one) => this.#workOf(one, place))
   }
@@ -227,7 +227,7 @@ export class Schedule {
   }
 }
 
-function commandCharsOf(source: PlanSource, { agents }: PlanContext, stages: readonly Stage[]): number {
+function commandCharsOf(source: PlanSource, { agents }: PlanContext, stages: readonly ParsedStage[]): number {
   const ofAgent = Math.max(0, ...agents.map(({ env }) => JSON.stringify(env).length))
   return sum(stages, ({ type, keys, parts, repeats }) => {
     const own = ['command', 'args', 'env', 'during'].map((key) => valueAt(source.value, [...keys, key]))
@@ -235,12 +235,12 @@ function commandCharsOf(source: PlanSource, { agents }: PlanContext, stages: rea
   })
 }
 
-function haveOneWorkload(one: Stage, other: Stage): boolean {
+function haveOneWorkload(one: ParsedStage, other: ParsedStage): boolean {
   return one.type === other.type && isDeepStrictEqual(one.ops, other.ops)
 }
 
-function sameWorkloadOf(stage: Stage, all: readonly Stage[]): Pick<StageOutline, 'sameWorkloadAs'> {
-  const hasTurns = ({ repeats }: Stage): boolean =>
+function sameWorkloadOf(stage: ParsedStage, all: readonly ParsedStage[]): Pick<StageOutline, 'sameWorkloadAs'> {
+  const hasTurns = ({ repeats }: ParsedStage): boolean =>
     repeats.settings.some(({ setting }) => setting === 'agent' || setting === 'endpoint')
   if (stage.parts.length > 1 || !all.some((one) => hasTurns(one) && haveOneWorkload(one, stage))) return {}
 
@@ -251,7 +251,7 @@ function sameWorkloadOf(stage: Stage, all: readonly Stage[]): Pick<StageOutline,
 function kindOfSteps({
   repeats,
   limits,
-}: Stage): Pick<StageOutline, 'stepKind' | 'hasErrorShare' | 'isPeak' | 'acceptsBusy'> {
+}: ParsedStage): Pick<StageOutline, 'stepKind' | 'hasErrorShare' | 'isPeak' | 'acceptsBusy'> {
   const { stepKind, mayOverload, isPeak, acceptsBusy } = repeats
   const hasErrorShare = (stepKind === 'search' || acceptsBusy) && !mayOverload
   // Refused operations are in no latency, so a step that refuses half of its load must not prove such a limit.
@@ -265,7 +265,7 @@ function kindOfSteps({
   }
 }
 
-function limitOf({ repeats: { stopWhen: rule } }: Stage): Pick<StageOutline, 'limit' | 'mayStopEarly'> {
+function limitOf({ repeats: { stopWhen: rule } }: ParsedStage): Pick<StageOutline, 'limit' | 'mayStopEarly'> {
   if (rule === null) return {}
   if (rule.p99AboveMs === null) return { mayStopEarly: true }
   const limit = { p99Us: rule.p99AboveMs * 1000, isSearch: rule.searchFrom !== undefined }
@@ -277,7 +277,7 @@ function agentsOf({ steps }: Iteration): Pick<PlanStage, 'agents' | 'turn'> {
   return agents !== undefined ? { agents: Number(agents) } : agent === undefined ? {} : { turn: agent }
 }
 
-function inTurnOfEndpoint(place: AgentPlace, { repeats }: Stage, steps: Iteration['steps']): AgentPlace {
+function inTurnOfEndpoint(place: AgentPlace, { repeats }: ParsedStage, steps: Iteration['steps']): AgentPlace {
   const names = repeats.settings.find(({ setting }) => setting === 'endpoint')?.values
   return names === undefined ? place : { ...place, only: names.indexOf(bySetting(steps).endpoint ?? '') }
 }
@@ -287,7 +287,7 @@ function secondsOf({ of, durationMs }: Scheduled): number | null {
 }
 
 /** Commands run once in each step and each run of a stage: in its first part, and in the first of its rounds or epochs. */
-function commandsOf({ stage, of, role, repeat, steps }: Scheduled): Stage['during'] {
+function commandsOf({ stage, of, role, repeat, steps }: Scheduled): ParsedStage['during'] {
   const isFirst = of === stage.parts[0] && (repeat === null || repeat.word === 'run' || repeat.number === 1)
   if (!isFirst || role === 'setup') return []
   return stage.during.map((one) => ({ ...one, env: { ...one.env, ...variablesIn(bySetting(steps)) } }))

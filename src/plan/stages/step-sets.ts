@@ -15,7 +15,7 @@ import { type PlanContext, setsOf } from '../kinds/mod.ts'
 import { type AgentPlace, alikeAmong, Places } from '../language/places.ts'
 import type { PlanSource } from '../language/source.ts'
 import { expandOps, type OpTemplate, type PrepareTemplate } from '../language/storage.ts'
-import type { Stage } from './read-stages.ts'
+import type { ParsedStage } from './read-stages.ts'
 
 /** A prepare with exactly one entry of `ensure_objects`, or with its tree. */
 type OneSet = PrepareTemplate
@@ -35,9 +35,9 @@ export class StepSets {
   /** The sets of each prepare, as the plan has written them. */
   readonly #written: ReadonlyMap<PrepareTemplate, readonly OneSet[]>
   /** For each stage with steps over the size: the sets that it reads, and in which of its steps. */
-  readonly #read = new Map<Stage, ReadonlyMap<OneSet, readonly string[]>>()
+  readonly #read = new Map<ParsedStage, ReadonlyMap<OneSet, readonly string[]>>()
   /** For the same stages: the prepares that come after them. */
-  readonly #later = new Map<Stage, readonly PrepareTemplate[]>()
+  readonly #later = new Map<ParsedStage, readonly PrepareTemplate[]>()
   /** The sets that a prepare really creates. It only has the prepares that a stage with steps over the size reads. */
   readonly #created = new Map<PrepareTemplate, readonly Created[]>()
 
@@ -45,7 +45,12 @@ export class StepSets {
    * Reports a problem for a read that finds no prepared objects. `stages`: also the skipped ones, so that a later run finds or deletes the
    * same objects.
    */
-  constructor(source: PlanSource, plan: PlanContext, stages: readonly Stage[], prepares: readonly PrepareTemplate[]) {
+  constructor(
+    source: PlanSource,
+    plan: PlanContext,
+    stages: readonly ParsedStage[],
+    prepares: readonly PrepareTemplate[],
+  ) {
     const names = plan.agents.length === 0 ? [''] : plan.agents.map(({ name }) => name)
     const places = new Places(plan, names)
     this.#places = alikeAmong(plan, names).map(([name = '']) => places.placeOf(name))
@@ -77,12 +82,12 @@ export class StepSets {
    * Returns the sets of all prepares for one step of a stage. Sets that its operations must not choose from are marked as repeats. `step`:
    * the size of that step, if it has one.
    */
-  seenIn(stage: Stage, step: string | undefined): readonly PrepareTemplate[] {
+  seenIn(stage: ParsedStage, step: string | undefined): readonly PrepareTemplate[] {
     if (this.#read.size === 0) return this.#prepares
     return this.#prepares.flatMap((prepare) => this.#seenIn(prepare, stage, step))
   }
 
-  #seenIn(prepare: PrepareTemplate, stage: Stage, step: string | undefined): PrepareTemplate[] {
+  #seenIn(prepare: PrepareTemplate, stage: ParsedStage, step: string | undefined): PrepareTemplate[] {
     // Its sets may equal earlier ones, which the steps replace.
     if (this.#later.get(stage)?.includes(prepare))
       return this.createdBy(prepare).map((set) => changed(set, { isRepeat: true }))
@@ -96,7 +101,7 @@ export class StepSets {
   }
 
   /** Returns the sets of the `earlier` prepares that a stage reads, each with the sizes of the steps that read it. */
-  #setsReadBy(stage: Stage, earlier: readonly PrepareTemplate[], source: PlanSource): Map<OneSet, string[]> {
+  #setsReadBy(stage: ParsedStage, earlier: readonly PrepareTemplate[], source: PlanSource): Map<OneSet, string[]> {
     const sizes = sizesOf(stage)
     const prepared = earlier.flatMap((prepare) => this.#written.get(prepare) ?? [])
     const read = new Map<OneSet, string[]>()
@@ -125,7 +130,7 @@ export class StepSets {
   }
 
   /** Returns a copy of a set for each size that steps need, and the set as written, unless the steps replace it for all stages. */
-  #createdFor(written: OneSet, stages: readonly Stage[]): Created[] {
+  #createdFor(written: OneSet, stages: readonly ParsedStage[]): Created[] {
     const ofSteps = this.#sizesFor(written).map((size) => {
       const set = changed(written, { size: { kind: 'fixed', bytes: parseSize(size) ?? 0 }, subfolder: `size-${size}/` })
       return { written, size, set }
@@ -136,7 +141,7 @@ export class StepSets {
   }
 
   /** Tells whether a stage may use the set in the size and folder that the plan has written. */
-  #needsAsWritten(stage: Stage, set: OneSet): boolean {
+  #needsAsWritten(stage: ParsedStage, set: OneSet): boolean {
     if (stage.prepares != null || stage.cleans || stage.validates) return false
     if (this.#read.get(stage)?.has(set)) return false
     // Nobody knows what a command or a job reads.
@@ -159,7 +164,7 @@ export class StepSets {
 }
 
 /** Returns the values of a stage's steps over `size`; empty without such steps. */
-function sizesOf({ repeats }: Stage): readonly string[] {
+function sizesOf({ repeats }: ParsedStage): readonly string[] {
   return repeats.settings.find(({ setting }) => setting === 'size')?.values ?? []
 }
 

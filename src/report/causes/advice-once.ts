@@ -1,7 +1,7 @@
 /** Several lines may end with the same advice. Only the last of them keeps it, because that one stays on the screen. Pure. */
 
 import { CAUSES } from '../../criteria/mod.ts'
-import type { Line, Overview } from '../shown.ts'
+import type { Overview, TonedText } from '../shown.ts'
 import { PEAK_ADVICE } from '../shown-answers.ts'
 
 const ENDINGS = [...Object.values(CAUSES).flatMap(({ advice }) => advice ?? []), ...Object.values(PEAK_ADVICE)].map(
@@ -20,7 +20,7 @@ export function withAdviceOnce(overview: Overview): Overview {
     given.add(ending)
     return text
   }
-  const shortenLine = <L extends Line>(line: L): L => ({ ...line, text: shorten(line.text) })
+  const shortenLine = <L extends TonedText>(line: L): L => ({ ...line, text: shorten(line.text) })
 
   const checks = fromLast(overview.checks, shortenLine)
   const headlines = fromLast(overview.headlines, (one) => ({ ...one, notes: fromLast(one.notes, shortenLine) }))
@@ -29,7 +29,7 @@ export function withAdviceOnce(overview: Overview): Overview {
   // Views leave out the sentences of an answer that its headline has, so both must stay equal.
   const answers = overview.answers.map((answer) => {
     const at = headlines.findIndex(({ name, answers = name }) => answers === answer.name)
-    const asNote = (line: Line): Line =>
+    const asNote = (line: TonedText): TonedText =>
       headlines[at]?.notes.find((_, index) => overview.headlines[at]?.notes[index]?.text === line.text) ?? line
     return { ...answer, sentences: answer.sentences.map(asNote) }
   })

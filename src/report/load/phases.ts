@@ -4,9 +4,9 @@ import { LANES, metricOf, type RunSummary, readingIn, speedOf } from '../../crit
 import { formatMeasured, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
-import type { Part } from '../charts.ts'
+import type { ChartedPart } from '../charts.ts'
 import { countWorkers, headlineLine } from '../headlines.ts'
-import type { Column, Line, Overview } from '../shown.ts'
+import type { Column, Overview, TonedText } from '../shown.ts'
 import { notesOf, partsOf } from '../shown-answers.ts'
 import { partInWords } from '../study/load-words.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
@@ -23,7 +23,7 @@ const SHORT_WORDS: Readonly<Record<string, string>> = { size: '', block_size: 'b
 export interface PhaseRow {
   readonly name: string
   readonly load: string
-  readonly notes: readonly Line[]
+  readonly notes: readonly TonedText[]
   figure(metric: string): string
 }
 
@@ -93,7 +93,7 @@ export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => re
 }
 
 /** A mix has its total first, and then each operation. The targets follow, if the line has several. */
-function rowsOf(part: Part, point: LoadedPoint, varying: readonly string[]): PhaseRow[] {
+function rowsOf(part: ChartedPart, point: LoadedPoint, varying: readonly string[]): PhaseRow[] {
   const { metrics, results, phase } = point
   const alone = { ...part, points: [point], chosen: { ...point, steps: [] }, headline: speedOf(point), statement: '' }
   const { load, notes } = headlineLine(alone, notesOf(alone))
@@ -169,7 +169,7 @@ function linesOf(rows: readonly PhaseRow[], metrics: readonly string[]): string[
     { title: labelOf(head), isText: true },
     ...metrics.map((name) => ({ title: metricOf(name)?.title ?? name })),
   ]
-  const cellsOf = (row: PhaseRow): Line[] => [labelOf(row), ...metrics.map(row.figure)].map((text) => ({ text }))
+  const cellsOf = (row: PhaseRow): TonedText[] => [labelOf(row), ...metrics.map(row.figure)].map((text) => ({ text }))
 
   return tableLines({ title: '', columns, rows: rows.map((row) => ({ cells: cellsOf(row) })) }, {}, '')
 }

@@ -5,7 +5,7 @@ import { formatMeasured } from '../../shared/format.ts'
 import { compareNames } from '../../shared/names.ts'
 import { meanOfAll, medianOf, sum } from '../../shared/numbers.ts'
 import { countsInTotals } from '../../work/operations.ts'
-import type { Line } from '../shown.ts'
+import type { TonedText } from '../shown.ts'
 
 /** A target is clearly slower below this share of the others' rate. Drives of one model differ by about a tenth. */
 const RATE_SHARE_MIN = 0.75
@@ -69,14 +69,14 @@ function joinedValue(name: string, ops: readonly Figures[]): number | null {
  * Returns a warning for each target that is clearly slower than the median of the others: by its rate, or at a fixed rate also by its mean
  * latency.
  */
-export function notesOnSlower(targets: readonly TargetFigures[], isFixedRate: boolean): Line[] {
+export function notesOnSlower(targets: readonly TargetFigures[], isFixedRate: boolean): TonedText[] {
   return targets.flatMap((target) => {
     const others = targets.filter((one) => one !== target)
     if (medianOf(others.map(({ count }) => count)) < OPS_MIN) return []
 
     const usual = (metric: string): number => medianOf(others.flatMap(({ figure }) => figure(metric) ?? []))
     const whose = others.length === 1 ? others[0]?.name : 'the others'
-    const note = (own: string, theirs: string): Line => ({
+    const note = (own: string, theirs: string): TonedText => ({
       text: `${target.name} is clearly slower: ${own}, against ${theirs} for ${whose}`,
       tone: 'warning',
     })
@@ -96,7 +96,7 @@ export function notesOnSlower(targets: readonly TargetFigures[], isFixedRate: bo
  * Returns a note if the rates of the targets add up to clearly more than `total`, ops/s. That happens with --once: a fast target ends
  * early, and its rate only counts its own time.
  */
-export function noteOnEnds(targets: readonly TargetFigures[], total: number): Line[] {
+export function noteOnEnds(targets: readonly TargetFigures[], total: number): TonedText[] {
   const addsUp = sum(targets, ({ figure }) => figure('ops') ?? 0) <= SUM_FACTOR_MAX * total
   return addsUp
     ? []

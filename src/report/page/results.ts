@@ -1,7 +1,7 @@
 /** The tables of the results, and what else the measured stages found. */
 
 import { formatCount, plural } from '../../shared/format.ts'
-import type { Line, Overview, ShownAnswer } from '../shown.ts'
+import type { Overview, ShownAnswer, TonedText } from '../shown.ts'
 import { type Child, h, list, section } from './dom.ts'
 import { resultsTable, toned } from './table.ts'
 import { firstOf, folded } from './view.ts'
@@ -60,7 +60,7 @@ function answerPart({ name, figures, sentences, isPlain }: ShownAnswer, said: re
 /**
  * Draws a list of sentences in their tones, and folds those after the first few. `key` must be unique on the page. Nothing without lines.
  */
-export function lineList(key: string, lines: readonly Line[]): Child {
+export function lineList(key: string, lines: readonly TonedText[]): Child {
   const more = lines.slice(LINES_SHOWN).map(toned)
   const rest = more.length > 0 && folded(key, `${formatCount(more.length)} more`, () => list('notes', more))
   return lines.length > 0 && h('div', {}, list('notes', lines.slice(0, LINES_SHOWN).map(toned)), rest)

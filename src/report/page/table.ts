@@ -1,7 +1,7 @@
 /** Draws tables. All can be saved as CSV, and those with details can be sorted by clicking on a column. */
 
 import { plural } from '../../shared/format.ts'
-import type { Cell, Column, Line, Table } from '../shown.ts'
+import type { Cell, Column, Table, TonedText } from '../shown.ts'
 import { type Child, h } from './dom.ts'
 import { csvButton } from './share.ts'
 import { choice, firstOf } from './view.ts'
@@ -70,6 +70,6 @@ function drawn({ title, columns, rows }: Table, heads: readonly Child[], most: n
 }
 
 /** Returns a line's text, emphasized in the colour of its tone (good, warning or bad) if it has one. */
-export function toned({ text, tone }: Line): Child {
+export function toned({ text, tone }: TonedText): Child {
   return tone === undefined ? text : h('strong', { class: tone }, text)
 }

@@ -6,13 +6,13 @@ import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
 import { wrap } from '../../shared/wrap.ts'
 import { renderPage } from '../document.ts'
-import type { Line, ShownRecord, Table } from '../shown.ts'
+import type { ShownRecord, Table, TonedText } from '../shown.ts'
 import { joinBlocks, type TableOptions, tableLines, textLines } from '../terminal-text.ts'
 import { placesOf, titlesOf } from './names.ts'
 import { firstLines } from './tested.ts'
 import type { AcceptanceRecord, RecordRow, RecordStep } from './types.ts'
 
-const RESULTS: Readonly<Record<RecordRow['result'], Line & { readonly mark: string }>> = {
+const RESULTS: Readonly<Record<RecordRow['result'], TonedText & { readonly mark: string }>> = {
   held: { mark: '✓', text: 'held', tone: 'good' },
   broken: { mark: '✗', text: 'broken', tone: 'bad' },
   unchecked: { mark: '?', text: 'unchecked', tone: 'warning' },
@@ -40,7 +40,7 @@ export function shownRecord(record: AcceptanceRecord): ShownRecord {
     date: dateOf(runs),
     table: tableOfRows(record, reasons),
     curves: runs.flatMap(({ steps }, at) => tablesOfSteps(steps, titles[at] ?? '')),
-    notes: [...reasons.map((why, at): Line => ({ text: `(${at + 1}) ${why}`, tone: 'warning' })), ...notes],
+    notes: [...reasons.map((why, at): TonedText => ({ text: `(${at + 1}) ${why}`, tone: 'warning' })), ...notes],
     runs: runs.map(({ source, verdict, folder, tested }, at) => ({
       name: `${titles[at]}: ${verdict === null ? 'no results' : inCapitals(verdict)}`,
       tested: [
@@ -77,7 +77,7 @@ function tableOfRows({ rows, runs }: AcceptanceRecord, reasons: readonly string[
   const isJoined = runs.length > 1
   const places = placesOf(runs)
 
-  const cellsOf = ({ run, requirement, limit, measured, result, why }: RecordRow): Line[] => {
+  const cellsOf = ({ run, requirement, limit, measured, result, why }: RecordRow): TonedText[] => {
     const { mark, text, tone } = RESULTS[result]
     const number = why === '' ? '' : ` (${reasons.indexOf(why) + 1})`
     return [
@@ -120,12 +120,12 @@ function tablesOfSteps(all: readonly RecordStep[], run: string): Table[] {
   })
 }
 
-function figureCell({ figures }: RecordStep, metric: string): Line {
+function figureCell({ figures }: RecordStep, metric: string): TonedText {
   const value = figures[metric]
   return { text: value === undefined ? '-' : formatMeasured(value, metricOf(metric)?.unit ?? 'count') }
 }
 
-function limitCell({ limits }: RecordStep, limit: string): Line {
+function limitCell({ limits }: RecordStep, limit: string): TonedText {
   const own = limits.find((one) => one.limit === limit)
   if (own === undefined) return { text: '-' }
 

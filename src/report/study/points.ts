@@ -61,7 +61,7 @@ export function loadedPoints(summary: RunSummary): LoadedPoint[] {
       return {
         ...point,
         phase: isSwept ? stage.sweep + point.part.slice(stage.name.length) : point.part,
-        load: answer === null ? {} : loadOf(point, load ?? {}, all, summary.agents.length),
+        load: answer === null ? {} : loadOfPoint(point, load ?? {}, all, summary.agents.length),
         isLoadKnown: answer !== null && load !== undefined,
         jobsFrom: load?.jobs === 'auto' ? 'auto' : Number(load?.jobs) > 0 ? 'plan' : 'lanes',
         answer,
@@ -84,7 +84,7 @@ function pointsOfSetUp({ sequence, name, metrics, outcome }: StageSummary): Answ
   return [{ part: name, steps: [], repeat: null, sequences: [sequence], counted: [sequence], metrics, ...marks }]
 }
 
-function loadOf({ steps }: AnswerPoint, planned: Load, results: readonly StageSummary[], agents: number): Load {
+function loadOfPoint({ steps }: AnswerPoint, planned: Load, results: readonly StageSummary[], agents: number): Load {
   const load: Load = {
     agents: `${agents}`,
     ...planned,

@@ -23,7 +23,7 @@ export function whileAllWorked(agents: readonly Sampled[]): Pick<StageSummary, '
   // Restarts leave no single time in which all worked.
   if (agents.some(({ joined }) => joined !== undefined)) return {}
 
-  const loads = agents.filter(({ result }) => result.stats.some(({ count }) => count > 0)).map(loadOf)
+  const loads = agents.filter(({ result }) => result.stats.some(({ count }) => count > 0)).map(measuredTimesOf)
   if (loads.length < 2 || loads.some(({ samples }) => samples.length === 0)) return {}
   const from = Math.max(...loads.map(({ begin }) => begin))
   const seconds = Math.min(...loads.map(({ end }) => end)) - from
@@ -41,7 +41,7 @@ export function whileAllWorked(agents: readonly Sampled[]): Pick<StageSummary, '
 }
 
 /** Its measured time and its samples, in seconds on the leader's clock. */
-function loadOf({ offsetMs, result: { startedAt, seconds, perf, lateByMs = 0 } }: Sampled) {
+function measuredTimesOf({ offsetMs, result: { startedAt, seconds, perf, lateByMs = 0 } }: Sampled) {
   const start = (startedAt + offsetMs) / 1000
   const samples = perf.flatMap(({ second, ops, bytes, warm }, at) =>
     warm ? [] : { begin: start + (perf[at - 1]?.second ?? 0), end: start + second, ops, bytes },

@@ -33,10 +33,10 @@ export function withLostShares(
   return { ...summary, ...(madeUp.length > 0 && { madeUp }), causes: [...summary.causes, ...causes] }
 }
 
-type Part = NonNullable<StageRecord['reports'][number]['result']['madeUp']>
+type HelperReport = NonNullable<StageRecord['reports'][number]['result']['madeUp']>
 
 /** One for each helper. None unless all of them have reported. */
-function lastMakeUp(stage: StageRecord): Part[] {
+function lastMakeUp(stage: StageRecord): HelperReport[] {
   const all = figuredProcesses(stage).flatMap(({ result }) => result.madeUp ?? [])
   // A helper that was lost in a later pass has left its report of an earlier one.
   const mostLost = Math.max(0, ...all.map(({ lost }) => lost.length))
@@ -44,7 +44,7 @@ function lastMakeUp(stage: StageRecord): Part[] {
   return parts.every(({ helpers }) => helpers === parts.length) ? parts : []
 }
 
-function reachedIn(parts: readonly Part[]): string[] {
+function reachedIn(parts: readonly HelperReport[]): string[] {
   return [...new Set(parts.flatMap(({ reached }) => reached))]
 }
 

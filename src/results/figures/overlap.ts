@@ -14,8 +14,8 @@ const USUAL_EXCESS_MS = 250
 /** Shorter loads are only out of step if they are at least this far apart. */
 const SHORT_MS = 1000
 
-type Stage = Pick<StageSummary, 'agents' | 'counted' | 'partial' | 'startSpreadMs'>
-type Agent = Stage['agents'][number]
+type StageTimes = Pick<StageSummary, 'agents' | 'counted' | 'partial' | 'startSpreadMs'>
+type Agent = StageTimes['agents'][number]
 
 /** What one agent did in the stage, or in a named part of it. It began between the two times, on the leader's clock. */
 interface Load {
@@ -32,7 +32,7 @@ interface Load {
  * Returns the cause which says whether the agents' loads overlapped enough for their rates to be added, or why that is unknown. Null if
  * fewer than two agents worked.
  */
-export function overlapIn(stage: Stage): Cause | null {
+export function overlapIn(stage: StageTimes): Cause | null {
   const figured = stage.agents.filter((one) => stage.counted.includes(one.name) || stage.partial.includes(one.name))
   const working = figured.filter(({ ops }) => ops.some(({ count }) => count > 0))
   if (working.length < 2) return null

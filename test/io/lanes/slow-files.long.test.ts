@@ -1,7 +1,7 @@
 /** Slow operations, simulated: a test can't make a real file system slow. The lane of a workload learns when each began and ended. */
 
 import { expect, it } from 'vitest'
-import { collectStats, headSum, loadOf, measuredSeconds } from '../../../src/io/engine/meters/gauge.ts'
+import { collectStats, headSum, laneUsageOf, measuredSeconds } from '../../../src/io/engine/meters/gauge.ts'
 import { HEAD } from '../../../src/io/lanes/counters/board.ts'
 import type { LaneContext } from '../../../src/io/lanes/lane.ts'
 import type { OpStats } from '../../../src/work/results/result-schema.ts'
@@ -57,7 +57,7 @@ it.each([
     const { lane, stats } = run(workFor({ warmupMs, rate, durationMs: 3000 }))
     const seconds = measuredSeconds([lane.board])
     expect((stats?.count ?? 0) / seconds / expected).toBeCloseTo(1, 1.9)
-    const { busyShare } = loadOf([lane.board], seconds)
+    const { busyShare } = laneUsageOf([lane.board], seconds)
     if (opsPerSecond === null) expect(busyShare).toBeCloseTo(1, 2)
   }
 })

@@ -4,16 +4,16 @@ import { isBelow } from '../../../plan/language/storage.ts'
 import { localPeerNames, NO_FILE, type Plan, PlanError, planOfText, withAgents } from '../../../plan/mod.ts'
 import { usageError } from '../../../shared/errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
-import { changesNothing, type Line, opsIn, type Site } from './line.ts'
+import { changesNothing, type LoadLine, opsIn, type Site } from './line.ts'
 import { settingsOf } from './settings.ts'
-import type { Stage } from './stages.ts'
+import type { TranslatedStage } from './stages.ts'
 import { planOfLine } from './translate.ts'
 
 /**
  * Builds and parses the plan of a `paceline load` line, with its `--set` applied, and checks that it stays in its own folders. Throws
  * PacelineError USAGE instead of a PlanError, because line numbers in a plan that nobody has seen would be no help.
  */
-export async function checkedPlan(line: Line, site: Site, stages: readonly Stage[]): Promise<Plan> {
+export async function checkedPlan(line: LoadLine, site: Site, stages: readonly TranslatedStage[]): Promise<Plan> {
   const text = planOfLine(line, site, stages)
   try {
     const plan = await planOfText(text, NO_FILE, line.noCleanup ? ['cleanup'] : [], null, settingsOf(line, stages))
@@ -33,7 +33,7 @@ function asTyped(sentence: string): string {
 }
 
 /** Whatever `--set` changes, the line stays in its folder, and one that only reads existing data writes nothing. */
-function checkPlaces(plan: Plan, agents: readonly string[], line: Line, { kind, uris }: Site): void {
+function checkPlaces(plan: Plan, agents: readonly string[], line: LoadLine, { kind, uris }: Site): void {
   const isReadOnly = (line.existing || kind === 'device') && opsIn(...line.phases).every(changesNothing)
   const plain = (uri: string): string => localPath(uri) ?? uri
   const advice = 'For that, give the output of --print-plan to "paceline run"'

@@ -6,13 +6,13 @@ import { KEPT_START, PER_AGENT_END } from '../../../work/objects/data-sets.ts'
 import type { DataSpec } from '../../../work/types.ts'
 import { load } from '../../arguments/load-command.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
-import { concurrenciesOf, type Line, plainSetting, sizeSet, USUAL_DEPTH, valueSet, withoutFlags } from './line.ts'
+import { concurrenciesOf, type LoadLine, plainSetting, sizeSet, USUAL_DEPTH, valueSet, withoutFlags } from './line.ts'
 
 /**
  * Returns the fill, deduplication and compression that the line's `--set` asks for. A wrong value counts as the default, because the check
  * of the plan refuses it.
  */
-export function contentsOf(line: Line): DataSpec {
+export function contentsOf(line: LoadLine): DataSpec {
   const factorOf = (key: string): number => parseCount(valueSet(line, key) ?? '1') ?? 1
   return {
     fill: /zero/i.test(valueSet(line, 'fill') ?? '') ? 'zero' : 'random',
@@ -25,7 +25,7 @@ export function contentsOf(line: Line): DataSpec {
  * Returns the name of the subfolder of the `--data` set that holds the line's objects, such as `kept-1GiB-compress2/`. The name has all
  * that decides the bytes of an object, so no line meets other contents than it expects.
  */
-export function keptFolderOf(line: Line): string {
+export function keptFolderOf(line: LoadLine): string {
   const { fill, dedupFactor, compressFactor } = contentsOf(line)
   const factors = [
     ...(dedupFactor > 1 ? [`dedup${dedupFactor}`] : []),
@@ -35,7 +35,7 @@ export function keptFolderOf(line: Line): string {
   return `${KEPT_START}${words.join('-')}${line.notShared ? PER_AGENT_END : ''}/`
 }
 
-function sizeWord(line: Line): string {
+function sizeWord(line: LoadLine): string {
   const size = sizeSet(line) ?? { kind: 'fixed', bytes: line.size?.[0] ?? 0 }
   if (size.kind === 'fixed') return shortSizeText(size.bytes)
 
@@ -46,7 +46,7 @@ function sizeWord(line: Line): string {
 export const LOAD_FLAGS = load.flags.filter(({ decides }) => decides === 'measurement')
 
 /** The line that deletes the data set of this one. */
-export function deletingData(line: Line): Line {
+export function deletingData(line: LoadLine): LoadLine {
   const highest = Math.max(...(concurrenciesOf(line) ?? []))
   const needed = REQUEST_KEYS.filter((key) => key !== 'create_bucket')
 

@@ -13,7 +13,7 @@ import { flagWords } from '../../arguments/parse-arguments.ts'
 import { commandLine, srunWords } from '../../session/leftovers.ts'
 import type { Target } from '../own-target.ts'
 
-export type Line = Options<'load'>
+export type LoadLine = Options<'load'>
 
 /** All that the translation knows besides the line. */
 export interface Site {
@@ -38,29 +38,32 @@ export interface Place {
 
 export const USUAL_DEPTH = 16
 
-export function targetsOf({ target, otherTargets }: Line): string[] {
+export function targetsOf({ target, otherTargets }: LoadLine): string[] {
   return [target, ...otherTargets]
 }
 
 /** Returns the fields of a line that name these targets. */
-export function withTargets([target = '', ...otherTargets]: readonly string[]): Pick<Line, 'target' | 'otherTargets'> {
+export function withTargets([target = '', ...otherTargets]: readonly string[]): Pick<
+  LoadLine,
+  'target' | 'otherTargets'
+> {
   return { target, otherTargets }
 }
 
 /** Reads the value of a flag, for code that treats all flags alike. */
-export function valueIn(line: Line, { key }: FlagSpec): unknown {
+export function valueIn(line: LoadLine, { key }: FlagSpec): unknown {
   const values: Readonly<Record<string, unknown>> = line
   return values[key]
 }
 
 /** Whether the flag has another value than its default. */
-export function isGiven(flag: FlagSpec, line: Line): boolean {
+export function isGiven(flag: FlagSpec, line: LoadLine): boolean {
   const value = valueIn(line, flag)
   return value != null && !isDeepStrictEqual(value, flag.usual)
 }
 
 /** The part of a line that gives these flags their defaults. */
-export function withoutFlags(flags: readonly FlagSpec[]): Partial<Line> {
+export function withoutFlags(flags: readonly FlagSpec[]): Partial<LoadLine> {
   return Object.fromEntries(flags.map(({ key, usual }) => [key, usual]))
 }
 
@@ -72,18 +75,18 @@ const LISTS = load.flags
   .sort((a, b) => a.rank - b.rank)
 
 /** Returns the flags that the line sweeps: those to which it gives more than one value. The first one changes slowest. */
-export function listsOf(line: Line): ListFlag[] {
+export function listsOf(line: LoadLine): ListFlag[] {
   return LISTS.map(({ key }) => key).filter((flag) => (line[flag]?.length ?? 0) > 1)
 }
 
 /** The words that name one combination of a line's lists, such as `bs4KiB` and `x16`. */
-export function wordsOfCombination(combination: Line, lists: readonly ListFlag[]): string[] {
+export function wordsOfCombination(combination: LoadLine, lists: readonly ListFlag[]): string[] {
   const varied = LISTS.filter(({ key }) => lists.includes(key))
   return varied.map(({ key, prefix, print }) => prefix + print(combination[key]))
 }
 
 /** Expands a sweep: returns one line for each combination of the listed values, in which each flag has a single value. */
-export function combinationsOf(line: Line): Line[] {
+export function combinationsOf(line: LoadLine): LoadLine[] {
   let lines = [line]
   for (const flag of listsOf(line)) {
     lines = lines.flatMap((one) => (line[flag] ?? []).map((value) => ({ ...one, [flag]: [value] })))
@@ -92,7 +95,7 @@ export function combinationsOf(line: Line): Line[] {
 }
 
 /** Each agent's operations in flight, for all values of the lists. Null if the line doesn't say. */
-export function concurrenciesOf({ concurrency, jobs, depth }: Line): readonly number[] | null {
+export function concurrenciesOf({ concurrency, jobs, depth }: LoadLine): readonly number[] | null {
   if (concurrency !== null || (jobs === null && depth === null)) return concurrency
 
   return [...new Set((jobs ?? [1]).flatMap((count) => (depth ?? [1]).map((each) => count * each)))]
@@ -137,7 +140,7 @@ export function phaseOf(op: LoadOp): Phase {
  * Tells whether the phase makes a single pass instead of running for a duration. Nothing can be deleted twice, so a phase that only removes
  * implies `--once`.
  */
-export function runsOnce(phase: Phase, { once }: Line): boolean {
+export function runsOnce(phase: Phase, { once }: LoadLine): boolean {
   return once || opsIn(phase).every(removes)
 }
 
@@ -152,18 +155,18 @@ export function plainSetting(typed: string): string {
 }
 
 /** The text that `--set` gives a key in all phases. */
-export function valueSet({ set }: Line, key: string): string | undefined {
+export function valueSet({ set }: LoadLine, key: string): string | undefined {
   const word = set.map(plainSetting).findLast((one) => one.split('=')[0]?.trim() === key)
   return word?.slice(word.indexOf('=') + 1).trim()
 }
 
 /** Tells whether the line has `--set reserve`, with which all writes begin with empty files. */
-export function wantsEmptyFiles(line: Line): boolean {
+export function wantsEmptyFiles(line: LoadLine): boolean {
   return valueSet(line, 'reserve') !== undefined
 }
 
 /** Tells whether the line has `--set skew`, which makes some objects or blocks more popular than others. */
-export function hasSkew({ set }: Line): boolean {
+export function hasSkew({ set }: LoadLine): boolean {
   return set.some((word) => /^skew\b/.test(plainSetting(word)))
 }
 
@@ -171,7 +174,7 @@ export function hasSkew({ set }: Line): boolean {
  * Returns the object size, or the distribution of sizes, that `--set size` gives. Undefined if it is missing, and also for a wrong value,
  * which the check of the plan explains.
  */
-export function sizeSet(line: Line): SizeSpec | undefined {
+export function sizeSet(line: LoadLine): SizeSpec | undefined {
   const text = valueSet(line, 'size')
   if (text === undefined) return undefined
 
@@ -180,14 +183,14 @@ export function sizeSet(line: Line): SizeSpec | undefined {
 }
 
 /** Returns the whole `paceline load` command for this line, to be copied into a shell. */
-export function lineText(line: Line): string {
+export function lineText(line: LoadLine): string {
   const flags = load.flags.filter((flag) => isGiven(flag, line)).flatMap((flag) => wordsOf(flag, line))
   const phases = line.phases.map(phaseText)
   return commandLine([...srunWords(line), 'paceline', 'load', ...targetsOf(line), ...phases, ...flags])
 }
 
 /** The words that give a flag the value that it has in the line. */
-function wordsOf(flag: FlagSpec, line: Line): string[] {
+function wordsOf(flag: FlagSpec, line: LoadLine): string[] {
   const { key, repeatable, print = String } = flag
   const value = valueIn(line, flag)
   if (value === true) return flagWords({ [key]: true })

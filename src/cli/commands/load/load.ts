@@ -8,12 +8,12 @@ import { tellEnd } from '../../session/ending.ts'
 import { printJson } from '../../terminal/json.ts'
 import { say } from '../../terminal/say.ts'
 import { checkedPlan } from './checked-plan.ts'
-import type { Line, Site } from './line.ts'
+import type { LoadLine, Site } from './line.ts'
 import { checkLine } from './refusals.ts'
 import { adviceOnLoad, adviceOnMount, announcementOf, linesOnDataSet, linesOnKept } from './sentences.ts'
 import { changesWrites } from './settings.ts'
 import { chooseTargets, roomOf, siteOf, type Targets } from './site.ts'
-import type { Stage } from './stages.ts'
+import type { TranslatedStage } from './stages.ts'
 import { hasTemporaryData, stagesOfLine } from './translate.ts'
 import { typedLine } from './typed-line.ts'
 
@@ -21,7 +21,7 @@ import { typedLine } from './typed-line.ts'
  * Runs `paceline load`: checks the line, translates it into a plan, and runs or prints that plan. Returns the exit code. `words`: all
  * arguments after "paceline", which the results keep.
  */
-export async function runLoad(line: Line, words: readonly string[]): Promise<number> {
+export async function runLoad(line: LoadLine, words: readonly string[]): Promise<number> {
   const { targets, agents } = await chooseTargets(line)
   const site = siteOf(line, targets, agents)
   checkLine(line, site)
@@ -37,7 +37,7 @@ export async function runLoad(line: Line, words: readonly string[]): Promise<num
   return await start(line, targets, site, stages, { text: plan.yaml, announcement, line: typedLine(words) })
 }
 
-function printPlan({ yaml }: Plan, { json, endpoint }: Line, { agents }: Site): number {
+function printPlan({ yaml }: Plan, { json, endpoint }: LoadLine, { agents }: Site): number {
   const server = endpoint === null ? '' : ', and needs --endpoint'
   const text = `${yaml}# This plan is for ${plural(agents, 'agent')} (--agents ${agents}, or --hosts)${server}.\n`
 
@@ -47,10 +47,10 @@ function printPlan({ yaml }: Plan, { json, endpoint }: Line, { agents }: Site): 
 }
 
 async function start(
-  line: Line,
+  line: LoadLine,
   targets: Targets,
   site: Site,
-  stages: readonly Stage[],
+  stages: readonly TranslatedStage[],
   made: MadePlan,
 ): Promise<number> {
   const places = targets.map(({ place }) => place)

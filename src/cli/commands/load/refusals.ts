@@ -21,7 +21,7 @@ import {
   hasOnlyBlocks,
   isGiven,
   isOnBlocks,
-  type Line,
+  type LoadLine,
   lineText,
   listsOf,
   makes,
@@ -60,11 +60,11 @@ export interface Room {
 interface Fault {
   readonly why: string
   /** The change that removes it. */
-  readonly cure: Partial<Line>
+  readonly cure: Partial<LoadLine>
 }
 
 /** Only its first fault counts. It may rely on the rules before it. */
-type Rule = (line: Line, site: Site, room: Room) => Iterable<Fault>
+type Rule = (line: LoadLine, site: Site, room: Room) => Iterable<Fault>
 
 const PAGE_BYTES = 4096
 const MIB = 2 ** 20
@@ -92,7 +92,7 @@ const RULES: readonly Rule[] = [
  * Throws PacelineError USAGE if the line can't do what it says on this storage. The message says why, and offers the nearest line that
  * would work, if there is one.
  */
-export function checkLine(line: Line, site: Site, room: Room = {}): void {
+export function checkLine(line: LoadLine, site: Site, room: Room = {}): void {
   const fault = faultOf(line, site, room)
   if (fault === null) return
 
@@ -106,7 +106,7 @@ export function checkLine(line: Line, site: Site, room: Room = {}): void {
 }
 
 /** The nearest line without a fault. Null if there is none. */
-export function curedLine(given: Line, site: Site, room: Room): Line | null {
+export function curedLine(given: LoadLine, site: Site, room: Room): LoadLine | null {
   let line = given
   for (let cures = 0; cures < CURES_MAX; cures++) {
     // A cure may turn the name of a folder into a bucket.
@@ -118,7 +118,7 @@ export function curedLine(given: Line, site: Site, room: Room): Line | null {
   return null
 }
 
-function faultOf(line: Line, site: Site, room: Room): Fault | null {
+function faultOf(line: LoadLine, site: Site, room: Room): Fault | null {
   for (const rule of line.deleteData ? [ofDataSet, ofSuperseded, ofDeletion] : RULES) {
     const [fault] = rule(line, site, room)
     if (fault !== undefined) return fault
@@ -127,7 +127,7 @@ function faultOf(line: Line, site: Site, room: Room): Fault | null {
 }
 
 /** The phases with another operation in place of one, or without it. */
-function replacing({ phases }: Line, op: LoadOp, other?: LoadOp): Partial<Line> {
+function replacing({ phases }: LoadLine, op: LoadOp, other?: LoadOp): Partial<LoadLine> {
   const changed = phases.map((phase) =>
     other === undefined || opsIn(phase).includes(other)
       ? phase.filter((entry) => entry.op !== op)
@@ -136,12 +136,12 @@ function replacing({ phases }: Line, op: LoadOp, other?: LoadOp): Partial<Line> 
   return { phases: changed.filter((phase) => phase.length > 0) }
 }
 
-function* ofDataSet(line: Line, { kind }: Site): Iterable<Fault> {
+function* ofDataSet(line: LoadLine, { kind }: Site): Iterable<Fault> {
   const { data, deleteData, phases, kubernetes, claim } = line
   if (data === null) return
 
   if (kind === 'device') {
-    const why = 'A raw device has no folder for --data. With --existing, a line uses it as it is, and fills nothing'
+    const why = 'A raw device has no folder for --data. With --existing, a line uses it is, and fills nothing'
     yield { why, cure: { data: null, deleteData: false, existing: !deleteData && phases.length > 0 } }
   }
   if (kind === 'files' && kubernetes && claim === null) {
@@ -151,7 +151,7 @@ function* ofDataSet(line: Line, { kind }: Site): Iterable<Fault> {
 }
 
 /** Refuses each flag that another flag of the line `supersedes`. */
-function* ofSuperseded(line: Line): Iterable<Fault> {
+function* ofSuperseded(line: LoadLine): Iterable<Fault> {
   const given = load.flags.filter((flag) => isGiven(flag, line))
   for (const { flag, why } of given.flatMap(({ supersedes = [] }) => supersedes)) {
     const pointless = given.find(({ key }) => key === flag)
@@ -159,7 +159,7 @@ function* ofSuperseded(line: Line): Iterable<Fault> {
   }
 }
 
-function* ofDeletion(line: Line): Iterable<Fault> {
+function* ofDeletion(line: LoadLine): Iterable<Fault> {
   const flag = LOAD_FLAGS.find((one) => isGiven(one, line))
   if (line.phases.length === 0 && flag === undefined) return
 
@@ -172,7 +172,7 @@ function* ofDeletion(line: Line): Iterable<Fault> {
 
 const ON_DEVICES: Partial<Record<LoadOp, LoadOp>> = { get: 'read', put: 'write' }
 
-function* ofOperations(line: Line, { kind, uris: [uri = ''] }: Site): Iterable<Fault> {
+function* ofOperations(line: LoadLine, { kind, uris: [uri = ''] }: Site): Iterable<Fault> {
   if (line.phases.length === 0) {
     const cure = { phases: [phaseOf(kind === 'objects' ? 'get' : 'randread')] }
     yield { why: 'load needs a phase after its target, such as get, put, randread or write', cure }
@@ -200,7 +200,7 @@ function* ofOperations(line: Line, { kind, uris: [uri = ''] }: Site): Iterable<F
   }
 }
 
-function* ofMount(line: Line, _: Site, { lacks = [] }: Room): Iterable<Fault> {
+function* ofMount(line: LoadLine, _: Site, { lacks = [] }: Room): Iterable<Fault> {
   for (const op of opsIn(...line.phases).filter((one) => lacks.includes(plainOp(one)))) {
     if (writesData(op)) {
       const why = `${op} changes files that exist, but this mount takes a file only once and in order. Use put`
@@ -213,7 +213,7 @@ function* ofMount(line: Line, _: Site, { lacks = [] }: Room): Iterable<Fault> {
   }
 }
 
-function* ofExisting(line: Line, { kind, uris }: Site): Iterable<Fault> {
+function* ofExisting(line: LoadLine, { kind, uris }: Site): Iterable<Fault> {
   if (!line.existing) return
 
   const ops = opsIn(...line.phases)
@@ -240,7 +240,7 @@ function* ofExisting(line: Line, { kind, uris }: Site): Iterable<Fault> {
   if (line.count !== null) yield { why: '--count has no effect: --existing uses all objects', cure: { count: null } }
 }
 
-function* ofEnds(line: Line): Iterable<Fault> {
+function* ofEnds(line: LoadLine): Iterable<Fault> {
   const { phases, once } = line
   for (const mix of phases.filter((phase) => phase.length > 1 && runsOnce(phase, line))) {
     const apart = { phases: phases.flatMap((phase) => (phase === mix ? opsIn(mix).map(phaseOf) : [phase])) }
@@ -268,7 +268,7 @@ function* ofEnds(line: Line): Iterable<Fault> {
   }
 }
 
-function* ofLists(line: Line, site: Site): Iterable<Fault> {
+function* ofLists(line: LoadLine, site: Site): Iterable<Fault> {
   const lists = listsOf(line)
   const last = lists.at(-1) ?? 'size'
   const shorter = { [last]: line[last]?.slice(0, 1) ?? null }
@@ -286,7 +286,7 @@ function* ofLists(line: Line, site: Site): Iterable<Fault> {
   }
 }
 
-function* ofJobs(line: Line, { kind }: Site): Iterable<Fault> {
+function* ofJobs(line: LoadLine, { kind }: Site): Iterable<Fault> {
   const { jobs, depth, concurrency, phases } = line
   const divisors = jobs ?? depth
   if (divisors === null) return
@@ -319,7 +319,7 @@ function* ofJobs(line: Line, { kind }: Site): Iterable<Fault> {
   }
 }
 
-function* ofDepth(line: Line, { kind, places }: Site): Iterable<Fault> {
+function* ofDepth(line: LoadLine, { kind, places }: Site): Iterable<Fault> {
   const { target, phases, concurrency, jobs, depth } = line
   const { most, reason } = fileLanesLimit(phases.every(hasOnlyBlocks) && !target.startsWith('file:'))
   const ofTarget = Math.floor(most / places.length)
@@ -338,7 +338,7 @@ function* ofDepth(line: Line, { kind, places }: Site): Iterable<Fault> {
   }
 }
 
-function* ofDevice(line: Line, { kind }: Site, room: Room): Iterable<Fault> {
+function* ofDevice(line: LoadLine, { kind }: Site, room: Room): Iterable<Fault> {
   const { target, allow, count, size, verify } = line
   if (kind !== 'device') return
 
@@ -387,7 +387,7 @@ function* ofDevice(line: Line, { kind }: Site, room: Room): Iterable<Fault> {
 }
 
 /** A flag without effect would let the line say something that doesn't happen. */
-function* ofIdleFlags(line: Line, site: Site): Iterable<Fault> {
+function* ofIdleFlags(line: LoadLine, site: Site): Iterable<Fault> {
   const { phases, sync, verify, size, count, blockSize, ioRate, endpoint } = line
   const { kind } = site
   const ops = opsIn(...phases)
@@ -431,7 +431,7 @@ function* ofIdleFlags(line: Line, site: Site): Iterable<Fault> {
 }
 
 function* ofBlocks(
-  { phases, size, blockSize, target }: Line,
+  { phases, size, blockSize, target }: LoadLine,
   { kind }: Site,
   { sectorBytes = 512 }: Room,
 ): Iterable<Fault> {
@@ -464,7 +464,7 @@ function lossOf(phase: Phase): number {
 }
 
 /** Timed deletes and renames must not run out of objects. Without a fixed rate, only the user can know how many that takes. */
-function* ofSupply(line: Line, site: Site): Iterable<Fault> {
+function* ofSupply(line: LoadLine, site: Site): Iterable<Fault> {
   const { count, ioRate, duration, warmup } = withDefaults(line, site)
   const rate = Math.max(0, ...(ioRate ?? []).filter((one) => typeof one === 'number'))
   const seconds = ((duration ?? USUAL_DURATION_MS) + (warmup ?? 0)) / 1000
@@ -495,7 +495,7 @@ function* ofSupply(line: Line, site: Site): Iterable<Fault> {
 }
 
 /** The cures leave half of the space free. */
-function* ofSpace(line: Line, site: Site, room: Room): Iterable<Fault> {
+function* ofSpace(line: LoadLine, site: Site, room: Room): Iterable<Fault> {
   const { size, count } = withDefaults(line, site)
   if (site.kind === 'device' || size === null || count === null) return
 
@@ -505,7 +505,7 @@ function* ofSpace(line: Line, site: Site, room: Room): Iterable<Fault> {
   )
   const { objects, bytes } = storedBy(stages)
   const isSizeSet = sizeSet(line) !== undefined
-  const fewer = (share: number): Partial<Line> => ({
+  const fewer = (share: number): Partial<LoadLine> => ({
     size: isSizeSet ? null : size,
     count: Math.max(1, Math.floor((share * count) / 2)),
   })

@@ -14,7 +14,7 @@ import {
   changesNothing,
   concurrenciesOf,
   isOnBlocks,
-  type Line,
+  type LoadLine,
   lineText,
   makes,
   opsIn,
@@ -27,7 +27,7 @@ import {
 import { curedLine } from './refusals.ts'
 import { CONTENT_KEYS, getsInParts, PART_KEYS } from './settings.ts'
 import { dataSetIn, ownPlace, type Targets, uriOf } from './site.ts'
-import type { Stage } from './stages.ts'
+import type { TranslatedStage } from './stages.ts'
 import { makesFolder, storedBy, USUAL_DEVICE_BYTES, usesStartOfDevice } from './translate.ts'
 
 const amount = (bytes: number): string => withoutZeros(formatBytes(bytes))
@@ -36,7 +36,12 @@ const amount = (bytes: number): string => withoutZeros(formatBytes(bytes))
  * Returns the text that tells the user, before the start, all that the line writes and deletes. Paths may be long, so each sentence with a
  * path has few words and a line of its own.
  */
-export function announcementOf(line: Line, targets: Targets, site: Site, stages: readonly Stage[]): string {
+export function announcementOf(
+  line: LoadLine,
+  targets: Targets,
+  site: Site,
+  stages: readonly TranslatedStage[],
+): string {
   const all = (placeIn: typeof ownPlace): string => printable(targets.map((target) => placeIn(line, target)).join(', '))
   const each = targets.length > 1 ? ' in each target' : ''
   const ops = opsIn(...line.phases)
@@ -73,12 +78,12 @@ const CHANGES_OF_KEPT: Readonly<Record<string, string>> = {
   copy: 'It makes copies beside them, which are deleted at the end.',
 }
 
-function changesOf(kept: readonly Stage[]): string[] {
+function changesOf(kept: readonly TranslatedStage[]): string[] {
   const ops = kept.flatMap(({ keys: { workload = [] } }) => workload.map(({ op }) => String(op)))
   return [...new Set(ops)].flatMap((op) => CHANGES_OF_KEPT[op] ?? [])
 }
 
-function createdText({ phases, once, ioRate }: Line, { kind }: Site, stages: readonly Stage[]): string {
+function createdText({ phases, once, ioRate }: LoadLine, { kind }: Site, stages: readonly TranslatedStage[]): string {
   const ops = opsIn(...phases)
   const inFolder = ops.includes('mkdir') || ops.includes('rmdir') ? 'name' : 'file'
   const thing = kind === 'objects' ? 'object' : inFolder
@@ -94,7 +99,7 @@ function createdText({ phases, once, ioRate }: Line, { kind }: Site, stages: rea
   return copies ? `${known}, and copies of them,` : known
 }
 
-function aboutDevices(line: Line, targets: Targets, site: Site): string {
+function aboutDevices(line: LoadLine, targets: Targets, site: Site): string {
   const [{ isHere }] = targets
   const place = `${targets.length > 1 ? 'each of ' : ''}${targets.map((target) => target.place).join(', ')}`
   const sized =
@@ -114,7 +119,7 @@ function aboutDevices(line: Line, targets: Targets, site: Site): string {
  * Returns lines of advice after a run of `paceline load`, in terms of its flags: for example, what to change if the storage was full. Empty
  * if there is no advice.
  */
-export function adviceOnLoad(line: Line, targets: Targets, { status, summary }: SessionEnd): string[] {
+export function adviceOnLoad(line: LoadLine, targets: Targets, { status, summary }: SessionEnd): string[] {
   if (targets[0].kind === 'device') {
     const isUnfilled = status === 'completed' && !line.existing && opsIn(...line.phases).every(changesNothing)
     return isUnfilled ? adviceOnFill(targets, line.size && Math.max(...line.size), line.notShared) : []
@@ -143,7 +148,7 @@ export function adviceOnLoad(line: Line, targets: Targets, { status, summary }: 
  * Returns lines that offer a command that would work, if a FUSE mount has refused an operation of the run; otherwise none. The command
  * can't try out a mount of other hosts, so only the run shows what that mount lacks.
  */
-export function adviceOnMount(line: Line, site: Site, { summary }: Pick<SessionEnd, 'summary'>): string[] {
+export function adviceOnMount(line: LoadLine, site: Site, { summary }: Pick<SessionEnd, 'summary'>): string[] {
   const isOnFuse = summary?.storage.some(({ fileSystem }) => fileSystem.startsWith('fuse'))
   const wasRefused = summary?.stages.some(({ agents }) => agents.some(({ cause = '' }) => isUnsupported(cause)))
 
@@ -156,9 +161,9 @@ export function adviceOnMount(line: Line, site: Site, { summary }: Pick<SessionE
  * run has prepared no such set.
  */
 export function linesOnDataSet(
-  line: Line,
+  line: LoadLine,
   targets: Targets,
-  stages: readonly Stage[],
+  stages: readonly TranslatedStage[],
   { summary, status }: SessionEnd,
 ): string[] {
   if (line.data === null || line.deleteData || summary === null) return []
@@ -185,9 +190,9 @@ export function linesOnDataSet(
  * the result folder.
  */
 export function linesOnKept(
-  line: Line,
+  line: LoadLine,
   targets: Targets,
-  stages: readonly Stage[],
+  stages: readonly TranslatedStage[],
   end: SessionEnd,
   folder: string,
   started: Started,
@@ -207,7 +212,7 @@ export function linesOnKept(
 }
 
 /** Below the line's own folder. With several sizes, it is the last one of each that still has objects. */
-function foldersToRead({ size }: Line, stages: readonly Stage[]): string[] {
+function foldersToRead({ size }: LoadLine, stages: readonly TranslatedStage[]): string[] {
   if (size === null || size.length === 1) return ['']
 
   const used = stages.flatMap(({ uses }) => uses ?? [])
@@ -215,7 +220,7 @@ function foldersToRead({ size }: Line, stages: readonly Stage[]): string[] {
   return size.flatMap((bytes) => left.findLast((one) => one.size === bytes)?.folder ?? [])
 }
 
-function readingAgain(line: Line, targets: Targets, folder: string): Line {
+function readingAgain(line: LoadLine, targets: Targets, folder: string): LoadLine {
   const ops = opsIn(...line.phases)
   const read = ops.find(readsData) ?? (ops.some(isOnBlocks) ? 'read' : 'get')
   const ofWrites = ['create_bucket', 'checksum', 'sign_payload']

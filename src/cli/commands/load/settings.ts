@@ -8,8 +8,8 @@ import { load } from '../../arguments/load-command.ts'
 import type { LoadOp } from '../../arguments/load-values.ts'
 import { ENTRY_KEYS } from '../../arguments/set-keys.ts'
 import type { Keys } from '../own-plan.ts'
-import { isGiven, type Line, makes, opsIn, plainSetting, removes, valueSet } from './line.ts'
-import type { Stage } from './stages.ts'
+import { isGiven, type LoadLine, makes, opsIn, plainSetting, removes, valueSet } from './line.ts'
+import type { TranslatedStage } from './stages.ts'
 
 /** The keys that the operands stand for. The keys of the flags are `planKeys` in their rows. */
 const OPERAND_KEYS: ReadonlyMap<string, string> = new Map([
@@ -47,7 +47,7 @@ const CHANGES_DATA =
  * Expands each `--set KEY=VALUE` of the line into settings as `run` takes them: one for each stage or workload entry that takes the key.
  * Throws PacelineError USAGE for a key that has no effect, or that conflicts with the line.
  */
-export function settingsOf(line: Line, stages: readonly Stage[]): string[] {
+export function settingsOf(line: LoadLine, stages: readonly TranslatedStage[]): string[] {
   return line.set.flatMap((typed) => {
     const word = plainSetting(typed)
     const key = word.slice(0, word.indexOf('=')).trim()
@@ -68,11 +68,11 @@ export function settingsOf(line: Line, stages: readonly Stage[]): string[] {
   })
 }
 
-function makesEmptyFiles({ keys }: Stage): boolean {
+function makesEmptyFiles({ keys }: TranslatedStage): boolean {
   return keys.ensure_objects?.some(({ fill }) => fill === 'none') === true
 }
 
-function placesOfReserve(stages: readonly Stage[]): string[] {
+function placesOfReserve(stages: readonly TranslatedStage[]): string[] {
   const prepares = stages.filter(makesEmptyFiles)
   if (prepares.length === 0) {
     throw usageError(
@@ -85,20 +85,20 @@ function placesOfReserve(stages: readonly Stage[]): string[] {
 }
 
 /** Tells whether the line's gets download whole objects in parts, because it has `--set part_size` and no `range_size`. */
-export function getsInParts(line: Line): boolean {
+export function getsInParts(line: LoadLine): boolean {
   const getsWholeObjects = opsIn(...line.phases).includes('get') && valueSet(line, 'range_size') === undefined
   return getsWholeObjects && valueSet(line, 'part_size') !== undefined
 }
 
 /** Each get, and the top of the plan for puts. A line without puts may have ranges that would be too small for the parts of its prepare. */
-function placesOfParts({ phases }: Line, stages: readonly Stage[]): string[] {
+function placesOfParts({ phases }: LoadLine, stages: readonly TranslatedStage[]): string[] {
   const gets = stages.flatMap(({ keys: { name, workload = [] } }) =>
     workload.flatMap(({ op }, at) => (op === 'get' ? `stages."${name}".workload.${at + 1}.` : [])),
   )
   return opsIn(...phases).includes('put') ? ['', ...gets] : gets
 }
 
-function checkSetting(key: string, word: string, line: Line): void {
+function checkSetting(key: string, word: string, line: LoadLine): void {
   const { existing, data, notShared } = line
   const refuse = (why: string): never => {
     throw usageError(`--set ${key}: ${why}`)
@@ -114,7 +114,7 @@ function checkSetting(key: string, word: string, line: Line): void {
 }
 
 /** Says why `--set` can't change a key that an operand or a flag stands for. Null if it can. */
-function conflictOf(key: string, line: Line): string | null {
+function conflictOf(key: string, line: LoadLine): string | null {
   if (OPERAND_KEYS.has(key)) return `in paceline load, use ${OPERAND_KEYS.get(key)}`
 
   for (const flag of load.flags) {
@@ -129,7 +129,7 @@ function conflictOf(key: string, line: Line): string | null {
 }
 
 /** The starts of the key's paths within a stage. */
-function placesOf(key: string, { keys, isMeasured }: Stage): string[] {
+function placesOf(key: string, { keys, isMeasured }: TranslatedStage): string[] {
   if (!isMeasured && !DATA_KEYS.includes(key)) return []
   if (STAGE_KEYS.includes(key)) return ['']
   if (keys.workload === undefined) return keys.ensure_objects?.map((_, at) => `ensure_objects.${at + 1}.`) ?? []
@@ -146,7 +146,7 @@ function takes(entry: Keys, key: string): boolean {
 }
 
 /** Whether `--set` may change what the line stores. Then the plan announces itself. */
-export function changesWrites({ set }: Line): boolean {
+export function changesWrites({ set }: LoadLine): boolean {
   const keys = /^\s*(stages|workload|steps|(min_|max_)?size|during|distributed|skip|offset|cleanup_run|left_behind)\b/
   return set.some((word) => keys.test(word))
 }

@@ -3,7 +3,7 @@
 import { LANES_MAX } from '../../../work/limits.ts'
 import { meanBytes } from '../../../work/objects/amounts.ts'
 import type { Keys } from '../own-plan.ts'
-import { concurrenciesOf, type Line, type Site, sizeSet, USUAL_DEPTH } from './line.ts'
+import { concurrenciesOf, type LoadLine, type Site, sizeSet, USUAL_DEPTH } from './line.ts'
 
 const MIB = 2 ** 20
 const BYTES_IN_FLIGHT_MAX = 256 * MIB
@@ -22,7 +22,7 @@ export class SetupLanes {
   readonly #highest: number
 
   /** `line`: with all its lists. */
-  constructor(line: Line, site: Site) {
+  constructor(line: LoadLine, site: Site) {
     this.#site = site
     this.#highest = Math.max(...(concurrenciesOf(line) ?? [USUAL_DEPTH])) * site.places.length
   }
@@ -31,7 +31,7 @@ export class SetupLanes {
    * Returns the `concurrency` key of a prepare, or no key if the default is enough. `count`: the objects in each target. `line` has their
    * sizes.
    */
-  ofPrepare(count: number, line: Line): Keys {
+  ofPrepare(count: number, line: LoadLine): Keys {
     const size = sizeSet(line)
     const bytes = Math.max(1, ...(size === undefined ? (line.size ?? []) : [meanBytes({ size })]))
     const inFlight = this.#site.kind === 'objects' ? bytes : Math.min(bytes, CALL_BYTES)

@@ -7,7 +7,7 @@ import { usageError } from '../../../shared/errors.ts'
 import { shortUri } from '../../../shared/schemes.ts'
 import { whileAnswering } from '../../session/mounts.ts'
 import type { Target } from '../own-target.ts'
-import { type Line, lineText, targetsOf, withTargets } from './line.ts'
+import { type LoadLine, lineText, targetsOf, withTargets } from './line.ts'
 
 const KIND_WORDS = { files: 'a folder', objects: 'object storage', device: 'a raw device' }
 
@@ -24,7 +24,7 @@ interface Identity {
  * Throws PacelineError USAGE if the line's targets can't be measured side by side: for example, if they differ in kind or scheme, or if two
  * are the same place.
  */
-export async function checkTargets(line: Line, targets: readonly [Target, ...Target[]]): Promise<void> {
+export async function checkTargets(line: LoadLine, targets: readonly [Target, ...Target[]]): Promise<void> {
   const typed = targetsOf(line)
   const apart = typed.flatMap((one) => one.split(/,(?=\/|\w+:\/\/)/))
   if (apart.length > typed.length) {
@@ -41,7 +41,7 @@ export async function checkTargets(line: Line, targets: readonly [Target, ...Tar
   }
 }
 
-function checkAlike(line: Line, [first, ...others]: readonly [Target, ...Target[]]): void {
+function checkAlike(line: LoadLine, [first, ...others]: readonly [Target, ...Target[]]): void {
   const schemeOf = (typed: string): string => /^\w+:\/\//.exec(typed)?.[0] ?? ''
 
   for (const [at, { kind }] of others.entries()) {
@@ -61,7 +61,7 @@ function checkAlike(line: Line, [first, ...others]: readonly [Target, ...Target[
   if ((line.endpoint?.length ?? 0) > 1) throw usageError('--endpoint: several gateways need a line with one target')
 }
 
-async function identityOf(typed: string, { kind, place, isHere }: Target, { endpoint }: Line): Promise<Identity> {
+async function identityOf(typed: string, { kind, place, isHere }: Target, { endpoint }: LoadLine): Promise<Identity> {
   const named = { typed, path: `${place.replace(/\/+$/, '')}/`, inode: null }
   if (kind === 'objects') {
     const server = endpoint?.[0] === undefined ? '' : `${new URL(endpoint[0]).host}/`

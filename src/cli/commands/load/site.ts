@@ -21,7 +21,7 @@ import { contentsOf } from './data-set.ts'
 import {
   changesNothing,
   isOnBlocks,
-  type Line,
+  type LoadLine,
   lineText,
   opsIn,
   type Place,
@@ -49,7 +49,7 @@ export type Targets = readonly [Target, ...Target[]]
  * Finds out what each target of the line is (a folder, object storage or a device), checks that the targets fit together, and counts the
  * agents that will be started. Writes nothing.
  */
-export async function chooseTargets(line: Line): Promise<{ targets: Targets; agents: number }> {
+export async function chooseTargets(line: LoadLine): Promise<{ targets: Targets; agents: number }> {
   // The text of the plan will have what --set and --no-cleanup say.
   const flags = {
     ...line,
@@ -103,7 +103,7 @@ async function withAgentsCounted(command: Run): Promise<{ command: Run; agents: 
 }
 
 /** Returns a target as a plan or another line names it. A folder ends with a slash. */
-export function uriOf(line: Line, { kind, place }: Target): string {
+export function uriOf(line: LoadLine, { kind, place }: Target): string {
   if (kind === 'device') return deviceUri(place)
   return `${/^(file|direct):\/\//.exec(line.target)?.[0] ?? ''}${place.replace(/\/+$/, '')}/`
 }
@@ -111,13 +111,13 @@ export function uriOf(line: Line, { kind, place }: Target): string {
 /**
  * Returns the URI at which the line works in a target: the run's new subfolder, or the target itself for a device and with `--existing`.
  */
-export function ownPlace(line: Line, target: Target): string {
+export function ownPlace(line: LoadLine, target: Target): string {
   const uri = uriOf(line, target)
   return target.kind === 'device' || line.existing ? uri : `${ownFolderIn(uri, target.command.runId)}/`
 }
 
 /** Returns the URI of the folder that `--data` names in a target. */
-export function dataSetIn(line: Line, target: Target): string {
+export function dataSetIn(line: LoadLine, target: Target): string {
   return `${uriOf(line, target)}${line.data}/`
 }
 
@@ -125,7 +125,7 @@ export function dataSetIn(line: Line, target: Target): string {
  * Returns what the translation into a plan must know besides the line: the kind of storage, the URIs and paths to work in, and the number
  * of agents. Throws for a wrong bucket or wrong gateways.
  */
-export function siteOf(line: Line, targets: Targets, agents: number): Site {
+export function siteOf(line: LoadLine, targets: Targets, agents: number): Site {
   const [first] = targets
   const { kind, command } = first
   const uris = targets.map((target) => (line.data === null ? ownPlace(line, target) : uriOf(line, target)))
@@ -181,7 +181,7 @@ function throughEach(uri: string, gateways: readonly string[]): string[] {
  * Probes the targets on this machine, and returns the limits that hold for all of them: free space and inodes, the sector size, and
  * unsupported operations. Throws if a folder or a device of this machine can't be used. The agents check other storage themselves.
  */
-export async function roomOf(line: Line, targets: Targets): Promise<Room> {
+export async function roomOf(line: LoadLine, targets: Targets): Promise<Room> {
   const rooms: TargetRoom[] = []
   for (const target of targets) rooms.push(await roomIn(line, target))
 
@@ -207,7 +207,7 @@ interface TargetRoom extends Room {
   readonly volume?: number
 }
 
-async function roomIn(line: Line, { kind, place, isHere }: Target): Promise<TargetRoom> {
+async function roomIn(line: LoadLine, { kind, place, isHere }: Target): Promise<TargetRoom> {
   const onlyReads = opsIn(...line.phases).every(changesNothing)
   if (!isHere || kind === 'objects') return {}
   if (kind === 'device') return usableDevice(place, onlyReads ? [] : line.allow)
@@ -230,7 +230,7 @@ async function roomIn(line: Line, { kind, place, isHere }: Target): Promise<Targ
   }
 }
 
-async function hasDataSet({ data }: Line, place: string): Promise<boolean> {
+async function hasDataSet({ data }: LoadLine, place: string): Promise<boolean> {
   if (data === null) return false
 
   const looking = stat(path.join(place, data)).catch(() => null)
@@ -240,7 +240,7 @@ async function hasDataSet({ data }: Line, place: string): Promise<boolean> {
   return found !== null
 }
 
-async function checkExists(line: Line, place: string): Promise<void> {
+async function checkExists(line: LoadLine, place: string): Promise<void> {
   const looking = stat(place).catch(({ code }: NodeJS.ErrnoException) => {
     throw badTarget('load', place, `this folder can't be found (${code}). Correct its name, or mount its file system`)
   })
@@ -258,7 +258,7 @@ async function checkExists(line: Line, place: string): Promise<void> {
   throw badTarget('load', place, `it isn't a folder\nThis line would work:\n${lineText(inFolder)}`)
 }
 
-async function checkFirstFiles(line: Line, place: string): Promise<void> {
+async function checkFirstFiles(line: LoadLine, place: string): Promise<void> {
   let seen = 0
   try {
     for await (const entry of await opendir(place, { recursive: true })) {

@@ -13,8 +13,8 @@ import {
   hasOnlyBlocks,
   hasSkew,
   isOnBlocks,
-  type Line,
   type ListFlag,
+  type LoadLine,
   listsOf,
   makes,
   opsIn,
@@ -47,7 +47,7 @@ const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
   ioRate: 'io_rate',
 }
 
-export interface Stage {
+export interface TranslatedStage {
   readonly keys: Keys & {
     readonly name: string
     readonly workload?: readonly Keys[]
@@ -68,7 +68,7 @@ export interface Stage {
 /** One run through all phases. */
 export interface Pass {
   /** It has a count and a size, unless it works on a device or on existing data. Its lists become steps. */
-  readonly line: Line
+  readonly line: LoadLine
   /** Ends the names of its stages and folders: "-4KiB-x8". */
   readonly suffix: string
   /** Only this many of the agents work. Missing if all do, or if steps say it. */
@@ -93,7 +93,7 @@ type Shelf = Map<string, Stock & { readonly count: number }>
  * Returns the stages for these passes through a line's phases: one measured stage for each phase, after the prepares that it needs. Later
  * passes reuse prepared objects.
  */
-export function stagesOf(passes: readonly Pass[], site: Site, lanes: SetupLanes): Stage[] {
+export function stagesOf(passes: readonly Pass[], site: Site, lanes: SetupLanes): TranslatedStage[] {
   const shelf: Shelf = new Map()
   return passes.flatMap((pass) => {
     const writer = new StageWriter(pass, site, lanes, shelf)
@@ -103,9 +103,9 @@ export function stagesOf(passes: readonly Pass[], site: Site, lanes: SetupLanes)
 }
 
 class StageWriter {
-  readonly stages: Stage[] = []
+  readonly stages: TranslatedStage[] = []
   readonly #pass: Pass
-  readonly #line: Line
+  readonly #line: LoadLine
   readonly #site: Site
   readonly #setupLanes: SetupLanes
   readonly #shelf: Shelf
@@ -454,7 +454,7 @@ class StageWriter {
    * The name of a stage, and that of its sweep if it's another. `what` tells the loads of one word apart: different mixes are one
    * sweep, as they are if each has its own line.
    */
-  #named(word: string, what = word): Stage['keys'] {
+  #named(word: string, what = word): TranslatedStage['keys'] {
     const name = this.#name(word)
     const sweep = this.#numbered(word, `sweep of ${what}`)
     return { name, ...(sweep !== name && { sweep }) }

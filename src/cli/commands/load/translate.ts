@@ -11,8 +11,8 @@ import {
   combinationsOf,
   hasOnlyBlocks,
   isOnBlocks,
-  type Line,
   type ListFlag,
+  type LoadLine,
   listsOf,
   makes,
   movesData,
@@ -27,7 +27,7 @@ import {
   writesData,
 } from './line.ts'
 import { SetupLanes } from './setup-lanes.ts'
-import { type Pass, type Stage, stagesOf } from './stages.ts'
+import { type Pass, stagesOf, type TranslatedStage } from './stages.ts'
 
 const MIB = 2 ** 20
 const GIB = 2 ** 30
@@ -42,22 +42,22 @@ export const USUAL_DEVICE_BYTES = GIB
  * Returns the measured stages of a line and their prepares, with the defaults of `--size` and `--count`. The validation and the cleanup
  * aren't among them.
  */
-export function stagesOfLine(line: Line, site: Site): Stage[] {
+export function stagesOfLine(line: LoadLine, site: Site): TranslatedStage[] {
   return stagesOfPasses(withDefaults(line, site), site, line)
 }
 
 /** Tells whether the line creates one file for each job, as it does in a folder with `--jobs` and without `--count`. */
-export function hasFileForEachJob({ jobs, count, existing }: Line, { kind }: Site): boolean {
+export function hasFileForEachJob({ jobs, count, existing }: LoadLine, { kind }: Site): boolean {
   return jobs !== null && count === null && kind === 'files' && !existing
 }
 
 /** `typed`: the line before it got its defaults. */
-function stagesOfPasses(line: Line, site: Site, typed = line): Stage[] {
+function stagesOfPasses(line: LoadLine, site: Site, typed = line): TranslatedStage[] {
   return stagesOf(passesOf(line, site, typed), site, new SetupLanes(line, site))
 }
 
 /** Adds up the objects and bytes that these stages store in each target. A stage that has no bound counts as 0. */
-export function storedBy(stages: readonly Stage[]): Amount {
+export function storedBy(stages: readonly TranslatedStage[]): Amount {
   return {
     objects: sum(stages, ({ stores }) => stores?.objects ?? 0),
     bytes: sum(stages, ({ stores }) => stores?.bytes ?? 0),
@@ -68,13 +68,13 @@ export function storedBy(stages: readonly Stage[]): Amount {
  * Tells whether the line uses only the first USUAL_DEVICE_BYTES of a device: it reads and writes, and has neither `--size` nor
  * `--existing`.
  */
-export function usesStartOfDevice({ phases, size, existing }: Line, { kind }: Site): boolean {
+export function usesStartOfDevice({ phases, size, existing }: LoadLine, { kind }: Site): boolean {
   const ops = opsIn(...phases)
   return kind === 'device' && size === null && !existing && ops.some(readsData) && ops.some(writesData)
 }
 
 /** Returns the YAML of a line's plan: a validation, these stages, and a cleanup if the line needs one. `--set` isn't applied yet. */
-export function planOfLine(line: Line, site: Site, stages: readonly Stage[]): string {
+export function planOfLine(line: LoadLine, site: Site, stages: readonly TranslatedStage[]): string {
   const { verify, notShared } = line
   const { kind, uris, places } = site
 
@@ -91,22 +91,26 @@ export function planOfLine(line: Line, site: Site, stages: readonly Stage[]): st
 }
 
 /** The default barrier would abort the run at the first kill. */
-function barrierForKills({ backAfter }: Line): Keys {
+function barrierForKills({ backAfter }: LoadLine): Keys {
   return { type: 'majority', ...(backAfter !== null && { rejoin: durationText(rejoinFor(backAfter)) }) }
 }
 
 /** Whether the line creates anything that it deletes again. */
-export function hasTemporaryData({ phases, existing }: Line, { kind }: Site, stages: readonly Stage[]): boolean {
+export function hasTemporaryData(
+  { phases, existing }: LoadLine,
+  { kind }: Site,
+  stages: readonly TranslatedStage[],
+): boolean {
   if (kind === 'device' || existing) return false
   return opsIn(...phases).includes('copy') || makesFolder(stages)
 }
 
 /** Whether the line works in a new folder. */
-export function makesFolder(stages: readonly Stage[]): boolean {
+export function makesFolder(stages: readonly TranslatedStage[]): boolean {
   return stages.some(({ keys, isKept }) => !isKept || keys.workload?.some(({ op }) => makes(op as LoadOp)))
 }
 
-function cleanupOf(line: Line, site: Site, stages: readonly Stage[]): Keys[] {
+function cleanupOf(line: LoadLine, site: Site, stages: readonly TranslatedStage[]): Keys[] {
   const { phases, data, deleteData } = line
   if (!deleteData && !hasTemporaryData(line, site, stages)) return []
 
@@ -126,7 +130,7 @@ function cleanupOf(line: Line, site: Site, stages: readonly Stage[]): Keys[] {
 }
 
 /** Returns the line with the defaults of `--size` and `--count` filled in. A line that makes no objects of its own is returned as it is. */
-export function withDefaults(line: Line, site: Site): Line {
+export function withDefaults(line: LoadLine, site: Site): LoadLine {
   if (site.kind === 'device' || line.existing || line.deleteData) return line
 
   const bytesOfAgent = (size: readonly number[], count: number): number =>
@@ -148,18 +152,18 @@ export function withDefaults(line: Line, site: Site): Line {
   return { ...line, size, count: line.count ?? countOfAgent * site.agents }
 }
 
-function filesOfJobs({ jobs }: Line, { agents }: Site): number {
+function filesOfJobs({ jobs }: LoadLine, { agents }: Site): number {
   return Math.max(...(jobs ?? [1])) * agents
 }
 
-function usualSize({ phases }: Line): number {
+function usualSize({ phases }: LoadLine): number {
   const ops = opsIn(...phases)
   if (ops.every(isOnBlocks)) return GIB
   return ops.some(movesData) || ops.includes('copy') ? MIB : 4096
 }
 
 /** One pass if `steps` and `repeat` can express the line. Otherwise one for each combination, and perhaps for each run. */
-function passesOf(line: Line, site: Site, typed: Line): Pass[] {
+function passesOf(line: LoadLine, site: Site, typed: LoadLine): Pass[] {
   const lists = listsOf(line)
   const isRepeatable = keepsItsData(line, site)
   // A stage with steps is only judged at its knee, but the limits of a line are meant for each row.
@@ -199,7 +203,7 @@ function passesOf(line: Line, site: Site, typed: Line): Pass[] {
 }
 
 /** Whether the line has a file for each job or agent by default, and a list of those. */
-function countsFilesByList(typed: Line, site: Site): boolean {
+function countsFilesByList(typed: LoadLine, site: Site): boolean {
   const lists = listsOf(typed)
   if (hasFileForEachJob(typed, site)) return lists.includes('jobs') || lists.includes('agents')
 
@@ -208,14 +212,14 @@ function countsFilesByList(typed: Line, site: Site): boolean {
 }
 
 /** A data set only grows. So if each combination must use all files that the line has prepared, the fewest files come first. */
-function byFiles(line: Line, site: Site): Line[] {
-  const filesOf = (one: Line): number => filesOfJobs(one, { ...site, agents: one.agents?.[0] ?? site.agents })
+function byFiles(line: LoadLine, site: Site): LoadLine[] {
+  const filesOf = (one: LoadLine): number => filesOfJobs(one, { ...site, agents: one.agents?.[0] ?? site.agents })
   const ofSizes = Map.groupBy(combinationsOf(line), ({ size }) => size?.[0]).values()
   return [...ofSizes].flatMap((same) => same.sort((a, b) => filesOf(a) - filesOf(b)))
 }
 
 /** Whether each phase can run again and again, and each time finds the data that it found first. */
-function keepsItsData(line: Line, { kind }: Site): boolean {
+function keepsItsData(line: LoadLine, { kind }: Site): boolean {
   const { phases, once, data, existing } = line
   const ops = opsIn(...phases)
   const handsOn = phases.slice(0, -1).some((phase) => opsIn(phase).every(makes))
@@ -224,7 +228,7 @@ function keepsItsData(line: Line, { kind }: Site): boolean {
   return !ops.some(removes) && !handsOn && !fillsFiles
 }
 
-function takesSteps(phase: Phase, flag: ListFlag, { once }: Line): boolean {
+function takesSteps(phase: Phase, flag: ListFlag, { once }: LoadLine): boolean {
   // --count is for all agents together, so each agent's share depends on their number.
   if (flag === 'agents') return !(once && opsIn(phase).every(makes))
   if (flag === 'jobs' || flag === 'depth') return hasOnlyBlocks(phase)

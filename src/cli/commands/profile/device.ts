@@ -6,7 +6,7 @@ import { launch } from '../../launch/launch.ts'
 import { tellEnd } from '../../session/ending.ts'
 import { say } from '../../terminal/say.ts'
 import { adviceOnFill, badTarget, deviceUri, type Target, usableDevice } from '../own-target.ts'
-import { loadOf } from './load.ts'
+import { profileLoadOf } from './load.ts'
 import { planOfDevice } from './plan.ts'
 import { onlyReads } from './stages.ts'
 
@@ -21,7 +21,12 @@ export async function profileDevice(given: Options<'profile'>, target: Target): 
   const bytes = isHere ? usableDevice(device, allow).bytes : Number.POSITIVE_INFINITY
   if ((size ?? 0) > bytes) throw badTarget('profile', device, `it has only ${formatBytes(bytes)}. Use a smaller --size`)
 
-  const { text, notes } = planOfDevice({ ...loadOf(given, isHere), target: deviceUri(device), bytes: size, writes })
+  const { text, notes } = planOfDevice({
+    ...profileLoadOf(given, isHere),
+    target: deviceUri(device),
+    bytes: size,
+    writes,
+  })
   for (const note of notes) say(`note: ${note}`)
 
   const offer = only === null ? ` With --allow ${device}, it would also write, and destroy the data there.` : ''

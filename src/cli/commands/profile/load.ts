@@ -11,7 +11,10 @@ const DEPTH_MAX_WITHOUT_MODULE = 32
  * Returns the load that the flags of `paceline profile` ask for, with a lower limit on the queue depth if this host lacks the C module.
  * `isOnOwnFiles`: the target is a folder or a device of this host.
  */
-export function loadOf({ time, only, concurrency, blockSize }: Options<'profile'>, isOnOwnFiles: boolean): ProfileLoad {
+export function profileLoadOf(
+  { time, only, concurrency, blockSize }: Options<'profile'>,
+  isOnOwnFiles: boolean,
+): ProfileLoad {
   const depthMax = isOnOwnFiles && native() === null ? DEPTH_MAX_WITHOUT_MODULE : undefined
   return { timeMs: time, only, concurrency, blockSize, depthMax }
 }

@@ -8,7 +8,7 @@ import { say } from '../../terminal/say.ts'
 import { badTarget, chooseTarget, writableDisk } from '../own-target.ts'
 import { adviceOnProfile, BYTES_MIN, noteOnData, noteOnEarlyEnds } from './advice.ts'
 import { profileDevice } from './device.ts'
-import { loadOf } from './load.ts'
+import { profileLoadOf } from './load.ts'
 import { planOfProfile } from './plan.ts'
 
 /** For each agent. On other hosts the free space is unknown, so less is used there. */
@@ -29,7 +29,7 @@ export async function profileTarget(given: Options<'profile'>): Promise<number> 
 
   const bytes = bytesOf(given, disk, agents ?? 1, isHere || !isFolder)
   const files = disk?.freeFiles == null ? null : disk.freeFiles / (agents ?? 1)
-  const { text, notes } = planOfProfile({ ...loadOf(given, disk !== null), target, bytes, files })
+  const { text, notes } = planOfProfile({ ...profileLoadOf(given, disk !== null), target, bytes, files })
   for (const note of notes) say(`note: ${note}`)
 
   const who = agents === 1 ? 'It stores' : 'Each agent stores'

@@ -26,7 +26,7 @@ const fields = {
 }
 
 type Own = ValuesIn<typeof fields>
-type Stage = StageWith<Own>
+type AcceleratorsStage = StageWith<Own>
 
 const causes = {
   TOO_FEW_BATCHES: {
@@ -126,13 +126,13 @@ function busyOf(processes: readonly AgentResult[]): number | null {
   return sum(known, (one) => one.busy * one.seconds) / seconds
 }
 
-function causesOfStage(iterations: readonly Stage[]): Cause[] {
+function causesOfStage(iterations: readonly AcceleratorsStage[]): Cause[] {
   const fed = iterations.flatMap(({ accelerators }) => (accelerators?.isFed ? accelerators.count : []))
   return fed.length === 0 ? [] : [causeOf('ALL_FED', { count: Math.max(...fed) })]
 }
 
 /** Only for the chosen point: a curve goes on until accelerators starve. */
-function causesOfChosen({ accelerators }: Stage): Cause[] {
+function causesOfChosen({ accelerators }: AcceleratorsStage): Cause[] {
   if (accelerators?.busy == null || accelerators.busy >= accelerators.needed) return []
   // Rounded down, so that 89.99 % doesn't look like enough.
   const percent = (share: number): number => Math.floor(share * 1000 + 1e-6) / 10
@@ -140,13 +140,13 @@ function causesOfChosen({ accelerators }: Stage): Cause[] {
   return [causeOf('ACCELERATORS_STARVED', { count, busy: percent(busy), needed: percent(needed) })]
 }
 
-function ofNeed([first]: readonly Stage[]): string[] {
+function ofNeed([first]: readonly AcceleratorsStage[]): string[] {
   if (first?.accelerators === undefined) return []
   const { count, needed } = first.accelerators
   return [`${plural(count, 'accelerator')}, which must be busy ${formatShare(needed)} of the time`]
 }
 
-function ofCurve(_: readonly Stage[], stages: readonly Stage[]): string[] {
+function ofCurve(_: readonly AcceleratorsStage[], stages: readonly AcceleratorsStage[]): string[] {
   const known = stages.flatMap(({ accelerators }) => (accelerators?.busy == null ? [] : accelerators))
   if (new Set(known.map(({ count }) => count)).size < 2 && known.every(({ isFed }) => isFed)) return []
   const starved = Math.min(...known.filter(({ isFed }) => !isFed).map(({ count }) => count))

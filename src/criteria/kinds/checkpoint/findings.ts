@@ -34,7 +34,7 @@ const fields = {
 }
 
 type Own = ValuesIn<typeof fields>
-type Stage = StageWith<Own>
+type CheckpointStage = StageWith<Own>
 
 const causes = {
   CHECKPOINT_INCOMPLETE: {
@@ -103,13 +103,13 @@ function join(agents: readonly AgentResult[]): Own {
 }
 
 /** Returns the cause ALL_PARTS with the parts of all complete checkpoints, or no cause if none is complete. */
-function causesOfStage(iterations: readonly Stage[]): Cause[] {
+function causesOfStage(iterations: readonly CheckpointStage[]): Cause[] {
   const parts = sum(iterations, ({ checkpoint }) => (checkpoint?.isComplete ? checkpoint.parts : 0))
   return parts === 0 ? [] : [causeOf('ALL_PARTS', { parts })]
 }
 
 /** Says how large a checkpoint is, how many ranks have saved or read it, and how many checkpoints are incomplete. */
-function sentences(_: readonly Stage[], stages: readonly Stage[]): string[] {
+function sentences(_: readonly CheckpointStage[], stages: readonly CheckpointStage[]): string[] {
   const all = stages.flatMap(({ checkpoint }) => checkpoint ?? [])
   const whole = all.filter(({ isComplete }) => isComplete)
   const what = whole
@@ -123,7 +123,7 @@ function sentences(_: readonly Stage[], stages: readonly Stage[]): string[] {
 }
 
 /** Returns the table cell that names an iteration's slowest rank and its agent. */
-function cells({ checkpoint }: Stage): Record<string, string> {
+function cells({ checkpoint }: CheckpointStage): Record<string, string> {
   const slowest = checkpoint?.slowest ?? null
   return slowest === null ? {} : { 'slowest rank': `${slowest.rank} on ${slowest.agent}` }
 }

@@ -25,7 +25,7 @@ const fields = {
 }
 
 type Own = ValuesIn<typeof fields>
-type Stage = StageWith<Own>
+type KvCacheStage = StageWith<Own>
 
 export const kvCache = {
   fields,
@@ -75,14 +75,14 @@ function join(agents: readonly AgentResult[]): Own {
   }
 }
 
-function ofHits([first]: readonly Stage[]): string[] {
+function ofHits([first]: readonly KvCacheStage[]): string[] {
   if (first?.kvCache === undefined) return []
   const { requests, blocks, memoryHitShare, storageHitShare } = first.kvCache
   const hits = `${formatShare(memoryHitShare)} hits in memory, ${formatShare(storageHitShare)} from the storage`
   return [`${plural(requests, 'request')}, ${plural(blocks, 'block')}: ${hits}`]
 }
 
-function ofPrefixes([first]: readonly Stage[]): string[] {
+function ofPrefixes([first]: readonly KvCacheStage[]): string[] {
   if (first?.kvCache === undefined || first.kvCache.prefixes.count === 0) return []
   const { count, p50Us, p99Us } = first.kvCache.prefixes
   const mean = formatGibibytes((first.ops.find(({ op }) => op === 'get')?.bytes ?? 0) / count)

@@ -34,7 +34,7 @@ export interface AskingOptions<Question, Answer> {
 }
 
 /** This agent's dealings with one other. */
-class Line<Question, Answer> {
+class Conversation<Question, Answer> {
   readonly waiting = new Map<number, { sent: number; deadline: number; resolve(answer: Answer | NoAnswer): void }>()
   /** The IDs of its questions that this agent works on. */
   readonly running = new Set<number>()
@@ -45,7 +45,7 @@ class Line<Question, Answer> {
 /** Sends questions to other agents and answers theirs, on one topic of the channel. Pings detect lost questions and silent agents. */
 export class Asking<Question, Answer extends object> {
   readonly #options: Required<AskingOptions<Question, Answer>>
-  readonly #lines = new Map<string, Line<Question, Answer>>()
+  readonly #lines = new Map<string, Conversation<Question, Answer>>()
   readonly #stopListening: () => void
   #lastId: number
   #isClosed = false
@@ -157,8 +157,8 @@ export class Asking<Question, Answer extends object> {
     waiting.delete(id)
   }
 
-  #lineTo(agent: string): Line<Question, Answer> {
-    const line = this.#lines.get(agent) ?? new Line()
+  #lineTo(agent: string): Conversation<Question, Answer> {
+    const line = this.#lines.get(agent) ?? new Conversation()
     this.#lines.set(agent, line)
     return line
   }

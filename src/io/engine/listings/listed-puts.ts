@@ -15,7 +15,7 @@ import { ListedNames } from '../../lanes/load/parts.ts'
 import type { Reader } from './listing.ts'
 import type { Matches } from './survey.ts'
 
-interface Stage extends KnownPuts {
+interface ListingStage extends KnownPuts {
   readonly work: ExecuteWork
   readonly context: StageContext
   readonly reader: Reader
@@ -38,7 +38,7 @@ type OwnName = Record<'laneTag' | 'agentTag' | 'plan' | 'sequence' | 'lane' | 'n
 export class ListedPuts {
   readonly #op: WorkloadOp
   readonly #all: Matches
-  readonly #stage: Stage
+  readonly #stage: ListingStage
   readonly #tally: Tally
   readonly #ownName: RegExp
   /** By their tags. */
@@ -46,7 +46,7 @@ export class ListedPuts {
   /** The makers that use the listed storage. */
   readonly #here: readonly Maker[]
 
-  constructor(op: WorkloadOp, all: Matches, stage: Stage) {
+  constructor(op: WorkloadOp, all: Matches, stage: ListingStage) {
     const { work, context, written } = stage
     this.#op = op
     this.#all = all

@@ -119,7 +119,7 @@ export function workedSeconds(boards: readonly Board[], at: number): number {
 }
 
 /** How busy the lanes were during `seconds` of measured time. */
-export function loadOf(
+export function laneUsageOf(
   boards: readonly Board[],
   seconds: number,
 ): Pick<

@@ -35,11 +35,11 @@ export interface ReleasedStage {
   readonly late: readonly string[]
 }
 
-type Stage = Pick<ReleasedStage, 'work' | 'context'>
+type WorkInContext = Pick<ReleasedStage, 'work' | 'context'>
 
 export interface InventoryOptions {
   /** For a resumed plan: how its earlier attempts have ended, in order. */
-  readonly interruptions?: readonly Interruption<Stage>[]
+  readonly interruptions?: readonly Interruption<WorkInContext>[]
   /** The work of each sequence from 1 on. Unlike `works`, it includes stages that may be left out. */
   readonly stages?: readonly StageWork[]
   /** What exists before the first stage. Default: the objects that a workload names as prepared. */
@@ -87,7 +87,7 @@ export class InventoryKeeper {
   readonly #used = new Map<number, number>()
   #lastRewrite: number | undefined
   /** Those that the inventory doesn't contain yet. */
-  readonly #interruptions: Interruption<Stage>[]
+  readonly #interruptions: Interruption<WorkInContext>[]
 
   /** `commandsIn`: the sequences of the stages that have commands of `during`. */
   constructor(host: Host, options: InventoryOptions, commandsIn: readonly number[] = []) {
@@ -170,7 +170,7 @@ export class InventoryKeeper {
 
   /** Those that came before this run of the stage. */
   async #foldInterruptions({ sequence }: StageContext): Promise<void> {
-    const withEffects = (stage: Stage): StageEffects => ({
+    const withEffects = (stage: WorkInContext): StageEffects => ({
       effects: this.#effectsOf(stage),
       crew: crewOf(stage.context),
     })
@@ -184,7 +184,7 @@ export class InventoryKeeper {
     }
   }
 
-  #effectsOf({ work, context }: Stage): Effects {
+  #effectsOf({ work, context }: WorkInContext): Effects {
     return { ...this.#host.effectsOf(work), ...(this.#commandsIn.includes(context.sequence) && { isUnknown: true }) }
   }
 

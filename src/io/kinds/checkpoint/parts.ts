@@ -15,7 +15,7 @@ import { ReplayRows } from '../../engine/scripts/log-rows.ts'
 import { ownLog } from '../../engine/scripts/schedule.ts'
 import type { Scripted } from '../../engine/scripts/scripts.ts'
 
-interface Part {
+interface CheckpointPart {
   readonly rank: number
   readonly writer: string
   readonly uri: string
@@ -93,7 +93,11 @@ export function needsOfCheckpoint(work: ExecuteWork, spec: CheckpointSpec, conte
 }
 
 /** `context`: of the stage that writes them. Their names are like those of puts, so a cleanup deletes them. */
-function partsOf({ bytes, ranks }: CheckpointSpec, folders: readonly string[], context: StageContext): Part[] {
+function partsOf(
+  { bytes, ranks }: CheckpointSpec,
+  folders: readonly string[],
+  context: StageContext,
+): CheckpointPart[] {
   const { agents } = context
   const length = ranks ?? agents.length
   return Array.from({ length }, (_, rank) => {
@@ -104,7 +108,7 @@ function partsOf({ bytes, ranks }: CheckpointSpec, folders: readonly string[], c
 }
 
 /** Neighbours in the list may be on one host, so the reader is half the list away. All agents share the parts of a lost writer. */
-function readerOf({ rank, writer }: Part, agents: readonly string[]): string | undefined {
+function readerOf({ rank, writer }: CheckpointPart, agents: readonly string[]): string | undefined {
   const at = agents.indexOf(writer)
   return agents[(at < 0 ? rank : at + Math.floor(agents.length / 2)) % agents.length]
 }

@@ -92,10 +92,10 @@ class IntegrityStages {
     this.#runtime = runtime
     this.#channel = runtime.channel
     this.#removal = new Removal(runtime, this.#missed, (work) => this.#open(work, 1))
-    runtime.handover.addTo(ledgerTopic, (one) => this.#loadOf(one.run)?.withMarks(one) ?? one)
+    runtime.handover.addTo(ledgerTopic, (one) => this.#latestLoadOf(one.run)?.withMarks(one) ?? one)
   }
 
-  #loadOf(run: string): Load | undefined {
+  #latestLoadOf(run: string): Load | undefined {
     return this.#latest?.run === run ? this.#latest.load : undefined
   }
 
@@ -197,7 +197,7 @@ class IntegrityStages {
     const { containment, endpoint, openUploads } = this.#runtime
     const heard = new Map<string, Region | undefined>()
     const find = (run: string, writer: string): Region | undefined => {
-      const known = this.#loadOf(run)?.regionOf(writer) ?? heard.get(`${run} ${writer}`)
+      const known = this.#latestLoadOf(run)?.regionOf(writer) ?? heard.get(`${run} ${writer}`)
       if (known !== undefined) return known
       for (const one of this.#channel.snapshot(ledgerTopic)) heard.set(`${one.run} ${one.writer}`, one.home?.region)
       return heard.get(`${run} ${writer}`)
@@ -358,9 +358,9 @@ class IntegrityStages {
       const idle = writers.filter(
         (writer) => this.#channel.isDirect && !heard.has(writer) && hasNeverWritten(writer, writers, context.agents),
       )
-      return { run, evidence, writers, idle, load: this.#loadOf(run) }
+      return { run, evidence, writers, idle, load: this.#latestLoadOf(run) }
     }
-    for (const ledger of ledgers) this.#loadOf(ledger.run)?.hear(ledger)
+    for (const ledger of ledgers) this.#latestLoadOf(ledger.run)?.hear(ledger)
     const meter = meterOf(running, () => stage.done)
     const stage: AuditStage = new AuditStage({
       ...{

@@ -32,7 +32,10 @@ export interface KvTrace {
 }
 
 /** `at`: as the line has it. `unitMs`: the length of its unit, if the form of the line says it. */
-type Line = Omit<KvRequest, 'blocks'> & { readonly ids: readonly (string | number)[]; readonly unitMs: number | null }
+type TraceLine = Omit<KvRequest, 'blocks'> & {
+  readonly ids: readonly (string | number)[]
+  readonly unitMs: number | null
+}
 
 const request = z.object({
   timestamp: z.number().min(0),
@@ -66,7 +69,7 @@ const row = z.object({
   Phase: word.optional(),
 })
 
-function readRequest(line: string): Line {
+function readRequest(line: string): TraceLine {
   // Hashes of 64 bits would lose digits as numbers.
   const exact = line.replace(/([[,]\s*)(-?\d{16,})(?=\s*[,\]])/g, '$1"$2"')
   const { timestamp, hash_ids, parent_chat_id } = request.parse(JSON.parse(exact))
@@ -74,7 +77,7 @@ function readRequest(line: string): Line {
   return { at: timestamp, ids: hash_ids, unitMs: parent_chat_id === undefined ? null : 1000 }
 }
 
-function readRow(table: Table<Column>, line: string): Line {
+function readRow(table: Table<Column>, line: string): TraceLine {
   const cells = table.cellsOf(line)
   const fault = table.faultOf(cells)
   if (fault !== null) throw new IoError('BAD_LOG', fault)

@@ -21,7 +21,7 @@ export function newCursors(entries: number, lanes: number): SharedArrayBuffer {
   return new SharedArrayBuffer(4 * entries * (COUNTS_PER_ENTRY + lanes))
 }
 
-interface Stage {
+interface StageCursors {
   readonly cursors: Int32Array
   readonly entries: readonly unknown[]
   readonly job: { readonly lanes: number }
@@ -31,7 +31,7 @@ interface Stage {
  * Returns a view of the shared counters of the entry at `position`. Each says how often lanes have taken from one pile (a lane's range of
  * names), also in vain. Stretches keep their shared cursors in the same place.
  */
-export function pileCounts({ cursors, entries, job }: Stage, position: number): Int32Array {
+export function pileCounts({ cursors, entries, job }: StageCursors, position: number): Int32Array {
   const first = COUNTS_PER_ENTRY * entries.length + position * job.lanes
   return cursors.subarray(first, first + job.lanes)
 }

@@ -11,7 +11,7 @@ import { lanesMax } from '../../language/schema-storage.ts'
 import { count, duration, oneOf, path, size } from '../../language/schema-values.ts'
 import { expandOps, type OpTemplate } from '../../language/storage.ts'
 import { expectOf, threads, workloadOps } from '../keys.ts'
-import { type Part, type Scene, stageKind } from '../kind.ts'
+import { type Scene, type StagePart, stageKind } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
 import { agentsIn, notePlaceless, opIn, threadsOf, workloadOf } from '../work.ts'
 
@@ -67,7 +67,7 @@ export const checkpoint = stageKind({
     const bytes = written.size ?? (model?.parameters ?? 0) * bytesPerParameter
     const ranks = written.ranks ?? model?.ranks ?? null
     const ops = [opIn(written.path, 'put', bytes), opIn(written.path, 'get', bytes)]
-    const parts = ops.map((op): Part<ExecuteWork> => {
+    const parts = ops.map((op): StagePart<ExecuteWork> => {
       const isWrite = op.op.op === 'put'
       const everyMs = (number: number): number => (isWrite && number > 1 ? written.every : 0)
       const timeoutMs = (number: number): number | null =>

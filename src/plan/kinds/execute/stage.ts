@@ -15,7 +15,7 @@ import {
   paceSettings,
 } from '../accelerators/stage.ts'
 import { length, uncounted, untilSteady } from '../keys.ts'
-import { type Part, type Reading, type Scene, stageKind, type Written } from '../kind.ts'
+import { type Reading, type Scene, type StagePart, stageKind, type Written } from '../kind.ts'
 import { secondsOfLoad } from '../slow-storage.ts'
 import { placeOfStage } from '../work.ts'
 import { loadOfWorkload } from './load.ts'
@@ -25,8 +25,8 @@ import {
   dropsCache,
   lastLookOf,
   loadEffects,
-  loadOf,
   readOps,
+  timedWorkloadOf,
   workloadKeys,
   workloadSettings,
 } from './workload.ts'
@@ -70,12 +70,12 @@ export const execute = stageKind({
       warmupMs: written.warmup_period ?? at.plan.warmupMs,
     }
     const loadIn = (on: Scene): ExecuteWork => {
-      if (pace === undefined) return loadOf(on, written, ops)
+      if (pace === undefined) return timedWorkloadOf(on, written, ops)
       const own = paceOf(pace, on)
-      return { ...loadOf(on, written, ops, hasLanes ? undefined : defaultLanes(own)), pace: own }
+      return { ...timedWorkloadOf(on, written, ops, hasLanes ? undefined : defaultLanes(own)), pace: own }
     }
     const lastLook = lastLookOf(at, 'execute')
-    const part: Part<ExecuteWork> = {
+    const part: StagePart<ExecuteWork> = {
       ...(epochs === undefined ? { time } : { times: { word: 'epoch', count: epochs }, isUneven: true }),
       ...(limitMs !== undefined && { time: { durationMs: limitMs, warmupMs: 0 }, isCounted: true }),
       dropsCache: dropsCache(written, at.plan),

@@ -194,7 +194,12 @@ function withSync(one: OpTemplate): OpTemplate {
  * Builds one agent's work in one iteration of an execute or hybrid stage, with its sizes, lanes, jobs, duration and rate. `ownLanes`: used
  * instead of the plan's `concurrency` if the stage has none.
  */
-export function loadOf(on: Scene, written: WrittenLoad, ops: readonly OpTemplate[], ownLanes?: number): ExecuteWork {
+export function timedWorkloadOf(
+  on: Scene,
+  written: WrittenLoad,
+  ops: readonly OpTemplate[],
+  ownLanes?: number,
+): ExecuteWork {
   const sized = withSizes(ops, on.steps)
   const work = workloadOf(
     on,

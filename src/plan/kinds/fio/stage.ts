@@ -18,7 +18,7 @@ import type { FioWork } from '../../../work/types.ts'
 import { scalarOf } from '../../language/job-files.ts'
 import { argument, text } from '../../language/schema-values.ts'
 import { cache, environment, expectOf, nameFrom, programOps, repeat, steppedProgram, untilSteady } from '../keys.ts'
-import { type Part, type Reading, stageKind, type Written } from '../kind.ts'
+import { type Reading, type StagePart, stageKind, type Written } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
 import { environmentOf, placesText } from '../work.ts'
 import { jobDevices, jobFileWrites, jobGetsPrefix, jobLeaves } from './job-places.ts'
@@ -68,7 +68,7 @@ export const fio = stageKind({
     const hasDelays = groups.some(({ job }) => job.includes('startdelay'))
     const numjobs = groups.map(({ job }) => jobNumjobs(job))
     const parts = groups.map(
-      (group, position): Part<FioWork> => ({
+      (group, position): StagePart<FioWork> => ({
         name: groups.length === 1 ? at.name : `${at.name}-${nameFrom(group.first)}`,
         setup: '-layout',
         // The first groups may only prepare the disk.

@@ -12,13 +12,13 @@ import {
   dropsCache,
   lastLookOf,
   loadEffects,
-  loadOf,
   readOps,
+  timedWorkloadOf,
   workloadKeys,
   workloadSettings,
 } from '../execute/workload.ts'
 import { length } from '../keys.ts'
-import { type Part, type Reading, stageKind } from '../kind.ts'
+import { type Reading, type StagePart, stageKind } from '../kind.ts'
 import { secondsOfLoad } from '../slow-storage.ts'
 
 export const hybrid = stageKind({
@@ -58,12 +58,12 @@ export const hybrid = stageKind({
     const limited = longest !== undefined && opsMax !== null && { hasTimeLimit: true }
     const warmupMs = warmupOf(written.warmup_period, opsMax !== null && ops.some(createsOrRemoves), at)
     const lastLook = lastLookOf(at, 'hybrid')
-    const part: Part<ExecuteWork> = {
+    const part: StagePart<ExecuteWork> = {
       ...(durationMs === null ? {} : { time: { durationMs, warmupMs } }),
       isCounted,
       dropsCache: dropsCache(written, at.plan),
       work: (on) => ({
-        ...loadOf(on, written, ops),
+        ...timedWorkloadOf(on, written, ops),
         ...lastLook,
         ...versioned,
         ...limited,

@@ -12,7 +12,7 @@ import { checkUploads, requestKeys } from '../../language/object-storage.ts'
 import { ioRate } from '../../language/schema-storage.ts'
 import { count, duration, flag, size } from '../../language/schema-values.ts'
 import { expectOf, length, repeat, turns } from '../keys.ts'
-import { type Part, type Reading, type Scene, stageKind, type Written } from '../kind.ts'
+import { type Reading, type Scene, type StagePart, stageKind, type Written } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
 import { isStored, opIn, storeOf, urisOf } from '../work.ts'
 
@@ -70,7 +70,7 @@ export const integrity = stageKind({
     checkParts(written, at)
     const durationMs = written.duration ?? at.plan.durationMs
     // An agent whose storage hangs ends late, and the audit needs its ledger.
-    const part = (phase: IntegrityWork['phase']): Part<IntegrityWork> => ({
+    const part = (phase: IntegrityWork['phase']): StagePart<IntegrityWork> => ({
       isUneven: true,
       timeoutMs: () => noLimitMs,
       work: (on) => ({ ...workOf(on, written, at), phase, durationMs: phase === 'load' ? durationMs : 0 }),

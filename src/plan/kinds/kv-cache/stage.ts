@@ -3,7 +3,7 @@
 import type { ExecuteWork } from '../../../work/types.ts'
 import { count, size } from '../../language/schema-values.ts'
 import { asFolder } from '../../language/storage.ts'
-import { type Effects, type Part, type StageWorks, stageKind } from '../kind.ts'
+import { type Effects, type StagePart, type StageWorks, stageKind } from '../kind.ts'
 import { logSentence, replay } from '../replay/stage.ts'
 import { isStored, opIn, placesText, urisOf } from '../work.ts'
 
@@ -34,7 +34,7 @@ export const replayWithTraces = stageKind({
     // Blocks go below the stage's target, or else below the plan's, which replays of other logs don't touch.
     const mayPut = target === null && !isTrace ? [] : [opIn(`${asFolder(target ?? '')}kv-cache/`, 'put', 0)]
     const { metrics, parts } = replay.read(written, at)
-    const withBlocks = (part: Part<ExecuteWork>): Part<ExecuteWork> => ({
+    const withBlocks = (part: StagePart<ExecuteWork>): StagePart<ExecuteWork> => ({
       ...part,
       work: (on) => ({ ...part.work(on), kvCache: { folders: urisOf(mayPut, on.place), blockBytes, memoryBlocks } }),
     })

@@ -25,7 +25,7 @@ export function lineCharts({ columns, rows }: Grid, of: ComparedTable['of']): Co
   const headlines = rows.filter(({ role }) => role === 'headline')
 
   return {
-    loads: Object.fromEntries(headlines.map(({ step }) => [step.name, loadOf(step, groups)])),
+    loads: Object.fromEntries(headlines.map(({ step }) => [step.name, loadCaptionOf(step, groups)])),
     sweeps: shownSweeps(sweepsOfColumns(groups)),
     overTime: shownSweeps(headlines.map((row) => overTimeOf(row, groups))),
     percentiles: headlines
@@ -39,7 +39,7 @@ export function usualCharts({ sweeps, percentiles }: ComparedCharts): Chart[] {
   return [...sweeps.map(usualChart), ...percentiles]
 }
 
-function loadOf({ phase, inRuns }: MatchedStep, groups: readonly RunGroup[]): string {
+function loadCaptionOf({ phase, inRuns }: MatchedStep, groups: readonly RunGroup[]): string {
   const steps = groups.flatMap(({ name, runs }) =>
     runs.flatMap((run) => inRuns.get(run) ?? []).map((step) => ({ ...step, group: name })),
   )
@@ -55,7 +55,7 @@ function overTimeOf({ step, metric }: GridRow, groups: readonly RunGroup[]): Swe
   const lines = all.flatMap(({ group, rates }) => rates.slice(-1).map((rate) => ({ group, rate })))
   const which = all.some(({ rates }) => rates.length > 1) ? '; the newest run of each group' : ''
 
-  const load = loadOf(step, groups) + which
+  const load = loadCaptionOf(step, groups) + which
   return sweepOverTime({ phase: step.title, load, headline: metric }, lines)
 }
 
@@ -71,7 +71,7 @@ function percentileChart({ step }: GridRow, groups: readonly RunGroup[]): Chart 
 
   return {
     title: `${step.title}: latency by percentile`,
-    load: loadOf(step, groups),
+    load: loadCaptionOf(step, groups),
     x: { title: 'percentile', labels: metrics.map((metric) => metricOf(metric)?.title ?? metric) },
     y: { title: 'latency', unit: 'us', isLogarithmic: true },
     lines,

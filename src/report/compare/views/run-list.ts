@@ -60,7 +60,7 @@ export function runListLines(runs: readonly ListedRun[], look: TableOptions): st
       },
       look,
     ),
-    ...run.answers.flatMap((one) => textLines({ text: `${loadOf(one)}: ${answerOf(one)}` }, look, '   ')),
+    ...run.answers.flatMap((one) => textLines({ text: `${loadCellOf(one)}: ${answerOf(one)}` }, look, '   ')),
     ...textLines({ text: run.folder ?? run.name }, look, '   '),
   ])
 }
@@ -69,7 +69,7 @@ function dateOf({ startedAt }: ListedRun): string {
   return startedAt === null ? 'not started' : formatDate(startedAt)
 }
 
-function loadOf({ stage, load, loads }: ListedAnswer): string {
+function loadCellOf({ stage, load, loads }: ListedAnswer): string {
   return `${stage} ${load}`.trim() + (loads === undefined ? '' : ` (1 of ${loads} loads)`)
 }
 
@@ -82,7 +82,7 @@ function tableOf(runs: readonly ListedRun[]): Table {
 
   const rows = runs.flatMap((run) => {
     const [first = [{ text: '-' }, { text: 'none' }], ...others] = run.answers.map((one) => [
-      { text: loadOf(one) },
+      { text: loadCellOf(one) },
       { text: answerOf(one) },
     ])
     const verdict = { text: inCapitals(run.verdict), tone: VERDICTS[run.verdict].tone }

@@ -14,7 +14,7 @@ import { TIME_STEPS } from './scale.ts'
 /**
  * `values` are drawn; `shown`, if given, are the numbers at the cursor (stacked lines are drawn above their own value).
  */
-export interface Line {
+export interface ChartLine {
   readonly label: string
   readonly values: readonly (number | null)[]
   readonly shown?: readonly (number | null)[]
@@ -39,7 +39,7 @@ export interface ChartSpec extends Pick<Chart, 'limit'> {
   /** The loads of its stages, in words. */
   readonly load?: string | undefined
   readonly xs: readonly number[]
-  readonly lines: readonly Line[]
+  readonly lines: readonly ChartLine[]
   readonly formatX: (x: number) => string
   readonly formatY: (y: number) => string
   readonly formatTick: (y: number) => string
@@ -176,7 +176,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
     )
   }
 
-  function toggle(line: Line): void {
+  function toggle(line: ChartLine): void {
     if (!hidden.delete(line.label)) hidden.add(line.label)
     draw()
   }

@@ -5,7 +5,7 @@ import { sum } from '../../../shared/numbers.ts'
 import type { PlanNow } from '../../now.ts'
 import type { ReportData, StageSeries } from '../../types.ts'
 import { type Child, h } from '../dom.ts'
-import { type ChartSpec, type Line, lineChart } from './chart.ts'
+import { type ChartLine, type ChartSpec, lineChart } from './chart.ts'
 
 type Measure = 'opsPerSecond' | 'mibPerSecond' | 'p50Us' | 'p99Us' | 'maxUs'
 type Total = Omit<StageSeries, 'agents'> & Readonly<Record<Measure, readonly (number | null)[]>>
@@ -25,7 +25,7 @@ export function liveCharts(report: ReportData, plan: PlanNow | null): Child {
     return plan && h('p', { class: 'live-charts muted' }, 'The charts begin with the first second of load.')
 
   const setUp = new Set(report.stages.filter(({ isMeasured }) => !isMeasured).map(({ sequence }) => sequence))
-  const line = (label: string, index: number, measure: Measure): Line => ({
+  const line = (label: string, index: number, measure: Measure): ChartLine => ({
     label,
     index,
     values: stages.flatMap(({ [measure]: values }) => [...values, values.at(-1) ?? null, null]),

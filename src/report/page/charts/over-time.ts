@@ -15,7 +15,7 @@ import { type Child, h, muted, section } from '../dom.ts'
 import { stageName } from '../stages.ts'
 import { cell, compare, detailsTable } from '../table.ts'
 import { buttons, dropDown, folded } from '../view.ts'
-import { type ChartSpec, type Line, lineChart, type Shade } from './chart.ts'
+import { type ChartLine, type ChartSpec, lineChart, type Shade } from './chart.ts'
 
 /** With more agents than this, one line for each would be unreadable. */
 const AGENTS_EACH_MAX = 8
@@ -159,7 +159,7 @@ function frameOf(
   ]
   const beginsWithLoad = first === undefined || series.length === 1 || isMeasured(first, data)
   return {
-    load: loadOf(series, data),
+    load: describeChartedLoads(series, data),
     xs: series.flatMap((stage) => edgesOf(stage)).map((x) => x - start),
     formatX: formatMoment,
     titleX: beginsWithLoad ? 'Time since the load began' : 'Time since the first stage started',
@@ -171,7 +171,7 @@ function frameOf(
 }
 
 /** Stages whose load has no words, such as a prepare, are named instead. */
-function loadOf(series: readonly StageSeries[], data: ReportData): string {
+function describeChartedLoads(series: readonly StageSeries[], data: ReportData): string {
   const loads = series.flatMap(({ sequence }) => data.loads[sequence] || [])
   return listed([...new Set(loads.length > 0 ? loads : series.map(({ sequence }) => stageName(data, sequence)))])
 }
@@ -219,7 +219,7 @@ function measuredEdges(series: readonly StageSeries[], data: ReportData): boolea
 }
 
 /** The values of each agent at those edges. */
-function linesOf(series: readonly StageSeries[], key: Exclude<keyof AgentSeries, 'name'>): Line[] {
+function linesOf(series: readonly StageSeries[], key: Exclude<keyof AgentSeries, 'name'>): ChartLine[] {
   const byName = series.map(({ agents }) => new Map(agents.map((agent) => [agent.name, agent])))
   return agentsIn(series).map((label, index) => {
     const values = series.flatMap((stage, at) => {
@@ -231,14 +231,18 @@ function linesOf(series: readonly StageSeries[], key: Exclude<keyof AgentSeries,
 }
 
 /** One value for all lines at each edge; null where none has a value. */
-function across(lines: readonly Line[], join: (values: number[]) => number): (number | null)[] {
+function across(lines: readonly ChartLine[], join: (values: number[]) => number): (number | null)[] {
   return (lines[0]?.values ?? []).map((_, at) => {
     const known = lines.flatMap(({ values }) => values[at] ?? [])
     return known.length === 0 ? null : join(known)
   })
 }
 
-function rateLines(lines: readonly Line[], title: string, view: string): Pick<ChartSpec, 'lines' | 'title' | 'total'> {
+function rateLines(
+  lines: readonly ChartLine[],
+  title: string,
+  view: string,
+): Pick<ChartSpec, 'lines' | 'title' | 'total'> {
   const total = across(lines, (values) => sum(values))
   if (view === 'total') return { title: `${title}, all agents`, lines: [{ label: 'Total', index: 0, values: total }] }
   if (view === 'stacked') return { title: `${title}, agents stacked`, lines: stacked(lines), total }
@@ -246,7 +250,7 @@ function rateLines(lines: readonly Line[], title: string, view: string): Pick<Ch
 }
 
 /** The highest line comes first, because the others are drawn over it. */
-function stacked(lines: readonly Line[]): Line[] {
+function stacked(lines: readonly ChartLine[]): ChartLine[] {
   let below: (number | null)[] = []
   const stack = lines.map((line) => {
     const ground = below
@@ -257,7 +261,7 @@ function stacked(lines: readonly Line[]): Line[] {
   return stack.reverse()
 }
 
-function latencyLines(lines: readonly Line[], name: string, spread: string): Pick<ChartSpec, 'lines' | 'title'> {
+function latencyLines(lines: readonly ChartLine[], name: string, spread: string): Pick<ChartSpec, 'lines' | 'title'> {
   if (spread === 'each') return { title: `${name} latency, by agent`, lines }
   const values = across(lines, (all) => Math.max(...all))
   return { title: `${name} latency, worst agent`, lines: [{ label: `worst ${name}`, index: 0, values }] }

@@ -81,7 +81,7 @@ export function loadsIn({ outline, stages }: Pick<RunSummary, 'outline' | 'stage
       const stage = ran.get(outlined.sequence) as StageSummary
       ran.delete(outlined.sequence)
       if (outlined.role !== 'setup')
-        add(diagnosed ?? loadOf(outlined, planned, ranOfStage), loadIterationOf(stage, outlined, planned.name))
+        add(diagnosed ?? loadKeyOf(outlined, planned, ranOfStage), loadIterationOf(stage, outlined, planned.name))
     }
   }
 
@@ -91,7 +91,7 @@ export function loadsIn({ outline, stages }: Pick<RunSummary, 'outline' | 'stage
 }
 
 /** Runs and turns repeat a load, and each step of a curve is another one. `ran`: the iterations of its stage. */
-function loadOf(outlined: IterationOutline, planned: StageOutline, ran: readonly IterationOutline[]): string {
+function loadKeyOf(outlined: IterationOutline, planned: StageOutline, ran: readonly IterationOutline[]): string {
   const { part, steps, repeat, sequence, description, descriptionOfAll = description } = outlined
   const settings = steps.filter(({ isTurn }) => !isTurn)
 
