@@ -44,8 +44,8 @@ import type {
   ValidationWork,
 } from '../work/types.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
-import { attemptsOf, formerStorageOf, forRest, interruptionOf } from './earlier-attempts.ts'
-import { continuing } from './make-up.ts'
+import { attemptsOf, formerStorageOf, interruptionOf, validationForRest } from './earlier-attempts.ts'
+import { makeUpStage } from './make-up.ts'
 import { ownAbout } from './own-about.ts'
 import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
 import { Releases } from './releases.ts'
@@ -271,7 +271,8 @@ export class AgentRuntime {
     const later = plan.stages.slice(this.firstSequence - 1).map(partOf)
     const validated = plan.stages.slice(0, this.firstSequence - 1).findLast(({ validates }) => validates)
     const works = later.map(({ work }) => work)
-    const validation = validated === undefined ? null : forRest(partOf(validated).work as ValidationWork, works)
+    const validation =
+      validated === undefined ? null : validationForRest(partOf(validated).work as ValidationWork, works)
 
     const { context } = later[0] as OwnStage
     const cleanup = (plan.objects as PlanObjects).cleanupFor(this.agent, context.agents)
@@ -484,7 +485,7 @@ export class AgentRuntime {
     })
     arming.catch(() => {})
     this.#armed = null
-    this.#makeUp = { sequence, stage: continuing(earlier, lost, arming) }
+    this.#makeUp = { sequence, stage: makeUpStage(earlier, lost, arming) }
   }
 
   /** Makes a stage with `rejoin` treat the restart of an agent as a fault that the user has asked for. */

@@ -83,7 +83,7 @@ export function formerStorageOf(
  * Narrows a plan's validation to `works`, the stages that are left after a resume. It only checks the space of prepared objects, because
  * only for those is it known how much is in use already.
  */
-export function forRest(validation: ValidationWork, works: readonly StageWork[]): ValidationWork {
+export function validationForRest(validation: ValidationWork, works: readonly StageWork[]): ValidationWork {
   const { space } = validation
   const prepares = works.some((work) => effectsOf(work).prepares !== undefined)
   const sets = prepares ? {} : { objects: [], trees: [] }

@@ -1,7 +1,7 @@
 /** A helper has one report of its stage. So what it does in a make-up is added to the result of its own share, also in its editions. */
 
 import { someOf } from '../barrier/mod.ts'
-import { amending, beforeLoad, now, onStageClock, withEditions } from '../io/mod.ts'
+import { beforeLoad, now, onStageClock, withAmendedEditions, withEditions } from '../io/mod.ts'
 import { joinPasses } from '../results/reports/passes.ts'
 import type { ReportContent } from '../results/reports/stage-report.ts'
 import { failedStage, sumOf } from '../results/reports/stage-result.ts'
@@ -14,12 +14,12 @@ import type { ArmedStage, RunOptions, StageResult } from '../work/types.ts'
  * Returns the stage in which this agent finishes the work of the `lost` agents, and adds it to `earlier`: all that this process has done in
  * the stage so far. The stage never rejects, because its result must have that work.
  */
-export function continuing(earlier: StageResult, lost: readonly string[], arming: Promise<ArmedStage>): ArmedStage {
+export function makeUpStage(earlier: StageResult, lost: readonly string[], arming: Promise<ArmedStage>): ArmedStage {
   const before = sumOf(earlier.stats)
   const join = (result: StageResult): StageResult => joinPasses(earlier, withoutFailure(result, lost))
 
   const run = async (options: RunOptions): Promise<StageResult> => {
-    const inner = amending(options, join)
+    const inner = withAmendedEditions(options, join)
     inner.draft?.show(beforeLoad)
     try {
       const stage = await unlessAborted(options.signal, arming)

@@ -22,7 +22,7 @@ import { ownAbout } from './own-about.ts'
 import type { OwnKills } from './own-kills.ts'
 import { passBarrier } from './passing.ts'
 import { runFrom } from './stage-run.ts'
-import { hasBegun, hasSatOut, type Start, startOf } from './stage-start.ts'
+import { hasBegun, hasSatOut, type Start, waitForStageStart } from './stage-start.ts'
 import { SubmitterCommands } from './submitter-commands.ts'
 
 export interface OwnStagesOptions {
@@ -181,7 +181,7 @@ export class OwnStages {
     }
     const stage = { event, runtime: this.#runtime, mesh, signal, onProgress }
     const keepsSamples = await this.#runtime.keepsSamples()
-    const start = await startOf(stage)
+    const start = await waitForStageStart(stage)
 
     const reportOf = await this.#reporter(sequence, start)
     const result = await runFrom(start, stage, {

@@ -23,7 +23,7 @@ export function lowestRateOf({ searchFrom = RATE_MIN, searchUnit }: StopRule): n
  * Chooses the rate per agent for the next step of a search for the highest rate within a limit, or says why the search is over. `tried`:
  * all steps so far, in order. `left`: how many more may run.
  */
-export function searchOn(
+export function nextSearchRate(
   tried: readonly Tried[],
   agents: number,
   left: number,

@@ -18,7 +18,7 @@ const BUSY: ReadonlySet<MeshEvent['type']> = new Set(['listening', 'peer_joined'
  * Returns an observer that runs the garbage collector when the node has been idle for 5 s, and never during a plan. It does nothing on
  * Deno.
  */
-export function spareMemory(mesh: Mesh): Observer {
+export function collectGarbageWhenIdle(mesh: Mesh): Observer {
   // Deno collects often enough by itself.
   if (process.versions.deno !== undefined) return {}
   let timer: NodeJS.Timeout | undefined

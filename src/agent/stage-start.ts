@@ -49,7 +49,7 @@ export interface ReleasedStage {
  * Returns when this agent's load of a released stage starts, on its own clock. It waits until shortly before the agreed time, or until all
  * agents are armed if the stage asks for that. Never rejects: a stage that can't be armed, or is cancelled, says so when it runs.
  */
-export async function startOf(stage: ReleasedStage): Promise<Start> {
+export async function waitForStageStart(stage: ReleasedStage): Promise<Start> {
   const { event, runtime } = stage
   if (event.late !== undefined) return await lateStart(stage, event.late.byMs)
 

@@ -26,7 +26,7 @@ import { plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { plainResult } from '../work/results/result.ts'
 import type { ArmedStage } from '../work/types.ts'
-import { lowestRateOf, searchOn } from './rate-search.ts'
+import { lowestRateOf, nextSearchRate } from './rate-search.ts'
 
 interface Iteration extends IterationOutline, Pick<PlanStage, 'stopWhen' | 'agents'>, Pick<StageOutline, 'steady'> {
   /**
@@ -194,7 +194,12 @@ export class StepWatch {
     const tried = [...(this.#tried.get(curve) ?? []), { total, isWithin }]
     this.#tried.set(curve, tried)
     const later = this.#iterations.slice(sequence).filter((one) => one.curve === curve && one.step !== step)
-    const next = searchOn(tried, agents, new Set(later.map((one) => one.step)).size, lowestRateOf(stopWhen ?? NEVER))
+    const next = nextSearchRate(
+      tried,
+      agents,
+      new Set(later.map((one) => one.step)).size,
+      lowestRateOf(stopWhen ?? NEVER),
+    )
     const [following] = later
     if ('ended' in next) this.#ended.set(curve, { sequence, reason: next.ended })
     else if (following !== undefined) this.#searched.set(following.step, next.rate)

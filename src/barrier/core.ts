@@ -24,10 +24,10 @@ import {
   onDissolve,
   onJoin,
   onWelcome,
-  seek,
+  seekGroup,
   tickJoining,
 } from './group/joining.ts'
-import { askAgain, noteVacancy, onArmedToReturn } from './group/returning.ts'
+import { noteVacancy, onArmedToReturn, rejoinIfCutOff } from './group/returning.ts'
 import type { CoreStatus, Input, Output } from './interface.ts'
 import { assertInvariants } from './invariants.ts'
 import {
@@ -43,10 +43,10 @@ import { onEvidence } from './leadership/ended.ts'
 import { firstInLine, loseLeader, scheduleElection, stepDown } from './leadership/following.ts'
 import {
   endQuery,
-  excuse,
+  extendSilenceLimits,
   forgiveSilence,
-  heard,
   livenessWakeAt,
+  noteSignOfLife,
   onAnswer,
   onPeerDown,
   onPeerUp,
@@ -87,7 +87,7 @@ import {
   tickSubmits,
   withdraw,
 } from './plan/submission.ts'
-import { answer, deposit, onEditionMessage } from './plan/witnessing.ts'
+import { answerWithEditions, deposit, onEditionMessage } from './plan/witnessing.ts'
 import type { Decision } from './protocol/decisions.ts'
 import type { Message } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId } from './protocol/plans.ts'
@@ -146,7 +146,7 @@ export class BarrierCore {
       settle(step)
     }
     stopIfUndecided(step)
-    if (plan !== null && state.plan === null) askAgain(step, plan)
+    if (plan !== null && state.plan === null) rejoinIfCutOff(step, plan)
     settleLease(step)
     startLoadIfDue(step)
     leaveInOrder(step)
@@ -228,7 +228,7 @@ function take(step: Step, input: Input): void {
       step.state.keepsEditions = true
       return
     case 'editions':
-      answer(step, input)
+      answerWithEditions(step, input)
       return
     case 'deposit':
       deposit(step, input)
@@ -242,7 +242,7 @@ function take(step: Step, input: Input): void {
       onOwnStage(step, input)
       return
     case 'join':
-      seek(step, input.spec)
+      seekGroup(step, input.spec)
       return
     case 'connecting':
       step.state.isConnecting = input.isConnecting
@@ -283,7 +283,7 @@ function takeMessage(step: Step, from: PeerId, incarnation: string, message: Mes
   }
   if (message.type === 'answer') onAnswer(step, known, message)
   known.hasSpoken = true
-  heard(step, known)
+  noteSignOfLife(step, known)
   dispatch(step, known, message)
 }
 
@@ -446,7 +446,7 @@ function discountLateness(step: Step, lateMs: number): void {
   const { campaign } = state
   const isStarved = now - lateMs < state.starvedUntil
   state.starvedUntil = Math.max(state.starvedUntil, now + 2 * lateMs)
-  excuse(step, isStarved ? lateMs : 2 * lateMs)
+  extendSilenceLimits(step, isStarved ? lateMs : 2 * lateMs)
   state.leaderHeardAt = Math.min(now, state.leaderHeardAt + 2 * lateMs)
   const spread = state.lead?.spread ?? null
   if (spread !== null && !isStarved) spread.movedAt = Math.min(now, spread.movedAt + 2 * lateMs)

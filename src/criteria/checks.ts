@@ -170,13 +170,13 @@ function objections(ranked: readonly Cause[], verdict: Verdict): Cause[] {
 
 /** Joins the agents that say the same about an iteration, and then the iterations in which the same agents say it. */
 function joinEqual(causes: readonly Cause[]): Cause[] {
-  return joinedOver('iterations', joinedOver('agents', causes))
+  return mergeCausesOver('iterations', mergeCausesOver('agents', causes))
 }
 
 /**
  * Merges causes that differ only in their `agents`, or only in their `iterations`, as `list` says. The merged cause has the names of all.
  */
-export function joinedOver(list: 'agents' | 'iterations', causes: readonly Cause[]): Cause[] {
+export function mergeCausesOver(list: 'agents' | 'iterations', causes: readonly Cause[]): Cause[] {
   const other = list === 'agents' ? 'iterations' : 'agents'
   const groups = Map.groupBy(causes, (cause) => JSON.stringify([cause.code, cause.values, cause[other] ?? []]))
 

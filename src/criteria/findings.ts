@@ -166,7 +166,7 @@ export interface MetricOf<Stage> {
  * Turns `read` into a metric's `ofStage` function, for a value that a stage has only as a whole. That function returns null for a single
  * operation.
  */
-export function whole<Stage>(
+export function ofWholeStage<Stage>(
   read: (stage: Stage) => number | null | undefined,
 ): (stage: Stage, op: string | null) => number | null | undefined {
   return (stage, op) => (op === null ? read(stage) : null)

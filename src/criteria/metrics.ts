@@ -8,7 +8,7 @@ import { timedIn } from '../work/results/stats.ts'
 import { coveredPercent } from '../work/results/streaks.ts'
 import { USUAL_TIMES } from '../work/results/usual-time.ts'
 import type { Reading } from './answer-schema.ts'
-import { type Measured, type MetricOf, whole } from './findings.ts'
+import { type Measured, type MetricOf, ofWholeStage } from './findings.ts'
 import { FINDINGS, KIND_METRICS } from './kinds/table.ts'
 import type { Figures } from './stage-schema.ts'
 import type { StageSummary } from './summary-schema.ts'
@@ -158,7 +158,7 @@ const PAUSE_METRICS = {
     resolution: 1,
     unnoticed: ({ recoveries = [] }) => Math.max(0, ...recoveries.map(({ sampleMs = 0 }) => sampleMs / 1000)),
     atLeast: ({ recoveries }, op) => (recoveries === undefined || op !== null ? null : longestSeconds(recoveries)),
-    ofStage: whole(({ recoveries, ...stage }) =>
+    ofStage: ofWholeStage(({ recoveries, ...stage }) =>
       recoveries?.every(({ ms, isOpen }) => ms !== null && !isOpen) && !endsDisturbed(stage)
         ? longestSeconds(recoveries)
         : null,

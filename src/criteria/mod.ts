@@ -17,7 +17,7 @@ export { FINDINGS, joinFindings, KIND_FILES, type KindValues } from './kinds/tab
 export * from './load.ts'
 export * from './metrics.ts'
 export * from './outline.ts'
-export { tenths } from './pause-fields.ts'
+export { roundedSeconds } from './pause-fields.ts'
 export {
   agentSchema,
   backInTime,

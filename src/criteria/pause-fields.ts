@@ -31,6 +31,6 @@ export const pauseFields = {
 }
 
 /** Converts milliseconds to seconds with one decimal, such as 8.1, because pauses are measured to about a tenth of a second. */
-export function tenths(ms: number): number {
+export function roundedSeconds(ms: number): number {
   return Number((ms / 1000).toFixed(1))
 }

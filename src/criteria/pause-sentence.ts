@@ -1,7 +1,7 @@
 /** What the headline of a failover test says about pauses and outages. Pure. */
 
 import { PAUSE_MS_MIN } from '../work/results/spans.ts'
-import { tenths } from './pause-fields.ts'
+import { roundedSeconds } from './pause-fields.ts'
 import { backInTime, type CommonStage, lacksBeginning } from './stage-schema.ts'
 import { lacksWork } from './timeline-fields.ts'
 
@@ -22,7 +22,7 @@ export function describePauses(loads: readonly CommonStage[]): string {
   const isUnknown = loads.length === 0 || !loads.every(isWatchedInFull)
   if (ms === 0) return isUnknown ? 'Longest pause unknown' : 'No pause'
 
-  return `Longest pause ${isUnknown ? 'at least ' : ''}${tenths(ms)} s`
+  return `Longest pause ${isUnknown ? 'at least ' : ''}${roundedSeconds(ms)} s`
 }
 
 /**

@@ -32,10 +32,10 @@ import { checkServers } from './engine/arming/needed-objects.ts'
 import { watchResultFolders } from './engine/meters/devices.ts'
 import { checkAllowedAhead } from './engine/plan/allowed-ahead.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/plan/runtime.ts'
-import { amending, beforeLoad, withEditions, withoutFigures } from './engine/running/editor.ts'
+import { beforeLoad, withAmendedEditions, withEditions, withoutFigures } from './engine/running/editor.ts'
 import { onStageClock } from './engine/running/late-start.ts'
 import { withLease } from './engine/running/leased-stage.ts'
-import { compareTwins, doubleRemoval, withProofs } from './engine/same-storage/stage-proofs.ts'
+import { compareTwins, findDoubleRemoval, withProofs } from './engine/same-storage/stage-proofs.ts'
 import { targetsOfGroups } from './engine/targets/group-targets.ts'
 import { TargetLog } from './engine/targets/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
@@ -317,7 +317,7 @@ class PlanEngine implements AgentEngine {
     const twins = effects.cleans && (await compareTwins({ effects, inventory: stage.inventory, context: own, markers }))
     const inventory = withSameFolders(stage.inventory, twins?.sameFolders ?? [])
     const proving = { effects, inventory, context: own, markers }
-    const refusal = effects.loads && (await doubleRemoval(effects.loads, proving))
+    const refusal = effects.loads && (await findDoubleRemoval(effects.loads, proving))
 
     const armFor = async (part: StageWork): Promise<Armed> =>
       refusal ? failing(refusal) : await runner.arm(withCommonFolders(part, inventory), own, runtime, inventory)
@@ -352,7 +352,9 @@ class PlanEngine implements AgentEngine {
 
     const timed = armed === idle ? idle : untilCommonEnd(armed, work, runnerOf(work), armFor)
     const runnable = onClockOf(context, withFirstDraft(withLease(timed, runtime.lease)))
-    const result = await runnable.run(amending(options, (soFar) => this.#withHostFacts(soFar, { isFinal: false })))
+    const result = await runnable.run(
+      withAmendedEditions(options, (soFar) => this.#withHostFacts(soFar, { isFinal: false })),
+    )
     runtime.devices.tell(context.agent)
 
     return context.makeUp === undefined ? await this.#completeResult(stage, result, options.signal) : result

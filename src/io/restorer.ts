@@ -9,7 +9,7 @@ import type { Break, Repair } from '../work/inventory/damage.ts'
 import { EMPTY_INVENTORY } from '../work/inventory/inventory.ts'
 import { areNear, foldersOfOp, haveOnePlace, onAllEndpoints } from '../work/inventory/places.ts'
 import { agentFolder, setsIn, stageMark } from '../work/objects/collections.ts'
-import { onlyRaised, patienceOf } from '../work/progress.ts'
+import { limitsOfUnmeasuredWork, patienceOf } from '../work/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../work/results/causes.ts'
 import type { CleanupWork, PrepareWork, RestoreStep, Resumption, StageContext, StageResult } from '../work/types.ts'
 import { LaneStage, type SetUp } from './engine/arming/lane-stage.ts'
@@ -150,7 +150,10 @@ export class Restorer {
     if (uris.length === 0) return
 
     const { cleanup } = this.#resumption
-    const limits = { ms: patienceOf(cleanup).silenceMs, stillMs: patienceOf(onlyRaised(cleanup)).longCallMs }
+    const limits = {
+      ms: patienceOf(cleanup).silenceMs,
+      stillMs: patienceOf(limitsOfUnmeasuredWork(cleanup)).longCallMs,
+    }
     const watched = { what: 'The check of free space', uris, signal, ...limits }
     const folder = agentFolder(cleanup.sharing, this.#context.agent)
     await inThread(this.#runtime.pool, watched, 'checkSpaceForRepairs', repairs, folder)

@@ -7,14 +7,14 @@ import type { LaneWork } from '../work/lanes/lane-plan.ts'
 import { hasJobs, isWorkload } from '../work/lanes/lane-plan.ts'
 import { Ownership } from '../work/objects/ownership.ts'
 import { OPS } from '../work/operations.ts'
-import { deadServerMs, givenTimeoutMs, onlyRaised } from '../work/progress.ts'
+import { deadServerMs, givenTimeoutMs, limitsOfUnmeasuredWork } from '../work/progress.ts'
 import { Random } from '../work/random.ts'
 import { type AgentCause, causeOf } from '../work/results/causes.ts'
 import { OutageTracker } from '../work/results/outages.ts'
 import type { CleanupWork, ExecuteWork, Works } from '../work/types.ts'
 import { ContentPools } from './contents/content.ts'
 import { removeFolders } from './kinds/cleanup/empty-folders.ts'
-import { leftovers } from './kinds/cleanup/hidden-objects.ts'
+import { finishCleanup } from './kinds/cleanup/hidden-objects.ts'
 import { CleanupLane, describeCleanup } from './kinds/cleanup/lane.ts'
 import { ExecuteLane } from './kinds/execute/lane.ts'
 import { describePrepare, PrepareLane } from './kinds/prepare/lane.ts'
@@ -270,7 +270,7 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
       : persistenceFor(job, giveUp, () => running !== null && lacksLease(running)),
     addresses,
     timeoutMs: isWorkload(work) ? (givenTimeoutMs(work) ?? null) : null,
-    limits: onlyRaised(work),
+    limits: limitsOfUnmeasuredWork(work),
     deadMs: isWorkload(work) ? null : deadServerMs(work),
     onSign: (sign) => Atomics.add(signs, SIGNS[sign], 1),
     onAnswer: isWorkload(work) && work.throttling !== undefined ? countAnswer : undefined,
@@ -371,7 +371,7 @@ async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, n
   if (Atomics.add(lane.control, CONTROL.ENDED_LANES, lanes) + lanes !== lane.job.lanes) return
   const owned = new Ownership([work], lane.job.context)
   removeFolders(lane, work, owned)
-  notes.push(...(await leftovers(lane, work, owned)))
+  notes.push(...(await finishCleanup(lane, work, owned)))
 }
 
 function createLane(state: JobState, assignment: LaneAssignment, board: Board): CreatedLane {

@@ -34,7 +34,7 @@ import { Peers } from './links/peers.ts'
 import type { PeersParts } from './links/peers-types.ts'
 import { GossipTopic } from './messages/gossip.ts'
 import { gossipLinks } from './messages/gossip-links.ts'
-import { answeredAtOnce, isForLinked } from './messages/handling.ts'
+import { answeredAtOnce, needsExistingLink } from './messages/handling.ts'
 import { PostOffice } from './messages/posts.ts'
 import { Progress } from './messages/progress.ts'
 import { Subscribers } from './messages/subscribers.ts'
@@ -380,7 +380,7 @@ class RunningMesh implements Mesh {
     if (output.type === 'send') {
       const { to, message } = output
       if (message.type === 'join' && message.returning !== undefined && this.#refusesRelease(to)) return
-      if (!isForLinked(message) || this.#peers.isLinked(to)) this.#peers.send(to, message)
+      if (!needsExistingLink(message) || this.#peers.isLinked(to)) this.#peers.send(to, message)
       if (answeredAtOnce.has(message.type)) this.#peers.expectAnswer(to)
     } else if (output.type === 'broadcast') {
       this.#gossip?.message(output.message)

@@ -5,7 +5,7 @@ import { bucketFault } from '../work/bucket-names.ts'
 import { planSchema } from './keys/schema.ts'
 import { type PlanContext, usedPlaces } from './kinds/mod.ts'
 import { servicesIn } from './language/object-storage.ts'
-import { alikeAmong } from './language/places.ts'
+import { groupByOwnSettings } from './language/places.ts'
 import { knownKeysOf, type Path } from './language/schema-walk.ts'
 import type { PlanSource } from './language/source.ts'
 import { asFolder } from './language/storage.ts'
@@ -19,7 +19,7 @@ export function checkBuckets(source: PlanSource, context: PlanContext, schedule:
   if (servicesIn(source).length === 0) return
 
   const names = context.agents.length === 0 ? [''] : context.agents.map(({ name }) => name)
-  const places = alikeAmong(context, names).flatMap(([name = '']) =>
+  const places = groupByOwnSettings(context, names).flatMap(([name = '']) =>
     usedPlaces(context, schedule.whole, schedule.placeOf(name)),
   )
 

@@ -14,11 +14,11 @@ import { describeSteps } from './describe-steps.ts'
 import { EarlierPuts } from './kinds/earlier-puts.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from './kinds/mod.ts'
 import { nowhere } from './language/storage.ts'
-import { memoriesOf } from './memory.ts'
+import { memoryBoundsOf } from './memory.ts'
 import { requestSettingsOf } from './requests.ts'
 import { describeCommand } from './stages/during.ts'
 import { curveName, SEARCH_GAP } from './stages/iterations.ts'
-import { describeRepeated, stagesLeft } from './stages/left.ts'
+import { describeResumedPlan, stagesLeft } from './stages/left.ts'
 import type { Plan, PlanStage } from './types.ts'
 import { agentsNotice, rejoinNotice, wantedAgents } from './wanted.ts'
 import { wideRowNotices } from './wide-rows.ts'
@@ -85,7 +85,7 @@ export function describePlan(
       limit?.isSearch ? { kind: 'step', number: at + 1, most: iterations.length } : runOf(one, iterations),
     ),
   )
-  const memories = memoriesOf(plan, shares, hasModule)
+  const memories = memoryBoundsOf(plan, shares, hasModule)
   const [largest = { bytes: 0, threads: 0, entriesBytes: 0 }] = memories.toSorted((a, b) => b.bytes - a.bytes)
   const stages = plan.stages.map((stage, at) => ({
     ...describeIteration(stage, shares[at] ?? []),
@@ -290,7 +290,7 @@ function effectsOf(plan: Plan, shares: readonly Shares[]): string[] {
   )
   const first = written === '' ? [] : [`This plan writes ${written}.${stays ? ` ${why}` : ''}`]
   return [
-    ...describeRepeated(plan, shares),
+    ...describeResumedPlan(plan, shares),
     ...first,
     ...new Set(all.flatMap(({ sentences }) => sentences ?? [])),
     ...searches,

@@ -26,7 +26,7 @@ export interface IterationMemory extends Pick<StageMemory, 'threads' | 'entriesB
  * Returns an upper bound for the memory of one agent in each iteration of a plan. `iterations`: the work of all agents in each.
  * `hasModule`: the agents can load the C module.
  */
-export function memoriesOf(
+export function memoryBoundsOf(
   plan: Plan,
   iterations: readonly Shares[],
   hasModule: boolean,

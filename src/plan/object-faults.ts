@@ -2,7 +2,7 @@
 
 import { isMissingHere } from '../shared/system/paths.ts'
 import { crewOf } from '../work/crew.ts'
-import { after } from '../work/inventory/after.ts'
+import { afterStage } from '../work/inventory/after.ts'
 import { hasOwnEndpoints, marksOf } from '../work/inventory/common-folders.ts'
 import { entryFaults, idealOutcome, prepareFault } from '../work/inventory/foresight.ts'
 import { effectsOf } from '../work/kinds/effects.ts'
@@ -107,7 +107,7 @@ function* faultsOf(
 
     const all = during.length === 0 ? effects : ({ ...effects, isUnknown: true } as const)
     const outcome = idealOutcome(all, crew)
-    inventory = after(inventory, all, mayBeLeftOut ? { ...outcome, receipts: new Map() } : outcome)
+    inventory = afterStage(inventory, all, mayBeLeftOut ? { ...outcome, receipts: new Map() } : outcome)
     if (all.cleans !== undefined) mayHaveAnything = false
     mayHaveAnything ||= all.isUnknown === true || loads?.replay != null
   }

@@ -15,7 +15,7 @@ import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPla
 import { checkDevices, claimOf, cleanupOf, kinds, type PlanContext, type StageType, usedPlaces } from './kinds/mod.ts'
 import type { JobFiles } from './language/job-files.ts'
 import { storeOptionsOf } from './language/object-storage.ts'
-import { alikeAmong } from './language/places.ts'
+import { groupByOwnSettings } from './language/places.ts'
 import { type ChangedFrom, PlanSource } from './language/source.ts'
 import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from './language/storage.ts'
 import { objectFaults, reportFaults } from './object-faults.ts'
@@ -23,7 +23,7 @@ import { noteFallingDedup, noteLargeCopies } from './pitfalls.ts'
 import { removalOf } from './removal.ts'
 import { noteEqualShifts } from './shifts.ts'
 import { checkSkews } from './skews.ts'
-import { checkRejoin, noteUnusedSettings } from './stages/barriers.ts'
+import { checkRejoin, noteUnusedBarrierKeys } from './stages/barriers.ts'
 import { impliedStage, readStages } from './stages/read-stages.ts'
 import { Schedule } from './stages/schedule.ts'
 import { onlyPrepares, skipOf } from './stages/skip.ts'
@@ -70,7 +70,7 @@ export function parsePlan(
   noteLargeCopies(source, schedule.whole)
   noteFallingDedup(source, schedule.whole)
   const opLog = opLogName(source, written)
-  noteUnusedSettings(source, written)
+  noteUnusedBarrierKeys(source, written)
   checkRejoin(source, written, all)
   // Only a plan without problems has works to look at.
   if (source.problems.length === 0) checkBuckets(source, context, schedule)
@@ -109,7 +109,7 @@ export function parsePlan(
     },
     wanted,
     ...(stages.some(({ repeats }) => repeats.needsNames) ? { needsNames: true } : {}),
-    alike: (members) => alikeAmong(context, members),
+    alike: (members) => groupByOwnSettings(context, members),
     agentReadyTimeoutMs: distributed.agent_ready_timeout,
     opLog,
     ...(source.has(['perf_log', 'interval']) && { keptIntervalMs: written.perf_log.interval }),

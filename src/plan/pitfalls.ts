@@ -2,7 +2,7 @@
 
 import { metricOf } from '../criteria/mod.ts'
 import { formatCount } from '../shared/format.ts'
-import { binarySpelling, parseNumber, parseSize, readingsOf, withoutPerSecond } from '../shared/quantities.ts'
+import { ambiguousReadings, binarySpelling, parseNumber, parseSize, withoutPerSecond } from '../shared/quantities.ts'
 import { describeCharacter } from '../shared/width.ts'
 import { largestOf } from '../work/objects/sizes.ts'
 import type { Whole } from './kinds/kind.ts'
@@ -18,7 +18,7 @@ import type { PlanSource } from './language/source.ts'
 export function noteDoubtfulNumbers(source: PlanSource, values: readonly KnownKey[]): void {
   for (const { path, value, meta } of [...values, ...values.flatMap(numbersOfSteps)]) {
     if (typeof value !== 'string' || meta.kind === undefined) continue
-    const readings = readingsOf(value.trim())
+    const readings = ambiguousReadings(value.trim())
     if (readings !== undefined) source.notice(path, `is ${readings.here}; if you mean ${readings.other}, write that`)
     const isLimit = meta.kind === 'duration' && /_(above|below)$/.test(String(path.at(-1)))
     if (isLimit && (parseNumber(value) ?? 0) > 0)

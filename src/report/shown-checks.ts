@@ -18,7 +18,7 @@ import {
 } from '../criteria/mod.ts'
 import { listed } from '../shared/format.ts'
 import { shownReturns } from './absences.ts'
-import { besideCulprits } from './causes/culprits.ts'
+import { blameOnlyCulprits } from './causes/culprits.ts'
 import { isWarning, type Mention, mentionsIn, mentionsOfCheck } from './causes/mentions.ts'
 import { codesOf, describeEnd, followsEnd, isToldByEnd } from './causes/plan-end.ts'
 import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
@@ -56,7 +56,7 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
   const lines = [...shownReturns(run), ...linesOfWholeChecks(checks.filter(isDue), run)]
   const remarks: Warning[] = []
 
-  for (const topic of topicsOf(besideCulprits(mentions, run), run.stages).values()) {
+  for (const topic of topicsOf(blameOnlyCulprits(mentions, run), run.stages).values()) {
     if (outcomesOf(topic).length > 0) {
       lines.push(lineOfTopic(topic, run))
       continue

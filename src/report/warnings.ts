@@ -4,8 +4,8 @@ import { someOf } from '../barrier/mod.ts'
 import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../criteria/mod.ts'
 import { listed, plural } from '../shared/format.ts'
 import type { CauseValues } from '../work/results/cause-row.ts'
-import { besideCulprits } from './causes/culprits.ts'
-import { inShort, type Mention, mentionsOfIterations } from './causes/mentions.ts'
+import { blameOnlyCulprits } from './causes/culprits.ts'
+import { type Mention, mentionsOfIterations, sortAndShorten } from './causes/mentions.ts'
 import { followsEnd } from './causes/plan-end.ts'
 import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
 
@@ -38,7 +38,7 @@ export function warningTopics(run: RunSummary): Map<string, Topic> {
     // The verdict already says why the plan ended.
     .filter((one) => run.reason === '' || !followsEnd(one) || one.values.reason === undefined)
 
-  return topicsOf(besideCulprits(inShort(mentions), run), run.stages)
+  return topicsOf(blameOnlyCulprits(sortAndShorten(mentions), run), run.stages)
 }
 
 /** Returns a warning as one text, with its stages and its advice. */

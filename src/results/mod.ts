@@ -93,4 +93,4 @@ export { bestVerdictOf, type PlannedWork, standingCauses } from './resume/standi
 export type { Latency } from './tables/latency-log.ts'
 export type { PerfRow } from './tables/perf-log.ts'
 export { safeName } from './tables/safe-name.ts'
-export { shortened } from './verdict/views.ts'
+export { shortenCauses } from './verdict/views.ts'

@@ -144,7 +144,7 @@ export interface Readings {
  * Returns both meanings of an ambiguous quantity, or undefined if it has only one. `1.500` is ambiguous, because in much of Europe a point
  * separates thousands and a comma begins the fraction. So is `10gb/s`, which may mean bytes or bits.
  */
-export function readingsOf(text: string): Readings | undefined {
+export function ambiguousReadings(text: string): Readings | undefined {
   // Networks are rated in Gb/s.
   const gigas = parseNumber(/^([\d.]+)\s*gb\s*\/\s*s$/.exec(text)?.[1] ?? '')
   if (gigas !== undefined) return { here: `${gigas}GB/s, in bytes`, other: `bits (${gigas / 8}GB/s)` }

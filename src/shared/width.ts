@@ -22,7 +22,7 @@ export function printableLines(text: string): string {
 }
 
 /** Replaces each hidden character with a visible one, and each tab with a space, so that the other characters keep their columns. */
-export function sameColumns(text: string): string {
+export function printableInPlace(text: string): string {
   return text.replaceAll('\t', ' ').replace(HIDDEN, (character) => {
     const code = character.charCodeAt(0)
     return code < 32 ? String.fromCharCode(0x2400 + code) : '\ufffd'.repeat(character.length)

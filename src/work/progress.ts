@@ -54,7 +54,7 @@ export function patienceOf(limits: TimeLimits): Patience {
  * Returns the limits for work that `op_timeout` doesn't limit, such as a listing: it may go without progress for the longer of `op_timeout`
  * and `silenceMs`.
  */
-export function onlyRaised({ opTimeoutMs = 0, silenceMs = SILENCE_MS }: TimeLimits): TimeLimits {
+export function limitsOfUnmeasuredWork({ opTimeoutMs = 0, silenceMs = SILENCE_MS }: TimeLimits): TimeLimits {
   return { silenceMs: Math.max(opTimeoutMs, silenceMs) }
 }
 

@@ -4,7 +4,7 @@
  * Shortens a list to `max` items, in their order. It keeps the first item of each kind, and then the earliest others: three of a1, a2, a3
  * and b1 are a1, a2 and b1.
  */
-export function keepingEachKind<T>(items: readonly T[], max: number, kindOf: (item: T) => string): T[] {
+export function shortenKeepingKinds<T>(items: readonly T[], max: number, kindOf: (item: T) => string): T[] {
   if (items.length <= max) return [...items]
 
   const firsts = [...Map.groupBy(items, kindOf).values()].flatMap((own) => own.slice(0, 1))

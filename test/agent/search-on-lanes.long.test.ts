@@ -1,7 +1,7 @@
 /** `io_rate: auto` with real lanes on a virtual clock, against the simulation of one queue. */
 
 import { expect, it } from 'vitest'
-import { searchOn } from '../../src/agent/rate-search.ts'
+import { nextSearchRate } from '../../src/agent/rate-search.ts'
 import { collectStats } from '../../src/io/engine/meters/gauge.ts'
 import { unsentOf, withUnsent } from '../../src/io/engine/meters/unsent.ts'
 import type { Tried } from '../../src/results/mod.ts'
@@ -35,10 +35,10 @@ it.each([
     return stats.every((one) => summarizeTimes(one).p99Us <= 1000 * limitMs)
   }
   const tried: Tried[] = []
-  let next: ReturnType<typeof searchOn> = { rate: 100 }
+  let next: ReturnType<typeof nextSearchRate> = { rate: 100 }
   while ('rate' in next) {
     tried.push({ total: next.rate, isWithin: holds(next.rate) })
-    next = searchOn(tried, 1, STEPS - tried.length)
+    next = nextSearchRate(tried, 1, STEPS - tried.length)
   }
   expect(Math.abs((tried.at(-1)?.total ?? 0) / truth - 1)).toBeLessThan(0.1)
 })

@@ -1,7 +1,7 @@
 import v8 from 'node:v8'
 import vm from 'node:vm'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { spareMemory } from '../../src/agent/spare-memory.ts'
+import { collectGarbageWhenIdle } from '../../src/agent/spare-memory.ts'
 import type { Mesh } from '../../src/mesh/mod.ts'
 
 it.skipIf(process.versions.deno !== undefined)(
@@ -11,7 +11,7 @@ it.skipIf(process.versions.deno !== undefined)(
     const collects = vi.spyOn(vm, 'runInNewContext')
     onTestFinished(() => void vi.useRealTimers())
     const before = v8.cachedDataVersionTag()
-    spareMemory({ status: () => ({ plan: null }) } as Mesh).meshEvent?.({ type: 'listening', addrs: [] })
+    collectGarbageWhenIdle({ status: () => ({ plan: null }) } as Mesh).meshEvent?.({ type: 'listening', addrs: [] })
     vi.runAllTimers()
     expect(collects).toHaveReturnedWith(expect.any(Function))
     expect(v8.cachedDataVersionTag()).toBe(before)

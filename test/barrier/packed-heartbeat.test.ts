@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { type Message, schemas } from '../../src/barrier/mod.ts'
-import { packed, unpacked } from '../../src/barrier/plan/packed-heartbeat.ts'
+import { packHeartbeat, unpackHeartbeat } from '../../src/barrier/plan/packed-heartbeat.ts'
 import type { PlanState } from '../../src/barrier/state.ts'
 
 /** The run's ID, the author and the signature. */
@@ -49,18 +49,18 @@ const heartbeat: Extract<Message, { type: 'heartbeat' }> = {
 }
 
 it('a heartbeat tells 1,000 members who is ready in under 2 KB, also if hundreds are silent', () => {
-  const small = packed(plan, heartbeat)
+  const small = packHeartbeat(plan, heartbeat)
 
   expect(JSON.stringify(small).length + ENVELOPE_BYTES).toBeLessThan(2000)
   expect(schemas.message.safeParse(small).success).toBe(true)
   const { silent: _, ...lists } = heartbeat.digest ?? {}
-  expect(unpacked(plan, small).digest).toMatchObject(lists)
+  expect(unpackHeartbeat(plan, small).digest).toMatchObject(lists)
 })
 
 it('no sign of life becomes newer than it is, which could make a late proof of an end count', () => {
-  const small = packed(plan, heartbeat)
+  const small = packHeartbeat(plan, heartbeat)
 
-  const errors = unpacked(plan, small).silentMs?.map((ms, at) => ms - (heartbeat.silentMs?.[at] ?? 0)) ?? []
+  const errors = unpackHeartbeat(plan, small).silentMs?.map((ms, at) => ms - (heartbeat.silentMs?.[at] ?? 0)) ?? []
 
   expect(errors).toHaveLength(1000)
   expect(Math.min(...errors)).toBeGreaterThanOrEqual(0)
@@ -68,5 +68,5 @@ it('no sign of life becomes newer than it is, which could make a late proof of a
 })
 
 it('a member that lacks a change of members gets no digest, because it would blame the wrong ones', () => {
-  expect(unpacked({ ...plan, openSlot: 1 }, packed(plan, heartbeat)).digest).toBeNull()
+  expect(unpackHeartbeat({ ...plan, openSlot: 1 }, packHeartbeat(plan, heartbeat)).digest).toBeNull()
 })

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
 import { showsHugeBuffer } from '../../src/io/lanes/huge-pages.ts'
 import { isOnDevice } from '../../src/io/stores/mounts.ts'
-import { textOf } from '../../src/io/system/cpu.ts'
+import { readTextOrEmpty } from '../../src/io/system/cpu.ts'
 import { Cluster } from './cluster.ts'
 
 const getsHugePages =
-  /\[(always|madvise)\]/.test(textOf('/sys/kernel/mm/transparent_hugepage/enabled')) && isOnDevice(tmpdir())
+  /\[(always|madvise)\]/.test(readTextOrEmpty('/sys/kernel/mm/transparent_hugepage/enabled')) && isOnDevice(tmpdir())
 
 it.each([
   ['read write --size 4m', Number(getsHugePages)],

@@ -6,7 +6,7 @@ import { once } from 'node:events'
 import { mkdirSync, readdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import { describe, expect, it, vi } from 'vitest'
-import { afterDrop, ignoresDirect } from '../../src/io/engine/meters/own-caches.ts'
+import { ignoresDirect, ownCacheWarning } from '../../src/io/engine/meters/own-caches.ts'
 import { percentileNote } from '../../src/io/kinds/fio/figures.ts'
 import type { FioDocument } from '../../src/io/kinds/fio/output.ts'
 import { allowPlan, resolveContainment } from '../../src/io/mod.ts'
@@ -139,7 +139,7 @@ it.skipIf(!isRoot || !hasProgram('bindfs'))(
 it('file systems with caches of their own are named', () => {
   const on = (fileSystem: string): string | undefined => {
     vi.mocked(mounts.fileSystemOf).mockReturnValueOnce(fileSystem)
-    return afterDrop(['/data'])?.code
+    return ownCacheWarning(['/data'])?.code
   }
   expect(['ext4', 'zfs', 'fuse.rclone'].map(on)).toEqual([undefined, 'CACHE_NOT_DROPPED', 'CACHE_UNKNOWN'])
   expect(['', '0.8.3', '2.2.7-1', '2.3.0', '3.0.0'].map(ignoresDirect)).toEqual([true, true, true, false, false])

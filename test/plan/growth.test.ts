@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../src/plan/mod.ts'
 import { EMPTY_INVENTORY } from '../../src/work/inventory/inventory.ts'
-import { assuming } from '../../src/work/inventory/preparing.ts'
+import { withAssumedSets } from '../../src/work/inventory/preparing.ts'
 import type { ExecuteWork, ObjectSet } from '../../src/work/types.ts'
 import { refusal } from './helpers.ts'
 
@@ -35,7 +35,7 @@ it('a set exists from its prepare until the next cleanup', () => {
 it('the inventory compares a set only with the ranges in its folder', () => {
   const [sets = []] = setsOfGets([...Array.from({ length: 100 }, (_, at) => prepare(at)), get(0)])
   let looks = 0
-  const lots = assuming(EMPTY_INVENTORY, sets).lots.map((range) => ({
+  const lots = withAssumedSets(EMPTY_INVENTORY, sets).lots.map((range) => ({
     ...range,
     get set() {
       looks += 1
@@ -43,7 +43,7 @@ it('the inventory compares a set only with the ranges in its folder', () => {
     },
   }))
 
-  expect(assuming({ ...EMPTY_INVENTORY, lots }, sets).lots.length).toBe(100)
+  expect(withAssumedSets({ ...EMPTY_INVENTORY, lots }, sets).lots.length).toBe(100)
   expect(looks).toBeLessThan(10 * 100)
 })
 

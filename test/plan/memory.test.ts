@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { memoriesOf } from '../../src/plan/memory.ts'
+import { memoryBoundsOf } from '../../src/plan/memory.ts'
 import { describePlan, parsePlan, renderPlanDescription } from '../../src/plan/mod.ts'
 
 const FILES = 'target: file:///data/\nprepare: { ensure_objects: [{ count: 4, size: 64MiB }] }'
@@ -48,7 +48,7 @@ it('threads for object storage still count in a later stage on files', () => {
 it('the bound on Deno is above the 587 MiB that 16 lanes have needed for large objects over TLS', () => {
   const plan = parsePlan([S3, GETS, 'threads: 1'].join('\n'))
   const shares = plan.stages.map(({ workFor }) => [{ work: workFor('a'), agents: 1, names: ['a'] }])
-  expect(memoriesOf(plan, shares, true, true).at(-1)?.bytes).toBeGreaterThan(587 * 2 ** 20)
+  expect(memoryBoundsOf(plan, shares, true, true).at(-1)?.bytes).toBeGreaterThan(587 * 2 ** 20)
 })
 
 it('validate names the parts that an agent may not need', () => {

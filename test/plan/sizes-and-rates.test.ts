@@ -1,7 +1,7 @@
 /** What plans with steps over the size, rates in bytes, and accelerators for each agent mean. */
 
 import { describe, expect, it } from 'vitest'
-import { lowestRateOf, searchOn } from '../../src/agent/rate-search.ts'
+import { lowestRateOf, nextSearchRate } from '../../src/agent/rate-search.ts'
 import { describedOutline, describePlan, parsePlan } from '../../src/plan/mod.ts'
 import { reasonToStop } from '../../src/results/mod.ts'
 import { laneGroups } from '../../src/work/lanes/lane-plan.ts'
@@ -92,7 +92,7 @@ describe('a rate in bytes', () => {
     const { stages } = planOf(PUT, 'io_rate: 1GiB/s', 'steps: { io_rate: auto }', 'stop_when: { p99_above: 1s }')
     const lowest = lowestRateOf(stages[1]?.stopWhen ?? expect.fail())
     const following = (...totals: number[]) =>
-      searchOn(
+      nextSearchRate(
         totals.map((total) => ({ total, isWithin: false })),
         1,
         9,

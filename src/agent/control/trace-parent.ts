@@ -15,7 +15,7 @@ export interface TraceParent {
 const FORM = /^(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})(?=-|$)/
 
 /** Returns a new, random ID for the submission of a plan. A valid TRACEPARENT in `env` is appended after an `@`. */
-export function newSubmission(env: NodeJS.ProcessEnv): string {
+export function newSubmissionId(env: NodeJS.ProcessEnv): string {
   const parent = FORM.exec(env.TRACEPARENT?.trim() ?? '')
   return parent === null ? randomUUID() : `${randomUUID()}@${parent[0]}`
 }

@@ -7,7 +7,7 @@ import { EDITION_BITS, EditionCursor, Editions, roundedEdition, toldEditionSchem
 import { encodeReport, type ReportContent, toldReport } from '../../results/reports/stage-report.ts'
 import type { ToldSample } from '../../work/results/so-far.ts'
 import type { StageResult } from '../../work/types.ts'
-import { editionShare, witnessesOf } from './witnesses.ts'
+import { editionBytesMax, witnessesOf } from './witnesses.ts'
 
 /** Most barriers are released sooner, and their decision brings the final report to everybody, ms. */
 const FINAL_AFTER_MS = 250
@@ -69,7 +69,7 @@ export class EditionExchange {
     if (pass !== this.#own.pass) this.#own = { ...this.#own, pass, samples: 0 }
     const own = this.#own
     own.serial += 1
-    const lines = samplesToTell(recent, SAMPLES_SHARE * editionShare(this.#roster.length))
+    const lines = samplesToTell(recent, SAMPLES_SHARE * editionBytesMax(this.#roster.length))
     own.samples += lines.length
 
     const key = { ...this.#options.self, sequence, ...(pass > 0 && { pass }) }
@@ -164,7 +164,7 @@ export class EditionExchange {
 
   /** If even the coarsest form is larger than its share, it is sent all the same: right figures matter more than the traffic. */
   #encode(report: ReportContent): string {
-    const share = editionShare(this.#roster.length)
+    const share = editionBytesMax(this.#roster.length)
     while (true) {
       const { bits } = this.#own
       const payload = encodeReport({ ...report, result: roundedEdition(report.result, bits) })

@@ -43,7 +43,7 @@ export function firstWitnesses(agent: string, members: readonly Member[]): PeerI
  * Returns how many bytes an edition (an agent's results so far, sent every second) may have in a plan with this many agents. The limit fits
  * the agent that the submitter follows, which sends most: its own edition to each witness, and all that it holds to the submitter.
  */
-export function editionShare(agents: number): number {
+export function editionBytesMax(agents: number): number {
   const witnesses = agents <= ALL_WITNESS_MAX ? agents - 1 : WITNESSES
   return Math.floor(BYTES_PER_SECOND / (2 * witnesses + 1)) - HEAD_BYTES
 }

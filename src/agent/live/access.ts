@@ -31,7 +31,7 @@ export type Verdict =
  * Decides whether an HTTP request may read the live pages, by its Host header and its token. A right token in the address leads to a
  * redirect that sets a cookie.
  */
-export function judge(visitor: Visitor, gate: Gate): Verdict {
+export function decideAccess(visitor: Visitor, gate: Gate): Verdict {
   if (gate.loopback && !isLoopback(hostOf(visitor.host))) {
     const message = 'This page is only available on this host: open it as http://localhost or http://127.0.0.1'
     return { kind: 'refused', status: 403, message }

@@ -4,7 +4,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { type Answer, plain } from './server.ts'
+import { type Answer, plainTextAnswer } from './server.ts'
 
 /** By kind, in sending order: the latest document, or null. Called at most once per tick, and only while a client is connected. */
 export type Documents<K extends string> = Readonly<Record<K, () => object | null>>
@@ -51,7 +51,7 @@ export class EventHub<K extends string> {
   connect(request: IncomingMessage, response: ServerResponse): Answer | null {
     if (this.#clients.size >= CLIENTS_MAX) {
       const message = 'Too many pages of this run are open. Close one.'
-      return plain(503, message, { 'retry-after': '10' })
+      return plainTextAnswer(503, message, { 'retry-after': '10' })
     }
     const headers = {
       'content-type': 'text/event-stream; charset=utf-8',

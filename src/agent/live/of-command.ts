@@ -11,7 +11,7 @@ import type { NodeDocument, PeerStatus } from '../control/client-protocol.ts'
 import { isDecided } from '../control/follow.ts'
 import { silentAfterMs } from '../control/progress.ts'
 import { Pages, type PagesOptions } from './pages.ts'
-import { type Answer, type HttpServer, plain } from './server.ts'
+import { type Answer, type HttpServer, plainTextAnswer } from './server.ts'
 import type { Standpoint } from './standpoint.ts'
 
 /** Keeps the counters for a command that attaches later. A lost agent can't tell that one how far it had come. Never rejects. */
@@ -171,7 +171,7 @@ export class CommandPages implements Standpoint {
   async #scrape(read: () => Promise<Answer>): Promise<Answer> {
     for (const end = performance.now() + SCRAPE_WAIT_MS; !this.#hasCaughtUp(); await sleep(POLL_MS)) {
       if (performance.now() > end)
-        return plain(503, 'No agent has told the state of the run yet', { 'retry-after': '1' })
+        return plainTextAnswer(503, 'No agent has told the state of the run yet', { 'retry-after': '1' })
     }
 
     const answer = await read()

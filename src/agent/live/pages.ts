@@ -7,7 +7,7 @@ import type { AgentProgress } from '../control/feed.ts'
 import { EventHub } from './hub.ts'
 import { liveDocuments } from './live-report.ts'
 import { Metrics, type Scope, type Wanted } from './prometheus.ts'
-import { type Answer, type HttpServer, plain, type Route } from './server.ts'
+import { type Answer, type HttpServer, plainTextAnswer, type Route } from './server.ts'
 import type { Standpoint } from './standpoint.ts'
 import { RunWatch, type ShownPlan } from './watch.ts'
 
@@ -96,7 +96,7 @@ export class Pages {
 
 async function statusPage(standpoint: Standpoint): Promise<Answer> {
   const status = await standpoint.status()
-  return status === null ? plain(503, 'No agent answers at the moment', { 'retry-after': '1' }) : json(status)
+  return status === null ? plainTextAnswer(503, 'No agent answers at the moment', { 'retry-after': '1' }) : json(status)
 }
 
 function wantedBy(url: string, usual: Scope): Wanted {
@@ -118,7 +118,7 @@ function livePage(runId: string): Answer {
 }
 
 function savedReport(plan: ShownPlan | null): Answer {
-  if (plan === null) return plain(404, 'There is no plan yet')
+  if (plan === null) return plainTextAnswer(404, 'There is no plan yet')
   const body = reportPage(plan.folder())
   const headers = { 'content-disposition': 'attachment; filename="report.html"' }
   return { ...ok({ type: 'text/html; charset=utf-8', body }), headers }

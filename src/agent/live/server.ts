@@ -8,7 +8,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo, Socket } from 'node:net'
 import { inputError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
-import { type Gate, isLoopback, judge } from './access.ts'
+import { decideAccess, type Gate, isLoopback } from './access.ts'
 import { newToken, readToken } from './token.ts'
 
 export interface HttpOptions {
@@ -122,7 +122,7 @@ async function serve(site: Site, request: IncomingMessage, response: ServerRespo
     answer = await answerTo(site, request, response)
   } catch (error) {
     site.onDefect(error)
-    answer = plain(500, `This is a bug in Paceline: ${describeFailure(error).message}`)
+    answer = plainTextAnswer(500, `This is a bug in Paceline: ${describeFailure(error).message}`)
   }
   if (answer !== null) send(request, response, answer)
 }
@@ -130,32 +130,36 @@ async function serve(site: Site, request: IncomingMessage, response: ServerRespo
 function answerTo({ gate, routes }: Site, request: IncomingMessage, response: ServerResponse): ReturnType<Route> {
   const { method, headers, url: target = '' } = request
   if (method !== 'GET' && method !== 'HEAD')
-    return plain(405, 'Only GET and HEAD are supported', { allow: 'GET, HEAD', connection: 'close' })
-  if (target.length > URL_CHARS_MAX) return plain(414, 'The URL is too long')
+    return plainTextAnswer(405, 'Only GET and HEAD are supported', { allow: 'GET, HEAD', connection: 'close' })
+  if (target.length > URL_CHARS_MAX) return plainTextAnswer(414, 'The URL is too long')
   if ((headers['content-length'] ?? '0') !== '0' || headers['transfer-encoding'] !== undefined) {
-    return plain(413, 'Requests must not have a body', { connection: 'close' })
+    return plainTextAnswer(413, 'Requests must not have a body', { connection: 'close' })
   }
   const url = URL.parse(target, 'http://localhost')
-  if (url === null || !target.startsWith('/')) return plain(400, 'Invalid URL')
+  if (url === null || !target.startsWith('/')) return plainTextAnswer(400, 'Invalid URL')
   const { host, authorization, cookie } = headers
-  const verdict = judge({ host, authorization, cookie, url }, gate)
+  const verdict = decideAccess({ host, authorization, cookie, url }, gate)
   if (verdict.kind === 'refused') return refusal(verdict.status, verdict.message)
   if (verdict.kind === 'signed_in') {
-    return plain(303, 'Signed in', { location: verdict.location, 'set-cookie': verdict.cookie })
+    return plainTextAnswer(303, 'Signed in', { location: verdict.location, 'set-cookie': verdict.cookie })
   }
-  if (routes === null) return plain(503, 'The run is starting', { 'retry-after': '1' })
+  if (routes === null) return plainTextAnswer(503, 'The run is starting', { 'retry-after': '1' })
   const route = routes.get(url.pathname)
   return route === undefined
-    ? plain(404, 'Page not found. Available: /, /report.html, /metrics, /status, /healthz')
+    ? plainTextAnswer(404, 'Page not found. Available: /, /report.html, /metrics, /status, /healthz')
     : route(request, response)
 }
 
 function refusal(status: 401 | 403, message: string): Answer {
-  return plain(status, message, status === 401 ? { 'www-authenticate': 'Bearer realm="paceline"' } : {})
+  return plainTextAnswer(status, message, status === 401 ? { 'www-authenticate': 'Bearer realm="paceline"' } : {})
 }
 
 /** Returns an HTTP answer whose body is one line of plain text. */
-export function plain(status: number, message: string, headers: Readonly<Record<string, string>> = {}): Answer {
+export function plainTextAnswer(
+  status: number,
+  message: string,
+  headers: Readonly<Record<string, string>> = {},
+): Answer {
   return { status, type: 'text/plain; charset=utf-8', body: `${message}\n`, headers }
 }
 

@@ -1,6 +1,6 @@
 /** How a member handles proposals and decisions. */
 
-import { collect, returningTo } from '../group/returning.ts'
+import { returningTo, takeRejoinDecision } from '../group/returning.ts'
 import { faultIn, faultOf, isNamed, rosterOf } from '../invariants.ts'
 import { follow, pingPeer, rejectBallot, stepDown } from '../leadership/following.ts'
 import { attendees, groupOf, isInsider, isMember, nameOf, openPlan, samePlan, showPlan } from '../membership.ts'
@@ -232,7 +232,7 @@ export function onDecision(step: Step, from: PeerId, message: Of<'decision'>): v
   const { state } = step
   const { decision } = message
   const returning = returningTo(state, decision.plan)
-  if (returning !== null) return collect(step, returning, from, message)
+  if (returning !== null) return takeRejoinDecision(step, returning, from, message)
   if (decision.kind === 'start' && state.plan === null && mayJoin(step, from, decision)) {
     // It was elected by idle peers, whose promises don't say what was accepted in this plan.
     if (state.lead !== null) stepDown(step, 'it joined a running plan')

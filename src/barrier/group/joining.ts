@@ -20,7 +20,7 @@ import { onPlanWelcome, onReturn, returningWakeAt, tickReturning } from './retur
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
 /** Makes this peer look for a group to join, or to found with `spec`. Does nothing if it is in a plan or leaving. */
-export function seek({ state, now }: Step, spec: PlanSpec): void {
+export function seekGroup({ state, now }: Step, spec: PlanSpec): void {
   if (state.plan === null && state.leaving === null) state.seeking ??= { spec, heard: null, asked: null, askAt: now }
 }
 

@@ -15,7 +15,7 @@ import type {
   ReleaseDecision,
   StageReport,
 } from '../protocol/decisions.ts'
-import { fitting, labelOf } from '../protocol/payloads.ts'
+import { labelOf, reportsThatFit } from '../protocol/payloads.ts'
 import type { BarrierSpec, Member, PeerId, Policy } from '../protocol/plans.ts'
 import type { GroupState, LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
@@ -92,7 +92,7 @@ function meeting(round: Round): ReleaseDecision | AbortDecision | null {
   if (verdict.kind === 'abort') return abort(round, verdict.reason, verdict.excluded)
   const held = new Map(heldReports(plan, plan.openSequence).map((report) => [report.peer, report]))
   // Members chose the size of their data before the newcomers came, so the members' data comes first.
-  const reports = fitting(verdict.ready.flatMap((peer) => held.get(peer) ?? []))
+  const reports = reportsThatFit(verdict.ready.flatMap((peer) => held.get(peer) ?? []))
   const present = new Set(reports.map(({ peer }) => peer))
   const tooLarge = without(
     plan.roster.filter(({ peer }) => !present.has(peer)),

@@ -67,7 +67,7 @@ function mayReturn(state: CoreState, plan: PlanRef): boolean {
  * Asks to rejoin a plan that has just ended for this peer, if the plan excluded it while it was cut off. It asks at once, because a peer
  * without a plan may exit.
  */
-export function askAgain(step: Step, { ref, log, openSequence }: PlanState): void {
+export function rejoinIfCutOff(step: Step, { ref, log, openSequence }: PlanState): void {
   const [start, last] = [log[0], log.at(-1)]
   if (leftPlan(step.state, ref)?.status !== 'excluded' || !mayReturn(step.state, ref)) return
   if (start?.kind !== 'start' || last === undefined) return
@@ -124,7 +124,7 @@ export function onArmedToReturn({ state, now }: Step, plan: PlanRef): void {
  * Handles a decision of the plan that this peer wants to rejoin, and keeps it if it is the next one. The change that admits this peer makes
  * it a member, and the plan's last decision ends the attempt.
  */
-export function collect(step: Step, returning: Returning, from: PeerId, { decision }: Of<'decision'>): void {
+export function takeRejoinDecision(step: Step, returning: Returning, from: PeerId, { decision }: Of<'decision'>): void {
   const { state, now } = step
   const { start, releases } = returning
   const before = releases.at(-1) ?? start

@@ -97,7 +97,7 @@ export function firstInLine(state: CoreState): PeerId[] {
  * Returns the one of these members that a leader hands over to. In a large run it has the lowest peer ID, because only the first in line
  * have a link to all others.
  */
-export function firstOf(state: CoreState, members: readonly Member[]): Member | undefined {
+export function handoverTarget(state: CoreState, members: readonly Member[]): Member | undefined {
   return isLarge(state) ? members.toSorted((a, b) => (a.peer < b.peer ? -1 : 1))[0] : members[0]
 }
 
@@ -157,7 +157,7 @@ export function sawTerm(step: Step, ballot: Ballot): void {
 }
 
 /** Tells whether this peer leads, or has a leader that is connected and was heard recently. */
-export function led(step: Step): boolean {
+export function hasLiveLeader(step: Step): boolean {
   const { state, now } = step
   if (state.lead !== null) return true
   if (state.leader === null) return false

@@ -37,7 +37,7 @@ export function onPeerUp(step: Step, member: Member): boolean {
   if (known?.connected !== true) state.connectedCount += 1
   if (known !== undefined && known.member.incarnation === member.incarnation) {
     known.connected = true
-    heard(step, known)
+    noteSignOfLife(step, known)
     return false
   }
   if (known === undefined) forgetGone(state)
@@ -87,7 +87,7 @@ export function onUnreachable(step: Step, peer: PeerId): void {
 }
 
 /** Records a sign of life from a connected peer: its silence and any open query end, and it counts as alive unless it has left. */
-export function heard(step: Step, known: PeerState): void {
+export function noteSignOfLife(step: Step, known: PeerState): void {
   const { state, now } = step
   // Gossip may deliver the last messages of a peer that is gone.
   if (!known.connected) return
@@ -119,14 +119,14 @@ export function onAnswer(step: Step, known: PeerState, message: Extract<Message,
   known.answeredAt = step.now
   if (known.query?.nonce !== message.nonce) return
   known.plan = planUnderWay(step.state, known.member.peer, message.plan)
-  callIn(step, known)
+  inviteToPlan(step, known)
 }
 
 /**
  * Leader: sends the start and a request for a vote to a member that isn't in the started plan. That member has missed the start or given
  * up, so it then joins, or refuses for good.
  */
-export function callIn(step: Step, known: PeerState): void {
+export function inviteToPlan(step: Step, known: PeerState): void {
   const { state } = step
   const plan = openPlan(state)
   const start = plan?.decisions[0]
@@ -228,7 +228,7 @@ export function lateFrom(step: Pick<Step, 'state' | 'now'>, plan: PlanState, kno
 }
 
 /** Extends the silence limits and open queries of other peers by `excusedMs`, the time in which this process couldn't hear them. */
-export function excuse({ state, now }: Step, excusedMs: number): void {
+export function extendSilenceLimits({ state, now }: Step, excusedMs: number): void {
   // The clock may have jumped by hours.
   const latest = now + heartbeatSpec(state).queryTimeoutMs
   for (const known of listenedTo(state)) {

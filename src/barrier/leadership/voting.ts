@@ -11,7 +11,7 @@ import type { Ballot, PeerId, PlanRef } from '../protocol/plans.ts'
 import { passOf } from '../protocol/slots.ts'
 import type { AcceptedAt } from '../state.ts'
 import type { Step } from '../step.ts'
-import { led, loseLeader, promise, rejectBallot, sawTerm, stepDown } from './following.ts'
+import { hasLiveLeader, loseLeader, promise, rejectBallot, sawTerm, stepDown } from './following.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
 
@@ -22,7 +22,7 @@ type Of<T extends Message['type']> = Extract<Message, { type: T }>
 export function onPrevote(step: Step, from: PeerId, message: Of<'prevote'>): void {
   const { state } = step
   // A leader that stands for election has stepped down: don't wait until it has been silent for long.
-  const isLed = led(step) && state.leader?.peer !== from
+  const isLed = hasLiveLeader(step) && state.leader?.peer !== from
   const mayLead = compareBallots(message.ballot, state.promised) > 0 && !isLed && !hasRival(step, message.ballot)
   const granted = voteIsForUs(step, from, message) && mayLead
   state.turnedDown = isLed ? { from, message, until: step.now + limits.prevoteGraceMs + turnMs(state) } : null

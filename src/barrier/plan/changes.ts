@@ -6,7 +6,7 @@ import { limits } from '../limits.ts'
 import { mayRejoin } from '../membership.ts'
 import type { Exclusion, ReleaseDecision, StageReport } from '../protocol/decisions.ts'
 import { workKey } from '../protocol/editions.ts'
-import { fitting } from '../protocol/payloads.ts'
+import { reportsThatFit } from '../protocol/payloads.ts'
 import type { Member, StageSpec } from '../protocol/plans.ts'
 import { changesAt } from '../protocol/slots.ts'
 import type { LeaderState, PlanState } from '../state.ts'
@@ -85,7 +85,7 @@ export function nextChange(
     members: plan.decisions[0]?.members.flatMap(({ name }) => byName.get(name) ?? []) ?? [],
     ready: [],
     excluded,
-    reports: fitting(reports),
+    reports: reportsThatFit(reports),
     waitedMs: 0,
     startAt: now,
     lateByMs: Math.max(0, now - plan.openedAt),

@@ -5,7 +5,7 @@ import { noteFarewell } from '../agreement/last-decision.ts'
 import { assert } from '../assert.ts'
 import type { Crowd, Input, PlanStatus } from '../interface.ts'
 import { isNamed, rosterOf } from '../invariants.ts'
-import { firstOf, loseLeader, measureClock, scheduleElection } from '../leadership/following.ts'
+import { handoverTarget, loseLeader, measureClock, scheduleElection } from '../leadership/following.ts'
 import { bestSample, errorOf } from '../leadership/offset.ts'
 import { awaitAgain } from '../leadership/silence.ts'
 import { limits } from '../limits.ts'
@@ -27,7 +27,7 @@ import { admittedBy, changesAt, isChange, makeUpOf, makeUpsAt, slotOf } from '..
 import { type CoreState, type GroupState, type HeldReport, newPeer, type PlanState, type Returning } from '../state.ts'
 import type { Step } from '../step.ts'
 import { emitStop } from './aborting.ts'
-import { canHelp, help, reopen } from './make-up.ts'
+import { canHelp, reopen, runMakeUp } from './make-up.ts'
 import { carriedFinals, dropCarried, heldReports, keptReports, reportsOf, settleEditions } from './reports.ts'
 
 interface Clock {
@@ -219,14 +219,14 @@ function helpIfNamed(step: Step, plan: PlanState, decision: StartDecision | Rele
 
   const startAt = ownTime(step, decision, decision.startAt)
   const offsetMs = offsetTo(step, decision.ballot.peer) ?? 0
-  help(step, plan, { ...makeUp, members: decision.members, startAt, offsetMs })
+  runMakeUp(step, plan, { ...makeUp, members: decision.members, startAt, offsetMs })
 }
 
 function leaveExcluded(step: Step, plan: PlanState, decision: StartDecision | ReleaseDecision): void {
   const { lead, self } = step.state
   const over = plan.openSequence > plan.spec.stages.length
   // A member that has just been admitted may not have this decision yet.
-  const successor = firstOf(
+  const successor = handoverTarget(
     step.state,
     decision.members.filter((member) => !isNamed(admittedBy(decision), member)),
   )
@@ -428,7 +428,7 @@ export function releaseAlone(step: Step): void {
 
   if (isLast && canHelp(plan, plan.position, state.self)) {
     const pass = makeUpsAt(plan.log, plan.position).length + 1
-    return help(step, plan, { pass, helpers: [state.self], members: [state.self], startAt: now, offsetMs: 0 })
+    return runMakeUp(step, plan, { pass, helpers: [state.self], members: [state.self], startAt: now, offsetMs: 0 })
   }
 
   const decision: ReleaseDecision = {

@@ -17,7 +17,7 @@ import { assert } from '../assert.ts'
 import { founders } from '../group/admission.ts'
 import { nextInGroup } from '../group/meeting.ts'
 import { callVote } from '../leadership/election.ts'
-import { firstOf, scheduleElection, stepDown } from '../leadership/following.ts'
+import { handoverTarget, scheduleElection, stepDown } from '../leadership/following.ts'
 import { countPresent, lateFrom } from '../leadership/liveness.ts'
 import { bestKnownClock } from '../leadership/offset.ts'
 import {
@@ -59,7 +59,7 @@ import { bind } from './course.ts'
 import { awaitsSilent, awaitsSilentOf } from './lease.ts'
 import { startIfAllArmed } from './load-start.ts'
 import { makeUpBefore, stageToJudge } from './make-up.ts'
-import { packed } from './packed-heartbeat.ts'
+import { packHeartbeat } from './packed-heartbeat.ts'
 import { firstReady, majorityOf, type Standing } from './policy.ts'
 import { fittingReports, heldReports, onlyWaits } from './reports.ts'
 import { closeGathering, wantedPeers } from './submission.ts'
@@ -175,7 +175,7 @@ function sendHeartbeat(step: Step, lead: LeaderState): void {
     clock: null,
     ...invitation(step, plan),
   } as const
-  step.broadcast(plan !== null && isLarge(state) ? packed(plan, heartbeat) : heartbeat)
+  step.broadcast(plan !== null && isLarge(state) ? packHeartbeat(plan, heartbeat) : heartbeat)
 }
 
 /** Returns the part of a heartbeat for peers that may want to join: when the group was founded, or the plan's vacant names. */
@@ -401,7 +401,7 @@ function startPlan(step: Step, lead: LeaderState): boolean {
     return false
   }
   if (!wanted.members.some((member) => member.peer === state.self.peer)) {
-    const successor = firstOf(state, wanted.members)
+    const successor = handoverTarget(state, wanted.members)
     assert(successor !== undefined, 'a roster names somebody')
     step.send(successor.peer, { type: 'handover', ballot: lead.ballot })
     stepDown(step, `${successor.name} takes part in the plan and leads it`)

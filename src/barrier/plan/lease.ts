@@ -40,7 +40,12 @@ export function needsLease(plan: PlanState): boolean {
 }
 
 /** Leader: renews the lease of a ping's sender, and returns the part of the pong that grants it; empty if the sender gets none. */
-export function renewal(step: Step, lead: LeaderState, from: PeerId, ping: Of<'ping'>): Pick<Of<'pong'>, 'lease'> {
+export function renewSendersLease(
+  step: Step,
+  lead: LeaderState,
+  from: PeerId,
+  ping: Of<'ping'>,
+): Pick<Of<'pong'>, 'lease'> {
   const { state, now } = step
   const plan = openPlan(state)
   if (plan?.lease == null || !samePlan(plan.ref, ping.plan) || !isMember(state, plan.members, from)) return {}

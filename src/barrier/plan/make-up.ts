@@ -94,7 +94,7 @@ interface Pass {
 }
 
 /** Tells the driver to run its finished stage again, for the shares of the excluded members (waiting -> running). */
-export function help(step: Step, plan: PlanState, { pass, helpers, members, ...start }: Pass): void {
+export function runMakeUp(step: Step, plan: PlanState, { pass, helpers, members, ...start }: Pass): void {
   const sequence = plan.position
   const began = plan.decisions[sequence - 1]?.members ?? []
   const lost = began.map(({ name }) => name).filter((name) => !members.some((member) => member.name === name))

@@ -5,7 +5,7 @@ import { farewellMs } from '../agreement/last-decision.ts'
 import type { AbsenceReason, Leaderless } from '../interface.ts'
 import { hasEnded } from '../leadership/ended.ts'
 import { firstInLine, follow, pingPeer, rejectBallot } from '../leadership/following.ts'
-import { callIn } from '../leadership/liveness.ts'
+import { inviteToPlan } from '../leadership/liveness.ts'
 import { addRelayed, addSample, bestSample, offsetSample } from '../leadership/offset.ts'
 import { keepSilences, lostAfterMsOf, noteWatched } from '../leadership/silence.ts'
 import { ownReady } from '../leadership/voting.ts'
@@ -39,9 +39,9 @@ import { askAbort } from './aborting.ts'
 import { noteAwaited, noteSigns } from './absence.ts'
 import { finish, releaseAlone } from './course.ts'
 import { digestSoon, greet } from './leader.ts'
-import { needsLease, renewal, takeRenewal } from './lease.ts'
+import { needsLease, renewSendersLease, takeRenewal } from './lease.ts'
 import { noteStage, startLoad } from './load-start.ts'
-import { unpacked } from './packed-heartbeat.ts'
+import { unpackHeartbeat } from './packed-heartbeat.ts'
 import { limitRules, majorityOf } from './policy.ts'
 import { carriedFinals, reportsOf } from './reports.ts'
 
@@ -62,7 +62,7 @@ export function onPing(step: Step, known: PeerState, message: Of<'ping'>): void 
   if (isAhead) askDecisions(step, open, from, message.sequence)
   // The sender pings a former leader. It will hear of the new one by its heartbeat.
   if (lead === null) return
-  callIn(step, known)
+  inviteToPlan(step, known)
   const plan = openPlan(state)
   // Once a proposal is made, no more results can join it.
   const isHeld = plan?.reports.get(plan.openSequence)?.has(from) ?? false
@@ -78,7 +78,7 @@ export function onPing(step: Step, known: PeerState, message: Of<'ping'>): void 
     planMax,
     readyKnown,
     lateKnown: plan === null ? [] : lateReports(plan, from),
-    ...renewal(step, lead, from, message),
+    ...renewSendersLease(step, lead, from, message),
   })
   // After the pong, from which a new member learns this leader's clock.
   if (plan !== null) noteStage(step, plan, from, message)
@@ -126,7 +126,7 @@ export function onHeartbeat(step: Step, known: PeerState, message: Of<'heartbeat
   }
   state.leaderPlan = message.plan
   const plan = openPlan(state)
-  const { digest, silentMs } = plan === null ? message : unpacked(plan, message)
+  const { digest, silentMs } = plan === null ? message : unpackHeartbeat(plan, message)
   // Without a plan the leader needn't hear this peer, so its heartbeat is proof enough.
   if (plan === null) state.leaderHeardAt = step.now
   if (digest === null || plan === null || !samePlan(plan.ref, digest.plan)) return

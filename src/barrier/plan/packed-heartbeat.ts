@@ -23,7 +23,7 @@ const FIRST_CODE = '0'.charCodeAt(0)
  * Returns the heartbeat with its digest and signs of life packed into a small table, with rounded times. Without a digest it stays as it
  * is.
  */
-export function packed(plan: PlanState, heartbeat: Heartbeat): Heartbeat {
+export function packHeartbeat(plan: PlanState, heartbeat: Heartbeat): Heartbeat {
   const { digest, silentMs, ...rest } = heartbeat
   if (digest === null) return heartbeat
   const exact = rowsOf(plan, digest, silentMs)
@@ -74,7 +74,7 @@ function rowsOf(plan: PlanState, digest: ReadinessDigest, silentMs: Heartbeat['s
  * Returns a heartbeat's digest and signs of life, and unpacks them if they are packed. A peer at another slot may have other members, so it
  * can't read a packed heartbeat: its digest is null until it has caught up.
  */
-export function unpacked(plan: PlanState, heartbeat: Heartbeat): Unpacked {
+export function unpackHeartbeat(plan: PlanState, heartbeat: Heartbeat): Unpacked {
   const { packed: table } = heartbeat
   if (table === undefined) return heartbeat
   const seats = seatsOf(plan)

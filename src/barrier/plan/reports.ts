@@ -4,7 +4,7 @@ import { isNamed } from '../invariants.ts'
 import type { Decision, StageReport } from '../protocol/decisions.ts'
 import { finalsOf, isFinal, LAST_SERIAL, NO_EDITION, newestReports, rankOf, workKey } from '../protocol/editions.ts'
 import { memberOf, withPeerId } from '../protocol/members.ts'
-import { fitting } from '../protocol/payloads.ts'
+import { reportsThatFit } from '../protocol/payloads.ts'
 import type { PeerId } from '../protocol/plans.ts'
 import { admittedBy, changesAt, isChange, isOfLastPass, passOf } from '../protocol/slots.ts'
 import type { HeldReport, PlanState } from '../state.ts'
@@ -47,12 +47,12 @@ function incarnationNote(plan: PlanState, sequence: number, peer: PeerId): Pick<
  * every member has them from the changes: after 300 restarts with 100 KiB each, they alone would be too large.
  */
 export function fittingReports(plan: PlanState, reports: readonly StageReport[]): readonly StageReport[] {
-  if (reports.every(isFinal)) return fitting(reports)
+  if (reports.every(isFinal)) return reportsThatFit(reports)
   const kept = new Set(keptReports(plan, plan.openSequence))
   const editions = reports.filter((one) => !isFinal(one))
   const fresh = editions.filter((one) => !kept.has(one))
   const repeated = editions.filter((one) => kept.has(one))
-  const chosen = new Set(fitting([...reports.filter(isFinal), ...fresh, ...repeated]))
+  const chosen = new Set(reportsThatFit([...reports.filter(isFinal), ...fresh, ...repeated]))
   return reports.filter((one) => chosen.has(one))
 }
 

@@ -7,7 +7,7 @@ import { compareBallots, showBallot } from '../protocol/ballot.ts'
 import type { StageReport } from '../protocol/decisions.ts'
 import { newestReports, rankOf, workKey } from '../protocol/editions.ts'
 import type { Message } from '../protocol/messages.ts'
-import { fitting } from '../protocol/payloads.ts'
+import { reportsThatFit } from '../protocol/payloads.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { passOf } from '../protocol/slots.ts'
 import type { PlanState } from '../state.ts'
@@ -66,14 +66,14 @@ function planOf(step: Step, from: PeerId, message: EditionMessage): PlanState | 
 function onCollect(step: Step, plan: PlanState, asker: PeerId, { nonce, wanted }: Of<'collect'>): void {
   const request = { plan: plan.ref, asker, nonce, wanted }
   if (plan.editions.areKept) step.emit({ type: 'editions_wanted', ...request })
-  else answer(step, { type: 'editions', ...request, reports: [] })
+  else answerWithEditions(step, { type: 'editions', ...request, reports: [] })
 }
 
 /**
  * Answers the leader's request for editions with those that are newer than the leader's. They come from the driver, and from the reports
  * that only the core has, such as that of a former leader.
  */
-export function answer(step: Step, input: Extract<Input, { type: 'editions' }>): void {
+export function answerWithEditions(step: Step, input: Extract<Input, { type: 'editions' }>): void {
   const { state } = step
   const plan = openPlan(state)
   if (plan === null || !samePlan(plan.ref, input.plan)) return
@@ -82,7 +82,13 @@ export function answer(step: Step, input: Extract<Input, { type: 'editions' }>):
   const known = newestReports([...heldReports(plan, plan.spec.stages.length), ...input.reports])
   const newer = known.filter((one) => rankOf(one) > (serials.get(workKey(one)) ?? Number.POSITIVE_INFINITY))
   const proofs = endedNote(plan.members.filter((one) => hasEndedInTime(state, one)))
-  const message = { type: 'editions', plan: plan.ref, nonce: input.nonce, reports: fitting(newer), ...proofs } as const
+  const message = {
+    type: 'editions',
+    plan: plan.ref,
+    nonce: input.nonce,
+    reports: reportsThatFit(newer),
+    ...proofs,
+  } as const
   if (input.asker === state.self.peer) onEditions(step, plan, input.asker, message)
   else step.send(input.asker, message)
 }

@@ -12,8 +12,8 @@ export function encodedBytes(text: string): number {
 }
 
 /** The reports that fit into one decision, in their order. */
-export function fitting(reports: readonly StageReport[]): readonly StageReport[] {
-  if (reports.length > limits.reportsMax) return fitting(reports.slice(0, limits.reportsMax))
+export function reportsThatFit(reports: readonly StageReport[]): readonly StageReport[] {
+  if (reports.length > limits.reportsMax) return reportsThatFit(reports.slice(0, limits.reportsMax))
   let left = limits.reportsCharsMax
   if (reports.reduce((sum, { payload }) => sum + payload.length, 0) * BYTES_PER_CHAR_MAX <= left) return reports
   return reports.filter(({ payload }) => {

@@ -169,7 +169,7 @@ export function repeatable<T extends z.ZodType>(
  * Declares optional operands that continue the operand before them, such as more targets. They must contain `mark`, which tells them from
  * the operands that follow.
  */
-export function further<T extends z.ZodType>(value: string, type: T, mark: string) {
+export function furtherOperands<T extends z.ZodType>(value: string, type: T, mark: string) {
   const own = z
     .array(type)
     .max(REPEATS_MAX - 1, `there can be at most ${REPEATS_MAX}`)
@@ -183,7 +183,7 @@ export function further<T extends z.ZodType>(value: string, type: T, mark: strin
  * Declares a flag that also takes the command's extra operands as values, so that a shell pattern can follow it, as in `--compare
  * nightly/*`.
  */
-export function several<T extends z.ZodType>(value: string, type: T, help: string) {
+export function flagWithOperands<T extends z.ZodType>(value: string, type: T, help: string) {
   const own = z.array(type).readonly().default([])
   table.add(own, { value, help, takesOperands: true })
   return own

@@ -20,7 +20,7 @@ import {
   count,
   duration,
   flag,
-  further,
+  furtherOperands,
   optional,
   peerName,
   place,
@@ -47,7 +47,7 @@ const WEEK_MS = 7 * 86_400_000
 /** One row for each operand and flag, in the order of a printed line. */
 const options = {
   target: flag('TARGET', place),
-  otherTargets: further('TARGET...', place, '/'),
+  otherTargets: furtherOperands('TARGET...', place, '/'),
   phases: repeatable('PHASE...', phase, ''),
   size: sweepable(
     'SIZE,...',

@@ -17,7 +17,7 @@ import {
   secretFile,
   setForRequests,
 } from './common-flags.ts'
-import { flag, optional, path, place, repeatable, several, share, toggle } from './flags.ts'
+import { flag, flagWithOperands, optional, path, place, repeatable, share, toggle } from './flags.ts'
 
 /** The folder of the plans that `--for` knows by name. */
 export const REQUIREMENTS = fileURLToPath(new URL('../../../examples/requirements/', import.meta.url))
@@ -67,7 +67,7 @@ export const report = command({
   options: {
     dir: flag('DIR', path),
     others: repeatable('DIR...', path, '', Number.POSITIVE_INFINITY),
-    compare: several(
+    compare: flagWithOperands(
       'DIR',
       path,
       'compare the runs in these result folders, or in a parent folder; runs are grouped by label and settings',
@@ -78,8 +78,12 @@ export const report = command({
       "the group that the others are compared with (default: the oldest run's group)",
     ),
     csv: file('write a CSV file with one row for each run, load and operation; takes one or several DIRs'),
-    record: several('DIR', path, 'combine the runs in these folders into one acceptance record: --record results/*'),
-    join: several(
+    record: flagWithOperands(
+      'DIR',
+      path,
+      'combine the runs in these folders into one acceptance record: --record results/*',
+    ),
+    join: flagWithOperands(
       'DIR',
       path,
       "after a crash, merge the agents' result folders of one run into the first folder: --join copies/*",

@@ -1,6 +1,6 @@
 /** Says how a flag reads a value that people may mean in two ways. Pure. */
 
-import { mayBeList, readingsOf } from '../../shared/quantities.ts'
+import { ambiguousReadings, mayBeList } from '../../shared/quantities.ts'
 import type { FlagSpec } from './command-table.ts'
 
 /** The placeholders of flags that take a quantity. With `,...`, they take a list of them. */
@@ -19,7 +19,7 @@ export function noteOnValue(flag: FlagSpec, text: string): string[] {
 }
 
 function noteOnSingle(text: string): string[] {
-  const readings = readingsOf(text)
+  const readings = ambiguousReadings(text)
   if (readings !== undefined) return [`this is ${readings.here}. If you mean ${readings.other}, write that`]
 
   const number = text.replaceAll(',', '')

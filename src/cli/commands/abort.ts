@@ -16,7 +16,7 @@ import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
 import type { Options } from '../arguments/command-table.ts'
 import type { PeerFolder } from '../launch/remote/remote-peer.ts'
-import { loadRun, openRuns } from '../launch/remote/run-state.ts'
+import { loadOpenRuns, loadRun } from '../launch/remote/run-state.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { printJson } from '../terminal/json.ts'
 
@@ -67,7 +67,7 @@ async function abortOnNodes(command: Options<'abort'>): Promise<AbortOutcome> {
     if (!(error instanceof PacelineError) || error.code !== 'NO_PEER' || command.peer.length > 0) throw error
     const { nameSaved } = await import('../launch/remote/name-runs.ts')
     const advice = 'For a run on other hosts, add --hosts, --slurm or --kubernetes'
-    throw withLines(error, [advice, ...nameSaved(await openRuns())])
+    throw withLines(error, [advice, ...nameSaved(await loadOpenRuns())])
   }
 }
 

@@ -21,7 +21,7 @@ import { checkAnswering, checkOut } from '../session/mounts.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
 import { printJson } from '../terminal/json.ts'
-import { fitted, say } from '../terminal/say.ts'
+import { say, wrapToStream } from '../terminal/say.ts'
 import { endpointsOf } from './own-target.ts'
 import { tellRecord } from './record.ts'
 
@@ -87,7 +87,9 @@ async function listShipped(json: boolean): Promise<number> {
     const file = shippedFile(name)
     all.push({ name, source: (await readPlanFile(file)).outline.source, file })
   }
-  const blocks = all.map(({ name, source, file }) => `${fitted(`${name}: ${source}`, process.stdout)}\n  ${file}\n`)
+  const blocks = all.map(
+    ({ name, source, file }) => `${wrapToStream(`${name}: ${source}`, process.stdout)}\n  ${file}\n`,
+  )
   if (json) printJson({ requirements: all })
   else process.stdout.write(blocks.join('\n'))
   return 0

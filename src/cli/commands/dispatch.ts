@@ -94,7 +94,7 @@ async function dispatch(command: CommandLine, argv: readonly string[]): Promise<
     case 'validate':
       return await (await import('./validate.ts')).validatePlan(command.options)
     case 'report':
-      return await (await import('./report.ts')).rebuildReport(command.options, argv)
+      return await (await import('./report.ts')).runReport(command.options, argv)
     case 'meet':
       return await (await import('./meet.ts')).meet(command.options)
     case 'verify':

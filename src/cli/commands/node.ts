@@ -12,7 +12,7 @@ import type { HttpServer, openNodePages } from '../../agent/live/mod.ts'
 import { createLog } from '../../agent/log.ts'
 import { meshLog } from '../../agent/mesh-log.ts'
 import { Observers } from '../../agent/observer.ts'
-import { spareMemory } from '../../agent/spare-memory.ts'
+import { collectGarbageWhenIdle } from '../../agent/spare-memory.ts'
 import { startTracing } from '../../agent/tracing/mod.ts'
 import { resolveContainment } from '../../io/mod.ts'
 import { splitHostPort } from '../../mesh/host-port.ts'
@@ -26,7 +26,7 @@ import type { Containment } from '../../work/types.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { setEnvironment } from '../session/env-file.ts'
 import { readSecret, rendezvousDir } from '../session/mesh-options.ts'
-import { checkAllowed, checkOut } from '../session/mounts.ts'
+import { checkAllowedMounts, checkOut } from '../session/mounts.ts'
 import { isOwnFolder, removeOwnFolder } from '../session/own-folders.ts'
 import { type StopSignals, watchSignals } from '../session/signals.ts'
 
@@ -57,7 +57,7 @@ export async function runNode(command: Options<'node'>): Promise<number> {
   observers.add(tracing)
   // Fail now rather than after an hour of work.
   await checkOut(command.out)
-  await checkAllowed(command.allow)
+  await checkAllowedMounts(command.allow)
   const { insecureTls: insecure, proxy, vmIdentity } = command
   const containment = {
     ...resolveContainment(command.allow, command.allowExec),
@@ -128,7 +128,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
     { meshEvent: (event) => feed.onMeshEvent(event), progress: (own) => feed.onProgress(mesh.peerId, own) },
     { post: (plan, post) => feed.onPost(plan, post), editions: (plan, editions) => feed.onEditions(plan, editions) },
     meshLog(mesh, log, look?.server.url ?? null),
-    spareMemory(mesh),
+    collectGarbageWhenIdle(mesh),
     { progress: (own) => mesh.publishProgress(own) },
     { meshEvent: ({ type }) => type === 'fault' && broken.resolve('a defect') },
     { planFinished: (exit) => command.once && planEnded.resolve(exit) },

@@ -106,7 +106,7 @@ export function deviceUri(place: string): string {
  * Returns the facts of a block device of this machine. Throws BAD_TARGET if it is in use, or if `allow` doesn't permit writing to it;
  * `allow` is empty for reads. The agents check the same, but this needs no run to say what is wrong.
  */
-export function usableDevice(place: string, allow: readonly string[]): ReturnType<typeof lookAtDevice> {
+export function checkLocalDevice(place: string, allow: readonly string[]): ReturnType<typeof lookAtDevice> {
   try {
     const device = lookAtDevice(place)
     checkUnclaimed(device)

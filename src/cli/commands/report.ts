@@ -21,7 +21,7 @@ import { recordFolders } from './record.ts'
  * Runs `paceline report`: rebuilds a result folder's report and prints its tables, or lists, compares or records several runs. Returns the
  * exit code. That of a rebuild is about the folder, not about its run: 1 if a file isn't whole and can't be made again.
  */
-export async function rebuildReport(command: Options<'report'>, words: readonly string[] = []): Promise<number> {
+export async function runReport(command: Options<'report'>, words: readonly string[] = []): Promise<number> {
   const given = [command.dir, ...command.others]
   if (command.record.length > 0) return await recordFolders([...command.record, ...given], command)
   if (command.compare.length > 0) return await compareFolders(await comparedIn(command, words), command)

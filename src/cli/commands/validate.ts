@@ -13,7 +13,7 @@ import {
 import type { Options } from '../arguments/command-table.ts'
 import { checkAnswering } from '../session/mounts.ts'
 import { printJson } from '../terminal/json.ts'
-import { fitted } from '../terminal/say.ts'
+import { wrapToStream } from '../terminal/say.ts'
 
 /**
  * Runs `paceline validate`: parses a plan and prints what it would do, without touching the storage. Returns the exit code 0, and throws if
@@ -27,6 +27,6 @@ export async function validatePlan(command: Options<'validate'>): Promise<number
   // Results and events call the position of a stage its sequence.
   const stages = description.stages.map((stage) => ({ sequence: stage.position, ...stage }))
   if (command.json) printJson({ ...description, stages, problems: [], exit: 0 })
-  else process.stdout.write(fitted(renderPlanDescription(description), process.stdout))
+  else process.stdout.write(wrapToStream(renderPlanDescription(description), process.stdout))
   return 0
 }

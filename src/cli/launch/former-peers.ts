@@ -40,7 +40,10 @@ const ANSWER_MS = 3000
  * Looks on this machine for the peers of a run that is to be resumed. Returns the agents that are known to have stopped, and the result
  * folders that they left. Throws STILL_RUNNING if they still run the plan.
  */
-export async function formerHere(unfinished: Unfinished, { secretFile }: Options<'run'>): Promise<FormerPeers> {
+export async function findFormerPeersHere(
+  unfinished: Unfinished,
+  { secretFile }: Options<'run'>,
+): Promise<FormerPeers> {
   const { run, machines } = unfinished.summary
   const flags = { runId: run, secretFile, noMdns: true, peer: [], wait: 0, busyPeerMs: ANSWER_MS }
 
@@ -78,7 +81,7 @@ async function leftInTemp(run: string): Promise<string[]> {
  * Looks on the hosts that the flags name for the peers of a run that is to be resumed, and copies their results into the empty folder
  * `draft`. Returns the agents that have stopped, and those copies. Throws STILL_RUNNING if a peer still works.
  */
-export async function formerOnHosts(
+export async function findFormerPeersOnHosts(
   unfinished: Unfinished,
   command: Options<'run'>,
   draft: string,

@@ -9,7 +9,7 @@ import { QUIT_BY_HAND, type SessionEnd } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
 import { type PeerSet, runOnPeers } from './flow.ts'
 import type { Launcher, LauncherMaker, NewRun, Site } from './remote/launcher.ts'
-import { openRuns, type RunState } from './remote/run-state.ts'
+import { loadOpenRuns, type RunState } from './remote/run-state.ts'
 import { checkNotRunning } from './still-running.ts'
 
 /** A run as a launcher gets it. */
@@ -109,5 +109,5 @@ export async function launcherOfRun(command: Choice, runId: string, site: Site |
   if (maker !== null) return await (await maker()).forAttach(command, runId, site)
   const text = `This machine knows no run "${runId}": name its hosts with --hosts, or add --slurm or --kubernetes. For a run on this machine, give its result folder to "paceline report"`
   const { nameSaved } = await import('./remote/name-runs.ts')
-  throw withLines(new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 }), nameSaved(await openRuns()))
+  throw withLines(new PacelineError('RUN_UNKNOWN', text, { exitCode: 4 }), nameSaved(await loadOpenRuns()))
 }

@@ -14,7 +14,7 @@ import { tellEnd } from '../session/ending.ts'
 import { checkFolderIsQuiet, tellUnknown } from '../session/resume/former-agents.ts'
 import { cannotResume } from '../session/resume/refusals.ts'
 import { checkAgents, nextAttempt, readUnfinished, type Unfinished, withNewsOf } from '../session/resume/resumed-run.ts'
-import { type FormerPeers, formerHere, formerOnHosts } from './former-peers.ts'
+import { type FormerPeers, findFormerPeersHere, findFormerPeersOnHosts } from './former-peers.ts'
 import { agentsOn, checkFlags, launchPlan } from './launch.ts'
 import { loadRun } from './remote/run-state.ts'
 import { listedHosts } from './ssh/maker.ts'
@@ -98,7 +98,9 @@ async function lookBack(
 
   const draft = await mkdtemp(path.join(tmpdir(), 'paceline-resume-'))
   try {
-    const former = await (hasLauncher(command) ? formerOnHosts(read, command, draft) : formerHere(read, command))
+    const former = await (hasLauncher(command)
+      ? findFormerPeersOnHosts(read, command, draft)
+      : findFormerPeersHere(read, command))
     return { former, unfinished: await withNewsOf(read, former.folders, former.fetch) }
   } finally {
     await rm(draft, { recursive: true, force: true })

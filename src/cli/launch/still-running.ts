@@ -2,7 +2,7 @@
 
 import { askPeers } from '../../agent/control/ask-peers.ts'
 import { someOf } from '../../barrier/mod.ts'
-import { runsOn } from '../session/left-behind.ts'
+import { cleanupTooEarlyError } from '../session/left-behind.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { findRun } from './remote/find-run.ts'
 import type { Launcher } from './remote/launcher.ts'
@@ -25,7 +25,7 @@ export async function checkNotRunning(
   // Agents that can't be asked show nothing. The check of the hosts and the lock may still find the run.
   const asked = isOnHosts ? launcherOf(saved).then((one) => workingOnHosts(one, saved)) : workingHere(runId, secretFile)
   const working = await asked.catch(() => [])
-  if (working.length > 0) throw runsOn(runId, `on ${someOf(working)}`)
+  if (working.length > 0) throw cleanupTooEarlyError(runId, `on ${someOf(working)}`)
 }
 
 async function workingOnHosts(launcher: Launcher, saved: RunState): Promise<string[]> {

@@ -77,7 +77,7 @@ export async function runIdsIn(out: string): Promise<string[]> {
  * Looks in `out` for a run that is still running, and uses prepared objects that `cleanup` would delete. Null if there is none. Prepared
  * objects have no run ID in their names, so a cleanup would take them from any run that has them.
  */
-export async function runningWithObjectsOf(cleanup: Plan, out: string): Promise<EarlierRun | null> {
+export async function findRunSharingObjects(cleanup: Plan, out: string): Promise<EarlierRun | null> {
   for (const name of await foldersIn(out)) {
     const dir = path.join(out, name)
     if ((await lastChangeIn(dir).catch(() => 0)) < Date.now() - RECENT_MS) continue

@@ -15,7 +15,7 @@ import {
 } from '../../report/mod.ts'
 import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { printJson } from '../terminal/json.ts'
-import { fitted, isWatched, lookOf, say, sayVerdict } from '../terminal/say.ts'
+import { canRedraw, lookOf, say, sayVerdict, wrapToStream } from '../terminal/say.ts'
 import { chaosOf, describeChaos } from './kill.ts'
 import { describeLeftovers, type Started } from './leftovers.ts'
 import { describeResuming } from './resume/offer.ts'
@@ -94,12 +94,12 @@ function savePlan(yaml: string): string | null {
 function describeResults({ summary, killLogs, results }: SessionEnd, view: View, command: Started): string {
   const isStory = view === 'story' && summary?.verdict === 'passed'
   // People find the folder beside the verdict. Scripts may read this line.
-  const isLeftOut = (isStory || summary?.line !== undefined) && isWatched(process.stdout)
+  const isLeftOut = (isStory || summary?.line !== undefined) && canRedraw(process.stdout)
   const folder = results === null || isLeftOut ? [] : [`results: ${results.dir}`]
   // What came of --kill is part of the answer, so it stands on the last screen.
   const chaos = chaosOf(summary, killLogs)
   const backAfter = 'backAfter' in command ? command.backAfter : null
-  const death = chaos === null ? [] : [fitted(describeChaos(chaos, summary, backAfter), process.stdout)]
+  const death = chaos === null ? [] : [wrapToStream(describeChaos(chaos, summary, backAfter), process.stdout)]
   if (summary === null) return [...folder, ...death].map((line) => `${line}\n`).join('')
   const overview = overviewOf(summary)
   const checks = overview.checks.filter(({ isEnd }) => !isEnd)

@@ -3,7 +3,7 @@
 import type { Outline } from '../../criteria/mod.ts'
 import { finishedRowLines } from '../../report/mod.ts'
 import { type Decided, noteOf, ResultsSoFar } from '../../results/mod.ts'
-import { isWatched, lookOf } from '../terminal/say.ts'
+import { canRedraw, lookOf } from '../terminal/say.ts'
 
 /**
  * Returns the result row of the measurement that has just ended, to print while a sweep goes on. `decisions`: all so far. No lines unless
@@ -25,5 +25,5 @@ export function linesOnFinishedRow(runId: string, decisions: readonly Decided[],
   }
   results.leaveOut(({ sequence }) => sequence !== last.sequence)
   const summary = results.summary({ status: 'running', reason: '', unilateral: false })
-  return finishedRowLines(summary, isWatched(process.stderr) ? lookOf(process.stderr).width : null)
+  return finishedRowLines(summary, canRedraw(process.stderr) ? lookOf(process.stderr).width : null)
 }

@@ -19,12 +19,12 @@ import { say } from '../terminal/say.ts'
 import {
   type EarlierRun,
   FOLDER_NAME,
+  findRunSharingObjects,
   foldersIn,
   hostsWithDataOf,
   planTextIn,
   runIdsIn,
   runIn,
-  runningWithObjectsOf,
   runsIn,
   usesOwnDisks,
 } from './earlier-runs.ts'
@@ -64,12 +64,12 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
   try {
     const own = isCopy ? await runIn(dir, run) : null
     const all = own === null ? await runsIn(out, run) : [own]
-    for (const one of all) if (await isStillWritten(one)) throw runsOn(run, `${one.dir} still changes`)
+    for (const one of all) if (await isStillWritten(one)) throw cleanupTooEarlyError(run, `${one.dir} still changes`)
 
     for (const folder of new Set([path.resolve(out), path.resolve(isCopy ? path.join(dir, '..') : out)])) {
-      const other = await runningWithObjectsOf(plan, folder)
+      const other = await findRunSharingObjects(plan, folder)
       if (other !== null)
-        throw runsOn(other.summary.run, `${other.dir} still changes, and has the same prepared objects`)
+        throw cleanupTooEarlyError(other.summary.run, `${other.dir} still changes, and has the same prepared objects`)
     }
 
     const worked = all.find((one) => hasWorked(one.plan, one.summary))
@@ -95,7 +95,7 @@ async function withHostsOfDataSets(plan: Plan, file: string, out: string): Promi
  * Returns the error STILL_RUNNING for the cleanup of a run that hasn't ended. `sign`: what shows that. `abort`: the command that stops the
  * run.
  */
-export function runsOn(
+export function cleanupTooEarlyError(
   runId: string,
   sign: string,
   abort = `paceline abort --run-id ${shellWord(runId)}`,

@@ -69,7 +69,7 @@ export async function checkAnswering(file: string): Promise<void> {
  * Throws MOUNT_HANGS if the file system of a local place in `--allow` doesn't answer. Call it before those places are resolved, which
  * blocks the thread.
  */
-export async function checkAllowed(places: readonly string[]): Promise<void> {
+export async function checkAllowedMounts(places: readonly string[]): Promise<void> {
   for (const place of places) {
     const folder = place.startsWith('/') ? place : localPath(place)
     if (folder !== null) await checkAnswering(folder)

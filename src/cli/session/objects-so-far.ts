@@ -4,12 +4,12 @@ import { isStored } from '../../plan/kinds/mod.ts'
 import type { Plan, PlanStage } from '../../plan/mod.ts'
 import type { StageSummary } from '../../results/mod.ts'
 import { crewOf } from '../../work/crew.ts'
-import { after } from '../../work/inventory/after.ts'
+import { afterStage } from '../../work/inventory/after.ts'
 import type { Receipt } from '../../work/inventory/effects.ts'
 import { idealOutcome } from '../../work/inventory/foresight.ts'
 import type { StageEffects } from '../../work/inventory/interruption.ts'
 import { EMPTY_INVENTORY, type Inventory, isGone, type ObjectRange } from '../../work/inventory/inventory.ts'
-import { assuming } from '../../work/inventory/preparing.ts'
+import { withAssumedSets } from '../../work/inventory/preparing.ts'
 import { effectsOf } from '../../work/kinds/effects.ts'
 import { setsIn } from '../../work/objects/collections.ts'
 
@@ -35,7 +35,7 @@ export function inventoryAfter(plan: Plan, stages: readonly StageSummary[], view
   for (const stage of stages.filter(({ skipped }) => !skipped)) {
     const { effects, crew } = effectsIn(plan, stage.sequence, viewer)
     const ideal = idealOutcome(effects, crew)
-    inventory = after(
+    inventory = afterStage(
       inventory,
       effects,
       effects.loads === undefined ? { ...ideal, receipts: receiptsIn(stage) } : ideal,
@@ -72,7 +72,7 @@ export function preparedByOthers(
   const byPlace = new Map<string, ObjectRange[]>()
   for (const agent of viewers) {
     const inventory = inventoryAfter(plan, making, { agent, agents })
-    const { lots: ranges } = assuming(inventory, setsIn(plan.claimFor(agent)), 'unsure')
+    const { lots: ranges } = withAssumedSets(inventory, setsIn(plan.claimFor(agent)), 'unsure')
     const left = ranges.filter(
       (range) => (!isGone(range) || range.mayRemain) && range.set.baseUris.some(isStored) && range.set.isKept !== true,
     )

@@ -19,7 +19,7 @@ import {
   withProgress,
 } from '../../agent/control/progress.ts'
 import { TimedCommands } from '../../agent/control/timed-commands.ts'
-import { newSubmission } from '../../agent/control/trace-parent.ts'
+import { newSubmissionId } from '../../agent/control/trace-parent.ts'
 import { barrierLimits, type PeerId, type PlanStatus, type StageReport, someOf } from '../../barrier/mod.ts'
 import { exitAfterSignal, exitOf, type Outline } from '../../criteria/mod.ts'
 import type { Mesh, PeerInfo } from '../../mesh/mod.ts'
@@ -57,7 +57,7 @@ import { ownVersion } from '../../shared/system/version.ts'
 import { printable } from '../../shared/width.ts'
 import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
 import { deviceLine } from '../terminal/notices.ts'
-import { isWatched, say } from '../terminal/say.ts'
+import { canRedraw, say } from '../terminal/say.ts'
 import { linesOnFinishedRow } from './finished-row.ts'
 import type { KillLogs } from './kill-logs.ts'
 import { longestRunMs } from './longest-run.ts'
@@ -189,13 +189,13 @@ class Session {
 
   constructor(options: SessionOptions) {
     this.#options = options
-    this.#submission = options.attachedTo ?? newSubmission(process.env)
+    this.#submission = options.attachedTo ?? newSubmissionId(process.env)
     this.#resumeCheck = new ResumeCheck(options.noted?.past)
     this.#contact = new Contact(options.mesh)
     this.#commands = new TimedCommands(options.plan, options.runId, this.#contact)
     this.#outline = options.plan.outline
     this.#view = newPlanView(options.runId, stageViews(options.plan.outline), Date.now())
-    const isTerminal = isWatched(process.stderr)
+    const isTerminal = canRedraw(process.stderr)
     const mode = options.quiet ? 'silent' : isTerminal ? 'live' : 'plain'
     this.#display = showProgress(process.stderr, this.#view, { mode, color: wantsColor(isTerminal, process.env) })
   }
@@ -327,7 +327,7 @@ class Session {
   #tellAccepted(): void {
     const { runId, noted } = this.#options
     const { line, agentsOn } = noted?.note.origin ?? {}
-    if (line !== undefined && agentsOn === 'this machine' && isWatched(process.stderr)) return
+    if (line !== undefined && agentsOn === 'this machine' && canRedraw(process.stderr)) return
 
     this.#display.print(`Run ${runId} has accepted ${this.#accepted === 1 ? 'the plan' : `plan ${this.#accepted}`}.`)
   }

@@ -12,7 +12,7 @@ import type { PlanView } from '../../agent/control/progress.ts'
 import { LiveBlock, type TerminalStream } from './live-block.ts'
 import { renderBlock } from './live-lines.ts'
 import { PLAIN_INTERVAL_MS, plainChanges, plainPauseMs, plainStart, plainStatus } from './plain-lines.ts'
-import { fitted, sayThrough } from './say.ts'
+import { sayThrough, wrapToStream } from './say.ts'
 
 export { showSpinner } from './spinner.ts'
 
@@ -45,9 +45,9 @@ function showLive(stream: TerminalStream, first: PlanView, color: boolean): Prog
     update: (next) => {
       const notes = plainChanges(view, next)
       view = next
-      if (notes.length > 0) block.print(fitted(notes.join('\n'), stream))
+      if (notes.length > 0) block.print(wrapToStream(notes.join('\n'), stream))
     },
-    print: (text) => block.print(fitted(text, stream)),
+    print: (text) => block.print(wrapToStream(text, stream)),
     close: () => {
       sayThrough(null)
       block.close()
@@ -57,7 +57,7 @@ function showLive(stream: TerminalStream, first: PlanView, color: boolean): Prog
 
 function showPlain(stream: TerminalStream, first: PlanView): ProgressDisplay {
   let view = first
-  const print = (text: string): void => void stream.write(`${fitted(text, stream)}\n`)
+  const print = (text: string): void => void stream.write(`${wrapToStream(text, stream)}\n`)
   let written = { openedAt: 0, at: 0 }
   const timer = setInterval(() => {
     const now = Date.now()

@@ -38,7 +38,7 @@ export function tellNotices(
  * Prints a note if the plan's buckets go to a public cloud because nothing names another server. It is for agents on this host, which have
  * the same environment. `endpoint`: from the command line.
  */
-export async function tellAws(plan: Plan, endpoint: string | null): Promise<void> {
+export async function tellImpliedClouds(plan: Plan, endpoint: string | null): Promise<void> {
   const notes = await Promise.all(tenantsOf(plan).map(({ uris, options }) => impliedClouds(uris, endpoint, options)))
   for (const note of new Set(notes.flat())) {
     say(`note: ${note}. For another server, use --endpoint`)

@@ -1,7 +1,7 @@
 /** One line on a terminal that says how far some work is. Unlike a live block it never hides the cursor, so Ctrl-C needs no handler. */
 
 import type { Progress } from '../../shared/progress.ts'
-import { isWatched, lookOf } from './say.ts'
+import { canRedraw, lookOf } from './say.ts'
 
 /** Quicker work shows nothing. */
 const QUIET_MS = 1000
@@ -17,7 +17,7 @@ export async function withProgress<T>(
   work: (progress: Progress) => Promise<T>,
   stream: Terminal = process.stderr,
 ): Promise<T> {
-  const from = isWatched(stream) ? performance.now() + QUIET_MS : Number.POSITIVE_INFINITY
+  const from = canRedraw(stream) ? performance.now() + QUIET_MS : Number.POSITIVE_INFINITY
   let shown = ''
   const show = (line: string): void => {
     if (line !== shown) stream.write(CLEAR_LINE + line.slice(0, lookOf(stream).width - 1))

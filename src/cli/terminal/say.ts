@@ -36,7 +36,7 @@ export function lookOf(stream: Stream): { readonly color: boolean; readonly widt
 }
 
 /** Tells whether a stream is a terminal on which a line can be redrawn in place. */
-export function isWatched(stream: Stream): boolean {
+export function canRedraw(stream: Stream): boolean {
   return stream.isTTY === true && variables().TERM !== 'dumb'
 }
 
@@ -51,7 +51,7 @@ function variables(): Readonly<Record<string, string | undefined>> {
 }
 
 /** Wraps a text between words, to the width of the stream. Indented lines stay whole: they are commands to copy, or excerpts of a plan. */
-export function fitted(text: string, stream: Stream): string {
+export function wrapToStream(text: string, stream: Stream): string {
   const { width } = lookOf(stream)
   return text
     .split('\n')
@@ -66,7 +66,7 @@ export function sayThrough(print: ((text: string) => void) | null): void {
 
 /** Tells the user something on standard error. */
 export function say(text: string): void {
-  const lines = `${fitted(text, process.stderr)}\n`
+  const lines = `${wrapToStream(text, process.stderr)}\n`
   if (printAbove === null) process.stderr.write(lines)
   else printAbove(lines)
   buried = last

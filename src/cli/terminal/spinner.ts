@@ -2,7 +2,7 @@
 
 import { clip } from '../../shared/width.ts'
 import { LiveBlock, type TerminalStream } from './live-block.ts'
-import { isWatched, say, sayThrough } from './say.ts'
+import { canRedraw, say, sayThrough } from './say.ts'
 
 const FRAMES = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏']
 const FRAME_MS = 200
@@ -22,7 +22,7 @@ export function showSpinner(stream: TerminalStream, text: string): { close(): vo
  * verdict above it stays the last line.
  */
 export async function sayWhile<T>(text: string, work: Promise<T>): Promise<T> {
-  if (!isWatched(process.stderr)) {
+  if (!canRedraw(process.stderr)) {
     say(text)
     return await work
   }

@@ -5,7 +5,7 @@ import { type CauseValues, fillIn } from '../../work/results/cause-row.ts'
 import type { AnswerPoint } from '../answer-schema.ts'
 import { metricOf } from '../metrics.ts'
 import type { MetricExpectation } from '../outline.ts'
-import { tenths } from '../pause-fields.ts'
+import { roundedSeconds } from '../pause-fields.ts'
 import { rowsAbout } from './cause.ts'
 
 /** Stands for every key of `expect`. */
@@ -76,7 +76,7 @@ export function describeReached(values: LimitValues): string {
 
 /** A disturbance has the same length in every sentence, unless that would look equal to its limit or cross it. */
 function asTold(value: number, limit: number, metric: string): number {
-  const rounded = metricOf(metric)?.resolution === undefined ? value : tenths(1000 * value)
+  const rounded = metricOf(metric)?.resolution === undefined ? value : roundedSeconds(1000 * value)
   return Math.sign(rounded - limit) === Math.sign(value - limit) ? rounded : value
 }
 

@@ -1,7 +1,7 @@
 /** What the lanes of prepares and cleanups have in common. */
 
 import type { IoError } from '../../shared/io-errors.ts'
-import { onlyRaised, patienceOf } from '../../work/progress.ts'
+import { limitsOfUnmeasuredWork, patienceOf } from '../../work/progress.ts'
 import { Persistence } from '../stores/http/persistence.ts'
 import { CONTROL } from './counters/board.ts'
 import type { Job } from './jobs.ts'
@@ -14,7 +14,7 @@ import { beat, isStopped, type LaneContext } from './lane.ts'
 export function persistenceFor(job: Job, onGiveUp: (error: IoError) => void, isHeld: () => boolean): Persistence {
   const control = new Int32Array(job.control)
   return new Persistence({
-    limitMs: patienceOf(onlyRaised(job.work)).silenceMs,
+    limitMs: patienceOf(limitsOfUnmeasuredWork(job.work)).silenceMs,
     counters: control.subarray(CONTROL.SUCCESSES, CONTROL.UNDER_WAY + 1),
     isStopped: () => Atomics.load(control, CONTROL.STOP) !== 0,
     isHeld,
@@ -32,7 +32,7 @@ export function countListed(lane: LaneContext, names: number): void {
 }
 
 /** Calls `act` for each item, with up to `most` calls in progress at a time, until no item is left or the stage is stopped. */
-export async function atOnce<Item>(
+export async function forEachConcurrently<Item>(
   lane: LaneContext,
   items: Iterable<Item>,
   most: number,

@@ -12,7 +12,7 @@ import type { Operation } from '../stores/operation.ts'
 import type { Verifier, Verify } from '../stores/types.ts'
 
 /** Returns the CORRUPT error for an object that has `found` bytes, although only `written` were written. */
-export function tooLong(found: number, written: number): IoError {
+export function tooLongError(found: number, written: number): IoError {
   return new IoError('CORRUPT', `has ${found} bytes, but ${written} were written`)
 }
 
@@ -20,7 +20,7 @@ export function tooLong(found: number, written: number): IoError {
  * Checks the size that a successful get has read, and returns a CORRUPT error if the plan can't have written an object of that size.
  * Undefined if the size is possible, or isn't verified.
  */
-export function wrongSize({ possibleSizes, answer, verifies }: Operation): IoError | undefined {
+export function wrongSizeError({ possibleSizes, answer, verifies }: Operation): IoError | undefined {
   if (possibleSizes === undefined || !verifies || isWithin(possibleSizes, answer)) return undefined
 
   const written = rangesOf(possibleSizes).map(([least, most]) => (least === most ? least : `${least} to ${most}`))

@@ -12,7 +12,7 @@ import { hasOtherContents } from './compare-contents.ts'
 import { HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { lacksLease, leaseEnd } from './lane-lease.ts'
-import { showFileProgress, showNothing } from './lane-progress.ts'
+import { clearProgress, showFileProgress } from './lane-progress.ts'
 import { LoadReader, type RunningLoad } from './load/running-load.ts'
 import { errorOf } from './request-errors.ts'
 
@@ -98,7 +98,7 @@ export class FileLane {
     if (!this.#hasBegun) this.#noteBegin()
     this.noteThreadTimes()
     this.lane.recorder.begin(-1, 0)
-    showNothing(this.lane)
+    clearProgress(this.lane)
     this.#script.finish(Math.max(this.#lastEnd, this.#queue.time(MARK_TIME.BEGUN)))
     return false
   }

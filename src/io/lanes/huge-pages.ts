@@ -3,7 +3,7 @@
 import { isOwnOp, isWorkload } from '../../work/lanes/lane-plan.ts'
 import { movesData } from '../../work/operations.ts'
 import type { OpStats } from '../../work/types.ts'
-import { textOf } from '../system/cpu.ts'
+import { readTextOrEmpty } from '../system/cpu.ts'
 import type { Job } from './jobs.ts'
 import { isLocalDisk } from './rings.ts'
 
@@ -16,7 +16,7 @@ const LARGE_BYTES = 64 * 1024
 export function hasHugeBuffers({ work, context }: Job): boolean {
   const ops = isWorkload(work) ? work.ops.filter((op) => isOwnOp(op, context) && movesData(op.op)) : []
   const large = ops.filter((op) => (op.blockBytes ?? op.rangeBytes ?? op.callBytes ?? LARGE_BYTES) >= LARGE_BYTES)
-  return large.some(({ uris }) => uris.some(isLocalDisk)) && showsHugeBuffer(textOf('/proc/self/smaps'))
+  return large.some(({ uris }) => uris.some(isLocalDisk)) && showsHugeBuffer(readTextOrEmpty('/proc/self/smaps'))
 }
 
 /**

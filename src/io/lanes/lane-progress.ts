@@ -13,7 +13,7 @@ export function showFileProgress(lane: LaneContext, queue: RequestQueue): void {
   const { recorder, timing } = lane
   const busy = queue.time(MARK_TIME.BUSY)
   if (busy === 0) {
-    showNothing(lane)
+    clearProgress(lane)
     return
   }
 
@@ -24,7 +24,7 @@ export function showFileProgress(lane: LaneContext, queue: RequestQueue): void {
 }
 
 /** Clears the progress of the unfinished operation on the lane's board. */
-export function showNothing({ recorder }: LaneContext): void {
+export function clearProgress({ recorder }: LaneContext): void {
   recorder.set(HEAD.FILE_CALL, FILE_CALL.NONE)
   recorder.set(HEAD.MOVED_AT, 0)
   recorder.set(HEAD.UNFINISHED, 0)
@@ -60,7 +60,7 @@ export class HttpProgress implements CallProgress {
 
   /** Returns the time of the attempt without its longest silence. */
   end(at: number): number {
-    showNothing(this.#lane)
+    clearProgress(this.#lane)
     return Math.max(0, at - this.#begunAt - Math.max(this.#silenceMs, at - this.#movedAt))
   }
 }

@@ -8,11 +8,11 @@ import { Operation, type QueueStore } from '../stores/operation.ts'
 import type { Verify } from '../stores/types.ts'
 import type { RequestQueue } from '../system/queue.ts'
 import { HALT, MARK_TIME, REQUEST, RESULT } from '../system/queue-layout.ts'
-import { Comparison, tooLong } from './compare-contents.ts'
+import { Comparison, tooLongError } from './compare-contents.ts'
 import { CONTROL, HEAD } from './counters/board.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { lacksLease, leaseEnd, untilLeased } from './lane-lease.ts'
-import { HttpProgress, showFileProgress, showNothing } from './lane-progress.ts'
+import { clearProgress, HttpProgress, showFileProgress } from './lane-progress.ts'
 import { errorOf } from './request-errors.ts'
 import { spinUntil } from './spinning.ts'
 
@@ -80,7 +80,7 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
       lane.recorder.begin(op.action?.op ?? -1, attemptAt + toEngineClock, (op.startAt || attemptAt) + toEngineClock)
       try {
         op.answer = await (store === null ? performOnFile(op, thread, lane) : sendToStore(op, store, lane, check))
-        if (check !== null && op.ref.size >= 0 && op.answer > op.ref.size) throw tooLong(op.answer, op.ref.size)
+        if (check !== null && op.ref.size >= 0 && op.answer > op.ref.size) throw tooLongError(op.answer, op.ref.size)
       } catch (error) {
         op.error = error
       }
@@ -114,7 +114,7 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
       op.error = error
     }
     if (store !== null) op.endedAt = performance.now()
-    showNothing(lane)
+    clearProgress(lane)
     script.end(op)
   }
   script.finish(last)
@@ -225,7 +225,7 @@ async function performOnFile(op: Operation, thread: FileThread | null, lane: Lan
   await spinUntil(() => looks++ === LOOKS_MAX || hasEnded())
   while (!hasEnded()) await pause(LOOK_MS)
 
-  showNothing(lane)
+  clearProgress(lane)
   store.end?.(op)
   op.begunAt = queue.times[at + REQUEST.BEGUN] as number
   op.endedAt = queue.times[at + REQUEST.ENDED] as number

@@ -4,7 +4,7 @@ import { IoError } from '../../shared/io-errors.ts'
 import type { Operation } from '../stores/operation.ts'
 import { RESULT } from '../system/queue-layout.ts'
 import { systemError } from '../system/system-error.ts'
-import { tooLong, WrongByte } from './compare-contents.ts'
+import { tooLongError, WrongByte } from './compare-contents.ts'
 
 /**
  * Returns the error for the negative result of a request on a file. `detail`: what else the request says, see native/request.h. `offset`:
@@ -15,7 +15,7 @@ export function errorOf(op: Operation, result: number, detail: number, offset = 
     case RESULT.TRUNCATED:
       return new IoError('TRUNCATED', `ends after ${detail} of ${op.ref.size} bytes`, { errorClass: 'wrong_data' })
     case RESULT.TOO_LONG:
-      return tooLong(detail, op.ref.size)
+      return tooLongError(detail, op.ref.size)
     case RESULT.CORRUPT:
       return new WrongByte(detail, op.range > 0 ? offset : 0, op.forms)
     case RESULT.MISALIGNED:

@@ -11,7 +11,7 @@ import type { Containment, StoreOptions } from '../../work/types.ts'
 import { within } from '../system/clock.ts'
 import type { ServiceClient } from './http/client.ts'
 import type { Access, Watch } from './http/endpoint.ts'
-import { type Keeper, renewing, reusing } from './http/kept-credentials.ts'
+import { type Keeper, keeperForRenewal, keeperForStart } from './http/kept-credentials.ts'
 import { Persistence } from './http/persistence.ts'
 import type { ProbedWrites } from './http/probe.ts'
 import { proxyVariable, readProxySettings } from './http/proxy.ts'
@@ -63,7 +63,7 @@ export async function readSettings(
     const proxy = readProxySettings(isUsed)
     const own = uris.filter((uri) => remoteSchemeOf(uri) === scheme)
     for (const choice of choicesFor(own, endpoint, options).map((one) => ({ ...one, proxy, vmIdentity }))) {
-      const keeper = reusing(nameOf({ scheme, choice }), signal)
+      const keeper = keeperForStart(nameOf({ scheme, choice }), signal)
       const withLimit: Keeper = (ask) => keeper(() => within(SILENCE_MS, ask(), signal).catch(explainSilence))
       settings.push({ scheme, choice, access: { ...(await service.read(choice, withLimit)), insecure, proxy } })
     }
@@ -92,7 +92,7 @@ export function renewAccess({ scheme, choice }: Identity): Promise<Access> {
   if (running !== undefined) return running
 
   const [helper] = renewalHelpers
-  const keeper = renewing(nameOf({ scheme, choice }))
+  const keeper = keeperForRenewal(nameOf({ scheme, choice }))
   const reading = helper?.({ scheme, choice }) ?? CLIENTS[scheme]().then(({ service }) => service.read(choice, keeper))
   const renewal = within(SILENCE_MS, reading).finally(() => renewals.delete(key))
   renewals.set(key, renewal)
@@ -134,7 +134,7 @@ export async function settingsFor(
 }
 
 /** Warnings about the connections to the servers of these URIs: certificates that this node doesn't check, and proxies. */
-export async function uncheckedServers(
+export async function connectionWarnings(
   uris: readonly string[],
   { containment, endpoint }: StorageAccess,
   options: StoreOptions = {},

@@ -8,7 +8,7 @@ import type { CpuRoom } from '../../work/types.ts'
 import { cpuGroups, quotaOf, type ReadText, throttledShare } from './cgroups.ts'
 
 /** Reads a file as text. Returns '' if the system doesn't have the file, or hides it. */
-export const textOf: ReadText = (file) => orElse(() => readFileSync(file, 'utf8'), '')
+export const readTextOrEmpty: ReadText = (file) => orElse(() => readFileSync(file, 'utf8'), '')
 
 export interface CpuTimes {
   readonly user: number
@@ -29,7 +29,7 @@ type Cores = ReadonlyMap<number, Ticks>
  * How many CPUs this process may use: those of its affinity and cpuset, or its CPU quota if that is less. A quota may be a fraction,
  * such as 0.5.
  */
-export function usableCpus(read: ReadText = textOf): number {
+export function usableCpus(read: ReadText = readTextOrEmpty): number {
   const cpus = allowedOf(readCores(read), read)?.length ?? orElse(os.availableParallelism, 1)
   return Math.min(cpus, quotaOf(cpuGroups(read)) ?? cpus)
 }
@@ -48,11 +48,11 @@ export interface CpuShare {
 
 /** Starts to measure how busy the CPUs are. The returned function gives the shares of the host and of this process since the call. */
 export function measureCpu(): () => CpuShare {
-  const [before, used] = [readCores(textOf), measureProcess()]
+  const [before, used] = [readCores(readTextOrEmpty), measureProcess()]
   return () => {
     const cpus = used()
     return {
-      host: shareOf('busy', before, readCores(textOf)),
+      host: shareOf('busy', before, readCores(readTextOrEmpty)),
       process: cpus === null ? null : clamp(cpus / Math.max(1, os.availableParallelism())),
     }
   }
@@ -62,7 +62,7 @@ export function measureCpu(): () => CpuShare {
  * Starts to measure how much CPU capacity this process has left. The returned function says how many CPUs it may use, how busy they were
  * since the call, its quota, and how much that throttled it. Child processes have the same CPUs and quota.
  */
-export function measureRoom(read: ReadText = textOf, clock = (): number => performance.now()): () => CpuRoom {
+export function measureRoom(read: ReadText = readTextOrEmpty, clock = (): number => performance.now()): () => CpuRoom {
   const [cores, groups, at] = [readCores(read), cpuGroups(read), clock()]
   return () => {
     const [coresAfter, groupsAfter, ms] = [readCores(read), cpuGroups(read), clock() - at]
@@ -99,7 +99,7 @@ export function measureThread(spunMs = (): number => 0): () => number | null {
   const activeMs = (): number => {
     if (process.versions.deno === undefined) return eventLoop.eventLoopUtilization().active
     // Deno doesn't measure its event loop. The kernel says how long the thread ran and waited for a CPU, in ns.
-    const [ran = 0, waited = 0] = textOf('/proc/thread-self/schedstat').split(' ').map(Number)
+    const [ran = 0, waited = 0] = readTextOrEmpty('/proc/thread-self/schedstat').split(' ').map(Number)
     if (ran > 0) return (ran + waited) / 1e6
     // This lacks the waits, which show as saturated CPUs.
     const { user, system } = process.threadCpuUsage()
@@ -114,9 +114,9 @@ export function measureThread(spunMs = (): number => 0): () => number | null {
  * unknown.
  */
 export function cpuMeter(): () => CpuTimes | null {
-  let before = readCores(textOf)
+  let before = readCores(readTextOrEmpty)
   return () => {
-    const [from, to] = [before, readCores(textOf)]
+    const [from, to] = [before, readCores(readTextOrEmpty)]
     before = to
     const [user, system, iowait] = [shareOf('user', from, to), shareOf('system', from, to), shareOf('iowait', from, to)]
     return user === null || system === null || iowait === null ? null : { user, system, iowait }

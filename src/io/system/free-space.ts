@@ -3,7 +3,7 @@
 import { closeSync, existsSync, openSync, statfsSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { IoError, messageOf, orElse } from '../../shared/io-errors.ts'
-import { readable } from '../../work/objects/sizes.ts'
+import { binaryBytesText } from '../../work/objects/sizes.ts'
 import { type AgentCause, causeOf } from '../../work/results/causes.ts'
 import { native } from './native.ts'
 
@@ -41,11 +41,11 @@ export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): Age
     const atMost = lacking.reduce((sum, { bytes }) => sum + bytes, 0)
     const missing = lacking.reduce((sum, { bytes, isTimed }) => sum + (isTimed ? 0 : bytes), 0)
     if (atMost > free)
-      warnings.push(causeOf('SPACE_MAY_RUN_OUT', { uri, free: readable(free), needed: readable(atMost) }))
+      warnings.push(causeOf('SPACE_MAY_RUN_OUT', { uri, free: binaryBytesText(free), needed: binaryBytesText(atMost) }))
     if (missing <= free) continue
     throw new IoError(
       'NO_SPACE',
-      `${uri} has ${readable(free)} free, but the plan needs up to ${readable(missing)}: ${advice}`,
+      `${uri} has ${binaryBytesText(free)} free, but the plan needs up to ${binaryBytesText(missing)}: ${advice}`,
     )
   }
   return warnings

@@ -43,12 +43,12 @@ export class AddressBook {
   }
 
   /** Notes that the address is a better guess than the peer's others, because its host has just connected to us from there. */
-  isLikely(address: string): void {
+  noteLikely(address: string): void {
     this.#note(address, {})
   }
 
   /** Notes that its peer says that the address is on a network that a person has named. */
-  isOnNamedNetwork(address: string): void {
+  noteOnNamedNetwork(address: string): void {
     this.#note(address, { isOnNamedNetwork: true })
   }
 

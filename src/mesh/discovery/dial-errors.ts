@@ -90,7 +90,7 @@ export function describeUnreached(address: string, { kind, words }: Unreached, n
 }
 
 /** Tells whether the error says that the other side closed or reset the connection, as a client does that has finished before our hello. */
-export function isGone(error: unknown): boolean {
+export function isClosedByPeer(error: unknown): boolean {
   return /closed|reset/i.test(allMessages(error))
 }
 

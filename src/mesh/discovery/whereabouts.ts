@@ -44,7 +44,7 @@ export class Whereabouts {
    */
   ofPeer(id: PeerId, told: Pick<Hello, 'addrs' | 'named'>): readonly string[] {
     const addrs = [...told.addrs]
-    for (const address of told.named ?? []) this.#book.isOnNamedNetwork(address)
+    for (const address of told.named ?? []) this.#book.noteOnNamedNetwork(address)
 
     for (const { direction, remoteAddr } of this.#node.getConnections(id)) {
       const remote = remoteAddr.toString()
@@ -53,7 +53,7 @@ export class Whereabouts {
 
       const used = direction === 'outbound' ? [remote] : addrs.filter((address) => ipOf(address) === ipOf(remote))
       for (const address of used) {
-        this.#book.isLikely(address)
+        this.#book.noteLikely(address)
         this.#book.metAt(address, addrs)
       }
     }

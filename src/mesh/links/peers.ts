@@ -8,7 +8,7 @@ import type { Connection, Stream } from '@libp2p/interface'
 import { now } from '../clock.ts'
 import type { FailedAddress } from '../discovery/address-book.ts'
 import { hostOf } from '../discovery/addresses.ts'
-import { isGone, type Unreached } from '../discovery/dial-errors.ts'
+import { isClosedByPeer, type Unreached } from '../discovery/dial-errors.ts'
 import { Dialer } from '../discovery/dialer.ts'
 import { Directory } from '../discovery/directory.ts'
 import { type Acquaintance, Introductions } from '../discovery/introductions.ts'
@@ -352,7 +352,13 @@ export class Peers {
       await this.#link(record, connection)
     } catch (error) {
       // A peer that others have met speaks it, but may lack CPU time: the next look tries again.
-      if (this.#dialer.isConnected(record) && !this.#closed && !isGone(error) && !record.near && !record.present) {
+      if (
+        this.#dialer.isConnected(record) &&
+        !this.#closed &&
+        !isClosedByPeer(error) &&
+        !record.near &&
+        !record.present
+      ) {
         this.#events.onRefused('hello', record.peer, `a peer that speaks ${protocols.peer}`, allMessages(error))
         await connection.close().catch(() => undefined)
       }

@@ -11,7 +11,7 @@ export const answeredAtOnce: ReadonlySet<Message['type']> = new Set(['ping', 'qu
  * together would otherwise all connect to each other. Several of them may win, so an idle leader doesn't dial either: the others hear its
  * gossip, and dial it.
  */
-export function isForLinked(message: Message): boolean {
+export function needsExistingLink(message: Message): boolean {
   const { type } = message
   if (type === 'heartbeat' || type === 'prevote' || type === 'vote') return message.plan === null
   return type === 'leave' || type === 'reject'

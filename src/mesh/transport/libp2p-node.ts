@@ -18,7 +18,7 @@ import { withConnectTimeout } from './connect-timeout.ts'
 import type { Gate } from './connection-gate.ts'
 import { checkCipher, thriftyNoise } from './encryption.ts'
 import { thriftyYamux } from './muxer.ts'
-import { wholePackets } from './packets.ts'
+import { withWholePackets } from './packets.ts'
 import { privateNetwork } from './private-network.ts'
 import { normalizeSecret } from './secret.ts'
 
@@ -51,7 +51,7 @@ export async function startNode(options: NodeOptions, gate: Gate, book: AddressB
       addresses: { listen },
       transports: [
         withConnectTimeout(
-          wholePackets(
+          withWholePackets(
             tcp({
               inboundSocketInactivityTimeout: idle,
               outboundSocketInactivityTimeout: idle,

@@ -22,7 +22,7 @@ interface SocketConnection {
  * Wraps a TCP transport so that it writes all parts of a message in one system call. If a version of the transport lacks the private
  * members that this needs, it is used as shipped; a test then fails.
  */
-export function wholePackets<Components>(
+export function withWholePackets<Components>(
   create: (components: Components) => Transport,
 ): (components: Components) => Transport {
   return (components) => {

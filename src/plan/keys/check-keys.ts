@@ -8,7 +8,7 @@ import { execute } from '../kinds/mod.ts'
 import { expandEndpoints } from '../language/endpoints.ts'
 import { withValueAt } from '../language/plain-values.ts'
 import { hasRange } from '../language/ranges.ts'
-import { asFlag, notThis } from '../language/schema-values.ts'
+import { asFlag, wrongValueMessage } from '../language/schema-values.ts'
 import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } from '../language/schema-walk.ts'
 import { type PlanSource, pathText } from '../language/source.ts'
 import { isRelative } from '../language/storage.ts'
@@ -86,13 +86,13 @@ function messageOf(issue: z.core.$ZodRawIssue): string {
   const { input } = issue
   switch (issue.code) {
     case 'invalid_type':
-      if (issue.expected === 'array') return notThis('a list', input)
-      return notThis(
+      if (issue.expected === 'array') return wrongValueMessage('a list', input)
+      return wrongValueMessage(
         issue.expected === 'object' || issue.expected === 'record' ? 'a mapping of keys to values' : issue.expected,
         input,
       )
     case 'invalid_value':
-      return notThis(issue.values.map(String).join(' or '), input)
+      return wrongValueMessage(issue.values.map(String).join(' or '), input)
     case 'too_big':
       return `has more than ${issue.maximum} entries`
     case 'too_small':

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { kinds, type StageType, stageTypes, timeoutSecs, turns, type WrittenRepeats } from '../kinds/mod.ts'
-import { count, duration, flag, name, notThis, oneOf, text, typeIn } from '../language/schema-values.ts'
+import { count, duration, flag, name, oneOf, text, typeIn, wrongValueMessage } from '../language/schema-values.ts'
 import { during } from '../stages/during.ts'
 
 /** Defaults. */
@@ -127,7 +127,7 @@ function byType(more: z.ZodRawShape): z.ZodType {
     })
   })
   return z.discriminatedUnion('type', options as [z.ZodObject], {
-    error: ({ input }) => notThis(`one of ${typeNames.join(', ')}`, typeIn(input)),
+    error: ({ input }) => wrongValueMessage(`one of ${typeNames.join(', ')}`, typeIn(input)),
   })
 }
 

@@ -8,15 +8,15 @@ import type { RateSpec } from '../../work/types.ts'
 import { lanesMax } from '../language/schema-storage.ts'
 import {
   amount,
-  argument,
+  commandTextSchema,
   count,
   duration,
   flag,
   ignored,
-  notThis,
   oneOf,
   percentage,
   throughput,
+  wrongValueMessage,
 } from '../language/schema-values.ts'
 import type { Written } from './kind.ts'
 
@@ -37,7 +37,10 @@ export const timeoutSecs = length
   )
 
 export const environment = z
-  .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, 'must be the name of an environment variable'), argument())
+  .record(
+    z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, 'must be the name of an environment variable'),
+    commandTextSchema(),
+  )
   .prefault({})
 
 const stepsMax = 100
@@ -48,7 +51,7 @@ export const turns = {
     .record(
       z.string().regex(/^env\.[A-Za-z_][A-Za-z0-9_]*$/, 'must be env.NAME: stages of this type have no load curves'),
       z
-        .array(argument(), { error: ({ input }) => notThis('a list of values', input) })
+        .array(commandTextSchema(), { error: ({ input }) => wrongValueMessage('a list of values', input) })
         .min(1)
         .max(stepsMax),
     )
@@ -68,8 +71,8 @@ export const stepped = {
           /^(concurrency|jobs|depth|io_rate|size|block_size|agents?|endpoint|threads|accelerators|env\.[A-Za-z_][A-Za-z0-9_]*)$/,
           'must be concurrency, io_rate, block_size, agents or env.NAME; with puts or gets, also size; with blocks, also jobs and depth; with a pace, also accelerators; on object storage, also threads; for turns, agent or endpoint',
         ),
-      z.union([oneOf(['auto', 'each', 'sample', 'suspects']), z.array(argument()).min(1).max(stepsMax)], {
-        error: ({ input }) => notThis('a list of values', input),
+      z.union([oneOf(['auto', 'each', 'sample', 'suspects']), z.array(commandTextSchema()).min(1).max(stepsMax)], {
+        error: ({ input }) => wrongValueMessage('a list of values', input),
       }),
     )
     .optional()
@@ -133,7 +136,7 @@ const steadyRule = z.strictObject({
 export const untilSteady = {
   until_steady: z
     .union([steadyRule, flag().transform((isOn) => (isOn ? steadyRule.parse({}) : undefined))], {
-      error: ({ input }) => notThis('true, false or a mapping', input),
+      error: ({ input }) => wrongValueMessage('true, false or a mapping', input),
     })
     .optional()
     .describe('Repeat the stage until the combined rate of the agents is steady; see "Steady state" in plan.md.'),

@@ -226,7 +226,7 @@ export function placeOfStage({ path }: Reading, ...key: readonly string[]): Read
  * Adds a notice if some of `paths` are relative and the plan has no target. `what` names them in the message. It isn't an error: users of
  * sai3-bench often add the target later.
  */
-export function notePlaceless({ source, plan, name, path }: Reading, what: string, paths: readonly string[]): void {
+export function noteMissingTarget({ source, plan, name, path }: Reading, what: string, paths: readonly string[]): void {
   const isPlaced = [plan, ...plan.agents].some(({ target, endpoints }) => target !== null || endpoints !== null)
   if (isPlaced || !paths.some(isRelative)) return
   source.notice(path, `: stage "${name}" will fail: ${what} need a target (target: file:///...)`)

@@ -105,7 +105,7 @@ export class Places {
  * Groups members by their settings in `distributed.agents`. Those of a group do the same work, so one of them stands for all when a plan is
  * described.
  */
-export function alikeAmong(context: PlacesContext, members: readonly string[]): string[][] {
+export function groupByOwnSettings(context: PlacesContext, members: readonly string[]): string[][] {
   const overrides = new Map(context.agents.map(({ name, ...override }) => [name, JSON.stringify(override)]))
   return [...Map.groupBy(members, (name) => overrides.get(name)).values()]
 }

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { sum } from '../../shared/numbers.ts'
 import { largestOf, smallestOf } from '../../work/objects/sizes.ts'
 import type { SizeDistribution, SizeSpec } from '../../work/types.ts'
-import { notThis, size, typeIn, weight } from './schema-values.ts'
+import { size, typeIn, weight, wrongValueMessage } from './schema-values.ts'
 
 /** On files, each choice of a put may need a table of 512 KiB. */
 const choicesMax = 64
@@ -54,10 +54,10 @@ const lognormal = z.strictObject(lognormalRange).refine(isOrdered, disorder)
 const wrongType = ({ input }: { readonly input?: unknown }): string =>
   typeIn(input) === undefined
     ? 'is missing: write uniform, lognormal, log_uniform or fixed'
-    : notThis('uniform, lognormal, log_uniform or fixed', typeIn(input))
+    : wrongValueMessage('uniform, lognormal, log_uniform or fixed', typeIn(input))
 
 const wrongSize = ({ input }: { readonly input?: unknown }): string =>
-  notThis('a size such as 4KiB, or a mapping with type uniform, lognormal, log_uniform or fixed', input)
+  wrongValueMessage('a size such as 4KiB, or a mapping with type uniform, lognormal, log_uniform or fixed', input)
 
 /** An unknown key rules this form out. Otherwise zod would call `type` unknown, in place of the real fault of a range with a type. */
 const plainRange = z.strictObject({ min: size(), max: size() }).check(({ issues }) => {

@@ -15,7 +15,6 @@ import {
   duration,
   flag,
   ignored,
-  notThis,
   oneOf,
   path,
   percentage,
@@ -24,6 +23,7 @@ import {
   target,
   text,
   weight,
+  wrongValueMessage,
 } from './schema-values.ts'
 
 /** Most objects of a plan. Their numbers stay exact, even multiplied by a stride. */
@@ -99,7 +99,7 @@ function mask(numbers: number) {
   const expected = `a file name with ${numbers === 1 ? 'a number' : 'two numbers'} such as %d or %08d in it`
   return text(expected, 200).refine(
     (value) => !value.includes('/') && (value.match(/%0?\d{0,2}d/g) ?? []).length >= numbers,
-    { error: ({ input }) => notThis(`${expected} and no slash`, input) },
+    { error: ({ input }) => wrongValueMessage(`${expected} and no slash`, input) },
   )
 }
 
@@ -186,7 +186,10 @@ export const ioRate = z
         typeof rate === 'number' ? { iops: rate || null } : { iops: null, throughput: rate },
       ),
     ],
-    { error: ({ input }) => notThis('operations or bytes per second, or a mapping with iops or throughput', input) },
+    {
+      error: ({ input }) =>
+        wrongValueMessage('operations or bytes per second, or a mapping with iops or throughput', input),
+    },
   )
   .transform(rateSpecOf)
 
@@ -258,7 +261,7 @@ const skew = z
     return { kind: 'hot', hot, share }
   })
 
-const wrongSync = ({ input }: { readonly input?: unknown }): string => notThis('true, false or end', input)
+const wrongSync = ({ input }: { readonly input?: unknown }): string => wrongValueMessage('true, false or end', input)
 
 const agent = z.union([z.number().int().min(1), text('the name of an agent', 200)])
 
@@ -319,7 +322,7 @@ export const workload = z
         .describe('Name under which the results show this entry separately.'),
       agents: z
         .union([agent.transform((one) => [one]), z.array(agent).min(1).max(entriesMax)], {
-          error: ({ input }) => notThis('a list of names of agents, or of their numbers from 1', input),
+          error: ({ input }) => wrongValueMessage('a list of names of agents, or of their numbers from 1', input),
         })
         .optional()
         .describe('The agents that run this entry, by name or by number (from 1). Default: all.'),

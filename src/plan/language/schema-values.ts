@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { plainName } from '../../shared/names.ts'
 import {
+  ambiguousReadings,
   durationText,
   parseByteRate,
   parseCount,
@@ -11,7 +12,6 @@ import {
   parsePercentage,
   parseSize,
   parseThroughput,
-  readingsOf,
   sizeText,
   within,
 } from '../../shared/quantities.ts'
@@ -48,7 +48,7 @@ export function ignored(consequence: string, anyway?: boolean) {
 }
 
 /** Returns the message for a wrong value, "must be EXPECTED, not INPUT", or "is missing" if `input` is undefined. */
-export function notThis(expected: string, input: unknown): string {
+export function wrongValueMessage(expected: string, input: unknown): string {
   return input === undefined ? 'is missing' : `must be ${expected}, not ${shown(input)}`
 }
 
@@ -73,11 +73,11 @@ function quantity<T>(
   fault: (result: T) => string | null = () => null,
 ) {
   return z
-    .union([z.number(), z.string()], { error: ({ input }) => notThis(expected, input) })
+    .union([z.number(), z.string()], { error: ({ input }) => wrongValueMessage(expected, input) })
     .transform((value, context): T => {
       const written = String(value).trim()
       const result = written.length > quantityCharsMax ? undefined : read(written)
-      const readings = readingsOf(written)
+      const readings = ambiguousReadings(written)
       if (result === undefined && readings !== undefined && read(readings.other) !== undefined) {
         const message = `could mean ${readings.here} or ${readings.other}: write it without a separator for thousands, and with a point before a fraction`
         context.issues.push({ code: 'custom', message, input: value })
@@ -85,7 +85,7 @@ function quantity<T>(
       }
       const wrong = result === undefined ? expected : fault(result)
       if (result !== undefined && wrong === null) return result
-      context.issues.push({ code: 'custom', message: notThis(wrong ?? expected, value), input: value })
+      context.issues.push({ code: 'custom', message: wrongValueMessage(wrong ?? expected, value), input: value })
       return z.NEVER
     })
     .meta({ kind })
@@ -183,7 +183,7 @@ export function anyRate(min: 0 | 1) {
 
 /** A text that `fits`. Editors and programs take some for a number or a boolean. */
 function typed(expected: string, fits: (value: string) => boolean) {
-  const error = ({ input }: { readonly input?: unknown }): string => notThis(expected, input)
+  const error = ({ input }: { readonly input?: unknown }): string => wrongValueMessage(expected, input)
   return z
     .union([z.string(), z.number(), z.boolean()], { error })
     .transform(String)
@@ -199,7 +199,7 @@ export function text(expected = 'a text', max = textCharsMax) {
 }
 
 /** Returns the schema of a text for a command, such as an argument or a variable. It may have several lines, but no NUL. */
-export function argument() {
+export function commandTextSchema() {
   const expected = `a text of at most ${argumentCharsMax} characters without NUL`
   return typed(expected, (value) => value.length <= argumentCharsMax && !value.includes('\0'))
 }
@@ -207,7 +207,7 @@ export function argument() {
 /** Returns the schema of a name that people choose. It appears in messages and file names, so it can't have slashes or start with a dot. */
 export function name() {
   return text('a name', 100).refine((value) => /^(?!\.)[^/\\]*[^/\\\s][^/\\]*$/.test(value), {
-    error: ({ input }) => notThis('a name without slashes that does not start with a dot', input),
+    error: ({ input }) => wrongValueMessage('a name without slashes that does not start with a dot', input),
   })
 }
 
@@ -218,7 +218,7 @@ export function peerName() {
 
 /** Returns the schema of a boolean key, which takes true or false in small letters or capitals. */
 export function flag() {
-  return z.preprocess(asFlag, z.boolean({ error: ({ input }) => notThis('true or false', input) }))
+  return z.preprocess(asFlag, z.boolean({ error: ({ input }) => wrongValueMessage('true or false', input) }))
 }
 
 /** Converts the texts "true" and "false" to booleans, because every value in a plan is a text. Returns other values unchanged. */
@@ -228,7 +228,7 @@ export function asFlag(value: unknown): unknown {
 
 /** Returns the schema of one of these words, in small letters or capitals: other tools write GET and SSE-KMS. */
 export function oneOf<const T extends readonly string[]>(values: T) {
-  const listed = z.enum(values, { error: ({ input }) => notThis(`one of ${values.join(', ')}`, input) })
+  const listed = z.enum(values, { error: ({ input }) => wrongValueMessage(`one of ${values.join(', ')}`, input) })
   const asListed = (written: unknown): unknown =>
     values.find((value) => typeof written === 'string' && value === written.toLowerCase()) ?? written
 

@@ -1,7 +1,7 @@
 /** The text of a plan: its values, their places, and the problems found in them. */
 
 import { devicePath } from '../../shared/system/paths.ts'
-import { printable, sameColumns } from '../../shared/width.ts'
+import { printable, printableInPlace } from '../../shared/width.ts'
 import { PlanError, type PlanErrorCode, type PlanProblem } from './errors.ts'
 import { startsWith } from './plain-values.ts'
 import type { Path } from './schema-walk.ts'
@@ -130,7 +130,7 @@ export class PlanSource extends YamlText {
     const { line, column } = problem
     if (line === IN_FLAG.line) return this.#firstLine(problem)
 
-    const whole = sameColumns(this.#original.#lines[line - 1] ?? '')
+    const whole = printableInPlace(this.#original.#lines[line - 1] ?? '')
     const from = column > lineCharsMax ? column - lineCharsMax / 2 : 0
     const text = whole.slice(from, from + lineCharsMax)
     return `${this.#firstLine(problem)}\n    ${text}\n    ${' '.repeat(column - 1 - from)}^`

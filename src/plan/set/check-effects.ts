@@ -13,7 +13,7 @@ import { PlanSource } from '../language/source.ts'
 import type { Notice, Plan } from '../types.ts'
 import { type Experiment, effectOf, planWith, worksIn } from './effect.ts'
 import { keyOf, pathsOf } from './key-paths.ts'
-import { askForPossible, askForWritten } from './meant-keys.ts'
+import { suggestPossibleKey, suggestWrittenKey } from './meant-keys.ts'
 import { settingsOfMove } from './other-places.ts'
 import { refusal, type Setting, withSettings } from './settings.ts'
 
@@ -89,9 +89,9 @@ function adviceOn(plan: unknown, setting: Setting): string | undefined {
   const own = setting.changes.map(({ path }) => path)
   const stage = own[0]?.slice(0, own[0].findIndex((key) => typeof key === 'number') + 1) ?? []
 
-  const written = askForWritten(plan, setting, own, stage) ?? askForWritten(plan, setting, own)
+  const written = suggestWrittenKey(plan, setting, own, stage) ?? suggestWrittenKey(plan, setting, own)
   if (written !== undefined) return written
-  if (Object.hasOwn(stageKeys, first)) return askForPossible(plan, setting, setting.parts)
+  if (Object.hasOwn(stageKeys, first)) return suggestPossibleKey(plan, setting, setting.parts)
 
   const ends = ENDS.flatMap((key) => [key, ['stages', '*', ...key]]).filter((key) =>
     pathsOf(plan, key).paths.some((path) => valueAt(plan, path) !== undefined),

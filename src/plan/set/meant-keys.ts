@@ -35,7 +35,12 @@ function mappingsIn(plan: unknown, above: Path): Path[] {
  * Returns "Did you mean --set …?" with the other places below `above` where the plan already has such a key; undefined if there are none.
  * `own`: the places that the typed key has led to.
  */
-export function askForWritten(plan: unknown, typed: Typed, own: readonly Path[], above: Path = []): string | undefined {
+export function suggestWrittenKey(
+  plan: unknown,
+  typed: Typed,
+  own: readonly Path[],
+  above: Path = [],
+): string | undefined {
   const mappings = mappingsIn(plan, above)
   const last = typed.parts.at(-1) ?? ''
 
@@ -54,7 +59,7 @@ export function askForWritten(plan: unknown, typed: Typed, own: readonly Path[],
  * Returns "Did you mean --set …?" with the places below `above` where the schema allows this key; undefined if there are none. `parts`: the
  * key, and what follows it.
  */
-export function askForPossible(plan: unknown, typed: Typed, parts: Path, above: Path = []): string | undefined {
+export function suggestPossibleKey(plan: unknown, typed: Typed, parts: Path, above: Path = []): string | undefined {
   const key = String(parts[0])
   const hasStages = pathsOf(plan, ['stages', '1']).paths.length > 0
   const isOnlyOfStages = hasStages && Object.hasOwn(stageKeys, key)
@@ -92,14 +97,14 @@ export function describeUnknown(plan: unknown, typed: Typed, path: Path): string
   const hint = hintForWord(key) ?? hintForStageKey(key)
 
   const isStageName = at === 0 && path.length > 1 && pathsOf(plan, ['stages', key]).paths.length > 0
-  const elsewhere = at === path.length - 1 ? askForWritten(plan, typed, [path], above) : undefined
+  const elsewhere = at === path.length - 1 ? suggestWrittenKey(plan, typed, [path], above) : undefined
   const advice =
     question(isStageName ? [`stages.${typed.key}`] : [], typed) ??
     elsewhere ??
-    askForPossible(plan, typed, path.slice(at), above) ??
+    suggestPossibleKey(plan, typed, path.slice(at), above) ??
     hint?.replace(/^./, (letter) => letter.toUpperCase()) ??
     question(nearKeys, typed) ??
-    askForPossible(plan, typed, path.slice(at)) ??
+    suggestPossibleKey(plan, typed, path.slice(at)) ??
     `Allowed there: ${used.sort().join(', ')}`
   return `unknown key "${key}". ${advice}`
 }

@@ -9,7 +9,7 @@ import { valueAt, withValueAt } from '../language/plain-values.ts'
 import { type Path, schemaAt } from '../language/schema-walk.ts'
 import { YamlText } from '../language/yaml.ts'
 import { partsOf, pathsOf, SIZE_BOUNDS, spellingsOf } from './key-paths.ts'
-import { askForPossible, askForWritten, describeUnknown, type Typed } from './meant-keys.ts'
+import { describeUnknown, suggestPossibleKey, suggestWrittenKey, type Typed } from './meant-keys.ts'
 
 export interface Setting extends Typed {
   readonly changes: readonly Change[]
@@ -68,7 +68,8 @@ function typedOf(word: string): Typed {
 function readSetting(plan: unknown, typed: Typed): Setting {
   const { paths, fault, isAbsent } = pathsOf(plan, typed.parts)
   if (fault !== undefined) {
-    const meant = isAbsent && (askForWritten(plan, typed, []) ?? askForPossible(plan, typed, typed.parts.slice(-1)))
+    const meant =
+      isAbsent && (suggestWrittenKey(plan, typed, []) ?? suggestPossibleKey(plan, typed, typed.parts.slice(-1)))
     throw refusal(typed.key, fault, meant)
   }
   return { ...typed, changes: paths.flatMap((path) => changesAt(plan, path, typed)) }

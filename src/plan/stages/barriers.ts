@@ -82,7 +82,7 @@ export function checkRejoin(source: PlanSource, written: WrittenPlan, stages: re
 }
 
 /** Adds notices about barrier settings that have no effect, such as one that is also given under another name. */
-export function noteUnusedSettings(source: PlanSource, written: WrittenPlan): void {
+export function noteUnusedBarrierKeys(source: PlanSource, written: WrittenPlan): void {
   const { barrier_sync } = written.distributed
   const listed = listedStages(written)
   const path = SYNC

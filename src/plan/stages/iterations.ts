@@ -284,7 +284,7 @@ interface Pass {
 }
 
 /** Counts the iterations of a stage without making them, so that a plan with too many is refused early. */
-export function countOf(parts: readonly StagePart[], repeats: Repeats): number {
+export function countStageIterations(parts: readonly StagePart[], repeats: Repeats): number {
   const points = repeats.settings.reduce((product, { values }) => product * values.length, 1)
   const passes = passesOf(parts, repeats).flatMap((pass) => pass.parts)
   return points * passes.reduce((sum, { times, setup }) => sum + (times?.count ?? 1) * (setup === undefined ? 1 : 2), 0)

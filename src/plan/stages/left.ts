@@ -23,7 +23,10 @@ export function stagesLeft({ outline, resumesAt = 1 }: Plan): StageOutline[] {
  * Returns the sentences that announce a resume: where it starts, what it keeps, and which commands run. Empty unless the plan is resumed.
  * `shares`: for each iteration.
  */
-export function describeRepeated({ stages, resumesAt, aboutResume = [] }: Plan, shares: readonly Shares[]): string[] {
+export function describeResumedPlan(
+  { stages, resumesAt, aboutResume = [] }: Plan,
+  shares: readonly Shares[],
+): string[] {
   const first = resumesAt === undefined ? undefined : stages[resumesAt - 1]
   if (first === undefined) return []
 

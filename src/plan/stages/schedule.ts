@@ -15,7 +15,7 @@ import type { PlanSource } from '../language/source.ts'
 import type { PrepareTemplate } from '../language/storage.ts'
 import type { PlanStage } from '../types.ts'
 import { resolveBarrier } from './barriers.ts'
-import { countOf, type Iteration, iterationsOf } from './iterations.ts'
+import { countStageIterations, type Iteration, iterationsOf } from './iterations.ts'
 import { PreparedSets } from './prepared-sets.ts'
 import type { ParsedStage } from './read-stages.ts'
 import { StepSets } from './step-sets.ts'
@@ -50,7 +50,7 @@ export class Schedule {
   /** `stages`: those that run. `written`: also the skipped ones. */
   constructor(source: PlanSource, plan: PlanContext, stages: readonly ParsedStage[], written: readonly ParsedStage[]) {
     const { stagesMax } = barrierLimits
-    const count = sum(stages, ({ parts, repeats }) => countOf(parts, repeats))
+    const count = sum(stages, ({ parts, repeats }) => countStageIterations(parts, repeats))
     if (count > stagesMax) {
       source.problem([], `this plan has ${count} stages with all its steps and runs; at most ${stagesMax} are possible`)
     }
@@ -231,7 +231,7 @@ function commandCharsOf(source: PlanSource, { agents }: PlanContext, stages: rea
   const ofAgent = Math.max(0, ...agents.map(({ env }) => JSON.stringify(env).length))
   return sum(stages, ({ type, keys, parts, repeats }) => {
     const own = ['command', 'args', 'env', 'during'].map((key) => valueAt(source.value, [...keys, key]))
-    return countOf(parts, repeats) * (JSON.stringify(own).length + (kinds[type].isCommand ? ofAgent : 0))
+    return countStageIterations(parts, repeats) * (JSON.stringify(own).length + (kinds[type].isCommand ? ofAgent : 0))
   })
 }
 

@@ -12,7 +12,7 @@ import { isPathOfFolders } from '../../work/objects/folder-paths.ts'
 import { OPERATIONS } from '../../work/operations.ts'
 import type { ObjectSet } from '../../work/types.ts'
 import { type PlanContext, setsOf } from '../kinds/mod.ts'
-import { type AgentPlace, alikeAmong, Places } from '../language/places.ts'
+import { type AgentPlace, groupByOwnSettings, Places } from '../language/places.ts'
 import type { PlanSource } from '../language/source.ts'
 import { expandOps, type OpTemplate, type PrepareTemplate } from '../language/storage.ts'
 import type { ParsedStage } from './read-stages.ts'
@@ -53,7 +53,7 @@ export class StepSets {
   ) {
     const names = plan.agents.length === 0 ? [''] : plan.agents.map(({ name }) => name)
     const places = new Places(plan, names)
-    this.#places = alikeAmong(plan, names).map(([name = '']) => places.placeOf(name))
+    this.#places = groupByOwnSettings(plan, names).map(([name = '']) => places.placeOf(name))
     this.#prepares = prepares
     this.#written = new Map(prepares.map((prepare) => [prepare, splitIntoSets(prepare)]))
 

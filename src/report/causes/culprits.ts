@@ -14,7 +14,7 @@ const LASTING_SHARE = 0.8
  * Returns the causes to mention, without blaming hosts for the errors, retries and pauses that a slow or failing host or endpoint (the
  * culprit) explains. Such causes are dropped, get a `culprit` whose line stands for them, or lose their agents' names.
  */
-export function besideCulprits(mentions: readonly Mention[], run: RunSummary): Mention[] {
+export function blameOnlyCulprits(mentions: readonly Mention[], run: RunSummary): Mention[] {
   const stages = new Map(run.stages.map((stage) => [stage.sequence, stage]))
   const stageOf = ({ sequence = 0 }: Mention): StageSummary | undefined => stages.get(sequence)
 

@@ -12,7 +12,7 @@ import {
   type RunSummary,
   rowOf,
 } from '../../criteria/mod.ts'
-import { shortened } from '../../results/mod.ts'
+import { shortenCauses } from '../../results/mod.ts'
 
 /** A cause in one place. */
 export interface Mention extends Cause {
@@ -33,7 +33,7 @@ export function mentionsIn(run: RunSummary, checks: readonly Check[]): Mention[]
   const counted = checks.flatMap((check) => mentionsOfCheck(check, sequences))
   const others = mentionsOfIterations(run).filter((one) => one.excuse !== undefined || checksOf(one).length === 0)
 
-  return inShort([...counted, ...others])
+  return sortAndShorten([...counted, ...others])
 }
 
 /**
@@ -76,13 +76,13 @@ function isOfInterest({ code, excuse }: Cause, isMeasured: boolean): boolean {
 }
 
 /** Returns the causes sorted by their iterations, with only a few pauses of each iteration. */
-export function inShort(mentions: readonly Mention[]): Mention[] {
+export function sortAndShorten(mentions: readonly Mention[]): Mention[] {
   // Causes of a whole stage come last.
   const placeOf = ({ sequence = Number.MAX_SAFE_INTEGER }: Mention): number => sequence
   const sorted = mentions.toSorted((a, b) => placeOf(a) - placeOf(b))
 
   return [...Map.groupBy(sorted, ({ sequence }) => sequence)].flatMap(([sequence, own]) =>
-    sequence === undefined ? own : shortened(own).map((cause) => ({ ...cause, sequence })),
+    sequence === undefined ? own : shortenCauses(own).map((cause) => ({ ...cause, sequence })),
   )
 }
 

@@ -39,7 +39,7 @@ const RULES: readonly (readonly [number, Rule])[] = [
  * Returns the ways in which two runs may have counted this figure differently, because their result formats differ. `op`: null for all
  * operations.
  */
-export function recounted(a: MeasuredStep, b: MeasuredStep, metric: string, op: string | null): Recounted[] {
+export function countingDifferences(a: MeasuredStep, b: MeasuredStep, metric: string, op: string | null): Recounted[] {
   const older = a.counting.format < b.counting.format ? a : b
   const newer = older === a ? b : a
   const between = RULES.filter(([format]) => older.counting.format < format && format <= newer.counting.format)
@@ -57,7 +57,7 @@ export function factorOfFormats(
 ): number | null {
   if (base === undefined || other === undefined) return 1
 
-  const rules = recounted(base, other, metric, op)
+  const rules = countingDifferences(base, other, metric, op)
   if (base.counting.format > other.counting.format) return rules.some(({ mayLookWorse }) => mayLookWorse) ? null : 1
 
   const factors = rules.flatMap(({ factor }) => factor ?? [])

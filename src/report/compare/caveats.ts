@@ -3,11 +3,11 @@
 import { rowOf } from '../../criteria/mod.ts'
 import { listed, plural } from '../../shared/format.ts'
 import { mergedSentence } from '../warnings.ts'
-import { recounted } from './across-formats.ts'
+import { countingDifferences } from './across-formats.ts'
 import { countedRuns } from './difference.ts'
 import { type Group, letterOf } from './groups.ts'
 import { type Grid, isMeasured, isTelling, nameOfMetric } from './rows.ts'
-import { droppingIn, type MatchedStep } from './table/matching.ts'
+import { droppedStepTest, type MatchedStep } from './table/matching.ts'
 import { failureOf, type MeasuredRun } from './table/runs.ts'
 import { differingSettings, inBrief, NOT_SET, type Settings } from './table/settings.ts'
 import type { Study } from './table/study.ts'
@@ -92,7 +92,7 @@ function failuresIn({ runs }: Group, names: RunNames): string[] {
 
 /** Steps, and then single figures, that some columns lack. */
 function unmatched({ columns, rows }: Grid, all: readonly MatchedStep[], names: RunNames): string[] {
-  const dropping = new Map(columns.map((column) => [column, droppingIn(all, column.runs)]))
+  const dropping = new Map(columns.map((column) => [column, droppedStepTest(all, column.runs)]))
   const whose = (own: readonly Group[]): string => listed(own.map((column) => calledIn(names, column)))
   const steps: { name: string; where: string }[] = []
   const figures: { name: string; where: string }[] = []
@@ -172,7 +172,7 @@ function recounts({ rows }: Grid, names: RunNames): string[] {
     if (older === undefined || newer === undefined) return []
 
     const metrics = new Set([...own.map(({ metric }) => metric), 'ops', 'p99', 'pause'])
-    const rules = [...metrics].flatMap((metric) => recounted(older[1], newer[1], metric, null))
+    const rules = [...metrics].flatMap((metric) => countingDifferences(older[1], newer[1], metric, null))
     return rules.map(({ how }) => ({ name, text: `only ${names.get(newer[0])?.full} ${how}` }))
   })
 

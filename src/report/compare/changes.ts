@@ -64,7 +64,7 @@ export function levelOf(points: readonly Point[]): Level {
  * Decides whether the level `to` is better or worse than `from`, or the same, given the noise of `fit`. `tests` and `tries` are those of
  * `differenceOf`.
  */
-export function betweenLevels(figure: Followed, fit: Fit, from: Level, to: Level, tests = 1, tries = 1): Decided {
+export function compareLevels(figure: Followed, fit: Fit, from: Level, to: Level, tests = 1, tries = 1): Decided {
   const sampleOf = ({ y, variance }: Level, point?: Point) => sampleInHistory(Math.exp(y), fit, variance, point?.step)
   return differenceOf(figure, sampleOf(from, from.points[0]), sampleOf(to, to.points.at(-1)), tests, tries)
 }
@@ -138,7 +138,7 @@ function bestChange(figure: Followed, points: readonly Point[], kind: Fit['kind'
   const to = { y: from.y + slope * last, variance: last ** 2 / squaresOfU - from.variance, points: points.slice(index) }
 
   const fit = fitted(kind, [from, to], Math.max(0, squaresOf(points) - explained))
-  const { change, noise } = betweenLevels(figure, fit, from, to, 1, triesIn(length))
+  const { change, noise } = compareLevels(figure, fit, from, to, 1, triesIn(length))
   return exceedsNoise(change, noise) ? fit : null
 }
 

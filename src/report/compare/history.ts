@@ -1,7 +1,7 @@
 /** One figure over five or more runs of one test: its lasting changes, its noise, and what `--fail-above` compares. Pure. */
 
 import { sum } from '../../shared/numbers.ts'
-import { betweenLevels, type Followed, fitOf, type Level, levelOf, triesIn } from './changes.ts'
+import { compareLevels, type Followed, fitOf, type Level, levelOf, triesIn } from './changes.ts'
 import { countedRuns, type Decided, exceedsNoise } from './difference.ts'
 import type { Scatter } from './statistics.ts'
 import { type Figure, measurementIn } from './table/matching.ts'
@@ -75,7 +75,7 @@ export function historyOfValues(
   const levels = isOutlier ? [...all.levels, newest] : all.levels
   const found = levels.slice(1).flatMap((to, at) => {
     const from = levels[at] ?? to
-    const { change, noise, answer, isSure } = betweenLevels(figure, all, from, to, tests, triesIn(points.length))
+    const { change, noise, answer, isSure } = compareLevels(figure, all, from, to, tests, triesIn(points.length))
     if (answer === 'same' || (to === newest && !exceedsNoise(change, noise))) return []
 
     const kind: Change['kind'] = to === newest ? 'newest' : all.kind
@@ -84,14 +84,14 @@ export function historyOfValues(
 
   const isSure = found.some((one) => one.isSure)
   const scatter = hasLevels ? all : earlier
-  const latest = betweenLevels(figure, earlier, earlier.newest, newest)
+  const latest = compareLevels(figure, earlier, earlier.newest, newest)
   return {
     changes: found.filter((one) => one.isSure === isSure).map(({ change }) => change),
     isSure,
     noise: Math.expm1(2 * Math.SQRT2 * scatter.deviation),
     scatter: shift === 0 ? scatter : null,
-    run: betweenLevels(figure, earlier, earlier.oldest, newest, 1, GATE_TRIES),
-    level: hasLevels ? betweenLevels(figure, all, all.oldest, all.newest, 1, GATE_TRIES) : null,
+    run: compareLevels(figure, earlier, earlier.oldest, newest, 1, GATE_TRIES),
+    level: hasLevels ? compareLevels(figure, all, all.oldest, all.newest, 1, GATE_TRIES) : null,
     hasRecovered: latest.isSure && latest.answer === 'better',
   }
 }

@@ -3,7 +3,7 @@
 import type { Verdict } from '../../criteria/mod.ts'
 import { formatChange, formatShare, listed } from '../../shared/format.ts'
 import { alarmOf } from './difference.ts'
-import { abridged, fitted } from './sentence/clauses.ts'
+import { abridged, fitClauses } from './sentence/clauses.ts'
 import type { ComparedMeasure, Comparison } from './types.ts'
 
 export interface Judgement {
@@ -80,7 +80,7 @@ export function withJudgement(comparison: Comparison, judgement: Judgement | nul
 
   // Without a tone, the former sentence says that nothing has changed.
   const caveat = trend.caveat === undefined ? '' : `; ${trend.caveat}`
-  const text = fitted([
+  const text = fitClauses([
     [`Worse by more than the limit of ${formatShare(judgement.limit)}`],
     ['', '', table?.of === 'groups' ? `, ${table.judged}` : ''],
     ['', `: ${figures[0]}`, `: ${listed(figures, 3)}`],

@@ -5,7 +5,7 @@ import { calledIn, type RunNames } from './caveats.ts'
 import { sampleOf } from './difference.ts'
 import { columnsOfOneGroup, type Group } from './groups.ts'
 import type { Sides } from './sides.ts'
-import { droppingIn, type MatchedStep } from './table/matching.ts'
+import { droppedStepTest, type MatchedStep } from './table/matching.ts'
 import { failureOf } from './table/runs.ts'
 
 /**
@@ -52,7 +52,7 @@ function withOtherLines(sides: Sides, steps: readonly MatchedStep[]): Pick<Sides
 }
 
 function lacking(steps: readonly MatchedStep[], base: Group, other: Group, names: RunNames): string[] {
-  const hasDropped = droppingIn(steps, other.runs)
+  const hasDropped = droppedStepTest(steps, other.runs)
   const pairs = steps.flatMap((step) => {
     const before = base.runs.flatMap((run) => step.inRuns.get(run) ?? []).at(-1)
     // Older runs of its group must not stand in for what a newer run of the same test lacks.

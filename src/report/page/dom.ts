@@ -19,7 +19,7 @@ export function h<K extends keyof HTMLElementTagNameMap>(
     if (typeof value === 'function') Object.assign(element, { [name]: value })
     else if (typeof value === 'object') {
       for (const [property, text] of Object.entries(value)) element.style.setProperty(property, text)
-    } else element.setAttribute(name, value === true ? '' : isolated(String(value)))
+    } else element.setAttribute(name, value === true ? '' : isolateRightToLeft(String(value)))
   }
   append(element, children)
   return element
@@ -53,7 +53,7 @@ function textNodes(text: string): (Node | string)[] {
  * Wraps the right-to-left parts of a text in Unicode isolates, so that they don't turn around the sentence. It is for texts without
  * elements, such as titles and those in charts.
  */
-export function isolated(text: string): string {
+export function isolateRightToLeft(text: string): string {
   return RIGHT_TO_LEFT.test(text) ? text.replace(new RegExp(TURNED, 'g'), '\u2068$1\u2069') : text
 }
 

@@ -66,7 +66,7 @@ function updateElement(old: HTMLElement, fresh: HTMLElement): void {
  * Returns a placeholder for a part that draws itself, such as a chart, and that survives redraws of the page. `make` is called once for
  * each key; `refresh` is called with every redraw.
  */
-export function kept<Part extends { readonly element: HTMLElement }>(
+export function keepAcrossRedraws<Part extends { readonly element: HTMLElement }>(
   key: string,
   make: () => Part,
   refresh?: (part: Part) => void,

@@ -37,11 +37,11 @@ export function sweepsOfRun(summary: RunSummary): Sweep[] {
 
 /** Without set-ups, and without the rounds that runs follow. */
 function answeringPoints(points: readonly LoadedPoint[]): LoadedPoint[] {
-  return points.filter((point) => point.answer !== null && point.results.length > 0 && !leadsUp(point))
+  return points.filter((point) => point.answer !== null && point.results.length > 0 && !isPreconditioning(point))
 }
 
 /** Tells whether a point is made of rounds that only bring the storage into its steady state, before the runs that count. */
-export function leadsUp({ answer, part, steps, repeat }: LoadedPoint): boolean {
+export function isPreconditioning({ answer, part, steps, repeat }: LoadedPoint): boolean {
   const isSameStep = (one: AnswerPoint): boolean =>
     one.part === part && JSON.stringify(one.steps) === JSON.stringify(steps)
   return repeat === 'round' && answer?.points.findLast(isSameStep)?.repeat !== 'round'

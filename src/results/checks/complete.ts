@@ -10,7 +10,7 @@ const CHECK = 'complete'
  * Returns the causes of the check `complete` for one iteration: whose work is counted, whether load was missing, and why the iteration
  * isn't complete. They come on top of the causes that the iteration has already, such as AGENT_LOST.
  */
-export function complete(iteration: Checked): Cause[] {
+export function completenessCauses(iteration: Checked): Cause[] {
   return [countedWork(iteration), ...missingLoad(iteration), ...heldLoad(iteration), ...causesOfOutcome(iteration)]
 }
 
@@ -68,7 +68,7 @@ export function notRun(iteration: string): Cause {
  * Returns the causes of the check `complete` for the whole run: those of its incomplete stages, whether an agent went on alone, and whether
  * the plan completed. `ofStages`: the checks of its stages.
  */
-export function completeRun(
+export function runCompletenessCauses(
   { status, unilateral, stages }: Pick<RunSummary, 'status' | 'unilateral' | 'stages'>,
   ofStages: readonly Check[],
 ): Cause[] {

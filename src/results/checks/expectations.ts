@@ -30,7 +30,7 @@ import { unwatchedIn } from './format-5.ts'
 import type { Evidence } from './iteration.ts'
 import { leaseExcuse } from './lease-waits.ts'
 import {
-  coveredBy,
+  coveredPercentOf,
   evidenceFor,
   type Measurements,
   type Scaled,
@@ -167,7 +167,11 @@ function evidenceWithGaps(
 
   const uncheckedBy =
     unseenCause(expectation, point) ?? evidence.uncheckedBy ?? unfinished ?? unwatchedIn(expectation, point.all)
-  return { ...evidence, uncheckedBy, coveredPercent: seesSmallShares ? coveredBy(expectation, point) : undefined }
+  return {
+    ...evidence,
+    uncheckedBy,
+    coveredPercent: seesSmallShares ? coveredPercentOf(expectation, point) : undefined,
+  }
 }
 
 /** Efficiency compares steps, so it is no value of one point. */

@@ -135,7 +135,10 @@ function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly 
  * Returns how many percent of the operations a fault must break, so that it can't meet this upper limit unnoticed. The iteration with the
  * slowest load decides. Undefined for most metrics.
  */
-export function coveredBy({ metric, op, side, limit }: MetricExpectation, { all }: Measurements): number | undefined {
+export function coveredPercentOf(
+  { metric, op, side, limit }: MetricExpectation,
+  { all }: Measurements,
+): number | undefined {
   const percents = all.flatMap((iteration) => metricOf(metric)?.covers?.(iteration, op, limit) ?? [])
   return side === 'below' && percents.length > 0 ? Math.max(...percents) : undefined
 }
@@ -149,7 +152,7 @@ function ofEntry(expectation: MetricExpectation, entry: string, { results, steps
     .filter(({ unseen }) => unseen === undefined)
     .flatMap((run) => run.members.slice(0, agentsOfStep(steps)).filter((name) => !hasFigures(run, name)))
 
-  return { ...evidence, uncheckedBy: lacksAgents(lost) ?? evidence.uncheckedBy }
+  return { ...evidence, uncheckedBy: missingAgentsCause(lost) ?? evidence.uncheckedBy }
 }
 
 /** An agent without figures may have been the worst, even if its loss was planned. */
@@ -169,7 +172,7 @@ function ofWorstAgent(
       worstAgent: agents.length > 1 ? name : undefined,
     }))
 
-  return { ...worstOf(expectation, ofAgents), uncheckedBy: lacksAgents(lost) ?? firstCause(ofAgents) }
+  return { ...worstOf(expectation, ofAgents), uncheckedBy: missingAgentsCause(lost) ?? firstCause(ofAgents) }
 }
 
 /** Whether the work of all processes of this agent is in the results. */
@@ -179,7 +182,7 @@ function hasFigures({ counted, partial, agents }: StageSummary, name: string): b
 }
 
 /** Returns the cause that leaves a limit unchecked because the work of these agents is missing. Undefined if `names` is empty. */
-export function lacksAgents(names: readonly string[]): LimitCause | undefined {
+export function missingAgentsCause(names: readonly string[]): LimitCause | undefined {
   if (names.length === 0) return undefined
   return { code: 'LIMIT_LACKS_AGENTS', values: { missing: listed([...new Set(names)]) } }
 }

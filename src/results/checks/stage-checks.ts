@@ -17,14 +17,14 @@ import {
 } from '../../criteria/mod.ts'
 import { overlapIn } from '../figures/overlap.ts'
 import { clientHadRoom } from './client-had-room.ts'
-import { complete, notRun } from './complete.ts'
+import { completenessCauses, notRun } from './complete.ts'
 import { conditionsMet } from './conditions.ts'
 import { type Checked, unreported } from './iteration.ts'
 import { reachedStorage } from './reached-storage.ts'
 
 /** The checks that find more causes in the figures of each iteration. Results list them in this order. */
 const FROM_FIGURES: Readonly<Record<string, (iteration: Checked) => Cause[]>> = {
-  complete,
+  complete: completenessCauses,
   reached_storage: reachedStorage,
   client_had_room: clientHadRoom,
   in_step: inStep,

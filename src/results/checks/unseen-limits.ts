@@ -7,8 +7,8 @@ import {
   type MetricExpectation,
   mayHaveDoneMore,
   metricOf,
+  roundedSeconds,
   type StageSummary,
-  tenths,
   type Unseen,
 } from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
@@ -16,7 +16,7 @@ import { sum } from '../../shared/numbers.ts'
 import { timedIn } from '../../work/results/stats.ts'
 import { holdsAtWorst } from './at-worst.ts'
 import { unreported } from './iteration.ts'
-import { lacksAgents, type Measurements } from './limit-evidence.ts'
+import { type Measurements, missingAgentsCause } from './limit-evidence.ts'
 
 /** The metrics that come from the timeline, in seconds. */
 const OF_TIMELINE = ['pause', 'recovery']
@@ -57,7 +57,7 @@ export function unfinishedCause(
 
   // `unseenCause` judges lost processes, for each limit. That leaves agents that failed, and the losses of older formats.
   const rest = all.map((iteration) => (iteration.unseen === undefined ? iteration : { ...iteration, unseen: [] }))
-  return lacksAgents(rest.flatMap((iteration) => unreported(iteration, excusedIn(iteration))))
+  return missingAgentsCause(rest.flatMap((iteration) => unreported(iteration, excusedIn(iteration))))
 }
 
 /**
@@ -101,7 +101,7 @@ function doubtAbout(
     if (first === undefined) continue
 
     const names = concerned.filter(({ why }) => why === first.why).map(({ agent }) => agent)
-    const values = { missing: listed([...new Set(names)]), iteration: stage.name, from: tenths(first.fromMs) }
+    const values = { missing: listed([...new Set(names)]), iteration: stage.name, from: roundedSeconds(first.fromMs) }
     return { code: CODES[first.why], values }
   }
   return undefined

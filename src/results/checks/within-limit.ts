@@ -29,7 +29,7 @@ interface Question extends CurveLimit {
  * Returns a cause for each part of a load curve, which names its best step within the limit of `stop_when`, or says that there is none.
  * `metrics`: those of the stage, its headline first.
  */
-export function withinLimit(
+export function withinLimitCauses(
   limit: CurveLimit,
   points: readonly AnswerPoint[],
   metrics: readonly string[],

@@ -51,7 +51,7 @@ export interface CurveRules {
  * Chooses the points that answer for a stage. It changes `points`: it sets `isChosen`, and marks the knee, the steps outside the limit, and
  * how the steps scale. Returns the stage's metrics, with those first that can be its headline.
  */
-export function chooseAmong(
+export function chooseAnswerPoints(
   points: readonly Point[],
   metrics: readonly string[],
   rules: CurveRules,

@@ -6,10 +6,10 @@ import {
   causeOf,
   type Facts as FactsOf,
   FINDINGS,
-  joinedOver,
+  mergeCausesOver,
+  roundedSeconds,
   rowOf,
   type StageSummary,
-  tenths,
 } from '../../criteria/mod.ts'
 import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 import { isWhole, knownSpanOf, processesOf, shiftOf } from '../reports/processes.ts'
@@ -43,7 +43,7 @@ export function reportedCauses(stage: StageRecord, facts: Facts, before: StageRe
     !decision.excluded.some(({ name }) => name === agent) &&
     !facts.returned?.includes(agent)
   const ofAgents = stage.agents.flatMap((one) => ofAgent(one, figured.includes(one), hasStayed(one.agent)))
-  causes.push(...missingWork(stage, facts), ...joinedOver('agents', ofAgents))
+  causes.push(...missingWork(stage, facts), ...mergeCausesOver('agents', ofAgents))
 
   for (const reason of stage.unreadable) causes.push(causeOf('REPORT_UNREADABLE', { reason }))
   if (decision?.kind === 'abort') causes.push(causeOf('ABORTED', { reason: decision.reason }))
@@ -117,12 +117,12 @@ function ofAbsences(row: AgentStage, hasStayed: boolean): Cause[] {
     if (until !== undefined && one.result.seconds === 0 && fromMs > (row.result.lateByMs ?? 0)) break
 
     const shift = shiftOf(one, row)
-    const seconds = tenths(shift + fromMs)
+    const seconds = roundedSeconds(shift + fromMs)
     if (until !== undefined)
       causes.push(causeOf('AGENT_WAS_AWAY', { from: until, until: seconds }, { agents: [row.agent] }))
     else if (one.result.lateByMs !== undefined)
       causes.push(causeOf(hasStayed ? 'START_MISSED' : 'AGENT_CAME_BACK', { seconds }, { agents: [row.agent] }))
-    until = tenths(shift + untilMs)
+    until = roundedSeconds(shift + untilMs)
   }
 
   const { soFar } = row.result

@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import { summarySchema } from '../../criteria/mod.ts'
-import { unwritable, writeWhole } from './files/atomic-files.ts'
+import { unwritableError, writeWhole } from './files/atomic-files.ts'
 import { keptSamplesIn } from './kept-samples.ts'
 import { checkJson, readText, sizeOf } from './reader.ts'
 
@@ -34,7 +34,7 @@ export async function writeFileList(
   sampleFiles: Iterable<string> = [],
 ): Promise<void> {
   const names = await readdir(dir, { recursive: true }).catch((error: unknown) => {
-    throw unwritable(dir, error)
+    throw unwritableError(dir, error)
   })
   const files: FileList['files'] = {}
   for (const name of names.filter((one) => LISTED.test(one)).sort()) files[name] = await sizeOf(dir, name)

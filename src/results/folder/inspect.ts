@@ -28,7 +28,7 @@ import {
   readSummary,
   readText,
   sizeOf,
-  unreadable,
+  unreadableError,
 } from './reader.ts'
 
 /** What could be read. */
@@ -71,7 +71,7 @@ export function hasResultFiles(names: readonly string[]): boolean {
 export async function inspect(dir: string, progress: Progress = () => {}): Promise<Inspected> {
   const files = await Files.of(dir, progress)
   if (!TELLTALES.some((name) => files.has(name))) {
-    throw unreadable(path.join(dir, SUMMARY), new Error(`it has no ${SUMMARY}`))
+    throw unreadableError(path.join(dir, SUMMARY), new Error(`it has no ${SUMMARY}`))
   }
   const hasJournal = files.has(JOURNAL)
   const summary = hasJournal && !files.has(SUMMARY) ? null : await files.read(SUMMARY, readSummary)
@@ -214,7 +214,7 @@ class Files {
 
   static async of(dir: string, progress: Progress): Promise<Files> {
     const names = await readdir(dir, { recursive: true }).catch((error: unknown) => {
-      throw unreadable(path.join(dir, SUMMARY), error)
+      throw unreadableError(path.join(dir, SUMMARY), error)
     })
     return new Files(dir, new Set(names), progress)
   }
@@ -272,7 +272,7 @@ class Files {
       const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, position).finally(() => handle.close())
       return buffer.toString() === '\n'
     } catch (error) {
-      throw unreadable(file, error)
+      throw unreadableError(file, error)
     }
   }
 

@@ -24,7 +24,6 @@ import { JsonLog } from './files/growing-file.ts'
 import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
 import {
   checkJson,
-  damaged,
   linesIn,
   type ResultFolder,
   readDecisions,
@@ -33,6 +32,7 @@ import {
   readSummary,
   readText,
   sizeOf,
+  throwDamaged,
 } from './reader.ts'
 import { decisionOf, endOf, type Report, specOf, stageReport, startOf } from './restored.ts'
 import { ResultsSoFar } from './so-far.ts'
@@ -187,7 +187,7 @@ export class Journal {
     const members = start.members.map((member) => ({ ...member, peer: member.name }))
     const init = { ...this.#init, start: { ...start, members } }
     const results = new ResultsSoFar(runId, init.start, outline)
-    return results.summary((await play(dir, init, results, entries())).end)
+    return results.summary((await replayJournal(dir, init, results, entries())).end)
   }
 
   /** Returns a report as the journal stores it, with its member's name. */
@@ -255,7 +255,7 @@ export async function initOf(dir: string): Promise<ResultsInit | null> {
  * Replays a folder's journal into `reader`, and returns its decisions and how the plan ended. If the journal has no end, `reader` also gets
  * the folder's editions. It passes on one stage after another, because the reports of a long run don't fit into memory.
  */
-export async function play(
+export async function replayJournal(
   dir: string,
   { start, outline }: ResultsInit,
   reader: ResultsFolder | ResultsSoFar,
@@ -270,7 +270,7 @@ export async function play(
     if (entry.end !== undefined) return { lines, end: entry.end, isClosed: true }
     if (entry.decision === undefined) continue
     const { ready, ...line } = entry.decision
-    if (line.sequence !== lines.length) damaged(dir, JOURNAL, `decision ${lines.length} is missing`)
+    if (line.sequence !== lines.length) throwDamaged(dir, JOURNAL, `decision ${lines.length} is missing`)
     lines.push(line)
     const decision = line.sequence === 0 ? start : decisionOf(line, reports.splice(0), ready)
     await reader.add(decision, line.unilateral === true, line.waitedMs ?? 0)
@@ -286,7 +286,7 @@ export async function unpackJournal(dir: string): Promise<RunSummary | null> {
   if (init === null) return null
   const results = new ResultsFolder(dir, init)
   try {
-    const { lines, end, isClosed } = await play(dir, init, results)
+    const { lines, end, isClosed } = await replayJournal(dir, init, results)
     // The folder may have newer reports from other folders, whose files must not be overwritten with older ones.
     for (const [sequence, files] of await reportFilesIn(dir)) {
       const saved = sequence < lines.length ? [] : await readReports(dir, files)
@@ -331,7 +331,7 @@ async function inMemory(dir: string): Promise<{ results: ResultsSoFar; end: Resu
   const init = (await isJournalAhead(dir)) ? await initOf(dir) : null
   if (init === null) return null
   const results = new ResultsSoFar(init.runId, init.start, init.outline)
-  return { results, end: (await play(dir, init, results)).end }
+  return { results, end: (await replayJournal(dir, init, results)).end }
 }
 
 /** The summary of a result folder, also if it only has a journal. Throws ResultsError. */

@@ -11,7 +11,7 @@ import { SAMPLE_LINE_CELLS, sampleInLine, sampleLine } from '../../work/results/
 import type { ToldSample } from '../../work/results/so-far.ts'
 import { type AgentStage, processesOf, shiftOf } from '../reports/processes.ts'
 import { finerSamples } from '../tables/finer-samples.ts'
-import { agentFolder, makeFolder, unwritable } from './files/atomic-files.ts'
+import { agentFolder, makeFolder, unwritableError } from './files/atomic-files.ts'
 import { sizeOf } from './reader.ts'
 
 const KEPT_SAMPLES = /^samples_\d+_\w+\.tsv$/
@@ -87,7 +87,7 @@ export async function copyKeptSamples(from: string, dir: string): Promise<void> 
     const file = path.join(dir, name)
     await makeFolder(path.dirname(file))
     await copyFile(path.join(from, name), file).catch((error: unknown) => {
-      throw unwritable(file, error)
+      throw unwritableError(file, error)
     })
   }
 }

@@ -16,7 +16,7 @@ import { diagnosticOf } from '../verdict/views.ts'
  * Returns a summary of formats 1 to 4 with today's timeline, causes, checks and verdict, which are made from its figures. The sentences
  * that it was written with stay.
  */
-export function concludedAgain(summary: RunSummary): RunSummary {
+export function concludeAgain(summary: RunSummary): RunSummary {
   const timed = summary.stages.map((stage) => {
     const planned = summary.outline.stages.find(({ iterations }) =>
       iterations.some((one) => one.sequence === stage.sequence),

@@ -16,13 +16,13 @@ import { countsInTotals } from '../../work/operations.ts'
 import { wasReplacedAtBarrier } from '../figures/absences.ts'
 import { failureCause, failuresOf } from '../figures/failures.ts'
 import { diagnosticOf } from '../verdict/views.ts'
-import { concludedAgain } from './old-causes.ts'
+import { concludeAgain } from './old-causes.ts'
 
 /** Releases whose stages have no `expectations` took fio's completion latency. */
 const laterRelease = z.object({ stages: z.array(z.object({ expectations: z.array(z.unknown()) })) })
 
 /** Brings a summary of format 1 or 2 up to date. `written`: summary.json as it was written. `planned`: the outline of its plan. */
-export function upgraded(summary: RunSummary, written: unknown, planned: Outline): RunSummary {
+export function upgradeSummary(summary: RunSummary, written: unknown, planned: Outline): RunSummary {
   // In these releases, `stop_when` only ended a curve. It was no limit that a run could miss.
   const outline = { ...planned, stages: planned.stages.map(({ limit: _, ...stage }) => stage) }
   const stages = summary.stages
@@ -32,7 +32,7 @@ export function upgraded(summary: RunSummary, written: unknown, planned: Outline
     for (const stage of stages)
       if (stage.jobs.length > 0) stage.diagnostics.push(diagnosticOf(causeOf('FIO_COMPLETION_LATENCY', {}), stage))
   }
-  return concludedAgain({ ...summary, outline, stages })
+  return concludeAgain({ ...summary, outline, stages })
 }
 
 /** Returns a copy of an old summary with `isBackInTime`, which format 4 lacks, for each lost agent that the same barrier admitted again. */

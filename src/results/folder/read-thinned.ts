@@ -10,7 +10,7 @@ import { addHistogram, encodeHistogram, scratchCounts } from '../../work/results
 import type { Latency } from '../tables/latency-log.ts'
 import type { PerfGroup, PerfRow } from '../tables/perf-log.ts'
 import {
-  all,
+  collectBatches,
   latenciesIn,
   perfRowsIn,
   type ResultFolder,
@@ -65,14 +65,14 @@ export async function readRemains(dir: string, summary: RunSummary): Promise<Res
     plan: await readText(path.join(dir, 'plan.yaml'), '').catch(() => ''),
     perf: await readPerf(dir, summary).catch(() => []),
     latencyRows: await readLatencyRows(dir, summary).catch(() => []),
-    latencies: await (isLarge ? mergedLatencies(dir, summary) : all(latenciesIn(dir))).catch(() => []),
+    latencies: await (isLarge ? mergedLatencies(dir, summary) : collectBatches(latenciesIn(dir))).catch(() => []),
   }
 }
 
 /** Reads the rows of a result folder's perf_log.tsv. Those of a large log are joined into longer intervals. Throws ResultsError. */
 export async function readPerf(dir: string, summary: RunSummary): Promise<PerfRow[]> {
   if ((await sizeOf(dir, 'perf_log.tsv')) > LOG_BYTES_MAX) return await thinnedPerf(dir, summary)
-  return await all(perfRowsIn(dir, summary.format))
+  return await collectBatches(perfRowsIn(dir, summary.format))
 }
 
 /** Returns how many intervals of each agent the charts of a report's page have room for, in a run with this many agents. */

@@ -20,8 +20,8 @@ import {
 import { PERF_LOG_HEAD, PERF_LOG_HEAD_WITHOUT_MAX, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
 import { ResultsError } from './errors.ts'
 import { type Observation, observationSchema } from './observed.ts'
-import { concludedAgain, withOldCauses } from './old-causes.ts'
-import { upgraded, withReturns } from './old-formats.ts'
+import { concludeAgain, withOldCauses } from './old-causes.ts'
+import { upgradeSummary, withReturns } from './old-formats.ts'
 import { parseSummaryLines } from './summary-text.ts'
 
 /** Of files that are kept in memory. */
@@ -51,8 +51,8 @@ export async function readResults(dir: string): Promise<ResultFolder> {
   for (const name of ['perf_log.tsv', 'latency.hlog']) await checkSize(path.join(dir, name))
   return {
     ...rest,
-    perf: await all(perfRowsIn(dir, rest.summary.format)),
-    latencies: await all(latenciesIn(dir)),
+    perf: await collectBatches(perfRowsIn(dir, rest.summary.format)),
+    latencies: await collectBatches(latenciesIn(dir)),
   }
 }
 
@@ -69,7 +69,7 @@ export async function readRest(dir: string): Promise<Omit<ResultFolder, 'perf' |
 }
 
 /** Collects all batches of an async iterable into one array. */
-export async function all<T>(parts: AsyncIterable<readonly T[]>): Promise<T[]> {
+export async function collectBatches<T>(parts: AsyncIterable<readonly T[]>): Promise<T[]> {
   const lists: (readonly T[])[] = []
   for await (const part of parts) lists.push(part)
   return lists.flat()
@@ -82,13 +82,13 @@ export async function* perfRowsIn(dir: string, format: number, onShare?: OnShare
   const name = 'perf_log.tsv'
   const readerFor = (head: string): ReturnType<typeof perfRowReader> => {
     const hasMax = head === PERF_LOG_HEAD
-    if (!hasMax && head !== PERF_LOG_HEAD_WITHOUT_MAX) damaged(dir, name, 'it is not a performance log')
+    if (!hasMax && head !== PERF_LOG_HEAD_WITHOUT_MAX) throwDamaged(dir, name, 'it is not a performance log')
     return perfRowReader(format, hasMax)
   }
   let read: ReturnType<typeof perfRowReader> | undefined
   for await (const lines of linesIn(dir, name, onShare)) {
     read ??= readerFor(`${lines.shift()}\n`)
-    yield lines.map((line) => read?.(line) ?? damaged(dir, name, 'a row is not complete'))
+    yield lines.map((line) => read?.(line) ?? throwDamaged(dir, name, 'a row is not complete'))
   }
 }
 
@@ -98,10 +98,10 @@ export async function readLatencyRows(dir: string, { stages }: RunSummary): Prom
   const rows: LatencyRow[] = []
   let isHead = true
   for await (const lines of linesIn(dir, LATENCY_ROWS)) {
-    if (isHead && `${lines.shift()}\n` !== LATENCY_ROWS_HEAD) damaged(dir, LATENCY_ROWS, 'it has other columns')
+    if (isHead && `${lines.shift()}\n` !== LATENCY_ROWS_HEAD) throwDamaged(dir, LATENCY_ROWS, 'it has other columns')
     isHead = false
     for (const line of lines) {
-      addLatencyRow(rows, parseLatencyRow(line) ?? damaged(dir, LATENCY_ROWS, 'a row is not complete'), seconds)
+      addLatencyRow(rows, parseLatencyRow(line) ?? throwDamaged(dir, LATENCY_ROWS, 'a row is not complete'), seconds)
     }
   }
   return rows
@@ -112,7 +112,7 @@ export async function* latenciesIn(dir: string): AsyncGenerator<Latency[]> {
   const name = 'latency.hlog'
   for await (const lines of linesIn(dir, name)) {
     const entries = lines.filter((line) => !isLatencyLogNote(line))
-    yield entries.map((line) => parseLatencyLine(line) ?? damaged(dir, name, 'it is not a histogram log'))
+    yield entries.map((line) => parseLatencyLine(line) ?? throwDamaged(dir, name, 'it is not a histogram log'))
   }
 }
 
@@ -135,13 +135,13 @@ export async function* linesIn(
       onShare?.(stream.bytesRead / size)
       const lines = `${rest}${chunk}`.split('\n')
       rest = lines.pop() ?? ''
-      if (rest.length > lineCharsMax) damaged(dir, name, 'a line is too long')
+      if (rest.length > lineCharsMax) throwDamaged(dir, name, 'a line is too long')
       if (lines.length > 0) yield lines
       // Chunks of a cached file come without a pause.
       await setImmediate()
     }
   } catch (error) {
-    if (describeFailure(error).code !== 'ENOENT') throw unreadable(file, error)
+    if (describeFailure(error).code !== 'ENOENT') throw unreadableError(file, error)
   }
 }
 
@@ -179,10 +179,10 @@ export async function readSummary(dir: string): Promise<RunSummary> {
   const summary = checkDocument(dir, 'summary.json', summarySchema, document)
   if (format < 3) {
     const yaml = await readText(path.join(dir, 'plan.yaml'), '')
-    return upgraded(summary, document, await outlineOfPlan(yaml, summary.agents))
+    return upgradeSummary(summary, document, await outlineOfPlan(yaml, summary.agents))
   }
-  if (format > 3 && summary.checks.length === 0) damaged(dir, 'summary.json', 'it has no checks')
-  if (format < 5) return concludedAgain(withReturns(summary))
+  if (format > 3 && summary.checks.length === 0) throwDamaged(dir, 'summary.json', 'it has no checks')
+  if (format < 5) return concludeAgain(withReturns(summary))
   return HAS_CAUSES.safeParse(document).success ? summary : withOldCauses(summary)
 }
 
@@ -194,7 +194,7 @@ async function readSummaryDocument(dir: string): Promise<unknown> {
 
   return await parseSummaryLines(linesIn(dir, name), FILE_BYTES_MAX).catch((error: unknown) => {
     if (error instanceof ResultsError) throw error
-    return damaged(dir, name, describeFailure(error).message)
+    return throwDamaged(dir, name, describeFailure(error).message)
   })
 }
 
@@ -226,7 +226,7 @@ export async function readText(file: string, absent: string | null): Promise<str
     return await readFile(file, 'utf8')
   } catch (error) {
     if (absent !== null && describeFailure(error).code === 'ENOENT') return absent
-    throw unreadable(file, error)
+    throw unreadableError(file, error)
   }
 }
 
@@ -243,7 +243,7 @@ async function checkSize(file: string): Promise<void> {
 /**
  * Returns the error for a file that can't be read, which says that its folder isn't a result folder. A ResultsError is returned as it is.
  */
-export function unreadable(file: string, error: unknown): ResultsError {
+export function unreadableError(file: string, error: unknown): ResultsError {
   if (error instanceof ResultsError) return error
   return new ResultsError(
     'RESULTS_MISSING',
@@ -263,7 +263,7 @@ function parseJson(dir: string, name: string, text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {
-    return damaged(dir, name, describeFailure(error).message)
+    return throwDamaged(dir, name, describeFailure(error).message)
   }
 }
 
@@ -271,10 +271,10 @@ function checkDocument<T>(dir: string, name: string, schema: z.ZodType<T>, docum
   const parsed = schema.safeParse(document)
   if (parsed.success) return parsed.data
   const [issue] = parsed.error.issues
-  return damaged(dir, name, `${issue?.path.join('.')}: ${issue?.message}`)
+  return throwDamaged(dir, name, `${issue?.path.join('.')}: ${issue?.message}`)
 }
 
 /** Throws a ResultsError which says that the file `name` in `dir` is damaged, and why. */
-export function damaged(dir: string, name: string, why: string): never {
+export function throwDamaged(dir: string, name: string, why: string): never {
   throw new ResultsError('RESULTS_DAMAGED', `${path.join(dir, name)} is damaged: ${why}`)
 }

@@ -12,7 +12,7 @@ import { editionFilesIn, readEditions, removeEditions } from './editions/edition
 import { hasNewSamples } from './file-list.ts'
 import { readHeard } from './heard-log.ts'
 import { type Inspected, inspect } from './inspect.ts'
-import { JOURNAL, play, readAnySummary, unpackJournal } from './journal.ts'
+import { JOURNAL, readAnySummary, replayJournal, unpackJournal } from './journal.ts'
 import { readObserved } from './reader.ts'
 import { decisionOf, endOf, specOf, stageReport, startOf } from './restored.ts'
 import { ResultsSoFar } from './so-far.ts'
@@ -90,7 +90,7 @@ async function damagedSummary(dir: string, found: Inspected): Promise<RunSummary
     const checks = made.checks.filter(({ result }) => result !== 'held' || !isLost('outline.json'))
     return withDamage({ ...made, checks }, damaged)
   }
-  if (hasJournal) return marked(results.summary((await play(dir, init, results)).end))
+  if (hasJournal) return marked(results.summary((await replayJournal(dir, init, results)).end))
   await restore(results, dir, found, init.start)
   // A damaged failover.json is in `lost` already.
   const heard = await readHeard(dir).catch(() => null)
@@ -126,7 +126,7 @@ export async function restoreInMemory(results: ResultsSoFar, dir: string, found:
   const { init, end } = restoredFrom(dir, found)
   if (!found.hasJournal) return await restore(results, dir, found, init.start).then(() => end)
 
-  const played = await play(dir, init, results)
+  const played = await replayJournal(dir, init, results)
   // `report --join` may have added these.
   for (const files of found.reports.values()) {
     for (const one of await readReports(dir, files)) if (one.undelivered) results.addUndelivered(stageReport(one))

@@ -2,7 +2,7 @@
 
 import { PERF_SAMPLES_MAX } from '../../work/limits.ts'
 import { withCauses } from '../../work/results/causes.ts'
-import { halved } from '../../work/results/measuring.ts'
+import { joinSamplePairs } from '../../work/results/measuring.ts'
 import { FAILURES_MAX } from '../../work/results/result-schema.ts'
 import type { StageResult } from '../../work/types.ts'
 import { amountsOf, evidenceOf, measuringOf } from './processes.ts'
@@ -20,7 +20,7 @@ export function joinPasses(earlier: StageResult, later: StageResult): StageResul
 
   const sampledUntil = earlier.perf.at(-1)?.second ?? 0
   let perf = [...earlier.perf, ...later.perf.filter(({ second }) => second > sampledUntil)]
-  while (perf.length > PERF_SAMPLES_MAX) perf = halved(perf)
+  while (perf.length > PERF_SAMPLES_MAX) perf = joinSamplePairs(perf)
 
   const joined: StageResult = {
     ...first,

@@ -2,13 +2,13 @@
 
 import { KIND_FILES } from '../../criteria/mod.ts'
 import { causeOf, withCauses } from '../../work/results/causes.ts'
-import { coarsened, coarsenedShare } from '../../work/results/histogram.ts'
+import { coarsenedShare, coarsenHistogram } from '../../work/results/histogram.ts'
 import { mergeStats } from '../../work/results/stats.ts'
 import type { StageResult } from '../../work/types.ts'
 
 /** A longer output keeps only its end. */
 const OUTPUT_CHARS_MAX = 2000
-/** For `coarsened`: percentiles rise by up to 0.4 % to 6.3 %, or by up to 12.5 % and 25 %. */
+/** For `coarsenHistogram`: percentiles rise by up to 0.4 % to 6.3 %, or by up to 12.5 % and 25 %. */
 const FINE_BITS = [2, 3, 4, 5, 6]
 const COARSE_BITS = [7, 8]
 /** For editions: by up to 0.8 % to 3.2 %. */
@@ -57,7 +57,7 @@ export function roundedEdition(result: StageResult, bits: number): StageResult {
 
 /** Operations, endpoints, steps of curves and kinds of stages all call their histograms by the same name. */
 function withCoarseHistograms<Data>(data: Data, bits: number): Data {
-  return JSON.parse(JSON.stringify(data, (key, value) => (key === 'histogram' ? coarsened(value, bits) : value)))
+  return JSON.parse(JSON.stringify(data, (key, value) => (key === 'histogram' ? coarsenHistogram(value, bits) : value)))
 }
 
 /** All operations of a kind count in the size bucket that has most of them. */

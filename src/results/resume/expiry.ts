@@ -9,7 +9,7 @@ const EXPIRED =
 const WITHOUT_CODE = /\(40[03]\)/
 
 /** Tells whether an iteration has failures, and all of them come from expired credentials. */
-export function hasOnlyExpired({ failures, agents }: StageSummary): boolean {
+export function hasOnlyExpiryFailures({ failures, agents }: StageSummary): boolean {
   // A lane that hangs has no error to show.
   if (agents.some(({ code }) => code === 'LANE_LOST')) return false
 

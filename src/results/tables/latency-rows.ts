@@ -2,7 +2,7 @@
 
 import { addBins, BIN_BOUNDS_NS, type Bins, countIn, trimmedBins } from '../../work/results/latency-bins.ts'
 import { Cells } from './cells.ts'
-import { microseconds, type TimedSample } from './perf-log.ts'
+import { microsecondsCell, type TimedSample } from './perf-log.ts'
 import { cellText, tsvLine } from './tsv.ts'
 
 export const LATENCY_ROWS = 'latency_over_time.tsv'
@@ -44,7 +44,7 @@ export function latencyRowLine(sequence: number, stage: string, { at, from, samp
     from.toFixed(3),
     second.toFixed(3),
     warm ? 1 : 0,
-    microseconds(maxNs / 1000),
+    microsecondsCell(maxNs / 1000),
   ]
   return `${start.join('\t')}\t${counts.join('\t')}\n`
 }

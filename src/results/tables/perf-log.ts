@@ -175,8 +175,8 @@ export function perfLine(row: PerfRow): string {
   const metaCells = `${meta.ops}\t${meta.opsPerSecond.toFixed(1)}\t${latencyCells(meta)}`
   const groups = `${groupCells(row.get)}\t${groupCells(row.put)}\t${metaCells}`
   const cpuCells = `${cpu.user.toFixed(1)}\t${cpu.system.toFixed(1)}\t${cpu.iowait.toFixed(1)}`
-  const ofAll = `${volumeCells(row)}\t${microseconds(row.p50Us)}\t${microseconds(row.p99Us)}`
-  const highest = maxUs === undefined ? '' : microseconds(maxUs)
+  const ofAll = `${volumeCells(row)}\t${microsecondsCell(row.p50Us)}\t${microsecondsCell(row.p99Us)}`
+  const highest = maxUs === undefined ? '' : microsecondsCell(maxUs)
   return `${start}\t${groups}\t${cpuCells}\t${row.errors}\t${row.warm ? 1 : 0}\t${ofAll}\t${highest}\n`
 }
 
@@ -189,13 +189,13 @@ function volumeCells({ ops, bytes, opsPerSecond, mibPerSecond }: Volume): string
 }
 
 function latencyCells({ meanUs, p50Us, p90Us, p99Us }: PerfGroup): string {
-  return `${microseconds(meanUs)}\t${microseconds(p50Us)}\t${microseconds(p90Us)}\t${microseconds(p99Us)}`
+  return `${microsecondsCell(meanUs)}\t${microsecondsCell(p50Us)}\t${microsecondsCell(p90Us)}\t${microsecondsCell(p99Us)}`
 }
 
 /**
  * Formats microseconds for a log, with one decimal below 100. With fewer decimals, operations at memory speed would seem to take no time.
  */
-export function microseconds(us: number): string {
+export function microsecondsCell(us: number): string {
   if (us === 0) return '0.0'
   return us.toFixed(us < 100 ? 1 : 0)
 }

@@ -7,14 +7,14 @@ import {
   endOf,
   isReleased,
   isSlowAnswer,
+  roundedSeconds,
   type StageSummary,
-  tenths,
 } from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { transferOf } from '../../work/operations.ts'
 import { PAUSES_MAX } from '../../work/results/spans.ts'
 import type { AgentStage } from '../reports/plan-record.ts'
-import { lagOf, longestOf, overlapping, SLACK_MS, startOf } from './seen.ts'
+import { groupOverlapping, lagOf, longestOf, SLACK_MS, startOf } from './seen.ts'
 
 /** Disturbances of one kind at the same time, such as the pause of gets and that of puts. They have one cause. */
 type Group = readonly [Disturbance, ...Disturbance[]]
@@ -29,18 +29,18 @@ export function interruptionCauses(stage: StageSummary, figured: readonly AgentS
   const pauses = ofKind('pause', stage).filter((pause) => !outages.some((outage) => isTailOf(outage, pause, loadEndMs)))
 
   const causes = [
-    ...overlapping(pauses).map((group) => pauseCause(group, stage, figured)),
-    ...overlapping(outages).map((group) => outageCause(group, stage, figured)),
+    ...groupOverlapping(pauses).map((group) => pauseCause(group, stage, figured)),
+    ...groupOverlapping(outages).map((group) => outageCause(group, stage, figured)),
   ]
 
   const [slowest] = disturbances.filter(isSlowAnswer).sort(byLength)
   if (slowest !== undefined) {
-    const values = { op: slowest.op ?? '', seconds: tenths(slowest.ms) }
+    const values = { op: slowest.op ?? '', seconds: roundedSeconds(slowest.ms) }
     causes.push(causeOf('SLOW_ANSWER', values, { agents: slowest.agents }))
   }
 
   const [timedOut] = disturbances.filter(({ hasTimedOut }) => hasTimedOut).sort(byLength)
-  if (timedOut !== undefined) causes.push(causeOf('ENDED_BY_TIMEOUT', { from: tenths(timedOut.fromMs) }))
+  if (timedOut !== undefined) causes.push(causeOf('ENDED_BY_TIMEOUT', { from: roundedSeconds(timedOut.fromMs) }))
 
   const agents = [...new Set(figured.filter(mayLackSome).map(({ agent }) => agent))]
   if (agents.length > 0) causes.push(causeOf('PAUSES_LEFT_OUT', { count: PAUSES_MAX }, { agents }))
@@ -78,11 +78,11 @@ export function faultCauses(stage: StageSummary, outlasting: readonly string[]):
 
   const causes: Cause[] = []
   for (const { name, lateMs } of windows) {
-    if (lateMs !== undefined) causes.push(causeOf('COMMAND_ACTED_LATE', { name, seconds: tenths(lateMs) }))
+    if (lateMs !== undefined) causes.push(causeOf('COMMAND_ACTED_LATE', { name, seconds: roundedSeconds(lateMs) }))
   }
 
   const outside = disturbances.find((one) => one.fault === undefined && !isSlowAnswer(one))
-  if (outside !== undefined) causes.push(causeOf('OUTSIDE_FAULT', { from: tenths(outside.fromMs) }))
+  if (outside !== undefined) causes.push(causeOf('OUTSIDE_FAULT', { from: roundedSeconds(outside.fromMs) }))
 
   // The cause of a pause or an outage says by itself that it never ended.
   const isStillDown = [...ofKind('pause', stage), ...ofKind('outage', stage)].some(({ isOpen }) => isOpen)
@@ -100,7 +100,7 @@ function recoveryCauses(stage: StageSummary, isStillFailing: boolean): Cause[] {
   const slowest = all.find(({ isOpen }) => isOpen) ?? all[0]
   if (slowest === undefined) return []
 
-  const values = { name: slowest.fault ?? '', seconds: tenths(slowest.ms) }
+  const values = { name: slowest.fault ?? '', seconds: roundedSeconds(slowest.ms) }
   if (slowest.isOpen) return [causeOf('NOT_RECOVERED', values)]
 
   // While operations still fail, a rate that is back is no recovery.
@@ -121,7 +121,7 @@ function timesOf(group: Group, figured: readonly AgentStage[]): { seconds: numbe
   const { fromMs, ms } = longestOf(group)
   const time = new Date(startOf(figured) + fromMs).toISOString().slice(11, 19)
 
-  return { seconds: tenths(ms), from: tenths(fromMs), time }
+  return { seconds: roundedSeconds(ms), from: roundedSeconds(fromMs), time }
 }
 
 /** A cause points to its disturbances, so that nobody has to find them again. */

@@ -1,6 +1,6 @@
 /** Joins what the agents of one iteration saw into disturbances on one clock. Pure. */
 
-import { type Disturbance, endOf, tenths } from '../../criteria/mod.ts'
+import { type Disturbance, endOf, roundedSeconds } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { type Burst, type Failing, GAPS_KEPT } from '../../work/results/failing.ts'
 import { PAUSE_MS_MIN, type Span } from '../../work/results/spans.ts'
@@ -44,7 +44,7 @@ export function seenIn(load: Load): Disturbance[] {
   })
   const kinds = [...Map.groupBy(own, ({ kind, op }) => `${kind} ${op}`).values()]
   return kinds
-    .flatMap(overlapping)
+    .flatMap(groupOverlapping)
     .map(joined)
     .sort((a, b) => a.fromMs - b.fromMs)
 }
@@ -61,7 +61,9 @@ export function startOf(agents: readonly AgentStage[]): number {
 
 /** Returns how many ms after `startAt` this agent's load began, as exact as a pause is. 0 if its clock wasn't compared. */
 export function lagOf({ result, offsetMs, isOffsetUnknown }: AgentStage, startAt: number): number {
-  return isOffsetUnknown === true ? 0 : Math.round(1000 * tenths(Math.max(0, result.startedAt + offsetMs - startAt)))
+  return isOffsetUnknown === true
+    ? 0
+    : Math.round(1000 * roundedSeconds(Math.max(0, result.startedAt + offsetMs - startAt)))
 }
 
 /** Returns when an agent's load ended, in ms after its own start. No operation began after this time. */
@@ -178,7 +180,7 @@ function haveStopped(
  * Groups the disturbances that have a moment in common. Edges are inexact, so a span must begin before the middle of the others in its
  * group.
  */
-export function overlapping(spans: readonly Disturbance[]): [Disturbance, ...Disturbance[]][] {
+export function groupOverlapping(spans: readonly Disturbance[]): [Disturbance, ...Disturbance[]][] {
   const groups: [Disturbance, ...Disturbance[]][] = []
   for (const span of spans.toSorted((a, b) => a.fromMs - b.fromMs)) {
     const last = groups.at(-1)

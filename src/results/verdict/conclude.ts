@@ -18,7 +18,7 @@ import {
   verdictOf,
 } from '../../criteria/mod.ts'
 import { chaosCauses } from '../checks/chaos.ts'
-import { completeRun } from '../checks/complete.ts'
+import { runCompletenessCauses } from '../checks/complete.ts'
 import { appliesToEachStep, type Gaps, judgeExpectations, keyOf, recordedCauses } from '../checks/expectations.ts'
 import { hostCausesIn } from '../checks/hosts/causes.ts'
 import type { Checked } from '../checks/iteration.ts'
@@ -28,13 +28,13 @@ import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured
 import { markRateSteps } from '../checks/rate-steps.ts'
 import { removalCauses } from '../checks/removal.ts'
 import { checksOfStage, concernsAnswer, isToldByPeak } from '../checks/stage-checks.ts'
-import { withinLimit } from '../checks/within-limit.ts'
+import { withinLimitCauses } from '../checks/within-limit.ts'
 import { bottlenecksOf } from '../diagnosis/bottlenecks.ts'
 import { wasThrottled } from '../figures/busy.ts'
 import {
   answersOfEachSize,
   type CurveRules,
-  chooseAmong,
+  chooseAnswerPoints,
   isSearch,
   type Point,
   stepsForRate,
@@ -105,7 +105,7 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
   const concluded = planned.map((stage) => concludeStage(stage, hasLoad ? stage.metrics : USUAL_METRICS, whole))
 
   const ofStages = concluded.flatMap(({ checks }) => checks)
-  const ofRun = [...completeRun({ ...run, stages }, ofStages), ...chaosCauses(run)]
+  const ofRun = [...runCompletenessCauses({ ...run, stages }, ofStages), ...chaosCauses(run)]
   const checks = [...checksFrom(null, ofRun), ...ofStages]
   const answers = concluded.flatMap(({ answers }) => answers)
   const disturbances = concluded.flatMap((one) => one.disturbances).sort((a, b) => a.sequence - b.sequence)
@@ -138,7 +138,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   const { limit, stepKind, isPeak = false } = stage
   const excusedIn = (one: StageSummary) => lossesIn(one, run.losses).excused
   const points = metrics.length === 0 ? [] : pointsOf(stage, iterations, run.countsWaiting)
-  const wanted = chooseAmong(points, metrics, {
+  const wanted = chooseAnswerPoints(points, metrics, {
     limit,
     stepKind,
     isPeak,
@@ -150,7 +150,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
 
   // 2. Compare the answer with the limits of the plan.
   const isHeldUp = points.some(({ outsideBy, results }) => outsideBy !== undefined && results.some(wasRateHeldUp))
-  const limited = limit === undefined ? [] : withinLimit(limit, points, wanted, lacking.length > 0 || isHeldUp)
+  const limited = limit === undefined ? [] : withinLimitCauses(limit, points, wanted, lacking.length > 0 || isHeldUp)
   const isUnanswered = limited.some((cause) => resultOf(cause) === 'broken')
   const gaps = {
     planned: stage.iterations,

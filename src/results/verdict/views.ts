@@ -22,7 +22,7 @@ const COUNTED_BY = { PAUSED: 'MORE_PAUSES', OUTAGE: 'MORE_OUTAGES' } as const
  * its first causes belong in `notes`. As released, those that only the judging of a measurement adds don't.
  */
 export function withViews(stage: StageSummary, noted: number): StageSummary {
-  const viewOf = (causes: readonly Cause[]) => shortened(causes).map((cause) => diagnosticOf(cause, stage))
+  const viewOf = (causes: readonly Cause[]) => shortenCauses(causes).map((cause) => diagnosticOf(cause, stage))
 
   return {
     ...stage,
@@ -59,7 +59,7 @@ function namesOf({ code, agents }: Cause, { counted, partial }: StageSummary): s
  * Shortens the causes of one iteration for people: of 8 pauses, 5 stay, and one more cause says that there are 3 others. It does the same
  * with outages.
  */
-export function shortened<Own extends Cause>(causes: readonly Own[]): (Own | Cause)[] {
+export function shortenCauses<Own extends Cause>(causes: readonly Own[]): (Own | Cause)[] {
   let kept: (Own | Cause)[] = [...causes]
 
   for (const [code, counter] of Object.entries(COUNTED_BY)) {

@@ -1,26 +1,26 @@
 /** Makes the next inventory. Planning gives it ideal outcomes, and agents those of each decision. Pure. */
 
 import { placeOf } from '../../shared/uri.ts'
-import { withoutOwnFiles } from './authors.ts'
+import { withUnknownFileAuthors } from './authors.ts'
 import { afterDeviceIds } from './common-devices.ts'
 import { afterMarkers, withCommonFolders } from './common-folders.ts'
 import type { Effects, Outcome } from './effects.ts'
-import { type Inventory, isGone, joined } from './inventory.ts'
+import { type Inventory, isGone, joinRanges } from './inventory.ts'
 import { afterLoad } from './loading.ts'
 import { afterCleanup, afterPrepare } from './preparing.ts'
-import { refilled, withWritten } from './puts.ts'
+import { afterRefill, withWritten } from './puts.ts'
 import { withTallies } from './tallies.ts'
 import { withComparedFolders, withSameFolders } from './twins.ts'
 
 /** Returns the inventory after a stage, from what the stage does to objects and what its agents have reported. */
-export function after(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
+export function afterStage(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
   const { isUnknown, fills = [], loads } = effects
   const { crew, receipts, late } = outcome
 
   const sameFolders = [...receipts.values()].flatMap(({ forInventory }) => forInventory?.sameFolders ?? [])
   const proven = withSameFolders(afterMarkers(afterDeviceIds(inventory, outcome), effects, outcome), sameFolders)
   const worked = afterWork(withComparedFolders(proven, effects, outcome), effects, outcome)
-  const next = refilled(worked, isUnknown || loads?.replay != null ? null : fills.map(placeOf), crew)
+  const next = afterRefill(worked, isUnknown || loads?.replay != null ? null : fills.map(placeOf), crew)
   const seeing = crew.agents.filter((agent) => receipts.get(agent)?.forInventory?.seesLocks === true)
 
   return {
@@ -32,13 +32,13 @@ export function after(inventory: Inventory, effects: Effects, outcome: Outcome):
 
 /** Prepared objects stay expected: finding missing or wrong ones is the purpose of a failover test. */
 function afterCommand(inventory: Inventory): Inventory {
-  const ranges = joined(inventory.lots.map((range) => ({ ...range, mayRemain: isGone(range) })))
+  const ranges = joinRanges(inventory.lots.map((range) => ({ ...range, mayRemain: isGone(range) })))
   return withTallies({ ...inventory, lots: ranges }, ({ tally }) => ({ ...tally, hasMetCommand: true }))
 }
 
 function afterWork(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
   const { prepares, loads, scripts, cleans, hasOwnContents } = effects
-  if (hasOwnContents) return withoutOwnFiles(inventory)
+  if (hasOwnContents) return withUnknownFileAuthors(inventory)
   if (prepares !== undefined) return afterPrepare(inventory, withCommonFolders(prepares, inventory), outcome)
   if (loads !== undefined) return afterLoad(inventory, withCommonFolders(loads, inventory), outcome)
   if (cleans !== undefined) return afterCleanup(inventory, cleans, outcome)

@@ -35,7 +35,7 @@ export function authorOfNew(kept: number | null, known: number, count: number): 
  * Returns the inventory in which this run no longer counts as the author of any file's contents. Use it after something that may have
  * changed any file, such as a power cut. Object storage isn't affected.
  */
-export function withoutOwnFiles(inventory: Inventory): Inventory {
+export function withUnknownFileAuthors(inventory: Inventory): Inventory {
   const isOwnFile = ({ author, set }: ObjectRange): boolean => author === 'this run' && !set.baseUris.every(isRemote)
   return {
     ...inventory,

@@ -13,7 +13,7 @@ import { dealsOf, firstOf, takeFrom } from './deals.ts'
 import { type Interruption, type Need, needsOf, type StageEffects } from './interruption.ts'
 import { type Crew, hasSizesOfSet, type Inventory, type ObjectRange } from './inventory.ts'
 import { alsoIn, areNear, foldersOfOp, foldersOfSet, performersAmong } from './places.ts'
-import { assuming, madeBy } from './preparing.ts'
+import { madeBy, withAssumedSets } from './preparing.ts'
 import { isFed, makersFor } from './puts.ts'
 
 /** Some objects of a range. */
@@ -56,7 +56,7 @@ export function damageOf(before: Inventory, { begun, isClean }: Ended, removals:
     if (loads.ops.every((op) => effectOf(op) === 'read' || isOnRawDevice(op))) return []
 
     const work = withCommonFolders(loads, before)
-    const inventory = assuming(before, setsInUse(work))
+    const inventory = withAssumedSets(before, setsInUse(work))
     return choicesOf(inventory, work, crew).flatMap((choices, position) => {
       const op = work.ops[position] as WorkloadOp
       return ofEntry({ op, position, choices, work, crew, inventory, isClean, removals })

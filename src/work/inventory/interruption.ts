@@ -7,8 +7,8 @@ import { type PreparedSet, setsIn } from '../objects/collections.ts'
 import { isOnRawDevice } from '../objects/raw-devices.ts'
 import { intersection, NO_NUMBERS, union, without } from '../objects/selection.ts'
 import type { ExecuteWork, WorkloadOp } from '../types.ts'
-import { after } from './after.ts'
-import { withoutOwnFiles } from './authors.ts'
+import { afterStage } from './after.ts'
+import { withUnknownFileAuthors } from './authors.ts'
 import { afterCrash } from './blocks/trails.ts'
 import { type Choice, choicesOf, takesAway } from './choices.ts'
 import type { Effects } from './effects.ts'
@@ -45,7 +45,7 @@ export function afterInterruption(before: Inventory, interruption: Interruption<
 
   let inventory = changing.reduce<Inventory>(afterRestored, { ...before, late: [] })
   if (next !== null) inventory = afterPossibleWrites(inventory, next)
-  return isClean ? inventory : afterPowerCut(withoutOwnFiles(inventory), unsynced)
+  return isClean ? inventory : afterPowerCut(withUnknownFileAuthors(inventory), unsynced)
 }
 
 /** A prepare or a cleanup goes on as if all agents had been lost. Of a workload, only what it has changed in place stays. */
@@ -53,13 +53,16 @@ function afterRestored(inventory: Inventory, { effects, crew }: StageEffects): I
   const { loads, scripts } = effects
   const outcome = { crew, receipts: new Map(), late: [], variant: UNKNOWN_VARIANT }
   if (scripts !== undefined) return inventory
-  if (loads === undefined || loads.replay != null) return after(inventory, effects, outcome)
+  if (loads === undefined || loads.replay != null) return afterStage(inventory, effects, outcome)
 
   // Reads of written blocks follow the repetition, as its figures do.
   const partly = { ...effects, loads: { ...loads, isEpoch: false, tracksWrites: false } }
   const none = loads.ops.map(() => 0)
   const receipt = { isFinished: true, taken: none, forInventory: { totals: none } }
-  const next = after(inventory, partly, { ...outcome, receipts: new Map(crew.agents.map((one) => [one, receipt])) })
+  const next = afterStage(inventory, partly, {
+    ...outcome,
+    receipts: new Map(crew.agents.map((one) => [one, receipt])),
+  })
 
   const written = next.written.flatMap((one, at) => {
     const known = inventory.written[at]

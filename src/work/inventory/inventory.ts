@@ -192,7 +192,7 @@ export function hasSizesOfSet({ set: { size }, otherSizes }: ObjectRange): boole
 }
 
 /** Applies `change` to the objects of a range that have these numbers. Returns one range, or two if only some objects change. */
-export function changed(
+export function changePiece(
   range: ObjectRange,
   numbers: Selection,
   change: (piece: ObjectRange) => Partial<ObjectRange>,
@@ -211,7 +211,7 @@ export function changed(
 const allButNumbers = oncePer((range: ObjectRange) => JSON.stringify({ ...range, numbers: null }))
 
 /** Joins ranges that differ only in their numbers, so that their count doesn't grow with the stages. */
-export function joined(ranges: readonly ObjectRange[]): ObjectRange[] {
+export function joinRanges(ranges: readonly ObjectRange[]): ObjectRange[] {
   const alike = Map.groupBy(
     ranges.filter(({ numbers }) => numbers.count > 0),
     allButNumbers,

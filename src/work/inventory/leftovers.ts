@@ -10,7 +10,7 @@ import { setsInUse } from './choices.ts'
 import { isCommon } from './common-folders.ts'
 import { type Crew, type Inventory, isGone, type ObjectRange } from './inventory.ts'
 import { alsoIn, sharersIn } from './places.ts'
-import { assuming, madeBy } from './preparing.ts'
+import { madeBy, withAssumedSets } from './preparing.ts'
 import type { Leftovers } from './sources.ts'
 import { withoutProvenTwins } from './twins.ts'
 
@@ -27,7 +27,11 @@ export function leftoversOf(
   const sets = setsIn(work)
   const goneLast = inventory.lots.toSorted((a, b) => Number(isGone(a)) - Number(isGone(b)))
   // An earlier run may have left the objects that a later stage will prepare.
-  const { lots: ranges } = assuming(assuming({ ...inventory, lots: goneLast }, setsInUse(work)), sets, 'unsure')
+  const { lots: ranges } = withAssumedSets(
+    withAssumedSets({ ...inventory, lots: goneLast }, setsInUse(work)),
+    sets,
+    'unsure',
+  )
   const bySet = rangesBySet(withoutProvenTwins(ranges, inventory), sets)
 
   const own = sets.map((set): Leftovers => {

@@ -16,7 +16,7 @@ import { type Choice, choicesOf, matchesOf, setsInUse, takesAway } from './choic
 import { commonDeviceOf } from './common-devices.ts'
 import { dealsOf, firstOf, takeFrom } from './deals.ts'
 import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
-import { changed, distinct, type Inventory, isGone, joined, NO_TALLY, type ObjectRange } from './inventory.ts'
+import { changePiece, distinct, type Inventory, isGone, joinRanges, NO_TALLY, type ObjectRange } from './inventory.ts'
 import {
   alsoIn,
   areNear,
@@ -27,7 +27,7 @@ import {
   performersAmong,
   sharersIn,
 } from './places.ts'
-import { assuming } from './preparing.ts'
+import { withAssumedSets } from './preparing.ts'
 import { distinctForms, mayTear, putForms, withRemoval, withWritten } from './puts.ts'
 import { rewrittenBy, withoutVariants, writesOnce } from './rewrites.ts'
 import { tallyAfter, withTallies } from './tallies.ts'
@@ -59,7 +59,7 @@ const toDeleted = (): Partial<ObjectRange> => ({
 
 /** Returns the inventory after a workload or a replay, with the objects that it has put, rewritten, renamed or deleted. */
 export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
-  const inventory = assuming(before, setsInUse(work))
+  const inventory = withAssumedSets(before, setsInUse(work))
   if (work.replay != null) return afterReplay(inventory, work, outcome)
   if (work.ops.every(({ op }) => OPERATIONS[op].does === 'read')) return inventory
   if (work.ops.some(isOnRawDevice)) return afterDeviceWrites(inventory, work, outcome)
@@ -82,7 +82,7 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
   }
   const ranges = inventory.lots.flatMap((range) =>
     (changes.get(range) ?? []).reduce(
-      (pieces, { numbers, to }) => pieces.flatMap((piece) => changed(piece, numbers, to)),
+      (pieces, { numbers, to }) => pieces.flatMap((piece) => changePiece(piece, numbers, to)),
       [rewritten.has(range) ? afterRewrite(range) : range],
     ),
   )
@@ -90,7 +90,7 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
   const putsVariant = rewritten.hasPuts ? UNKNOWN_VARIANT : inventory.putsVariant
   const open = work.ops.filter((op) => effectOf(op) === 'rewrite' && op.weight > 0 && !isWholeEpoch(work))
   const openWrites = distinct([...inventory.openWrites, ...open])
-  const next: Inventory = { ...inventory, lots: joined(ranges), putsVariant, openWrites }
+  const next: Inventory = { ...inventory, lots: joinRanges(ranges), putsVariant, openWrites }
   const noted = entries.reduce((known, entry) => withEntry(known, entry, entries), next)
   return withTallies(noted, (one) => tallyAfter(one, work, choices, outcome))
 }
@@ -242,7 +242,7 @@ function afterReplay(inventory: Inventory, work: ExecuteWork, outcome: Outcome):
       const named = change.ranges.map(({ first, end }) => slice(allBelow(end), first)).reduce(union, NO_NUMBERS)
       const to = (piece: ObjectRange): Partial<ObjectRange> =>
         afterLogged(piece, isTroubled ? { ...change, ...ANY_SIZE } : change)
-      ranges = joined(ranges.flatMap((range) => changed(range, intersection(alsoIn(set, range), named), to)))
+      ranges = joinRanges(ranges.flatMap((range) => changePiece(range, intersection(alsoIn(set, range), named), to)))
     }
   }
   // The log of an earlier run with the same ID may name the objects of puts.

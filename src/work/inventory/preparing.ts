@@ -13,12 +13,12 @@ import { takesAway } from './choices.ts'
 import { haveWrittenAll, madeUpAmong, type Outcome, troubledAmong } from './effects.ts'
 import {
   type Crew,
-  changed,
+  changePiece,
   distinct,
   hasSizesOfSet,
   type Inventory,
   isGone,
-  joined,
+  joinRanges,
   type Makers,
   NO_TALLY,
   type ObjectRange,
@@ -82,7 +82,7 @@ function unknownIn(set: PreparedSet, ranges: readonly ObjectRange[]): Selection 
 }
 
 /** Returns the inventory with the objects of these sets that no stage has touched yet. They are assumed to be in `state`. */
-export function assuming(
+export function withAssumedSets(
   inventory: Inventory,
   sets: readonly PreparedSet[],
   state: ObjectRange['state'] = 'there',
@@ -129,7 +129,7 @@ export function mustOverwrite({ lots: ranges }: Inventory, work: Preparation): b
 /** Returns the inventory after a prepare. The share of an agent that didn't finish becomes unsure, unless others made up for it. */
 export function afterPrepare(inventory: Inventory, work: Preparation, outcome: Outcome): Inventory {
   const overwrites = mustOverwrite(inventory, work)
-  if (work.skipVerification && !overwrites) return assuming(inventory, setsIn(work))
+  if (work.skipVerification && !overwrites) return withAssumedSets(inventory, setsIn(work))
 
   // Another set may be the same files, seen through another mount.
   let ranges = inventory.lots.map((range) =>
@@ -147,7 +147,7 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
     ranges = withMade(before, { ...made, author }, overwrites, outcome, madeUp)
   }
   const replaced = setsIn(work).reduce((known, set) => withMaybeReplaced(known, set, outcome), withUris(ranges))
-  return { ...inventory, lots: joined(replaced) }
+  return { ...inventory, lots: joinRanges(replaced) }
 }
 
 /**
@@ -225,7 +225,8 @@ function withMade(
     if (former !== null && !overwrites && isKeptForSure(former, set)) return [done]
 
     return troubled.reduce<ObjectRange[]>(
-      (pieces, agent) => pieces.flatMap((one) => changed(one, madeBy(agent, one), () => halfMade(done, former, agent))),
+      (pieces, agent) =>
+        pieces.flatMap((one) => changePiece(one, madeBy(agent, one), () => halfMade(done, former, agent))),
       [done],
     )
   }
@@ -260,7 +261,7 @@ function withMaybeReplaced(ranges: ObjectRange[], set: PreparedSet, outcome: Out
   return ranges.flatMap((range) => {
     if (isGone(range)) return range
     if (mayBeTwin(twin, range)) return { ...range, ...maybeReplaced(range) }
-    return isCompared || leadsTo(set, range) ? range : changed(range, alsoIn(twin, range), maybeReplaced)
+    return isCompared || leadsTo(set, range) ? range : changePiece(range, alsoIn(twin, range), maybeReplaced)
   })
 }
 
@@ -339,13 +340,13 @@ export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: O
   }
 
   let { lots: ranges } = inventory
-  for (const set of setsIn(work)) ranges = ranges.flatMap((range) => changed(range, alsoIn(set, range), cleaned))
+  for (const set of setsIn(work)) ranges = ranges.flatMap((range) => changePiece(range, alsoIn(set, range), cleaned))
 
   // Writes of blocks may have changed files that the plan doesn't own.
   const written = inventory.written.filter(({ op }) => !isDone || effectOf(op) === 'rewrite')
   return {
     ...inventory,
-    lots: joined(ranges),
+    lots: joinRanges(ranges),
     written: written.map((one) => ({ ...one, mayMix: one.mayMix && !isDone, tally: NO_TALLY })),
   }
 }

@@ -160,7 +160,7 @@ export function withRemoval(inventory: Inventory, removal: Removal, agents: read
  * Returns the inventory after a stage that may have created objects in these folders (null: anywhere). Paths near them that a delete had
  * emptied no longer count as empty.
  */
-export function refilled(inventory: Inventory, folders: readonly string[] | null, crew: Crew): Inventory {
+export function afterRefill(inventory: Inventory, folders: readonly string[] | null, crew: Crew): Inventory {
   const removals = inventory.removals.map(({ op, isEmptied, isTimed }) => ({
     op,
     isTimed,

@@ -15,7 +15,7 @@ import { dealsOf, dealtTo, shiftedTo } from './deals.ts'
 import { type Crew, distinct, hasSizesOfSet, type Inventory, isGone, type ObjectRange } from './inventory.ts'
 import { needsNames } from './outlook.ts'
 import { performersAmong, sharersIn } from './places.ts'
-import { assuming } from './preparing.ts'
+import { withAssumedSets } from './preparing.ts'
 import { distinctForms, listedForms, makersFor, mayBeUsedUp, putForms } from './puts.ts'
 import { type Rewritten, rewrittenBy } from './rewrites.ts'
 import type { Expected, ListedPart, PreparedPart, Source } from './sources.ts'
@@ -70,7 +70,7 @@ export interface Resolved {
 
 /** Returns the objects that each entry of a workload uses on this agent, their expected contents, and what must be listed first. */
 export function resolve(inventory: Inventory, work: ExecuteWork, crew: Crew): Resolved {
-  return new Resolver(assuming(inventory, setsInUse(work)), work, crew).resolve()
+  return new Resolver(withAssumedSets(inventory, setsInUse(work)), work, crew).resolve()
 }
 
 class Resolver {

@@ -70,7 +70,7 @@ export function tallyAfter(
     const hasNewNames = op.op === 'put' && op.versions === undefined && choices[at]?.length === 0
     return hasNewNames && keyOf(op) === keyOf(put)
   })
-  const made = summed([tally.made, ...makers.map((entry) => countsOf(entry, 0))])
+  const made = sumByAgent([tally.made, ...makers.map((entry) => countsOf(entry, 0))])
 
   const takers = entries.filter(({ op, at }) => {
     const takesOnlyPrepared = choices[at]?.some(({ range }) => range.state === 'there') === true && !isFed(op, work)
@@ -83,14 +83,14 @@ export function tallyAfter(
   for (const entry of takers.filter(({ op }) => effectOf(op) === 'remove')) {
     const counts = countsOf(entry, Number.POSITIVE_INFINITY)
     const path = entry.op.uris.join()
-    deleted.set(path, summed([deleted.get(path) ?? new Map(), counts]))
+    deleted.set(path, sumByAgent([deleted.get(path) ?? new Map(), counts]))
     inAll += totalOf(counts)
   }
   return Number.isFinite(inAll) ? { ...tally, made, deleted, deletedMax: Math.min(inAll, totalOf(made)) } : NO_TALLY
 }
 
 /** Adds up several counts, agent by agent. */
-export function summed(all: Iterable<CountsByAgent>): CountsByAgent {
+export function sumByAgent(all: Iterable<CountsByAgent>): CountsByAgent {
   const sums = new Map<string, number>()
   for (const counts of all) {
     for (const [agent, count] of counts) sums.set(agent, (sums.get(agent) ?? 0) + count)
@@ -114,7 +114,7 @@ export function tallyFor(op: WorkloadOp, written: readonly Written[], { verify }
   const deletes = all.flatMap(({ tally }) => [...tally.deleted]).sort(([, a], [, b]) => totalOf(a) - totalOf(b))
 
   return {
-    made: summed(all.map(({ tally }) => tally.made)),
+    made: sumByAgent(all.map(({ tally }) => tally.made)),
     deletedMax: all.reduce((sum, { tally }) => sum + tally.deletedMax, 0),
     deleted: new Map(deletes),
     hasMetCommand: all.some(({ tally }) => tally.hasMetCommand),

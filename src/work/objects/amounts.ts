@@ -10,7 +10,7 @@ import { collectionsOf } from './collections.ts'
 import { keyOfPaths, pathsOf, patternsOf } from './glob.ts'
 import { matchesAny } from './matching.ts'
 import { remembered } from './selection.ts'
-import { readable } from './sizes.ts'
+import { binaryBytesText } from './sizes.ts'
 
 /** Number of files in a folder tree. */
 export function treeFiles({ width, depth, distribution, filesPerDir }: TreeShape): number {
@@ -97,7 +97,7 @@ export function bytesOfMix(mix: readonly WorkloadOp[], work: ExecuteWork, bound:
 export function fitsInMemory(work: StageWork, hostBytes: number | null): AgentCause | null {
   const bytes = cachedBytes(work)
   if (bytes === 0 || hostBytes === null || bytes > hostBytes) return null
-  return causeOf('FITS_IN_MEMORY', { size: readable(bytes), memory: readable(hostBytes) })
+  return causeOf('FITS_IN_MEMORY', { size: binaryBytesText(bytes), memory: binaryBytesText(hostBytes) })
 }
 
 /**

@@ -296,12 +296,12 @@ export interface PutFolders {
 
 /** Whether the last folder of a path, which ends with a slash, is a shard or the folder of a lane. */
 export function isPutFolder(dir: string, { runTag, shards }: PutFolders): boolean {
-  const name = dir.slice(aboveOf(dir).length)
+  const name = dir.slice(parentFolderOf(dir).length)
   return name === shardFolder(Number.parseInt(name, 16) || 0, shards) || (name.endsWith('_d/') && name.includes(runTag))
 }
 
 /** Returns the parent of a folder, with its slash: `a/` for `a/b/`. */
-export function aboveOf(dir: string): string {
+export function parentFolderOf(dir: string): string {
   return dir.slice(0, dir.lastIndexOf('/', dir.length - 2) + 1)
 }
 
@@ -311,7 +311,7 @@ export function withoutPutFolder(path: string, folders: PutFolders): string {
   if (nameAt === 0 || !path.includes(folders.runTag, nameAt)) return path
 
   const dir = path.slice(0, nameAt)
-  return isPutFolder(dir, folders) ? aboveOf(dir) + path.slice(nameAt) : path
+  return isPutFolder(dir, folders) ? parentFolderOf(dir) + path.slice(nameAt) : path
 }
 
 export type PreparedSet = ObjectSet | TreeSpec

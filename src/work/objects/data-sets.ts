@@ -3,7 +3,7 @@
  * `kept-1GiB/`. The names alone say what belongs to the set, so it needs no list that a crash could leave wrong. Pure.
  */
 
-import { aboveOf } from './collections.ts'
+import { parentFolderOf } from './collections.ts'
 import type { Owned } from './ownership.ts'
 
 export const KEPT_START = 'kept-'
@@ -30,5 +30,5 @@ export function isKeptBase(base: string): boolean {
 
 /** Returns the folder of the data set that has the subfolder `base`, which must end with a slash. */
 export function dataSetOf(base: string): string {
-  return aboveOf(base)
+  return parentFolderOf(base)
 }

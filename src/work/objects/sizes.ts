@@ -108,7 +108,7 @@ export function isWithin(specs: readonly SizeSpec[], bytes: number): boolean {
 }
 
 /** Formats bytes with a binary unit, as in "1.5 GiB". */
-export function readable(bytes: number): string {
+export function binaryBytesText(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   let value = bytes
   let unit = 0

@@ -1,7 +1,7 @@
 /** How the diagnostics of a result travel: once, as codes with values. Released forms with sentences are converted here. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { keepingEachKind } from '../shorten.ts'
+import { shortenKeepingKinds } from '../shorten.ts'
 import {
   type AgentCause,
   causeOf,
@@ -68,7 +68,7 @@ function fitted(all: readonly AgentCause[]): AgentCause[] {
 function surplusOf(all: readonly AgentCause[], max: number): AgentCause[] {
   if (all.length <= max) return []
 
-  const kept = new Set(keepingEachKind(all, max - 1, ({ code }) => code))
+  const kept = new Set(shortenKeepingKinds(all, max - 1, ({ code }) => code))
   return all.filter((one) => !kept.has(one))
 }
 

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { PERF_SAMPLES_MAX } from '../limits.ts'
 import type { StageResult } from '../types.ts'
-import { emptyReading, halved, intervalOf, isPerfSample, type PerfSample } from './measuring.ts'
+import { emptyReading, intervalOf, isPerfSample, joinSamplePairs, type PerfSample } from './measuring.ts'
 import { amount } from './result-values.ts'
 import type { DraftOf, EditionOf, SoFar, ToldSample } from './so-far.ts'
 
@@ -76,7 +76,7 @@ export function withSamples(result: StageResult, told: readonly ToldSample[], ma
 
   let perf = withMissedWork([...earlier.reverse(), ...result.perf], missed, result)
   while (perf.length > max) {
-    const fewer = halved(perf)
+    const fewer = joinSamplePairs(perf)
     // Samples of the warm-up aren't joined with others.
     if (fewer.length === perf.length) break
     perf = fewer

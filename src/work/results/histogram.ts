@@ -184,7 +184,7 @@ export function addHistogram(into: Float64Array, text: string): void {
  * Encodes a histogram again as a shorter, less exact text: each 2^`bits` neighbouring counters are joined in the highest of them, with
  * `bits` up to 10. So no percentile falls. The lowest and the highest latency stay as they are.
  */
-export function coarsened(text: string, bits: number): string {
+export function coarsenHistogram(text: string, bits: number): string {
   return encodePairs(pairsIn(text), bits)
 }
 

@@ -168,7 +168,7 @@ export class SampleList {
 
     if (this.#samples.length >= this.#max) {
       this.#every *= 2
-      this.#samples = halved(this.#samples)
+      this.#samples = joinSamplePairs(this.#samples)
     }
     this.#room = this.#every - 1
     this.#samples.push(sample)
@@ -176,7 +176,7 @@ export class SampleList {
 }
 
 /** Joins neighbouring samples in pairs, but never one of the warm-up with a measured one. */
-export function halved(samples: readonly PerfSample[]): PerfSample[] {
+export function joinSamplePairs(samples: readonly PerfSample[]): PerfSample[] {
   const joined: PerfSample[] = []
   for (let at = 0; at < samples.length; at++) {
     const [a, b] = [samples[at], samples[at + 1]]

@@ -232,7 +232,7 @@ export class OutageTracker {
   #sifted(found: readonly Found[]): Found[] {
     const calms = this.#calms.byKind()
     const real = found.filter((one) => !this.#isChance(one))
-    return distinct(real.flatMap((one) => partsOf(one, calms.get(one.op) ?? [])))
+    return joinOutages(real.flatMap((one) => partsOf(one, calms.get(one.op) ?? [])))
   }
 
   #isChance({ op, inRow, isUnbroken }: Found): boolean {
@@ -280,7 +280,7 @@ function gapOf({ fromMs, untilMs, count }: Failures): number {
 }
 
 /** Joins the outages of one operation that mostly overlap, because many objects show the same outage. Keeps the PAUSES_MAX longest. */
-export function distinct<T extends Outage>(outages: readonly T[]): T[] {
+export function joinOutages<T extends Outage>(outages: readonly T[]): T[] {
   const kept: T[] = []
   for (const one of outages.toSorted((a, b) => b.ms - a.ms)) {
     const at = kept.findIndex((longer) => longer.op === one.op && isMostlyIn(one, longer))

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { distinct, type Outage, type Suspected } from './outages.ts'
+import { joinOutages, type Outage, type Suspected } from './outages.ts'
 import {
   endOf,
   isMostlyIn,
@@ -191,8 +191,8 @@ export class PauseDetector {
     }
 
     const hung = [...this.#ops.values()].flatMap((watch) => watch.hangs(this.#clock, largest(watch.last.op)))
-    const found = [...distinct(failed).map((one) => this.#measured(one)), ...hung]
-    return distinct(found.filter((one) => one.ms > PAUSE_MS_MIN && !isExplained(one)))
+    const found = [...joinOutages(failed).map((one) => this.#measured(one)), ...hung]
+    return joinOutages(found.filter((one) => one.ms > PAUSE_MS_MIN && !isExplained(one)))
       .map((one) => ({ ...one, fromMs: Math.round(one.fromMs), ms: Math.round(one.ms) }))
       .sort((a, b) => a.fromMs - b.fromMs)
   }

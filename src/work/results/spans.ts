@@ -1,7 +1,7 @@
 /** What pauses and outages have in common: each is a span of a stage's time, for one kind of operation. Pure. */
 
 import { z } from 'zod'
-import { keepingEachKind } from '../shorten.ts'
+import { shortenKeepingKinds } from '../shorten.ts'
 
 /** Pauses in one agent's result, and the same number of outages. If there are more, the longest are kept. */
 export const PAUSES_MAX = 200
@@ -30,7 +30,7 @@ export type Span = Pick<Pause, 'fromMs' | 'ms'>
  */
 export function longest<T extends Span & Partial<Pause>>(spans: readonly T[]): T[] {
   const sorted = spans.toSorted((a, b) => b.ms - a.ms)
-  return keepingEachKind(sorted, PAUSES_MAX, ({ op, isOpen }) => `${op} ${isOpen}`)
+  return shortenKeepingKinds(sorted, PAUSES_MAX, ({ op, isOpen }) => `${op} ${isOpen}`)
 }
 
 export function endOf({ fromMs, ms }: Span): number {

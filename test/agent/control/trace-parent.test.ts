@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest'
-import { newSubmission, traceParentOf } from '../../../src/agent/control/trace-parent.ts'
+import { newSubmissionId, traceParentOf } from '../../../src/agent/control/trace-parent.ts'
 
 const [traceId, spanId] = ['1f'.repeat(16), '2e'.repeat(8)]
 const ids = `${traceId}-${spanId}`
 
 it("the submitter's span comes before that of the node", () => {
   const node = { TRACEPARENT: `00-${ids}-00` }
-  const submission = newSubmission({ TRACEPARENT: `01-${ids}-03-later` })
+  const submission = newSubmissionId({ TRACEPARENT: `01-${ids}-03-later` })
   expect(traceParentOf(submission, node)).toEqual({ traceId, spanId, isSampled: true })
-  expect(traceParentOf(newSubmission({}), node)).toEqual({ traceId, spanId, isSampled: false })
+  expect(traceParentOf(newSubmissionId({}), node)).toEqual({ traceId, spanId, isSampled: false })
 })
 
 it.each([
@@ -20,5 +20,5 @@ it.each([
   `00-${traceId}-${'0'.repeat(16)}-01`,
 ])('TRACEPARENT "%s" is ignored', (text) => {
   const env = { TRACEPARENT: text }
-  expect(traceParentOf(newSubmission(env), env)).toBeNull()
+  expect(traceParentOf(newSubmissionId(env), env)).toBeNull()
 })

@@ -1,7 +1,7 @@
 /** Access to a node's web pages. */
 
 import { describe, expect, it } from 'vitest'
-import { type Gate, isLoopback, judge, type Verdict, type Visitor } from '../../../src/agent/live/access.ts'
+import { decideAccess, type Gate, isLoopback, type Verdict, type Visitor } from '../../../src/agent/live/access.ts'
 
 const TOKEN = 'a-token-of-the-operator'
 const LOCAL: Gate = { loopback: true, token: null, port: 9464 }
@@ -9,7 +9,7 @@ const OPEN: Gate = { loopback: false, token: TOKEN, port: 9464 }
 
 function ask(gate: Gate, visitor: Partial<Visitor> = {}, path = '/'): Verdict {
   const url = new URL(path, 'http://localhost')
-  return judge({ host: '127.0.0.1:9464', authorization: undefined, cookie: undefined, url, ...visitor }, gate)
+  return decideAccess({ host: '127.0.0.1:9464', authorization: undefined, cookie: undefined, url, ...visitor }, gate)
 }
 
 describe('on loopback', () => {

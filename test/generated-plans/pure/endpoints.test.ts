@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../../src/plan/mod.ts'
-import { after } from '../../../src/work/inventory/after.ts'
+import { afterStage } from '../../../src/work/inventory/after.ts'
 import type { Inventory } from '../../../src/work/inventory/inventory.ts'
 import type { Case } from '../case.ts'
 import { judge } from '../oracle/judge.ts'
@@ -62,7 +62,7 @@ it('two sets on separate storages stay two after a cleanup has removed a set on 
   let ranges: Inventory['lots'] = []
   await playPure(given, (before, effects, outcome) => {
     const withoutMarkers = new Map([['agent-1', { isFinished: true }]])
-    const inventory = after(before, effects, { ...outcome, receipts: withoutMarkers })
+    const inventory = afterStage(before, effects, { ...outcome, receipts: withoutMarkers })
     ranges = inventory.lots
     return inventory
   })

@@ -1,7 +1,7 @@
-/** Generated plans must notice an inventory that is wrong. Each fault changes what `after` is told, or what it gives. */
+/** Generated plans must notice an inventory that is wrong. Each fault changes what `afterStage` is told, or what it gives. */
 
 import { expect, it } from 'vitest'
-import { after } from '../../../src/work/inventory/after.ts'
+import { afterStage } from '../../../src/work/inventory/after.ts'
 import { generate } from '../generator/generate.ts'
 import { judge } from '../oracle/judge.ts'
 import { playPure } from './play.ts'
@@ -11,23 +11,23 @@ const SEEDS_MAX = 1500
 const LIKELY_SEEDS = [2, 7, 36, 194, 206]
 const SEEDS = new Set([...LIKELY_SEEDS, ...Array.from({ length: SEEDS_MAX }, (_, at) => at + 1)])
 
-type ObjectRange = ReturnType<typeof after>['lots'][number]
+type ObjectRange = ReturnType<typeof afterStage>['lots'][number]
 
 const withRanges =
-  (change: (range: ObjectRange) => Partial<ObjectRange>): typeof after =>
+  (change: (range: ObjectRange) => Partial<ObjectRange>): typeof afterStage =>
   (...given) => {
-    const next = after(...given)
+    const next = afterStage(...given)
     return { ...next, lots: next.lots.map((range) => ({ ...range, ...change(range) })) }
   }
 
-const FAULTS: Record<string, typeof after> = {
+const FAULTS: Record<string, typeof afterStage> = {
   'forgets deletes': withRanges(({ state }) => (state === 'deleted' ? { state: 'there' } : {})),
-  'forgets cleanups': (known, effects, outcome) => (effects.cleans ? known : after(known, effects, outcome)),
+  'forgets cleanups': (known, effects, outcome) => (effects.cleans ? known : afterStage(known, effects, outcome)),
   'takes unsure objects for existing': withRanges(({ state }) => (state === 'unsure' ? { state: 'there' } : {})),
   'takes unsure objects for deleted': withRanges(({ state }) => (state === 'unsure' ? { state: 'deleted' } : {})),
   'forgets that puts change sizes': withRanges(() => ({ otherSizes: [] })),
   'takes all hosts for one storage': (known, effects, outcome) => ({
-    ...after(known, effects, outcome),
+    ...afterStage(known, effects, outcome),
     seeingLocks: outcome.crew.agents,
   }),
 }

@@ -3,7 +3,7 @@
 import type { Plan, PlanStage } from '../../../src/plan/mod.ts'
 import { IoError } from '../../../src/shared/io-errors.ts'
 import { crewOf } from '../../../src/work/crew.ts'
-import { after } from '../../../src/work/inventory/after.ts'
+import { afterStage } from '../../../src/work/inventory/after.ts'
 import { withCommonFolders } from '../../../src/work/inventory/common-folders.ts'
 import { type Receipt, receiptOf } from '../../../src/work/inventory/effects.ts'
 import { EMPTY_INVENTORY } from '../../../src/work/inventory/inventory.ts'
@@ -21,8 +21,8 @@ import { checkFolders } from './validation.ts'
 
 const REQUESTS_BEFORE_LOSS = { 'before its work': 0, 'during its work': 3, 'after its work': Number.POSITIVE_INFINITY }
 
-/** `fold` takes the place of `after`, to plant faults. */
-export async function playPure(given: Case, fold = after): Promise<Evidence> {
+/** `fold` takes the place of `afterStage`, to plant faults. */
+export async function playPure(given: Case, fold = afterStage): Promise<Evidence> {
   const plan = validate(given)
   if ('problems' in plan) return plan
   if (given.impossibleStage !== undefined) return { iterations: [], log: [], final: [] }
@@ -38,7 +38,12 @@ export async function playPure(given: Case, fold = after): Promise<Evidence> {
   }
 }
 
-async function* run(given: Case, plan: Plan, storage: MemoryStorage, fold: typeof after): AsyncIterable<Iteration> {
+async function* run(
+  given: Case,
+  plan: Plan,
+  storage: MemoryStorage,
+  fold: typeof afterStage,
+): AsyncIterable<Iteration> {
   let members = agentsOf(given)
   const inventories = new Map(members.map((agent) => [agent, plan.objects?.beforeRun(agent, members)]))
   const all = iterationsOf(plan)

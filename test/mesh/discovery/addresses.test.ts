@@ -16,7 +16,7 @@ const [a, b, c, d] = [1, 2, 3, 4].map((at) => `/ip4/192.0.2.${at}/tcp/4001`) as 
 it('addresses that worked come first, then likely ones, then untried ones, then those that failed', () => {
   const book = new AddressBook()
   book.failed(a, 'no answer')
-  book.isLikely(c)
+  book.noteLikely(c)
   book.worked(d)
   expect([a, b, c, d].sort((one, other) => book.compare(one, other))).toEqual([d, c, b, a])
   expect(book.failures([a, b, c, d])).toEqual([{ address: a, reason: 'no answer' }])
@@ -37,7 +37,7 @@ it('a named host comes first even after a failure, then a named network, then th
   book.worked(a)
   book.metAt(b, [a, b])
   book.metAt(a, [a, b])
-  book.isOnNamedNetwork(c)
+  book.noteOnNamedNetwork(c)
   book.named.add(d)
   book.failed(d, 'no answer')
   expect(order()).toEqual([d, c, b, a])

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
-import { rebuildReport } from '../../../src/cli/commands/report.ts'
+import { runReport } from '../../../src/cli/commands/report.ts'
 import { openResults } from '../../../src/cli/mod.ts'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { compareRuns, comparisonInTerminal, shownComparison } from '../../../src/report/mod.ts'
@@ -119,7 +119,7 @@ it('orders folders by their dates, and names one that it cannot read', async () 
   const [stdout, stderr] = [process.stdout, process.stderr].map((one) => vi.spyOn(one, 'write').mockReturnValue(true))
   onTestFinished(() => void vi.restoreAllMocks())
   const report = (...all: readonly string[]) =>
-    rebuildReport(optionsOf('--compare', ...all, '--json', '--out', path.join(out, 'trend.html')))
+    runReport(optionsOf('--compare', ...all, '--json', '--out', path.join(out, 'trend.html')))
   expect(await report(empty, ...dirs)).toBe(1)
   const { runs, trend, warnings } = JSON.parse(String(stdout?.mock.calls[0]?.[0]))
   expect(runs.map(({ name }: { name: string }) => name)).toEqual([1, 2, 3].map((day) => `night-${day} plan 1`))

@@ -2,7 +2,7 @@
 
 import { Random } from '../../../src/work/random.ts'
 import type { PerfSample } from '../../../src/work/results/measuring.ts'
-import { halved, samplesMax } from '../../../src/work/results/measuring.ts'
+import { joinSamplePairs, samplesMax } from '../../../src/work/results/measuring.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 
 export type Noise = 'even' | 'poisson' | 'bursts' | 'correlated' | 'wandering' | 'dips'
@@ -84,7 +84,7 @@ export function resultsOf(load: Load, dice: Dice): Partial<StageResult>[] {
     const late = agent === agents - 1 ? lateSeconds : 0
     const measured = seconds - Math.max(0, late - warmupSeconds)
     let perf = samplesOf(load, late, factors, dice)
-    while (perf.length >= samplesMax(agents)) perf = halved(perf)
+    while (perf.length >= samplesMax(agents)) perf = joinSamplePairs(perf)
 
     return {
       perf,

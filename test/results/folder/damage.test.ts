@@ -3,7 +3,7 @@
 import { mkdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
-import { rebuildReport } from '../../../src/cli/commands/report.ts'
+import { runReport } from '../../../src/cli/commands/report.ts'
 import { openResults } from '../../../src/cli/mod.ts'
 import { outlineIn } from '../../../src/results/folder/plan-outline.ts'
 import { Journal, readInspected, readSummary, rebuildResults } from '../../../src/results/mod.ts'
@@ -46,9 +46,9 @@ async function dropLastLine(file: string): Promise<void> {
   await writeFile(file, (await readFile(file, 'utf8')).replace(/[^\n]*\n$/, ''))
 }
 
-async function report(dir: string, more: Partial<Parameters<typeof rebuildReport>[0]> = {}) {
+async function report(dir: string, more: Partial<Parameters<typeof runReport>[0]> = {}) {
   const [stdout, stderr] = [process.stdout, process.stderr].map((one) => vi.spyOn(one, 'write').mockReturnValue(true))
-  const exit = await rebuildReport({
+  const exit = await runReport({
     dir,
     others: [],
     compare: [],

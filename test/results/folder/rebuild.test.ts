@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { StageReport } from '../../../src/barrier/mod.ts'
-import { rebuildReport } from '../../../src/cli/commands/report.ts'
+import { runReport } from '../../../src/cli/commands/report.ts'
 import { openResults, PlanRecord } from '../../../src/cli/mod.ts'
 import { readSummary, rebuildResults, writeWhole } from '../../../src/results/mod.ts'
 import { summaryOf } from '../../../src/results/verdict/run-summary.ts'
@@ -152,7 +152,7 @@ it('if the folder cannot be written, the error says what to do', async () => {
     json: true,
   }
   const failure = { code: 'RESULTS_UNWRITABLE', exitCode: 1, message: expect.stringMatching(/copy the folder/) }
-  await expect(rebuildReport(command)).rejects.toMatchObject(failure)
+  await expect(runReport(command)).rejects.toMatchObject(failure)
   await rm(out, { recursive: true })
 })
 

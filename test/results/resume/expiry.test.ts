@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { StageSummary } from '../../../src/criteria/mod.ts'
 import { answerError } from '../../../src/io/stores/http/faults.ts'
-import { hasOnlyExpired } from '../../../src/results/resume/expiry.ts'
+import { hasOnlyExpiryFailures } from '../../../src/results/resume/expiry.ts'
 
 const answer = (status: number, code: string) =>
   answerError({ status, headers: {}, text: `<Error><Code>${code}</Code></Error>` }, (text) => text)
@@ -14,5 +14,5 @@ it.each([
   ['a lane that hangs', [EXPIRED], 'LANE_LOST', false],
 ])('judges a stage with an expired token and %s', (_, errors, code, isExcused) => {
   const stage = { failures: [], agents: [{ status: 'failed', code, errors }] } as unknown as StageSummary
-  expect(hasOnlyExpired(stage)).toBe(isExcused)
+  expect(hasOnlyExpiryFailures(stage)).toBe(isExcused)
 })

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { type Track, totalSamples } from '../../../src/results/tables/perf-total.ts'
 import { sum } from '../../../src/shared/numbers.ts'
-import { halved, type PerfSample } from '../../../src/work/results/measuring.ts'
+import { joinSamplePairs, type PerfSample } from '../../../src/work/results/measuring.ts'
 import type { ToldSample } from '../../../src/work/results/so-far.ts'
 import { Prng } from '../../sim/prng.ts'
 import { type Operation, sampleOf, samplesOf } from '../operations.ts'
@@ -92,7 +92,7 @@ describe('in generated runs', () => {
     const ticks = Array.from({ length: Math.ceil(end - 0.9) - 1 }, (_, at) => at + 1 + share() ** 8 / 12)
     const warmEnd = ticks[warmupSeconds - 1] ?? 0
     const samples = samplesOf(log, [...ticks, end]).map((one) => ({ ...one, warm: one.second <= warmEnd }))
-    return { start, log, samples: prng.int(0, 7) === 0 ? halved(samples) : samples }
+    return { start, log, samples: prng.int(0, 7) === 0 ? joinSamplePairs(samples) : samples }
   }
 
   const runs = Array.from({ length: 60 }, (_, seed) => {

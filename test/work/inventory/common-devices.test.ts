@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { globalIdOf } from '../../../src/io/stores/device/device.ts'
-import { after } from '../../../src/work/inventory/after.ts'
+import { afterStage } from '../../../src/work/inventory/after.ts'
 import { withCommonFolders } from '../../../src/work/inventory/common-folders.ts'
 import { EMPTY_INVENTORY } from '../../../src/work/inventory/inventory.ts'
 import { execute, op } from '../../io/helpers.ts'
@@ -20,7 +20,7 @@ function sharersWith(ids: Record<string, string | null>, isShared = false): (str
   const work = execute([op('write', `direct://${NAME}`, { device: { offset: 0, bytes: null, isShared } })])
 
   return agents.map((agent) => {
-    const inventory = after(EMPTY_INVENTORY, {}, { crew: { agent, agents }, receipts, late: [], variant: 0 })
+    const inventory = afterStage(EMPTY_INVENTORY, {}, { crew: { agent, agents }, receipts, late: [], variant: 0 })
     return withCommonFolders(work, inventory).ops[0]?.device?.sharers?.join('')
   })
 }

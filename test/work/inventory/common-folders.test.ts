@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { after } from '../../../src/work/inventory/after.ts'
+import { afterStage } from '../../../src/work/inventory/after.ts'
 import { withCommonFolders } from '../../../src/work/inventory/common-folders.ts'
 import { EMPTY_INVENTORY } from '../../../src/work/inventory/inventory.ts'
 import { objectSet, prepare } from '../../io/helpers.ts'
@@ -13,7 +13,7 @@ it('lets the agents of each of several storages share its objects', () => {
 
   const sharers = agents.map((agent) => {
     const work = prepare([objectSet(`file:///${agent}/data/`, { sharers: [agent] })])
-    const inventory = after(
+    const inventory = afterStage(
       EMPTY_INVENTORY,
       { prepares: work },
       { crew: { agent, agents }, receipts, late: [], variant: 0 },

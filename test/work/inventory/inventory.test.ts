@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { checkSupply } from '../../../src/io/kinds/execute/supply.ts'
-import { after } from '../../../src/work/inventory/after.ts'
+import { afterStage } from '../../../src/work/inventory/after.ts'
 import type { Receipt } from '../../../src/work/inventory/effects.ts'
 import { EMPTY_INVENTORY, type Inventory } from '../../../src/work/inventory/inventory.ts'
 import { leftoversOf } from '../../../src/work/inventory/leftovers.ts'
@@ -47,7 +47,7 @@ function play(
   const receipts = new Map(
     Object.entries(told).flatMap(([agent, receipt]) => (receipt === null ? [] : [[agent, receipt] as const])),
   )
-  return after(inventory, effectsOf(work), { crew: agentOf(Object.keys(told), 0), receipts, late, variant: 7 })
+  return afterStage(inventory, effectsOf(work), { crew: agentOf(Object.keys(told), 0), receipts, late, variant: 7 })
 }
 
 const reads = execute([op('get', `${BASE}*`)], { prepared })

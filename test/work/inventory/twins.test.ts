@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { describe, expect, it } from 'vitest'
 import { Markers } from '../../../src/io/engine/same-storage/markers.ts'
-import { doubleRemoval } from '../../../src/io/engine/same-storage/stage-proofs.ts'
+import { findDoubleRemoval } from '../../../src/io/engine/same-storage/stage-proofs.ts'
 import { SignedFiles } from '../../../src/io/engine/targets/signed-files.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
-import { after as fold } from '../../../src/work/inventory/after.ts'
+import { afterStage as fold } from '../../../src/work/inventory/after.ts'
 import type { Receipt } from '../../../src/work/inventory/effects.ts'
 import { EMPTY_INVENTORY } from '../../../src/work/inventory/inventory.ts'
 import { twinsAmong } from '../../../src/work/inventory/twins.ts'
@@ -66,7 +66,7 @@ describe('a load that deletes', () => {
 
     const uris = crew.targets.map((target) => `${target}data/**`)
     const work = { ops: [{ op: 'delete', weight: 1, uris, pattern: 'data/**' }] }
-    return await doubleRemoval(work as never, { inventory, context: crew, markers: { findSame } } as never)
+    return await findDoubleRemoval(work as never, { inventory, context: crew, markers: { findSame } } as never)
   }
 
   it('is refused if a prepare has proved one folder for large sets, although its own marker fails', async () => {

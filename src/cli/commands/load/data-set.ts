@@ -46,7 +46,7 @@ function sizeWord(line: LoadLine): string {
 export const LOAD_FLAGS = load.flags.filter(({ decides }) => decides === 'measurement')
 
 /** The line that deletes the data set of this one. */
-export function deletingData(line: LoadLine): LoadLine {
+export function lineToDeleteData(line: LoadLine): LoadLine {
   const highest = Math.max(...(concurrenciesOf(line) ?? []))
   const needed = REQUEST_KEYS.filter((key) => key !== 'create_bucket')
 

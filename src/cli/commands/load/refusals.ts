@@ -13,7 +13,7 @@ import { listsNames, type OpName } from '../../../work/operations.ts'
 import { flagName } from '../../arguments/flags.ts'
 import { load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
-import { deletingData, LOAD_FLAGS } from './data-set.ts'
+import { LOAD_FLAGS, lineToDeleteData } from './data-set.ts'
 import {
   changesNothing,
   combinationsOf,
@@ -166,7 +166,7 @@ function* ofDeletion(line: LoadLine): Iterable<Fault> {
   const idle = flag === undefined ? 'phases' : `--${flag.name}`
   yield {
     why: `--delete-data deletes the whole set and measures nothing, so it takes no ${idle}`,
-    cure: deletingData(line),
+    cure: lineToDeleteData(line),
   }
 }
 

@@ -9,7 +9,7 @@ import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { adviceOnFill } from '../own-target.ts'
-import { deletingData } from './data-set.ts'
+import { lineToDeleteData } from './data-set.ts'
 import {
   changesNothing,
   concurrenciesOf,
@@ -181,7 +181,7 @@ export function linesOnDataSet(
   const what = written === 0 ? 'had all that this line needs' : `has got ${plural(written, 'new object')}`
   return [
     `The data set ${line.data} ${hasFailed ? 'stays' : `${what}, and stays`}. To delete it:`,
-    lineText({ ...deletingData(line), ...withTargets(targets.map((target) => uriOf(line, target))) }),
+    lineText({ ...lineToDeleteData(line), ...withTargets(targets.map((target) => uriOf(line, target))) }),
   ]
 }
 

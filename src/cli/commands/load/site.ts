@@ -16,7 +16,7 @@ import { readHostList } from '../../launch/remote/host-list.ts'
 import { askAboutJob } from '../../launch/slurm/ask.ts'
 import { listedHosts } from '../../launch/ssh/maker.ts'
 import { whileAnswering } from '../../session/mounts.ts'
-import { badTarget, chooseTarget, deviceUri, type Target, usableDevice, writableDisk } from '../own-target.ts'
+import { badTarget, checkLocalDevice, chooseTarget, deviceUri, type Target, writableDisk } from '../own-target.ts'
 import { contentsOf } from './data-set.ts'
 import {
   changesNothing,
@@ -210,7 +210,7 @@ interface TargetRoom extends Room {
 async function roomIn(line: LoadLine, { kind, place, isHere }: Target): Promise<TargetRoom> {
   const onlyReads = opsIn(...line.phases).every(changesNothing)
   if (!isHere || kind === 'objects') return {}
-  if (kind === 'device') return usableDevice(place, onlyReads ? [] : line.allow)
+  if (kind === 'device') return checkLocalDevice(place, onlyReads ? [] : line.allow)
 
   if (line.existing) {
     await checkExists(line, place)

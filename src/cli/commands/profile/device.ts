@@ -5,7 +5,7 @@ import type { Options } from '../../arguments/command-table.ts'
 import { launch } from '../../launch/launch.ts'
 import { tellEnd } from '../../session/ending.ts'
 import { say } from '../../terminal/say.ts'
-import { adviceOnFill, badTarget, deviceUri, type Target, usableDevice } from '../own-target.ts'
+import { adviceOnFill, badTarget, checkLocalDevice, deviceUri, type Target } from '../own-target.ts'
 import { profileLoadOf } from './load.ts'
 import { planOfDevice } from './plan.ts'
 import { onlyReads } from './stages.ts'
@@ -18,7 +18,7 @@ export async function profileDevice(given: Options<'profile'>, target: Target): 
   if (given.buffered)
     throw badTarget('profile', device, 'a raw device is only used with direct I/O. Leave --buffered out')
 
-  const bytes = isHere ? usableDevice(device, allow).bytes : Number.POSITIVE_INFINITY
+  const bytes = isHere ? checkLocalDevice(device, allow).bytes : Number.POSITIVE_INFINITY
   if ((size ?? 0) > bytes) throw badTarget('profile', device, `it has only ${formatBytes(bytes)}. Use a smaller --size`)
 
   const { text, notes } = planOfDevice({

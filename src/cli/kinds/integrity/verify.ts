@@ -3,11 +3,11 @@
 import {
   auditCoverage,
   auditFindings,
+  countWrongObjects,
   describeAudit,
   describeFinding,
   type IntegritySummary,
   integrityOf,
-  wrongObjects,
 } from '../../../criteria/kinds/integrity/findings.ts'
 import { type Check, causeOf, checksFrom, describeCause, type Verdict, verdictOf } from '../../../criteria/mod.ts'
 import { isApart, isOnOwnStorage, unreadLedgers, verifyLedgers } from '../../../io/mod.ts'
@@ -156,7 +156,7 @@ export async function verifyRun(run: PastRun, options: VerifyOptions): Promise<V
     if (removed !== undefined) {
       // What the run has found wrong stays wrong.
       const known = await verifyLoad([removed, ...more], all, run, { ...options, mayBeCleaned: true }, readNothing)
-      if (wrongObjects(known.stage.integrity) > 0) verified.push(known)
+      if (countWrongObjects(known.stage.integrity) > 0) verified.push(known)
     }
     if (first === undefined) continue
     // Only a writer itself can clean up storage of its own, and not after it died in its load.

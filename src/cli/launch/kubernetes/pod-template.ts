@@ -117,12 +117,12 @@ const isMapping = (value: unknown): value is Mapping =>
  * Returns the manifest `base` with `patch` applied. Mappings are merged key by key, and null removes a key. Containers, variables and
  * volumes are matched by name, and mounts by path. Other values of `patch` replace those of `base`.
  */
-export function merged(base: Mapping, patch: Mapping): Mapping {
+export function mergeManifests(base: Mapping, patch: Mapping): Mapping {
   const result = new Map(Object.entries(base))
   for (const [key, value] of Object.entries(patch)) {
     const old = result.get(key)
     if (value === null) result.delete(key)
-    else if (isMapping(value)) result.set(key, merged(isMapping(old) ? old : {}, value))
+    else if (isMapping(value)) result.set(key, mergeManifests(isMapping(old) ? old : {}, value))
     else if (Array.isArray(value) && Array.isArray(old)) result.set(key, mergedList(key, old, value))
     else if (value !== undefined) result.set(key, value)
   }
@@ -134,6 +134,7 @@ function mergedList(key: string, base: readonly Mapping[], patch: readonly Mappi
   if (id === undefined) return patch
   const result = new Map(base.map((one) => [one[id], one]))
   // A volume or a variable has only one source, so it is replaced as a whole.
-  for (const one of patch) result.set(one[id], key === 'containers' ? merged(result.get(one[id]) ?? {}, one) : one)
+  for (const one of patch)
+    result.set(one[id], key === 'containers' ? mergeManifests(result.get(one[id]) ?? {}, one) : one)
   return [...result.values()]
 }

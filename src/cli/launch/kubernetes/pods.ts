@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import path from 'node:path'
 import { z } from 'zod'
-import { CONTAINER, merged, type PodTemplate, peerOf, RUN_LABEL } from './pod-template.ts'
+import { CONTAINER, mergeManifests, type PodTemplate, peerOf, RUN_LABEL } from './pod-template.ts'
 
 const USUAL_IMAGE = 'docker.io/library/debian:12-slim'
 const USUAL_USER = 1000
@@ -158,8 +158,8 @@ export function podNamed(name: string, runId: string, options: PodOptions): obje
     securityContext: { runAsUser: user?.uid, runAsGroup: user?.gid },
     containers: [{ name: CONTAINER, image: image ?? undefined }],
   }
-  const pod = merged(merged({ apiVersion: 'v1', kind: 'Pod', spec }, template), { spec: ofFlags })
-  return merged(pod, { metadata: { name, labels } })
+  const pod = mergeManifests(mergeManifests({ apiVersion: 'v1', kind: 'Pod', spec }, template), { spec: ofFlags })
+  return mergeManifests(pod, { metadata: { name, labels } })
 }
 
 function sourceOf(volume: Volume, ownClaim: string | null, labels: Readonly<Record<string, string>>): object {

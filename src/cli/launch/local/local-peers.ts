@@ -117,7 +117,7 @@ export class LocalPeers {
   }
 
   /** Resolves after `ms` if no plan has started on the first peer by then. Otherwise it only resolves when all peers have ended. */
-  async isUnused(ms: number): Promise<void> {
+  async untilUnused(ms: number): Promise<void> {
     await sleep(ms)
     if ((await this.resultsOf(this.#options.names[0] ?? '')).length > 0) await this.ended
   }

@@ -19,11 +19,11 @@ import { setEnvironment } from '../../session/env-file.ts'
 import { checkKills } from '../../session/kill-flags.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
 import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
-import { checkAllowed } from '../../session/mounts.ts'
+import { checkAllowedMounts } from '../../session/mounts.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { showSpinner } from '../../terminal/mod.ts'
-import { tellAws, tellDevices, tellNotices, tellWorkingFolder } from '../../terminal/notices.ts'
-import { isWatched, say } from '../../terminal/say.ts'
+import { tellDevices, tellImpliedClouds, tellNotices, tellWorkingFolder } from '../../terminal/notices.ts'
+import { canRedraw, say } from '../../terminal/say.ts'
 import { type Caller, FIND_PEER_MS, type PeerSet, runOnPeers } from '../flow.ts'
 import { useKeptRows } from '../kept-rows.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
@@ -45,16 +45,16 @@ export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
   if (command.envFile !== null) await setEnvironment(command.envFile)
   const peers = localPeerSet(run, await readSecret(command.secretFile))
   // On a terminal, the announcement of a line says enough about one agent.
-  const isPlain = names.length === 1 && plan.outline.name === 'load' && isWatched(process.stderr)
+  const isPlain = names.length === 1 && plan.outline.name === 'load' && canRedraw(process.stderr)
   if (!command.json && !isPlain) say(describeStart(run, names))
   tellNotices(run, command.agents ?? names.length, ownAbout().memoryBytes)
   tellDevices(plan, names)
   if (plan.stages.some(({ type }) => kinds[type].programs?.includes('fio'))) {
-    await checkAllowed(command.allow)
+    await checkAllowedMounts(command.allow)
     tellWorkingFolder(plan, command.allow)
   }
   if (onKills !== null) say(`note: ${onKills}`)
-  await tellAws(plan, command.endpoint)
+  await tellImpliedClouds(plan, command.endpoint)
   return peers
 }
 
@@ -139,7 +139,7 @@ async function join({ command, runId }: LocalRun, secret: Uint8Array | null, sto
   // These peers may all be starting on one busy CPU. If one of them fails, the search ends at once.
   const flags = { runId, secretFile: command.secretFile, noMdns: true, peer: [], wait: 4 * FIND_PEER_MS }
   const spinner =
-    isWatched(process.stderr) && !command.json ? showSpinner(process.stderr, 'waiting for the local peers') : null
+    canRedraw(process.stderr) && !command.json ? showSpinner(process.stderr, 'waiting for the local peers') : null
   return await joinAsClient(flags, secret, stop).finally(() => spinner?.close())
 }
 

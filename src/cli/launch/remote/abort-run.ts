@@ -6,7 +6,7 @@ import { jsonIn } from '../../../shared/json-in.ts'
 import { ABORT_MAX_MS, KILLED_SIGNAL, REASON_FILE } from '../../../shared/system/parent.ts'
 import { nothingFound } from './collect-results.ts'
 import { abortCommand, type Launcher } from './launcher.ts'
-import { joined, type Listing, listScheduled, unanswered, visit } from './list-runs.ts'
+import { joinListings, type Listing, listPeersOn, listScheduled, silentListing } from './list-runs.ts'
 import { nameRuns, otherHostsOf } from './name-runs.ts'
 import { HostWarnings } from './problems.ts'
 import { DECIDED, IS_ALIVE, LAST_EVENT, type PeerFolder } from './remote-peer.ts'
@@ -71,20 +71,20 @@ export async function abortRun(launcher: Launcher, runId: string, reason: string
   const abortAll = ({ peers }: Listing): Promise<unknown> =>
     Promise.all(peers.filter((peer) => peer.runId === runId && peer.isAlive).map(({ at }) => abort(at)))
   const abortOn = (target: string): Promise<Listing> =>
-    visit(launcher, target, abortAll).catch((error: unknown) => {
+    listPeersOn(launcher, target, abortAll).catch((error: unknown) => {
       warnings.add(target, error)
-      return unanswered(target)
+      return silentListing(target)
     })
 
   const targets = await launcher.find()
-  const listing = joined(await Promise.all(targets.map(abortOn)))
+  const listing = joinListings(await Promise.all(targets.map(abortOn)))
   warnings.tell()
   const gone = listing.silent.length === 0 ? [] : await launcher.goneOf(listing.silent)
   const silent = listing.silent.filter((target) => !gone.includes(target))
 
   const own = listing.peers.filter((peer) => peer.runId === runId)
   if (own.length === 0) {
-    const others = joined([{ ...listing, silent: [] }, await listScheduled(launcher)])
+    const others = joinListings([{ ...listing, silent: [] }, await listScheduled(launcher)])
     const again = abortCommand(runId, launcher.flagsFor(targets))
     throw withLines(nothingFound(runId, { targets, silent }, again), nameRuns(others, launcher))
   }

@@ -19,7 +19,7 @@ import { type FoundRun, findRun, howStarted } from './find-run.ts'
 import { nameHosts } from './host-list.ts'
 import { HostedRun, joinOnHosts, UNHEARD } from './hosted-run.ts'
 import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
-import { joined, listOn, listScheduled } from './list-runs.ts'
+import { joinListings, listOn, listScheduled } from './list-runs.ts'
 import { nameRuns } from './name-runs.ts'
 import { shellVariables } from './remote-peer.ts'
 import { forgetPeers, hasPeerIn, loadRun, type RunState } from './run-state.ts'
@@ -222,7 +222,7 @@ async function forgetGone(runId: string, { peers, gone }: FoundRun): Promise<voi
 /** The ID may be wrong, so the error names the runs that the hosts do have. */
 async function notFound(launcher: Launcher, { runId, command }: Attaching, found: FoundRun): Promise<PacelineError> {
   const answering = found.hosts.filter(({ target }) => !found.silent.includes(target))
-  const listing = joined(await Promise.all([...answering.map(listOn), listScheduled(launcher)]))
+  const listing = joinListings(await Promise.all([...answering.map(listOn), listScheduled(launcher)]))
   const again = attachCommand(runId, launcher.flagsFor(found.targets), command.out)
   return withLines(nothingFound(runId, found, again), nameRuns(listing, launcher, command.out))
 }

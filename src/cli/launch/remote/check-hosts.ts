@@ -3,7 +3,7 @@
 import { someOf } from '../../../barrier/mod.ts'
 import { PacelineError, withLines } from '../../../shared/errors.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
-import { runsOn } from '../../session/left-behind.ts'
+import { cleanupTooEarlyError } from '../../session/left-behind.ts'
 import { say } from '../../terminal/say.ts'
 import { chooseHome, type Home } from './home.ts'
 import type { Host, Problem } from './host.ts'
@@ -11,7 +11,7 @@ import type { PlannedHost } from './host-list.ts'
 import { HostProgress } from './host-progress.ts'
 import { abortCommand, type Launcher } from './launcher.ts'
 import { limitProblems, noteAddressLimits, warnOfNeighbors } from './limits.ts'
-import { joined, type Listing, listOn } from './list-runs.ts'
+import { joinListings, type Listing, listOn } from './list-runs.ts'
 import { nameRunning } from './name-runs.ts'
 import { tableOf } from './problems.ts'
 import { GLIBC_MIN, type Program, programFor } from './program.ts'
@@ -80,7 +80,7 @@ export async function checkHosts(
     'host' in one ? [] : one.map((text): Problem => [hosts[at]?.target ?? '', text]),
   )
   const ready = checked.filter((one) => 'host' in one)
-  const listing = joined(hosts.flatMap((planned) => listings.get(planned) ?? []))
+  const listing = joinListings(hosts.flatMap((planned) => listings.get(planned) ?? []))
   const running = nameRunning(listing, launcher)
 
   try {
@@ -117,7 +117,8 @@ function checkHasEnded(runId: string, { peers, foreign }: Listing, launcher: Lau
     ...peers.flatMap((peer) => (peer.isAlive && peer.runId === runId ? peer.at.host.target : [])),
     ...foreign.flatMap((peer) => (peer.runId === runId ? peer.target : [])),
   ]
-  if (targets.length > 0) throw runsOn(runId, `on ${someOf(targets)}`, abortCommand(runId, launcher.flagsFor(targets)))
+  if (targets.length > 0)
+    throw cleanupTooEarlyError(runId, `on ${someOf(targets)}`, abortCommand(runId, launcher.flagsFor(targets)))
 }
 
 function isNoProgram(error: unknown): error is PacelineError {

@@ -3,7 +3,7 @@
 import { formatCount } from '../../../shared/format.ts'
 import { clip } from '../../../shared/width.ts'
 import { LiveBlock } from '../../terminal/live-block.ts'
-import { isWatched, say, sayThrough } from '../../terminal/say.ts'
+import { canRedraw, say, sayThrough } from '../../terminal/say.ts'
 import { spinnerAt } from '../../terminal/spinner.ts'
 
 /** A log can't redraw the line, so it gets a new one this often while hosts get further. */
@@ -17,7 +17,7 @@ export class HostProgress {
   /** Shows the line until `step` has settled. `done`: how many hosts have finished it. */
   async during<T>(what: string, total: number, done: () => number, step: Promise<T>): Promise<T> {
     const line = (): string => `${what}: ${formatCount(done())} of ${formatCount(total)}`
-    if (!this.#isClosed && total > 1) this.#hide = isWatched(process.stderr) ? showLive(line) : showInLog(line)
+    if (!this.#isClosed && total > 1) this.#hide = canRedraw(process.stderr) ? showLive(line) : showInLog(line)
     try {
       return await step
     } finally {

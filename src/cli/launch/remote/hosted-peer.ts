@@ -3,7 +3,7 @@
 import { atMost } from '../../../shared/system/at-most.ts'
 import type { Launcher } from './launcher.ts'
 import type { Watched } from './lookout.ts'
-import { leaveRun, lookAt, type PeerFolder, type PeerState, type RemotePeer } from './remote-peer.ts'
+import { lookAt, type PeerFolder, type PeerState, type RemotePeer, stopOnHost } from './remote-peer.ts'
 
 /** kubectl may wait forever for a server that has fallen silent. Slurm may need 40 s at the end of a job. */
 const LOOK_MS = 60_000
@@ -91,8 +91,8 @@ export class HostedPeer implements Watched {
   /** Stops the peer. Resolves to false if it may still run. */
   async stop(): Promise<boolean> {
     // After a break, the connection of its start may hang without a word.
-    const isStopped = await (this.#process === null || this.#wasSeen ? leaveRun(this.#at) : this.#process.stop())
+    const isStopped = await (this.#process === null || this.#wasSeen ? stopOnHost(this.#at) : this.#process.stop())
     // The first attempt may have got a connection that was about to fail.
-    return isStopped || (await leaveRun(this.#at))
+    return isStopped || (await stopOnHost(this.#at))
   }
 }

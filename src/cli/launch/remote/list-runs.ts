@@ -69,7 +69,7 @@ export interface Listing {
 export async function listOn(host: Host): Promise<Listing> {
   const { target } = host
   const all = await askHost(host, LIST, []).catch(() => null)
-  if (all === null || all('listed').length === 0) return unanswered(target)
+  if (all === null || all('listed').length === 0) return silentListing(target)
 
   const peers = all('peer').flatMap((line) => {
     const [, life, folder = '', runId = '', startedAt = '', name = '', text = ''] = PEER.exec(line) ?? []
@@ -90,7 +90,7 @@ export async function listOn(host: Host): Promise<Listing> {
  * Connects to a host, and returns the peers of any run that it has. `use` may work on those peers before the connection is closed. Rejects
  * if there is no connection.
  */
-export async function visit(
+export async function listPeersOn(
   launcher: Launcher,
   target: string,
   use?: (listing: Listing) => Promise<unknown>,
@@ -113,21 +113,21 @@ export async function listScheduled(launcher: Launcher): Promise<Listing> {
   const listings: Listing[] = []
   try {
     for (const other of (await launcher.ofAllRuns?.()) ?? []) {
-      const visits = (await other.find()).map((target) => visit(other, target).catch(() => unanswered(target)))
+      const visits = (await other.find()).map((target) => listPeersOn(other, target).catch(() => silentListing(target)))
       listings.push(...(await Promise.all(visits)))
     }
   } catch {
-    listings.push(unanswered('the scheduler'))
+    listings.push(silentListing('the scheduler'))
   }
-  return joined(listings)
+  return joinListings(listings)
 }
 
 /** Returns the listing of a host that hasn't answered. */
-export function unanswered(target: string): Listing {
+export function silentListing(target: string): Listing {
   return { peers: [], foreign: [], silent: [target] }
 }
 
-export function joined(listings: readonly Listing[]): Listing {
+export function joinListings(listings: readonly Listing[]): Listing {
   return {
     peers: listings.flatMap(({ peers }) => peers),
     foreign: listings.flatMap(({ foreign }) => foreign),

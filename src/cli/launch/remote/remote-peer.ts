@@ -305,12 +305,12 @@ export class RemotePeer {
   async stop(): Promise<boolean> {
     clearInterval(this.#signs)
     this.#child.stdin?.end(`${STOP}\n`)
-    return (await atMost(LEAVE_MS, this.isCutOff())) === false || (await leaveRun(this.at))
+    return (await atMost(LEAVE_MS, this.isCutOff())) === false || (await stopOnHost(this.at))
   }
 }
 
 /** Stops a peer's process on its host with SIGTERM, and then SIGKILL. Returns false if it can't be ended, or its host can't be reached. */
-export async function leaveRun({ host, folder }: PeerFolder): Promise<boolean> {
+export async function stopOnHost({ host, folder }: PeerFolder): Promise<boolean> {
   return (await ask(host, LEAVE, folder)) === ''
 }
 

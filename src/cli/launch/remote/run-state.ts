@@ -65,7 +65,7 @@ export async function loadRun(run: string): Promise<RunState | null> {
 }
 
 /** The runs that this user has started here, and whose end this machine hasn't seen. */
-export async function openRuns(): Promise<RunState[]> {
+export async function loadOpenRuns(): Promise<RunState[]> {
   const files = await readdir(inCache('detached')).catch(() => [])
   const states = await Promise.all(files.map((file) => loadRun(path.basename(file, '.json'))))
   return states.flatMap((state) => (state?.secret == null ? [] : state))

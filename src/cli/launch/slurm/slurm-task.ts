@@ -120,7 +120,7 @@ async function takePart(
     peers.firstFailure,
     peers.ended,
     signals.first,
-    peers.isUnused(plan.agentReadyTimeoutMs + KEY_WAIT_MS),
+    peers.untilUnused(plan.agentReadyTimeoutMs + KEY_WAIT_MS),
   ])
   await peers.stop()
   let isNeeded = false

@@ -13,7 +13,7 @@ import { atMost } from '../../../shared/system/at-most.ts'
 import { KeptProgram } from '../remote/keeper.ts'
 import { runClient } from '../remote/launcher.ts'
 import { LoginError } from './login-error.ts'
-import { options, type Route, sshWords } from './route.ts'
+import { type Route, sshOptions, sshWords } from './route.ts'
 import { REFUSAL_FILE, unattendedFunction } from './unattended.ts'
 
 /** The user's master may have no keep-alives. It counts as broken if a new session has had no answer for this long. */
@@ -25,10 +25,10 @@ const LOGIN_POLL_MS = 10
 const MESSAGES_MS = 2000
 
 /** The login has set up the user's forwardings. */
-const ONLY_A_SESSION = options({ ClearAllForwardings: 'yes' })
+const ONLY_A_SESSION = sshOptions({ ClearAllForwardings: 'yes' })
 
 /** A session that the master doesn't take would log in by itself, past the pacing and after a refusal. */
-const NO_LOGIN = options({ ProxyCommand: 'false', ProxyUseFdpass: 'no' })
+const NO_LOGIN = sshOptions({ ProxyCommand: 'false', ProxyUseFdpass: 'no' })
 
 /** A socket's path may have about 100 characters, and ssh gives a meaning to some. */
 const FIT_FOR_SOCKETS = /^[\w./-]{1,60}$/
@@ -127,7 +127,7 @@ export class Connection {
     cancelled.throwIfAborted()
     const folder = await mkdtemp(socketPrefix)
     const connection = new Connection(route, path.join(folder, 'c'), false)
-    const master = options({ ControlMaster: 'yes' })
+    const master = sshOptions({ ControlMaster: 'yes' })
     const words = sshWords(route, ['-S', connection.#socket, '-N', ...master])
     const script = unattendedFunction(route) + BECOME_MASTER
     const child = spawn('sh', ['-c', script, 'sh', folder, ...words], { stdio: 'pipe', detached: true })

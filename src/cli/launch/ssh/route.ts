@@ -70,9 +70,9 @@ export async function routeTo(target: string, settings: SshSettings): Promise<Ro
   }
   return {
     target,
-    flags: [...ofPlan, ...options(own)],
+    flags: [...ofPlan, ...sshOptions(own)],
     // If hosts shared a new master of their jump host, they could lose it with the first host. But a one-time code only opens one login.
-    hopFlags: options({ ...common, ...(!usesAskpass() && NO_NEW_MASTER) }),
+    hopFlags: sshOptions({ ...common, ...(!usesAskpass() && NO_NEW_MASTER) }),
     gateway,
     controlPath: configured.get('controlpath') ?? null,
   }
@@ -87,12 +87,12 @@ function flagsOf({ user, keyFile, knownHosts }: SshSettings): string[] {
   return [
     ...(user === null ? [] : ['-l', user]),
     ...(keyFile === null ? [] : ['-i', keyFile]),
-    ...(knownHosts === null ? [] : options({ UserKnownHostsFile: knownHosts })),
+    ...(knownHosts === null ? [] : sshOptions({ UserKnownHostsFile: knownHosts })),
   ]
 }
 
 /** Returns these ssh options as arguments: `-o NAME=VALUE` for each. */
-export function options(values: Readonly<Record<string, string>>): string[] {
+export function sshOptions(values: Readonly<Record<string, string>>): string[] {
   return Object.entries(values).flatMap(([name, value]) => ['-o', `${name}=${value}`])
 }
 

@@ -9,9 +9,9 @@ import {
   causeMakerOf,
   type Findings,
   failure,
+  ofWholeStage,
   type StageWith,
   type ValuesIn,
-  whole,
 } from '../../findings.ts'
 
 const number = z.number()
@@ -64,7 +64,7 @@ export const accelerators = {
       better: 'higher',
       isRate: true,
       takesWorst: true,
-      ofStage: whole(({ accelerators: all }) => (all?.busy == null ? null : all.isFed ? all.count : 0)),
+      ofStage: ofWholeStage(({ accelerators: all }) => (all?.busy == null ? null : all.isFed ? all.count : 0)),
       sentences: ofCurve,
     },
     busy: {
@@ -74,7 +74,7 @@ export const accelerators = {
       better: 'higher',
       isRate: true,
       takesWorst: true,
-      ofStage: whole(({ accelerators }) => (accelerators?.busy == null ? null : 100 * accelerators.busy)),
+      ofStage: ofWholeStage(({ accelerators }) => (accelerators?.busy == null ? null : 100 * accelerators.busy)),
       sentences: ofNeed,
     },
   },

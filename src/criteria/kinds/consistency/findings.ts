@@ -3,7 +3,7 @@
 import { plural } from '../../../shared/format.ts'
 import { PROMISES, type PromiseName } from '../../../work/kinds/consistency/data.ts'
 import type { CauseRows } from '../../../work/results/cause-row.ts'
-import { type Cause, type Findings, type StageWith, type Table, whole } from '../../findings.ts'
+import { type Cause, type Findings, ofWholeStage, type StageWith, type Table } from '../../findings.ts'
 import { causeOf, causes } from './causes.ts'
 import { type Consistency, fields, type Own } from './fields.ts'
 import { joinAgents, joinRuns, runsOnOneStorage } from './join.ts'
@@ -23,7 +23,9 @@ export const consistency = {
       unit: 'count',
       better: 'lower',
       takesWorst: true,
-      ofStage: whole(({ consistency }) => (consistency && hasTriedAny(consistency) ? brokenIn(consistency) : null)),
+      ofStage: ofWholeStage(({ consistency }) =>
+        consistency && hasTriedAny(consistency) ? brokenIn(consistency) : null,
+      ),
     },
   },
   checks: Object.fromEntries(PROMISES.map((name) => [name, rowOf(name)])) as Record<

@@ -23,13 +23,13 @@ import {
   type Findings,
   failure,
   feltPauseMs,
+  ofWholeStage,
   type Reports,
   rowsAbout,
   type StageFacts,
   type StageWith,
   sentenceFrom,
   type ValuesIn,
-  whole,
 } from '../../findings.ts'
 
 const text = z.string().max(100_000)
@@ -258,7 +258,9 @@ export const integrity = {
       unit: 's',
       better: 'lower',
       takesWorst: true,
-      ofStage: whole(({ integrity }) => (integrity && isAudited(integrity) ? integrity.staleMsMax / 1000 : null)),
+      ofStage: ofWholeStage(({ integrity }) =>
+        integrity && isAudited(integrity) ? integrity.staleMsMax / 1000 : null,
+      ),
       atLeast: ({ integrity }, op) => (integrity === undefined || op !== null ? null : integrity.staleMsMax / 1000),
     },
     lost: {
@@ -268,8 +270,10 @@ export const integrity = {
       unit: 'count',
       better: 'lower',
       takesWorst: true,
-      ofStage: whole(({ integrity }) => (integrity && isAudited(integrity) ? wrongObjects(integrity) : null)),
-      atLeast: ({ integrity }, op) => (integrity === undefined || op !== null ? null : wrongObjects(integrity)),
+      ofStage: ofWholeStage(({ integrity }) =>
+        integrity && isAudited(integrity) ? countWrongObjects(integrity) : null,
+      ),
+      atLeast: ({ integrity }, op) => (integrity === undefined || op !== null ? null : countWrongObjects(integrity)),
     },
   },
   checks: {
@@ -288,7 +292,7 @@ export const integrity = {
 } as const satisfies Findings<Own>
 
 /** Returns the number of objects that an audit found lost, corrupt or diverged. */
-export function wrongObjects({ lost, corrupt, diverged }: IntegritySummary): number {
+export function countWrongObjects({ lost, corrupt, diverged }: IntegritySummary): number {
   return lost + corrupt + diverged
 }
 
@@ -435,7 +439,7 @@ export function auditCoverage(audits: readonly IntegritySummary[]): Cause[] {
     unfinished.flatMap((one) => (one.hasReturned ? agentOfWriter(one.writer) : [])),
   )
   // One of the two may hold while the other is broken.
-  const isWrong = audits.some((one) => wrongObjects(one) > 0)
+  const isWrong = audits.some((one) => countWrongObjects(one) > 0)
   return [
     ...(isWrong
       ? [causeOf('NONE_LOST', {}), causeOf('NONE_CORRUPT', {})]

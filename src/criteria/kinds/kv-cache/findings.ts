@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { formatGibibytes, formatMicroseconds, formatShare, plural } from '../../../shared/format.ts'
 import { sum, sumOfCounts } from '../../../shared/numbers.ts'
 import { decodeHistogram, valueAtPercentile } from '../../../work/results/histogram.ts'
-import { type AgentResult, type Findings, type StageWith, type ValuesIn, whole } from '../../findings.ts'
+import { type AgentResult, type Findings, ofWholeStage, type StageWith, type ValuesIn } from '../../findings.ts'
 
 const number = z.number()
 
@@ -38,7 +38,7 @@ export const kvCache = {
       better: 'lower',
       // A prefix can have any number of gets, so no share of timeouts is too small to reach its p99.
       tail: 0,
-      ofStage: whole(({ kvCache }) => (kvCache?.prefixes.count ? kvCache.prefixes.p99Us : null)),
+      ofStage: ofWholeStage(({ kvCache }) => (kvCache?.prefixes.count ? kvCache.prefixes.p99Us : null)),
       sentences: ofPrefixes,
     },
     hits: {
@@ -46,7 +46,7 @@ export const kvCache = {
       description: 'percentage of blocks that a KV cache found in memory or on the storage',
       unit: '%',
       better: 'higher',
-      ofStage: whole(({ kvCache }) => kvCache && 100 * kvCache.hitShare),
+      ofStage: ofWholeStage(({ kvCache }) => kvCache && 100 * kvCache.hitShare),
       sentences: ofHits,
     },
   },

@@ -7,7 +7,7 @@ import { parseUri } from '../../../shared/uri.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
 import { agentFolder, collectionOf } from '../../../work/objects/collections.ts'
 import { transferOf } from '../../../work/operations.ts'
-import { onlyRaised, patienceOf } from '../../../work/progress.ts'
+import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
@@ -15,7 +15,7 @@ import { whileAnswering } from '../../system/answering.ts'
 import { sleep } from '../../system/clock.ts'
 import { encodeName } from '../../system/names.ts'
 import { moduleAdvice, native } from '../../system/native.ts'
-import { afterDrop } from '../meters/own-caches.ts'
+import { ownCacheWarning } from '../meters/own-caches.ts'
 import { numbersIn, type ReadFiles, type ReadLoad } from '../tasks/read-files.ts'
 import { compute, type Threads } from '../tasks/run-task.ts'
 
@@ -50,7 +50,7 @@ export async function dropCache(files: Iterable<string>, signal: AbortSignal): P
     if (list.length >= 2 * FILES) await drop()
   }
   await drop()
-  return afterDrop(folders)
+  return ownCacheWarning(folders)
 }
 
 /**
@@ -72,7 +72,7 @@ export function dropForWorkload(
     what: 'Dropping cached files',
     uris: urisOf(work),
     ms: patienceOf(work).silenceMs,
-    stillMs: patienceOf(onlyRaised(work)).longCallMs,
+    stillMs: patienceOf(limitsOfUnmeasuredWork(work)).longCallMs,
     progress: () => taken - (native()?.toDrop() ?? 0),
     signal,
   }

@@ -24,7 +24,7 @@ import { Launched, type LaunchedJob } from '../../lanes/launched.ts'
 import { ringsOf } from '../../lanes/rings.ts'
 import { storeUsesOf } from '../../lanes/tenants.ts'
 import { fuseFactsOf } from '../../stores/mounted-buckets.ts'
-import { RemoteProbe, type RemoteSettings, settingsFor, uncheckedServers } from '../../stores/remote.ts'
+import { connectionWarnings, RemoteProbe, type RemoteSettings, settingsFor } from '../../stores/remote.ts'
 import { announceStart, failedNow } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import { checkAllowed, checkOutsideDev, resolveUri } from '../../system/containment.ts'
@@ -33,7 +33,7 @@ import { moduleAdvice, native } from '../../system/native.ts'
 import { addressBytesMax, openFilesMax } from '../../system/open-files.ts'
 import { type Device, devicesOf } from '../meters/devices.ts'
 import type { Armed, PlanRuntime, Runner } from '../plan/runtime.ts'
-import { amending, beforeLoad } from '../running/editor.ts'
+import { beforeLoad, withAmendedEditions } from '../running/editor.ts'
 import { LaneWatch, type WatchRules } from './lane-watch.ts'
 
 /** The parts of a runner that are the same for all kinds on lanes. */
@@ -127,7 +127,7 @@ export class LaneStage {
     const settings: RemoteSettings[] = []
     for (const use of storeUsesOf(work)) {
       settings.push(await settingsFor(use.uris, this.runtime, use.options))
-      this.warnings.push(...(await uncheckedServers(use.uris, this.runtime, use.options)))
+      this.warnings.push(...(await connectionWarnings(use.uris, this.runtime, use.options)))
     }
     this.remote = settings.flat()
 
@@ -204,6 +204,6 @@ export class LaneStage {
   /** Starts the lanes, and resolves when they have ended. */
   async watch(launched: Launched, options: RunOptions, rules: WatchRules): Promise<StageResult> {
     const warned = (result: StageResult): StageResult => withCauses(result, this.warnings)
-    return warned(await new LaneWatch(launched, this.#devices, rules).run(amending(options, warned)))
+    return warned(await new LaneWatch(launched, this.#devices, rules).run(withAmendedEditions(options, warned)))
   }
 }

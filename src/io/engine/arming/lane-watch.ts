@@ -37,7 +37,7 @@ import { FactsOfThreads } from '../meters/thread-facts.ts'
 import { measureTraffic } from '../meters/traffic.ts'
 import { unsentOf, withUnsent } from '../meters/unsent.ts'
 import { type BusyThread, cpuLimits, threadLimits } from '../meters/warnings.ts'
-import { AFTER_SAMPLE_MS, rarely } from '../running/editor.ts'
+import { AFTER_SAMPLE_MS, cacheReading } from '../running/editor.ts'
 import { GRACE_MS, untilCallHangs, untilServerIsSilent } from './standstill.ts'
 
 /** How long a thread may take to give up lanes that hang, ms. */
@@ -159,7 +159,7 @@ export class LaneWatch {
         ...(tls.length > 0 && { tls }),
       }
     }
-    const roomSoFar = rarely(() => room(), since)
+    const roomSoFar = cacheReading(() => room(), since)
     const asEdition = (result: StageResult): StageResult =>
       this.#withLimits(this.#cacheEvidence?.soFar(result) ?? result)
     const soFar = (): StageResult =>

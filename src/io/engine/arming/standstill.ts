@@ -4,7 +4,7 @@ import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
 import { isWorkload, urisOf } from '../../../work/lanes/lane-plan.ts'
 import { CHUNK_BYTES } from '../../../work/limits.ts'
 import { largestOf } from '../../../work/objects/sizes.ts'
-import { deadServerMs, onlyRaised, patienceOf, Stillness } from '../../../work/progress.ts'
+import { deadServerMs, limitsOfUnmeasuredWork, patienceOf, Stillness } from '../../../work/progress.ts'
 import { CONTROL, FILE_CALL, HEAD } from '../../lanes/counters/board.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { untilAnswering } from '../../system/answering.ts'
@@ -95,7 +95,7 @@ export async function untilServerIsSilent(
   signal: AbortSignal,
 ): Promise<number> {
   const { work } = job
-  const { silenceMs, longCallMs } = patienceOf(onlyRaised(work))
+  const { silenceMs, longCallMs } = patienceOf(limitsOfUnmeasuredWork(work))
   const deadMs = isWorkload(work) ? null : deadServerMs(work)
   const read = (): Record<'progress' | 'waited' | 'givenUp' | 'alive', number> => ({
     progress: Atomics.load(control, CONTROL.ANSWERED) + (job.usesQueues ? totalsOf(boards).ops : 0),

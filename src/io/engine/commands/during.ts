@@ -5,7 +5,7 @@ import type { Action, TimedCommand } from '../../../work/timed-command.ts'
 import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { withoutValues } from '../../system/environment.ts'
-import { amending, withEditions } from '../running/editor.ts'
+import { withAmendedEditions, withEditions } from '../running/editor.ts'
 import { runCommand } from './run-command.ts'
 
 /** The end of a failed command's output that its reason quotes. */
@@ -145,7 +145,7 @@ export function withCommands(
     }
     const actions = Promise.all(due.map(runOne))
 
-    const inner = amending(options, (soFar) =>
+    const inner = withAmendedEditions(options, (soFar) =>
       withSoFar({ ...soFar, actions: [...finished] }, { commands: [...running.values()] }),
     )
     const result = await stage

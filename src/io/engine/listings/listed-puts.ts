@@ -5,7 +5,7 @@ import { isTrustedPut, planTagOf } from '../../../work/attempts.ts'
 import { agentsAt } from '../../../work/inventory/common-folders.ts'
 import type { PutSizes, Tally } from '../../../work/inventory/inventory.ts'
 import { joinedSizes, makersFor } from '../../../work/inventory/puts.ts'
-import { type KnownPuts, summed, tallyFor, totalOf } from '../../../work/inventory/tallies.ts'
+import { type KnownPuts, sumByAgent, tallyFor, totalOf } from '../../../work/inventory/tallies.ts'
 import { blockOf } from '../../../work/objects/amounts.ts'
 import { putNames } from '../../../work/objects/collections.ts'
 import { putSizeOf, sizeSeedOf } from '../../../work/objects/put-sizes.ts'
@@ -113,7 +113,7 @@ export class ListedPuts {
    * has another storage, or its own objects have used up 20 deletes.
    */
   #deletedHere(): number {
-    const deleted = summed(this.#tally.deleted.values())
+    const deleted = sumByAgent(this.#tally.deleted.values())
     const unseen = this.#makers.values().filter((maker) => maker.listed === 0 && !this.#here.includes(maker))
     const elsewhere = unseen.reduce((sum, { agent, count }) => sum + Math.min(count, deleted.get(agent) ?? 0), 0)
     return Math.min(this.#tally.deletedMax, totalOf(deleted) - elsewhere)

@@ -5,11 +5,11 @@ import { relative } from 'node:path'
 import { localPath } from '../../../shared/schemes.ts'
 import { isRemote, parseUri } from '../../../shared/uri.ts'
 import {
-  aboveOf,
   collectionOf,
   isPutFolder,
   type PreparedSet,
   type PutFolders,
+  parentFolderOf,
   withoutPutFolder,
 } from '../../../work/objects/collections.ts'
 import { type FolderPattern, folderPatternsOf } from '../../../work/objects/folder-paths.ts'
@@ -204,7 +204,7 @@ class Collector {
 
   mayMatchIn(dir: string): boolean {
     const mayHavePuts = this.#putFolders !== null && isPutFolder(dir, this.#putFolders)
-    if (mayHavePuts && this.#sought.some(({ rest }) => rest.allowsStart(aboveOf(dir)))) return true
+    if (mayHavePuts && this.#sought.some(({ rest }) => rest.allowsStart(parentFolderOf(dir)))) return true
 
     return this.#sought.some(
       ({ rest, base }) => this.#foldersSoughtIn(base)?.mayMatchBelow(dir.slice(0, -1)) ?? rest.allowsStart(dir),

@@ -11,7 +11,7 @@ import { type Mount, mountOf } from '../../stores/mounts.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
 import { resolvePath } from '../../system/containment.ts'
-import { amending } from '../running/editor.ts'
+import { withAmendedEditions } from '../running/editor.ts'
 import type { MissingMounts } from '../targets/missing-mounts.ts'
 import { devicesOf } from './devices.ts'
 import { findSparseFile } from './holes.ts'
@@ -93,7 +93,7 @@ export async function armCacheEvidence(
   ]
   return async (options, load) => {
     const traffic = measureTraffic(devices)
-    const result = await load(amending(options, (soFar) => evidence.soFar({ ...soFar, ...traffic() })))
+    const result = await load(withAmendedEditions(options, (soFar) => evidence.soFar({ ...soFar, ...traffic() })))
     return await evidence.finish({ ...result, ...traffic() })
   }
 }

@@ -6,14 +6,14 @@ import type { FileProtocol } from '../../../shared/file-systems.ts'
 import { orElse } from '../../../shared/io-errors.ts'
 import type { NetworkUse } from '../../../work/results/evidence.ts'
 import type { Ends } from '../../stores/http/connections.ts'
-import { textOf } from '../../system/cpu.ts'
+import { readTextOrEmpty } from '../../system/cpu.ts'
 
 export interface NetworkHost {
   read(file: string): string
   interfaces(): Readonly<Record<string, readonly { readonly address: string; readonly mac: string }[] | undefined>>
 }
 
-const THIS_HOST: NetworkHost = { read: textOf, interfaces: () => orElse(os.networkInterfaces, {}) }
+const THIS_HOST: NetworkHost = { read: readTextOrEmpty, interfaces: () => orElse(os.networkInterfaces, {}) }
 const LOOPBACK = 'lo'
 const USUAL_PORTS: Readonly<Record<FileProtocol, number>> = { NFS: 2049, SMB: 445 }
 
@@ -95,7 +95,7 @@ function tcpCounter(tables: string, counter: string): number {
  * The open connections to the server of a mount with these options. A container doesn't see those of a mount that its host has made,
  * and its own interface doesn't carry them.
  */
-export function connectionsOfMount(protocol: FileProtocol, options: readonly string[], read = textOf): Ends[] {
+export function connectionsOfMount(protocol: FileProtocol, options: readonly string[], read = readTextOrEmpty): Ends[] {
   const port = Number(options.find((one) => one.startsWith('port='))?.slice('port='.length)) || USUAL_PORTS[protocol]
   const open = `${read('/proc/net/tcp')}\n${read('/proc/net/tcp6')}`.matchAll(/: (\w+):\w+ (\w+):(\w+) 01 /g)
   return [...open]

@@ -7,7 +7,7 @@ import { transferOf } from '../../../work/operations.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { StageResult } from '../../../work/types.ts'
 import { fileSystemOf } from '../../stores/mounts.ts'
-import { textOf } from '../../system/cpu.ts'
+import { readTextOrEmpty } from '../../system/cpu.ts'
 import { ownReadBytes } from './traffic.ts'
 
 /** A stage that read less isn't judged: small files are stored within the metadata. */
@@ -19,7 +19,7 @@ const REACHED_MIN = 0.5
  * Returns a warning if dropping the page cache may not be enough for files in these folders, because their file system has a cache of its
  * own or uses FUSE; null otherwise.
  */
-export function afterDrop(folders: Iterable<string>): AgentCause | null {
+export function ownCacheWarning(folders: Iterable<string>): AgentCause | null {
   const fileSystems = [...new Set([...folders].map(fileSystemOf))]
   const own = fileSystems.find((name) => fileSystemKind(name).ownCache !== undefined)
   if (own !== undefined) {
@@ -38,7 +38,7 @@ export function afterDrop(folders: Iterable<string>): AgentCause | null {
 export function watchDirectReads(uris: readonly string[]): (result: StageResult) => AgentCause | null {
   const direct = uris.filter((uri) => supports(uri, 'direct'))
   const fileSystems = new Set(direct.map((uri) => fileSystemOf(parseUri(uri).path)))
-  if (fileSystems.has('zfs') && ignoresDirect(textOf('/sys/module/zfs/version')))
+  if (fileSystems.has('zfs') && ignoresDirect(readTextOrEmpty('/sys/module/zfs/version')))
     return () => causeOf('DIRECT_IGNORED', {})
   if (direct.length < uris.length || fileSystems.size !== 1 || !fileSystems.has('btrfs')) return () => null
   // Whether a file is compressed only shows in what the process gets from the device.

@@ -6,9 +6,9 @@ import { COARSE_LENGTH, totalOf, valueAtPercentile } from '../../../work/results
 import {
   type CounterReading,
   type GroupCounts,
-  halved,
   type Interval,
   intervalOf,
+  joinSamplePairs,
   joinSamples,
   samplesMax,
 } from '../../../work/results/measuring.ts'
@@ -212,7 +212,7 @@ export class PerfLog {
     this.#reported.add(second, now, SHARE_MIN * this.#every * this.#options.intervalSeconds)
     if (samples.length < this.#max) return
     this.#every *= 2
-    samples.splice(0, samples.length, ...halved(samples))
+    samples.splice(0, samples.length, ...joinSamplePairs(samples))
   }
 
   /** Passes on the kept samples, except for the newest `staying`. */

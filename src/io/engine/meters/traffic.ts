@@ -7,7 +7,7 @@ import type { StageResult } from '../../../work/types.ts'
 import type { Ends } from '../../stores/http/connections.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { now } from '../../system/clock.ts'
-import { textOf } from '../../system/cpu.ts'
+import { readTextOrEmpty } from '../../system/cpu.ts'
 import type { Device, Disk } from './devices.ts'
 import { connectionsOfMount, measureNetwork } from './network.ts'
 import { trafficOfShare } from './smb-counters.ts'
@@ -61,7 +61,7 @@ export function measureTraffic(
   const nfsMountPoints = mounts.filter(({ protocol }) => protocol === 'NFS').map(({ mountPoint }) => mountPoint)
   const carried = connections !== undefined || mounts.length > 0 ? measureNetwork() : null
   const at = now()
-  const childRead = child === undefined ? 0 : ownReadIn(textOf(`/proc/${child}/io`))
+  const childRead = child === undefined ? 0 : ownReadIn(readTextOrEmpty(`/proc/${child}/io`))
   return () => {
     const after = countersOf(devices)
     const end = now()
@@ -86,7 +86,7 @@ export function measureTraffic(
     // On NFS and SMB, the kernel reads for the program.
     const isOwn = devices.every((device) => 'disk' in device)
     // The reads of a child only count for this process once it has ended.
-    const runningRead = child === undefined ? 0 : ownReadIn(textOf(`/proc/${child}/io`)) || 0
+    const runningRead = child === undefined ? 0 : ownReadIn(readTextOrEmpty(`/proc/${child}/io`)) || 0
     const ownRead = after.ownRead + runningRead - before.ownRead - childRead
     const traffic = { devices: known, ownRead: isOwn && ownRead >= 0 ? whole(ownRead) : null }
     return {
@@ -136,7 +136,7 @@ function countersOf(devices: readonly Device[] | null): Counters | null {
 }
 
 /** Returns the bytes that this process, and its children that have ended, have read from disks. Not a number if the system doesn't say. */
-export const ownReadBytes = (): number => ownReadIn(textOf('/proc/self/io'))
+export const ownReadBytes = (): number => ownReadIn(readTextOrEmpty('/proc/self/io'))
 
 /** What the threads of a process, and its children that have ended, have read from disks. Not a number if the system doesn't say. */
 function ownReadIn(io: string): number {

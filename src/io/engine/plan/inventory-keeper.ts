@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { attemptOf } from '../../../work/attempts.ts'
 import { crewOf } from '../../../work/crew.ts'
-import { after } from '../../../work/inventory/after.ts'
+import { afterStage } from '../../../work/inventory/after.ts'
 import type { Break } from '../../../work/inventory/damage.ts'
 import { type Effects, type Receipt, receiptOf } from '../../../work/inventory/effects.ts'
 import type { Interruption, StageEffects } from '../../../work/inventory/interruption.ts'
@@ -220,7 +220,7 @@ export class InventoryKeeper {
     const inventory = this.#inventory
     const isQuick = areFew(inventory, effects.prepares ?? effects.loads)
     const next = isQuick
-      ? after(inventory, effects, outcome)
+      ? afterStage(inventory, effects, outcome)
       : await compute(this.#host, 'after', inventory, effects, outcome)
     return this.isAgreed ? next : { ...next, lots: next.lots.filter(({ state }) => state !== 'cleaned') }
   }

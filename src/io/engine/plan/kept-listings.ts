@@ -8,7 +8,7 @@ import { isOwnOp } from '../../../work/lanes/lane-plan.ts'
 import { KEPT_LISTINGS_BYTES } from '../../../work/limits.ts'
 import { patternsOf } from '../../../work/objects/glob.ts'
 import { OPERATIONS } from '../../../work/operations.ts'
-import { onlyRaised, patienceOf } from '../../../work/progress.ts'
+import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
 import type { ArmingOptions, Containment, ExecuteWork, StageWork, WorkloadOp } from '../../../work/types.ts'
 import type { Watched } from '../../system/answering.ts'
 import { allowReads } from '../../system/containment.ts'
@@ -253,7 +253,7 @@ export function watchListing(
   lease: Lease | null,
 ): { watched: Watched; access: ListAccess } {
   const counters = new Float64Array(new SharedArrayBuffer(8 * COUNTER.LENGTH))
-  const limits = onlyRaised(work)
+  const limits = limitsOfUnmeasuredWork(work)
   const progress = (): number => counters[COUNTER.BEATS] as number
   return {
     watched: {

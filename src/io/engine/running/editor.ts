@@ -37,7 +37,7 @@ export async function withEditions(
  * Returns options under which each edition (result so far) of an inner step passes through `amend`. Code that adds to that step's final
  * result uses it to add the same to the editions. `amend` must have no side effects.
  */
-export function amending(options: RunOptions, amend: (result: StageResult) => StageResult): RunOptions {
+export function withAmendedEditions(options: RunOptions, amend: (result: StageResult) => StageResult): RunOptions {
   const { draft } = options
   if (draft === undefined) return options
 
@@ -59,7 +59,7 @@ export function withoutFigures(startedAt: number): StageResult {
  * Returns a function that caches the value of `read`, and only reads again when the time since `since` has grown by a fifth. It is for a
  * mean over that time which is costly to read.
  */
-export function rarely<T>(read: () => T, since: number): () => T {
+export function cacheReading<T>(read: () => T, since: number): () => T {
   let last: { readonly value: T; readonly ms: number } | undefined
   return () => {
     const ms = now() - since

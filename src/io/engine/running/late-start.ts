@@ -4,7 +4,7 @@ import { PERF_SAMPLES_MAX } from '../../../work/limits.ts'
 import { emptyReading, intervalOf } from '../../../work/results/measuring.ts'
 import type { Span } from '../../../work/results/spans.ts'
 import type { ArmedStage, StageResult } from '../../../work/types.ts'
-import { amending } from './editor.ts'
+import { withAmendedEditions } from './editor.ts'
 
 /** A shorter load would measure little more than its own start, ms. */
 export const LEFT_MS_MIN = 1000
@@ -33,7 +33,7 @@ export function onStageClock(stage: ArmedStage, lateByMs: number): ArmedStage {
       const { onSample } = options
       const second = Math.round(lateByMs) / 1000
       const result = await stage.run({
-        ...amending(options, (soFar) => movedResult(soFar, lateByMs)),
+        ...withAmendedEditions(options, (soFar) => movedResult(soFar, lateByMs)),
         onStarted: (at) => options.onStarted?.(at - lateByMs),
         onSample:
           onSample &&

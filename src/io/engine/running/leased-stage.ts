@@ -3,7 +3,7 @@
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import type { ArmedStage, StageResult } from '../../../work/types.ts'
 import type { Lease } from '../../system/lease.ts'
-import { amending } from './editor.ts'
+import { withAmendedEditions } from './editor.ts'
 
 /** The first lease of a plan may take this long, ms. */
 const UNTOLD_MS = 250
@@ -24,7 +24,7 @@ export function withLease(stage: ArmedStage, lease: Lease): ArmedStage {
       }
 
       if (lease.hasLapsed) await lease.untilValid(options.signal)
-      return withWait(await stage.run(amending(options, withWait)))
+      return withWait(await stage.run(withAmendedEditions(options, withWait)))
     },
   }
 }

@@ -7,7 +7,15 @@ import type { Mark } from '../../../work/inventory/effects.ts'
 import { rankAmong } from '../../../work/objects/shares.ts'
 import type { StageContext, StoreOptions } from '../../../work/types.ts'
 import { now, sleep, within } from '../../system/clock.ts'
-import { type Folder, forEach, LOCK, LOOK_MS, markerOf, patiently, type SignedFiles } from '../targets/signed-files.ts'
+import {
+  type Folder,
+  forEachFolder,
+  LOCK,
+  LOOK_MS,
+  markerOf,
+  type SignedFiles,
+  waitBriefly,
+} from '../targets/signed-files.ts'
 
 /** Time for another agent to write its marker, and for the storage to show it. */
 const FOUND_MS = 12_000
@@ -56,7 +64,7 @@ export class Markers {
     const look = async (folder: Folder): Promise<void> => {
       if (await this.#signed.finds(folder, LOCK)) found++
     }
-    await patiently(forEach(folders, look))
+    await waitBriefly(forEachFolder(folders, look))
     return found === folders.length
   }
 

@@ -112,7 +112,7 @@ function commonUris([one, other]: readonly [ObjectRange, ObjectRange], inventory
  * SAME_OBJECTS if so, or if markers can't tell; null otherwise. If no prepare has proved that such twins are one, the agents would remove
  * an object twice, or read one that is gone.
  */
-export async function doubleRemoval({ ops, store }: ExecuteWork, stage: ProvingStage): Promise<IoError | null> {
+export async function findDoubleRemoval({ ops, store }: ExecuteWork, stage: ProvingStage): Promise<IoError | null> {
   const { inventory, context } = stage
   const takers = ops.filter((op) => takesAway(op) && op.weight > 0)
   const ranges = takers.length === 0 ? [] : inventory.lots.filter((range) => !isGone(range))

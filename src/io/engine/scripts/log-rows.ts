@@ -95,7 +95,7 @@ export async function readReplayRows(log: string, most = REPLAYED_OPS_MAX): Prom
     await checkLength(files, most)
     for (const file of files) await readFileInto(rows, file, offsets)
   } catch (error) {
-    throw unreadable(log, error)
+    throw unreadableLogError(log, error)
   }
   if (rows.count === 0) {
     throw new IoError(
@@ -135,12 +135,12 @@ export async function checkReplayRows(log: string): Promise<void> {
       tableOf(first, file)
     }
   } catch (error) {
-    throw unreadable(log, error)
+    throw unreadableLogError(log, error)
   }
 }
 
 /** Turns an error from reading an operation log into an IoError BAD_LOG. An IoError is returned as it is. */
-export function unreadable(log: string, error: unknown): IoError {
+export function unreadableLogError(log: string, error: unknown): IoError {
   if (error instanceof IoError) return error
   const why = codeOf(error) === 'ENOENT' ? 'there is no such file on this host' : messageOf(error)
   return new IoError('BAD_LOG', `Cannot read the operation log ${log}: ${why}`)

@@ -17,16 +17,16 @@ import { now, sleep, within } from '../../system/clock.ts'
 import {
   ALL,
   type Folder,
-  forEach,
+  forEachFolder,
   keyOf,
   LOCK,
   LOOK_MS,
   markerOf,
   PATIENCE_MS,
-  patiently,
   runIn,
   type SignedFiles,
   type WantedFolder,
+  waitBriefly,
 } from './signed-files.ts'
 
 /** How often a run shows that it is alive. */
@@ -183,7 +183,7 @@ export class Locks {
   #keepAlive(): void {
     if (this.#signed.isClosed) return
     this.#timer ??= setInterval(() => {
-      this.#renewal ??= forEach(this.#signed.folders.values(), (folder) => this.#renew(folder)).then(() => {
+      this.#renewal ??= forEachFolder(this.#signed.folders.values(), (folder) => this.#renew(folder)).then(() => {
         this.#renewal = null
       })
     }, RENEW_MS).unref()
@@ -245,7 +245,7 @@ export class Locks {
       else contested.push(folder)
     })
     // If the storage fails, the cleanup itself reports that.
-    await patiently(Promise.allSettled(looks))
+    await waitBriefly(Promise.allSettled(looks))
     return async (signal) => {
       const { silenceMs } = patienceOf(work)
       await settleAll(
@@ -276,7 +276,7 @@ export class Locks {
         else folder.own.add(LOCK)
       }
     }
-    await patiently(look())
+    await waitBriefly(look())
     return dataSets.filter((base) => !shared.has(base))
   }
 

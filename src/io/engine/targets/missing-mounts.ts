@@ -8,7 +8,7 @@ import { unescaped } from '../../../shared/mount-table.ts'
 import type { MissingMount } from '../../../work/types.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { resolvePath } from '../../system/containment.ts'
-import { textOf } from '../../system/cpu.ts'
+import { readTextOrEmpty } from '../../system/cpu.ts'
 
 export interface HostView {
   readonly fstab: string
@@ -54,7 +54,7 @@ function mountPointsIn(fstab: string): string[] {
 function thisHost(): HostView {
   const usual = [process.cwd, os.tmpdir, os.homedir].flatMap((folder) => orElse(() => [resolvePath(folder())], []))
   return {
-    fstab: textOf('/etc/fstab'),
+    fstab: readTextOrEmpty('/etc/fstab'),
     usual: [...usual, '/tmp', '/var/tmp'],
     mountPointOf: (place) => mountOf(place)?.mountPoint ?? null,
     exists: existsSync,

@@ -86,7 +86,7 @@ export class SignedFiles {
     this.isClosed = true
     const folders = [...this.folders.values()]
     this.folders.clear()
-    await patiently(Promise.resolve(writing).then(() => forEach(folders, (folder) => this.#release(folder))))
+    await waitBriefly(Promise.resolve(writing).then(() => forEachFolder(folders, (folder) => this.#release(folder))))
     for (const { files } of folders) files.close()
   }
 
@@ -117,7 +117,10 @@ export function runIn(signature: string | null): string | null {
  * Runs `action` for each folder, and ignores errors. Buckets go in parallel, but folders on file systems one after another: if a mount
  * hangs, it then holds only one of the runtime's threads for files.
  */
-export async function forEach(folders: Iterable<Folder>, action: (folder: Folder) => Promise<void>): Promise<void> {
+export async function forEachFolder(
+  folders: Iterable<Folder>,
+  action: (folder: Folder) => Promise<void>,
+): Promise<void> {
   const groups = Map.groupBy(folders, (folder) => (kindOf(folder.base) === 'files' ? null : folder))
   await Promise.all(
     [...groups.values()].map(async (group) => {
@@ -127,4 +130,4 @@ export async function forEach(folders: Iterable<Folder>, action: (folder: Folder
 }
 
 /** Waits for `work` for at most PATIENCE_MS, and ignores its errors. */
-export const patiently = (work: Promise<unknown>): Promise<unknown> => within(PATIENCE_MS, work).catch(() => {})
+export const waitBriefly = (work: Promise<unknown>): Promise<unknown> => within(PATIENCE_MS, work).catch(() => {})

@@ -1,6 +1,6 @@
 /** Work that blocks its thread, so run-task.ts runs it in another one. Arguments and results are copied. */
 
-import { after } from '../../../work/inventory/after.ts'
+import { afterStage } from '../../../work/inventory/after.ts'
 import { writtenShare } from '../../../work/inventory/blocks/written-share.ts'
 import { restorationOf } from '../../../work/inventory/damage.ts'
 import { afterInterruption } from '../../../work/inventory/interruption.ts'
@@ -35,7 +35,7 @@ export const TASKS = {
   readFiles,
   syncFileSystems,
   renewAccess,
-  after,
+  after: afterStage,
   afterInterruption,
   restorationOf,
   leftoversOf,

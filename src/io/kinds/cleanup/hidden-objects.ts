@@ -12,7 +12,7 @@ import { type Owned, type Ownership, ownedPrepared } from '../../../work/objects
 import { rankAmong } from '../../../work/objects/shares.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { CleanupWork } from '../../../work/types.ts'
-import { atOnce } from '../../lanes/bulk-work.ts'
+import { forEachConcurrently } from '../../lanes/bulk-work.ts'
 import { isMissing, isStopped, type LaneContext, storesOf } from '../../lanes/lane.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
@@ -44,7 +44,7 @@ interface Place {
  * Ends a cleanup: removes old versions, unfinished uploads and the folders that may go, and returns a note for each folder in which objects
  * stay. Only one agent looks at a shared folder. Call it after the agent's last lane has ended.
  */
-export async function leftovers(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<AgentCause[]> {
+export async function finishCleanup(lane: LaneContext, work: CleanupWork, owned: Ownership): Promise<AgentCause[]> {
   const places = [...preparedPlaces(lane, work), ...putPlaces(lane, work), ...dataSetPlaces(lane, work)]
   for (const place of places) if (!isStopped(lane)) await removeHidden(lane, work, place)
 
@@ -130,7 +130,7 @@ async function removeHidden(
   }
 
   let failure: unknown
-  await atOnce(lane, ranges, lane.job.lanes, async (range) => {
+  await forEachConcurrently(lane, ranges, lane.job.lanes, async (range) => {
     await store.removeHidden?.(range).catch((error) => {
       if (!isMissing(error)) failure ??= error
     })
@@ -178,7 +178,7 @@ async function listOwn(lane: LaneContext, store: Store, ranges: readonly Listed[
     }
   }
 
-  await atOnce(lane, ranges, lane.job.lanes, async (range) => {
+  await forEachConcurrently(lane, ranges, lane.job.lanes, async (range) => {
     if (names.length >= NAMES_MAX || errors.length > 0) return
     // Some servers answer 404 for an empty range.
     await list(range).catch((error) => isMissing(error) || errors.push(error))

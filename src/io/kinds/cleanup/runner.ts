@@ -10,7 +10,7 @@ import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
 import { areFew } from '../../engine/plan/inventory-keeper.ts'
 import type { Armed, RemoveLeft, Runner } from '../../engine/plan/runtime.ts'
-import { amending } from '../../engine/running/editor.ts'
+import { withAmendedEditions } from '../../engine/running/editor.ts'
 import { locksOfObjects } from '../../engine/targets/locks.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
 import { failedNow } from '../../system/begin.ts'
@@ -66,7 +66,7 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
         }
 
         const complete = (result: StageResult): StageResult => removed.reduce(withRemoved, result)
-        const cleaned = complete(await run(amending(options, complete)))
+        const cleaned = complete(await run(withAmendedEditions(options, complete)))
         const result = withCauses(cleaned, [...dataSets, runFoundBy(work, cleaned)])
         return context.makeUp === undefined ? result : asMadeUp(result, context.makeUp, context.makeUp.lost)
       },

@@ -1,6 +1,6 @@
 /** Evidence of whether anything has the name that the user has given a cleanup: a data set, or a run ID. The results join that of all agents. */
 
-import { aboveOf } from '../../../work/objects/collections.ts'
+import { parentFolderOf } from '../../../work/objects/collections.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { CleanupWork, StageResult } from '../../../work/types.ts'
 import { dataSetsIn, isDataSet } from '../../stores/data-sets.ts'
@@ -30,7 +30,7 @@ export async function lookForDataSets(
       if (isThere === true) causes.push(causeOf('DATA_SET_FOUND', { folder }))
       if (isThere === false) missing.push(folder)
     }
-    for (const parent of new Set(missing.map(aboveOf))) {
+    for (const parent of new Set(missing.map(parentFolderOf))) {
       othersOf.set(parent, await dataSetsIn(parent, access, store).catch(() => []))
     }
   }
@@ -39,7 +39,7 @@ export async function lookForDataSets(
   const notFound = (folder: string): AgentCause =>
     causeOf('DATA_SET_MISSING', {
       folder,
-      others: (othersOf.get(aboveOf(folder)) ?? []).slice(0, NAMED_MAX).join(', '),
+      others: (othersOf.get(parentFolderOf(folder)) ?? []).slice(0, NAMED_MAX).join(', '),
     })
   return [...causes, ...missing.map(notFound)]
 }

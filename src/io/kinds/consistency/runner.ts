@@ -15,7 +15,7 @@ import { CallMeter, UNCOUNTED } from '../../engine/meters/call-meter.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { AFTER_SAMPLE_MS } from '../../engine/running/editor.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
-import { uncheckedServers } from '../../stores/remote.ts'
+import { connectionWarnings } from '../../stores/remote.ts'
 import { failedNow, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import type { Access, Outcome } from './access/access.ts'
@@ -67,7 +67,7 @@ class ConsistencyStages {
     let accesses: Access[]
     let warnings: readonly AgentCause[]
     try {
-      warnings = await uncheckedServers(work.bases, this.#runtime, work.store)
+      warnings = await connectionWarnings(work.bases, this.#runtime, work.store)
       accesses = await openEndpoints({ ...work, folder: folderOf(run) }, this.#runtime)
     } catch (error) {
       return { run: async ({ startAt }) => failedNow(error, startAt) }

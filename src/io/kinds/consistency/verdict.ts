@@ -56,7 +56,7 @@ export function overlap([one, other]: Pair): boolean {
 }
 
 /** Names the agents of two calls for a message: `a and b`, or `two calls of a`. */
-export function both(one: Reply, other: Reply): string {
+export function nameAgentsOf(one: Reply, other: Reply): string {
   return one.participant.agent === other.participant.agent
     ? `two calls of ${one.participant.agent}`
     : `${one.participant.agent} and ${other.participant.agent}`
@@ -70,7 +70,7 @@ export function both(one: Reply, other: Reply): string {
 export function judgeRace(attempts: readonly Reply[], deed: string): Verdict {
   const winners = attempts.filter(isDone)
   const [first, second] = winners
-  if (first !== undefined && second !== undefined) return broken(`${both(first, second)} both ${deed}`, winners)
+  if (first !== undefined && second !== undefined) return broken(`${nameAgentsOf(first, second)} both ${deed}`, winners)
   const pairs = pairsOf(winners, attempts.filter(isLost))
   return pairs.length === 0 ? undecided(attempts) : held(pairs.filter(overlap))
 }

@@ -11,7 +11,7 @@ const WHOLE_SHARE = 0.95
  * Adds warnings to the result of a load with a fixed amount of work: if it has fewer operations than lanes, if its time limit left work
  * undone, or if its work ran out well before its duration.
  */
-export function withEnd(
+export function withEndWarnings(
   result: StageResult,
   work: ExecuteWork,
   { epochLength, lanes }: Pick<LaunchedJob, 'epochLength' | 'lanes'>,

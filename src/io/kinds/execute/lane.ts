@@ -5,7 +5,7 @@ import { listsNames, movesData, OPS } from '../../../work/operations.ts'
 import { givenTimeoutMs, patienceOf, type TimeLimits } from '../../../work/progress.ts'
 import { causeOf } from '../../../work/results/causes.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
-import { wrongSize } from '../../lanes/compare-contents.ts'
+import { wrongSizeError } from '../../lanes/compare-contents.ts'
 import { takeOne } from '../../lanes/counters/allowances.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import { addToEntry } from '../../lanes/counters/entry-totals.ts'
@@ -330,7 +330,7 @@ export class ExecuteLane implements Script {
     const from = this.#pace === null ? begunAt : op.startAt
     // A write that has only taken too long has reached its block.
     const isPerformed = op.error === undefined
-    op.error ??= wrongSize(op)
+    op.error ??= wrongSizeError(op)
     if (op.error === undefined && op.isOverdue(this.#work)) op.error = timedOut(op, this.#work)
     if (op.error !== undefined || this.#lane.outages.isWatching) noteOutcome(this.#lane, op, action)
     const again = op.error === undefined ? 0 : this.#repeatAt(op)

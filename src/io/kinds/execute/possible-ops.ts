@@ -8,7 +8,7 @@ import { OPERATIONS } from '../../../work/operations.ts'
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 
 /** Tells whether an op needs object storage, as batches of deletes and puts with versions do. */
-export function isSpecial({ op, batch, versions }: WorkloadOp): boolean {
+export function needsObjectStorage({ op, batch, versions }: WorkloadOp): boolean {
   return OPERATIONS[op].needs === 'objects' || batch !== undefined || versions !== undefined
 }
 
@@ -34,7 +34,7 @@ function checkOnFiles({ op, uris }: WorkloadOp): void {
 /** Throws IoError BAD_WORK if an op isn't possible on its kind of storage, or beside another op. */
 export function checkOps({ ops }: ExecuteWork): void {
   for (const op of ops) checkOnFiles(op)
-  for (const op of ops.filter(isSpecial)) checkPossible(op)
+  for (const op of ops.filter(needsObjectStorage)) checkPossible(op)
 
   const fault = folderRenameFault(ops)
   if (fault !== null) throw new IoError('BAD_WORK', fault)

@@ -41,7 +41,7 @@ import {
 import { areFew } from '../../engine/plan/inventory-keeper.ts'
 import { watchListing } from '../../engine/plan/kept-listings.ts'
 import type { Armed, Runner } from '../../engine/plan/runtime.ts'
-import { amending } from '../../engine/running/editor.ts'
+import { withAmendedEditions } from '../../engine/running/editor.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../../engine/scripts/scripts.ts'
 import { readsCached } from '../../engine/tasks/read-files.ts'
@@ -61,13 +61,13 @@ import { acceleratorMemory } from '../accelerators/pace.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 import { loggedChanges } from '../replay/logged-changes.ts'
 import { emptyListings } from './empty-listings.ts'
-import { withEnd } from './ends.ts'
+import { withEndWarnings } from './ends.ts'
 import { newGatewayLoads } from './least-connections.ts'
 import { loadPathOf } from './load-path.ts'
 import { checkListed, lossesOfWorkload } from './losses.ts'
 import { checkDeviceOps, type DeviceLoad, loadOnDevices } from './on-devices.ts'
 import { jobsOfAgent, reopenNotes } from './open-files.ts'
-import { checkOps, isSpecial } from './possible-ops.ts'
+import { checkOps, needsObjectStorage } from './possible-ops.ts'
 import { quotaOf } from './quota.ts'
 import { stripeNotes } from './stripes.ts'
 import { checkSupply, withCounts } from './supply.ts'
@@ -89,7 +89,7 @@ export const workload: Runner<ExecuteWork> = {
   },
   check(work, context, runtime) {
     checkDeviceOps(work, context, runtime)
-    if (work.ops.some((op) => isSpecial(op) || namesFolders(op))) checkOps(work)
+    if (work.ops.some((op) => needsObjectStorage(op) || namesFolders(op))) checkOps(work)
   },
   losses: lossesOfWorkload,
   readsShared: ({ pathSelection, isEpoch, shift, ops }) =>
@@ -416,9 +416,11 @@ class Workload {
     this.#stage.runtime.listings.release(job.context.sequence)
 
     const complete = (watched: StageResult): StageResult => this.#complete(watched, launched, halves, options)
-    const result = complete(await this.#stage.watch(launched, amending({ ...options, signal }, complete), rules))
+    const result = complete(
+      await this.#stage.watch(launched, withAmendedEditions({ ...options, signal }, complete), rules),
+    )
     await untilComputed(result, options.signal)
-    return withReached(withEnd(result, work, job), this.#writeLayouts, work, job)
+    return withReached(withEndWarnings(result, work, job), this.#writeLayouts, work, job)
   }
 
   /** Adds what only a workload knows, to the final result and to each edition. */

@@ -4,7 +4,7 @@ import { createReadStream, createWriteStream, existsSync, readdirSync, statSync 
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { describeReason, IoError } from '../../../shared/io-errors.ts'
-import { type JobSection, logsOf, optionOf, overridden } from '../../../work/kinds/fio/job-file.ts'
+import { type JobSection, logsOf, optionOf, withOverrides } from '../../../work/kinds/fio/job-file.ts'
 import type { FioWork, StageContext } from '../../../work/types.ts'
 import type { LogFile } from '../../engine/plan/runtime.ts'
 import type { PlacedJob } from './paths.ts'
@@ -44,7 +44,7 @@ export async function withOwnLogs(
       // Agents of one host would overwrite each other's copies.
       if (isIoLog || agentsOnHost === 1 || named.includes(agent)) namedLogs.set(start + name, named)
     }
-    return overridden(section, values)
+    return withOverrides(section, values)
   }
   return { ...job, sections: job.sections.map(redirected), namedLogs }
 }

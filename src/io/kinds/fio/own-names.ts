@@ -4,7 +4,14 @@ import { type Stats, statSync } from 'node:fs'
 import { orElse } from '../../../shared/io-errors.ts'
 import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
 import { type Option, takesPrefix } from '../../../work/kinds/fio/file-names.ts'
-import { isOn, type JobSection, optionOf, overridden, readJobFile, writes } from '../../../work/kinds/fio/job-file.ts'
+import {
+  isOn,
+  type JobSection,
+  optionOf,
+  readJobFile,
+  withOverrides,
+  writes,
+} from '../../../work/kinds/fio/job-file.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { StageContext } from '../../../work/types.ts'
 import { deletesFiles } from './folder.ts'
@@ -27,7 +34,7 @@ export function withFiles(sections: readonly JobSection[], folder: string, conte
   const choices = sections.map((section) => {
     const plain = placed(section)
     const format = ownFormat(plain, context.agent)
-    const own = format === null ? plain : placed(overridden(section, { filename_format: format }))
+    const own = format === null ? plain : placed(withOverrides(section, { filename_format: format }))
     return { plain, own, usual: isAlone ? plain : own }
   })
   const written = new Set(choices.flatMap(({ usual }) => (onlyReads(usual) ? [] : usual.files)))

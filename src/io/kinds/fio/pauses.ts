@@ -3,7 +3,7 @@
  * operation took very long, and hardly any others ended meanwhile. If others did, that operation has hung. Pure.
  */
 
-import { distinct, type Outage } from '../../../work/results/outages.ts'
+import { joinOutages, type Outage } from '../../../work/results/outages.ts'
 import { longest, overlapMs, PAUSE_MS_MIN, type Pause } from '../../../work/results/spans.ts'
 import { USUAL_SHARE, USUAL_TIMES } from '../../../work/results/usual-time.ts'
 import { opsOf } from './figures.ts'
@@ -98,7 +98,7 @@ export class FioPauses {
     const isExplained = (wait: Pause): boolean =>
       pauses.some((pause) => pause.op === wait.op && overlapMs(pause, wait) > 0 && pause.ms >= wait.ms)
     const hung = this.#waits.filter((one) => isLong(one) && !isExplained(one))
-    const hangs = distinct(hung.map((one): Outage => ({ ...one, hasHung: true })))
+    const hangs = joinOutages(hung.map((one): Outage => ({ ...one, hasHung: true })))
 
     return { pauses: pauses.sort(byStart), ...(hangs.length > 0 && { partialOutages: hangs.sort(byStart) }) }
   }

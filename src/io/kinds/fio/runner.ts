@@ -9,7 +9,7 @@ import { dropCache } from '../../engine/arming/drop-cache.ts'
 import { devicesOf } from '../../engine/meters/devices.ts'
 import { measureTraffic } from '../../engine/meters/traffic.ts'
 import type { Runner } from '../../engine/plan/runtime.ts'
-import { amending } from '../../engine/running/editor.ts'
+import { withAmendedEditions } from '../../engine/running/editor.ts'
 import { failedNow } from '../../system/begin.ts'
 import { measureCpu, measureRoom } from '../../system/cpu.ts'
 import { placeJob } from './check-job.ts'
@@ -100,7 +100,7 @@ export const fio: Runner<FioWork> = {
         return await fio.arm(left, context, runtime, inventory)
       },
       async run(options) {
-        const inner = amending(options, (soFar) => {
+        const inner = withAmendedEditions(options, (soFar) => {
           // The evidence reads fio's own report, which is too large to be sent each second.
           const { fioJson: _, ...result } = evidence?.soFar(soFar) ?? soFar
           return withCauses(addTouches(result), [warning])

@@ -7,7 +7,7 @@ import { hashHex } from '../../../work/random.ts'
 import type { Touch } from '../../../work/touches.ts'
 import type { OpStats, StageResult } from '../../../work/types.ts'
 import { sizesOf } from '../../engine/arming/touch-watch.ts'
-import { afterDrop } from '../../engine/meters/own-caches.ts'
+import { ownCacheWarning } from '../../engine/meters/own-caches.ts'
 import { commonStart, samplesBelow } from '../../engine/meters/touches/groups.ts'
 import { CachePlaces, withTouches } from '../../engine/meters/touches/places.ts'
 import { jobsOf, type PlacedJob } from './paths.ts'
@@ -51,7 +51,7 @@ async function watchSection(
   const bytes = await bytesOfFiles(section)
   const list = hashHex(files.join())
   // fio drops the files that it has laid out, unless the job or the file system prevents that.
-  const keepsLayout = optionOf(section, 'invalidate') === '0' || afterDrop(starts)?.code === 'CACHE_NOT_DROPPED'
+  const keepsLayout = optionOf(section, 'invalidate') === '0' || ownCacheWarning(starts)?.code === 'CACHE_NOT_DROPPED'
   const isWarm = bytes === 0 || mayRepeatAtOnce(section) || (keepsLayout && !isDropped)
   const rampSeconds = (msIn(optionOf(section, 'ramp_time') ?? '0') ?? 0) / 1000
 

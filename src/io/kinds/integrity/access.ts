@@ -16,7 +16,7 @@ import { settingsFor } from '../../stores/remote.ts'
 import type { Call, Store } from '../../stores/types.ts'
 import { now } from '../../system/clock.ts'
 import { checkAllowed } from '../../system/containment.ts'
-import { placeOf } from './device-regions.ts'
+import { byteOffsetOf } from './device-regions.ts'
 import type { FileCalls, FileSettings } from './file-worker.ts'
 
 /** One call at a time. `folder` is the URI of a folder below one of the bases, with a slash at its end. */
@@ -201,7 +201,7 @@ function deviceAccess(thread: FileThread<FileCalls>, uri: string, regionOf: Plac
   const offsetOf = (folder: string, name: string): number => {
     const region = regionOf?.(runIn(folder), writerOf(name) ?? '')
     if (region === undefined) throw new IoError('BAD_URI', `${uri} is a raw device, but ${name} wasn't written to one`)
-    return placeOf(region, name)
+    return byteOffsetOf(region, name)
   }
   return {
     create: (_folder, former) => thread.call('findDevice', uri, former),

@@ -10,7 +10,7 @@ import type { Channel } from '../../engine/channel/channel.ts'
 import type { Place } from './access.ts'
 import { Audit, type AuditOptions } from './audit.ts'
 import { AuditNotes } from './audit-notes.ts'
-import { CLEANED, unshared } from './audited.ts'
+import { CLEANED, whyUnshared } from './audited.ts'
 import { timesIn } from './lane-times.ts'
 import type { Load } from './load.ts'
 import { auditTwice, type Objects } from './second-reads.ts'
@@ -95,7 +95,7 @@ export class AuditStage {
       excuse: (ledger) => {
         // After a network split, the agents that are gone may be alive, and audit and clean up on their own side.
         if ((pastOf(ledger)?.writers.length ?? 0) > 2 * context.agents.length) return CLEANED
-        return unshared(
+        return whyUnshared(
           ledger,
           ledgers.filter((one) => one.run === ledger.run && isOfAgent(one, context.agent)),
         )

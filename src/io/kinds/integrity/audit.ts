@@ -4,7 +4,7 @@ import { describeReason } from '../../../shared/io-errors.ts'
 import { type Audited, DAMAGED_MAX, type Disk, type Finding, type Ledger } from '../../../work/kinds/integrity/data.ts'
 import { folderOf } from '../../../work/kinds/integrity/folder.ts'
 import { type Acknowledged, recordsOf } from '../../../work/kinds/integrity/ledger.ts'
-import { findingOf, type Item, type Path, unread, verdictOf } from '../../../work/kinds/integrity/load-findings.ts'
+import { findingOf, type Item, type Path, unreadPath, verdictOf } from '../../../work/kinds/integrity/load-findings.ts'
 import type { Access, Place } from './access.ts'
 import { type AuditResult, type Evidence, resultOf } from './audited.ts'
 import { judge } from './judge.ts'
@@ -100,7 +100,7 @@ export class Audit {
     const objects = recordsOf(ledger).flatMap((record) => record.objects())
     const items = objects.flatMap((object, index) =>
       includes(ledger, object, index)
-        ? { ledger, object, index, paths: folders.map(unread), isRightElsewhere: false }
+        ? { ledger, object, index, paths: folders.map(unreadPath), isRightElsewhere: false }
         : [],
     )
     this.#items.set(ledger, items)

@@ -11,8 +11,8 @@ import {
 } from '../../../work/kinds/integrity/data.ts'
 import { folderOf } from '../../../work/kinds/integrity/folder.ts'
 import {
-  described,
   findingOf,
+  findingWithDetail,
   type Item,
   type Kind,
   loadFindings,
@@ -20,7 +20,7 @@ import {
   unaudited,
   verdictOf,
 } from '../../../work/kinds/integrity/load-findings.ts'
-import { onDevice } from './device-regions.ts'
+import { withDeviceOffset } from './device-regions.ts'
 import type { LaneTimes } from './lane-times.ts'
 
 /** What an auditor knows besides its own reads. */
@@ -54,7 +54,7 @@ interface Judged {
  * Returns a sentence that explains why all objects of a writer are missing although none was lost: one address leads to different storage
  * on each host. That is likely if the writer finds its objects, and none of `readers` has ever found one. Null otherwise.
  */
-export function unshared({ writer, seen }: Ledger, readers: readonly Ledger[]): string | null {
+export function whyUnshared({ writer, seen }: Ledger, readers: readonly Ledger[]): string | null {
   const isUnseen = readers.length > 0 && !readers.some((reader) => reader.seen.includes(writer))
   if (!isUnseen || !seen.includes(writer)) return null
   return `no other agent has ever seen an object of ${writer}, although they use the same target. If each host has its own storage, give each a target_override`
@@ -93,7 +93,7 @@ export function resultOf(
   const kinds = [corrupt, lost, diverged, unchecked]
   const chosen = [...kinds.flatMap((all) => all.slice(0, 1)), ...kinds.flatMap((all) => all.slice(1, EXAMPLES_MAX))]
   const examples = [
-    ...chosen.map(({ finding }) => onDevice(finding, ledger.home?.region)),
+    ...chosen.map(({ finding }) => withDeviceOffset(finding, ledger.home?.region)),
     ...ledger.examples.filter(({ kind }) => kind === 'stale'),
     ...items
       .values()
@@ -135,7 +135,7 @@ function wrongFinding(kind: Kind, { object, paths }: Item): Finding {
     paths.find(({ state }) => state === 'lost')) as Path & { wrong: Wrong }
   const right = paths.find(({ state }) => state === 'right')
   const other = kind === 'diverged' ? `, but it is right ${right ? `in ${right.folder}` : 'on another agent'}` : ''
-  return described(kind, folder, object, wrong.detail + other, wrong)
+  return findingWithDetail(kind, folder, object, wrong.detail + other, wrong)
 }
 
 /** An endpoint through which the object is unchecked, and why. */
@@ -148,7 +148,7 @@ function openPath({ paths }: Item): { readonly folder: string; readonly why: str
 
 function uncheckedFinding(item: Item, reason: string | null): Finding {
   const { folder, why } = openPath(item)
-  return described('unchecked', folder, item.object, `nothing to judge: ${reason ?? why}`)
+  return findingWithDetail('unchecked', folder, item.object, `nothing to judge: ${reason ?? why}`)
 }
 
 /** Returns what an earlier audit has found wrong with an object. */
@@ -160,7 +160,7 @@ function auditFindings({ run }: Ledger, notes: readonly AuditNote[]): (item: Ite
     const kind = kinds.get(object.name)
     if (kind === undefined) return null
     const example = examples.find((one) => one.kind === kind && one.object.endsWith(folderOf(run) + object.name))
-    return example ?? described(kind, paths[0]?.folder ?? '', object, "wrong data in the run's own audit")
+    return example ?? findingWithDetail(kind, paths[0]?.folder ?? '', object, "wrong data in the run's own audit")
   }
 }
 

@@ -54,7 +54,7 @@ export function regionOfWriter(region: Region, size: number, number: number): Re
 }
 
 /** Returns the offset on the raw device, in bytes, at which the object with this name begins. */
-export function placeOf({ offset, stride, lanes }: Region, name: string): number {
+export function byteOffsetOf({ offset, stride, lanes }: Region, name: string): number {
   const [lane = 0, slot = 0] = name.split('.').slice(-4).map(Number)
   return offset + (slot * lanes + lane) * stride
 }
@@ -63,8 +63,8 @@ export function placeOf({ offset, stride, lanes }: Region, name: string): number
  * Adds the byte offset on the raw device to a finding's detail. A vendor needs that, because the object's name only exists in Paceline.
  * Without a region, the finding stays as it is.
  */
-export function onDevice(finding: Finding, region: Region | undefined): Finding {
+export function withDeviceOffset(finding: Finding, region: Region | undefined): Finding {
   if (region === undefined) return finding
-  const byte = placeOf(region, finding.object) + finding.offset
+  const byte = byteOffsetOf(region, finding.object) + finding.offset
   return { ...finding, detail: `${finding.detail.slice(0, 550)}, at byte ${byte} of the device` }
 }

@@ -8,7 +8,7 @@ import type { Disk, Home } from '../../../work/kinds/integrity/data.ts'
 import { type Device, marksOf } from '../../stores/device/device.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { resolvePath } from '../../system/containment.ts'
-import { textOf } from '../../system/cpu.ts'
+import { readTextOrEmpty } from '../../system/cpu.ts'
 
 /** Returns the name of this host, or '' if the runtime hides it. */
 export function hostName(): string {
@@ -16,7 +16,7 @@ export function hostName(): string {
 }
 
 function bootId(): string {
-  return textOf('/proc/sys/kernel/random/boot_id').trim()
+  return readTextOrEmpty('/proc/sys/kernel/random/boot_id').trim()
 }
 
 /** Undefined for a network file system, or if the system doesn't say. `folder` need not exist. */

@@ -24,10 +24,10 @@ import type { Channel } from '../../engine/channel/channel.ts'
 import { armCacheEvidence } from '../../engine/meters/cache-evidence.ts'
 import { CallMeter } from '../../engine/meters/call-meter.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
-import { AFTER_SAMPLE_MS, amending, beforeLoad } from '../../engine/running/editor.ts'
+import { AFTER_SAMPLE_MS, beforeLoad, withAmendedEditions } from '../../engine/running/editor.ts'
 import { forTimeLeft, onStageClock } from '../../engine/running/late-start.ts'
 import { regionIn } from '../../stores/device/device.ts'
-import { uncheckedServers } from '../../stores/remote.ts'
+import { connectionWarnings } from '../../stores/remote.ts'
 import { whileMoving } from '../../system/answering.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
@@ -163,7 +163,7 @@ class IntegrityStages {
     } as const
     const watched = work.phase === 'load' ? await armCacheEvidence(path, this.#runtime.mounts) : null
     const perform = async (options: RunOptions, startedAt: number): Promise<StageResult> => {
-      const unchecked = await uncheckedServers(work.bases, this.#runtime, work.store)
+      const unchecked = await connectionWarnings(work.bases, this.#runtime, work.store)
       const warned = (result: StageResult): StageResult =>
         withCauses(result, [
           ...unchecked,
@@ -175,7 +175,7 @@ class IntegrityStages {
         run,
         place,
         startedAt,
-        options: amending(options, warned),
+        options: withAmendedEditions(options, warned),
         held: held ?? undefined,
       }
       if (watched === null) return warned(await this.#audit(running))

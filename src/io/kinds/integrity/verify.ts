@@ -5,13 +5,13 @@ import type { AuditNote } from '../../../work/kinds/integrity/audit-topic.ts'
 import type { Audited, IntegrityWork, Ledger } from '../../../work/kinds/integrity/data.ts'
 import { folderOf } from '../../../work/kinds/integrity/folder.ts'
 import { recordsOf } from '../../../work/kinds/integrity/ledger.ts'
-import { unread, withUnlisted } from '../../../work/kinds/integrity/load-findings.ts'
+import { unreadPath, withUnlisted } from '../../../work/kinds/integrity/load-findings.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { resolveContainment } from '../../system/containment.ts'
 import { openPlace } from './access.ts'
 import { Audit } from './audit.ts'
-import { CLEANED, resultOf, unshared } from './audited.ts'
+import { CLEANED, resultOf, whyUnshared } from './audited.ts'
 import { hostName } from './disk.ts'
 import { timesIn } from './lane-times.ts'
 import { isApart, isOfAgent, whyUnreadable } from './visibility.ts'
@@ -90,7 +90,7 @@ export async function verifyLedgers(
     if (isTheirHost && !isCopy) return null
     // A device has no folder that shows whose it is.
     if (!isHere(ledger) && (twinsOf(ledger).length > 0 || (isOnDevice && !isCopy))) return whyUnreadable(ledger)
-    return unshared(
+    return whyUnshared(
       ledger,
       all.filter((other) => !isOfAgent(other, ledger.writer) && !isApart(ledger, other)),
     )
@@ -139,7 +139,7 @@ export function unreadLedgers(
   failure: string,
 ): Awaited<ReturnType<typeof verifyLedgers>> {
   const folder = bases[0] + folderOf(ledgers[0].run)
-  const paths = [{ ...unread(folder), failure }]
+  const paths = [{ ...unreadPath(folder), failure }]
   const evidence = { ...(isCopy ? { readers: [] } : { readers: all, audits }), excuse: () => null }
   const audited = (isCopy ? ledgers.map(withoutStale) : ledgers).map((ledger) => {
     const objects = recordsOf(ledger).flatMap((record) => record.objects())

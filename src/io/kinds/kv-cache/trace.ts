@@ -6,7 +6,7 @@ import { REPLAYED_OPS_MAX } from '../../../work/limits.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import { isRow, Table, wordOf } from '../../engine/scripts/delimited.ts'
 import { eachLine, firstRow, sumOfLines } from '../../engine/scripts/log-lines.ts'
-import { unreadable } from '../../engine/scripts/log-rows.ts'
+import { unreadableLogError } from '../../engine/scripts/log-rows.ts'
 
 export interface KvRequest {
   /** Ms after the first request. */
@@ -120,7 +120,7 @@ function blocksIn(line: string): number {
  */
 export async function readKvTrace(file: string, most = REPLAYED_OPS_MAX): Promise<KvTrace> {
   // Collecting the requests of a trace that is too long would take minutes and gigabytes, so they are counted first.
-  const total = await sumOfLines(file, most, blocksIn).catch((error) => Promise.reject(unreadable(file, error)))
+  const total = await sumOfLines(file, most, blocksIn).catch((error) => Promise.reject(unreadableLogError(file, error)))
   if (total > most) throw new IoError('BAD_LOG', `${file} has more than ${most} blocks. Use a part of it`)
 
   const numbers = new Map<string | number, number>()
@@ -144,8 +144,8 @@ export async function readKvTrace(file: string, most = REPLAYED_OPS_MAX): Promis
     } catch (error) {
       fault = new IoError('BAD_LOG', `${file}:${number}: ${describe(error)}. Correct or remove this line`)
     }
-  }).catch((error) => Promise.reject(unreadable(file, error)))
-  if (!isWhole) fault = unreadable(file, 'unexpected end of file')
+  }).catch((error) => Promise.reject(unreadableLogError(file, error)))
+  if (!isWhole) fault = unreadableLogError(file, 'unexpected end of file')
   if (numbers.size === 0) throw fault ?? new IoError('BAD_LOG', `${file} has no requests with blocks`)
   const sorted = inOrder(requests)
   const origin = sorted[0]?.at ?? 0

@@ -5,13 +5,13 @@ import { mustOverwrite, sharesToCreate } from '../../../work/inventory/preparing
 import { collectionsIn, setsIn } from '../../../work/objects/collections.ts'
 import type { SetShare } from '../../../work/objects/selection.ts'
 import { objectsIn } from '../../../work/objects/shares.ts'
-import { onlyRaised, patienceOf } from '../../../work/progress.ts'
+import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import { asMadeUp, failResult } from '../../../work/results/result.ts'
 import type { PrepareWork, StageResult } from '../../../work/types.ts'
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import type { Runner } from '../../engine/plan/runtime.ts'
-import { amending } from '../../engine/running/editor.ts'
+import { withAmendedEditions } from '../../engine/running/editor.ts'
 import { checkOneStorage, reachedBy } from '../../engine/same-storage/helpers.ts'
 import { locksOfObjects } from '../../engine/targets/locks.ts'
 import { newKeptCounts } from '../../lanes/counters/kept-objects.ts'
@@ -68,7 +68,7 @@ export const prepare: Runner<PrepareWork> = {
         return { ...judged(work, addTouches(result)), objectsToDo: Math.max(0, count - created - existed) }
       }
       return async (options) => {
-        const written = complete(await stage.watch(launched, amending(options, complete), { done }))
+        const written = complete(await stage.watch(launched, withAmendedEditions(options, complete), { done }))
         const result = syncsFiles ? written : await syncPrepared(written, work, runtime, options)
         // This gives the storage time to show new objects, and isn't included in the results.
         if (result.status === 'ok' && result.objects.created > 0)
@@ -91,7 +91,7 @@ async function mustWriteInOrder(work: PrepareWork, shares: readonly SetShare[], 
       : []
   })
 
-  const { silenceMs } = patienceOf(onlyRaised(work))
+  const { silenceMs } = patienceOf(limitsOfUnmeasuredWork(work))
   const watched = { what: 'A test write', uris, ms: silenceMs, stillMs: silenceMs, signal: stage.runtime.closing }
   for (const folder of fuseFoldersOf(uris)) {
     if (await whileAnswering(watched, () => needsOrder(folder, stage.containment))) return true

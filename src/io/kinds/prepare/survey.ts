@@ -11,7 +11,7 @@ import { numbersByPath, type Section, sectionsOf } from '../../../work/objects/s
 import { has, positionOf as positionAmong } from '../../../work/objects/selection.ts'
 import { objectsIn } from '../../../work/objects/shares.ts'
 import { OPS } from '../../../work/operations.ts'
-import { atOnce, countListed } from '../../lanes/bulk-work.ts'
+import { countListed, forEachConcurrently } from '../../lanes/bulk-work.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import { addKept } from '../../lanes/counters/kept-objects.ts'
 import { beat, isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
@@ -84,13 +84,13 @@ export class Survey {
     const all = [...this.#areas()]
     const own = all.filter((_, at) => at % threads === lane.assignment.index % threads)
     const unlisted: Area[] = []
-    await atOnce(lane, own, Math.min(lane.job.assignments.length, LISTINGS_MAX), async (area) => {
+    await forEachConcurrently(lane, own, Math.min(lane.job.assignments.length, LISTINGS_MAX), async (area) => {
       if (area.part.count <= FEW || !(await this.#list(area))) unlisted.push(area)
     })
 
     // If there are fewer sections than threads, this thread also takes the place of the idle lanes.
     const lanes = Math.floor(lane.job.lanes / Math.max(1, Math.min(threads, all.length)))
-    await atOnce(lane, this.#unknownIn(unlisted), lanes, async ([area, number]) => {
+    await forEachConcurrently(lane, this.#unknownIn(unlisted), lanes, async ([area, number]) => {
       // Any other problem than a missing object will make the put fail too, which reports it.
       this.#note(area, number, await this.#look(area, number).catch(() => -1))
     })

@@ -5,7 +5,7 @@ import { fileSystemKind } from '../../../shared/file-systems.ts'
 import { IoError } from '../../../shared/io-errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
-import { onlyRaised, patienceOf } from '../../../work/progress.ts'
+import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import { failResult } from '../../../work/results/result.ts'
 import type { PrepareWork, RunOptions, StageProgress, StageResult } from '../../../work/types.ts'
@@ -43,7 +43,7 @@ export async function syncPrepared(
   if (result.status !== 'ok' || result.objects.created === 0 || folders.length === 0) return result
   if (native() === null) return withCauses(result, [causeOf('PREPARE_NOT_SYNCED', {})])
 
-  const { silenceMs, longCallMs } = patienceOf(onlyRaised(work))
+  const { silenceMs, longCallMs } = patienceOf(limitsOfUnmeasuredWork(work))
   const watched = {
     what: 'The sync of the prepared files',
     uris: urisOf(work),

@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path'
 import { IoError } from '../../../shared/io-errors.ts'
-import { onlyRaised, patienceOf, type TimeLimits } from '../../../work/progress.ts'
+import { limitsOfUnmeasuredWork, patienceOf, type TimeLimits } from '../../../work/progress.ts'
 import type { Containment, ReplaySpec } from '../../../work/types.ts'
 import type { KindState } from '../../engine/plan/runtime.ts'
 import { checkReplayRows } from '../../engine/scripts/log-rows.ts'
@@ -60,7 +60,7 @@ export async function checkReplayLog(log: string, containment: Containment, limi
 
 /** The log may be on a mount that hangs. Then this throws IoError LANE_LOST. */
 function whileReading<T>(log: string, limits: TimeLimits, read: () => Promise<T>): Promise<T> {
-  const { silenceMs: ms, longCallMs: stillMs } = patienceOf(onlyRaised(limits))
+  const { silenceMs: ms, longCallMs: stillMs } = patienceOf(limitsOfUnmeasuredWork(limits))
   const uris = [`file://${dirname(log)}/`]
   return whileAnswering({ what: 'Reading the log', uris, ms, stillMs, signal: new AbortController().signal }, read)
 }

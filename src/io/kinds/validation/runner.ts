@@ -9,7 +9,7 @@ import { byTenant } from '../../../work/lanes/lane-plan.ts'
 import { fitsInMemory } from '../../../work/objects/amounts.ts'
 import { collectionsIn } from '../../../work/objects/collections.ts'
 import { parsePattern } from '../../../work/objects/glob.ts'
-import { givenTimeoutMs, onlyRaised, patienceOf } from '../../../work/progress.ts'
+import { givenTimeoutMs, limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
 import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
 import { failResult } from '../../../work/results/result.ts'
 import { signedBy } from '../../../work/store-options.ts'
@@ -17,7 +17,7 @@ import type { StageContext, StageResult, ValidationWork } from '../../../work/ty
 import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { probeName } from '../../engine/targets/retention.ts'
 import { inThread } from '../../engine/tasks/run-task.ts'
-import { RemoteProbe, uncheckedServers } from '../../stores/remote.ts'
+import { connectionWarnings, RemoteProbe } from '../../stores/remote.ts'
 import { whileAnswering } from '../../system/answering.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
 import { checkAllowed, checkExecAllowed, isOrdinaryFolder } from '../../system/containment.ts'
@@ -120,10 +120,10 @@ async function validate(
   }
   for (const { own, options, remote } of tenants) {
     const folders = own.map(({ uri }) => uri)
-    warnings.push(...remote.notes, ...(await uncheckedServers(folders, runtime, options)))
+    warnings.push(...remote.notes, ...(await connectionWarnings(folders, runtime, options)))
   }
   const uris = targets.map(({ uri }) => uri).filter((uri) => kindOf(uri) === 'files' && !isDevice(uri))
-  const stillMs = patienceOf(onlyRaised(work)).longCallMs
+  const stillMs = patienceOf(limitsOfUnmeasuredWork(work)).longCallMs
   if (failures.length === 0 && uris.length > 0) {
     const watched = { what: 'The check of free space', uris, ms, stillMs, signal }
     await attempt(async () => warnings.push(...(await inThread(pool, watched, 'checkSpace', work, context))))

@@ -41,7 +41,7 @@ export function keepCredentialsUntil(closing: AbortSignal): void {
  * Returns the Keeper for the start of a stage. It gives the identity's cached credentials if they last long enough, and otherwise fetches
  * new ones, retrying transient errors. If that fails, it gives the cached ones unless they have expired.
  */
-export function reusing(identity: string, signal?: AbortSignal): Keeper {
+export function keeperForStart(identity: string, signal?: AbortSignal): Keeper {
   return async <T extends Expiring>(ask: () => Promise<T>): Promise<T> => {
     const known = kept.get(identity) as T | undefined
     const leftMs = (): number => (known?.expiresAt ?? 0) - Date.now()
@@ -62,7 +62,7 @@ export function reusing(identity: string, signal?: AbortSignal): Keeper {
  * Returns the Keeper for a running stage, which always fetches new credentials and caches them. Refused requests may wait for it, and its
  * client tries again anyway, so it gives up sooner than at the start of a stage.
  */
-export function renewing(identity: string): Keeper {
+export function keeperForRenewal(identity: string): Keeper {
   const patienceOf = ({ patienceMs }: PassingError): number => Math.min(patienceMs, PATIENCE_MS.unreached)
   return async (ask) => keep(identity, await patiently(ask, patienceOf))
 }

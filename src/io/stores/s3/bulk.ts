@@ -48,7 +48,7 @@ export interface Upload {
 const UNWRITABLE = /[\p{Cc}\ufffe\uffff]/u
 
 /** Tells whether a key can be written in XML, as a bulk delete needs it. */
-export function isWritable(key: string): boolean {
+export function fitsInXml(key: string): boolean {
   return !UNWRITABLE.test(key) && key.isWellFormed()
 }
 

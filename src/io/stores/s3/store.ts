@@ -14,7 +14,7 @@ import type { Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type Layout, type StoreParts, type Version } from '../http/store.ts'
 import { escapeText, markersCalled, pagesOf, parseListPage, parseListSizes, tagSet } from '../http/xml.ts'
 import type { Call, ObjectRef } from '../types.ts'
-import { AFTER_VERSION, Bulk, DELETES_MAX, isWritable } from './bulk.ts'
+import { AFTER_VERSION, Bulk, DELETES_MAX, fitsInXml } from './bulk.ts'
 import { parsePlace } from './place.ts'
 import type { S3Settings } from './settings.ts'
 import { upload } from './upload.ts'
@@ -112,7 +112,7 @@ export class S3Store extends HttpStore {
     const again = new Set<string>()
     const named = wanted
       .map(({ name, id = null }) => ({ key: this.keyOf(name), id }))
-      .filter(({ key }) => isWritable(key))
+      .filter(({ key }) => fitsInXml(key))
     for (let at = 0; at < named.length; at += DELETES_MAX) {
       for (const [key, { error, mayPass }] of await this.#bulk.delete(named.slice(at, at + DELETES_MAX), call)) {
         const waits = error.code === 'THROTTLED' && this.endpoint.persistence !== undefined
@@ -123,7 +123,7 @@ export class S3Store extends HttpStore {
         } else failures.set(key.slice(this.layout.prefix.length), error)
       }
     }
-    const single = wanted.filter(({ name }) => again.has(this.keyOf(name)) || !isWritable(this.keyOf(name)))
+    const single = wanted.filter(({ name }) => again.has(this.keyOf(name)) || !fitsInXml(this.keyOf(name)))
     return new Map([...failures, ...(await this.removeEach(single))])
   }
 
@@ -133,9 +133,9 @@ export class S3Store extends HttpStore {
     if (!this.#batchesVersions || (await this.#bulk.hasVersions()) !== true) return objects
     const { prefix } = this.layout
     try {
-      const found = await this.#bulk.versionsOf(prefix, keys.filter(isWritable))
+      const found = await this.#bulk.versionsOf(prefix, keys.filter(fitsInXml))
       const versions = found.map(({ key, id }) => ({ name: key.slice(prefix.length), id: id ?? undefined }))
-      return [...objects.filter(({ name }) => !isWritable(this.keyOf(name))), ...versions]
+      return [...objects.filter(({ name }) => !fitsInXml(this.keyOf(name))), ...versions]
     } catch (error) {
       if (codeOf(error) !== 'FORBIDDEN') throw error
       return objects

@@ -4,7 +4,7 @@ import { loadFrom } from '../../../criteria/mod.ts'
 import { formatGibibytes, plural } from '../../../shared/format.ts'
 import { shortSizeText } from '../../../shared/quantities.ts'
 import type { CheckpointSpec } from '../../../work/kinds/checkpoint/data.ts'
-import { onlyRaised, onlySilence } from '../../../work/progress.ts'
+import { limitsOfUnmeasuredWork, onlySilence } from '../../../work/progress.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import type { Place } from '../../language/places.ts'
 import { lanesMax } from '../../language/schema-storage.ts'
@@ -13,7 +13,7 @@ import { expandOps, type OpTemplate } from '../../language/storage.ts'
 import { expectOf, threads, workloadOps } from '../keys.ts'
 import { type Scene, type StagePart, stageKind } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
-import { agentsIn, notePlaceless, opIn, threadsOf, workloadOf } from '../work.ts'
+import { agentsIn, noteMissingTarget, opIn, threadsOf, workloadOf } from '../work.ts'
 
 /** The presets of the key `model`. Their ranks are as in MLPerf Storage. */
 const models = {
@@ -63,7 +63,7 @@ export const checkpoint = stageKind({
     if (model !== undefined && written.size !== undefined)
       source.problem([...keys, 'size'], "can't be combined with model")
     if (/[*?[{]/.test(written.path)) source.problem([...keys, 'path'], 'must be a folder, without wildcards')
-    notePlaceless(at, 'relative paths', [written.path])
+    noteMissingTarget(at, 'relative paths', [written.path])
     const bytes = written.size ?? (model?.parameters ?? 0) * bytesPerParameter
     const ranks = written.ranks ?? model?.ranks ?? null
     const ops = [opIn(written.path, 'put', bytes), opIn(written.path, 'get', bytes)]
@@ -125,7 +125,7 @@ function workOf(on: Scene, op: OpTemplate, spec: CheckpointSpec, timeoutMs: numb
     ...workloadOf(on, [op], Math.ceil((spec.ranks ?? 1) / members.count)),
     ...(spec.stagesAgo === null ? {} : { dropsCache: true }),
     // A part may take minutes, and a checkpoint needs all of them.
-    ...onlySilence(onlyRaised(on.plan.settings).silenceMs),
+    ...onlySilence(limitsOfUnmeasuredWork(on.plan.settings).silenceMs),
     ...(timeoutMs !== null && { opTimeoutMs: timeoutMs }),
     errorShareMax: 0,
     checkpoint: { ...spec, ...(sharers === undefined ? {} : { sharers }) },

@@ -7,7 +7,7 @@ import { S3_SINGLE_PUT_BYTES_MAX } from '../../../work/limits.ts'
 import type { Claim } from '../../../work/objects/ownership.ts'
 import type { CleanupWork, SizeSpec } from '../../../work/types.ts'
 import type { AgentPlace, Place } from '../../language/places.ts'
-import { flag, notThis, path } from '../../language/schema-values.ts'
+import { flag, path, wrongValueMessage } from '../../language/schema-values.ts'
 import { basesOf, type PrepareTemplate } from '../../language/storage.ts'
 import { lanes, threads, uncounted } from '../keys.ts'
 import { type PlanContext, type Scene, stageKind, type Whole } from '../kind.ts'
@@ -37,7 +37,7 @@ export const cleanup = stageKind({
     threads,
     remove_folders: z
       .union([flag(), z.array(path()).max(FOLDERS_MAX)], {
-        error: ({ input }) => notThis('true, false or a list of folders', input),
+        error: ({ input }) => wrongValueMessage('true, false or a list of folders', input),
       })
       .prefault(false)
       .describe(

@@ -3,18 +3,18 @@
 import { z } from 'zod'
 import { shellWord } from '../../../shared/width.ts'
 import type { CustomWork } from '../../../work/types.ts'
-import { argument } from '../../language/schema-values.ts'
+import { commandTextSchema } from '../../language/schema-values.ts'
 import { environment, expectOf, length, programOps, repeat, steppedProgram, workloadOps } from '../keys.ts'
 import { type Scene, stageKind } from '../kind.ts'
 import { environmentOf } from '../work.ts'
 
 /** Also those of a command in `during`. */
 export const commandKeys = {
-  command: argument()
+  command: commandTextSchema()
     .refine((value) => value !== '', 'must be a command, not an empty text')
     .describe('The program to run.'),
   args: z
-    .array(argument())
+    .array(commandTextSchema())
     .max(1000)
     .prefault([])
     .describe("The program's arguments. There is no shell, so nothing in them is expanded."),

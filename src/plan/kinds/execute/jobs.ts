@@ -7,7 +7,7 @@ import { jobsFault } from '../../../work/lanes/job-positions.ts'
 import { DEPTH_MAX } from '../../../work/limits.ts'
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import { lanesMax, objectsMax } from '../../language/schema-storage.ts'
-import { count, notThis, oneOf } from '../../language/schema-values.ts'
+import { count, oneOf, wrongValueMessage } from '../../language/schema-values.ts'
 import { asFolder, isRelative, type OpTemplate } from '../../language/storage.ts'
 import type { WrittenRepeats } from '../keys.ts'
 import type { Reading, Scene, Written } from '../kind.ts'
@@ -15,7 +15,7 @@ import type { Reading, Scene, Written } from '../kind.ts'
 export const jobKeys = {
   jobs: z
     .union([oneOf(['auto']), count(1, DEPTH_MAX)], {
-      error: ({ input }) => notThis(`auto, or a number from 1 to ${DEPTH_MAX}`, input),
+      error: ({ input }) => wrongValueMessage(`auto, or a number from 1 to ${DEPTH_MAX}`, input),
     })
     .optional()
     .describe(

@@ -20,7 +20,7 @@ import {
   isStored,
   lanesOf,
   lanesText,
-  notePlaceless,
+  noteMissingTarget,
   placeOfStage,
   placesText,
   sizesText,
@@ -103,7 +103,7 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
   else if (ops.every(({ op }) => op.weight === 0)) {
     source.problem(path, `: stage "${name}": all weights are 0, so no operation would run`)
   }
-  notePlaceless(
+  noteMissingTarget(
     at,
     'relative paths',
     ops.map(({ path }) => path),

@@ -13,10 +13,10 @@ import {
   jobOptions,
 } from '../../../work/kinds/fio/groups.ts'
 import { jobVariables } from '../../../work/kinds/fio/job-file.ts'
-import { onlyRaised } from '../../../work/progress.ts'
+import { limitsOfUnmeasuredWork } from '../../../work/progress.ts'
 import type { FioWork } from '../../../work/types.ts'
 import { scalarOf } from '../../language/job-files.ts'
-import { argument, text } from '../../language/schema-values.ts'
+import { commandTextSchema, text } from '../../language/schema-values.ts'
 import { cache, environment, expectOf, nameFrom, programOps, repeat, steppedProgram, untilSteady } from '../keys.ts'
 import { type Reading, type StagePart, stageKind, type Written } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
@@ -33,7 +33,7 @@ const LOAD_OPTIONS = [
 ]
 
 const keys = {
-  job: argument()
+  job: commandTextSchema()
     .optional()
     .describe('Text of a fio job file. At each stonewall, all agents wait for each other before they continue.'),
   job_file: text('the name of a job file')
@@ -82,7 +82,7 @@ export const fio = stageKind({
           ...(hasDelays &&
             position > 0 && { group: groupAfter(groups.slice(0, position), environmentOf(on, written.env)) }),
           ...(position > 0 && jobHasLogs(group.job) && { earlierNumjobs: numjobs.slice(0, position).flat() }),
-          ...onlyRaised(on.plan.settings),
+          ...limitsOfUnmeasuredWork(on.plan.settings),
           env: environmentOf(on, written.env),
           ...(dropsCache && !on.isSetup ? { dropsCache } : {}),
         }),

@@ -24,7 +24,7 @@ export interface Sentence {
  * Joins the clauses into a sentence without a full stop, using the longest forms that fit into `wordsMax` words. It begins with the
  * shortest forms, and the clauses then take turns to grow.
  */
-export function fitted(clauses: readonly Clause[], wordsMax = WORDS_MAX): string {
+export function fitClauses(clauses: readonly Clause[], wordsMax = WORDS_MAX): string {
   let chosen = clauses.map(([shortest = '']) => shortest)
 
   for (let round = 1; clauses.some(({ length }) => round < length); round += 1) {

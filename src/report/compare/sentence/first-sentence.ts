@@ -9,7 +9,7 @@ import type { MeasuredRun } from '../table/runs.ts'
 import { differingSettings, inBrief } from '../table/settings.ts'
 import type { FollowedRow } from '../trend.ts'
 import type { Trend } from '../types.ts'
-import { type Clause, fitted, type Sentence, WORDS_MAX } from './clauses.ts'
+import { type Clause, fitClauses, type Sentence, WORDS_MAX } from './clauses.ts'
 import { changeSentence, describeRun, sentenceOfRuns } from './over-time.ts'
 import { rankingSentence } from './ranking.ts'
 import { loadText, namesOf } from './words.ts'
@@ -37,8 +37,8 @@ export function firstSentence(compared: Compared, unread: number): Omit<Sentence
   const isWeak = gaps.length > 0 || loads.formerLoad !== null
 
   return {
-    text: `${fitted([...clauses, ...caveats])}.`,
-    ...(caveats.length > 0 && { caveat: fitted(caveats, WORDS_MAX / 2).replace(/^; /, '') }),
+    text: `${fitClauses([...clauses, ...caveats])}.`,
+    ...(caveats.length > 0 && { caveat: fitClauses(caveats, WORDS_MAX / 2).replace(/^; /, '') }),
     tone: isWeak && tone !== 'bad' ? 'warning' : tone,
     row,
     best,

@@ -140,7 +140,7 @@ export function measurementIn(run: MeasuredRun, { step, op, metric }: Figure): M
  * Returns a function that tells whether one of these runs has dropped a step, as opposed to being another line of a loop. A run without the
  * step has dropped it if it measured nothing, or if it measured another phase that these runs otherwise measure together with that step.
  */
-export function droppingIn(
+export function droppedStepTest(
   steps: readonly MatchedStep[],
   runs: readonly MeasuredRun[],
 ): (run: MeasuredRun, step: MatchedStep) => boolean {

@@ -21,7 +21,7 @@ import { medianOf, sum } from '../../../shared/numbers.ts'
 import { countsInTotals } from '../../../work/operations.ts'
 import { type RateOverTime, rateOverTime } from '../../study/chart-over-time.ts'
 import { type Loaded, type LoadedPoint, loadedPoints } from '../../study/points.ts'
-import { leadsUp, type Marks, marksOf } from '../../study/sweeps.ts'
+import { isPreconditioning, type Marks, marksOf } from '../../study/sweeps.ts'
 import { type Samples, samplesOf } from '../../timeline/stage-samples.ts'
 import { type Counting, countingOf } from './counting.ts'
 import { slicesOf } from './slices.ts'
@@ -85,7 +85,7 @@ export function measuredSteps(summary: RunSummary, log: readonly PerfRow[]): Mea
   const counts = new Map<string, number>()
 
   return loadedPoints(summary).flatMap((point) => {
-    const rounds = leadsUp(point) ? ' (rounds)' : ''
+    const rounds = isPreconditioning(point) ? ' (rounds)' : ''
     // A search may try one rate several times.
     const name = JSON.stringify([point.part, isFound(point) ? point.isChosen || point.sequences : point.steps, rounds])
     const nth = (counts.get(name) ?? 0) + 1
@@ -102,7 +102,7 @@ function isFound({ stage }: LoadedPoint): boolean {
 
 function roleOf(point: LoadedPoint): Role {
   const { answer, stage, steps } = point
-  if (answer === null || leadsUp(point)) return UNJUDGED
+  if (answer === null || isPreconditioning(point)) return UNJUDGED
 
   const headline = headlineOf(point, answer.main, [])?.name ?? null
 

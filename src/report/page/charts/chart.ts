@@ -3,9 +3,9 @@
 import type UPlot from 'uplot'
 import { formatAxisTime, withoutZeros } from '../../../shared/format.ts'
 import type { Chart } from '../../shown.ts'
-import { fill, h, isolated } from '../dom.ts'
+import { fill, h, isolateRightToLeft } from '../dom.ts'
 import { colour, dashOf, lineName, swatch } from '../theme.ts'
-import { kept, paperWidth } from '../view.ts'
+import { keepAcrossRedraws, paperWidth } from '../view.ts'
 import { type Clipping, clippingOf, HEADROOM } from './clipping.ts'
 import { type Cells, drawCells, keyOfCells, rangeOfCells, readCells } from './heat-cells.ts'
 import { pictureButton } from './picture.ts'
@@ -99,7 +99,7 @@ const READ_MAX = 10
  * the page is drawn again.
  */
 export function lineChart(label: string, spec: ChartSpec): HTMLElement {
-  return kept(
+  return keepAcrossRedraws(
     label,
     () => newChart(label),
     (chart) => chart.update(spec),
@@ -455,7 +455,7 @@ function drawLandmarks(chart: UPlot, landmarks: readonly Landmark[]): void {
     // Leaders and commands are written in a row below the stages. A text that would overlap the next one is omitted.
     const end = next === undefined ? bbox.left + bbox.width : chart.valToPos(next.at, 'x', true)
     if (x + ctx.measureText(text).width + 8 * unit > end) continue
-    ctx.fillText(isolated(text), x + 4 * unit, bbox.top + 2 * unit + (strong ? 14 * unit : 0))
+    ctx.fillText(isolateRightToLeft(text), x + 4 * unit, bbox.top + 2 * unit + (strong ? 14 * unit : 0))
   }
   ctx.restore()
 }

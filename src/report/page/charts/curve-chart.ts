@@ -4,9 +4,9 @@ import { formatValue } from '../../../shared/format.ts'
 import type { Chart, ChartPoint } from '../../shown.ts'
 import { type Child, fill, h } from '../dom.ts'
 import { cell, type Detail, detailsTable } from '../table.ts'
-import { folded, kept, paperWidth } from '../view.ts'
+import { folded, keepAcrossRedraws, paperWidth } from '../view.ts'
 import { xText } from './axes.ts'
-import { curvePicture, lookOf, type Placed, sample } from './curve-picture.ts'
+import { curvePicture, legendSample, lookOf, type Placed } from './curve-picture.ts'
 import { pictureButton } from './picture.ts'
 
 /** The height follows the width, between these bounds. CSS pixels. */
@@ -23,7 +23,7 @@ export function curveChart(chart: Chart, key: string, controls: Child = null): H
     'div',
     { class: 'curve-chart' },
     controls && h('div', { class: 'controls' }, controls),
-    kept(JSON.stringify([key, chart, paperWidth()]), () => ({ element: newChart(chart) })),
+    keepAcrossRedraws(JSON.stringify([key, chart, paperWidth()]), () => ({ element: newChart(chart) })),
     h(
       'div',
       { class: 'details' },
@@ -107,7 +107,7 @@ function valuesOf({ x, y }: Chart, at: number, column: readonly Placed[]): Child
     column
       .slice(0, READ_MAX)
       .map(({ point, line, look }) =>
-        h('span', {}, sample(look), `${line.label} `, h('b', {}, formatValue(point.y, y.unit))),
+        h('span', {}, legendSample(look), `${line.label} `, h('b', {}, formatValue(point.y, y.unit))),
       ),
     column.length > READ_MAX && h('span', {}, `and ${column.length - READ_MAX} more`),
   ]
@@ -124,7 +124,7 @@ function legendOf(chart: Chart): HTMLElement {
   return h(
     'div',
     { class: 'legend lines' },
-    lines.map(({ label }, index) => h('span', {}, sample(lookOf(chart, index)), label)),
+    lines.map(({ label }, index) => h('span', {}, legendSample(lookOf(chart, index)), label)),
     lines.length === 0 && h('span', {}, 'No load has these values.'),
     hasIdeal(chart) && entry('ideal', 'ideal: each agent adds as much as the first'),
     band && entry('band', band.label),

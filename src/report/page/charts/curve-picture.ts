@@ -1,7 +1,7 @@
 /** Draws lines through a few points as SVG, with their axes and the texts beside the points. */
 
 import type { Chart, ChartLine, ChartPoint } from '../../shown.ts'
-import { isolated } from '../dom.ts'
+import { isolateRightToLeft } from '../dom.ts'
 import { dashOf, lineName } from '../theme.ts'
 import { LETTER_WIDTH, xAxis, yAxis } from './axes.ts'
 
@@ -57,7 +57,7 @@ export function lookOf({ x, lines }: Chart, index: number): Look {
 }
 
 /** Draws a short piece of a line with this look, for a legend. */
-export function sample(look: Look): SVGElement {
+export function legendSample(look: Look): SVGElement {
   return svg('svg', { class: 'sample', width: 34, height: 14, 'aria-hidden': 'true' }, [
     stroke('M0 7h34', look, 'piece'),
     ...(look.shape === null ? [] : [dot(17, 7, look, 'key')]),
@@ -228,7 +228,7 @@ function dot(x: number, y: number, { colour, shape }: Look, kind: string): SVGEl
 
 function text(content: string, x: number, y: number, anchor: 'middle' | 'end' = 'middle'): SVGElement {
   const element = svg('text', { x, y, 'text-anchor': anchor })
-  element.textContent = isolated(content)
+  element.textContent = isolateRightToLeft(content)
   return element
 }
 

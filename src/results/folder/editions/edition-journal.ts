@@ -12,10 +12,10 @@ import path from 'node:path'
 import type { StageReport, StartDecision } from '../../../barrier/mod.ts'
 import { jsonIn } from '../../../shared/json-in.ts'
 import { isWholeReport } from '../../reports/stage-report.ts'
-import { unwritable } from '../files/atomic-files.ts'
+import { unwritableError } from '../files/atomic-files.ts'
 import { untilDiskIsQuiet } from '../files/quiet-disk.ts'
 import { SyncedFile, type SyncRules } from '../files/synced-file.ts'
-import { linesIn, sizeOf, unreadable } from '../reader.ts'
+import { linesIn, sizeOf, unreadableError } from '../reader.ts'
 import {
   EditionCursor,
   Editions,
@@ -92,7 +92,7 @@ export class EditionJournal {
     while (this.#isDue) {
       this.#isDue = false
       await this.#write().catch((error: unknown) => {
-        if (!this.#hasFailed) this.#onFailure(unwritable(this.#dir, error))
+        if (!this.#hasFailed) this.#onFailure(unwritableError(this.#dir, error))
         this.#hasFailed = true
       })
     }
@@ -193,7 +193,7 @@ function lastingPartOf(told: ToldEdition): Partial<ToldEdition> | null {
  */
 export async function editionFilesIn(dir: string): Promise<string[]> {
   const names = await readdir(dir).catch((error: unknown) => {
-    throw unreadable(path.join(dir, 'summary.json'), error)
+    throw unreadableError(path.join(dir, 'summary.json'), error)
   })
   return names.filter((name) => EDITION_FILE.test(name)).sort()
 }

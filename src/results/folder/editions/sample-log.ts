@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { orElse } from '../../../shared/io-errors.ts'
 import { PERF_SAMPLES_MAX } from '../../../work/limits.ts'
 import { toldSampleSchema } from '../../../work/results/editions.ts'
-import { halved } from '../../../work/results/measuring.ts'
+import { joinSamplePairs } from '../../../work/results/measuring.ts'
 import { sampleInLine, sampleLine } from '../../../work/results/sample-cells.ts'
 import type { ToldSample } from '../../../work/results/so-far.ts'
 
@@ -37,7 +37,7 @@ export function samplesToTell(recent: readonly ToldSample[], charsMax: number): 
   const seconds = (recent.at(-1)?.sample.second ?? 0) - (recent[0]?.from ?? 0)
   if (lines.join().length <= charsMax || seconds >= JOINED_SECONDS_MAX * recent.length) return lines
 
-  const fewer = halved(recent.map(({ sample }) => sample))
+  const fewer = joinSamplePairs(recent.map(({ sample }) => sample))
   if (fewer.length === recent.length) return lines
   const joined = fewer.map((sample, at) => ({ from: fewer[at - 1]?.second ?? recent[0]?.from ?? 0, sample }))
   return samplesToTell(joined, charsMax)

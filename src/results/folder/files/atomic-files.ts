@@ -27,7 +27,7 @@ export async function writeWhole(file: string, text: string | Iterable<string>):
   } catch (error) {
     // The file, or even its folder, may not exist.
     await rm(temporary, { force: true }).catch(() => undefined)
-    throw unwritable(file, error)
+    throw unwritableError(file, error)
   }
 }
 
@@ -78,7 +78,7 @@ export async function writeAllWhole(files: Iterable<FileToWrite>, yielder: Yield
 /** Creates the folder `base`, or `base-2`, … if another peer of this host has already created it. */
 export async function newFolder(base: string): Promise<string> {
   await makeFolder(path.dirname(base)).catch((error) => {
-    throw unwritable(path.dirname(base), error)
+    throw unwritableError(path.dirname(base), error)
   })
   for (let number = 1; ; number += 1) {
     const folder = number === 1 ? base : `${base}-${number}`
@@ -86,7 +86,7 @@ export async function newFolder(base: string): Promise<string> {
       await mkdir(folder)
       return folder
     } catch (error) {
-      if (!(error instanceof Error && 'code' in error && error.code === 'EEXIST')) throw unwritable(folder, error)
+      if (!(error instanceof Error && 'code' in error && error.code === 'EEXIST')) throw unwritableError(folder, error)
     }
   }
 }
@@ -100,7 +100,7 @@ export async function checkWritable(out: string): Promise<void> {
     await (await open(probe, 'wx')).close()
     await rm(probe)
   } catch (error) {
-    throw unwritable(dir, error)
+    throw unwritableError(dir, error)
   }
 }
 
@@ -136,7 +136,7 @@ export function stagePrefix(sequence: number, stage: string): string {
 }
 
 /** Returns the error which says that results can't be written to `file`, and why. */
-export function unwritable(file: string, error: unknown): ResultsError {
+export function unwritableError(file: string, error: unknown): ResultsError {
   const why = error instanceof Error ? error.message : String(error)
   return new ResultsError(
     'RESULTS_UNWRITABLE',

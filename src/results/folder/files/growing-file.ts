@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto'
 import { constants } from 'node:fs'
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
 import { Yielder } from '../../../shared/system/yielding.ts'
-import { unwritable } from './atomic-files.ts'
+import { unwritableError } from './atomic-files.ts'
 
 const CHUNK_CHARS = 64 * 1024
 
@@ -46,7 +46,7 @@ export class GrowingFile {
         await handle.close()
       }
     } catch (error) {
-      throw unwritable(this.#file, error)
+      throw unwritableError(this.#file, error)
     }
   }
 
@@ -76,7 +76,7 @@ export class GrowingFile {
       await rename(this.#temporary, this.#file)
       this.#temporary = null
     } catch (error) {
-      throw unwritable(this.#file, error)
+      throw unwritableError(this.#file, error)
     }
   }
 }

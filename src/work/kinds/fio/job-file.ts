@@ -131,7 +131,7 @@ export function optionOf({ options }: JobSection, name: string): string | null {
 }
 
 /** Returns a copy of the section in which these options have these values, whatever the job file says. */
-export function overridden<Section extends JobSection>(
+export function withOverrides<Section extends JobSection>(
   section: Section,
   values: Readonly<Record<string, string>>,
 ): Section {

@@ -55,7 +55,13 @@ export function verdictOf({ paths, isRightElsewhere }: Item): Kind | 'right' {
 }
 
 /** Makes a finding about an object with this `detail`, cut to 600 characters. `wrong` is the wrong read, if there was one. */
-export function described(kind: Kind, folder: string, object: Acknowledged, detail: string, wrong?: Wrong): Finding {
+export function findingWithDetail(
+  kind: Kind,
+  folder: string,
+  object: Acknowledged,
+  detail: string,
+  wrong?: Wrong,
+): Finding {
   return findingOf(kind, folder, object, {
     kind: 'old',
     offset: 0,
@@ -82,12 +88,12 @@ export function loadFindings(
     const folder = paths[0]?.folder ?? ''
     if (damaged.has(object.name)) {
       const example = examples.find(({ object: uri }) => uri.endsWith(`/${object.name}`))
-      return example ?? described('corrupt', folder, object, 'damaged data during the load')
+      return example ?? findingWithDetail('corrupt', folder, object, 'damaged data during the load')
     }
     const missed = vanished.get(object.name)
     if (missed === undefined || isExcused) return null
     const back = verdictOf(item) === 'right' ? '; it came back later' : ''
-    return described(missed.kind, folder, object, missed.detail + back)
+    return findingWithDetail(missed.kind, folder, object, missed.detail + back)
   }
 }
 
@@ -117,7 +123,7 @@ function vanishedOf(writer: string, readers: readonly Ledger[]): Map<string, { k
 export function judgeLoad(ledgers: readonly Ledger[]): Audited[] {
   const audited = ledgers.map((ledger): Audited => {
     const [folder, duringLoad] = [ledger.base + folderOf(ledger.run), loadFindings(ledger, ledgers)]
-    const paths = [unread(folder)]
+    const paths = [unreadPath(folder)]
     const findings = recordsOf(ledger)
       .flatMap((record) => record.objects())
       .flatMap((object, index) => duringLoad({ ledger, object, index, paths, isRightElsewhere: false }, false) ?? [])
@@ -137,7 +143,7 @@ export function judgeLoad(ledgers: readonly Ledger[]): Audited[] {
 }
 
 /** Returns the state of an object that the audit hasn't yet read through this folder. */
-export function unread(folder: string): Path {
+export function unreadPath(folder: string): Path {
   return { folder, state: 'open', wrong: null, wrongSince: 0, exists: false, oldReads: 0, oldMs: 0, failure: '' }
 }
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { amending, withEditions } from '../../../../src/io/engine/running/editor.ts'
+import { withAmendedEditions, withEditions } from '../../../../src/io/engine/running/editor.ts'
 import { now } from '../../../../src/io/mod.ts'
 import { type Edition, editionOf, withSamples } from '../../../../src/work/results/editions.ts'
 import type { PerfSample } from '../../../../src/work/results/measuring.ts'
@@ -58,7 +58,7 @@ describe('the editor', () => {
     const { options, editions, stop } = start()
     options.draft?.show(() => JSON.parse('{'))
     vi.advanceTimersByTime(1000)
-    amending(options, (result) => ({ ...result, repeated: 7 })).draft?.show(() => PLAIN)
+    withAmendedEditions(options, (result) => ({ ...result, repeated: 7 })).draft?.show(() => PLAIN)
     vi.advanceTimersByTime(1000)
     stop.abort()
     vi.advanceTimersByTime(1000)

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { placeOf, regionOf, regionOfWriter } from '../../../../src/io/kinds/integrity/device-regions.ts'
+import { byteOffsetOf, regionOf, regionOfWriter } from '../../../../src/io/kinds/integrity/device-regions.ts'
 import { LaneRecord } from '../../../../src/work/kinds/integrity/ledger.ts'
 
 const whole = { offset: 1536, bytes: 3_000_000 }
@@ -19,7 +19,7 @@ it.each([
       return Array.from({ length: region.lanes }, (_, lane) => {
         const record = LaneRecord.empty('host.example.1', lane, Math.ceil((2 * objects) / region.lanes))
         while (record.steps < record.slots) record.acknowledge(0)
-        return record.objects().map(({ name }) => placeOf(region, name))
+        return record.objects().map(({ name }) => byteOffsetOf(region, name))
       })
     }).flat(2),
   )

@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { parsePlan } from '../../../../src/cli/mod.ts'
 import { integrityOf } from '../../../../src/criteria/kinds/integrity/findings.ts'
 import { createEngine } from '../../../../src/io/create-engine.ts'
-import { placeOf } from '../../../../src/io/kinds/integrity/device-regions.ts'
+import { byteOffsetOf } from '../../../../src/io/kinds/integrity/device-regions.ts'
 import { verifyLedgers } from '../../../../src/io/mod.ts'
 import { now, type StageResult } from '../../../../src/io/public.ts'
 import { resolveContainment } from '../../../../src/io/system/containment.ts'
@@ -76,7 +76,7 @@ it.skipIf(process.getuid?.() !== 0 || !existsSync('/dev/loop-control'))(
 
     const [ledger, later] = [first?.ledgers?.[0], second?.ledgers?.[0]] as [Ledger, Ledger]
     const { region = { offset: 0, stride: 0, lanes: 0 } } = ledger.home ?? {}
-    const at = (slot: number): number => placeOf(region, `a.2.${slot}.0.dat`)
+    const at = (slot: number): number => byteOffsetOf(region, `a.2.${slot}.0.dat`)
     const otherRun = later.home?.region?.offset ?? 0
     const fd = openSync(device, 'r+')
     writeSync(fd, before, at(0), 8192, at(0))

@@ -4,7 +4,11 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { keepCredentialsUntil, renewing, reusing } from '../../../../src/io/stores/http/kept-credentials.ts'
+import {
+  keepCredentialsUntil,
+  keeperForRenewal,
+  keeperForStart,
+} from '../../../../src/io/stores/http/kept-credentials.ts'
 import { PassingError, refusal } from '../../../../src/io/stores/http/passing-errors.ts'
 import { readSettings } from '../../../../src/io/stores/remote.ts'
 import { onCleanup, tempFolder } from '../../helpers.ts'
@@ -27,7 +31,7 @@ describe('with a simulated clock', () => {
   })
 
   const issue = async () => ({ expiresAt: Date.now() + HOUR_MS })
-  const forStage = reusing('a')
+  const forStage = keeperForStart('a')
 
   /** Whether a stage gets credentials from an issuer that fails for this long. */
   async function outlasts(error: Error, seconds: number): Promise<boolean> {
@@ -58,10 +62,10 @@ describe('with a simulated clock', () => {
   it('the next stage gets what a renewal has got, and another identity does not', async () => {
     openPlan()
     await forStage(issue)
-    const renewed = await renewing('a')(issue)
+    const renewed = await keeperForRenewal('a')(issue)
 
     expect(await forStage(issue)).toBe(renewed)
-    expect(await reusing('b')(issue)).not.toBe(renewed)
+    expect(await keeperForStart('b')(issue)).not.toBe(renewed)
   })
 
   it.each([
@@ -86,7 +90,7 @@ describe('with a simulated clock', () => {
 
   it('the end of the plan ends the wait', async () => {
     const plan = openPlan()
-    const asking = reusing('a', plan.signal)(() => Promise.reject(refusal(410, 'no')))
+    const asking = keeperForStart('a', plan.signal)(() => Promise.reject(refusal(410, 'no')))
     await vi.advanceTimersByTimeAsync(100)
     plan.abort(new Error('closed'))
 

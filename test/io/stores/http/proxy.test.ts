@@ -7,7 +7,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { nodeArguments, parseCommandLine } from '../../../../src/cli/arguments/parse-arguments.ts'
 import { resolveContainment } from '../../../../src/io/mod.ts'
 import { proxyVariable, routeTo } from '../../../../src/io/stores/http/proxy.ts'
-import { openRemote, settingsFor, uncheckedServers } from '../../../../src/io/stores/remote.ts'
+import { connectionWarnings, openRemote, settingsFor } from '../../../../src/io/stores/remote.ts'
 import { onCleanup } from '../../helpers.ts'
 import { setEnvironment } from '../s3-servers.ts'
 import { hideClouds, listen, makeAuthority } from '../store-servers.ts'
@@ -43,7 +43,7 @@ async function open(endpoint: string, proxy: boolean) {
   const access = { containment: { ...resolveContainment([BASE], false), proxy }, endpoint }
   const remote = await openRemote(await settingsFor([BASE], access))
   onCleanup(remote.close)
-  return { store: remote.open(BASE), codes: (await uncheckedServers([BASE], access)).map(({ code }) => code) }
+  return { store: remote.open(BASE), codes: (await connectionWarnings([BASE], access)).map(({ code }) => code) }
 }
 
 it.each(['http', 'https'])('only uses the proxy for %s if it is told to, and says what it did', async (scheme) => {

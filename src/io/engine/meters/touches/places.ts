@@ -12,7 +12,7 @@ import { PREFIX_LENGTH_MAX, TOUCHES_MAX, type Touch } from '../../../../work/tou
 import type { StageResult } from '../../../../work/types.ts'
 import { mountOf } from '../../../stores/mounts.ts'
 import { resolvePath } from '../../../system/containment.ts'
-import { textOf } from '../../../system/cpu.ts'
+import { readTextOrEmpty } from '../../../system/cpu.ts'
 import { native } from '../../../system/native.ts'
 import { commonStart } from './groups.ts'
 
@@ -39,7 +39,7 @@ export class CachePlaces {
     const prefix = `${fromRoot}/${start.slice(cut)}`.replace(/\/+/g, '/').slice(0, PREFIX_LENGTH_MAX)
 
     // Containers and bind mounts share the kernel's boot ID and the number of the device, as they share caches.
-    const kernel = textOf('/proc/sys/kernel/random/boot_id') || orElse(hostname, '')
+    const kernel = readTextOrEmpty('/proc/sys/kernel/random/boot_id') || orElse(hostname, '')
     const cache = hashHex(`${kernel} ${mount?.number}`)
     return { op, cache, prefix, skipsCache: skipsCache(op, !supports(start, 'pageCache'), mount) }
   }

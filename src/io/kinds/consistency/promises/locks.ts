@@ -2,7 +2,7 @@
 
 import type { LockKind } from '../access/access.ts'
 import { LATE_MS, type Round, type Rule } from '../round.ts'
-import { both, broken, held, isDone, isLost, pairsOf, type Reply, undecided, type Verdict } from '../verdict.ts'
+import { broken, held, isDone, isLost, nameAgentsOf, pairsOf, type Reply, undecided, type Verdict } from '../verdict.ts'
 
 /** Returns the rule that tests one kind of file lock: all participants race for a lock, and exactly one must get it. */
 export function lockRule(op: LockKind): Rule {
@@ -42,7 +42,10 @@ function judge(attempts: readonly Reply[], writes: readonly Reply[]): Verdict {
   const holders = attempts.filter(({ participant }) => proofs.some((write) => write.participant === participant))
   const [first, second] = holders
   if (first !== undefined && second !== undefined)
-    return broken(`${both(first, second)} held the same lock, and both could write through it`, [...holders, ...proofs])
+    return broken(`${nameAgentsOf(first, second)} held the same lock, and both could write through it`, [
+      ...holders,
+      ...proofs,
+    ])
   // Nobody releases a lock during the attempts, so each loser has met it.
   const rivals = pairsOf(holders, attempts.filter(isLost))
   return rivals.length === 0 ? undecided([...attempts, ...writes]) : held(rivals)
