@@ -29,7 +29,7 @@ async function isSparse(file: string, isOnDisk: boolean): Promise<boolean> {
   const stats = await stat(file)
   const pages = Math.floor(stats.size / PAGE_BYTES)
   const hasFewBlocks = stats.blocks * SECTOR_BYTES < stats.size / 2
-  if (!stats.isFile() || pages === 0 || !(isSparse || isOnDisk)) return false
+  if (!stats.isFile() || pages === 0 || !(hasFewBlocks || isOnDisk)) return false
   const offsets = Array.from({ length: BLOCKS }, (_, at) => Math.floor(((at + 0.5) * pages) / BLOCKS) * PAGE_BYTES)
   // A compressed file has few blocks too, but doesn't consist of zeros.
   const zeros = await blocksOf(file, 0, offsets, async (handle, offset) => {

@@ -1,9 +1,9 @@
 /** What may keep a load from the storage: missing mounts, holes, memory. */
 
 import { execFileSync } from 'node:child_process'
-import { statfsSync, truncateSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, statfsSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { watchCacheEvidence } from '../../../../src/io/engine/meters/cache-evidence.ts'
 import { devicesOf } from '../../../../src/io/engine/meters/devices.ts'
 import { findSparseFile } from '../../../../src/io/engine/meters/holes.ts'
@@ -53,6 +53,17 @@ describe('holes', () => {
     truncateSync(sparse, SIZE)
     expect(await findSparseFile([`${full}.gone`, full, sparse], false)).toBe(sparse)
   })
+
+  // Like NFS, tmpfs answers direct reads without a disk, so every block of zeros there would look like a hole.
+  it.skipIf(mountOf('/dev/shm')?.fileSystem !== 'tmpfs')(
+    'are not found in written zeros on storage without a disk',
+    async () => {
+      const folder = mkdtempSync('/dev/shm/paceline-')
+      onTestFinished(() => rmSync(folder, { recursive: true }))
+      writeFileSync(`${folder}/zeros`, Buffer.alloc(SIZE))
+      expect(await findSparseFile([`${folder}/zeros`], false)).toBeNull()
+    },
+  )
 
   it.skipIf(!isOnExt4)('are found in an allocated file, but not in zeros that were written', async () => {
     const [zeros, allocated] = [`${tempFolder()}/zeros`, `${tempFolder()}/allocated`]
