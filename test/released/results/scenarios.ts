@@ -360,6 +360,11 @@ const SCENARIOS: readonly Scenario[] = [
     since: '5405b20a',
     command: ['load', DATA, 'randread', '--size', '8m', '--jobs', '2', '--depth', '4', '--duration', '1s'],
   },
+  {
+    name: 'every-row',
+    since: '0efdf968',
+    plan: planOf([FILL, load('read', { duration: '2s' })], { perf_log: { interval: '200ms' } }),
+  },
 ]
 
 export function scenariosOf(release: Release): Scenario[] {
