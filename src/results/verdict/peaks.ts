@@ -58,7 +58,10 @@ function hasLessLoad({ missing, partial, agents }: StageSummary): boolean {
   return missing.length + partial.length > 0 || agents.some(({ latencyFrom }) => latencyFrom === 'intended_start')
 }
 
-/** A step with few operations for each lane is mostly its start and its end. */
+/**
+ * Tells whether the step ended early because the old versions of its objects would have filled the storage. With few operations for each
+ * lane, such a step is mostly its start and its end.
+ */
 function lacksSpace({ causes }: StageSummary): boolean {
   return causes.some(({ code }) => code === 'VERSIONS_END_LOAD')
 }
