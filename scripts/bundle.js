@@ -101,6 +101,8 @@ async function makeProgram(bundler, project, dir, places) {
     preserveEntrySignatures: 'allow-extension',
     // The sources load some modules on demand that share a file here. `loadLate` still delays what those modules import.
     checks: { ineffectiveDynamicImport: false },
+    // Otherwise main.js would get the table of commands and all that it imports, and even --version would have to build that.
+    experimental: { chunkOptimization: { mergeCommonChunks: false } },
     plugins: [ownPlaces(places)],
     transform: withPageScript(project),
     output: { dir, format: 'cjs', comments: false, codeSplitting: { groups: groupsOf(project) } },
