@@ -6,8 +6,9 @@ import type { Checked } from './iteration.ts'
 export type Agent = StageSummary['agents'][number]
 
 /**
- * Calls `judge` for each agent whose operations are in the figures of a measured iteration, and returns the causes. A cause that doesn't
- * hold gets its agent's name. `name`: the check, which gets NO_AGENT_RESULTS for a counted agent without results.
+ * Calls `judge` for each agent that has successful operations in an iteration's figures, and returns the causes. A cause that doesn't hold
+ * gets its agent's name. Empty if the iteration only sets up or cleans up. `name`: the check, which gets NO_AGENT_RESULTS for a counted
+ * agent without results.
  */
 export function judgeAgents(name: string, iteration: Checked, judge: (agent: Agent) => readonly Cause[]): Cause[] {
   const { agents, counted, partial } = iteration.result

@@ -5,8 +5,9 @@ import { sum } from '../../shared/numbers.ts'
 import type { Checked } from './iteration.ts'
 
 /**
- * Returns a cause for each condition of a valid measurement that the iterations of one stage meet: no errors, no pause, the fixed rate was
- * kept, the figures became steady, and the commands succeeded.
+ * Returns the causes that let a stage's checks of a valid measurement hold: no errors, no pause, the fixed rate was kept, the figures
+ * became steady, and the commands succeeded. The first three are left out if a fault that the user asked for disturbed an iteration. It
+ * doesn't look for pauses, missed rates or failed commands: their own causes break these checks.
  */
 export function conditionsMet(iterations: readonly Checked[]): Cause[] {
   const all = iterations.map(({ result }) => result)

@@ -70,8 +70,9 @@ export function keyOf(expectation: MetricExpectation): string {
 }
 
 /**
- * Compares each limit of a stage's `expect` with each point that it is about, and returns whether it is met, missed or unchecked there.
- * `chosen`: one point for each part of the stage, and for each turn.
+ * Compares each limit of a stage's `expect` with each chosen point (the figures of one step) that has its operation or metric, and returns
+ * whether it is met, missed or unchecked there. `chosen`: one point for each part of the stage, and for each agent or endpoint that works
+ * alone.
  */
 export function judgeExpectations(
   expectations: readonly MetricExpectation[],
@@ -133,7 +134,7 @@ function lighterLoad(iterations: readonly Iteration[]): LimitCause | undefined {
   return lighter && { code: 'LIMIT_NOT_MEASURED', values: { why: 'rate', iteration: lighter.name } }
 }
 
-/** Whether a point has the limit's operation or metric. */
+/** Tells whether a point (the figures of one step) has the limit's metric or operation, even if all those operations failed. */
 export function isAbout({ metric, op }: MetricExpectation, { metrics, all }: Chosen): boolean {
   if (readingIn(metrics, metric, op) !== undefined) return true
 

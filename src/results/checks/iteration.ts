@@ -30,8 +30,8 @@ export interface Checked extends Losses {
 }
 
 /**
- * Returns the members whose work is missing from an iteration in whole or in part, except for the `excused` ones. An absence isn't missing
- * work.
+ * Returns the members whose work is missing from an iteration in whole or in part, or that failed in it, except for the `excused` ones.
+ * Time in which an agent was only away doesn't count as missing work.
  */
 export function unreported({ missing, partial, agents, unseen }: StageSummary, excused: readonly string[]): string[] {
   const failed = agents.filter((one) => one.status === 'failed' && !one.partial).map(({ name }) => name)

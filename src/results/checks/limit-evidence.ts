@@ -132,8 +132,8 @@ function ofFaults({ metric, op, side, limit }: MetricExpectation, all: readonly 
 }
 
 /**
- * Returns how many percent of the operations a fault must break, so that it can't meet this upper limit unnoticed. The iteration with the
- * slowest load decides. Undefined for most metrics.
+ * Returns how many percent of the operations an outage must fail, so that it can't meet this upper limit on pauses unnoticed. The highest
+ * value of the point's iterations counts, which is that of the slowest load. Undefined for other limits.
  */
 export function coveredPercentOf(
   { metric, op, side, limit }: MetricExpectation,

@@ -80,8 +80,11 @@ function inStep({ result, causes, isMeasured }: Checked): Cause[] {
 }
 
 /**
- * Tells whether a cause counts for the checks of its stage. It doesn't if it says how well figures were measured which aren't the answer:
- * those of a set-up, or of an overloaded step.
+ * Tells whether a cause of an iteration counts for the checks of its stage. All do, except for:
+ * - causes of `in_step` in a set-up or an overloaded step, because their figures aren't the stage's result;
+ * - causes of `reached_storage` in an overloaded step;
+ * - causes of `client_had_room` in an overloaded step, unless the client held back the step that bounds the result;
+ * - those for which `isToldByPeak` is true.
  */
 export function concernsAnswer(
   cause: Cause,
@@ -99,9 +102,9 @@ export function concernsAnswer(
 }
 
 /**
- * Tells whether a cause is about an overloaded client in a stage that looks for the peak, so that no check counts it. A peak raises the
- * load until something is full, and its answer says if that was the client. False if the stage has a limit, which needs the check as its
- * evidence.
+ * Tells whether a cause is about an overloaded client in a stage that looks for the peak, so that no check counts it. Such a stage raises
+ * the load until something is full, and its result says if that was the client. False if the stage has a limit, which needs the check as
+ * its evidence.
  */
 export function isToldByPeak(cause: Cause, { isPeak, expect, limits = expect }: StageOutline): boolean {
   if (isPeak !== true || limits.length > 0) return false

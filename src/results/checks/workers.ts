@@ -13,7 +13,10 @@ function turnIn(steps: Steps): string | undefined {
   return steps.find(({ setting }) => setting === 'agent')?.value
 }
 
-/** The agents that a step is for, also those that the run has lost. */
+/**
+ * Returns the agents that should work in a step, also those that the run has lost: all, the first n for `steps: { agents }`, or the one
+ * that works alone. If the run itself chose that agent, as for a suspect, it returns those that have operations.
+ */
 export function agentsAt(steps: Steps, { members, absent, agents }: StageSummary): string[] {
   const turn = turnIn(steps)
   if (turn === undefined) return [...members, ...absent].slice(0, agentsOfStep(steps))

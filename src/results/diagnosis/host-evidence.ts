@@ -27,7 +27,7 @@ export function losesPackets({ agent }: HostSample): boolean {
 }
 
 /**
- * The share of TCP segments with signs of loss, in the worse direction.
+ * Returns the share of TCP segments that were retransmitted or arrived out of order, whichever is higher. 0 without `network`.
  *
  * An interface's packets are no measure for it: with offloading, one of them is up to 45 segments. So 20 retransmissions in 1,000 such
  * packets are 0.04 %, and not 2 %. Folders of format 5 lack the segments, which are then estimated from the bytes.

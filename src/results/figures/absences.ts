@@ -47,8 +47,8 @@ export function absencesOf(
 }
 
 /**
- * Returns when the successor of a lost member worked or waited again, in the clock of `lostAt`, and whether that was before its deadline.
- * Undefined if the member wasn't replaced during the stage.
+ * Returns when the new process of a lost member began to work or wait, in the clock of `lostAt`, and whether that was within its deadline
+ * for `rejoin`. Undefined if no process replaced the member during the stage.
  */
 export function returnOf(lost: Exclusion, stage: StageRecord): { until: number; isInTime: boolean } | undefined {
   const { name, backAt, dueAt } = lost

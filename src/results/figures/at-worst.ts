@@ -35,8 +35,8 @@ type Scope = Pick<Row, 'entry' | 'op'>
 const WHOLE: Scope = { op: null }
 
 /**
- * Returns the most operations of a lost process whose end nobody saw: those in flight at its last report, and those that it can have begun
- * later. Infinite if nothing bounds them.
+ * Returns an upper bound for the number of a lost process's operations whose outcome nobody saw: those in flight at its last report, and
+ * those that it can have begun later. Infinite if nothing bounds them.
  */
 export function unseenOpsOf(end: OpenEnd): number {
   return furtherOps(end, WHOLE) + waitingOps(end, WHOLE)

@@ -12,7 +12,10 @@ export function areBusyAnswers(failures: StageSummary['failures']): boolean {
   return failures.every(({ classes }) => classes.every((one) => one === 'busy'))
 }
 
-/** Whether the storage refused a part of the load, and nothing else failed. Attempts that were repeated count too. */
+/**
+ * Tells whether the storage refused over 1 % of an iteration's requests as "busy", and nothing else failed. Refused attempts that were
+ * retried count too.
+ */
 export function wasThrottled({ failures, ops, causes }: StageSummary): boolean {
   if (!areBusyAnswers(failures)) return false
 

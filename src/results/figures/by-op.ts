@@ -22,7 +22,7 @@ export function mergeIgnoringBucket(stats: readonly OpStats[]): OpStats | undefi
   return mergeStats([stats.map(({ job: _, ...one }) => ({ ...one, op, bucket, bucketIndex }))])[0]
 }
 
-/** The results of an operation with all named parts added up. */
+/** Adds up the statistics of all jobs (named parts of a stage), and returns one entry for each operation and size bucket, without `job`. */
 export function withoutJobs(stats: readonly OpStats[]): readonly OpStats[] {
   if (stats.every(({ job }) => job === undefined)) return stats
   return mergeStats([stats.map(({ job: _, ...rest }) => rest)])

@@ -48,8 +48,9 @@ export interface CurveRules {
 }
 
 /**
- * Chooses the points that answer for a stage. It changes `points`: it sets `isChosen`, and marks the knee, the steps outside the limit, and
- * how the steps scale. Returns the stage's metrics, with those first that can be its headline.
+ * Sets `isChosen` in the points whose figures are a stage's result: at most one for each `answerKeyOf`, usually the knee or the best step
+ * within the limit. It also marks the knee, the steps outside the limit, and how the steps scale. Returns `metrics`, with `throughput` put
+ * before `ops` if the steps must be compared by bytes.
  */
 export function chooseAnswerPoints(
   points: readonly Point[],
@@ -72,8 +73,8 @@ export function chooseAnswerPoints(
 }
 
 /**
- * Tells whether a stage's steps are a search for its best load, and not a list or turns. Outlines before format 7 don't say what their
- * steps are. The oldest only show it by steps that were left out.
+ * Tells whether a stage's steps are a search for its best load, and not a fixed list, or agents or endpoints that work alone in turn.
+ * Outlines before format 7 don't say what their steps are. The oldest only show it by steps that were left out.
  */
 export function isSearch({ stepKind, limit, mayStopEarly }: StageOutline, points: readonly AnswerPoint[]): boolean {
   if (stepKind !== undefined) return stepKind === 'search'
@@ -82,14 +83,17 @@ export function isSearch({ stepKind, limit, mayStopEarly }: StageOutline, points
   return points.some(({ steps, ended }) => isCurve(steps) && ended !== '')
 }
 
-/** Returns a key that is the same for all points among which one answer is chosen: those of one part and one turn. */
+/**
+ * Returns a key that is the same for all points among which one is chosen as the result: those of the same part of a stage and, if agents
+ * or endpoints work alone in turn, of the same agent or endpoint.
+ */
 export function answerKeyOf({ part, steps }: AnswerPoint): string {
   return JSON.stringify([part, turnsIn(steps)])
 }
 
 /**
- * Returns the points at which a lower limit on the rate is judged: each of the `answers`, or the step of its curve that has `provesRate`,
- * if there is one.
+ * Returns the points at which a lower limit on the rate is judged. These are the chosen points in `answers`, but each gives way to the
+ * point with the same `answerKeyOf` that has `provesRate`, if `points` has one.
  */
 export function stepsForRate<P extends AnswerPoint>(answers: readonly P[], points: readonly P[]): P[] {
   const proofs = points.filter(({ provesRate }) => provesRate)
@@ -118,7 +122,7 @@ export function answersOfEachSize(points: readonly Point[]): Point[] {
   return points.filter((point) => point.isChosen || (hasSize(point) && answered.has(withoutSize(point))))
 }
 
-/** Returns how many members work in a step of `steps: { agents }`, from the first member on. Undefined for other steps, in which all do. */
+/** Returns how many members work in a step of `steps: { agents }`, from the first member on. Undefined for a step without that setting. */
 export function agentsOfStep(steps: AnswerPoint['steps']): number | undefined {
   const step = steps.find(({ setting }) => setting === 'agents')
   return step === undefined ? undefined : Number(step.value)

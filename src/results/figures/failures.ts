@@ -41,7 +41,7 @@ export function failuresOf(agents: readonly AgentResult[]): OpFailures[] {
   })
 }
 
-/** Tells whether too much load explains all of these failures. Also true without failures. */
+/** Tells whether all of these failures were "busy" replies or got no reply, which too much load can explain. Also true without failures. */
 export function isOnlyBusy(failures: readonly OpFailures[]): boolean {
   return failures.every(({ classes }) => classes.every(isOverload))
 }

@@ -18,8 +18,9 @@ export interface Iteration extends IterationOutline {
 }
 
 /**
- * Joins the iterations of a stage that have the same settings into points, with the median of their runs or of their steady window. It also
- * sets `repeated` and `steady` in the result of each point's last iteration. `countsWaiting`: see that function.
+ * Joins the iterations of a stage that have the same settings into points, with the median of their runs or of their steady window. It
+ * leaves out set-ups and skipped iterations, and sets `repeated` and `steady` in the result of each point's last iteration.
+ * `countsWaiting`: the results have format 5 or later, in which the worst run counts for `max` and `errors`.
  */
 export function pointsOf(stage: StageOutline, iterations: readonly Iteration[], countsWaiting: boolean): Point[] {
   const groups = Map.groupBy(
@@ -108,7 +109,7 @@ function rateOf({ agents, counted, partial }: StageSummary): number {
 /**
  * Joins the metrics of repeated iterations into one reading for each metric and operation, with the lowest and highest value. The median
  * counts, so that one unusual iteration changes nothing, unless the metric asks for the worst.
- * `countsWaiting`: see that function. `isWorst`: the worst counts for all metrics.
+ * `countsWaiting`: false before format 5, where `max` and `errors` take the median too. `isWorst`: the worst counts for all metrics.
  */
 export function joinReadings(
   results: readonly Pick<StageSummary, 'name' | 'metrics'>[],

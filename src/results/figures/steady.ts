@@ -7,8 +7,9 @@ import { sum } from '../../shared/numbers.ts'
 type Steadiness = NonNullable<AnswerPoint['steady']>
 
 /**
- * Returns whether a rate has become steady by SNIA's rule, with its range and slope as shares of the mean. `rates`: those of all rounds so
- * far, in order. The last ones are the window.
+ * Returns whether a rate has become steady by SNIA's rule: the range and the slope of the last `rule.window` rates, as shares of their
+ * mean, are within the rule's limits. It also returns these shares. `rates`: those of all rounds so far, in order. With too few, it isn't
+ * steady.
  */
 export function steadinessOf(rates: readonly number[], rule: NonNullable<StageOutline['steady']>): Steadiness {
   const { window, range: allowedRange, slope: allowedSlope } = rule

@@ -81,7 +81,10 @@ export function stepRateOf(loads: readonly StepLoad[]): StepRate | null {
   }
 }
 
-/** Why no further step is needed after the last of `steps`; null if one is. */
+/**
+ * Returns why a load curve or a series of rounds ends after the last of `steps`, as text for the user: the rate is steady or gains too
+ * little, p99 is too high, the consumers are too idle, or no operation succeeded. Null if another step is needed.
+ */
 export function reasonToStop(
   { p99AboveMs, gainBelow, gainSteps, gainsBytes, steady, busyBelow }: StopRule,
   steps: readonly StepRate[],
@@ -131,8 +134,8 @@ interface Worker {
 }
 
 /**
- * Returns the reason `late` for a step to be outside its limit, with the agents that hung for longer than `limitUs` or were left out in any
- * run; null if there are none. The latencies of the other agents can't speak for them.
+ * Returns the reason `late` for a step to be outside its latency limit, with the agents that hung for longer than `limitUs` or didn't
+ * finish in any run; null if there are none. The latencies of the other agents can't speak for them.
  */
 export function leftOutOf(runs: readonly StepRun[], limitUs: number): Outside | null {
   const out = runs
@@ -145,12 +148,19 @@ export function leftOutOf(runs: readonly StepRun[], limitUs: number): Outside | 
 /** A failed operation is later than any limit, and p99 allows for 1 % of those. */
 const ERROR_SHARE_MAX = 0.01
 
-/** Why a step is outside the limit; null if it is within. Of several runs, the median counts. Members and summaries both use this. */
+/**
+ * Returns the first reason why a step of a curve is outside its limit: too many errors, a late agent, a missed fixed rate, or a p99 that is
+ * missing or above `limitUs`. Null if it is within. Of several runs, the median counts, but one late agent or one that exceeds
+ * `max_error_share` is enough. Members and summaries both use this.
+ */
 export function outsideOf(runs: readonly StepRun[], limitUs: number): Outside | null {
   return tooManyErrors(runs) ?? leftOutOf(runs, limitUs) ?? missedRate(runs) ?? tooSlow(runs, limitUs)
 }
 
-/** Why a step was too much for the storage, whatever its search looks for; null if it wasn't. */
+/**
+ * Returns why a step was too much for the storage, whatever its search looks for: too many errors, or a missed fixed rate. Null if it
+ * wasn't. Errors only count if too much load can explain all of them.
+ */
 export function overloadIn(runs: readonly StepRun[]): Outside | null {
   const errors = runs.some((run) => run.hasOtherErrors) ? null : tooManyErrors(runs)
   return errors ?? missedRate(runs)
@@ -202,7 +212,10 @@ export interface Tried {
   readonly isWithin: boolean
 }
 
-/** Whether a later step was outside the limit, although its rate was no higher. Then this step can't be the answer. */
+/**
+ * Tells whether a later step of a rate search was outside the limit, although its rate was no higher (within 1 %) than that of this step,
+ * `all[at]`. Then this step can't be the search's result.
+ */
 export function isRefuted({ total }: Tried, at: number, all: readonly Tried[]): boolean {
   return all.slice(at + 1).some((later) => !later.isWithin && later.total < total * SAME_RATE)
 }

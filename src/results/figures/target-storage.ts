@@ -32,7 +32,7 @@ function isRaw({ fileSystem, device }: TargetOnStorage): boolean {
   return fileSystem === '' && device.startsWith('/')
 }
 
-/** Whether the URI is the name of its raw device, and not a link to it. */
+/** Tells whether a target is a raw device whose URI has the device's own path, and not that of a link to it. */
 export function namesItsDevice(target: TargetOnStorage): boolean {
   return isRaw(target) && target.uri.endsWith(`://${target.device}`)
 }

@@ -72,7 +72,10 @@ export async function wasTakenOver(folder: Pick<OpenFolder, 'dir' | 'saveHeard'>
   return true
 }
 
-/** Takes over the folders that former processes of this agent have left beside `folder`, and returns their new paths. Throws if one can't be moved. */
+/**
+ * Moves the result folders that former processes of this agent have left beside `folder` into it, as `former-1` and so on, and returns
+ * their new paths. `folder` also gets the states that those processes had heard from other agents. Throws if a folder can't be moved.
+ */
 export async function takeOverFormer(folder: Pick<OpenFolder, 'dir' | 'addPost'>, owner: Owner): Promise<string[]> {
   const { dir } = folder
   // All folders of a plan have the same name up to their time.

@@ -116,8 +116,8 @@ export class HeardJournal {
 }
 
 /**
- * Reads the states that a peer has heard on the channel from the journal files of a result folder. It leaves out lines that a crash has
- * torn: each state says itself how old it is. Throws ResultsError.
+ * Reads the states that agents have published during stages, as this peer heard them, from the journal files `names` of a result folder. It
+ * leaves out lines that a crash has torn: each state says itself how old it is. Throws ResultsError.
  */
 export async function readHeardJournal(dir: string, names: readonly string[] = FILES): Promise<Post[]> {
   const posts: Post[] = []

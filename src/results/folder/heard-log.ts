@@ -154,8 +154,8 @@ export class HeardLog {
 }
 
 /**
- * Reads the newest states that a peer has heard on the channel from its failover.json and that file's journal. Empty if the folder has
- * neither. Throws ResultsError.
+ * Reads the newest states that agents have published during stages, as this peer heard them, from a result folder's failover.json and that
+ * file's journal. Empty if the folder has neither. Throws ResultsError.
  */
 export async function readHeard(dir: string): Promise<Heard> {
   const file = path.join(dir, FILE)

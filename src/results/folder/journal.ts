@@ -253,7 +253,7 @@ export async function initOf(dir: string): Promise<ResultsInit | null> {
 
 /**
  * Replays a folder's journal into `reader`, and returns its decisions and how the plan ended. If the journal has no end, `reader` also gets
- * the folder's editions. It passes on one stage after another, because the reports of a long run don't fit into memory.
+ * the folder's editions (partial results). It passes on one stage after another, because the reports of a long run don't fit into memory.
  */
 export async function replayJournal(
   dir: string,
@@ -280,7 +280,10 @@ export async function replayJournal(
   return { lines, end: endOf(dir, null, lines, outline), isClosed: false }
 }
 
-/** Makes all files of a result folder but the page from its journal; null if it has none. Throws ResultsError. */
+/**
+ * Writes all files of a result folder but the page from its journal, and returns the summary. It deletes the journal if that records the
+ * end of the plan. Null if the folder has no journal with a start. Throws ResultsError.
+ */
 export async function unpackJournal(dir: string): Promise<RunSummary | null> {
   const init = await initOf(dir)
   if (init === null) return null

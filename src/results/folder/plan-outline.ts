@@ -12,7 +12,10 @@ export function outlineIn(yaml: string, members: readonly { readonly name: strin
   return plan === null ? NO_OUTLINE : describedOutline(plan, members)
 }
 
-/** For comparisons and charts: gives the outline of an older format its loads and sweeps. They stay unknown if its plan can't be read. */
+/**
+ * Returns a summary from before format 9 with `load` and `sweep` added to its outline, which comparisons and charts need. The loads come
+ * from the plan in `yaml`, and stay unknown if that can't be read. A newer summary is returned as it is.
+ */
 export function withLoads(summary: RunSummary, yaml: string): RunSummary {
   const { format, outline, agents } = summary
   if (format >= 9) return summary

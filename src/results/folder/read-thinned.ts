@@ -30,8 +30,9 @@ const POINTS_MAX = 1200
 const POINTS_OF_ALL_MAX = 120_000
 
 /**
- * Reads a result folder for a report. If a log is larger than `logBytesMax`, rows are joined, without new rates, and each operation of a
- * stage has a single histogram, with an empty agent name. `inspected`: the summary from `rebuildResults`. Throws ResultsError.
+ * Reads a result folder for a report page. If perf_log.tsv or latency.hlog is larger than `logBytesMax`, it joins the rows into longer
+ * intervals, without new rates, and each operation of a stage has a single histogram, with an empty agent name. `inspected`: the summary
+ * from `rebuildResults`. Throws ResultsError.
  */
 export async function readForReport(
   dir: string,

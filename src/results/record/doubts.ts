@@ -34,8 +34,8 @@ export function doubtOf(cause: Cause, iterations: readonly StageSummary[]): Dire
 }
 
 /**
- * Returns a doubt for each cause of the checks of a valid measurement that didn't hold. It leaves out errors that `limits` allow, and
- * causes that move no figure. `checks`, `iterations` and `limits`: those of one stage.
+ * Returns a doubt for each cause of the `checks` that didn't hold, except for checks of limits and promises. It leaves out errors that
+ * `limits` allow, and causes that move no figure. `checks`, `iterations` and `limits`: those of one stage.
  */
 export function doubtsIn(
   checks: readonly Check[],
@@ -53,12 +53,19 @@ export function doubtsIn(
   })
 }
 
-/** Whether a doubt prevents the acceptance even if no limit is about its iterations. A cached warm-up or a busy prepare doesn't. */
+/**
+ * Tells whether a doubt prevents the acceptance even if no limit is about its iterations. It does if it lowers the verdict, unless it can
+ * only have made the figures worse. So a cached warm-up or a busy prepare doesn't.
+ */
 export function spoilsRun({ direction, lowersVerdict }: DirectedDoubt): boolean {
   return lowersVerdict && direction !== 'worse'
 }
 
-/** The doubts about a figure that is made from `judged`, each with its direction for that figure. `limit`: null for a promise. */
+/**
+ * Returns the `doubts` that concern any of the iterations `judged`, each with the direction in which it may have moved the figure of
+ * `limit`. It adds LOAD_MAY_BE_LIGHTER if a doubt that usually worsens figures may have improved this one. `limit` is null for a promise
+ * such as `flock`: then only doubts that lower the verdict count.
+ */
 export function doubtsAbout(
   limit: MetricExpectation | null,
   judged: readonly StageSummary[],

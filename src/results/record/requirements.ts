@@ -16,8 +16,8 @@ export interface Requirement {
 }
 
 /**
- * Returns the promises and limits of a stage, one for each row of an acceptance record. `checks`: those of the stage. They add what the
- * outline doesn't list, such as the promises in older folders.
+ * Returns the limits of a stage and its promises (pass-or-fail claims such as `flock`), one for each row of an acceptance record. `checks`:
+ * those of the stage. They add what the outline doesn't list, such as the promises in older folders.
  */
 export function requirementsOf(stage: StageOutline, checks: readonly Check[] = []): Requirement[] {
   const limits = new Map<string, Requirement['limit']>()

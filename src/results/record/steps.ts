@@ -21,8 +21,8 @@ export type MeasuredPoint = AnswerPoint &
   }
 
 /**
- * Returns the points of a stage's answer in `run`, each with its iterations, but without the rounds that only come before the runs.
- * `iterations`: those of the stage.
+ * Returns the points (figures of one step) that `run.answers` has for a stage, chosen or not, each with its iterations. It leaves out the
+ * rounds that only come before the runs. `iterations`: those of the stage.
  */
 export function pointsOf(stage: StageOutline, iterations: readonly StageSummary[], run: RunSummary): MeasuredPoint[] {
   const answering = new Set(stage.iterations.filter(({ role }) => role === 'answer').map(({ sequence }) => sequence))
@@ -50,7 +50,10 @@ export function isAbout({ op }: MetricExpectation, { metrics, isWhole }: Measure
   return readingIn(metrics, 'errors', op) !== undefined
 }
 
-/** Whether a listed step must meet the limit, even if it isn't the best one. */
+/**
+ * Tells whether a step of a fixed list must meet the limit, even if it isn't the best step. That is so for upper limits on latency, errors
+ * and watched pauses, unless the step lacks the limit's operation.
+ */
 export function mustMeet(step: MeasuredPoint, limit: MetricExpectation): boolean {
   const limitsItsPauses =
     limit.metric === 'pause' && limit.side === 'below' && step.all.some((one) => one.watchesPauses)

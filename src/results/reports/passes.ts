@@ -8,8 +8,8 @@ import type { StageResult } from '../../work/types.ts'
 import { amountsOf, evidenceOf, measuringOf } from './processes.ts'
 
 /**
- * Joins two results of one process in one stage: its own share, and its later make-up of a lost agent's share. The samples and spans of
- * `later` must count from the start of `earlier`. `later` may be an edition.
+ * Joins two results of one process in one stage: that of its own share, and that of a later pass in which it finishes a lost agent's share.
+ * The samples and spans of `later` must count from the start of `earlier`. `later` may be an edition (partial results).
  */
 export function joinPasses(earlier: StageResult, later: StageResult): StageResult {
   const both = [earlier, later]

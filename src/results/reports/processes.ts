@@ -55,15 +55,18 @@ export function isWhole({ partial, result }: AgentStage): boolean {
   return !partial && result.lateByMs === undefined
 }
 
-/** How much later than `first` a process has put the start of the stage, ms. A clock that wasn't compared says nothing. */
+/**
+ * Returns how much later the `startedAt` of the process `one` is than that of `first`, in ms on the leader's clock. 0 if it is earlier, or
+ * if the clock of either wasn't compared.
+ */
 export function shiftOf(one: AgentStage, first: AgentStage): number {
   if (one.isOffsetUnknown === true || first.isOffsetUnknown === true) return 0
   return Math.max(0, one.result.startedAt + one.offsetMs - (first.result.startedAt + first.offsetMs))
 }
 
 /**
- * The work of an agent, from its processes in their order. Amounts add up. What can't be added, such as the number of lanes, is that of the
- * process that has measured longest. The timeline and the findings of kinds read the processes themselves.
+ * Joins the reports of one agent's processes, given in their order, into one. Amounts add up. What can't be added, such as the number of
+ * lanes, is that of the process that has measured longest. The timeline and the findings of kinds read the processes themselves.
  */
 export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]]): AgentStage {
   if (processes.length === 1) return processes[0]

@@ -171,7 +171,7 @@ export function ifReadable<T>(read: (payload: string) => T, payload: string): T 
   return orElse(() => read(payload), undefined)
 }
 
-/** When an agent started the stage, on its own clock, and its clock offset, ms. */
+/** Reads from a report when its agent started the stage, on its own clock, and its clock offset, ms. Undefined if it can't be read. */
 export function beginningIn(
   payload: string,
 ): ({ startedAt: number } & Pick<ReportContent, 'offsetMs' | 'offsetErrorMs'>) | undefined {

@@ -12,7 +12,10 @@ export function failedStage(error: unknown, now: number): StageResult {
   return { ...plainResult({ startedAt: now, endedAt: now }), status: 'failed', reason: message, code }
 }
 
-/** Tells whether a result lacks the end of its stage: something outside the stage stopped it, or it is an edition of unfinished work. */
+/**
+ * Tells whether a result lacks the end of its stage: it was cancelled, or it is an interim result whose work isn't over or whose figures
+ * are unknown. A result that failed for another reason isn't partial.
+ */
 export function isPartial({ status, code, soFar }: StageResult): boolean {
   if (soFar === undefined || status === 'failed') return code === 'CANCELLED'
   return soFar.isOver !== true || soFar.unknown.includes('figures')

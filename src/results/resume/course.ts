@@ -65,9 +65,9 @@ export function withNote(plain: PlanSpec, text: string | undefined, version: str
 }
 
 /**
- * Translates a decision of the mesh into the decisions of the whole run. In a resumed plan, the start brings the releases of the earlier
- * attempts, a barrier that is only passed brings none, and an abort there moves to the first iteration that is left. Any other decision
- * stays as it is.
+ * Returns the decisions that the results must record for one decision of the mesh: usually just that one. A resumed plan passes the
+ * barriers of its finished iterations again. So its start is followed by the releases of the earlier attempts, a release of such a barrier
+ * gives nothing, and an abort there moves to the first iteration that is left.
  */
 export function inWholeRun(start: StartDecision, decided: Decided, past: Past = pastOf(start.spec)): Decided[] {
   const { decision } = decided

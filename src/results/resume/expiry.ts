@@ -32,8 +32,8 @@ export function isOfExpiry({ check, values }: Cause): boolean {
 }
 
 /**
- * Tells whether expired credentials could explain a missed limit: one on errors, or one on pauses that only a pause without an end breaks.
- * Slow operations that had succeeded still count. `limit`: in the unit of its metric.
+ * Tells whether expired credentials could explain a missed limit: always for `errors`, and for `pause` if each pause and outage that ended
+ * was shorter than `limit` seconds. Never for other metrics, so slow operations that had succeeded still count.
  */
 export function excusesLimit(metric: string, limit: number, { pauses, partialOutages = [] }: StageSummary): boolean {
   if (metric === 'errors') return true

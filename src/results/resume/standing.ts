@@ -87,7 +87,10 @@ export function standingCauses(
   })
 }
 
-/** The best verdict that a resume can give, and a cause that prevents a better one. `ended`: the run itself, as an attempt. */
+/**
+ * Returns the best verdict that an interrupted run can still get if it is resumed, and a cause that prevents a better one; no cause for
+ * `passed`. `ended`: the run itself, as an attempt.
+ */
 export function bestVerdictOf(run: RunSummary, ended: EndedAttempt): { verdict: Verdict; cause: Cause | undefined } {
   const standing = [...(run.resumed ?? []), ended].flatMap(({ causes }) => causes)
 

@@ -61,7 +61,9 @@ export function parseLatencyRow(line: string): LatencyRow | null {
   return cells.isWhole ? { sequence, from, second, maxUs, bins } : null
 }
 
-/** Appends a row to those of a heat map. It joins the last one if that is shorter than `seconds`. */
+/**
+ * Appends a row to the `rows` of a heat map, or merges it into the last one if that is of the same iteration and shorter than `seconds`.
+ */
 export function addLatencyRow(rows: LatencyRow[], row: LatencyRow, seconds: number): void {
   const last = rows.at(-1)
   if (last?.sequence !== row.sequence || last.second - last.from >= seconds) {

@@ -68,7 +68,8 @@ function mayLackSome({ result: { pauses = [], partialOutages = [] } }: AgentStag
 
 /**
  * Returns the causes about the faults that the user asked for in an iteration: whether the load recovered, a command acted late, or a
- * disturbance lay outside every fault. `outlasting`: the commands that ended after the load.
+ * disturbance lay outside every fault. Empty if it had no fault, wasn't released, or a command failed. `outlasting`: the commands that
+ * ended after the load.
  */
 export function faultCauses(stage: StageSummary, outlasting: readonly string[]): Cause[] {
   const { disturbances = [], windows, actions } = stage

@@ -43,8 +43,9 @@ export interface Circumstances extends Losses {
 }
 
 /**
- * Returns the agents whose loss the user asked for, by `--kill` or `rejoin`, as they stand in the iteration `result`. `eventful`: the
- * iterations of the run that have `killed` or `returned`, in order.
+ * Returns the agents whose loss the user asked for or allowed, as of the iteration `result`: those that `--kill` ended and that aren't
+ * back, those whose work nobody expects in it, and those that came back within `rejoin` earlier. `eventful`: the iterations of the run that
+ * have `killed` or `returned`, in order.
  */
 export function lossesIn(result: StageSummary, eventful: readonly StageSummary[]): Losses {
   const earlier = eventful.filter(({ sequence }) => sequence < result.sequence)

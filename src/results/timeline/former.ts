@@ -11,8 +11,8 @@ import { slowLoadOf } from './recovery.ts'
 
 /**
  * Returns an iteration of formats 1 to 4 with `disturbances` and `windows` that are made from its other fields. These summaries don't say
- * when operations failed. Their runs took the whole of a stage with commands and a limit for the time of its fault, so it is one window,
- * and they keep their verdict.
+ * when operations failed, so errors span the whole stage. A stage with commands is one fault window if it has a limit on `pause` or
+ * `recovery`, or is no measurement. Their runs judged it that way, so they keep their verdict.
  */
 export function withFormerTimeline(stage: StageSummary, planned: StageOutline | undefined): StageSummary {
   if (stage.disturbances !== undefined || stage.windows !== undefined) return stage

@@ -33,7 +33,10 @@ export interface Load {
   readonly canTimeOut: boolean
 }
 
-/** The pauses, outages and failing operations of all agents, the earliest first. */
+/**
+ * Returns the pauses, outages and periods of failing operations of all agents, the earliest first, in ms after the first agent's start.
+ * Those of the same kind and operation that overlap are joined into one.
+ */
 export function seenIn(load: Load): Disturbance[] {
   const startAt = startOf(load.agents)
   const own = load.agents.flatMap((one) => {
@@ -59,7 +62,7 @@ export function startOf(agents: readonly AgentStage[]): number {
   return Math.min(...(known.length > 0 ? known : watching).map(({ result, offsetMs }) => result.startedAt + offsetMs))
 }
 
-/** Returns how many ms after `startAt` this agent's load began, as exact as a pause is. 0 if its clock wasn't compared. */
+/** Returns how many ms after `startAt` this agent's load began, rounded like the time of a pause. 0 if its clock wasn't compared. */
 export function lagOf({ result, offsetMs, isOffsetUnknown }: AgentStage, startAt: number): number {
   return isOffsetUnknown === true
     ? 0

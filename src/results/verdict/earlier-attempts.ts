@@ -15,7 +15,7 @@ import type { Checked } from '../checks/iteration.ts'
 
 /**
  * Returns the causes of a resumed run's earlier attempts that count for this stage. An interrupted step of a curve is judged like its
- * repetition in `checked`: only the answer has limits, and an overload may have errors.
+ * repetition in `checked`: its missed limits only count if that is the chosen step, and its errors and pauses don't if that is overloaded.
  */
 export function standingIn(
   stage: StageOutline,

@@ -18,8 +18,8 @@ const SENTENCES_MAX = 5
 const COUNTED_BY = { PAUSED: 'MORE_PAUSES', OUTAGE: 'MORE_OUTAGES' } as const
 
 /**
- * Returns an iteration's summary with the released fields `diagnostics` and `notes`, which put its causes into words. `noted`: how many of
- * its first causes belong in `notes`. As released, those that only the judging of a measurement adds don't.
+ * Returns an iteration's summary with the fields `diagnostics` and `notes`, which put its causes into words. `diagnostics` is made from all
+ * causes, and `notes` from the first `noted`: as in released versions, it lacks those that only the judging of a measurement adds.
  */
 export function withViews(stage: StageSummary, noted: number): StageSummary {
   const viewOf = (causes: readonly Cause[]) => shortenCauses(causes).map((cause) => diagnosticOf(cause, stage))
@@ -56,8 +56,8 @@ function namesOf({ code, agents }: Cause, { counted, partial }: StageSummary): s
 }
 
 /**
- * Shortens the causes of one iteration for people: of 8 pauses, 5 stay, and one more cause says that there are 3 others. It does the same
- * with outages.
+ * Returns the causes of one iteration with at most 5 pauses and 5 outages, and one more cause for each kind that counts those left out. The
+ * longest stays, and then those without an excuse.
  */
 export function shortenCauses<Own extends Cause>(causes: readonly Own[]): (Own | Cause)[] {
   let kept: (Own | Cause)[] = [...causes]

@@ -85,8 +85,7 @@ export function lagIn({ speed, usualSpeed }: Pick<Measurement, 'speed' | 'usualS
  * - If all got 20 together, because they share a limit, its lag stays 5. That iteration didn't ask much of it.
  *
  * What healthy ones reach is a median, so that a lucky iteration doesn't count against all others: that of their own turns, or of all
- * iterations
- * if that is higher.
+ * iterations if that is higher.
  */
 export function lagAtBest(measurements: readonly Measurement[]): number {
   const usualIn = (some: readonly Measurement[]): number =>

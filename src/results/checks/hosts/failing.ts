@@ -54,8 +54,8 @@ export function failingIn(iterations: readonly LoadIteration[]): Failing[] {
 }
 
 /**
- * Tells whether the errors of a `failing` suspect spoil a host's speed in the iteration of `sample`: through one endpoint, or with null
- * through all.
+ * Tells whether the requests of the host of `sample` to `endpoint` belong to a `failing` suspect that is confirmed, or that had errors in
+ * this iteration. Such errors spoil the host's speed. With `endpoint` null, only a suspicion of the whole host counts.
  */
 export function failsIn(sample: HostSample, endpoint: string | null, failing: readonly Failing[]): boolean {
   return failing

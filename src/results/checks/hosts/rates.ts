@@ -51,7 +51,7 @@ export function slowAgents(agents: readonly Rated[], noise = 0): { name: string;
 
 /**
  * Returns the agents of a running stage that were slow in the last second, each with how many percent it is behind. It only compares groups
- * of at least `fewest` agents with the same work; rates of a longer time allow smaller groups.
+ * of at least `fewest` agents with the same work; rates of a longer time allow smaller groups. Empty if `work.isUneven`.
  */
 export function slowAgentsNow(
   agents: readonly Running[],

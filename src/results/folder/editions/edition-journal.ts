@@ -206,7 +206,10 @@ export async function removeEditions(dir: string): Promise<void> {
   await Promise.allSettled((await editionFilesIn(dir)).map((name) => rm(path.join(dir, name))))
 }
 
-/** The newest edition of each process in a folder, as whole reports. If a line is torn, the edition before it counts. Throws ResultsError. */
+/**
+ * Reads the newest edition (partial results of a running stage) of each process and stage from a folder, and returns each as a report with
+ * its samples. If a line is torn, the edition before it counts. Throws ResultsError.
+ */
 export async function readEditions(dir: string, start: StartDecision): Promise<StageReport[]> {
   const newest = new Editions()
   const logs = new Map<string, SampleLog>()

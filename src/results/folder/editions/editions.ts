@@ -149,8 +149,8 @@ export class Editions {
 }
 
 /**
- * Joins an edition and its samples into a report that is small enough for a decision. A damaged edition stays as it is, and the results say
- * that it is unreadable.
+ * Joins an edition (partial results of a running stage) and its samples into a report that is small enough for a decision. Without
+ * `samples`, the report stays as it is. So does a damaged one, and the results say that it is unreadable.
  */
 export function wholeReport({ report, samples }: HeldEdition, { spec, members }: StartDecision): StageReport {
   const content = samples === null ? undefined : ifReadable(decodeReport, report.payload)

@@ -11,7 +11,10 @@ import { stageReport } from '../restored.ts'
 import { readEditions } from './edition-journal.ts'
 import { keyOf } from './editions.ts'
 
-/** The newest reports that `others` have of the stages that `dir` has no decision about. It only reads. Throws ResultsError. */
+/**
+ * Returns the newest report of each process that the result folders `others` have of the stages that `dir` has no decision about. It only
+ * reads. Throws ResultsError, also if a folder is from another run.
+ */
 export async function reportsToJoin(dir: string, others: readonly string[]): Promise<StageReport[]> {
   const own = await inspect(dir)
   const { start } = restoredFrom(dir, own).init

@@ -29,8 +29,8 @@ const samplesSchema = z.array(lineSchema.or(toldSampleSchema)).max(PERF_SAMPLES_
 type Samples = z.infer<typeof samplesSchema>
 
 /**
- * Encodes an edition's new samples as lines. If these exceed `charsMax` characters, it joins samples of a short interval until they fit.
- * `recent`: samples without gaps between them.
+ * Encodes the new samples of a running stage as lines for other peers. While these exceed `charsMax` characters, it joins the samples in
+ * pairs, but only those of a short interval, so the lines may still be too long. `recent`: samples without gaps between them.
  */
 export function samplesToTell(recent: readonly ToldSample[], charsMax: number): string[] {
   const lines = recent.map((one) => sampleLine(one, ','))
