@@ -49,8 +49,8 @@ interface Point extends AnswerPoint {
 const ITERATIONS_MIN = 3
 
 /**
- * Returns the chart of a stage's headline figure in each of its rounds or runs. Null if there are too few of them, or if the stage has
- * steps, which are drawn as a sweep.
+ * Returns the chart of a stage's headline figure in each of its rounds or runs. If the stage waits for a steady state, it shows the rate in
+ * each round instead. Null if there are too few rounds or runs, or if the stage has steps, which are drawn as a sweep.
  */
 export function chartOf(part: ChartedPart, headline: Reading): Chart | null {
   return part.chosen.steps.length === 0 ? byIteration(part, headline) : null

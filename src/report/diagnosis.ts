@@ -17,8 +17,9 @@ export function isDiagnosed({ status, bottlenecks, damaged }: RunSummary): boole
 }
 
 /**
- * Returns the overview with the causes and tables of the run's diagnosis, or unchanged if it has none. A single measurement must not blame
- * a host, so the causes replace the answers of the steps and the lines about slow hosts.
+ * Returns the overview with the bottlenecks and tables that a run of `paceline diagnose` has found; for other runs it is unchanged. They
+ * replace the headlines, the stages' results and the lines about slow hosts, because a single measurement must not blame a host. If the run
+ * is complete and undamaged, they also replace the verdict.
  */
 export function withDiagnosis(overview: Overview, summary: RunSummary): Overview {
   const { bottlenecks } = summary

@@ -21,7 +21,10 @@ const MEASURES: Readonly<Record<string, Focus['measure']>> = {
   p99: 'p99Us',
 }
 
-/** Chooses the charts over time that come first on the page: iterations that broke a limit, and then those with a pause or a command. */
+/**
+ * Chooses the charts over time that come first on the page. Each measured stage gives up to two: the iteration that is furthest beyond a
+ * broken limit, and the one with the longest pause, or else with a command during its load. Those with limits come first.
+ */
 export function focusOf({ answers, stages, checks }: RunSummary): Focus[] {
   const all = answers.flatMap((answer) => {
     const results = stages.filter(({ sequence }) => answer.sequences.includes(sequence))

@@ -42,8 +42,8 @@ const FIGURE_NOTES_MAX = 3
 export const AFTER_KNEE = 'more load mostly raises the latency'
 
 /**
- * Returns the parts of stages that get a headline. A part without operations, such as an audit, gets none if the sentence of its stage
- * covers it. If its figure is the expected one, the part before it shows that figure.
+ * Returns the parts of stages that get a headline: all except a part without operations, such as an audit, that has the same `statement` as
+ * the part before it. If only the dropped part has the figure of the stage's first `expect`, the part before it takes over that figure.
  */
 export function partsWithLines(parts: readonly ChartedPart[]): ChartedPart[] {
   const isCovered = (part: ChartedPart, at: number): boolean =>
@@ -58,8 +58,9 @@ export function partsWithLines(parts: readonly ChartedPart[]): ChartedPart[] {
 }
 
 /**
- * Returns the headline of a measured stage, or one for each size if it steps through sizes, which don't compete as depths do. A second
- * setting has the value of that size's fastest step, or else that of the answer.
+ * Returns the headline (the summary line) of a measured stage, or one for each size if it steps through sizes, which don't compete as
+ * depths do. If it also steps through another setting, each size shows its fastest step, or else the step with the same value as the
+ * stage's chosen step.
  */
 export function headlinesOf(part: ChartedPart, notes: readonly TonedText[]): Headline[] {
   const { name, points, chosen, main, headline } = part

@@ -33,7 +33,10 @@ const COLUMNS = [
   { title: 'p99', unit: 'us', of: ({ ops }: Agent) => Math.max(...ops.map(({ p99Us }) => p99Us)) },
 ] as const
 
-/** Returns the table that compares slow agents with the others, for each stage that had slow agents. It has no rows if none was slow. */
+/**
+ * Returns the table that compares slow agents with the others, for each stage that had slow agents, as long as the stages fit into 10 rows.
+ * It has no rows if none was slow.
+ */
 export function hostsTable(parts: readonly ChartedPart[], { machines }: Pick<RunSummary, 'machines'>): Table {
   const hasHosts = new Set(machines.map(({ host }) => host)).size > 1
   const labelOf = (agent: string): string => {

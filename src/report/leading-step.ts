@@ -26,8 +26,8 @@ export function isSize({ setting }: AnswerPoint['steps'][number]): boolean {
 }
 
 /**
- * Returns the part with its fastest step as the chosen one, if it is a sweep with a knee; `judged` then has the step that `expect` judges.
- * Other parts are returned unchanged.
+ * Returns a stage's results with the fastest step that wasn't overloaded as `chosen` and as the source of the headline, if the stage is a
+ * sweep with a knee. `judged` then keeps the formerly chosen step, which `expect` judges. Other results are returned unchanged.
  */
 export function withLeadingStep(part: ChartedPart): ChartedPart {
   const chosen = fastestAmong(part.points, part) ?? part.chosen
@@ -39,15 +39,19 @@ export function withLeadingStep(part: ChartedPart): ChartedPart {
 }
 
 /**
- * Returns the plan's limits if the first of them may choose the headline's metric, and otherwise none. The latency of a sweep's fastest
- * step isn't judged, so as a headline it would look like a broken limit.
+ * Returns the stage's `expect` limits, of which the first chooses the headline's metric. Empty if the headline shows a sweep's fastest step
+ * instead of the judged one, where a latency would look like a broken limit. A sweep of sizes, or a first limit that asks for a minimum
+ * rate, keeps the limits even then.
  */
 export function limitsOfHeadline({ expect, judged, chosen }: ChartedPart): readonly MetricExpectation[] {
   const first = firstExpected(expect)
   return judged === undefined || isAlongSizes(chosen) || (first !== undefined && demandsRate(first)) ? expect : []
 }
 
-/** The fastest of these steps that wasn't overloaded. Undefined if there is none, or if the part keeps its answer as its headline. */
+/**
+ * Returns the fastest of these steps that ran to its end and wasn't overloaded. Undefined if there is none, if the stage has no knee, or if
+ * its steps let agents or endpoints take turns.
+ */
 export function fastestAmong(steps: readonly Point[], { points, chosen, main }: ChartedPart): Point | undefined {
   // Curves with a latency limit, peaks and accelerators have no knee.
   if (!points.some(({ isKnee }) => isKnee) || turnsIn(chosen.steps).length > 0) return undefined
@@ -59,7 +63,10 @@ export function fastestAmong(steps: readonly Point[], { points, chosen, main }: 
   return carried.toSorted((a, b) => rateOf(b, main) - rateOf(a, main))[0]
 }
 
-/** The knee of the curve that `step` is on, if the rate has levelled off there. `main`: the metrics of the answer. */
+/**
+ * Returns the knee of the load curve that `step` is on. Undefined if the curve has none, if it steps through sizes, or if a later step is
+ * more than 25 % faster, so that the rate hasn't levelled off. `main`: the stage's metrics, of which the first is that rate.
+ */
 export function shownKnee<P extends AnswerPoint>(
   step: AnswerPoint,
   points: readonly P[],

@@ -27,8 +27,8 @@ import type { Figure, ShownAnswer, Table, TonedText } from './shown.ts'
 import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
 
 /**
- * Returns what each measured stage of a run has found, with its points, its chosen point and its headline. A stage has several parts if it
- * measures several things, such as writing and then reading.
+ * Returns the results of each measured stage of a run: its points (one for each step), the point that stands for the stage, and its
+ * headline figure. A stage gives several parts if it measures several things, such as writing and then reading.
  */
 export function partsOf({ answers, stages, outline }: RunSummary): ChartedPart[] {
   const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))

@@ -45,8 +45,8 @@ export function renderTable(summary: RunSummary, look: TableOptions = {}): strin
 }
 
 /**
- * Returns the overview of a run as text for a terminal: its tables, warnings, headlines and checks. `isBrief`: without the table of stages
- * and the times of the set-up.
+ * Returns the overview of a run as text for a terminal: its tables, warnings, headlines and checks. For a diagnosis, it has only what that
+ * found, and the checks. `isBrief`: without the table of stages and the times of the set-up.
  */
 export function renderOverview(overview: Overview, look: TableOptions, isBrief = false): string {
   const { stages, answers, tables, hosts, incomplete, setUp, facts, remarks, headlines, diagnosis } = overview
@@ -175,8 +175,8 @@ export function textLines({ text, tone }: TonedText, look: TableOptions, indent 
 }
 
 /**
- * Lays out a table as aligned terminal lines; none if it has no rows. If the table is too wide, it loses its spare columns, and then the
- * ends of long names. An exact table gets a paragraph for each row instead of cut names.
+ * Lays out a table as aligned terminal lines; none if it has no rows. If the table is too wide, it loses the columns marked `spare`, and
+ * then the ends of long names. With `isExact`, names are never cut: each row becomes a paragraph instead.
  */
 export function tableLines({ columns, rows, isExact }: Table, look: TableOptions, indent = INDENT): string[] {
   if (rows.length === 0) return []

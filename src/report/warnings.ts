@@ -68,7 +68,11 @@ export function warningOf({ told, explained }: Topic, run: Run): Warning {
   return { ...warning, text, stages: stageNames(lacking, run) }
 }
 
-/** Returns one sentence for several causes with the same code, as `merge` in the table of causes says. `all`: the agents of the run. */
+/**
+ * Returns one sentence, with its advice, for several causes with the same code. It gives their total if the code's `merge` rule has one.
+ * Otherwise it gives their agents and the range of the value that differs, or one cause as an example if several values differ. `all`: the
+ * agents of the run.
+ */
 export function mergedSentence(told: Topic['told'], all: readonly string[]): Sentence {
   const [first] = told
   const { merge, severity } = rowOf(first.code) ?? {}
@@ -121,7 +125,10 @@ function agentsOf(mentions: readonly Mention[]): string[] {
   return [...new Set(mentions.flatMap(({ agents }) => agents))]
 }
 
-/** The stages that these causes are about, or their iterations if they are few. */
+/**
+ * Returns the names of the stages that these causes are about. If only some iterations of a stage are concerned, it names up to three of
+ * them, and counts more: "read (5 of 8 iterations)".
+ */
 export function stageNames(mentions: readonly Mention[], { stages, answers, resumed = [] }: Run): string[] {
   const interrupted = resumed.flatMap((attempt) => attempt.interrupted.map(({ name }) => interruptedName(name)))
   const wholeStages = mentions.flatMap(({ sequence, decides, iterations = [] }) => {

@@ -25,8 +25,8 @@ export interface Mention extends Cause {
 }
 
 /**
- * Returns the causes that a report may mention: those against these checks, and those of the run that no check counts. The earliest
- * iteration comes first.
+ * Returns the causes (findings such as errors, pauses or a lost agent) that a report may mention: those that count against `checks`, and
+ * those of the run that count against no check. The earliest iteration comes first.
  */
 export function mentionsIn(run: RunSummary, checks: readonly Check[]): Mention[] {
   const sequences = new Map(run.stages.map(({ name, sequence }) => [name, sequence]))

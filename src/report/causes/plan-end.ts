@@ -40,7 +40,10 @@ function failedAtEnd(run: Pick<RunSummary, 'stages'>): StageSummary['agents'] {
   return agents.filter(({ name, partial }) => !partial && excluded.some((one) => one.name === name))
 }
 
-/** Why a plan didn't complete, and what to do about it. Empty if it completed. `maySetBarrier`: see `adviceOnAbort`. */
+/**
+ * Returns sentences that say why a plan didn't complete, how to fix that, and which stages have no results. Empty if it completed.
+ * `maySetBarrier`: the advice may suggest `--set barrier`.
+ */
 export function describeEnd(
   run: Pick<RunSummary, 'status' | 'reason' | 'stages' | 'notReached'> & Partial<Pick<RunSummary, 'outline'>>,
   maySetBarrier = !WITH_FIXED_BARRIERS.includes(run.outline?.name ?? ''),

@@ -21,8 +21,8 @@ export interface Topic {
 }
 
 /**
- * Groups causes into topics, one for each line of a report: the causes that the line tells, and those that they explain. The same topic has
- * the same key in any run.
+ * Groups causes into topics, one for each line of a report. A topic has the causes that its line states (`told`), and their consequences,
+ * which get no line of their own (`explained`). The same topic has the same key in any run.
  */
 export function topicsOf(mentions: readonly Mention[], stages: readonly StageSummary[]): Map<string, Topic> {
   const byCode = Map.groupBy(mentions, ({ code }) => code)

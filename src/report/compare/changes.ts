@@ -40,8 +40,9 @@ export interface Fit extends Scatter {
 }
 
 /**
- * Fits levels to a figure's values over four or more runs, without outliers. The levels are joined by steps, or by a drift if that explains
- * more with fewer changes (by the Bayesian information criterion).
+ * Divides a figure's values over four or more runs into levels (periods in which runs differ only by noise), without outliers, and returns
+ * them with that noise. The levels are joined by jumps, or by a drift if that explains more with fewer changes (by the Bayesian information
+ * criterion).
  */
 export function fitOf(figure: Followed, all: readonly Point[]): Fit {
   const points = withoutOutliers(all)
@@ -55,14 +56,17 @@ export function fitOf(figure: Followed, all: readonly Point[]): Fit {
   return drift !== null && costOf(drift) < costOf(steps) ? drift : steps
 }
 
-/** Returns these runs as one level: the mean of the logarithms of their values, and the variance of that mean. */
+/**
+ * Returns these runs as one level, a period of stable performance: the mean of the logarithms of their values, and the variance of that
+ * mean relative to that of one run (1/n).
+ */
 export function levelOf(points: readonly Point[]): Level {
   return { y: meanOf(points), variance: 1 / points.length, points }
 }
 
 /**
- * Decides whether the level `to` is better or worse than `from`, or the same, given the noise of `fit`. `tests` and `tries` are those of
- * `differenceOf`.
+ * Decides whether the period of runs `to` is better or worse than the period `from`, the same, or too noisy to tell, given the noise of
+ * `fit`. `tests` and `tries` correct for multiple comparisons, as in `differenceOf`.
  */
 export function compareLevels(figure: Followed, fit: Fit, from: Level, to: Level, tests = 1, tries = 1): Decided {
   const sampleOf = ({ y, variance }: Level, point?: Point) => sampleInHistory(Math.exp(y), fit, variance, point?.step)

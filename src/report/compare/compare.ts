@@ -39,8 +39,8 @@ interface Choices {
 const CHANGES_MAX = 20
 
 /**
- * Compares the run `other` with the older run `base` from their summaries alone, without their folders. `plans`: the keys of the first and
- * of the last plan.
+ * Compares the run `other` with the older run `base` from their summaries, without reading their folders. `plans`: the settings in the
+ * plans of `base` and of `other`.
  */
 export function compareRuns(
   base: RunSummary,

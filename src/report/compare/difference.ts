@@ -61,7 +61,10 @@ export function countedRuns(runs: readonly MeasuredRun[]): readonly MeasuredRun[
   return runs.some(isSound) ? runs.filter(isSound) : runs
 }
 
-/** Returns the typical value of a figure in the runs that count, with an estimate of its error. Null if none of them has the figure. */
+/**
+ * Returns the geometric mean of a figure over these runs, with an estimate of its error. Failed and stopped runs are left out, unless there
+ * are no others. Null if none of the remaining runs has the figure.
+ */
 export function sampleOf(figure: Figure, all: readonly MeasuredRun[]): Sample | null {
   const runs = countedRuns(all)
   const measurements = runs.flatMap((run) => measurementIn(run, figure) ?? [])
@@ -75,8 +78,8 @@ export function sampleOf(figure: Figure, all: readonly MeasuredRun[]): Sample | 
 }
 
 /**
- * Returns a sample for a run or a level of a history, with its error taken from the scatter of all runs. `value` is above 0. `variance`: 1
- * for one run, 1/4 for a level of four.
+ * Returns `value`, which is above 0, as a sample whose error comes from `scatter`, the noise among all runs over time. `variance`: 1 if the
+ * value is that of one run, 1/4 if it is the mean of four.
  */
 export function sampleInHistory(value: number, scatter: Scatter, variance: number, step?: MeasuredStep): Sample {
   const { deviation, freedom } = scatter
@@ -211,8 +214,8 @@ export function alarmOf(metric: string, judged: JudgedDifference, limit: number)
 }
 
 /**
- * Turns the answer of a decision into the released field `verdict`. That has no word for "can't tell", so it then gives the direction of
- * the change, or "same" if equal runs vary as much.
+ * Turns the result of `differenceOf` into the `verdict` of `--json`: better, worse or same. That field has no word for "can't tell", so
+ * such a change becomes "same" if it is within 5 % or within the noise, and otherwise better or worse by its direction.
  */
 export function verdictOf(
   metric: string,

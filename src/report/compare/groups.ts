@@ -110,8 +110,9 @@ function settingInName(key: string, value: string): string {
 }
 
 /**
- * Returns the columns of a comparison whose runs are all in one group: "A" for the first, or "run 1" if the letters don't suffice. Labelled
- * runs with different loads share a column, so a loop that ran on three nights has three columns, as a list has.
+ * Assigns the runs of a single group, given in order of time, to the columns of a comparison: "A", "B" and so on. A run without a label or
+ * without a measured load gets a new column. A labelled run goes into the column after the last one that has any of its loads, or else into
+ * the first. So a shell loop that ran once for each load, on three nights, gives three columns.
  */
 export function columnsOfOneGroup(runs: readonly MeasuredRun[], steps: readonly MatchedStep[]): Group[] {
   const rows = steps.filter(({ newest }) => newest.main.length > 0)
@@ -140,8 +141,8 @@ export function letterOf(at: number, runs: number): string {
 }
 
 /**
- * Tells whether a group has passed, is doubtful or has failed, from the verdicts of its runs. A run that somebody stopped says nothing
- * against its settings, so the other runs of its group still count.
+ * Returns the state of a group of runs: `failed` if a run failed or lost data, or if none ended with complete results; `passed` if all runs
+ * passed without a degraded stage; otherwise `doubtful`. So a run that somebody stopped doesn't fail a group that has a complete run.
  */
 export function stateOf({ runs }: Group): TableColumn['state'] {
   const verdicts = runs.map(({ about }) => about.verdict)

@@ -36,8 +36,8 @@ export function valuesIn(figure: Figure, runs: readonly MeasuredRun[]): (number 
 }
 
 /**
- * Finds the lasting changes and the noise of a figure over runs in order of time. Failed runs are left out, except for the newest. `tests`:
- * how many figures are followed. Null if there are fewer than RUNS_MIN values.
+ * Finds the lasting changes and the noise of a figure over runs in order of time. Failed runs are left out, except for the newest. Null if
+ * fewer than five values (RUNS_MIN) remain. `tests`: how many figures are examined; with more, a change needs more evidence to be sure.
  */
 export function historyOf(figure: Figure, runs: readonly MeasuredRun[], tests = 1): History | null {
   const counted = new Set([...countedRuns(runs), runs.findLast((run) => figure.step.inRuns.has(run))])
@@ -48,8 +48,9 @@ export function historyOf(figure: Figure, runs: readonly MeasuredRun[], tests = 
 }
 
 /**
- * Finds the lasting changes and the noise in a figure's values, one for each run in order of time. Null if fewer than RUNS_MIN are known.
- * `tests`: how many figures are followed. `steps` only give the result format of each value.
+ * Finds the lasting changes and the noise in a figure's values, one for each run in order of time. Null if fewer than five (RUNS_MIN) are
+ * known. `tests`: how many figures are examined; with more, a change needs more evidence to be sure. `steps` only give the result format of
+ * each value.
  */
 export function historyOfValues(
   figure: Followed,

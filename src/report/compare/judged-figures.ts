@@ -29,8 +29,8 @@ function hasOperation(run: MeasuredRun, { step, op }: Omit<Figure, 'metric'>): b
 }
 
 /**
- * Returns the released `rows` of one load: the rates, p50, p99 and errors of each operation in the oldest and the newest run, with their
- * ratios.
+ * Returns the `rows` of `--json` for one load: the rates, p50, p99 and errors in the oldest and the newest run, with their ratios, for each
+ * operation that both runs have.
  */
 export function comparedRows(step: MatchedStep, oldest: MeasuredRun, newest: MeasuredRun): ComparedRow[] {
   const common = step.ops.filter((op) => hasOperation(oldest, { step, op }) && hasOperation(newest, { step, op }))
@@ -45,8 +45,8 @@ export function comparedRows(step: MatchedStep, oldest: MeasuredRun, newest: Mea
 }
 
 /**
- * Returns the released `stages` of one load: for each operation, the figures that at least two runs have, with their values and the change
- * between the two sides. The headline comes first.
+ * Returns the `stages` of `--json` for one load: for each operation, the figures that at least two runs have, with their values and the
+ * change from `sides.base` to `sides.other`. The headline comes first.
  */
 export function comparedStages(step: MatchedStep, runs: readonly MeasuredRun[], sides: Sides): ComparedStage[] {
   const { main } = step.newest

@@ -64,9 +64,10 @@ export function verdictOfJudgement({
 }
 
 /**
- * Returns the comparison with a first sentence that begins with what has failed `--fail-above`, unless nothing has, or the sentence already
- * tells a loss. A limit can fail a change that the table calls the same, or can't tell: it may be below 5 %, and it alone judges metrics
- * that aren't logged. Another group may also be the best.
+ * Returns the comparison with a new first sentence that begins with the figures that failed `--fail-above`. It is unchanged if none failed,
+ * or if its sentence already reports a regression.
+ * The sentence may miss such a figure: the limit may be below the 5 % that the table calls the same, it alone judges metrics that aren't
+ * logged, and another group may be the best.
  */
 export function withJudgement(comparison: Comparison, judgement: Judgement | null): Comparison {
   const { trend, table } = comparison

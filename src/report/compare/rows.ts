@@ -53,8 +53,9 @@ export function isTelling({ role }: Pick<TableRow, 'role'>): boolean {
 }
 
 /**
- * Builds the table of a comparison: a row for each figure, with its value in each column and its difference from the first column.
- * `history`: all runs if each is a column, else none. From five runs on, the noise is taken from them.
+ * Builds the table of a comparison: a row for each figure, with its value in each column and its difference from the first column. A failed
+ * column is never called better or the same. `history`: all runs if they are one group, else empty. If it has five or more, the intervals
+ * come from the noise among them.
  */
 export function gridOf(
   steps: readonly MatchedStep[],
@@ -120,7 +121,10 @@ export function tableRowOf({ step, op, metric, role, cells }: GridRow): TableRow
   }
 }
 
-/** Tells whether `--fail-above` judges this figure. `runs`: the runs that are compared. */
+/**
+ * Tells whether `--fail-above` judges this figure: it must be one of its stage's main metrics, and not a rate that the load itself sets.
+ * The mean latency also counts in a mix or at a fixed rate, if the p99 does. `runs`: the runs that are compared.
+ */
 export function isJudged(figure: Figure, runs: readonly MeasuredRun[]): boolean {
   const { step, metric } = figure
   const { main, load } = step.newest
@@ -130,8 +134,8 @@ export function isJudged(figure: Figure, runs: readonly MeasuredRun[]): boolean 
 }
 
 /**
- * Whether the load sets this rate, so that it says nothing about the storage. A fixed rate does, if all runs reached it. So do the
- * weights of a mix: if only its stats get slower, its gets become as much rarer.
+ * Tells whether the figure is a rate that the load itself sets, so that it says nothing about the storage: a fixed rate that all runs
+ * reached, or the rate of one operation in a mix, which follows from the weights. Always false unless the stage is also judged by its p99.
  */
 export function isImposed({ step, op, metric }: Figure, runs: readonly MeasuredRun[]): boolean {
   const { isRate, ofOp } = metricOf(metric) ?? {}

@@ -14,7 +14,10 @@ export interface Sides {
   readonly words: string
 }
 
-/** Whether the runs are one test over time. Settings of the hosts may change on the way, but they don't take turns. */
+/**
+ * Tells whether the runs are one test repeated over time, and not alternatives to rank. One group always is. Several groups are if they
+ * have no labels, differ only in host settings such as the kernel, and these change before at most half of the runs.
+ */
 export function isOverTime(groups: readonly Group[], runs: readonly MeasuredRun[]): boolean {
   if (groups.length === 1) return true
   if (groups.some(({ label }) => label !== null)) return false
@@ -28,8 +31,9 @@ export function isOverTime(groups: readonly Group[], runs: readonly MeasuredRun[
 }
 
 /**
- * Chooses the two sides that `--fail-above` compares: the newest run's group against the baseline, or the newest run against the oldest.
- * `runs`: at least one, in order of time. `isChosen`: the user has named the baseline.
+ * Chooses the two sides that `--fail-above` compares. With labels, or a baseline that the user has named (`isChosen`), they are the
+ * baseline (`groups[0]`) and the newest run's group; if these are the same group, its oldest and newest run. Otherwise they are the oldest
+ * and the newest of all runs. `runs`: at least one, in order of time.
  */
 export function sidesOf(groups: readonly Group[], runs: readonly MeasuredRun[], isChosen: boolean): Sides {
   const [base] = groups

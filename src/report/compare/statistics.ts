@@ -30,7 +30,10 @@ export function typicalOf(values: readonly number[]): number {
   return Number(Math.exp(meanOf(values.map(Math.log))).toPrecision(13))
 }
 
-/** Returns the estimate of the value `shown`, which is above 0, with its standard error from two or more measurements of the same thing. */
+/**
+ * Returns the estimate of the value `shown`, which is above 0, on a logarithmic scale. Its standard error comes from `values`, two or more
+ * measurements of the same thing.
+ */
 export function estimateOf(shown: number, values: readonly number[]): Estimate {
   // 0 has no logarithm. Shares of the mean vary about as much as logarithms do.
   const typical = typicalOf(values) || shown
@@ -52,7 +55,7 @@ export function singleEstimate(value: number): Estimate {
   return { center: Math.log(value), mean: Math.log(value), error: 0, freedom: 0 }
 }
 
-/** Returns the standard deviation of the single measurements behind an estimate. */
+/** Returns the standard deviation of the logarithms of the single measurements behind an estimate. */
 export function scatterOf({ error, freedom }: Estimate): number {
   return error * Math.sqrt(freedom + 1)
 }

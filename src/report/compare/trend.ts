@@ -83,8 +83,8 @@ export function changeOfFew(all: readonly (number | null)[]): Change[] {
 }
 
 /**
- * Follows the answer of each load curve over the runs, whichever step gave it. Chance may move a knee, so the first sentence reads the
- * steps instead.
+ * Returns a series for each load curve that two or more runs have: in each run, the headline figure of the curve's chosen step, such as its
+ * knee, even if that step differs between runs. Chance may move a knee, so the first sentence compares equal steps instead.
  */
 export function seriesOfCurves(runs: readonly MeasuredRun[]): Series[] {
   const answers = runs.map(({ steps }) =>

@@ -20,7 +20,10 @@ const NOT_OF_STORAGE: readonly string[] = [
   'CLOSED',
 ]
 
-/** Why a comparison leaves the run out; null if it tried to measure. */
+/**
+ * Returns why a comparison leaves the run out: its plan has no measured stage, or it didn't reach the first one and the storage had shown
+ * no fault. Null if the run is compared.
+ */
 export function whyUntried(summary: RunSummary): string | null {
   const { outline, status, verdict, stages } = summary
   if (outline.stages.length === 0) return null

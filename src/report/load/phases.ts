@@ -74,8 +74,8 @@ function withOneStorage(facts: readonly string[], { storage }: RunSummary): read
 }
 
 /**
- * Returns the rows of the table of `paceline load`, for each phase and load, one whole curve after another. `varyingIn`: the parts of the
- * load that make the rows of a phase, if the summary doesn't have all of them yet.
+ * Returns the rows of the table of `paceline load`: for each phase, its loads sorted so that one whole curve follows another. `varyingIn`
+ * gives the parameters of the load that vary in a phase, for a summary that doesn't have all its iterations yet.
  */
 export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => readonly string[]): PhaseRow[] {
   const parts = new Map(partsOf(summary).map((part) => [part.name, part]))

@@ -28,7 +28,10 @@ export interface TargetFigures {
   figure(metric: string): number | undefined
 }
 
-/** Returns the figures of each target (a device or folder) of a load that has several. `results`: the runs of one row of the table. */
+/**
+ * Returns the figures of each target (a device or folder) of a load that has several. Each figure is the median over `results`, the repeats
+ * of that load.
+ */
 export function targetsIn(results: readonly StageSummary[]): TargetFigures[] {
   const ofRuns = results.map(({ jobs }) => Map.groupBy(jobs, ({ name }) => name.replace(OP_IN_NAME, '')))
   const names = [...new Set(ofRuns.flatMap((byTarget) => [...byTarget.keys()]))].sort(compareNames)
@@ -66,8 +69,8 @@ function joinedValue(name: string, ops: readonly Figures[]): number | null {
 }
 
 /**
- * Returns a warning for each target that is clearly slower than the median of the others: by its rate, or at a fixed rate also by its mean
- * latency.
+ * Returns a warning for each target that is clearly slower than the median of the others: it has less than 75 % of their rate, or at a
+ * fixed rate more than twice their mean latency. There is none if the others typically did fewer than 30 operations.
  */
 export function notesOnSlower(targets: readonly TargetFigures[], isFixedRate: boolean): TonedText[] {
   return targets.flatMap((target) => {

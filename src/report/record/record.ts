@@ -49,7 +49,7 @@ export function recordOf(given: readonly RecordedRun[]): AcceptanceRecord {
   return { isAccepted, exit: isAccepted ? 0 : refusal, rows, runs }
 }
 
-/** Whether a plan has any limit or promise. */
+/** Tells whether a plan has a requirement for an acceptance record: a limit on a figure, or a check that a stage promises to pass. */
 export function hasRequests({ stages }: Outline): boolean {
   return stages.some((stage) => requirementsOf(stage).length > 0)
 }

@@ -23,8 +23,8 @@ import type { RecordRow, RecordStep } from './types.ts'
 const STEP_METRICS = ['ops', 'throughput', 'p99', 'errors']
 
 /**
- * Puts a limit or promise into words. A contract that says 250 MB/s must be recognized in its row, so whole decimal rates are added:
- * "throughput above 238 MiB/s (250 MB/s)".
+ * Puts a requirement into words: its limit, or else what its check claims. A throughput that is a whole number of MB/s is also given in
+ * that unit, so that a contract's figure can be recognized: "throughput above 238 MiB/s (250 MB/s)".
  */
 export function describeRequirement({ name, limit }: Requirement): string {
   if (limit === null) return isExpectation({ name }) ? name : checkRuleOf(name).claim

@@ -4,7 +4,10 @@ import { LATENCY_METRICS, metricOf } from '../../criteria/mod.ts'
 import type { ChartFigure, ShownSweep } from './chart-types.ts'
 import type { Sweep } from './types.ts'
 
-/** Returns the sweeps with the figures that their charts offer. Sweeps that have nothing to draw are left out. */
+/**
+ * Returns the sweeps with the figures that their charts offer: the rates, latencies and headline that are above 0 somewhere. A sweep is
+ * left out if it has no such figure, fewer than two points, or a headline that is always 0.
+ */
 export function shownSweeps(sweeps: readonly Sweep[]): ShownSweep[] {
   return sweeps.flatMap((sweep) => {
     const metrics = [...new Set(['ops', 'throughput', ...LATENCY_METRICS, sweep.headline])]

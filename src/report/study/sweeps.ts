@@ -80,7 +80,11 @@ export function marksOf(point: LoadedPoint): Marks {
   }
 }
 
-/** The metric by which the points of one sweep are ranked. The smallest size nearly always has the most operations per second. */
+/**
+ * Returns the metric by which the points of one sweep are ranked: that of its first point, but throughput if sizes or byte rates vary, or
+ * if any point is ranked by it. The smallest size would nearly always win in ops/s. A metric that isn't one of operations always stays.
+ * `parts`: the parameters of the load that vary.
+ */
 export function speedOfSweep(all: readonly Pick<Swept, 'marks' | 'load'>[], parts: readonly string[]): string {
   const [first = 'ops'] = all.map(({ marks }) => marks.speed)
   if (metricOf(first)?.ofOp === undefined) return first

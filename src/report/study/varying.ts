@@ -5,8 +5,9 @@ import { parseByteRate, parseSize } from '../../shared/quantities.ts'
 import { keyOf, type Loaded } from './points.ts'
 
 /**
- * The parts that make the rows of a phase, the x axis first. `groups`: its measurements in each group of runs. A part that only differs
- * between groups is what they compare, so it makes no rows. `stepped`: settings of `steps`, which count even with one value.
+ * Returns the names of the load's parameters, such as size or concurrency, that vary within a group of runs, the x axis first. A parameter
+ * that only differs between groups is what they compare, and is left out. `groups`: one phase's measurements in each group. `stepped`:
+ * settings of `steps`, which count even with one value.
  */
 export function varyingParts(groups: readonly (readonly Loaded[])[], stepped: readonly string[] = []): string[] {
   const all = new Set(groups.flat().flatMap(({ load }) => Object.keys(load)))
@@ -82,8 +83,8 @@ export function amountOf(value: string | undefined): number | null {
 }
 
 /**
- * Returns the distinct values of one part of these loads, with undefined (the default) first. Amounts ascend. Other values keep their
- * order, except that mixes are sorted, because a loop may run them in any order.
+ * Returns the distinct values of one parameter of these loads, with undefined (the default) first. Amounts ascend. Operations and mixes
+ * (`op`) are sorted by name, because a loop may run them in any order. Other values keep their order.
  */
 export function valuesOf(loads: readonly Load[], part: string): (string | undefined)[] {
   const values = [...new Set(loads.map((load) => load[part]))]
@@ -108,7 +109,10 @@ export function inOrder<T extends { readonly load: Load }>(measurements: readonl
   })
 }
 
-/** The parts that all these loads have in common. */
+/**
+ * Returns the parameters of the load, such as size or concurrency, that have the same value in all these measurements, as far as it is
+ * known.
+ */
 export function commonLoad(measurements: readonly Loaded[]): Load {
   const parts = new Map(measurements.flatMap(({ load }) => Object.entries(load)))
   return Object.fromEntries([...parts].filter(([part]) => !variesIn(measurements, part)))

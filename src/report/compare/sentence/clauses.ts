@@ -37,8 +37,8 @@ export function fitClauses(clauses: readonly Clause[], wordsMax = WORDS_MAX): st
 }
 
 /**
- * Shortens a user's text to `wordsMax` words, an even number, by cutting out its middle: "a very…setting 2". Labels often differ only at
- * their ends.
+ * Shortens a user's text to `wordsMax` words, an even number, and to 12 characters for each of those, by cutting out its middle: "a
+ * very…setting 2". Labels often differ only at their ends.
  */
 export function abridged(text: string, wordsMax = 4): string {
   const words = text.trim().split(/\s+/)

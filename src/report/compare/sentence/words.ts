@@ -57,7 +57,10 @@ export function stepsIn(found: readonly { readonly row: Figure }[]): Set<Matched
   return new Set(found.map(({ row }) => row.step))
 }
 
-/** Formats an interval of relative changes: "-8 to +3 %". An end near 0 or 5 % gets a decimal, because the answer depends on its side. */
+/**
+ * Formats an interval of relative changes: "-8 to +3 %". An end near 0 or just beyond 5 % gets a decimal, because these bounds decide
+ * between better, worse and the same.
+ */
 export function intervalText({ low, high }: Interval): string {
   const endText = (share: number): string => {
     const percent = Math.abs(100 * share)

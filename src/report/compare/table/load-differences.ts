@@ -29,7 +29,10 @@ export interface LoadDifferences {
 const FORMAT_OF_JOBS = 9
 const GAPS = 'io_rate.distribution'
 
-/** Returns the parts of the load, such as the queue depth, in which the groups differ, with the values of each group. */
+/**
+ * Returns the parameters of the load, such as the queue depth, in which the groups differ, with the values of each group. If changed
+ * defaults explain all differences, `formerLoad` has the flags that restore the former load.
+ */
 export function loadDifferencesOf(steps: readonly MatchedStep[], groups: readonly RunGroup[]): LoadDifferences {
   const measured = steps.filter(({ newest }) => newest.main.length > 0 && newest.entry === null)
   const found = measured.flatMap(({ inRuns }) => {

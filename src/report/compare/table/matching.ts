@@ -137,8 +137,9 @@ export function measurementIn(run: MeasuredRun, { step, op, metric }: Figure): M
 }
 
 /**
- * Returns a function that tells whether one of these runs has dropped a step, as opposed to being another line of a loop. A run without the
- * step has dropped it if it measured nothing, or if it measured another phase that these runs otherwise measure together with that step.
+ * Returns a function that tells whether a run lacks a step (a measured load) that it should have. That is so if the run measured nothing,
+ * or measured a step that some run has together with the missing one. It isn't so if the run has another load of the same sweep, as the
+ * runs of a shell loop do.
  */
 export function droppedStepTest(
   steps: readonly MatchedStep[],

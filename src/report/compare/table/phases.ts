@@ -20,7 +20,8 @@ export interface PlacedStep extends MeasuredStep {
 }
 
 /**
- * Groups the steps of all runs by their phase, in order of time. A phase with different names in different runs becomes one: "get/read".
+ * Groups the steps of all runs, in order of time, by their phase: their stage, or all stages with the same `sweep`. A phase with different
+ * names in different runs becomes one: "get/read".
  */
 export function phasesOf(runs: readonly MeasuredRun[], groups: readonly RunGroup[]): Map<string, PlacedStep[]> {
   const groupOf = new Map(groups.flatMap(({ name, runs: own }) => own.map((run) => [run, name])))
@@ -34,7 +35,10 @@ export function phasesOf(runs: readonly MeasuredRun[], groups: readonly RunGroup
   return new Map([...phases].map(([phase, own]) => [phase, withOneSize(own).map((step) => ({ ...step, phase }))]))
 }
 
-/** Returns the sweeps of a comparison, with a line for each column. The columns must only have the runs that count. */
+/**
+ * Returns the sweeps of a comparison (figures against a load that varies), with a line for each column. It uses all runs of the columns, so
+ * the caller must first remove those that don't count (`countedRuns`).
+ */
 export function sweepsOfColumns(columns: readonly RunGroup[]): Sweep[] {
   const runs = columns.flatMap((column) => column.runs)
   const steps = [...phasesOf(runs, columns).values()].flat().filter(({ headline }) => headline !== null)

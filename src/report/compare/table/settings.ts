@@ -23,7 +23,8 @@ const OF_HOSTS = ['device', 'kernel', MOUNT_OPTIONS, 'scheduler', 'read_ahead', 
 const GENERATED_FOLDER = /\/paceline-[a-z]+-([0-9a-f]{8}|\d+-\d+)(?=\/|$)/g
 
 /**
- * Tells whether a setting is one of the hosts, such as the kernel or the mount options, and so may change while the storage stays the same.
+ * Tells whether a setting belongs to the client hosts, such as the kernel or the mount options, and so may change while the storage stays
+ * the same.
  */
 export function isOfHosts(key: string): boolean {
   return OF_HOSTS.includes(key)
@@ -59,8 +60,8 @@ export function settingsOf({ run, agents, storage, machines }: RunSummary, plan:
 }
 
 /**
- * Returns the keys of a plan with comparable values: without credentials, and without folder names that are generated for each run. `run`:
- * the run's ID. `plan`: from `comparedKeysOf`.
+ * Returns a plan's settings with values that are comparable between runs: without credentials, and without folder names that are generated
+ * for each run. Null if `plan` is. `run`: the run's ID. `plan`: from `comparedKeysOf`.
  */
 export function planSettingsOf(run: string, plan: Settings['plan']): Settings['plan'] {
   return plan && new Map([...plan].map(([key, value]) => [key, cleaned(value, run)]))

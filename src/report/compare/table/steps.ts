@@ -77,8 +77,8 @@ type Role = Pick<MeasuredStep, 'main' | 'headline' | 'expected'>
 const UNJUDGED = { main: [], headline: null, expected: null } as const
 
 /**
- * Returns the measurements of each stage, step and named entry of a run, in the order of the plan. Names can repeat: the second stage of a
- * name gets the suffix " (2)".
+ * Returns the measurements of a run in the order of the plan: one item for each stage or step, and for each named entry of its workload,
+ * such as a section of a fio job. Names can repeat: the second stage of a name gets the suffix " (2)".
  */
 export function measuredSteps(summary: RunSummary, log: readonly PerfRow[]): MeasuredStep[] {
   const samples = Map.groupBy(samplesOf(summary.stages, log), ({ sequence }) => sequence)

@@ -12,7 +12,10 @@ export const STATES: Readonly<Record<TableColumn['state'], string>> = {
   failed: ' (failed)',
 }
 
-/** The indexes of the columns that text and charts have: all groups, but of many runs only the oldest and the newest. */
+/**
+ * Returns the indexes of the columns that text output and charts show: all of them, or only the first and the last if they are more than 16
+ * runs. Groups are never left out.
+ */
 export function drawnColumns(of: ComparedTable['of'], columns: readonly unknown[]): number[] {
   return of === 'runs' && columns.length > RUNS_MAX ? [0, columns.length - 1] : [...columns.keys()]
 }

@@ -107,8 +107,8 @@ export function numbersOf({ rows, columns }: ComparedTable): (string | number | 
 }
 
 /**
- * Returns charts with a bar for each column: one for the row of the first sentence, and one for each other headline. Empty if the columns
- * are too many runs. `names`: the label of each column.
+ * Returns charts with a bar for each column: one for the row that the comparison's first sentence is about, and one for each other
+ * headline. Empty if the columns are more than 16 runs. `names`: the label of each column.
  */
 export function barCharts(table: ComparedTable, names: readonly string[], loads: ComparedCharts['loads']): BarChart[] {
   if (drawnColumns(table.of, table.columns).length < table.columns.length) return []

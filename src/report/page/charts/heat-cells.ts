@@ -25,7 +25,7 @@ const CELL_WIDTH_MIN = 3
 /** At the cursor, the counts of this many of the slowest bins are shown. */
 const READ_MAX = 4
 
-/** The latencies that the y axis needs, with an empty bin at both ends. */
+/** Returns the lowest and the highest latency of a heat map's y axis, in microseconds: the bins in use, and an empty bin at both ends. */
 export function rangeOfCells({ edgesUs, columns }: Cells): [number, number] {
   const used = columns.filter((column) => column !== null)
   const first = Math.min(...used.map((column) => column.first))

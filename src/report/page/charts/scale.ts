@@ -49,7 +49,10 @@ export function timeScale(data: ReportData, widened: boolean): Scale {
   return { position, ticks, isTrue: false }
 }
 
-/** Whether a stage would be too narrow to see at scale. */
+/**
+ * Tells whether the timeline should enlarge short stages: a stage takes less than 4 % of the run. False with more than 40 stages, which
+ * leave no room for that.
+ */
 export function hasShortStages({ stages, seconds }: ReportData): boolean {
   return stages.length <= ENLARGED_MAX && stages.some(({ from, to }) => to - from < seconds * 0.04)
 }

@@ -39,7 +39,10 @@ export function usualChart(sweep: ShownSweep): Chart {
   return sweepChart(sweep, { ...across, figure: usualFigure(sweep, across), only: usualOnly(sweep, across.axis) })
 }
 
-/** Returns what a sweep's x axis can be: each part of the load that varies, and for parts that only add load also the reached rate. */
+/**
+ * Returns what a sweep's x axis can be: each parameter of the load that varies. A parameter that only adds load, such as the queue depth,
+ * is offered a second time with the reached rate on the axis, if the sweep has rates and latencies.
+ */
 export function choicesAcross(sweep: ShownSweep): Across[] {
   const hasBoth = sweep.figures.some(isLatency) && rateOf(sweep) !== undefined
 
@@ -82,8 +85,9 @@ export function usualFigure(sweep: ShownSweep, across: Across): ChartFigure {
 }
 
 /**
- * Returns the default `only` of a sweep's view, if axis number `across` is the x axis. The other axes get null, for a line for each value,
- * until there are too many lines. Each further axis gets the index of its value with the most points, and shows only that.
+ * Returns, for each axis of a sweep, the index of the only value that its chart shows by default, or null for all values. The x axis
+ * `across` gets null, and so does each other axis that can have a line for each value within 12 lines in all. The remaining axes show only
+ * their value with the most points.
  */
 export function usualOnly({ axes, points }: ShownSweep, across: number): (number | null)[] {
   const drawn: number[] = []
