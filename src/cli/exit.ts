@@ -22,7 +22,10 @@ export async function exit(code: number): Promise<never> {
   return exitAtOnce(code)
 }
 
-/** Ends the process without waiting for its threads. Deno does that by itself. On Node, the process becomes a shell that only exits. */
+/**
+ * Ends the process with this exit code, without waiting for its threads. Deno does that by itself. On Node, the process becomes a shell
+ * that only exits; if that fails while a call to a file system is under way, it kills itself with SIGKILL.
+ */
 export function exitAtOnce(code: number): never {
   if (process.versions.deno !== undefined) process.exit(code)
 

@@ -9,8 +9,8 @@ const STARTER_VARIABLE = 'PACELINE_STARTER_PID'
 const POLL_MS = 250
 
 /**
- * Makes this process stop or die when the launcher that started it does, which may also be `deno task`. Does nothing if no launcher started
- * this process.
+ * Makes this process follow its parent, which can't pass on SIGSTOP and SIGKILL: it is suspended or killed when the parent is. Does nothing
+ * unless that parent is Paceline's start script or `deno task`.
  */
 export function followStarter(): void {
   const pid = Number(process.env[STARTER_VARIABLE])

@@ -40,7 +40,8 @@ const GROUPS: { readonly [Title in GroupTitle]?: readonly (Key | `${Command['nam
 }
 
 /**
- * Sorts the flags of a command into the titled groups of its help. Each flag appears once, in the first group that its row or a list names.
+ * Sorts the flags of a command into the titled groups of its help, and leaves out empty groups. Each flag appears once: in the first group
+ * that lists it or that its `group` trait names, otherwise under "Other flags".
  */
 export function flagGroupsOf({ name, flags }: CommandSpec): FlagGroup[] {
   const listed: { readonly [Title in GroupTitle]?: readonly string[] } = {

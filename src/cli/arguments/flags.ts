@@ -138,7 +138,7 @@ export type SweepableKey<Rows> = {
   [Key in keyof Rows]: keyof Sweepable extends keyof Rows[Key] ? Key : never
 }[keyof Rows]
 
-/** Declares an optional flag whose value is a list, of which `load` measures each entry. */
+/** Declares an optional flag that takes a list of values for a parameter sweep: `paceline load` measures once with each value. */
 export function sweepable<T extends z.ZodType<readonly unknown[]>>(
   value: string,
   type: T,

@@ -42,7 +42,7 @@ const OTHER_WORDS: ReadonlyMap<string, string> = new Map([
 const hasFlag = ({ flags }: CommandSpec, name: string): boolean => flags.some((flag) => flag.name === name)
 const readsPlan = ({ operand }: CommandSpec): boolean => operand?.key === 'plan'
 
-/** The first parts of the keys that the command's `--set` takes. */
+/** Returns the top-level keys that the command's `--set` takes, such as `barrier` for `--set barrier.type=majority`. */
 export function setKeysOf(spec: CommandSpec): readonly string[] {
   if (spec.name === 'load') return [...new Set([...PLAN_KEYS, ...ENTRY_KEYS, 'reserve'])]
   // Their last screen may name these keys.
@@ -77,7 +77,10 @@ function flagInsteadOf(spec: CommandSpec, key: string): string | undefined {
   return name && `use --${name}`
 }
 
-/** What to type in place of a flag that is the name of a key, such as `--duration 10s`. Undefined for other flags. */
+/**
+ * Returns what to type instead of an unknown flag that is named like a plan's key: "use --set duration=10s" for `--duration 10s`, or the
+ * command's own flag for that key. Undefined for other flags, and if the command has no `--set`.
+ */
 export function adviceOnKeyFlag(spec: CommandSpec, flag: string, value = 'VALUE'): string | undefined {
   if (!hasFlag(spec, 'set')) return undefined
 

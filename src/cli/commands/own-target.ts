@@ -97,14 +97,18 @@ async function deviceNamed(place: string, isHere: boolean, allow: readonly strin
   return allow.some((one) => (localPath(one) ?? one) === place) ? place : devicePath(`file://${place}`)
 }
 
-/** How a plan names the device. A plain path outside /dev would mean a folder. */
+/**
+ * Returns a device's path as a plan's target: unchanged if a plan takes that path for a device, as below /dev, otherwise with `direct://`
+ * in front. Without that prefix, it would mean a folder.
+ */
 export function deviceUri(place: string): string {
   return devicePath(`file://${place}`) === null ? `direct://${place}` : place
 }
 
 /**
- * Returns the facts of a block device of this machine. Throws BAD_TARGET if it is in use, or if `allow` doesn't permit writing to it;
- * `allow` is empty for reads. The agents check the same, but this needs no run to say what is wrong.
+ * Checks a block device of this machine, and returns its facts, such as its size. Throws BAD_TARGET if it is in use, or if `allow` doesn't
+ * permit writing to it. An empty `allow` means a read-only run, and skips that second check. The agents check the same, but this needs no
+ * run to say what is wrong.
  */
 export function checkLocalDevice(place: string, allow: readonly string[]): ReturnType<typeof lookAtDevice> {
   try {

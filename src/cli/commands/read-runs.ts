@@ -65,8 +65,9 @@ export async function runFoldersIn(parent: string): Promise<string[]> {
 }
 
 /**
- * Reads the runs in result folders, or in their parents, and warns on stderr of each folder that it leaves out. Throws the error of a
- * folder only if no folder is whole, or if fewer than `least` are results.
+ * Reads the runs in result folders, or in their parents, and returns each run once, the oldest first. It warns on stderr of each folder
+ * that it leaves out, and throws a folder's error only if none can be read, or if fewer than `least` are result folders.
+ * `onlyTried`: also leaves out the runs that never got to a measured stage (see `whyUntried`), unless that is all of them.
  */
 export async function readRuns(given: readonly string[], least: number, { onlyTried = false } = {}): Promise<ReadRuns> {
   const folders: Folder[] = []

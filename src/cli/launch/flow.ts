@@ -65,8 +65,8 @@ interface Run {
 }
 
 /**
- * Starts a launcher's peers, submits the plan and follows it, tells the caller its end, and leaves the peers. Resolves to that end, and
- * settles only when the peers have been left.
+ * Starts a launcher's peers, submits the plan and follows it, and passes its end to `caller.onEnd`. Resolves to that end. Whatever happens,
+ * it stops the peers and fetches their files before it settles.
  */
 export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promise<SessionEnd> {
   const { signals } = caller

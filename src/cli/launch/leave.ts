@@ -40,7 +40,7 @@ export interface Leaving {
 
 /**
  * Stops each peer, fetches its files, and removes them from its host once they have arrived. Resolves to the peers whose results may not
- * have arrived. Their files stay, so their hosts must stay too.
+ * have arrived; none if the plan never started. Their files stay, so their hosts must stay too.
  */
 export async function leavePeers<Peer extends PeerToLeave>(peers: readonly Peer[], leaving: Leaving): Promise<Peer[]> {
   const kept = new Set(peers)

@@ -44,9 +44,10 @@ export interface Ending {
 }
 
 /**
- * Runs a generated plan in a new subfolder of each parent, removes those subfolders however the run ends, and returns the exit code.
- * `made`: a plan with a cleanup, which works only in `ownFolderIn(parent, command.runId)` of its `parents`: all folders or all URIs. With
- * an `announcement`, the plan's details are left out before and after the run.
+ * Runs a generated plan in a new subfolder of each parent, removes those subfolders even if the run fails, and returns the exit code. On
+ * object storage, a second run deletes what is left, except after a second Ctrl-C.
+ * `parents` must be all folders or all URIs. The plan in `made` must have a cleanup, and work only in `ownFolderIn(parent, command.runId)`.
+ * With an `announcement`, the plan's details are left out before and after the run.
  */
 export async function launchInOwnFolder(
   command: Options<'run'> & { readonly runId: string },

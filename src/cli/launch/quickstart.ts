@@ -12,8 +12,8 @@ const USUAL_FOLDER = '/tmp/paceline/'
 const WRITTEN = `direct://${USUAL_FOLDER}`
 
 /**
- * Returns the text of a built-in example plan, with its folder replaced by one that suits this machine and user. Null if the plan runs as
- * it is written.
+ * If the command names a built-in example plan, returns its text with the folder replaced by one that suits this machine and user. Null for
+ * any other plan, and for an example that runs as it is written.
  */
 export async function fittedExample(command: Options<'run'>): Promise<string | null> {
   const file = path.resolve(command.plan)

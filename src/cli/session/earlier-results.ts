@@ -8,7 +8,10 @@ import { writeReport } from '../../report/mod.ts'
 import { describeDamage, readDecisions, rebuildResults } from '../../results/mod.ts'
 import type { SessionEnd } from './session.ts'
 
-/** Completes the tables and the page of a folder, and says how its plan ended. */
+/**
+ * Rebuilds the tables and the HTML report of a result folder, and returns how its plan ended. If the folder shows no end, the status is
+ * `lost`.
+ */
 export async function endOfFolder(dir: string): Promise<SessionEnd> {
   const summary = await rebuildResults(dir)
   await writeReport(dir, summary)

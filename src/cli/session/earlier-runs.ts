@@ -97,7 +97,10 @@ function preparedPlaces(plan: Plan, agent: string): string[] {
   return setsIn(plan.claimFor(agent)).flatMap(({ baseUris }) => baseUris.map(placeOf))
 }
 
-/** The hosts whose own disks may have the data sets that `deletion` deletes, by the runs since the last deletion that passed. */
+/**
+ * Returns the hosts whose local disks may still have the `--data` sets that the plan `deletion` deletes. It reads the result folders in
+ * `out`, back to the last such deletion that passed. Empty if the plan deletes no data set.
+ */
 export async function hostsWithDataOf(deletion: Plan, out: string): Promise<string[]> {
   const sets = deletedSets(deletion)
   const names = sets.map((set) => path.basename(set))

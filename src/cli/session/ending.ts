@@ -114,7 +114,10 @@ function describeResults({ summary, killLogs, results }: SessionEnd, view: View,
 
 type Ended = Pick<SessionEnd, 'status' | 'reason' | 'exit' | 'summary' | 'launcherCause' | 'mayGoOn'>
 
-/** The verdict of the results, unless the command itself didn't get to its end. */
+/**
+ * Returns the verdict for a command's last line, which is usually that of the summary. It is `data_lost` if the exit code says so, and else
+ * `unfinished` if the plan may still run. Without a summary, it is `unfinished` or `failed`.
+ */
 export function verdictOfEnd({ status, exit, summary, mayGoOn }: Ended): Verdict {
   if (exit === EXIT_DATA_LOST) return 'data_lost'
   if (mayGoOn) return 'unfinished'

@@ -7,8 +7,8 @@ import { canRedraw, lookOf } from '../terminal/say.ts'
 
 /**
  * Returns the result row of the measurement that has just ended, to print while a sweep goes on. `decisions`: all so far. No lines unless
- * the last decision has released one of several measurements of `paceline load`. The next load may have begun, so only the reports of this
- * iteration are decoded.
+ * the last decision has ended one of several measured iterations of `paceline load`. The next load may have begun, so only the reports of
+ * this iteration are decoded.
  */
 export function linesOnFinishedRow(runId: string, decisions: readonly Decided[], outline: Outline): string[] {
   const start = decisions[0]?.decision

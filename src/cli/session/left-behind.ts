@@ -44,10 +44,10 @@ interface CleanupFlags {
 }
 
 /**
- * Returns a plan that deletes an earlier run's data, with what only result folders know added to it: names, mounts and hosts. Other plans
- * are returned as they are.
- * `plan` was read from `file`. If that is the copy in the run's result folder, it gets names and mounts. Otherwise `out` may have the
- * mounts. Throws STILL_RUNNING if the run, or another one with the same prepared objects, still writes such a folder.
+ * Returns a cleanup plan with what only the earlier run's result folders know added as `left_behind`: its mounts and hosts, and the names
+ * of its files and folders. A plan that deletes a data set gets the hosts that have it, and other plans are returned as they are.
+ * `plan` was read from `file`. It only gets the names if that is the copy in the run's result folder; otherwise the folders in `out` are
+ * searched for the rest. Throws STILL_RUNNING if the run, or another one with the same prepared objects, still writes its result folder.
  */
 export async function withFactsFromResults(plan: Plan, file: string, flags: CleanupFlags): Promise<Plan> {
   const run = flags.cleanupRun ?? plan.cleanupRun

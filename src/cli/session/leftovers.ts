@@ -112,7 +112,10 @@ function objectsLeft(plan: Plan, end: SessionEnd, outlives: (place: string) => b
   return [{ sentence: `This run ${amount} in ${someOf(places)}.`, places }]
 }
 
-/** For the cleanup of an earlier run: what may be left because agents took no part in it. */
+/**
+ * Returns sentences, with their folders, on what the cleanup of an earlier run may have left because some agents of that run took no part
+ * in it. Empty if the plan does more than delete, or has no summary.
+ */
 export function leftByAbsent(plan: Plan, summary: RunSummary | null): Left[] {
   const { removal } = plan.outline
   if (removal === undefined || summary === null) return []

@@ -18,9 +18,9 @@ const PATIENCE_MS = 15_000
 const LOOK_MS_MAX = 120_000
 
 /**
- * Waits for `work` on the file system of `place` and returns its result, unless that file system hangs. The work may take `limitMs` while
- * the file system answers: `statfs` asks the server. Throws PacelineError MOUNT_HANGS after a silence, or if the user ends the wait.
- * `isHurried`: the user has asked to quit at once.
+ * Waits for `work` and returns its result, but gives up if the file system of `place` hangs. For the first `limitMs`, an answer to `statfs`
+ * counts as a sign of life; after that, only the end of `work` does. Throws PacelineError MOUNT_HANGS after about 15 s without such a sign,
+ * or if the user ends the wait. `isHurried`: the user has asked to quit at once.
  */
 export async function whileAnswering<T>(
   place: string,

@@ -54,7 +54,10 @@ function receiptsIn({ agents }: StageSummary): Map<string, Receipt> {
   )
 }
 
-/** The prepared objects that a cleanup deletes, although this run isn't known to have created them. Those of later prepares are unsure. */
+/**
+ * Returns the ranges of prepared objects that a cleanup after these stages would delete, although this run isn't known to have created
+ * them. Objects of prepare stages that the run hasn't reached have the state `unsure`: they may not exist.
+ */
 export function preparedByOthers(
   plan: Plan,
   stages: readonly StageSummary[],

@@ -18,8 +18,8 @@ type Leaves = NonNullable<StageKind['leaves']>
 type Run = Pick<SessionEnd, 'summary' | 'planId'>
 
 /**
- * Returns the description of the data that a stage's kind names itself and may leave on the storage, such as fio's files. Undefined if this
- * stage has no such data.
+ * Returns the `leaves` of a stage's kind: the description of data that the stage may leave on the storage under names that only the result
+ * folder knows, such as fio's files. Undefined if this stage has no such data.
  */
 export function leavesOf(stage: PlanStage, summary: RunSummary | null): Leaves | undefined {
   const { leaves } = kinds[stage.type]
@@ -94,7 +94,10 @@ function placesOf(stage: PlanStage, run: Run): string[] {
   return folders.length === 0 ? bases : bases.flatMap((base) => folders.map((folder) => base + folder))
 }
 
-/** The folders that an iteration has made for itself below the targets, if it has begun. */
+/**
+ * Returns the names of the folders that an iteration makes for itself below its targets, one for each attempt of the run that may have run
+ * it. Empty if its kind makes none, or the plan's ID is unknown. The caller must check that the iteration has begun.
+ */
 export function foldersOf(stage: PlanStage, { planId, summary }: Run): string[] {
   if (planId === undefined || basesOf(stage, summary).length === 0) return []
 

@@ -10,8 +10,9 @@ import { foldersOfSamePlan } from './earlier-results.ts'
 import type { SessionEnd } from './session.ts'
 
 /**
- * Returns the end with the exit code for lost data, if a partial result folder of the same plan shows a loss. Only the command that
- * followed a cut-off agent may have heard of its wrong data, and that still decides the verdict.
+ * Returns `end` with the exit code for lost data if another, partial result folder of the same plan shows a loss, and tells the user;
+ * otherwise `end` as it is. Only the command that followed a cut-off agent may have heard of its wrong data, and that still decides the
+ * verdict.
  */
 export async function withLossInPartial(end: SessionEnd): Promise<SessionEnd> {
   if (end.results === null || end.exit === EXIT_DATA_LOST) return end
@@ -66,7 +67,10 @@ async function whyNeeded(dir: string): Promise<string | null> {
   return hasLogs ? 'they have logs that were fetched from the hosts' : null
 }
 
-/** How many decisions of the group a result folder has. */
+/**
+ * Counts the barrier decisions in a result folder on which the agents agreed. Those that an agent made alone, without a quorum, don't
+ * count.
+ */
 export async function agreedIn(dir: string): Promise<number> {
   return (await readDecisions(dir)).filter(({ unilateral }) => unilateral !== true).length
 }

@@ -21,7 +21,7 @@ const TICK_MS = 50
 
 /**
  * Catches SIGINT, SIGTERM and SIGHUP until the process ends, and returns promises for the first, the second and the next signal. `ignored`
- * signals are caught and have no effect.
+ * signals are caught and have no effect, and so is SIGHUP if no standard stream is a terminal.
  */
 export function watchSignals(ignored: readonly StopSignal[] = []): StopSignals {
   let coming = Promise.withResolvers<StopSignal>()

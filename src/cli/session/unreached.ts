@@ -7,8 +7,8 @@ import { effectsOf } from '../../work/kinds/effects.ts'
 import { foldersOf } from '../../work/objects/ownership.ts'
 
 /**
- * Returns the agents whose objects a finished cleanup may have missed, because they didn't complete it themselves. `cleanupAt`: the
- * position of that cleanup in the summary's stages.
+ * Returns the agents whose objects a finished cleanup may have missed: they didn't complete it themselves, and either the agents that did
+ * aren't known to share their storage, or they may still be writing. `cleanupAt`: the position of that cleanup in the summary's stages.
  */
 export function unreachedAgents(plan: Plan, summary: RunSummary, cleanupAt: number): string[] {
   const stages = summary.stages.slice(0, cleanupAt + 1)
@@ -32,7 +32,10 @@ function mayWorkOn(name: string, { policy, unseen = [] }: StageSummary): boolean
   )
 }
 
-/** Whether the plan, or what the agents have said about their hosts, shows that `others` have the storage of this agent. */
+/**
+ * Tells whether the agents `others` are known to use the same storage as `agent`, so that their cleanup also deletes its objects. The plan
+ * may show that, or what the agents have reported about their hosts and devices.
+ */
 export function isReached(agent: string, others: readonly string[], plan: Plan, summary: RunSummary): boolean {
   const cleanup = plan.stages.findLast(({ cleans }) => cleans)
   if (cleanup !== undefined && effectsOf(cleanup.workFor(agent)).cleans?.isShared === true) return true

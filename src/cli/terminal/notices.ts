@@ -65,8 +65,8 @@ export function tellWorkingFolder(plan: Plan, allow: readonly string[]): void {
 }
 
 /**
- * Returns the line to print for an agent's post about its raw device or its working folder. Null for other posts, if this host has printed
- * the same already, or if a program runs the plan.
+ * Returns the line to print for an agent's message about its raw device or its working folder. Null for other messages, if this host has
+ * printed the same text already, or if `tellNotices` wasn't called for the plan, as when a program runs it.
  */
 export function deviceLine(plan: Plan, { topic, message }: Post): string | null {
   const news = topic === deviceTopic.name ? deviceTopic.schema.parse(message) : null

@@ -91,7 +91,10 @@ export function slowIn({ agents, stages, sequence }: PlanView): string[] {
   return slowAgentsNow(agents, stages[sequence - 1]).map(({ name, percent }) => `${name} (-${percent}%)`)
 }
 
-/** Returns the line that says which stage has started between two views; empty if none has. */
+/**
+ * Returns the line that says which stage has started between two views. Empty if none has, or if it is a further step of a sweep whose
+ * previous step was left out.
+ */
 export function plainStart(before: PlanView, after: PlanView): string[] {
   const name = stageName(after, after.sequence)
   if (after.sequence === before.sequence || name === '') return []

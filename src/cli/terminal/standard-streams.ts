@@ -3,9 +3,9 @@
 import { constants } from 'node:os'
 
 /**
- * Watches the streams until the process ends. The returned function takes the command's exit code and resolves, once all
- * output has been read, to the code to exit with. Lost output is reported and makes a success a failure, except when the
- * reader closed the pipe (EPIPE): `head`, for example, has seen enough.
+ * Catches write errors on standard output and standard error until the process ends. The returned function takes the command's exit code
+ * and resolves, once all output has been read, to the code to exit with. Lost standard output is reported and makes a success a failure,
+ * except when the reader closed the pipe (EPIPE): `head`, for example, has seen enough.
  */
 export function watchStandardStreams(): (exit: number) => Promise<number> {
   let lost: Error | null = null

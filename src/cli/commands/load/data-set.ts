@@ -45,7 +45,10 @@ function sizeWord(line: LoadLine): string {
 /** The flags that only say what is measured. */
 export const LOAD_FLAGS = load.flags.filter(({ decides }) => decides === 'measurement')
 
-/** The line that deletes the data set of this one. */
+/**
+ * Returns the `paceline load --delete-data` line that deletes this line's `--data` set. It keeps the targets, the hosts and the settings
+ * for requests, and drops the phases and the flags of the load.
+ */
 export function lineToDeleteData(line: LoadLine): LoadLine {
   const highest = Math.max(...(concurrenciesOf(line) ?? []))
   const needed = REQUEST_KEYS.filter((key) => key !== 'create_bucket')

@@ -62,7 +62,7 @@ export function isGiven(flag: FlagSpec, line: LoadLine): boolean {
   return value != null && !isDeepStrictEqual(value, flag.usual)
 }
 
-/** The part of a line that gives these flags their defaults. */
+/** Returns the default values of these flags, by key. Spread the result over a line to reset those flags. */
 export function withoutFlags(flags: readonly FlagSpec[]): Partial<LoadLine> {
   return Object.fromEntries(flags.map(({ key, usual }) => [key, usual]))
 }
@@ -79,7 +79,7 @@ export function listsOf(line: LoadLine): ListFlag[] {
   return LISTS.map(({ key }) => key).filter((flag) => (line[flag]?.length ?? 0) > 1)
 }
 
-/** The words that name one combination of a line's lists, such as `bs4KiB` and `x16`. */
+/** Returns the labels of one point of a sweep: for each swept flag in `lists`, its prefix and its value, such as `bs4KiB` and `x16`. */
 export function wordsOfCombination(combination: LoadLine, lists: readonly ListFlag[]): string[] {
   const varied = LISTS.filter(({ key }) => lists.includes(key))
   return varied.map(({ key, prefix, print }) => prefix + print(combination[key]))
@@ -94,7 +94,10 @@ export function combinationsOf(line: LoadLine): LoadLine[] {
   return lines
 }
 
-/** Each agent's operations in flight, for all values of the lists. Null if the line doesn't say. */
+/**
+ * Returns each agent's operations in flight, for all points of a sweep: the values of `--concurrency`, or else each distinct product of
+ * `--jobs` and `--depth`. Null if the line has none of these flags.
+ */
 export function concurrenciesOf({ concurrency, jobs, depth }: LoadLine): readonly number[] | null {
   if (concurrency !== null || (jobs === null && depth === null)) return concurrency
 
@@ -109,7 +112,9 @@ export function hasOnlyBlocks(phase: Phase): boolean {
   return opsIn(phase).every(isOnBlocks)
 }
 
-/** The operation as results count it. */
+/**
+ * Returns the name under which results count the operation: `randread` is `read`, `randwrite` is `write`, and `multi_delete` is `delete`.
+ */
 export function plainOp(op: LoadOp): OpName {
   if (op === 'randread') return 'read'
   if (op === 'randwrite') return 'write'
@@ -149,12 +154,15 @@ export function phaseText(phase: Phase): string {
   return phase.map(({ op, weight }) => (phase.length === 1 ? op : `${op}:${weight}`)).join(',')
 }
 
-/** A KEY=VALUE of `--set` without the wildcards that `run` needs. */
+/** Returns a KEY=VALUE of `--set` without the leading `stages.*.` and `workload.*.`, which `run` needs and `load` doesn't. */
 export function plainSetting(typed: string): string {
   return typed.trim().replace(/^(stages\.\*\.)?(workload\.\*\.)?/, '')
 }
 
-/** The text that `--set` gives a key in all phases. */
+/**
+ * Returns the VALUE of the line's last `--set KEY=VALUE` for this key; undefined if there is none. A setting for a single stage doesn't
+ * count.
+ */
 export function valueSet({ set }: LoadLine, key: string): string | undefined {
   const word = set.map(plainSetting).findLast((one) => one.split('=')[0]?.trim() === key)
   return word?.slice(word.indexOf('=') + 1).trim()

@@ -105,7 +105,10 @@ export function checkLine(line: LoadLine, site: Site, room: Room = {}): void {
   throw usageError([fault.why, offer, lineText(cured)].join('\n'))
 }
 
-/** The nearest line without a fault. Null if there is none. */
+/**
+ * Returns the line corrected until `checkLine` would accept it, by applying the suggested fix of each fault in turn. Returns `given` itself
+ * if it has no fault, and null if the fixes lead to no valid line.
+ */
 export function curedLine(given: LoadLine, site: Site, room: Room): LoadLine | null {
   let line = given
   for (let cures = 0; cures < CURES_MAX; cures++) {

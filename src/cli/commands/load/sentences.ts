@@ -186,8 +186,8 @@ export function linesOnDataSet(
 }
 
 /**
- * Returns what to say after a run with `--no-cleanup`: the commands that read the data again, and the command that deletes it. `folder`:
- * the result folder.
+ * Returns what to say after a run with `--no-cleanup`: the command that deletes the data. If the run has completed and put more than it
+ * deleted, the commands that read the data again come first. `folder`: the result folder.
  */
 export function linesOnKept(
   line: LoadLine,

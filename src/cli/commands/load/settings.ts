@@ -145,7 +145,10 @@ function takes(entry: Keys, key: string): boolean {
   return opsOfKey[key]?.includes(op) ?? true
 }
 
-/** Whether `--set` may change what the line stores. Then the plan announces itself. */
+/**
+ * Tells whether the line has a `--set` key that may change what it stores, such as `size` or `stages`. Then the user is shown what the plan
+ * writes, instead of the line's own announcement.
+ */
 export function changesWrites({ set }: LoadLine): boolean {
   const keys = /^\s*(stages|workload|steps|(min_|max_)?size|during|distributed|skip|offset|cleanup_run|left_behind)\b/
   return set.some((word) => keys.test(word))

@@ -90,8 +90,8 @@ const NO_STOCK: Stock = { folder: '', origin: 'put' }
 type Shelf = Map<string, Stock & { readonly count: number }>
 
 /**
- * Returns the stages for these passes through a line's phases: one measured stage for each phase, after the prepares that it needs. Later
- * passes reuse prepared objects.
+ * Returns the stages of a `paceline load` plan: for each pass (one run through all phases of the line), one measured stage per phase, after
+ * the prepares that it needs. Later passes reuse prepared objects.
  */
 export function stagesOf(passes: readonly Pass[], site: Site, lanes: SetupLanes): TranslatedStage[] {
   const shelf: Shelf = new Map()

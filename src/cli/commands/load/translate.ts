@@ -56,7 +56,10 @@ function stagesOfPasses(line: LoadLine, site: Site, typed = line): TranslatedSta
   return stagesOf(passesOf(line, site, typed), site, new SetupLanes(line, site))
 }
 
-/** Adds up the objects and bytes that these stages store in each target. A stage that has no bound counts as 0. */
+/**
+ * Adds up the objects and bytes that these stages store in each target. A stage without an upper bound, such as puts without `--once`,
+ * counts as 0.
+ */
 export function storedBy(stages: readonly TranslatedStage[]): Amount {
   return {
     objects: sum(stages, ({ stores }) => stores?.objects ?? 0),
@@ -95,7 +98,10 @@ function barrierForKills({ backAfter }: LoadLine): Keys {
   return { type: 'majority', ...(backAfter !== null && { rejoin: durationText(rejoinFor(backAfter)) }) }
 }
 
-/** Whether the line creates anything that it deletes again. */
+/**
+ * Tells whether the line creates data for a cleanup to delete: copies, or a new folder. False on a device and with `--existing`. It doesn't
+ * look at `--no-cleanup`.
+ */
 export function hasTemporaryData(
   { phases, existing }: LoadLine,
   { kind }: Site,
@@ -105,7 +111,7 @@ export function hasTemporaryData(
   return opsIn(...phases).includes('copy') || makesFolder(stages)
 }
 
-/** Whether the line works in a new folder. */
+/** Tells whether these stages need a new folder for the run: one of them works outside the `--data` set, or has a put or a mkdir. */
 export function makesFolder(stages: readonly TranslatedStage[]): boolean {
   return stages.some(({ keys, isKept }) => !isKept || keys.workload?.some(({ op }) => makes(op as LoadOp)))
 }
@@ -129,7 +135,10 @@ function cleanupOf(line: LoadLine, site: Site, stages: readonly TranslatedStage[
   ]
 }
 
-/** Returns the line with the defaults of `--size` and `--count` filled in. A line that makes no objects of its own is returned as it is. */
+/**
+ * Returns the line with the defaults of `--size` and `--count` filled in. A line on a device, with `--existing` or with `--delete-data` is
+ * returned as it is.
+ */
 export function withDefaults(line: LoadLine, site: Site): LoadLine {
   if (site.kind === 'device' || line.existing || line.deleteData) return line
 

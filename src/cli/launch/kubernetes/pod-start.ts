@@ -91,7 +91,10 @@ export function adviceOn(text: string): string[] {
 
 const claimSchema = z.object({ spec: z.object({ accessModes: z.array(z.string()) }) })
 
-/** What can share a claim. Reads the output of `kubectl get pvc NAME -o json`. */
+/**
+ * Returns which pods can mount a volume claim at the same time, by its access modes: those on all nodes, those on one node, or one pod.
+ * `json`: the output of `kubectl get pvc NAME -o json`.
+ */
 export function accessOfClaim(json: string): 'all nodes' | 'one node' | 'one pod' {
   const modes = claimSchema.safeParse(JSON.parse(json)).data?.spec.accessModes ?? []
   if (modes.includes('ReadWriteOncePod')) return 'one pod'

@@ -63,7 +63,10 @@ export function inputsToCopy({ inputs, volume }: PodOptions): string[] {
   return inputs.filter((input) => volume === null || !input.startsWith(`${volume.path}/`))
 }
 
-/** Whether Paceline creates and deletes a claim for each pod. Otherwise Kubernetes deletes an ephemeral one with its pod. */
+/**
+ * Tells whether Paceline itself creates and deletes a volume claim for each pod. It does with `--storage-class` if lost pods are replaced,
+ * because the volume must then outlive its pod. Otherwise Kubernetes deletes an ephemeral claim with its pod.
+ */
 export function hasOwnClaims({ volume, isReplaced }: PodOptions): boolean {
   return isReplaced === true && volume !== null && 'storageClass' in volume
 }

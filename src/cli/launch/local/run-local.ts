@@ -175,7 +175,10 @@ function toLeave(peers: LocalPeers, name: string): PeerToLeave {
   }
 }
 
-/** Copies what only the peers have into the result folder. False if their own folder is still needed. */
+/**
+ * Stops these local peers, and copies the files that only they have, such as logs, into the result folder. Returns false if some results
+ * may not have arrived, so that the peers' temporary folder must stay.
+ */
 export async function keepLogs(peers: LocalPeers, names: readonly string[], end: SessionEnd): Promise<boolean> {
   const all = names.map((name) => toLeave(peers, name))
   return (await leavePeers(all, { started: 'unknown', end, quit: null })).length === 0

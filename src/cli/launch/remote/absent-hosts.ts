@@ -5,8 +5,9 @@ import { plural } from '../../../shared/format.ts'
 import type { PlannedHost } from './host-list.ts'
 
 /**
- * Returns the cleanup plan of an earlier run, with the planned hosts that aren't ready noted as absent. `nodes`: how many the command has
- * asked Slurm for. Slurm doesn't say which of the run's nodes it has left out.
+ * Returns the cleanup plan of an earlier run, with the planned hosts that aren't ready listed as absent in its `left_behind`. `nodes`: how
+ * many the command has asked Slurm for. Slurm doesn't say which nodes it has left out, so only their number is listed, unless the plan
+ * names its agents.
  */
 export function withAbsent(
   plan: Plan,

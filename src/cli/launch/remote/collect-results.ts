@@ -20,7 +20,9 @@ const FETCHES_AT_ONCE = 32
 
 /**
  * Fetches the result files of peers that have ended into one folder below `out`, and returns the end of the run that this folder shows.
- * `begun`: the folder that this command wrote while it heard the agents. Results with a decided end take its place.
+ * Throws if no peer has files, or none has started a plan.
+ * `begun`: the partial folder that this command wrote while it followed the run. The fetched results replace it if they are whole and have
+ * an end on which the agents agreed, unless `removePartial` keeps it.
  */
 export async function collectResults(
   peers: readonly HostedPeer[],

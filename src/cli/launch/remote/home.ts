@@ -80,8 +80,8 @@ export interface Home {
 
 /**
  * Chooses and creates Paceline's folder on a host: the first of PACELINE_HOME, the user's cache and /var/tmp in which the program can be
- * stored and run. `storage`: the local places of the plan. `known`: the first places, if they are known to be unfit. Throws a PacelineError
- * `HOST_UNUSABLE` if no place is left.
+ * stored and run. `storage`: the local paths that the plan works on. `known`: one reason for each of the first candidates that has failed
+ * already; those are skipped. Throws a PacelineError `HOST_UNUSABLE` if no candidate is left.
  */
 export async function chooseHome(
   host: Host,

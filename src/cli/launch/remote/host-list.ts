@@ -122,7 +122,7 @@ export function destinationOf(target: string): Destination {
   return { user, host: name.replace(/^\[(.*:.*)\]$/, '$1'), port: port === undefined ? null : Number(port) }
 }
 
-/** The same host and port for another user. */
+/** Returns an SSH target with its user replaced by `user`, or removed if that is null. */
 export function withUser(target: string, user: string | null): string {
   return target.replace(/^(ssh:\/\/)?(.*@)?/, (_, scheme = '') => `${scheme}${user === null ? '' : `${user}@`}`)
 }

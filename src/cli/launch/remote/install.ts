@@ -80,8 +80,8 @@ export async function installOnAll(hosts: readonly ReadyHost[], progress = new H
 }
 
 /**
- * Copies the program to one host, unless it has this version, and returns the host. Only the copy itself shows a quota, so the result may
- * have another folder than `ready`. Throws a PacelineError.
+ * Copies the program to one host, unless it has this version, and returns the host. If its folder can't hold the program, as with a quota,
+ * the next candidate is tried, so the result may have another folder than `ready`. Throws a PacelineError.
  */
 export async function installOn(ready: ReadyHost): Promise<ReadyHost> {
   const { host, facts, program, storage } = ready
@@ -111,8 +111,9 @@ export function programWords({ facts: { home }, program }: ReadyHost): string[] 
 const WITH_GRANT = '[ -z "$0" ] || echo "$0" > grant; [ ! -s grant ] || umask "$(cat grant)"; exec "$@"'
 
 /**
- * Returns the words that call the installed program as an agent, with the wider umask of the host's grant, if it has one. The agent starts
- * in the folder of its peer.
+ * Returns the command, before its arguments, that runs the installed program as an agent. The caller must run it in the peer's folder.
+ * If `ready.grant` is set (permissions such as `g+rwx`, for agents with different uids), the command saves it there in the file `grant`.
+ * Whenever that file exists, the umask is widened by it, so a peer that replaces this one gets the same permissions.
  */
 export function agentWords(ready: ReadyHost): string[] {
   return ['sh', '-c', WITH_GRANT, ready.grant ?? '', ...programWords(ready)]

@@ -95,7 +95,10 @@ export function abortCommand(runId: string, flags: HostFlags = {}): string {
 /** kubectl waits forever for a server that has accepted its connection. It prints each pod that it has created, so only silence counts. */
 const CLIENT_MS = 300_000
 
-/** Runs a client such as kubectl or squeue. Ctrl-C doesn't reach it, so that tidying up can finish. */
+/**
+ * Runs a local program such as kubectl or squeue, and returns its exit code and output, also if it fails. It is killed after 5 minutes
+ * without output. Ctrl-C doesn't reach it, so that tidying up can finish. Throws a PacelineError `NO_CLIENT` if it can't be started.
+ */
 export async function runClient(
   program: string,
   args: readonly string[],

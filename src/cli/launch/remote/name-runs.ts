@@ -106,7 +106,10 @@ function flagsOf(run: ListedRun, place: Place): HostFlags {
   return place.flagsFor([...targetsOf(run.peers), ...otherHostsOf(run.peers)].map(asLogin))
 }
 
-/** The hosts that a run has besides those of these peers, as they were named at its start. This machine may use other names. */
+/**
+ * Returns the hosts in `--hosts` of the run's start on which none of these peers was found. The peers must be of one run. Empty if the
+ * names can't be matched up, because this machine may know the hosts by other names.
+ */
 export function otherHostsOf(peers: readonly ListedPeer[]): string[] {
   const found = targetsOf(peers)
   const known = new Set([...found.map(withoutUser), ...peers.map(({ at }) => at.name)])

@@ -194,8 +194,10 @@ async function ask(host: Host, script: string, argument: string): Promise<string
 }
 
 /**
- * The peers of a run on these hosts, and the hosts about which that is unknown. If several runs had this ID: the peers of the last one.
- * `unreached`: further hosts of the run.
+ * Searches these hosts for the folders of a run's peers. Returns those peers, and as `silent` the hosts that didn't answer or whose answer
+ * is unclear. If several runs had this ID, only the last one counts.
+ * `unreached`: the run's hosts without a connection. While a host is unreached or silent, a folder only counts on the host that made it,
+ * because hosts may share a home.
  */
 export async function findPeers(
   hosts: readonly Host[],
@@ -314,7 +316,10 @@ export async function stopOnHost({ host, folder }: PeerFolder): Promise<boolean>
   return (await ask(host, LEAVE, folder)) === ''
 }
 
-/** A local command line that makes the peer abort its plan and end, for when this process is gone. */
+/**
+ * Returns a local command that signals the peer to abort its plan and end, and that still works after this process is gone. Null if the
+ * host has no such command.
+ */
 export function stopCommand({ host, folder }: PeerFolder): readonly string[] | null {
   return host.commandLine(TELL_OF_KILL, [folder])
 }
@@ -339,7 +344,10 @@ export async function lookAt({ host, folder }: PeerFolder): Promise<Look> {
   return { state: PEER_STATES.find((state) => state === word) ?? 'unknown', pulse: Number(pulse) || null }
 }
 
-/** Asks a host whether its peer is working, idle, ended or gone; `unknown` if the host doesn't answer. */
+/**
+ * Asks a host whether its peer is `working`, `idle` (no plan), `decided` (it has written the agreed end of its plan), `ended` (without that
+ * end) or `gone` (nothing is left of it); `unknown` if the host doesn't answer.
+ */
 export async function stateOf(peer: PeerFolder): Promise<PeerState> {
   return (await lookAt(peer)).state
 }
@@ -380,7 +388,10 @@ export async function planIdOn({ host, folder }: PeerFolder): Promise<string | u
   return z.object({ uid: z.string() }).safeParse(event).data?.uid
 }
 
-/** The content of started.json; null if the host hasn't answered. */
+/**
+ * Reads started.json, which says how the run was started, from a peer's folder. Empty if the file is missing; null if the host hasn't
+ * answered.
+ */
 export async function startedOn({ host, folder }: PeerFolder): Promise<string | null> {
   return await ask(host, STARTED, folder)
 }

@@ -85,9 +85,9 @@ interface Writer {
 }
 
 /**
- * Tests on the storage whether agents with different uids can write into each other's folders. Returns the permissions that they must add
- * to their umask, and the problems that no umask solves. `writtenBy`: the local places to which an agent writes. Throws a PacelineError
- * `HOST_UNUSABLE` if a host stops answering.
+ * Tests on the storage whether agents with different uids can write into each other's folders. Returns as `grant` the permissions that
+ * their umask must also allow (`g+rwx` or `a+rwx`; null if none), and the problems that no umask solves. It tests nothing if all have the
+ * same uid. `writtenBy`: the local paths to which an agent writes. Throws a PacelineError `HOST_UNUSABLE` if a host stops answering.
  */
 export async function tryRights(
   hosts: readonly SurveyedHost[],

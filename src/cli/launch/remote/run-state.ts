@@ -71,7 +71,7 @@ export async function loadOpenRuns(): Promise<RunState[]> {
   return states.flatMap((state) => (state?.secret == null ? [] : state))
 }
 
-/** Whether a peer with one of these folders belongs to the saved run, and not to another one with its ID. */
+/** Tells whether any of these folders is the folder of a peer of the saved run. That tells the run from another one with the same ID. */
 export function hasPeerIn({ hosts }: RunState, folders: readonly string[]): boolean {
   return hosts.some(({ folder }) => folders.includes(folder))
 }
@@ -86,7 +86,10 @@ export async function noteEnd(run: string, folders: readonly string[]): Promise<
     await saveRun({ ...state, secret: null, isOver: true }).catch(() => {})
 }
 
-/** Forgets the peers with these folders and those on the hosts that are `gone`, and with the last peer the run. */
+/**
+ * Removes from a run's saved state the peers with these folders, and those on the hosts that are `gone`. Deletes the state if no peer is
+ * left.
+ */
 export async function forgetPeers(run: string, folders: readonly string[], gone: readonly string[]): Promise<void> {
   const state = await loadRun(run)
   if (state === null) return

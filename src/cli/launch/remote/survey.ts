@@ -145,7 +145,10 @@ for place; do
 done
 `
 
-/** The mount points that hold these absolute paths. Throws a PacelineError `HOST_UNUSABLE`. */
+/**
+ * Asks a host for the mount points that hold these absolute paths, and returns each mount point once. Throws a PacelineError
+ * `HOST_UNUSABLE`.
+ */
 export async function mountsOn(host: Host, places: readonly string[]): Promise<string[]> {
   if (places.length === 0) return []
   const output = await runCheck(host, MOUNTS, places)

@@ -175,7 +175,10 @@ function lacksWayBack({ from, to }: Pair): boolean {
   return from.trials.get(to.peer)?.result === 'failed' && !to.trials.has(from.peer)
 }
 
-/** The hosts of which a path should have been tried, and isn't known to work. Pure. */
+/**
+ * Returns the hosts that lack a passed network test, in either direction, with a host that they should have been tested with. Up to 16
+ * hosts, that is every other host. Pure.
+ */
 export function untriedHosts(hosts: readonly HostTrials[]): string[] {
   if (hosts.length <= ALL_PAIRS_MAX) {
     const untried = hosts.filter((host) => hosts.some((other) => other !== host && !hasPath(host, other)))

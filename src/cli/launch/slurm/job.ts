@@ -90,9 +90,10 @@ function isOpenEnded({ estimatedSeconds, unknown }: TimeNeeded): boolean {
 }
 
 /**
- * The time limit to ask for. `partitions`: the output of `scontrol -o show partition`, or '' if that is unknown. `chosen`: the names in
- * SALLOC_PARTITION. Null leaves the limit to the partition, if its default is longer and the plan doesn't say how long it takes.
- * `config`: the output of `scontrol show config`, or ''.
+ * Returns the time limit to ask Slurm for, in minutes: the plan's time plus a margin, but at most what the partition allows. Null leaves
+ * the limit to the partition, if its default is long enough and the plan doesn't say how long it takes.
+ * `partitions`: the output of `scontrol -o show partition`, or '' if that is unknown. `chosen`: the names in SALLOC_PARTITION. `config`:
+ * the output of `scontrol show config`, or ''.
  */
 export function minutesToAsk(needed: TimeNeeded, partitions: string, chosen: string, config = ''): number | null {
   const work = workSeconds(needed)

@@ -274,8 +274,8 @@ export class SlurmLauncher implements Launcher {
 }
 
 /**
- * Switches off requeueing for a batch job: after a node has died, Slurm would run the job again, over its first output. Returns the job's
- * batch node; null for other jobs.
+ * Switches off requeueing for a batch job: after a node has died, Slurm would run the job again, over its first output. Returns the node
+ * that runs the batch script. Null for other jobs, if that script runs on none of the job's nodes, or, with a warning, if scontrol fails.
  */
 export async function forbidRequeue({ id, nodes }: Job): Promise<string | null> {
   try {
@@ -296,7 +296,10 @@ export async function forbidRequeue({ id, nodes }: Job): Promise<string | null> 
   }
 }
 
-/** For a task of srun: resolves when the batch node answers, or ends the job when Slurm has given that node up. */
+/**
+ * Cancels a Slurm job whose batch script has died with its node `batch`, so that the job doesn't stay until its time limit. Resolves as
+ * soon as that node answers, or once Slurm has given it up and the job is cancelled, or after 15 minutes. It is for a task of srun.
+ */
 export async function endIfOrphaned({ id, nodes }: Job, batch: string): Promise<void> {
   const words = ['-c', WHILE_INPUT_IS_OPEN, 'sh', 'sh', '-c', END_ORPHAN, 'sh', id, batch]
   const watcher = spawn('sh', words, { stdio: ['pipe', 'ignore', 'ignore'] })

@@ -5,7 +5,10 @@ import { say } from '../../terminal/say.ts'
 import { runClient } from '../remote/launcher.ts'
 import { cpusOn } from './job.ts'
 
-/** Lets this process, and so the peer that it starts, use the CPUs that its job has on `node`. Warns if it can't. */
+/**
+ * Widens the CPU affinity of this process, and so of the peer that it starts, to all CPUs of `node` if the job has them all. Warns if the
+ * process can still use fewer CPUs than the job has there. Does nothing if SLURM_CPUS_PER_TASK is set.
+ */
 export async function useCpusOfJob(node: string): Promise<void> {
   const { SLURM_JOB_NODELIST = '', SLURM_JOB_CPUS_PER_NODE = '', SLURM_CPUS_PER_TASK } = process.env
   const allocated = cpusOn(node, SLURM_JOB_NODELIST, SLURM_JOB_CPUS_PER_NODE)

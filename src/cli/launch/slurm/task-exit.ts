@@ -14,8 +14,9 @@ export interface TaskEnd {
 }
 
 /**
- * Returns the exit code of an srun task that doesn't write the results, and whether it `keeps` its own files, because the first task's
- * folder may lack what this agent has. The first task may be dead, so a failure isn't left to it.
+ * Returns the exit code of an srun task that doesn't write the results, and whether it `keeps` its own files. The task fails if its plan
+ * was aborted or lost its quorum, because the first task may be dead; but not if the others have only gone on without it. A failed task
+ * keeps its files if the first task's folder may lack what this agent has.
  */
 export function endOfOtherTask({ status, unilateral, own, first }: TaskEnd): { exit: number; keeps: boolean } {
   const isAlone = status === 'quorum_lost' || (status === 'aborted' && unilateral)

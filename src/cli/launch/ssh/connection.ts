@@ -76,8 +76,8 @@ export function newSocketPrefix(): string {
 }
 
 /**
- * Returns an ssh command line, up to the remote command, that still works after this process has ended. It prefers the connections that
- * `outlive` this process to a new login.
+ * Returns an ssh command line, up to the remote command, that still works after this process has ended. It uses a ControlMaster connection
+ * that is still open, and only logs in again if there is none.
  */
 export function lastSession(route: Route, socketPrefix: string, flags: readonly string[]): string[] {
   const words = sshWords(route, [...ONLY_A_SESSION, ...flags])

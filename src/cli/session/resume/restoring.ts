@@ -18,15 +18,18 @@ function viewersOf(plan: Plan, { agents }: RunSummary): Viewer[] {
     .map(([agent = '']) => ({ agent, agents }))
 }
 
-/** The sequences of the iterations that had begun, and have no release. */
+/**
+ * Returns the sequence numbers of a run's interrupted iterations: the one after the last finished iteration, even if it hasn't begun, and
+ * all later ones that have begun. Never empty.
+ */
 export function interruptedIn(run: RunSummary): number[] {
   const first = firstUnreleased(run)
   return [first, ...run.stages.map(({ sequence }) => sequence).filter((sequence) => sequence > first)]
 }
 
 /**
- * Returns what the interrupted iterations have deleted or damaged of the objects, with one entry for each group of agents that use the same
- * places. The plan must have an iteration left.
+ * Returns which objects the interrupted iterations have deleted or damaged: one `Damage` for each set of agents that use the same storage
+ * paths, for at most 16 such sets. The plan must have an iteration left.
  */
 export function damagesOf(plan: Plan, run: RunSummary): Damage[] {
   const interrupted = interruptedIn(run)

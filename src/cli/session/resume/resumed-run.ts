@@ -142,7 +142,10 @@ function tellDamaged(why: string): undefined {
   say(`warning: what only one former agent knew may be missing, because its folder is damaged: ${why}`)
 }
 
-/** Those of these folders that have the same attempt, each with the number of its agreed decisions. The furthest comes first. */
+/**
+ * Returns the result folders among `folders` that belong to the same attempt as the unfinished run, each with its number of agreed barrier
+ * decisions, the highest first. A folder whose decisions can't be read is left out, and the user is told.
+ */
 export async function ofSameAttempt(
   { id }: Unfinished,
   folders: readonly string[],
@@ -160,8 +163,8 @@ export async function ofSameAttempt(
 
 /**
  * Returns the unfinished run with what its agents' result `folders` know in addition: a command that is killed may not have saved the last
- * decision, or the last editions. Throws NOT_RESUMABLE if they show that the plan has finished, or can't go on. `fetch`: the command that
- * gets their results, if these folders are only copies.
+ * decision, or the agents' last interim reports. Throws NOT_RESUMABLE if they show that the plan has finished, or can't go on. `fetch`: the
+ * command that gets their results, if these folders are only copies.
  */
 export async function withNewsOf(
   unfinished: Unfinished,

@@ -63,7 +63,9 @@ function notesOnSeveralFiles(job: FioJob, { isRandom, isTimed }: Requests): stri
   return [`A job of fio ${how}. Ours finishes a file first.`, ...notes]
 }
 
-/** Whether no two jobs of fio use the same block. */
+/**
+ * Tells whether each fio job has blocks of its own: there is only one job, or the jobs share no file, or `offset_increment` equals `size`.
+ */
 export function hasOwnBlocks(job: FioJob, place: FioPlace): boolean {
   if (job.count('numjobs') === 1 || place.sharedFiles === 0) return true
 

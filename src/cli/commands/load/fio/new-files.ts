@@ -17,7 +17,10 @@ const ALLOCATIONS: ReadonlyMap<string, { readonly reserves: boolean; readonly no
   ['0', { reserves: false, note: `${GROWS}, as sparse files.` }],
 ])
 
-/** Whether fio writes into files that it hasn't filled. */
+/**
+ * Tells whether fio writes into files that it hasn't filled first: the job only writes, and has `create_on_open` or lacks `overwrite`.
+ * False on a device.
+ */
 export function writesNewFiles(job: FioJob, { kind }: FioPlace, { reads }: Requests): boolean {
   return kind === 'files' && !reads && (!job.isOn('overwrite') || job.isOn('create_on_open'))
 }
