@@ -9,7 +9,10 @@ import type { Member } from './protocol/plans.ts'
 import { admittedBy, changesAt, isChange, slotOf } from './protocol/slots.ts'
 import type { CoreState, PlanState } from './state.ts'
 
-/** Throws an InvariantError if the state breaks one of the rules B1 to B5. `before` is what the peer had promised when the step began. */
+/**
+ * Throws an InvariantError if the state breaks one of the protocol's rules B1 to B5: for example, a promise has fallen, or a decision was
+ * skipped. `before` is what the peer had promised when the step began.
+ */
 export function assertInvariants(state: CoreState, before: CoreState['promised']): void {
   assert(
     compareBallots(state.promised, before) >= 0,
@@ -44,15 +47,15 @@ export function rosterOf(decision: Decision): readonly Member[] {
   return newcomers === undefined ? decision.members : [...decision.members, ...newcomers]
 }
 
-/** Returns why the decision can't be the value of the plan's open slot; undefined if it can. */
+/** Returns why `decision` can't be the plan's next one: it is for another barrier, or `faultOf` finds a fault. Undefined if it is valid. */
 export function faultIn({ openSequence, members, group }: PlanState, decision: Decision): string | undefined {
   if (decision.sequence !== openSequence) return `sequence ${decision.sequence} in the slot of ${openSequence}`
   return faultOf(decision, members, group?.note)
 }
 
 /**
- * Returns why `members`, the members of its sequence, can't have made this decision; undefined if they can. `group` is the group's note
- * before the decision.
+ * Returns why a decision is invalid, such as an unknown or repeated member, or too few ready members for its policy; undefined if it is
+ * valid. `members` and, in a group (`joinGroup`), `group` describe the state before the decision.
  */
 export function faultOf(decision: Decision, members: readonly Member[], group?: GroupNote): string | undefined {
   if (new Set(decision.members.map(({ peer }) => peer)).size !== decision.members.length) return 'a member named twice'

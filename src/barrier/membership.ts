@@ -22,7 +22,9 @@ export function lastSequence(plan: PlanState): number {
   return plan.group === null ? plan.spec.stages.length : Number.POSITIVE_INFINITY
 }
 
-/** Returns the state of the group; null unless the plan is a group that has started. */
+/**
+ * Returns the plan's state as a group (processes that meet through `joinGroup`); null for an ordinary plan, and before the group's start.
+ */
 export function groupOf(plan: PlanState | null): GroupState | null {
   return plan !== null && plan.openSequence > 0 ? plan.group : null
 }
@@ -48,7 +50,10 @@ export function leftPlan({ archive }: CoreState, plan: PlanRef): ArchivedPlan | 
   return archive.find(({ ref, mayReturn }) => mayReturn && samePlan(ref, plan))
 }
 
-/** True if `peer` may send and get the plan's decisions: it was a member, or may have become one by a decision that isn't here. */
+/**
+ * Tells whether `peer` may send and get the plan's decisions: it is or was a member, or it has the name of a first member in a plan with
+ * `rejoin`. Then a decision that this peer lacks may have admitted it.
+ */
 export function isInsider(
   state: CoreState,
   plan: { readonly roster: readonly Member[]; readonly decisions: readonly Decision[] },
@@ -58,8 +63,8 @@ export function isInsider(
 }
 
 /**
- * Returns the sequence that a ready for `sequence` counts for: usually the same. In a group, a ready stays valid while decisions only
- * change the members, so it counts for the open sequence.
+ * Returns the number of the barrier that a member's ready report for the barrier `sequence` counts for: usually the same. In a group
+ * (`joinGroup`), it is the open barrier if the decisions since then have only changed the members.
  */
 export function countsFor(plan: PlanState, sequence: number): number {
   const since = groupOf(plan)?.note.since
@@ -96,8 +101,8 @@ export function hasMajority(voters: readonly PeerId[], granted: { has(peer: Peer
 }
 
 /**
- * Returns the start time that was announced with this decision in place of its own. Null if there was none, or if a later barrier has been
- * decided.
+ * Returns the fresher start time that the leader announced for the stage after `decision`, in place of the decision's `startAt`. Null if it
+ * announced none, if the decision only changes the members, or if a later barrier has been decided.
  */
 export function announcedStart(plan: PlanState, decision: Decision): number | null {
   return decision.sequence === plan.openSequence - 1 && !isChange(decision) ? plan.announcedStart : null
@@ -123,7 +128,10 @@ export function stoppedNote({ isStopped, abortReason }: PlanState): Pick<ReadyNo
   return isStopped && abortReason !== null ? { stopped: abortReason } : {}
 }
 
-/** The stage whose barrier is `sequence`; undefined for 0. */
+/**
+ * Returns the stage that ends at the barrier `sequence`, counted from 1; undefined for 0, the start. A group (`joinGroup`) repeats its only
+ * stage.
+ */
 export function stageAt(plan: PlanState, sequence: number): StageSpec | undefined {
   return plan.spec.stages[(plan.group === null ? sequence : Math.min(sequence, 1)) - 1]
 }
@@ -151,8 +159,9 @@ export function plannedHeartbeats(state: CoreState): typeof idleBarrier {
 }
 
 /**
- * Returns the heartbeat settings, slowed down for a run of `size` peers, because a leader can only answer a limited number of pings in a
- * second. For 1,000 members, heartbeats and queries take at least 3.9 s.
+ * Returns the heartbeat settings for a run of `size` peers: unchanged up to `limits.usualPaceMax`. Above that, the heartbeat interval and
+ * the query timeout get a minimum in proportion to the size (3.9 s for 1,000), because a leader can only answer a limited number of pings
+ * in a second.
  */
 export function forSize(spec: typeof idleBarrier, size: number): typeof idleBarrier {
   if (size <= limits.usualPaceMax) return spec
@@ -165,8 +174,8 @@ export function forSize(spec: typeof idleBarrier, size: number): typeof idleBarr
 }
 
 /**
- * Returns the number of peers that the timers are made for. A plan keeps that of its start, so its leases last equally long for all
- * leaders.
+ * Returns the number of peers that timers are scaled to. In a plan it is the number of members at the start, so that leases last equally
+ * long for all leaders. In a group (`joinGroup`) it is the current size, and without a plan the connected peers plus this one.
  */
 export function sizeOf(state: CoreState): number {
   const plan = openPlan(state)

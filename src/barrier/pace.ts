@@ -13,8 +13,8 @@ export function isLarge(state: CoreState): boolean {
 }
 
 /**
- * Returns a time of `limits`, scaled to the run. In a large run it grows with the heartbeat interval: 250 ms become 977 ms for 1,000
- * members.
+ * Returns the duration `ms`, scaled to the run: unchanged in a small run. In a large one it is multiplied by the heartbeat interval in
+ * seconds, if that is above 1: 250 ms become 977 ms for 1,000 members.
  */
 export function paced(state: CoreState, ms: number): number {
   if (!isLarge(state)) return ms

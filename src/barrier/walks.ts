@@ -36,8 +36,9 @@ const FROM_EACH_MEMBER: ReadonlySet<MessageType | Input['type']> = new Set([
 ])
 
 /**
- * Returns how long the pass over all members that follows this input may be put off, in ms; 0 in a small run, and infinity for a ping
- * without news. Call it before the input is taken.
+ * Returns how long the core may put off its check of all members (silence, barrier, timers) after this input, in ms. It is 0 in a small
+ * run, and for all inputs but those that each member causes (`FROM_EACH_MEMBER`); also for this peer's own `join`, `leave` and `ready`.
+ * Otherwise it is `limits.walkEachMs` per peer, or infinity for a ping without news. Call it before the input is taken.
  */
 export function walkDelayMs(step: Step, input: Input): number {
   const { state } = step

@@ -14,7 +14,10 @@ import { slotOf } from '../protocol/slots.ts'
 import type { PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 
-/** Stores the proposal as this peer's accepted value for the open slot, and remembers an accepted start. It sends nothing. */
+/**
+ * Stores the proposal as this peer's accepted value for the next decision. For a start, it also remembers that it accepted this plan. It
+ * sends nothing.
+ */
 export function accept(step: Step, plan: PlanState, proposal: Accepted): void {
   plan.accepted = proposal
   if (proposal.decision.kind === 'start') step.state.joinedPlans.set(plan.ref.uid, true)

@@ -11,8 +11,8 @@ import type { Step } from '../step.ts'
 export const NOT_IN_PLAN = "isn't taking part in this plan"
 
 /**
- * Asks the peer `to` for the decisions that this peer lacks before the slot `until`. Many peers may tell it that it is behind, so it asks
- * again only if nothing arrived for a heartbeat interval, and doubles that wait each time.
+ * Asks the peer `to` for the decisions that this peer lacks before `until`, a position in the plan's log. Many peers may tell it that it is
+ * behind, so it asks again only if nothing arrived for a heartbeat interval, and doubles that wait each time.
  */
 export function askDecisions(step: Step, plan: PlanState, to: PeerId, until: number): void {
   const { state, now } = step
@@ -32,7 +32,10 @@ export function awaitDecision({ state, now }: Step, plan: PlanState, until: numb
   plan.catchup ??= { until, at: now, waitMs: heartbeatSpec(state).heartbeatIntervalMs }
 }
 
-/** Sends the peer `to` the decisions of a plan from the slot `sequence` on. Returns false if this peer has none to give. */
+/**
+ * Sends the peer `to` the decisions that it may see, from the position `sequence` in the plan's log on. In a group (`joinGroup`), a peer
+ * that asks from 0 gets a welcome instead. Returns false if this peer has none to give.
+ */
 export function giveDecisions(step: Step, to: PeerId, plan: PlanRef, sequence: number): boolean {
   const { state } = step
   const own = samePlan(state.plan?.ref ?? null, plan) ? state.plan : null
@@ -52,15 +55,16 @@ export function sendWelcome(step: Step, plan: PlanState, to: PeerId): boolean {
   return true
 }
 
-/** Returns the first slot of the plan for which this peer has no decision to give to `to`. */
+/** Returns the position in the plan's log after the last decision that this peer can give to the peer `to`; 0 if it can give none. */
 export function knownUntil(state: CoreState, to: PeerId, plan: PlanRef): number {
   const last = decisionsFor(state, to, plan).at(-1)
   return last === undefined ? 0 : slotOf(last) + 1
 }
 
 /**
- * Returns the decisions of a plan that the peer `to` may see: all if it is or may be a member (`isInsider`), else none, because they
- * contain results. A group shows the decisions that it keeps to any peer, because it doesn't remember whom it has dropped.
+ * Returns the decisions of a running or archived plan that the peer `to` may see: all if it is or may be a member (`isInsider`), else none,
+ * because they contain results. If the plan is a group (processes that meet through `joinGroup`), any peer gets the few decisions that are
+ * kept, because a group doesn't remember whom it has dropped.
  */
 export function decisionsFor(state: CoreState, to: PeerId, plan: PlanRef): readonly Decision[] {
   const own = samePlan(state.plan?.ref ?? null, plan) ? state.plan : null
@@ -71,7 +75,10 @@ export function decisionsFor(state: CoreState, to: PeerId, plan: PlanRef): reado
   return held !== undefined && isInsider(state, held, to) ? (own?.log ?? held.decisions) : []
 }
 
-/** Returns the decisions that a group keeps: the start, the last meeting and the newest decision, each once. */
+/**
+ * Returns the only decisions that a group (`joinGroup`) keeps: its start, its last released barrier (meeting) and its newest decision, each
+ * once.
+ */
 export function groupDecisions(plan: PlanState, group: GroupState): Decision[] {
   return [...new Set([...plan.decisions, group.lastMeeting, group.latest])].filter((decision) => decision !== null)
 }

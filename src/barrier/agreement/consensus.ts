@@ -138,8 +138,8 @@ export function hasPromises(plan: PlanState, lead: LeaderState): boolean {
 }
 
 /**
- * Returns the highest ballot at which a voter had accepted a value of the open slot; null if no voter had. That value may have been chosen,
- * so the leader must carry it over.
+ * Returns the highest ballot at which a voter of this leader had already accepted a proposal for the next decision; null if no voter had.
+ * That value may have been chosen, so the leader must propose it again.
  */
 export function carriedOver(plan: PlanState, lead: LeaderState): Ballot | null {
   let best: Ballot | null = null

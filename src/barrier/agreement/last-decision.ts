@@ -22,8 +22,9 @@ export function farewellMs(state: CoreState): number {
 }
 
 /**
- * Notes which members must get the decision of the open slot before this peer leaves. An abandoned start concerns nobody. `maker` is the
- * leader that made the decision; null if that is this peer.
+ * Records in `state.farewell` which members must confirm `decision` before this peer leaves, and how long it waits for each. `maker` is the
+ * leader that made the decision; null if that is this peer. Does nothing before the start is decided, nor in a large run unless this peer
+ * is the maker or among the first to succeed it.
  */
 export function noteFarewell(
   { state, now }: Step,

@@ -266,9 +266,9 @@ export function onDecision(step: Step, from: PeerId, message: Of<'decision'>): v
 }
 
 /**
- * Checks and applies a decision of a group. Groups forget decisions, so a peer that is behind skips those that it missed: the next one says
- * all that it needs. But it never skips a meeting that it took part in, and asks `from` for that. The sender may have joined since this
- * peer last heard of the group.
+ * Checks and applies a decision of a group (`joinGroup`). Groups forget decisions, so a peer that is behind skips those that it missed: the
+ * next one says all that it needs. But if it missed a meeting (a released barrier) that it took part in, it asks `from` for that instead.
+ * The sender may have joined since this peer last heard of the group.
  */
 export function takeGroupDecision(step: Step, plan: PlanState, from: PeerId, decision: Decision): void {
   const before = groupOf(plan)?.note

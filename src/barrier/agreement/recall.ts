@@ -12,7 +12,7 @@ import { slotOf } from '../protocol/slots.ts'
 import type { LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 
-/** Returns the value proposed for the open slot at `ballot`; null if this peer doesn't have it. */
+/** Returns what the leader of `ballot` has proposed as the plan's next decision; null if this peer doesn't have that proposal. */
 export function valueAt(plan: PlanState, ballot: Ballot): Decision | null {
   for (const held of [plan.accepted, plan.known, plan.arming?.proposal ?? null]) {
     if (held !== null && sameBallot(held.ballot, ballot)) return held.decision

@@ -14,8 +14,8 @@ import type { LeaderState, PlanState, Spread } from '../state.ts'
 import type { Step } from '../step.ts'
 
 /**
- * Returns the state in which a leader tracks how members pass on a large proposal. Null if the leader simply sends the value to everybody.
- * `holders` already have the value, and only get a reminder.
+ * Returns the state in which a leader tracks how members pass on a large proposal to each other. Null for a start, a small proposal or few
+ * members: the leader then sends it to everybody. `holders` already have the value, and only get a reminder.
  */
 export function newSpread(step: Step, plan: PlanState, decision: Decision, holders: readonly PeerId[]): Spread | null {
   if (decision.kind === 'start' || attendees(plan).length <= 1 + limits.spreadCopies) return null

@@ -10,8 +10,9 @@ import type { Applicant, LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 
 /**
- * Idle leader: returns the members of a new group; null while it can't be founded. It turns away applicants whose name is taken. A peer
- * that is connected but hasn't asked to join may belong to a running group, so it has to answer first.
+ * Idle leader: returns the members of a new group (`joinGroup`), itself and the applicants, sorted by name. Null while they are fewer than
+ * the group's size, a running group is heard, or a connected peer hasn't asked to join, because that peer may belong to a running group. It
+ * turns away applicants whose name is taken.
  */
 export function founders(step: Step, lead: LeaderState): Member[] | null {
   const { state, now } = step

@@ -33,8 +33,8 @@ export interface Round {
 }
 
 /**
- * Returns what the leader of a group proposes next: a change of members, a meeting or an abort. Null if there is nothing to decide yet.
- * Changes come first, so that a meeting neither waits for a leaver nor misses a newcomer.
+ * Returns what the leader of a group (`joinGroup`) proposes next: a change of members, the release of its barrier (a meeting) or an abort.
+ * Null if there is nothing to decide yet. Changes come first, so that a meeting neither waits for a leaver nor misses a newcomer.
  */
 export function nextInGroup(round: Round): ReleaseDecision | AbortDecision | null {
   return lingers(round) ? null : (change(round) ?? meeting(round))

@@ -12,8 +12,8 @@ import type { CoreState } from '../state.ts'
 import type { Step } from '../step.ts'
 
 /**
- * Follows the sender of `ballot`, unless that leader fell silent or disconnected and hasn't answered a ping since. False if
- * the ballot is older than this peer's promise.
+ * Makes this peer follow the leader of `ballot`, and returns true. Returns false instead if the ballot is older than this peer's promise.
+ * If that leader fell silent or disconnected and hasn't answered a ping since, it returns true without following it.
  */
 export function follow(step: Step, ballot: Ballot): boolean {
   const { state, now } = step
@@ -69,9 +69,9 @@ export function scheduleElection(step: Step, headStartMs = 0): void {
 }
 
 /**
- * Returns when this peer stands for the election that is scheduled for `electionAt`. In a large run and on a crowded host, each peer before
- * it first gets a turn to reach all others. If many did that at once, no handshake would end in time, so nobody would hear a leader, and
- * still more peers would stand.
+ * Returns when this peer stands for election: at `electionAt`, but in a large run or on a crowded host one delay later for each connected
+ * voter with a lower peer ID. The delay lets that voter reach all others. If many did that at once, no handshake would end in time, so
+ * nobody would hear a leader, and still more peers would stand.
  */
 export function standsAt(state: CoreState, electionAt: number): number {
   const crowdMs = state.crowd.connectMs * (state.promised.term === 0 ? limits.crowdMeetingTurns : 1)
@@ -94,8 +94,8 @@ export function firstInLine(state: CoreState): PeerId[] {
 }
 
 /**
- * Returns the one of these members that a leader hands over to. In a large run it has the lowest peer ID, because only the first in line
- * have a link to all others.
+ * Returns the member that a leader hands the lead over to: the first of `members`. In a large run it is the one with the lowest peer ID,
+ * because only the first candidates have a link to all others.
  */
 export function handoverTarget(state: CoreState, members: readonly Member[]): Member | undefined {
   return isLarge(state) ? members.toSorted((a, b) => (a.peer < b.peer ? -1 : 1))[0] : members[0]

@@ -166,9 +166,9 @@ export function livenessWakeAt(step: Step): number | null {
 }
 
 /**
- * Makes a new leader judge the members anew, also those that were called silent. It couldn't hear them before, but the last leader would
- * have noticed a longer silence than its own. If there was no leader for a while, the network failed for everybody: all silence starts
- * anew.
+ * Makes a new leader count silent members as alive again. Their silence counts from when it last heard the old leader, which would have
+ * noticed a longer one. If there was no leader for more than a heartbeat interval, the network failed for everybody, and it counts from
+ * now.
  */
 export function recheckMembers(step: Step): void {
   const { state, now } = step
@@ -216,8 +216,9 @@ export function countPresent(state: CoreState, plan: PlanState, since: number): 
 }
 
 /**
- * Leader: returns from when on a member that isn't ready may be called late; infinity while it is silent. A member that is silent or has
- * just come back may have finished its stage long ago: it is lost or reports soon.
+ * Leader: returns the earliest time at which a member that isn't ready may be called late: a heartbeat interval plus `limits.reportMs`
+ * after the election or the member's last silence, because it may have finished long ago. Infinity while it is silent. Minus infinity (no
+ * delay) if it is unknown, `mayTimeOut` holds, or this peer doesn't lead.
  */
 export function lateFrom(step: Pick<Step, 'state' | 'now'>, plan: PlanState, known: PeerState | undefined): number {
   const { state } = step

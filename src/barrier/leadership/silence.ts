@@ -18,16 +18,16 @@ import { hasEnded } from './ended.ts'
 type Moment = Pick<Step, 'state' | 'now'>
 
 /**
- * Returns how long the stage's barrier waits for a silent member; 0 if the heartbeats alone decide. Under `majority` they always do,
- * because leases depend on their times.
+ * Returns the stage's `lostAfterMs`: how long its barrier waits for a silent member before that counts as lost. 0 means that missed
+ * heartbeats alone decide. It is 0 if unset, and always under `majority`, because leases depend on the heartbeat times.
  */
 export function lostAfterMsOf(stage: StageSpec | undefined): number {
   return stage === undefined || stage.barrier.policy === 'majority' ? 0 : (stage.barrier.lostAfterMs ?? 0)
 }
 
 /**
- * Returns how long the open barrier waits for a silent member; 0 if the heartbeats alone decide, as in a group. The start doesn't wait,
- * because another peer may take the place of a silent one.
+ * Returns how long the open barrier waits for a silent member before that counts as lost; 0 if missed heartbeats alone decide. They do
+ * under `majority`, in a group (`joinGroup`), and at the start, where another peer may take the place of a silent one.
  */
 export function lostAfterMs(plan: PlanState): number {
   return plan.group === null ? lostAfterMsOf(stageAt(plan, plan.openSequence)) : 0
@@ -81,8 +81,8 @@ export function queriesMax(state: CoreState): number {
 }
 
 /**
- * Tells whether the barrier's timeout may end the wait for this silent member. It may if the plan has written that timeout, and all the
- * member's usual queries have failed.
+ * Tells whether the barrier's timeout may end the wait for this silent member. It may if the barrier has such a wait (`lostAfterMs`), its
+ * timeout rule is `always`, and all the member's usual liveness queries have failed.
  */
 export function mayTimeOut(state: CoreState, plan: PlanState, { query }: PeerState): boolean {
   const barrier = stageAt(plan, plan.openSequence)?.barrier

@@ -146,7 +146,10 @@ function helpOn(step: Step, from: PeerId, plan: PlanRef, message: Of<'prevote'> 
   return true
 }
 
-/** Returns the open slot and the ballot at which this peer has accepted a value for it; null if it has accepted none. */
+/**
+ * Returns the log position of the next decision, and the ballot at which this peer has accepted a proposal for it; null if it has accepted
+ * none.
+ */
 export function ownAccepted(step: Step): AcceptedAt | null {
   const plan = openPlan(step.state)
   const accepted = plan?.accepted ?? null

@@ -34,7 +34,7 @@ export function onAbortRequest(step: Step, from: PeerId, message: Extract<Messag
 
 /**
  * Leader: tells the members that still work to stop before an abort. Returns true while it waits for their final reports, or for the
- * editions of those that give none.
+ * partial results (editions) of those that give none.
  */
 export function awaitsWork(
   step: Step,
@@ -63,9 +63,9 @@ export function awaitsWork(
 }
 
 /**
- * Stops this peer's work on the leader's order, unless it has finished that stage or its driver keeps no editions. The abort isn't decided
- * yet, and its leader may die first. So each ready of a stopped member carries the reason, and a leader that counts such a ready aborts
- * too. Otherwise `best_effort` would release a stage that was cut short.
+ * Stops this peer's work on the leader's order, unless it has finished that stage or its driver keeps no partial results (editions). The
+ * abort isn't decided yet, and its leader may die first. So each ready report of a stopped member carries the reason, and a leader that
+ * counts such a report aborts too. Otherwise `best_effort` would release a stage that was cut short.
  */
 export function stopStage(
   step: Step,

@@ -42,8 +42,8 @@ function noteOwnSigns({ state, now }: Step, { members, signs, gone }: PlanState)
 type RejoinNote = Pick<Extract<Message, { type: 'heartbeat' }>, 'vacant' | 'changes' | 'silentMs'>
 
 /**
- * Returns the part of a heartbeat that has the vacant names, for processes that want one, and each member's last sign of life, for the next
- * leader. Empty if nothing needs them.
+ * Returns the part of a heartbeat that says how long each member has been silent, for the next leader, and which names of lost members a
+ * new process may take. Empty before the start, or if the plan uses none of `rejoin`, partial results (editions) and `lostAfterMs`.
  */
 export function rejoinNote(step: Step, plan: PlanState, standings: () => readonly Standing[]): RejoinNote {
   const [start] = plan.decisions
@@ -96,8 +96,8 @@ export function withLastSign(step: Step, plan: PlanState, one: Exclusion): Exclu
 }
 
 /**
- * Returns the exclusion with what shows whether a lost member may have worked on after its newest edition: until when it was heard, and how
- * it was lost. Other exclusions stay as they are.
+ * Returns the exclusion of a dead or departed member with `heardForMs`, how far into the stage it was heard, and with `isSilent` if it may
+ * have worked on after its last partial results (edition). Other exclusions stay as they are, and so do all if no editions are kept.
  */
 export function withSilence(step: Step, plan: PlanState, one: Exclusion): Exclusion {
   if (!plan.editions.areKept || (one.reason !== 'dead' && one.reason !== 'left')) return one

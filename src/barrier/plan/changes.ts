@@ -17,7 +17,7 @@ import { droppedWork } from './dropped-work.ts'
 import type { Standing } from './policy.ts'
 import { heldReports, keptReports } from './reports.ts'
 
-/** Returns the fields that all decisions of this leader for the open slot have in common. */
+/** Returns the fields with which this leader's next decision begins, whatever its kind: the plan, the barrier, the ballot and so on. */
 export function headOf(
   step: Step,
   plan: PlanState,
@@ -96,8 +96,8 @@ export function nextChange(
 }
 
 /**
- * Returns whom the changes of the open sequence have excluded and admitted, with times in this leader's clock. Of the admitted, it lists
- * only those in `members`, which the barrier keeps.
+ * Returns the processes that were excluded and admitted while the current barrier has been open, with times in this leader's clock. Of the
+ * admitted, it lists only those in `members`, which the barrier keeps.
  */
 export function changesSoFar(
   plan: PlanState,

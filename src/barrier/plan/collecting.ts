@@ -19,7 +19,10 @@ import { droppedWork } from './dropped-work.ts'
 import type { Standing } from './policy.ts'
 import { heldReports } from './reports.ts'
 
-/** Returns the work of members and dropped processes for which this peer has no final report. Empty if the driver keeps no editions. */
+/**
+ * Lists each member or dropped process and stage for which this peer has no final report, with the serial of the newest partial report
+ * (edition) that it has. Empty if the driver keeps no editions.
+ */
 export function unreported(plan: PlanState): WantedEdition[] {
   const { editions, members, reports, openSequence } = plan
   if (!editions.areKept) return []
@@ -82,8 +85,8 @@ function isLastChance({ openSequence, spec }: PlanState, lead: LeaderState, stan
 }
 
 /**
- * Returns the part of a release that says that a live member didn't answer the request for editions; else nothing. It makes the next leader
- * ask again (dropped-work.ts).
+ * Returns `{ lacksWitness: true }` for a release if a live member hasn't answered the leader's request for partial results (editions), so
+ * that the next leader asks again (dropped-work.ts). Empty if all have answered, nothing was asked, or the plan is being aborted.
  */
 export function witnessNote(
   { state }: Step,

@@ -142,8 +142,8 @@ export function enterLate(step: Step, { start, releases }: Returning, entry: Rel
 }
 
 /**
- * Converts a start time from the clock of the ballot's leader to the own clock. Without a measurement, or if a clock has jumped, it returns
- * about now. `leadMaxMs`: how far ahead a leader announces such a start.
+ * Converts a start time from the clock of the ballot's leader to the own clock; returns now if that clock was never measured. A clock may
+ * have jumped, so the result is at most `leadMaxMs` from now, which is how far ahead a leader announces such a start.
  */
 export function ownTime(
   step: Step,
@@ -185,9 +185,9 @@ function restartSilence({ state, now }: Step): void {
 }
 
 /**
- * Records the decided value of the open slot, and acts on it: this peer starts the next stage, ends the plan, or leaves it if it is
- * excluded. `startAt` replaces the decision's own start time. A peer that enters a running group applies its start together with `entry`,
- * the decision that names it.
+ * Records the plan's next decision, and acts on it: this peer starts the next stage, ends the plan, or leaves it if it is excluded.
+ * `startAt` replaces the decision's own start time. A peer that enters a running group (`joinGroup`) applies its start together with
+ * `entry`, the decision that admits it.
  */
 export function applyDecision(
   step: Step,
@@ -408,7 +408,7 @@ export function finishStage(step: Step, input: Extract<Input, { type: 'ready' }>
 
 /**
  * Releases the barrier for this peer alone, and continues (`best_effort` without a quorum). This binds nobody else, and everything after it
- * is marked `unilateral`.
+ * is marked `unilateral`. If no other member is merely cut off and the stage allows it, this peer first finishes their shares instead.
  */
 export function releaseAlone(step: Step): void {
   const { state, now } = step

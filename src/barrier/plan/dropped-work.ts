@@ -11,8 +11,9 @@ import { isChange } from '../protocol/slots.ts'
 import type { PlanState } from '../state.ts'
 
 /**
- * Returns the work of dropped processes of which the next decision may still carry a newer edition, by `workKey`. It only reads decisions,
- * so all leaders agree.
+ * Returns, by `workKey`, the unfinished stages of dropped processes for which a member may still hold newer partial results (editions).
+ * These are the processes dropped since the last release for which all members had answered. It only reads decisions, so all leaders agree.
+ * Empty if no editions are kept.
  */
 export function droppedWork({ log, editions }: PlanState): Map<string, WantedEdition> {
   const work = new Map<string, WantedEdition>()

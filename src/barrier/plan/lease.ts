@@ -87,7 +87,10 @@ function stayingMembers(plan: PlanState, lead: LeaderState): readonly Member[] {
   return carried === null ? plan.members : (valueAt(plan, carried)?.members ?? [])
 }
 
-/** Clears the leader's cache of what leases are granted from, so that the next grant looks at all members again. */
+/**
+ * Clears the leader's cache of which members stay and when a majority last confirmed it, so that the next lease is computed from all
+ * members again.
+ */
 export function forgetLeaseBasis({ lead }: CoreState): void {
   if (lead !== null) lead.leases.basis = null
 }
@@ -162,8 +165,8 @@ export function awaitsSilent(step: Step, plan: PlanState, lead: LeaderState, exc
 }
 
 /**
- * Leader: tells whether it must put off a value that it carries over, because a silent member that the value drops may still have a lease.
- * A leader between the two may have renewed leases without knowing of the value.
+ * Leader: tells whether it must put off `carried`, a release that an earlier leader proposed, because a silent member that it drops may
+ * still have a lease. A leader between the two may have renewed leases without knowing of it. False in a stage without leases.
  */
 export function awaitsSilentOf(step: Step, plan: PlanState, lead: LeaderState, carried: Decision): boolean {
   if (carried.kind !== 'release' || stageAt(plan, plan.openSequence)?.isLeased !== true) return false

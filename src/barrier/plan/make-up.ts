@@ -15,8 +15,8 @@ import { emitStop } from './aborting.ts'
 import { keptReports, onlyWaits } from './reports.ts'
 
 /**
- * Returns the stage as the policy should see it: without `rejoin` once a make-up has dealt the shares. The barrier then admits nobody, and
- * so doesn't wait for lost members either.
+ * Returns the stage as the policy should see it: unchanged, but without `rejoin` once members have taken over the shares of excluded ones
+ * (a make-up). The barrier then admits nobody, and so doesn't wait for lost members either.
  */
 export function stageToJudge({ log, openSequence }: PlanState, stage: StageSpec): StageSpec {
   if (makeUpsAt(log, openSequence).length === 0) return stage
@@ -33,8 +33,8 @@ export function canHelp(plan: PlanState, sequence: number, { peer }: Member): bo
 }
 
 /**
- * Leader: returns a make-up, in which the remaining members finish the shares of those that this release excludes. Returns the release
- * itself if none is needed or possible.
+ * Leader: returns a decision to propose instead of `release`, which keeps the barrier open while the remaining members finish the shares of
+ * the excluded ones (a make-up). Returns `release` itself if it drops nobody, a remaining member isn't ready, or nobody can help.
  */
 export function makeUpBefore({ now }: Step, plan: PlanState, release: ReleaseDecision): ReleaseDecision {
   const { returned: _, openedAt: __, ...head } = release
@@ -73,7 +73,10 @@ export function makeUpBefore({ now }: Step, plan: PlanState, release: ReleaseDec
   }
 }
 
-/** Reopens the barrier when a make-up is recorded: its helpers aren't ready any more, and the barrier's timers begin again. */
+/**
+ * Reopens the barrier for `helpers`, which will finish the shares of excluded members (a make-up): it forgets their ready reports, and
+ * restarts the barrier's timers.
+ */
 export function reopen({ now }: Step, plan: PlanState, helpers: readonly Member[]): void {
   const held = plan.reports.get(plan.openSequence)
   for (const { peer } of helpers) held?.delete(peer)

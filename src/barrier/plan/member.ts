@@ -187,8 +187,8 @@ export function onReady(step: Step, from: PeerId, message: Of<'ready'>): void {
 }
 
 /**
- * Stores a member's report of a finished stage; the first one of a pass counts. If the member was stopped, it also notes the reason to
- * abort.
+ * Stores a member's report of a finished stage. It ignores a repeat, and a report of another pass through the stage (`isOfLastPass`). If a
+ * leader had stopped the member, it also notes the reason to abort.
  */
 export function keepReport(
   step: Step,

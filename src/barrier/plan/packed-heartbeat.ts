@@ -71,8 +71,8 @@ function rowsOf(plan: PlanState, digest: ReadinessDigest, silentMs: Heartbeat['s
 }
 
 /**
- * Returns a heartbeat's digest and signs of life, and unpacks them if they are packed. A peer at another slot may have other members, so it
- * can't read a packed heartbeat: its digest is null until it has caught up.
+ * Returns a heartbeat's digest (who is ready) and signs of life, and unpacks them if they are packed. A peer with more or fewer decisions
+ * than the leader may have other members, so it can't read a packed heartbeat: its digest is null until it has caught up.
  */
 export function unpackHeartbeat(plan: PlanState, heartbeat: Heartbeat): Unpacked {
   const { packed: table } = heartbeat

@@ -84,7 +84,10 @@ export function judgeMeeting(
   return release(all.filter(isReady), all.filter(isReady), exclusions(all, ['dead', 'left', 'failed', 'waiting']))
 }
 
-/** Returns when the barrier's timeout and its grace for late members apply: always by default, and never if it is `untimed`. */
+/**
+ * Returns the rules for when the barrier's timeout and its grace for late members apply: those of `spec`, by default `always`. Both are
+ * `never` if the barrier is `untimed`.
+ */
 export function limitRules(spec: BarrierSpec): { readonly timeout: LimitRule; readonly grace: LimitRule } {
   if (spec.untimed === true) return { timeout: 'never', grace: 'never' }
   return { timeout: spec.timeoutRule ?? 'always', grace: spec.graceRule ?? 'always' }

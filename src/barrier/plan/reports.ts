@@ -19,7 +19,10 @@ export function reportsOf(plan: PlanState, sequence: number): Map<PeerId, HeldRe
   return fresh
 }
 
-/** Returns the reports that a decision on `sequence` would carry: those of its own stage, and late ones of earlier stages. */
+/**
+ * Returns the reports that a decision on the barrier `sequence` would carry: those of its own stage, and late ones of earlier stages. A
+ * process without a final report is represented by its newest partial one (edition), if any.
+ */
 export function heldReports(plan: PlanState, sequence: number): StageReport[] {
   const list = keptReports(plan, sequence)
   for (const [about, reports] of plan.reports) {
@@ -43,8 +46,9 @@ function incarnationNote(plan: PlanState, sequence: number, peer: PeerId): Pick<
 }
 
 /**
- * The reports that fit into a release or an abort. Final reports come first. The editions that it only repeats come last, because
- * every member has them from the changes: after 300 restarts with 100 KiB each, they alone would be too large.
+ * Returns the reports that fit into a release or an abort, in their given order. Final reports get room first, then new partial ones
+ * (editions), and last the editions that earlier decisions of this barrier carried. Every member has those, and after 300 restarts with 100
+ * KiB each, they alone would be too large.
  */
 export function fittingReports(plan: PlanState, reports: readonly StageReport[]): readonly StageReport[] {
   if (reports.every(isFinal)) return reportsThatFit(reports)
@@ -62,7 +66,10 @@ export function carriedFinals({ decisions }: PlanState, sequence: number): Stage
   return finalsOf(reports, sequence)
 }
 
-/** Keeps editions or a deposited report for the next decision, unless a newer one is held or was carried. */
+/**
+ * Keeps partial reports (editions), or the last report of an ending process, for the next decision, unless a newer one is held or was in a
+ * decision.
+ */
 export function keepEditions(plan: PlanState, reports: readonly StageReport[]): void {
   if (reports.length === 0) return
   const { held } = plan.editions
@@ -85,7 +92,10 @@ function isDue({ editions, members, openSequence, spec }: PlanState, report: Sta
   return overdue !== undefined && rankOf(report) > overdue.after
 }
 
-/** Notes which final reports are still missing after a decision, and forgets the editions that no later one may carry. */
+/**
+ * Notes which final reports are still missing after a decision, and forgets the partial reports (editions) that no later decision may
+ * carry.
+ */
 export function settleEditions(plan: PlanState, decision: Decision): void {
   if (decision.kind === 'start') return
   const { areKept, held, overdue } = plan.editions
@@ -110,12 +120,18 @@ export function settleEditions(plan: PlanState, decision: Decision): void {
   keepEditions(plan, before)
 }
 
-/** Returns the reports of lost members and helpers that changes have carried while the barrier of `sequence` was open. */
+/**
+ * Returns the reports that are already in decisions made while the barrier `sequence` was open: those of lost members, and of members that
+ * took over their shares. It leaves out a report if its author has taken over more work since.
+ */
 export function keptReports({ log }: PlanState, sequence: number): StageReport[] {
   return changesAt(log, sequence).flatMap(({ reports }) => reports.filter((one) => isOfLastPass(log, one)))
 }
 
-/** True for a member that was admitted during the stage, or stopped before it, and is ready without having worked in it. */
+/**
+ * Tells whether a member is ready at the barrier `sequence` without having worked in the stage, so that its report is empty. It was
+ * admitted during the stage, or stopped before it.
+ */
 export function onlyWaits({ reports, log, editions }: PlanState, sequence: number, peer: PeerId): boolean {
   if (reports.get(sequence)?.get(peer)?.payload !== '') return false
   if (editions.areKept) return true

@@ -7,8 +7,8 @@ import type { Step } from '../step.ts'
 import { finish } from './course.ts'
 
 /**
- * Notes that a person or a program has asked this peer itself to abort, so that it stops alone if no decision comes. A request that another
- * member passes on doesn't count.
+ * Notes that a person or a program has asked this peer itself to abort, so that it stops alone if no decision comes. Don't call it for a
+ * request that another member passes on. Does nothing in a group (`joinGroup`).
  */
 export function wantStop({ state: { plan } }: Step, reason: string): void {
   if (plan !== null && plan.group === null) plan.wantedStop ??= { reason, dueAt: null }

@@ -44,7 +44,10 @@ export function waitingSubmissions({ submits, lead }: CoreState): string[] {
   return [...new Set([...wanted, ...gathered])]
 }
 
-/** Whether a plan waits at this peer, and all agents that it names or counts are connected. */
+/**
+ * Tells whether a submitted plan waits at this peer, and all agents that it names or counts are connected. Cancelled plans and those that
+ * want `all` agents don't count.
+ */
 export function hasAllAgents({ submits, peers, self }: CoreState): boolean {
   if (submits.size === 0) return false
   const present = [self, ...[...peers.values()].flatMap(({ connected, member }) => (connected ? [member] : []))]

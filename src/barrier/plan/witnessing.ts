@@ -20,8 +20,8 @@ type Of<T extends Message['type']> = Extract<Message, { type: T }>
 type EditionMessage = Of<'stop' | 'collect' | 'editions' | 'deposit' | 'deposited'>
 
 /**
- * Handles a member's message about unfinished work: an order to stop, a request for editions or its answer, or a deposited report or its
- * receipt. Rejects messages of other plans, of non-members and of outdated leaders.
+ * Handles a member's message about unfinished work: an order to stop, a request for partial results (editions) or its answer, or the last
+ * report of an ending process or its receipt. Rejects messages of other plans, of non-members and of outdated leaders.
  */
 export function onEditionMessage(step: Step, sender: Member, message: EditionMessage): void {
   const plan = planOf(step, sender.peer, message)
@@ -70,8 +70,8 @@ function onCollect(step: Step, plan: PlanState, asker: PeerId, { nonce, wanted }
 }
 
 /**
- * Answers the leader's request for editions with those that are newer than the leader's. They come from the driver, and from the reports
- * that only the core has, such as that of a former leader.
+ * Sends the leader the partial or final reports that it has asked for, if they are newer than its own. They come from the driver (`input`),
+ * and from the reports that only the core has, such as that of a former leader.
  */
 export function answerWithEditions(step: Step, input: Extract<Input, { type: 'editions' }>): void {
   const { state } = step

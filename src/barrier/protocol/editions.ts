@@ -28,14 +28,17 @@ export function finalsOf(reports: readonly StageReport[], sequence: number): Sta
 }
 
 /**
- * Returns how new a report is: its serial, infinity for a final report, or `NO_EDITION` for none. A report replaces those of the same work
- * with a lower rank.
+ * Returns how new a report is: the serial of a partial report (edition), infinity for a final one, or `NO_EDITION` for none. A report
+ * replaces those of the same process and stage with a lower rank.
  */
 export function rankOf(report: StageReport | undefined): number {
   return report === undefined ? NO_EDITION : (report.serial ?? Number.POSITIVE_INFINITY)
 }
 
-/** One report for each process and stage: the final one, or else the edition with the highest serial. Among equals, the first counts. */
+/**
+ * Returns one report for each process and stage: the final one, or else the partial one (edition) with the highest serial. Among equals,
+ * the first counts.
+ */
 export function newestReports(reports: Iterable<StageReport>): StageReport[] {
   const newest = new Map<string, StageReport>()
   for (const report of reports) {

@@ -11,7 +11,10 @@ export function encodedBytes(text: string): number {
   return new TextEncoder().encode(JSON.stringify(text)).length - 2
 }
 
-/** The reports that fit into one decision, in their order. */
+/**
+ * Returns the reports that fit into one decision, in their order: of the first `limits.reportsMax`, each whose payload still fits into
+ * `limits.reportsCharsMax` bytes.
+ */
 export function reportsThatFit(reports: readonly StageReport[]): readonly StageReport[] {
   if (reports.length > limits.reportsMax) return reportsThatFit(reports.slice(0, limits.reportsMax))
   let left = limits.reportsCharsMax

@@ -16,12 +16,12 @@ export function isChange(decision: Decision): boolean {
   return decision.kind === 'release' && decision.lateByMs !== undefined
 }
 
-/** The processes that a change admits; none for any other decision. */
+/** Returns the processes that a decision admits in place of lost members while a barrier is open; none for any other decision. */
 export function admittedBy(decision: Decision): readonly Member[] {
   return decision.kind === 'release' && isChange(decision) ? (decision.returned ?? []) : []
 }
 
-/** The changes that were decided while the barrier of `sequence` was open. `log`: decisions by slot. */
+/** Returns the decisions that only changed the members while the barrier `sequence` was open. `log` has all decisions in order. */
 export function changesAt(log: readonly Decision[], sequence: number): ReleaseDecision[] {
   const since = log.slice(log.findLastIndex((one) => one.sequence < sequence) + 1)
   return since.flatMap((one) => (one.kind === 'release' && isChange(one) && one.sequence === sequence ? [one] : []))
@@ -41,8 +41,8 @@ export function makeUpsAt(log: readonly Decision[], sequence: number): MakeUp[] 
 type Work = Pick<StageReport, 'sequence' | 'peer' | 'incarnation'>
 
 /**
- * Returns the number of the last make-up in which the process has helped in that stage, as a report's field `pass`. Empty if it hasn't
- * helped.
+ * Returns `{ pass }` for a report: the number of the last extra pass through that stage in which the process took over shares of excluded
+ * members (a make-up). Empty if it took part in none.
  */
 export function passOf(log: readonly Decision[], { sequence, peer, incarnation }: Work): Pick<StageReport, 'pass'> {
   const isAuthor = (one: Member): boolean => one.peer === peer && one.incarnation === (incarnation ?? one.incarnation)
@@ -51,8 +51,8 @@ export function passOf(log: readonly Decision[], { sequence, peer, incarnation }
 }
 
 /**
- * Tells whether a report belongs to its author's current pass through the stage. False for a report from before its author's last make-up,
- * or from a make-up that this log doesn't have yet.
+ * Tells whether a report belongs to its author's current pass through the stage. A member makes another pass each time it takes over shares
+ * of excluded members (a make-up). False for a report of an earlier pass, or of one that this log doesn't have yet.
  */
 export function isOfLastPass(log: readonly Decision[], report: Work & Pick<StageReport, 'pass'>): boolean {
   return report.pass === passOf(log, report).pass

@@ -15,7 +15,10 @@ export type Knock =
   /** No answer in time, no route, or addresses that only libp2p can dial. */
   | 'unknown'
 
-/** Finds out with plain TCP connections whether anything listens at one of the addresses. Tries all at the same time. Never rejects. */
+/**
+ * Finds out with plain TCP connections whether anything listens at one of the addresses: `open`, `refused` by all, or `unknown`. Tries all
+ * at the same time, but none if one isn't an IP with a TCP port: the result is then `unknown`. Never rejects.
+ */
 export async function knock(addresses: readonly string[], timeoutMs: number): Promise<Knock> {
   if (addresses.length === 0 || addresses.some((address) => endpointOf(address) === undefined)) return 'unknown'
 

@@ -59,7 +59,10 @@ function unfitKind(value: unknown): string | undefined {
   return kind === 'Object' || kind === 'Array' ? undefined : `of type ${kind}`
 }
 
-/** Decodes the meeting that a decision stands for. Returns the error `OUT_OF_STEP` if the member `name` came with another label. */
+/**
+ * Returns the result of a group's `meet` from the decision that released it: each member's data, and who has joined or was lost. Returns
+ * (and doesn't throw) the error `OUT_OF_STEP` if the members agreed on no label, or the member `name` came with another one.
+ */
 export function meetingOf({ group, reports }: ReleaseDecision, name: string): Meeting<unknown> | GroupError {
   const label = group?.meeting?.label ?? null
   if (group?.meeting == null || label === null) {

@@ -99,7 +99,7 @@ export function settingsOf(group: string, options: GroupOptions, isOpen: boolean
   }
 }
 
-/** Throws `BAD_OPTION` unless the value is right. */
+/** Throws a GroupError `BAD_OPTION`, "`field` must be `wanted`, not `value`", unless `isRight`. */
 export function check(isRight: boolean, field: string, value: unknown, wanted: string): void {
   if (isRight) return
   const shown = typeof value === 'string' ? `"${value.slice(0, 80)}"` : String(value)

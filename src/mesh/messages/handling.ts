@@ -6,10 +6,10 @@ import type { Message } from '../../barrier/mod.ts'
 export const answeredAtOnce: ReadonlySet<Message['type']> = new Set(['ping', 'query', 'farewell'])
 
 /**
- * Tells whether a message is only sent over an existing link, because it isn't worth a new connection. A peer without one hears from others
- * that somebody left, or that a newer leader exists. In an election without a plan no answer counts as consent, and many peers that start
- * together would otherwise all connect to each other. Several of them may win, so an idle leader doesn't dial either: the others hear its
- * gossip, and dial it.
+ * Tells whether a message isn't worth a new connection, and so is only sent over an existing link: `leave` and `reject`, which a peer also
+ * hears of from others, and `prevote`, `vote` and `heartbeat` without a plan. In an election without a plan, silence counts as consent, and
+ * many peers that start together would otherwise all connect to each other. Several of them may win, so an idle leader doesn't dial either:
+ * the others hear its gossip, and dial it.
  */
 export function needsExistingLink(message: Message): boolean {
   const { type } = message

@@ -20,8 +20,8 @@ import { normalizeSecret } from './secret.ts'
 export type Echo = 'passed' | 'unknown' | Unreached
 
 /**
- * Returns the bytes with which a connection asks `peer` for an echo, to test the path. Only holders of the secret can make them, and only
- * that peer answers them.
+ * Returns a SHA-256 hash of the peer ID and the run's secret, if any. A connection sends it to ask `peer` for an echo, which tests the
+ * network path. Only holders of the secret can make it, and only that peer answers it.
  */
 export function echoToken(secret: Uint8Array | null, peer: string): Buffer {
   const key = secret === null ? '' : normalizeSecret(secret)
