@@ -80,8 +80,8 @@ export function formerStorageOf(
 }
 
 /**
- * Narrows a plan's validation to `works`, the stages that are left after a resume. It only checks the space of prepared objects, because
- * only for those is it known how much is in use already.
+ * Returns a plan's validation narrowed to `works`, the stages that are left after a resume. Its check of free space only counts prepared
+ * objects, because only for those is it known how much is in use already. It counts none if no prepare is left.
  */
 export function validationForRest(validation: ValidationWork, works: readonly StageWork[]): ValidationWork {
   const { space } = validation

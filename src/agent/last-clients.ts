@@ -13,9 +13,8 @@ const TELL_AFTER_MS = 10_000
 
 /**
  * Waits until the clients that have followed the plan on this node have disconnected, for a minute at most, or until `stop`. It returns at
- * once unless the group has agreed on the plan's end.
- * A sent document shows nothing, because it may still wait in the socket. The mesh lists a client until its last connection ends, however
- * silent it is.
+ * once unless a quorum has decided the plan's end.
+ * Having sent the results isn't enough, because they may still wait in the socket. A silent client counts until its last connection ends.
  */
 export async function untilClientsLeft(
   mesh: Pick<Mesh, 'peers'>,

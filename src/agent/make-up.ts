@@ -11,8 +11,8 @@ import { causeOf, withCauses } from '../work/results/causes.ts'
 import type { ArmedStage, RunOptions, StageResult } from '../work/types.ts'
 
 /**
- * Returns the stage in which this agent finishes the work of the `lost` agents, and adds it to `earlier`: all that this process has done in
- * the stage so far. The stage never rejects, because its result must have that work.
+ * Returns a stage that runs `arming`, in which this agent finishes the work of the `lost` agents. Its progress and result include
+ * `earlier`: all that this process has done in the stage so far. The stage never rejects, so that `earlier` isn't lost.
  */
 export function makeUpStage(earlier: StageResult, lost: readonly string[], arming: Promise<ArmedStage>): ArmedStage {
   const before = sumOf(earlier.stats)
@@ -56,8 +56,8 @@ function withoutFailure(result: StageResult, lost: readonly string[]): StageResu
 }
 
 /**
- * Joins an agent's earlier report of a stage with that of its make-up, in which it has finished the work of lost agents. The receipt is
- * still about the agent's own share, and the times stay on the clock of the stage's start.
+ * Merges an agent's `earlier` report of a stage with the report of its second pass, in which it has finished the work of lost agents. The
+ * `receipt` (whether it finished, and which objects it took) stays that of its own share, and times still count from the stage's start.
  */
 export function continuedReport(earlier: ReportContent, { result, outages = [] }: ReportContent): ReportContent {
   const { madeUp: _, ...receipt } = earlier.receipt ?? { isFinished: false }

@@ -18,8 +18,9 @@ type Opening = Pick<StartDecision, 'leader' | 'startAt'> & {
 }
 
 /**
- * The agent that each flag ends at the barrier after `opening`; undefined if it ends none there. It only depends on that decision, so
- * nodes with the same flags draw the same agents, and a leader's successor doesn't die at the same barrier. Pure.
+ * Returns for each `--kill` flag the name of the agent to kill at the end of the stage that `opening` starts; undefined if the flag kills
+ * none there. Even a random choice only depends on `opening`, so nodes with the same flags draw the same agents, and a leader's successor
+ * doesn't die at the same barrier. Pure.
  */
 export function victimsOf(kills: readonly Kill[], opening: Opening): (string | undefined)[] {
   const { sequence, leader, startAt, members } = opening

@@ -35,7 +35,10 @@ export async function findNoDirect(
   return null
 }
 
-/** Makes the result of a load on files say that it ran without direct I/O. */
+/**
+ * Wraps a stage so that its result says that it ran without direct I/O (DIRECT_NOT_USED), if it worked on files. Returns the stage
+ * unchanged if `found` is null.
+ */
 export function withNoDirect(stage: ArmedStage, found: NoDirect | null): ArmedStage {
   if (found === null) return stage
   return {

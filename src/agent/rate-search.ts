@@ -12,16 +12,17 @@ const BYTES_DIVISOR_MAX = 1000
 const STEPS_KEPT = 2
 
 /**
- * Returns the lowest rate per agent that a rate search may try, in the unit of the search. It is rounded like the rates of the steps, so
- * that a step can reach it.
+ * Returns the lowest rate per agent that a rate search may try: 1 op/s, or a thousandth of the first rate for a search in bytes, in its
+ * unit. It is rounded like the rates of the steps, so that a step can reach it.
  */
 export function lowestRateOf({ searchFrom = RATE_MIN, searchUnit }: StopRule): number {
   return searchUnit === undefined ? RATE_MIN : Number((searchFrom / BYTES_DIVISOR_MAX).toPrecision(3))
 }
 
 /**
- * Chooses the rate per agent for the next step of a search for the highest rate within a limit, or says why the search is over. `tried`:
- * all steps so far, in order. `left`: how many more may run.
+ * Returns the next rate per agent in a search for the highest rate within a limit, or why the search is over. It doubles the rate until a
+ * step breaks the limit, then bisects, and measures doubtful rates and the best one again. `tried`: all steps so far, in order. `left`: how
+ * many more may run.
  */
 export function nextSearchRate(
   tried: readonly Tried[],

@@ -165,8 +165,8 @@ export function hasBegun({ startedAt, endedAt }: StageResult): boolean {
 }
 
 /**
- * Tells whether a process that joined a stage late did no work in it, because the engine couldn't take up the stage and ended it at its
- * start. The margin only allows for rounding.
+ * Tells whether a process that joined a stage late did no work in it: its result is ok, and it ended at the moment that it joined. That
+ * happens if the engine can't enter the stage midway. The margin only allows for rounding.
  */
 export function hasSatOut({ status, startedAt, endedAt, lateByMs }: StageResult): boolean {
   return status === 'ok' && lateByMs !== undefined && endedAt - startedAt - lateByMs < 0.002

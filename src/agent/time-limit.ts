@@ -4,8 +4,9 @@ import { Lease, now, sleep } from '../io/mod.ts'
 import type { ArmedStage } from '../work/types.ts'
 
 /**
- * Wraps a stage so that it fails if it takes longer than `timeoutMs` (the plan's `timeout_secs`) on this agent; null means no limit. Its
- * listing counts, but no drop of caches, and no wait for other agents or for a lease.
+ * Wraps a stage so that it is aborted with STAGE_TIMED_OUT if it takes longer than `timeoutMs` (the plan's `timeout_secs`) on this agent;
+ * null means no limit. The listing of objects before the load counts. Dropping caches, waiting for other agents and time without a valid
+ * lease don't.
  */
 export function withTimeLimit(stage: ArmedStage, timeoutMs: number | null, lease: Lease = new Lease()): ArmedStage {
   if (timeoutMs === null) return stage

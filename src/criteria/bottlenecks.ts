@@ -27,7 +27,10 @@ export const bottleneckSchema = z.object({
 
 export type Bottleneck = z.infer<typeof bottleneckSchema>
 
-/** Tells whether a bottleneck blames its `agents` and `endpoints`. With `unknown`, these are only what to look at next. */
+/**
+ * Tells whether a bottleneck blames particular `agents` or `endpoints`: true for the causes host, link, endpoint and path; false for
+ * shared, clients and unknown. With `unknown`, they are only what to look at next.
+ */
 export function isCulprit({ cause }: Pick<Bottleneck, 'cause'>): boolean {
   return cause !== 'shared' && cause !== 'clients' && cause !== 'unknown'
 }

@@ -58,16 +58,16 @@ export function isExpectation({ name }: Pick<Check, 'name'>): boolean {
 }
 
 /**
- * Tells whether a check is about something that the user asked for: a limit or a promise. The other checks are conditions of a valid
- * measurement.
+ * Tells whether a check is about something that the user asked for: a limit of `expect`, or a guarantee of the storage. Breaking it gives
+ * `not_met` or `data_lost`. The other checks are conditions of a valid measurement.
  */
 export function isRequirement({ name }: Pick<Check, 'name'>): boolean {
   return ['not_met', 'data_lost'].includes(checkRuleOf(name).broken)
 }
 
 /**
- * Returns the row of the table of checks for a name. A name without a row gets the rule of `expect`: it is a key of `expect`, or as strict
- * as one.
+ * Returns the rule of the check `name`, which says what verdict follows if it is broken or unchecked. A name that the table of checks lacks
+ * gets the rule for limits of `expect`.
  */
 export function checkRuleOf(name: string): CheckRule {
   return Object.hasOwn(CHECKS, name) ? CHECKS[name as keyof typeof CHECKS] : EXPECTATION
@@ -86,7 +86,10 @@ export function causesOfCheck({ name, causes }: Check): Cause[] {
   return causes.map((cause) => ({ ...cause, check: name }))
 }
 
-/** Tells whether a cause gives its check the result or the verdict. The text of the check leaves the other causes out. */
+/**
+ * Tells whether a cause explains the outcome of its check: it has the check's result, or it implies the check's verdict and that isn't
+ * `passed`. The text of the check leaves the other causes out.
+ */
 export function isDeciding(cause: Cause, { result, verdict }: Pick<Check, 'result' | 'verdict'>): boolean {
   return resultOf(cause) === result || (verdict !== 'passed' && weightOf(cause) === verdict)
 }

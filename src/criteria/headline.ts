@@ -17,9 +17,9 @@ interface Measured extends Pick<AnswerPoint, 'metrics' | 'steps'> {
 }
 
 /**
- * Chooses the one figure that answers what a stage asks, from the metrics of `point`. Undefined if it has none of the candidates.
- * It takes the metric of the first expectation; else the kind's own metric; else the latency for one lane or a fixed rate; else the
- * throughput for large operations; else the rate. A curve asks how much load the storage takes, so its lanes and its rate don't count.
+ * Chooses a stage's headline figure from the metrics of `point`: the metric of the first limit in `expect`; else the kind's own metric;
+ * else the mean latency for one lane or a fixed rate, unless the steps make a load curve; else the throughput for large operations; else
+ * the first of `main` with a value. Undefined if none has one.
  * `main`: the metrics that the stage is judged by.
  */
 export function headlineOf(
@@ -41,7 +41,9 @@ export function headlineOf(
   return wanted.flatMap(({ metric, op }) => readingIn(point.metrics, metric, op) ?? [])[0]
 }
 
-/** Tells whether an iteration's speed is a result. It isn't if the operations only look for faults. */
+/**
+ * Tells whether an iteration's speed is worth reporting. False for a kind of stage whose operations only test that the storage is correct.
+ */
 export function isMeasurement(stage: KindValues): boolean {
   return !FINDINGS.some((kind) => kind.isNoMeasurement?.(stage))
 }

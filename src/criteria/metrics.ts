@@ -234,8 +234,9 @@ export function readingsOf(
 }
 
 /**
- * Finds the reading of the metric `name` for one operation. Without `op`, it returns that of all operations together, or else that of the
- * only operation that has one. Undefined if there is none.
+ * Finds the value of the metric `name` for the operation `op`; undefined if there is none. Without `op`, it returns that of the whole
+ * iteration, or else that of the only operation that has one. One operation never stands in for a metric that may be a lower bound, such as
+ * a pause.
  */
 export function readingIn(readings: readonly Reading[], name: string, op: string | null = null): Reading | undefined {
   const named = readings.filter((one) => one.name === name)

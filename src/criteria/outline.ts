@@ -32,8 +32,8 @@ export const stepsSchema = z.array(
 )
 
 /**
- * Tells whether an iteration's steps change the load, so that they make a load curve. Steps that only say whose turn it is don't; they come
- * after the other settings.
+ * Tells whether an iteration is a step of a load curve: its first setting in `steps` changes the load. False without steps, and if they
+ * only choose the agent, endpoint or fault whose turn it is; such settings come last.
  */
 export function isCurve([first]: IterationOutline['steps']): boolean {
   return first !== undefined && first.isTurn !== true
@@ -163,20 +163,23 @@ export function workGroupOf(agent: string, otherWork: readonly (readonly string[
   return otherWork.findIndex((names) => names.includes(agent))
 }
 
-/** The keys that lead to a limit below `expect`. Joined by dots, they are the name of its check. */
+/**
+ * Returns the keys that lead from `expect` to a limit, such as ["each_agent", "get", "p99_below"]. Joined by dots, they are the name of its
+ * check.
+ */
 export function pathOfLimit({ entry, isOfEachAgent, op, metric, side }: MetricExpectation): string[] {
   const scope = isOfEachAgent ? ['each_agent'] : entry === undefined ? [] : ['entries', entry]
   return [...scope, ...(op === null ? [] : [op]), `${metric}_${side}`]
 }
 
-/** Whether a limit is about one entry or each agent, and not about the whole stage. */
+/** Tells whether a limit of `expect` is about one named workload entry or about each agent alone, and not about the whole stage. */
 export function isNarrow({ entry, isOfEachAgent }: MetricExpectation): boolean {
   return entry !== undefined || isOfEachAgent === true
 }
 
 /**
- * Tells whether a limit asks for a minimum rate: `ops_above` or `throughput_above`, of any operation, entry or agent. One step of a list or
- * a search is enough for such a limit.
+ * Tells whether a limit asks for a minimum rate: `ops_above` or `throughput_above`, of any operation, workload entry or agent. In a sweep
+ * or a search, one step that reaches the rate meets such a limit.
  */
 export function demandsRate({ metric, side }: MetricExpectation): boolean {
   return side === 'above' && (metric === 'ops' || metric === 'throughput')

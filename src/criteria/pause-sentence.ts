@@ -26,8 +26,8 @@ export function describePauses(loads: readonly CommonStage[]): string {
 }
 
 /**
- * Tells whether the longest pause of an iteration is known for sure. It isn't if work is missing, because that agent may have seen a longer
- * one.
+ * Tells whether the longest pause of the storage in an iteration is known for sure. False if pauses weren't measured, or if a failed or
+ * lost agent may have seen a longer one that it never reported.
  */
 export function isWatchedInFull(stage: CommonStage): boolean {
   const { metrics, missing, partial, killed = [], agents, unseen } = stage

@@ -94,12 +94,18 @@ export type RunDisturbance = z.infer<typeof runDisturbanceSchema>
 export type Unseen = z.infer<typeof unseenSchema>
 export type FaultWindow = z.infer<typeof windowSchema>
 
-/** Tells from the reason for a gap in the results whether the process may have done more operations than its report has. */
+/**
+ * Tells whether an agent with a gap in its results may have done operations that it never reported: it left no results (`no_report`), may
+ * have worked after its last ones (`worked_on`), or those were too old (`gap`).
+ */
 export function mayHaveDoneMore({ why }: Pick<Unseen, 'why'>): boolean {
   return why === 'no_report' || why === 'worked_on' || why === 'gap'
 }
 
-/** Tells whether a gap in the results means that operations are missing from the figures, and not only a detail of them. */
+/**
+ * Tells whether a gap in an agent's results means that operations are missing from the figures, and not only a detail of them. True if
+ * `mayHaveDoneMore` is, or if the agent was lost before it reported any figures.
+ */
 export function lacksWork({ why }: Unseen): boolean {
   return mayHaveDoneMore({ why }) || why === 'figures'
 }

@@ -67,7 +67,7 @@ const UNITS: Readonly<Record<string, number>> = { ops_above: 1, p99_below: 1000,
 
 /**
  * Builds the deprecated field `expect` of an iteration from the limits of its stage. It keeps only the three limits that the old form
- * knows, and only those that judge this iteration.
+ * knows, and only for the operations that this iteration is judged by. Empty for an iteration that no limit judges, such as a set-up.
  */
 export function releasedExpectations({ of, role }: Iteration, expect: readonly MetricExpectation[]): Expectation[] {
   return expect.flatMap(({ metric, side, op, limit }) => {

@@ -2,7 +2,10 @@
 
 import { type Outline, type StageOutline, turnsIn } from '../criteria/mod.ts'
 
-/** Returns a text for each stage with steps: whether the steps are turns, a search or a list, and which of them the limits judge. */
+/**
+ * Returns a text for `paceline validate` about each stage with `steps`. It says whether they are turns (one agent, endpoint or fault at a
+ * time), a search or a list, and which steps must meet the limits of `expect`.
+ */
 export function describeSteps({ stages }: Outline): string[] {
   return stages.flatMap((stage) => {
     if (stage.stepKind === undefined) return []

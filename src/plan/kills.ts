@@ -13,8 +13,8 @@ export interface Kill {
 }
 
 /**
- * Parses a value of `--kill`, WHO@STAGE, into the agent to kill and the barrier at which to kill it. If an agent is called "random" or a
- * stage "every", that name wins over the keyword.
+ * Parses a value of `--kill`, WHO@STAGE, into the agent to kill and the barrier at which to kill it. A stage stands for its first
+ * iteration; for an unknown stage, `at` is null. If an agent is called "random" or a stage "every", that name wins over the keyword.
  */
 export function readKill(flag: string, { stages }: Pick<Outline, 'stages'>, agents: readonly string[]): Kill {
   const cut = flag.indexOf('@')

@@ -128,7 +128,8 @@ function placeOfKey(key: string, { keys, path }: ParsedStage, source: PlanSource
 }
 
 /**
- * Throws PlanError if some faults are certain. Otherwise returns them as notices with their lines. `text` and `file`: as for `parsePlan`.
+ * Throws PlanError if any of these faults about missing objects has `isCertain`. Otherwise returns them as notices with their lines in the
+ * plan. `text` and `file`: as for `parsePlan`.
  */
 export function reportFaults(
   faults: readonly ObjectFault[],

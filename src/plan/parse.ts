@@ -154,8 +154,8 @@ function readLeftBehind(source: PlanSource, { left_behind: text }: WrittenPlan):
 }
 
 /**
- * Returns the plan for a run with these agents: with a turn for each of them if it needs that, and with notices about objects that may be
- * missing. Throws PlanError if a stage would have no objects to work on.
+ * Checks a plan for a run with these agents, and returns it with notices about objects that may be missing. If its steps let each agent
+ * work alone and need the names for that, the result has those iterations. Throws PlanError if a stage would have no objects to work on.
  */
 export function withAgents(plan: Plan, names: readonly string[]): Plan {
   const named = withNames(plan, names)
@@ -164,8 +164,8 @@ export function withAgents(plan: Plan, names: readonly string[]): Plan {
 }
 
 /**
- * Checks a plan like `withAgents` if all peers that are present take part, by assuming one agent. More agents only delete more, unless they
- * have work that a single one lacks. Such a plan is returned unchecked.
+ * Returns `withAgents` for a single agent, to check a plan whose agents aren't known yet: more agents would only delete more. It returns
+ * the plan unchecked if a step needs several agents, or if an operation is limited to certain agents.
  */
 export function withAnyAgents(plan: Plan): Plan {
   const first = 'agent-1'
@@ -188,7 +188,7 @@ function withNames(plan: Plan, names: readonly string[]): Plan {
 let lastRead: { readonly yaml: string; readonly plan: Plan | null } | null = null
 
 /**
- * Parses the plan of a past run. Returns null if this version can't parse the plan of another version, so that its results still open. It
+ * Parses the plan of a past run. Returns null instead of throwing if that fails, so that the results of another version still open. It
  * caches the last plan, because summaries and pages ask for the same one again and again.
  */
 export function readablePlan(yaml: string): Plan | null {

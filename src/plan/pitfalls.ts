@@ -129,7 +129,10 @@ export function noteFallingDedup(source: PlanSource, { ops, prepared }: Whole): 
   source.notice(source.has(['prepare']) ? ['prepare'] : ['target'], `: ${what}; pattern: sequential keeps it`)
 }
 
-/** Reports the unused keys if the mapping at `path` has one setting under several of its `names`. The earliest in `names` counts. */
+/**
+ * Adds a "has no effect" notice for each extra key if the mapping at `path` has one setting under several of its `names`. The earliest in
+ * `names` counts.
+ */
 export function noteOtherNames(source: PlanSource, path: Path, names: readonly string[]): void {
   const [used, ...others] = names.filter((name) => source.has([...path, name]))
   for (const name of others) source.noEffect([...path, name], `has no effect: ${used} is the same setting, and counts`)

@@ -6,8 +6,8 @@ import type { ParsedStage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 
 /**
- * Adds a notice if a stage reads with the same `shift` as the stage that wrote the files. With `shift: 1` in both, agent 1 writes the files
- * that agent 2 has prepared, and then reads the same files.
+ * Adds a notice if a stage reads with the same `shift` above 0 as the stage that wrote the files, so that each agent reads what it wrote.
+ * With `shift: 1` in both, agent 1 writes the files that agent 2 has prepared, and then reads the same files.
  */
 export function noteEqualShifts(
   source: PlanSource,

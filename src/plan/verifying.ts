@@ -10,8 +10,8 @@ import type { ParsedStage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 
 /**
- * Tells whether `verify: true` obliges the run to verify at least one read, or else be doubtful. It doesn't if the run only sets up or
- * cleans up, or has an audit of its own. `stages`: those of `all` that aren't skipped.
+ * Tells whether a run must verify at least one read, or else get the verdict `doubtful`. True if the plan has `verify: true`, unless the
+ * run only sets up or cleans up, or a stage checks for corruption by itself. `stages`: those of `all` that aren't skipped.
  */
 export function mustVerify(plan: PlanContext, stages: readonly ParsedStage[], all: readonly ParsedStage[]): boolean {
   const onlySetsUp = stages.length < all.length && stages.every(({ metrics }) => metrics.length === 0)

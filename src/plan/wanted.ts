@@ -6,8 +6,9 @@ import type { Plan } from './types.ts'
 const LOCAL_PEERS_DEFAULT = 3
 
 /**
- * Returns which agents a run waits for: those that the plan names, else the number on the command line, else what the plan asks for.
- * `agents`: from the command line; null if it doesn't say.
+ * Returns which agents a run waits for: those that the plan names, else `agents`, else what the plan asks for. In the cleanup of an earlier
+ * run, an `agents` below the number of names wins, so that it doesn't wait for lost agents.
+ * `agents`: the number from the command line; null if it has none.
  */
 export function wantedAgents(plan: Plan, agents: number | null): Wanted {
   const { wanted } = plan
@@ -27,7 +28,10 @@ export function mostAgents(stages: Plan['stages']): number {
   return Math.max(0, ...stages.map(({ agents }) => agents ?? 0))
 }
 
-/** Returns a notice if `--agents` has no effect because the plan names its agents, or is too low for the plan's steps; otherwise null. */
+/**
+ * Returns a notice if `--agents` is ignored because the plan names a different number of agents, or if it is too low for the plan's steps.
+ * Null otherwise, and for the cleanup of an earlier run with fewer agents, where the flag does count.
+ */
 export function agentsNotice(plan: Plan, agents: number | null): string | null {
   const { wanted, stages } = plan
   if (cleansWithFewer(plan, agents)) return null

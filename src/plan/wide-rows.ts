@@ -11,8 +11,8 @@ import { sharesOf } from './work-shares.ts'
 const USUAL_MS = 1000
 
 /**
- * Returns a notice if a stage's time series will be coarser than the user may expect, because the stage is long or has many agents, or
- * because `perf_log.interval` doesn't apply to it. `iterations`: the work of all agents in each.
+ * Returns at most one notice about coarse time series. Without `perf_log.interval`, it warns if a long stage or many agents give less than
+ * one row a second. With an interval under a second, it warns of a stage that ignores it. `iterations`: the work of all agents in each.
  */
 export function wideRowNotices(plan: Plan, iterations: readonly Shares[]): string[] {
   const rows = rowsOf(plan, iterations)
@@ -29,7 +29,7 @@ export function wideRowNotices(plan: Plan, iterations: readonly Shares[]): strin
 
 /**
  * Returns a notice that the time series will be coarser than `perf_log.interval`, for a command that fetches no files from the agents. Null
- * if its results will have all rows. `agents`: as for `describePlan`.
+ * if the plan doesn't set that key, or if the results will have all rows. `agents`: as for `describePlan`.
  */
 export function unfetchedRowsNotice(plan: Plan, agents: number | null): string | null {
   if (plan.keptIntervalMs === undefined) return null

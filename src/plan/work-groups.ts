@@ -43,8 +43,8 @@ export function onlyOpsIn(shares: Shares): NonNullable<IterationOutline['onlyOps
 }
 
 /**
- * Returns how many objects each group of agents must prepare together, for `dueObjects` of the outline. Empty unless the iteration prepares
- * objects.
+ * Returns how many objects an iteration must prepare, for `dueObjects` of the outline: one total for the agents that share their object
+ * sets, or one for each agent with isolated sets. Empty unless the iteration prepares objects.
  */
 export function dueObjectsIn(shares: Shares): NonNullable<IterationOutline['dueObjects']> {
   const members = shares.flatMap(({ names }) => names)

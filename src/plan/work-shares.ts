@@ -11,8 +11,8 @@ export function namesOf(wanted: Wanted): readonly string[] {
 }
 
 /**
- * Returns the work of the members in one iteration, once for each group with equal settings. Empty for a step that needs more agents than
- * there are.
+ * Returns the work in one iteration, once for each group of working agents with equal settings. Only the agent `turn` works if there is
+ * one, else the first `agents` members, else all. Empty for a step that needs more agents than there are.
  */
 export function sharesIn(
   plan: Plan,

@@ -219,8 +219,8 @@ const documentSchema = z.discriminatedUnion('type', [
 export type NodeDocument = Readonly<z.infer<typeof documentSchema>>
 
 /**
- * Adds a document to `queue`, and keeps the queue of a slow reader short: a long queue takes no digests or `alive` documents, and a state
- * or an agent's progress replaces an older one that still waits.
+ * Adds a document for a client to `queue`, and keeps the queue of a slow reader short. A long queue drops new heartbeats (`alive`) and
+ * barrier summaries (`digest`), and a state or an agent's progress replaces an older one that still waits.
  */
 export function enqueue(queue: NodeDocument[], document: NodeDocument): void {
   const isRepeated = document.type === 'alive' || document.type === 'digest'

@@ -525,7 +525,10 @@ async function firstWord(
   }
 }
 
-/** Tells whether the group has agreed on this end of a plan, so that no agent can know of another one. */
+/**
+ * Tells whether a plan was completed or aborted by a decision of the quorum, and not by one agent alone (`unilateral`). Then no agent can
+ * know of another end.
+ */
 export function isDecided({ status, unilateral }: { readonly status: string; readonly unilateral: boolean }): boolean {
   return (status === 'completed' || status === 'aborted') && !unilateral
 }

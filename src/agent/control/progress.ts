@@ -119,8 +119,8 @@ export function newPlanView(runId: string, stages: readonly StageView[], now: nu
 }
 
 /**
- * Returns the view after a decision. A start or a release begins the next stage for the members that it names. An abort begins none, and
- * marks the agents that caused it.
+ * Returns the progress view after a barrier's decision. A start or a release begins the next stage, with its members as working. An abort
+ * begins none, and marks the agents that caused it.
  */
 export function withDecision(view: PlanView, decision: Decision, unilateral: boolean, now: number): PlanView {
   if (decision.kind === 'abort') return withBlame({ ...view, leader: decision.leader }, decision)
@@ -158,8 +158,8 @@ export function withDecision(view: PlanView, decision: Decision, unilateral: boo
 }
 
 /**
- * Returns the view after a change of members in the running stage. Admitted processes replace the former ones of their names, and members
- * that a make-up has dropped become dead or excluded.
+ * Returns the progress view after the members of the running stage have changed. A restarted agent replaces the former process of its name,
+ * and agents that are no longer members become excluded, or stay dead. Ignores changes in other stages.
  */
 export function withMembers(view: PlanView, { sequence, members }: Pick<Decision, 'sequence' | 'members'>): PlanView {
   if (sequence !== view.sequence) return view
@@ -261,7 +261,7 @@ export function withLeader(view: PlanView, leader: string): PlanView {
   return { ...view, leader, leaderless: null }
 }
 
-/** Returns the view with the followed peer's wait for a leader. `leaderless` is null if that peer has a leader. */
+/** Returns the progress view with `leaderless`, which says how the followed peer waits for a leader; null if that peer has one. */
 export function withLeaderless(view: PlanView, leaderless: Leaderless | null): PlanView {
   return view.leaderless === null && leaderless === null ? view : { ...view, leaderless }
 }
@@ -372,8 +372,8 @@ function loadSeconds({ openedAt, loadAt = openedAt }: PlanView, now: number): nu
 }
 
 /**
- * Share of the running stage that an agent has done, 0..1; null while unknown. Reports can be more than a second old, so
- * in a stage with a duration the clock counts, unless the agent is ahead of it.
+ * Returns the fraction of the running stage that an agent has done, 0..1: 1 if it is ready, else the larger of its reported fraction and
+ * `byTime`, because reports can be more than a second old. Null if neither is known. `byTime`: the result of `timeShare`.
  */
 export function doneShare(
   { state, progress }: Pick<AgentView, 'state' | 'progress'>,

@@ -28,8 +28,8 @@ const APART_SECONDS = 2
 const EARLY_SHARE = 0.05
 
 /**
- * Returns the readings for the estimate of the time left, updated with a progress report. They stay as they are unless the share that is
- * done has risen.
+ * Returns `readings`, the few points (seconds, fraction done) from which `secondsLeftOf` takes an agent's recent speed, updated with a
+ * progress report. They stay as they are unless the fraction has risen.
  */
 export function withReading({ seconds, done }: StageProgress, readings: Readings = NONE): Readings {
   if (done === null || done <= readings.last.done) return readings
@@ -75,8 +75,8 @@ export interface PlanLeft {
 }
 
 /**
- * Adds up the time that the running iteration and the later ones need. The `expectedSeconds` of `running` are those that it still needs.
- * Null if a measurement takes an unknown time, or if no time is known at all.
+ * Adds up the seconds that the running iteration and the later ones need. The `expectedSeconds` of `running` must be those that it still
+ * needs. Chores of unknown length, such as a cleanup, are only named. Null if any other iteration has an unknown length, or if all have.
  */
 export function planLeftOf(running: PlannedTime, later: readonly PlannedTime[]): PlanLeft | null {
   const all = [running, ...later]

@@ -21,8 +21,8 @@ export function newSubmissionId(env: NodeJS.ProcessEnv): string {
 }
 
 /**
- * Returns the parent span for a plan's trace: the one in the submission's ID, else the one in this node's TRACEPARENT. Null if neither is
- * valid.
+ * Returns the parent span for a plan's trace: the one after the `@` in the submission's ID, or, without an `@`, the one in this node's
+ * TRACEPARENT. Null if it is missing or invalid.
  */
 export function traceParentOf(submission: string, env: NodeJS.ProcessEnv): TraceParent | null {
   const match = FORM.exec(submission.split('@')[1] ?? env.TRACEPARENT?.trim() ?? '')

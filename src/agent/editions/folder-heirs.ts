@@ -11,8 +11,8 @@ import { hasHeir, type Owner, ownersIn } from '../../results/mod.ts'
 const LOOK_MS = 500
 
 /**
- * Tells the mesh which former processes of this agent have left a result folder under `out`, as evidence that they have ended. Call it in a
- * process that asks to be admitted. A folder that it can't read proves nothing.
+ * Finds the result folders that former processes of this agent have left under `out`, and passes them to the mesh as evidence that those
+ * processes have ended. Call it in a restarted agent that asks to rejoin the plan. A folder that it can't read proves nothing.
  */
 export async function notePredecessors(
   { mesh, out }: { readonly mesh: Mesh; readonly out: string },

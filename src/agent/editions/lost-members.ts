@@ -8,8 +8,9 @@ import { endedMembers } from '../control/leaderless.ts'
 const ALONE_AFTER_MS = 60_000
 
 /**
- * Returns a function that tells whether a member is lost, so that a stage needn't wait for it. The leader's word counts. Without a leader,
- * a member is lost if it is known to have ended, or if this agent is about to go on alone and has waited a minute.
+ * Returns a function that tells whether a member is lost, so that a stage needn't wait for it. With a leader, it is lost if the leader last
+ * reported it as dead. Without one, it is lost if it is known to have ended, or if this agent is about to go on alone and has waited a
+ * minute.
  */
 export function watchLosses(
   mesh: Pick<Mesh, 'onEvent' | 'status'>,

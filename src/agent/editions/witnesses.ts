@@ -40,8 +40,9 @@ export function firstWitnesses(agent: string, members: readonly Member[]): PeerI
 }
 
 /**
- * Returns how many bytes an edition (an agent's results so far, sent every second) may have in a plan with this many agents. The limit fits
- * the agent that the submitter follows, which sends most: its own edition to each witness, and all that it holds to the submitter.
+ * Returns the most bytes that an agent's partial results (an edition, sent every second) may have in a plan with this many agents. It
+ * divides a fixed bandwidth among the copies that the busiest agent sends: its own to each peer that keeps a backup, and all that it holds
+ * to the submitter.
  */
 export function editionBytesMax(agents: number): number {
   const witnesses = agents <= ALL_WITNESS_MAX ? agents - 1 : WITNESSES

@@ -128,8 +128,8 @@ export class StageSamples {
 }
 
 /**
- * Tells whether a progress report is older than `last`. Such a report may come once more after a change of the followed agent. A make-up
- * begins at second 0 too, but with more work, so it isn't outdated.
+ * Tells whether a progress report is older than `last`: it has fewer seconds, and no more operations. Such a report may come again after a
+ * change of the followed agent. An agent that takes over a lost agent's work also restarts at second 0, but with more operations.
  */
 export function isOutdated(report: Pick<StageProgress, 'seconds' | 'ops'>, last: typeof report): boolean {
   return report.seconds < last.seconds && report.ops <= last.ops

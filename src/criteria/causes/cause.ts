@@ -94,8 +94,8 @@ function followsAgents({ severity, text, merge }: CauseRow): boolean {
 }
 
 /**
- * Returns a cause's values together with the phrases that its row derives from them. A phrase that an old folder has among its values stays
- * as it is.
+ * Returns a cause's values plus the phrases that `row.phrases` derives from them, to fill into its sentence. A value wins over a phrase of
+ * the same name, because old result folders have phrases among their values.
  */
 export function withPhrases(row: CauseRow | undefined, values: CauseValues): CauseValues {
   return { ...values, ...row?.phrases?.(values as never), ...values }

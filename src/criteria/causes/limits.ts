@@ -88,7 +88,7 @@ function shown(value: number, metric: string): string {
 
 /**
  * Says which outages the measurement for a limit could have noticed: " (covers outages that fail at least 5 % of the operations)". Empty
- * for most limits.
+ * without `coveredPercent`, which most limits lack, and with `leftOut`.
  */
 export function describeCovered({ coveredPercent, leftOut, op = 'operation' }: LimitValues): string {
   if (coveredPercent === undefined || leftOut !== undefined) return ''
@@ -150,7 +150,7 @@ export function outsideValues(outside: Outside | undefined): OutsideValues {
   return { ...outside, late: outside?.late && listed(outside.late) }
 }
 
-/** Why a step is outside the limit of its curve. */
+/** Says why a step of a load curve doesn't count as within the curve's limit, such as "p99 was 12 ms" or "the rate was not reached". */
 export function describeOutside({ why, errorShare = 0, late, reachedP99Us = 0 }: OutsideValues): string {
   return {
     errors: `${formatShare(errorShare)} of the operations failed`,

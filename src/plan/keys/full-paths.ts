@@ -15,8 +15,8 @@ export interface FullPath {
 }
 
 /**
- * Returns the keys whose values are full paths, such as `target: /mnt/bench`. `path: /data/*` and `base_uri: /data` are below the target,
- * as in sai3-bench. They are only full paths in a plan that has nothing that they could be below.
+ * Returns the keys whose values are full paths on a host, such as `target: /mnt/bench`. A `path` or `base_uri` that starts with a slash
+ * only counts if the plan has no target, no endpoints and no `base_uri` that is a URI. Otherwise it is below the target, as in sai3-bench.
  */
 export function fullPathsAmong(known: readonly KnownKey[]): FullPath[] {
   const places = known.flatMap(({ path, value, meta }) =>

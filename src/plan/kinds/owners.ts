@@ -16,8 +16,8 @@ interface Use extends FolderOwner {
 }
 
 /**
- * Returns each folder of a prepared set or a workload entry, with the credentials that prepare, lock and clean it up. Empty if only the
- * plan itself has `credentials`.
+ * Returns each folder of a prepared set or a workload entry, with the credentials that prepare, lock and clean it up. Empty unless at least
+ * one set or entry has `credentials` of its own.
  */
 export function ownersOf(plan: PlanContext, whole: Whole, place: AgentPlace): FolderOwner[] {
   return hasTenants(whole) ? ownersIn(plan)(whole)(place) : []

@@ -18,7 +18,10 @@ export interface Effort {
 type Sets = Pick<PrepareWork, 'objects' | 'trees' | 'sharing'>
 type CountedSet = Pick<ObjectSet, 'count' | 'size' | 'sharers'>
 
-/** Estimates the seconds that one agent needs for these operations and bytes on slow storage, while `agents` do the same at once. */
+/**
+ * Estimates the seconds that one agent needs for these operations and bytes on slow storage, while `agents` do the same at once. Slow means
+ * 50 ops/s per lane and 50 MiB/s per agent, and at most 5,000 ops/s and 1 GiB/s for all agents.
+ */
 export function slowSeconds({ ops, bytes }: Effort, lanes: number, agents: number): number {
   const opsPerSecond = Math.min(lanes * SLOW.opsOfLane, SLOW.opsOfAll / agents)
   const bytesPerSecond = Math.min(SLOW.bytesOfAgent, SLOW.bytesOfAll / agents)

@@ -55,8 +55,8 @@ export function storeOf({ settings: { store } }: PlanContext): Pick<ExecuteWork,
 }
 
 /**
- * Returns the field `store` of a work: the plan's settings for object storage, with the credentials that own each folder. It is for work on
- * prepared objects and on those of entries.
+ * Returns the field `store` of a work that uses prepared objects or those of a workload: the plan's settings for object storage. If some
+ * sets or operations have their own `credentials`, it also says which credentials own each folder.
  */
 export function ownedStoreOf({
   plan,
@@ -173,8 +173,8 @@ const kindOfSet = oncePer((set: ObjectSet | TreeSpec) =>
 const asRepeat = oncePer((set: ObjectSet | TreeSpec): ObjectSet | TreeSpec => ({ ...set, isRepeat: true }))
 
 /**
- * Returns the sets of these prepares as one agent finds them. A set gets `isRepeat` if it doesn't exist when the stage begins, or if
- * another set contains it.
+ * Returns the object sets and folder trees of these prepares like `setsOf`, but marks with `isRepeat` those that the stage must not use:
+ * sets that don't exist when it begins, and sets that another one contains.
  */
 export function markedSetsOf(
   { place, exists }: Scene,
@@ -215,8 +215,8 @@ export function putUrisOf({ puts }: Whole, place: Place): string[] {
 }
 
 /**
- * Returns the path in the YAML at which a problem of a stage is shown. A plan without stages has no mapping for the stage, so the path is
- * then the top-level `key`.
+ * Returns the path in the YAML at which a problem of a stage is shown: the stage's own path, without `key`. Only if the plan lists no
+ * stages, it returns `key`, as a path from the top.
  */
 export function placeOfStage({ path }: Reading, ...key: readonly string[]): Reading['path'] {
   return path.length === 0 ? key : path

@@ -105,8 +105,8 @@ function noteOthers(source: PlanSource, path: Path, keys: readonly string[], nee
 }
 
 /**
- * Reports a problem if an entry has its own `credentials` on storage without profiles, where all tenants would be the same user. `uri`:
- * where the entry works; null if that depends on the endpoints.
+ * Reports a problem if the storage of a workload entry or object set has no credential profiles, so that all tenants would be the same
+ * user. Call it only if that has its own `credentials`. `uri`: its location; null if that depends on the endpoints.
  */
 export function checkTenant(source: PlanSource, path: Path, uri: string | null): void {
   const schemes = [...schemesWith('profiles'), ...schemesWith('nothing')]

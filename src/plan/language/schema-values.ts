@@ -36,8 +36,8 @@ const quantityCharsMax = 64
 const argumentCharsMax = 65_536
 
 /**
- * Returns the schema of a key that Paceline accepts and ignores. Validation warns with `consequence`, which says what to do instead, unless
- * the value is `anyway`, which asks for what happens in any case.
+ * Returns the schema of a key that Paceline accepts with any value, and ignores. Validation then warns with `consequence`, which says what
+ * to do instead. `anyway`: the value that gets no warning, because it asks for what Paceline does in any case.
  */
 export function ignored(consequence: string, anyway?: boolean) {
   const meta = { ignored: consequence, deprecated: true, description: `Ignored: ${consequence}` }

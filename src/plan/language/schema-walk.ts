@@ -140,7 +140,10 @@ export function schemaAt(schema: Schema, value: unknown, path: Path): Entry | un
   )
 }
 
-/** The keys allowed in a mapping such as this value; `used`: those that have an effect. */
+/**
+ * Returns the keys that `schema` allows in a mapping: `all`, and `used` without those that Paceline ignores. `value` chooses the
+ * alternative of a union. Both are empty if the schema has no fixed keys.
+ */
 export function keysFor(schema: Schema, value: unknown): { readonly all: string[]; readonly used: string[] } {
   const shape = shapeOf(meant(schema, value)) ?? {}
   const all = Object.keys(shape)

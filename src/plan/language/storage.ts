@@ -57,7 +57,10 @@ export interface OpTemplate {
 
 const sizeDefault: SizeSpec = { kind: 'fixed', bytes: 1024 * 1024 }
 
-/** Converts a prepare section or stage into templates of its object sets or its folder tree. Reports problems to `source`, below `path`. */
+/**
+ * Converts a prepare section or stage into templates of its object sets, or of its folder tree if it has one. A template still lacks an
+ * agent's URIs. Reports problems to `source`, below `path`.
+ */
 export function readPrepare(source: PlanSource, written: WrittenPrepare, path: Path): PrepareTemplate {
   const prefixShards = Math.max(1, written.key_prefix_shards)
   const objects = written.ensure_objects.map((entry, at) =>
@@ -367,8 +370,9 @@ export function expandOps(templates: readonly OpTemplate[], place: Place): Workl
 }
 
 /**
- * Returns the folder of an object set on one agent, as a URI for each endpoint. `baseUri` may be a path below the target; null is the
- * target itself. `spread`: the key `use_multi_endpoint`; null if omitted.
+ * Returns the URIs of an object set's folder on one agent: one for each endpoint if the folder is spread over them, else a single one.
+ * `baseUri` may be a path below the target; null is the target itself. `spread`: the key `use_multi_endpoint`; null if omitted, and then a
+ * folder is spread if it lies below an endpoint.
  */
 export function basesOf(baseUri: string | null, spread: boolean | null, place: Place): string[] {
   const { bases, rest } = locate(baseUri ?? '', spread, place)

@@ -30,7 +30,10 @@ export function partsOf(key: string): string[] | null {
   return parts?.join('.') === key ? parts.map((part) => part.replaceAll('"', '')) : null
 }
 
-/** The keys that the mapping at a path may have; none if users choose them. */
+/**
+ * Returns the keys that the schema allows in the mapping at `path` of a plan's values, like `keysFor`. Empty for an unknown path, and for a
+ * mapping whose keys users choose, such as `env`.
+ */
 export function keysAt(plan: unknown, path: Path): ReturnType<typeof keysFor> {
   const entry = schemaAt(planSchema, plan, path)
   return entry === undefined ? { all: [], used: [] } : keysFor(entry.schema, entry.value ?? {})

@@ -48,8 +48,8 @@ export function checkOtherPlaces(experiment: Experiment): void {
 }
 
 /**
- * Returns the `--set target` and the settings that change other locations, if there are both; otherwise none. `checkOtherPlaces` demands
- * those settings, even if one hides the other.
+ * Returns the `--set` settings that move a plan to other storage: `--set target`, and those that change its other locations. Empty unless
+ * there are both. `checkOtherPlaces` demands them, so they must not be refused for having no effect.
  */
 export function settingsOfMove({ original, settings }: Experiment): Setting[] {
   const places = placesIn(original, original).filter(({ path }) => path[0] !== 'target')

@@ -39,8 +39,8 @@ function forImplied(barrier: WrittenBarrier | undefined, type: StageType): Writt
 }
 
 /**
- * Returns the barrier settings of a stage, merged from its `own`, those of the plan, and the defaults. `byDefault`: the rule for time
- * limits that the plan doesn't write. A limit that it writes always applies, and switches no other on.
+ * Returns the barrier settings of a stage: its `own` win over those of the plan, and those over the defaults. The barrier's timeout and its
+ * grace for stragglers each apply always if the plan sets them; otherwise `byDefault` says when they apply.
  */
 export function resolveBarrier(
   written: WrittenPlan,
@@ -65,7 +65,9 @@ function withLostAfter({ waitsForSilent, ...given }: Setting): Partial<BarrierSp
   return waits ? { ...given, lostAfterMs: LOST_AFTER_MS } : given
 }
 
-/** Refuses `rejoin` for a barrier that aborts the plan when an agent is lost. */
+/**
+ * Reports a problem to `source` for each `rejoin` that applies to an `all_or_nothing` barrier, which aborts the plan when an agent is lost.
+ */
 export function checkRejoin(source: PlanSource, written: WrittenPlan, stages: readonly ParsedStage[]): void {
   const refused = new Map<string, Path>()
   for (const { type, common, path } of stages) {

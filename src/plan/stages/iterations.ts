@@ -92,8 +92,8 @@ export const NEVER: StopRule = { p99AboveMs: null, gainBelow: null, gainSteps: 1
 const valueCharsMax = 40
 
 /**
- * Returns the name of the load curve that an iteration belongs to: the name of its part. With two settings, a part has one curve for each
- * value of the second, and that value is appended.
+ * Returns the name of the load curve that an iteration belongs to: `part`, which is the name of its stage or of a phase of that stage. If
+ * the steps vary two settings, each value of the second has its own curve, and is appended after a dash.
  */
 export function curveName({ part, steps: [, other] }: Pick<Iteration, 'part' | 'steps'>): string {
   return other === undefined ? part : `${part}-${valueName(other.value)}`

@@ -26,9 +26,9 @@ export function skippedTypes({ prepareOnly, skipPrepare, noCleanup, cleanupRun }
 }
 
 /**
- * Returns the types of stages that a run leaves out, by the plan's `skip` (`written`) and by its flags. `implied` is the stage that it gets
- * if none is left: a plan that is only run for its cleanup needs one. A cleanup ignores the plan's `skip`, because the plan of a run with
- * --no-cleanup says that it skips its cleanup.
+ * Returns as `skip` the types of stages that a run leaves out: those in the plan's `skip` (`written`) and in `flags`. A run that only
+ * cleans up skips all but cleanups and ignores `written`, because the plan of a run with --no-cleanup says that it skips its cleanup.
+ * `implied` is the stage to add if none is left: `cleanup` for such a run, else null.
  */
 export function skipOf(
   written: readonly StageType[],

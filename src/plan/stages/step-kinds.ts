@@ -20,8 +20,9 @@ interface Surroundings {
 }
 
 /**
- * Decides whether a stage's steps are turns (one agent, endpoint or fault at a time), a search that may stop early, or a plain list. A
- * search would leave out turns, so the caller refuses steps that have both.
+ * Returns the `kind` of a stage's steps: `search` with `stop_when`, `answer: peak` or an `auto`; `turns` if they only choose one agent,
+ * endpoint or fault at a time; else `list`; null without steps. `turns` has the settings that choose so. A search may stop early and leave
+ * out turns, so the caller refuses steps that have both.
  */
 export function classifySteps(
   { steps = {}, stop_when: rule, answer }: WrittenRepeats,

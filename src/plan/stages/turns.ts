@@ -20,8 +20,8 @@ export interface Turns {
 }
 
 /**
- * Reads `steps: { agent }` or `steps: { endpoint }`, and returns the agents or endpoints that run the load alone, one after another. After
- * a problem, which it reports, there are none.
+ * Reads `steps: { agent }` or `steps: { endpoint }`, and returns the agents or endpoints that run the load alone, one after another. Agents
+ * that are only chosen during the run get placeholders, such as "suspect1". After a problem, which it reports, there are none.
  */
 export function readTurns(setting: 'agent' | 'endpoint', listed: string | readonly string[], at: Reading): Turns {
   const problem = (message: string): Turns => {

@@ -13,8 +13,8 @@ const EXAMPLES_MAX = 3
 const RULE_OF_THREE = 3
 
 /**
- * Adds up the rounds of all agents in one iteration of a consistency stage, for each promise. Empty for other stages. Agents pass on the
- * reports of others in case those get lost, so only the latest report of each agent counts.
+ * Adds up the test rounds of all agents in one iteration of a consistency stage, for each promise (a consistency guarantee). Empty for
+ * other stages. Agents pass on the reports of others in case those get lost, so only the latest report of each agent counts.
  */
 export function joinAgents(agents: readonly AgentResult[]): Own {
   const all = agents.flatMap(({ result }) => result.consistency ?? []).toSorted((a, b) => a.serial - b.serial)
@@ -38,7 +38,10 @@ export function joinAgents(agents: readonly AgentResult[]): Own {
   }
 }
 
-/** What the runs of a stage found, without those whose agents didn't share a storage. */
+/**
+ * Returns the consistency findings of each iteration that has some. Leaves out iterations whose agents didn't seem to share one storage
+ * (`apart`).
+ */
 export function runsOnOneStorage(iterations: readonly Own[]): Consistency[] {
   return iterations.flatMap(({ consistency }) => (consistency && !consistency.apart ? consistency : []))
 }

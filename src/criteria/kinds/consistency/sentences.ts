@@ -88,7 +88,10 @@ export function whyUnchecked(values: Counts | NonNullable<Consistency['apart']>)
   return `${name} is unchecked: no round was contested. Raise the duration, or use more agents`
 }
 
-/** Returns the sentence that says that a promise is unchecked because too few rounds were contested after a fault. */
+/**
+ * Returns the sentence that a promise (a consistency guarantee) is unchecked, because too few test rounds had a real race after the storage
+ * had recovered from `fault`.
+ */
 export function whyNotRetested(values: Pick<Tested, 'name'> & Partial<Shortfall> & { readonly fault: string }): string {
   const { name, fault, kind = 'plain', counted, needed } = values
   const after = `after the storage had recovered from "${fault}"`
@@ -97,7 +100,10 @@ export function whyNotRetested(values: Pick<Tested, 'name'> & Partial<Shortfall>
   return `${name} is unchecked: it needs ${needed} contested rounds${KIND_WORDS[kind] ?? ''} ${after}, and had ${counted}`
 }
 
-/** Returns the sentence about a promise that held: in how many contested rounds, and how rare a fault would have shown. */
+/**
+ * Returns the sentence about a promise (a consistency guarantee) that held: in how many contested rounds, in which calls raced or a read
+ * closely followed a write, and how rare a fault would have shown.
+ */
 export function describeHeld({
   name,
   contested,

@@ -428,8 +428,8 @@ function causesOfStage(iterations: readonly StageWith<Own>[], { type, isCutShort
 }
 
 /**
- * Returns the causes that say how much the audits have checked, such as the number of writes that were read back. `auditFindings` says what
- * they found wrong, or left open.
+ * Returns the causes that say how much the audits have checked, such as the number of writes that were read back. If any audit had no
+ * acknowledged write, the only cause is NOTHING_ACKNOWLEDGED. `auditFindings` says what they found wrong, or left open.
  */
 export function auditCoverage(audits: readonly IntegritySummary[]): Cause[] {
   if (audits.some(({ acknowledged }) => acknowledged === 0)) return [causeOf('NOTHING_ACKNOWLEDGED', {})]

@@ -102,7 +102,10 @@ export function paceMetrics({ varied }: Reading): MetricName[] {
   return varied.includes('accelerators') ? ['accelerators', 'busy'] : ['busy']
 }
 
-/** Why this workload can't have a pace; null if it can. `hasRate`: the stage or the plan has an `io_rate`. */
+/**
+ * Returns why a workload can't run as a simulated training (`pace`): it has an `io_rate`, credentials of its own, or operations other than
+ * gets. Null if it can. `hasRate`: the stage or the plan has an `io_rate`.
+ */
 export function paceFault(ops: readonly OpTemplate[], hasRate: boolean): string | null {
   if (hasRate || ops.some(({ op }) => op.rate !== undefined)) return "pace can't be combined with io_rate"
   if (ops.some(({ op }) => op.credentials !== undefined)) return "pace can't be combined with credentials in an entry"

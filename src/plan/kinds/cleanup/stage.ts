@@ -110,8 +110,8 @@ function dataSetsOf(folders: readonly string[], place: Place): Pick<CleanupWork,
 }
 
 /**
- * Returns the data that the plan owns on one agent: its prepared sets and the prefixes of its puts, also those of skipped stages. A cleanup
- * stage and `--cleanup-run` delete exactly this.
+ * Returns the data that a cleanup stage and `--cleanup-run` delete on one agent: the plan's prepared objects and the prefixes of its puts,
+ * also those of skipped stages. Data sets that a prepare stage keeps (`keep`) are left out.
  */
 export function claimOf(plan: PlanContext, whole: Whole, place: AgentPlace): Claim {
   const putShards = Math.max(1, ...whole.puts.map(({ op }) => op.prefixShards ?? 1))

@@ -16,7 +16,8 @@ export function timeOfCheck(durationMs: number | null): string {
 
 /**
  * Returns the YAML of the plan that `paceline check` runs: a validation, a consistency stage and a cleanup.
- * `uris`: the new folder, through each endpoint or mount. `durationMs`, `promises`: null if the user gave none.
+ * `uris`: the new folder, through each endpoint or mount. `promises`: the guarantees to test. It and `durationMs` are null if the user gave
+ * none.
  */
 export function planOfCheck(
   uris: readonly string[],

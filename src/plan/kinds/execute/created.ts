@@ -20,7 +20,10 @@ export function creates({ op, weight }: WorkloadOp): boolean {
   return weight > 0 && OPERATIONS[op].does === 'create'
 }
 
-/** Says how much the workload of a stage creates on all agents, such as "about 1,500 objects (1.46 MiB) in 4 s". */
+/**
+ * Says how much the workload of a stage creates on all agents: "about 1,500 objects (1.46 MiB) in 4 s", or "as much as it can in 4 s" if no
+ * rate or count limits it.
+ */
 export function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>): string {
   const roles = iterations.flatMap(rolesIn).filter(({ mixes }) => mixes.length > 0)
   const seconds = sum(iterations, ([first]) => (first === undefined ? 0 : secondsOf(first.work)))

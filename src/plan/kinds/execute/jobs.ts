@@ -88,7 +88,8 @@ function filesFault(ops: readonly OpTemplate[], hasEpochs: boolean): string | nu
 
 /**
  * Returns the fields of a work that divide an agent's lanes into jobs, like fio's numjobs. Two of `jobs`, `depth` and `concurrency` give
- * the third. Empty if the stage has no jobs. `ops`: as this agent performs them.
+ * the third. Empty if the stage sets neither `jobs` nor `depth`, or has `jobs: auto` with a skew or an operation that can't run in jobs.
+ * `ops`: as this agent performs them.
  */
 export function jobsIn(
   { steps, place, plan }: Scene,

@@ -79,7 +79,10 @@ function pacedAgents(roles: readonly Role[], isMeant: (op: WorkloadOp, work: Exe
   return sum(paced, ({ names }) => names.length)
 }
 
-/** Counts the agents that run at the stage's fixed `io_rate`, because they perform an entry without a rate of its own. */
+/**
+ * Counts the agents that run at the stage's fixed `io_rate`: those that perform an operation without a rate of its own. 0 if the stage has
+ * no fixed rate.
+ */
 export function agentsAtStageRate(roles: readonly Role[]): number {
   return pacedAgents(roles, ({ rate }) => rate === undefined)
 }

@@ -31,7 +31,10 @@ export function namedAgents({ ops }: ExecuteWork): string[] {
   return [...new Set(ops.flatMap(({ agents = [] }) => agents))]
 }
 
-/** Groups the agents of an iteration by the workload entries that they perform. An agent that an entry names gets a group of its own. */
+/**
+ * Splits the agents of an iteration into groups with the same work, and returns each group with the operations that it performs. An agent
+ * that a workload entry names in its key `agents` gets a group of its own.
+ */
 export function rolesIn(shares: Shares<ExecuteWork>): Role[] {
   return shares.flatMap(({ work, names: all, hasAnyRole }) => {
     const named = new Set(namedAgents(work))

@@ -29,7 +29,10 @@ export function checkSizes(ops: readonly OpTemplate[], at: Reading): void {
   }
 }
 
-/** Returns the operations with the `size` and `block_size` of one step in place of their own. `size` only changes puts. */
+/**
+ * Returns the operations with the `size` and `block_size` of one step in place of their own. `size` only changes puts, and `block_size`
+ * only operations that have one already.
+ */
 export function withSizes(ops: readonly OpTemplate[], steps: Scene['steps']): OpTemplate[] {
   const blockBytes = parseSize(steps.block_size ?? '')
   const bytes = parseSize(steps.size ?? '')
@@ -45,8 +48,8 @@ export function withSizes(ops: readonly OpTemplate[], steps: Scene['steps']): Op
 }
 
 /**
- * Returns a stage's operations with a copy for each block size of its steps, so that a validation stage checks each size. `sizedReads` has
- * the gets and copies, whose prepared objects must follow steps over `size`.
+ * Returns as `ops` a stage's operations, plus a copy of them for each `block_size` in its `steps`, so that a validation stage checks each
+ * size. `sizedReads` has the gets and copies: a sweep over `size` must prepare objects of each size for them.
  */
 export function opsOfAllSteps(
   { steps }: WrittenRepeats,

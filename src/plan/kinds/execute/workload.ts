@@ -169,8 +169,8 @@ export function dropsCache({ cache }: WrittenLoad, plan: PlanContext): boolean {
 }
 
 /**
- * Decides whether a stage repeats failed operations after its load, to see whether they work again. It does if it has commands in `during`
- * or a barrier with `rejoin`, because such faults only excuse errors that stop. Returns the field to spread into a work.
+ * Returns `{ takesLastLook: true }` if a stage has commands in `during` or a barrier with `rejoin`; otherwise an empty object. Such a stage
+ * retries failed operations after its load, because an injected fault only excuses errors that stop. `type`: the type of the stage.
  */
 export function lastLookOf({ source, path }: Reading, type: string): Pick<ExecuteWork, 'takesLastLook'> {
   const sync = ['distributed', 'barrier_sync']

@@ -19,12 +19,18 @@ export function jobGetsPrefix(text: string, env: Readonly<Record<string, string>
   return writersIn(text, env).some((section) => getsPrefix(section, env))
 }
 
-/** Tells whether each of several agents puts its name before the `filename_format` of this fio section. Never true for a device. */
+/**
+ * Tells whether each of several agents puts its name before the `filename_format` of this fio section. That needs a `directory` and a
+ * `filename_format` without `..`. False with `filename`, with `unique_filename=0`, and for a device.
+ */
 export function getsPrefix(section: JobSection, env: Readonly<Record<string, string>>): boolean {
   return takesPrefix((name) => optionsWith(env)(section, name)) && !namesIn(section, env).some(isDevice)
 }
 
-/** The devices that the job writes to, as far as its text and this host show them. The agents look for themselves. */
+/**
+ * Returns the paths of the raw devices that a fio job writes to, as far as its text and this host show them. Each agent checks again on its
+ * own host.
+ */
 export function jobDevices(text: string, env: Readonly<Record<string, string>>): string[] {
   return writersIn(text, env).flatMap((section) => namesIn(section, env).filter(isDevice))
 }

@@ -129,7 +129,10 @@ function groupAfter(earlier: readonly { job: string }[], env: FioWork['env']): N
   return { position: earlier.length, plannedAtMs }
 }
 
-/** Returns the names of the variables that a fio job uses and that its plan must set. Those that every command gets are left out. */
+/**
+ * Returns the names of the environment variables that a fio job uses and that its plan must set. It leaves out those that Paceline always
+ * sets, such as PATH and PACELINE_RUN_ID.
+ */
 export function variablesOf(job: string): string[] {
   return jobVariables(job).filter((name) => !ALWAYS_SET.test(name))
 }
