@@ -6,8 +6,8 @@ import { REQUEST_WORD, UPPER_HALF } from '../system/queue-layout.ts'
 import type { Operation } from './operation.ts'
 
 /**
- * Writes the keys, the form and the variant of an object's contents into a request, from which the lane makes or checks the bytes. `word`:
- * where the request begins in `words`.
+ * Fills in the words of a lane's request that say which bytes to generate or expect: the hashes of the object's name and folder, the
+ * settings for deduplication and compression, and the operation's `variant`. `word`: where the request begins in `words`.
  */
 export function writeContents(
   { data, ref, variant, region }: Operation,

@@ -29,7 +29,10 @@ export async function isDataSet(uri: string, access: StorageAccess, options: Sto
   })
 }
 
-/** The names of the data sets in a folder. A large one may have more. Throws if it can't be listed. */
+/**
+ * Returns the names of the subfolders of `uri` that contain a data set (prepared objects that are kept for later runs). In a large folder,
+ * the search stops early and may miss some. Throws if the folder can't be listed.
+ */
 export async function dataSetsIn(uri: string, access: StorageAccess, options: StoreOptions = {}): Promise<string[]> {
   checkAllowed(uri, access.containment)
   if (isRemote(uri)) return await withBucket(uri, access, options, dataSetsInBucket)

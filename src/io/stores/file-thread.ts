@@ -103,7 +103,10 @@ export function tellProgress(): void {
   parentPort?.postMessage(MOVED)
 }
 
-/** Answers the calls of a `FileThread`. Their first argument is a folder, which messages name instead of its descriptor. */
+/**
+ * Makes this worker thread serve its `FileThread`: for each message, it runs the named function of `calls` and posts the result or the
+ * error. A call's first argument must be its folder, which replaces /proc/self/fd/N/ in error messages.
+ */
 export function serve(calls: Calls): void {
   parentPort?.on('message', (asked: [string, never[]] | null) => {
     try {
@@ -153,7 +156,7 @@ export function withFile<T>(file: string, flags: number, action: (fd: number) =>
   }
 }
 
-/** Lists a folder. Each name counts as progress. */
+/** Returns the names in a folder, and calls `tellProgress` for each, so that a long listing doesn't look like a hang. */
 export function namesIn(folder: { readonly prefix: string }): string[] {
   return Array.from(entriesOf(folder), ({ name }) => {
     tellProgress()

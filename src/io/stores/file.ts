@@ -24,7 +24,10 @@ const KINDS: Readonly<Partial<Record<Step, number>>> = {
   close: KIND.CLOSE,
 }
 
-/** Returns the KIND of the request that performs a step on a file. `range`: bytes of a block, or 0. */
+/**
+ * Returns the KIND code by which a lane's queue knows a file operation (`step`); REFUSED if there is no such code. A get with `range` above
+ * 0, the size of a block in bytes, is a ranged read.
+ */
 export function kindOf(step: Step, range: number): number {
   return step === 'get' && range > 0 ? KIND.RANGE : (KINDS[step] ?? KIND.REFUSED)
 }

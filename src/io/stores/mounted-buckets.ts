@@ -41,7 +41,10 @@ function isBucket(mount: ReturnType<typeof mountOf>): boolean {
   return [mount?.fileSystem, mount?.device].some((name) => BUCKET_PROGRAMS.test(name ?? ''))
 }
 
-/** Those of `ops` that a FUSE mount refuses. It creates a file in `folder` and deletes it, and rejects if that isn't possible. */
+/**
+ * Returns those of `ops` that a FUSE mount refuses. It only tries `write`, `setattr` and `rename`, on a test file in `folder` that it
+ * deletes again, and rejects if that file can't be created or deleted. Empty on other file systems.
+ */
 export async function unsupportedOps(folder: string, ops: readonly OpName[]): Promise<OpName[]> {
   const trials = [...TRIALS].filter(([op]) => ops.includes(op))
   if (trials.length === 0 || !isFuse(fileSystemOf(folder))) return []
@@ -66,7 +69,10 @@ async function writeInto(file: string): Promise<void> {
   await handle.write(Buffer.from('A'), 0, 1, 1).finally(() => handle.close())
 }
 
-/** Whether each file in a folder on FUSE should have one writer, from its start to its end. Also true if that is unknown: it works everywhere. */
+/**
+ * Tells whether each file in a folder on FUSE must be written sequentially by one writer: true for a mounted bucket, or if a test write out
+ * of order is refused. Also true if it can't test, as outside FUSE, because sequential writes work everywhere.
+ */
 export async function needsOrder(folder: string, containment: Containment): Promise<boolean> {
   const mount = mountOf(resolvePath(folder))
   if (isBucket(mount)) return true

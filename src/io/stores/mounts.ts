@@ -25,7 +25,10 @@ export function rawNumberOf(path: string): string | null {
   return isBlockDevice(path) ? deviceNumberAt(path) : null
 }
 
-/** Whether the kernel itself reaches the files on a block device of this host. False if the system doesn't say. */
+/**
+ * Tells whether a path is a block device of this host, or lies on a file system that is mounted from one, other than through FUSE. False if
+ * the system doesn't say.
+ */
 export function isOnDevice(path: string): boolean {
   if (rawNumberOf(path) !== null) return true
   const mount = mountOf(resolvePath(path))
@@ -53,7 +56,10 @@ export function findMount(path: string, table: string): Mount | null {
   return found
 }
 
-/** The options and settings of a mount that its known limits depend on. Others are long, or name users and addresses. */
+/**
+ * Returns those options and client settings of a mount that decide which known limits of its file system apply, and the protocol version
+ * (`vers`). The others are left out, because they are long, or name users and addresses.
+ */
 export function optionsAboutLimits(mount: Mount, proc = '/proc/fs'): string[] {
   const limits = Object.values(fileSystemKind(mount.fileSystem).limits ?? {})
   const nameOf = (option: string): string => option.replace(/=.*/, '')

@@ -7,8 +7,8 @@ import { now, sleep } from '../../system/clock.ts'
 import { Accelerators } from './pace.ts'
 
 /**
- * Returns the result with how busy the simulated accelerators were. An epoch's end moves to when they have computed their last step. The
- * result of a failed stage, or of a workload without a pace, stays as it is.
+ * Returns the result with how busy the simulated accelerators were. If the workload has no duration and has ended, the result's end moves
+ * to when they have computed their last step. The result of a failed stage, or of a workload without `pace`, stays as it is.
  */
 export function withAccelerators(result: StageResult, work: ExecuteWork, job: LaunchedJob): StageResult {
   if (job.accelerators === null || work.pace === undefined || result.status === 'failed') return result

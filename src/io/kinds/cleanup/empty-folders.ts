@@ -14,8 +14,9 @@ import { wasRemoved } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
 
 /**
- * Removes the folders in which all agents have deleted files. Each agent tries all of them, and the last one succeeds. Lanes have
- * already removed subtrees with their files. The folders that the plan itself names stay.
+ * Removes the subfolders that a cleanup has emptied: those of puts, prepared files and data sets. Each agent tries all of them, and the
+ * last one to finish its deletes succeeds. Lanes have already removed subtrees with their files. The folders that the plan itself names
+ * stay.
  */
 export function removeFolders(lane: LaneContext, work: CleanupWork, owned: Ownership): void {
   for (const { folder } of work.onlyStages === undefined ? owned.puts : []) {

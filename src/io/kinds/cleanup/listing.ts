@@ -22,24 +22,28 @@ const PAST_NAMES = '~'
 /** The `cursors` of a cleanup have one flag for each range from this position: whether it had any objects. */
 const FOUND = 2
 
-/** Allocates the shared `cursors` of a cleanup's lanes, with a flag for each range of puts (see `noteFound`). */
+/**
+ * Allocates the shared memory (`cursors`) of a cleanup's lanes, with a flag for each listing that searches for the run's puts (see
+ * `noteFound`).
+ */
 export function cursorsFor({ ids }: PutShare): SharedArrayBuffer {
   return new SharedArrayBuffer(4 * (FOUND + ids))
 }
 
-/** Notes for all threads that the listing of this range of puts has found objects. */
+/** Sets the flag in shared memory which says that this listing (a PutRange) has found objects that the run has put. */
 export function noteFound({ cursors }: LaneContext, { id }: PutRange): void {
   Atomics.store(cursors, FOUND + id, 1)
 }
 
-/** Tells whether any lane has found objects in this range of puts. */
+/** Tells whether any lane has called `noteFound` for this listing (a PutRange), because it found objects that the run has put. */
 export function wasFound({ cursors }: LaneContext, { id }: PutRange): boolean {
   return Atomics.load(cursors, FOUND + id) === 1
 }
 
 /**
- * Whether an error only says that its object or `folder` is gone. If another agent has removed a folder that this one holds open, FUSE
- * and NFS answer ESTALE. So does a mount that its server no longer knows, but there a new look doesn't say that the folder is missing.
+ * Tells whether an error only means that its object or `folder` is gone: it is "not found", or it is ESTALE and opening `folder` again
+ * finds it missing. FUSE and NFS answer ESTALE if another agent has removed a folder that this one holds open, but so does a mount that its
+ * server no longer knows.
  */
 export function wasRemoved(error: unknown, folder: string): boolean {
   if (isMissing(error)) return true
@@ -60,8 +64,8 @@ type Batches = Iterable<readonly string[]>
 export type Listed = Pick<PutRange, 'start' | 'hasObject' | 'skips'>
 
 /**
- * Lists the names of the objects in a range, in batches that may be empty. Ends early at a stop. With `later`, the folders of single lanes
- * aren't read, but added to it.
+ * Lists the names in a store that the filter `range` accepts, in batches that may be empty. Ends early if the lane is stopped. With
+ * `later`, the subfolders of `folder: per_lane` on a file system aren't read, but added to `later`.
  */
 export function objectsOf(
   lane: LaneContext,
@@ -81,8 +85,8 @@ export function objectsOf(
 }
 
 /**
- * Lists the files of a range in `dir`, the folder of one lane, in batches. It is no error if another agent has removed that folder since it
- * was seen.
+ * Lists the files that the filter `range` accepts in `dir`, the folder of one lane, in batches. It is no error if another agent has removed
+ * that folder since it was seen.
  */
 export function* filesIn(lane: LaneContext, store: Store, range: Listed, dir: string): Batches {
   try {

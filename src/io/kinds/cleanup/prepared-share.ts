@@ -51,8 +51,8 @@ export function preparedShareOf(
 }
 
 /**
- * Returns a filter for listings that accepts the objects of a section which have one of these `numbers`. `at`: the index of the
- * collection's base that is listed.
+ * Returns a filter for listings that accepts the prepared objects which are in a section (the objects whose paths have one prefix) and have
+ * one of these `numbers`. `at`: the index of the collection's base URI that is listed.
  */
 export function rangeOf(collection: Collection, at: number, { start, shares }: Section, numbers: Selection): Owned {
   const includes = (number: number): boolean => has(numbers, number) && shares.some((share) => isIn(share, number))

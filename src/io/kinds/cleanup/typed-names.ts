@@ -45,8 +45,9 @@ export async function lookForDataSets(
 }
 
 /**
- * Returns the cause RUN_FOUND if the deletes of a cleanup show that the run ID which the user gave is right, else null. Prepared objects
- * don't have the run's ID in their names. So unless a result folder has that ID, only the run's puts show that it is right.
+ * Returns the cause RUN_FOUND, which confirms the run ID that the user gave, if the cleanup has deleted any object; else null. It is also
+ * null if no result folder has that ID and the plan has puts: only finding those confirms it, because the names of prepared objects lack
+ * the run's ID.
  */
 export function runFoundBy({ leftBehind, putUris }: CleanupWork, { objects }: StageResult): AgentCause | null {
   if (leftBehind?.run === undefined || objects.deleted === 0) return null

@@ -13,8 +13,9 @@ import { rangeOf } from './prepared-share.ts'
 const NUMBERS_AT_ONCE = 1000
 
 /**
- * Lists which of a section's `unsure` objects, which may be missing, do exist. Yields their names in batches. `at`: the index of the
- * collection's base. If the credentials may not list, it warns and yields all that may exist.
+ * Lists the storage, and yields in batches the names of those `unsure` prepared objects (they may be missing) that do exist. It covers one
+ * section (a path prefix) below the collection's base URI number `at`. If the credentials may not list, it warns and yields all that may
+ * exist.
  */
 export async function* unsureObjects(
   lane: LaneContext,

@@ -31,7 +31,10 @@ export type Verdict =
   | { readonly is: 'broken'; readonly what: string; readonly calls: readonly Reply[] }
   | { readonly is: 'undecided'; readonly calls: readonly Reply[] }
 
-/** Returns the verdict that a round kept its promise. `rivals`: the pairs of calls that really met. */
+/**
+ * Returns the verdict that a round kept its promise. `rivals`: the pairs of calls that really tested it, such as the winner and a loser of
+ * a race.
+ */
 export const held = (rivals: readonly Pair[]): Verdict => ({ is: 'held', rivals })
 /** Returns the verdict that a round broke its promise. `what` describes the violation, and `calls` prove it. */
 export const broken = (what: string, calls: readonly Reply[]): Verdict => ({ is: 'broken', what, calls })

@@ -7,7 +7,10 @@ import type { ExecuteWork, StageResult } from '../../../work/types.ts'
 import { entryTotalOf } from '../../lanes/counters/entry-totals.ts'
 import type { Job } from '../../lanes/jobs.ts'
 
-/** Returns a warning for each entry of a workload that has made listings without any names. */
+/**
+ * Returns the warning EMPTY_LISTINGS, with a count, for each listing op of a workload that has found no names at least once. In a replay,
+ * it only warns if all listings were empty.
+ */
 export function emptyListings(
   { stats }: StageResult,
   { ops }: ExecuteWork,

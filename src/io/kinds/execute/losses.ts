@@ -29,8 +29,9 @@ import { ReplayLogs } from '../replay/log-cache.ts'
 const LOOKUPS_AT_ONCE = 64
 
 /**
- * Yields the places in which a workload or replay would overwrite or delete data that the plan doesn't own. New objects get names that
- * contain the run's ID, so they never replace anything. `isAhead`: the stage is checked before the plan has changed anything.
+ * Yields the places in which a workload or replay would overwrite or delete data that the plan doesn't own. For a workload, it leaves out
+ * raw devices, and places that `--allow` names. New objects get names that contain the run's ID, so they never replace anything. `isAhead`:
+ * the stage is checked before the plan has changed anything.
  */
 export async function* lossesOfWorkload(
   work: ExecuteWork,
@@ -69,7 +70,10 @@ function unallowedLosses(op: WorkloadOp, { containment }: PlanRuntime): Loss[] {
     .filter((loss) => !mayLose(loss, containment))
 }
 
-/** Throws IoError NOT_ALLOWED if an op would destroy a listed object that the plan doesn't own. */
+/**
+ * Throws IoError NOT_ALLOWED if an op would overwrite or delete a listed object that the plan doesn't own, unless `--allow` permits that in
+ * its folder.
+ */
 export async function checkListed(
   op: WorkloadOp,
   objects: Pick<ListedObjects, 'listing' | 'folders'>,

@@ -54,8 +54,8 @@ function usedBy(op: WorkloadOp, { devices }: PlanRuntime): OpRegion {
 }
 
 /**
- * Sets up a workload on raw devices: it holds the devices that this agent writes to, and returns each op's region as a listing with one
- * file, for the lanes. Throws IoError.
+ * Sets up a workload on raw devices: it opens the devices that this agent writes to exclusively. It returns the work for the lanes, in
+ * which each op's part of its device is a listing with one file. Throws IoError.
  */
 export async function loadOnDevices(
   work: ExecuteWork,

@@ -11,7 +11,10 @@ import type { AgentJobs } from '../../lanes/lane-limit.ts'
 import { countJobs } from '../../lanes/load/workload-load.ts'
 import { objectsIn } from './supply.ts'
 
-/** Counts this agent's jobs, and the file descriptors that they need. Undefined for a workload without jobs. */
+/**
+ * Counts this agent's jobs (sets of lanes that share their own files and one position), and the file descriptors that they need to keep all
+ * their files open. Undefined for a workload without `jobs`.
+ */
 export function jobsOfAgent(
   load: Pick<Job, 'context' | 'sources' | 'listings'>,
   work: ExecuteWork,

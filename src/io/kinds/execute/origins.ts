@@ -16,8 +16,8 @@ export function hasWrongData({ verifies, error }: Operation): boolean {
 }
 
 /**
- * Says what is known about an object in which `verify` has found wrong data: the run has `written` or `prepared` it, its contents were
- * `recognized` by the right bytes before the wrong one, or its origin is `unknown`.
+ * Says where an object in which `verify` has found wrong data comes from: the run has `written` or `prepared` it, or it is `recognized` as
+ * Paceline's because right bytes came before the wrong one. Otherwise its origin is `unknown`.
  */
 export function originOf({ ref, region, error, action }: Operation, job: Job): Failure['origin'] {
   if (job.readsMixedFiles === true) return 'unknown'

@@ -15,8 +15,8 @@ import { entryTotalOf } from '../../lanes/counters/entry-totals.ts'
 import type { Job } from '../../lanes/jobs.ts'
 
 /**
- * Checks that each entry of a workload has objects, and returns a warning for each whose objects the plan has used up. Throws IoError
- * NO_OBJECTS for other entries without any: they could only measure errors.
+ * Checks that each of this agent's ops that needs existing objects has some, unless the stage itself creates them. Returns a warning for
+ * each op whose objects the plan has used up. Throws IoError NO_OBJECTS for other ops without any: they could only measure errors.
  */
 export function checkSupply(
   work: ExecuteWork,
@@ -49,7 +49,8 @@ function noObjects(op: WorkloadOp, causes: readonly AgentCause[]): IoError {
 type Counted = Pick<Job, 'cursors' | 'entryTotals' | 'sources' | 'listings'>
 
 /**
- * Adds to a result how many objects each entry has put or deleted, so that the other agents know which objects are new, and which are gone.
+ * Returns the result with how many objects each op of the workload has put or deleted, so that the other agents know which objects are new,
+ * and which are gone. Without puts and deletes, the result stays as it is.
  */
 export function withCounts(result: StageResult, work: ExecuteWork, job: Counted): StageResult {
   const told = withTaken(result, work, job)
@@ -78,7 +79,7 @@ function withTaken(result: StageResult, work: ExecuteWork, job: Counted): StageR
   return { ...result, taken, forInventory: { hasDeletedAllTaken } }
 }
 
-/** Counts the prepared and listed objects of an entry's source. 0 if the source has no existing objects. */
+/** Counts the prepared and listed objects that an op can choose from (its `source`). 0 if the source has no existing objects. */
 export function objectsIn(source: Source | undefined, listings: Job['listings']): number {
   if (source?.kind !== 'objects') return 0
 

@@ -19,8 +19,8 @@ const UNKNOWN_COUNT = '256'
 const SIDE_FILES: readonly string[] = ['write_iolog', 'merge_blktrace_file', 'donorname']
 
 /**
- * Holds the block devices that a fio job may write to, for this stage. The returned signal is aborted if one is no longer held. Throws
- * IoError if the job must not start.
+ * Opens the block devices that a fio job may write to exclusively, for this stage. The returned signal is aborted if another program gets
+ * one of them. Throws IoError if the job must not start.
  */
 export async function holdDevicesOf(job: PlacedJob, context: StageContext, devices: PlanDevices): Promise<AbortSignal> {
   const losses: AbortSignal[] = []

@@ -71,7 +71,8 @@ export interface Passage {
 
 /**
  * Returns for each section of a fio job when its threads arrive at the gate, where they wait for the common start, and when they may leave
- * it. At least one section is first.
+ * it, which is after the section's `startdelay`. `isFirst` marks the sections that arrive at once, for which the barrier waits; there is at
+ * least one.
  */
 export function passagesOf(sections: readonly JobSection[]): Passage[] {
   const fixed = sections.flatMap((section) => fixedDelayOf(section)?.ms ?? [])
@@ -116,7 +117,10 @@ const SLOW_MS = 3000
 /** With `rate_process=poisson`, one gap in 20,000 is this many times as long as the mean. */
 const POISSON_TIMES = 10
 
-/** Whether a section may do nothing for seconds between two operations. fio can't report its figures in such a time. */
+/**
+ * Tells whether a fio section may do nothing for 3 s or more between two operations, because of a low rate, `thinktime` or `pre_read`. fio
+ * can't report its figures in such a time.
+ */
 export function isSlow(section: JobSection): boolean {
   const valuesOf = (name: string): number[] => numbersOf(section, name).flatMap((one) => one || [])
   const size = Math.max(...numbersOf(section, 'bs', '4k').map((one) => one ?? 0))

@@ -12,9 +12,9 @@ import { LEFT_MS_MIN } from '../../engine/running/late-start.ts'
 import { delayOf } from './timing.ts'
 
 /**
- * Tracks how much of a fio job's time its earlier groups have used. A group lasts from its common start to the common start of the next
- * layout. Both are agreed, so all hosts get the same delays. The layouts don't count: they would use up the rest that the job gives the
- * storage.
+ * Tracks how much of a fio job's time has passed when each of its groups (the sections that run together) begins. A group lasts from its
+ * common start to the common start of the next layout, in which fio creates files. Both are agreed, so all hosts get the same delays. The
+ * layouts don't count: they would use up the idle time that the job gives the storage.
  */
 export class JobClock {
   /** The group that was laid out last, and the job's time at its start, ms. */
@@ -58,8 +58,9 @@ export function withDelayLeft<Section extends JobSection>(section: Section, spen
 }
 
 /**
- * Returns a group of a fio job with shortened times, for a process that enters it `lateByMs` after its start: of `ramp_time=10` and
- * `runtime=60`, 40 s without a ramp are left after 30 s. Null unless every section is `time_based`, and has time left.
+ * Returns the fio work for a process that starts `lateByMs` late: that time is taken off each section's `startdelay`, then its `ramp_time`,
+ * then its `runtime`. Of `ramp_time=10` and `runtime=60`, 40 s without a ramp are left after 30 s. Null unless every section is
+ * `time_based` and has a second left, or if an engine creates or deletes files.
  */
 export function forTimeLeft({ group, ...work }: FioWork, lateByMs: number): FioWork | null {
   const writtenIn = optionsWith(work.env)

@@ -37,8 +37,9 @@ export function describeNewFiles(missing: readonly string[]): NewFiles[] {
 }
 
 /**
- * Returns the group with `newestAt`, the creation time of its newest file, or without it if a time is unknown. fio creates a file again if
- * a later job needs it larger. Returns the same group if `used` has none of its files, or if nothing is new.
+ * Returns a record of `describeNewFiles` with `newestAt` set to the creation time of its newest file, or without `newestAt` if a time is
+ * unknown. fio creates a file again if a later job needs it larger. Returns the same object if `used` has none of its files, or if nothing
+ * changes.
  */
 export function withNewest(group: NewFiles, used: ReadonlySet<string>): NewFiles {
   const files = filesIn(group)
@@ -75,8 +76,8 @@ export function filesIn({ folder, series }: NewFiles): string[] {
 }
 
 /**
- * Returns the paths of a group's files that this agent may delete. None if the folder's path leads to another storage here, whose files are
- * foreign.
+ * Returns the paths of the files in a record of `describeNewFiles` that this agent is allowed to delete. Empty if the folder's path leads
+ * to other storage than when it was recorded, because the files there are foreign.
  */
 export function reachedFiles(group: NewFiles, containment: Containment): string[] {
   const { folder, identity } = group

@@ -23,8 +23,8 @@ type Section = JobSection & SectionFiles
 const LOOKS_MAX = 200
 
 /**
- * Returns the sections of one group of a fio job with the paths of their files on this agent. With several agents, the names that fio
- * generates begin with the agent's name. `folder`: fio's working folder.
+ * Returns these sections of a fio job, each with the paths of its files on this agent. With several agents, the names that fio generates
+ * begin with the agent's name. `folder`: fio's working folder.
  */
 export function withFiles(sections: readonly JobSection[], folder: string, context: StageContext): Section[] {
   // The last agent that is left keeps its names.

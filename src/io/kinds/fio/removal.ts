@@ -101,7 +101,7 @@ export class FileRemoval {
   }
 }
 
-/** Returns all parent folders of these files that lie below `top`. */
+/** Returns the folders between `top` and these files, each once and without `top` itself. The files must be absolute paths below `top`. */
 export function foldersBetween(top: string, files: readonly string[]): string[] {
   const { length } = path.resolve(top)
   const folders = new Set<string>()

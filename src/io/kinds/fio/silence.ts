@@ -44,8 +44,9 @@ export function whileWorking<T>(
 }
 
 /**
- * Runs `act` while the fio process `pid` creates its files, and throws IoError if fio hangs. fio's main thread creates the files. On a
- * frozen file system, which answers probes, it stays in one short call.
+ * Runs `act` while the fio process `pid` creates its files, and throws IoError if fio hangs: if a mount doesn't respond, fio makes no
+ * progress, or its main thread stays in one system call that should be short. Only the last shows a frozen file system, which still answers
+ * probes.
  */
 export function whileLayingOut<T>(
   pid: number | undefined,
@@ -66,9 +67,9 @@ export function whileLayingOut<T>(
 }
 
 /**
- * Waits for the end of a fio job, and throws IoError if it hangs. `reported`: its operations so far. A slow job may not report, so its
- * threads count: one that works or waits for its rate wakes at least once a second. On a frozen file system, each stays asleep in one short
- * call.
+ * Waits for the end of a fio job, and returns the value of `ended`. Throws IoError if it hangs: if a mount doesn't respond, `reported` (its
+ * operations so far) stands still, or all threads stay in system calls that should be short, as on a frozen file system. A slow job may not
+ * report, so there the waking of its threads counts as progress: one that works or waits for its rate wakes at least once a second.
  */
 export function whileRunning<T>(
   { pid, isSlow, ended }: RunningJob<T>,

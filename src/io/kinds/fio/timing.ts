@@ -39,7 +39,10 @@ export function firstMeasuredMs(sections: readonly JobSection[]): number {
   return starts.length === 0 ? 0 : Math.min(...starts)
 }
 
-/** The time from the common start that the job's own options fill, ms. Sections without a `runtime` may need longer. */
+/**
+ * Returns how long a fio job should take from the common start, in ms: the `startdelay`, `ramp_time` and `runtime` of its longest section,
+ * or the sum over all sections if any has `wait_for`. Sections without a `runtime` may need longer.
+ */
 export function plannedMs(sections: readonly JobSection[]): number {
   const lengths = sections.map((section) => {
     const { ms = 0, spreadMs = 0 } = delayOf(section) ?? {}
@@ -107,8 +110,9 @@ export function secondsOfSpans(spans: readonly Span[]): number {
 type Traffic = NonNullable<StageResult['traffic']>
 
 /**
- * The part of the traffic since `meteredMs` that belongs to the measured times. The meter also sees sections that are still in
- * their ramp time, and may start late. Both count at the section's measured rate. Undefined if it missed most of a section.
+ * Scales the bytes in `traffic`, which the host has counted since `meteredMs`, to the times in which fio measured its sections (`spans`).
+ * It takes off ramp time that the host counted, and adds measured time that it missed, both at the section's measured rate. Undefined if it
+ * missed most of a section.
  */
 export function trafficOfSpans(traffic: Traffic, spans: readonly Span[], meteredMs: number): Traffic | undefined {
   const bytes = { get: { measured: 0, seen: 0 }, put: { measured: 0, seen: 0 } }

@@ -19,7 +19,10 @@ import { busyPercent, cpuLimits, withWait } from '../../engine/meters/warnings.t
 import type { MissingMounts } from '../../engine/targets/missing-mounts.ts'
 import { jobsOf, namesDevice, type PlacedJob } from './paths.ts'
 
-/** The devices and folders of a job. Sections without them use no storage, or reach it without the kernel's file systems. */
+/**
+ * Returns the block devices that a fio job uses, and the folders of its files, each once. A section without any adds nothing: it uses no
+ * storage, or reaches it without the kernel's file systems.
+ */
 export function placesOf({ sections }: PlacedJob): string[] {
   const placeOf = (file: string): string => (namesDevice(file) ? file : path.dirname(file))
   return [...new Set(sections.flatMap(({ files, folders }) => (files.length > 0 ? files.map(placeOf) : folders)))]

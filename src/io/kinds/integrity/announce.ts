@@ -25,8 +25,9 @@ function witnessesOf(agent: string, agents: readonly string[]): { readonly names
 }
 
 /**
- * Sends a writer's first ledger to the agents that are its witnesses, and waits until enough of them have it. Only then may the writer
- * write. Throws IoError NOT_REACHABLE, or the reason of the signal.
+ * Registers a writer before its first write: sends its ledger (the record of its writes) to the next seven agents, and waits until half of
+ * them have it, or one for a restarted agent. Without direct connections between agents, only a restarted agent registers. Throws IoError
+ * NOT_REACHABLE, or the reason of the signal.
  */
 export async function announce(
   ledger: Ledger,
@@ -53,8 +54,9 @@ export async function announce(
 }
 
 /**
- * Tells whether a writer whose ledger no agent has can't have written anything: so many of its witnesses are left that one would have the
- * ledger. `began`: the agents of its load. `left`: those of the audit, each of which reports the ledgers that it has.
+ * Tells whether a writer can't have written anything. Call it only if no agent has the writer's ledger. It is true if fewer of the agents
+ * with which it had to register (see `announce`) are lost than had to confirm, so one that is left would have the ledger. `began`: the
+ * agents of its load. `left`: those of the audit, each of which reports the ledgers that it has.
  */
 export function hasNeverWritten(writer: string, began: readonly string[], left: readonly string[]): boolean {
   const { names, needed } = witnessesOf(writer, began)

@@ -51,8 +51,8 @@ interface Judged {
 }
 
 /**
- * Returns a sentence that explains why all objects of a writer are missing although none was lost: one address leads to different storage
- * on each host. That is likely if the writer finds its objects, and none of `readers` has ever found one. Null otherwise.
+ * Returns a sentence that suspects separate storage on each host behind one address, if the writer has found its own objects, and there are
+ * `readers`, but none has ever found one. Null otherwise. It explains why all objects of a writer are missing although none was lost.
  */
 export function whyUnshared({ writer, seen }: Ledger, readers: readonly Ledger[]): string | null {
   const isUnseen = readers.length > 0 && !readers.some((reader) => reader.seen.includes(writer))

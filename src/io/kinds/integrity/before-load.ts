@@ -25,9 +25,9 @@ export interface BeforeLoad {
 }
 
 /**
- * Waits until the measured load of an integrity stage begins: when all agents have written their cold objects, which are never overwritten.
- * The meter runs all the time, and starts anew while cold writes succeed. If they stand still, the load has begun at that moment: the pause
- * is then in its figures, and a command of `during` that would end the pause gets its turn. Never rejects.
+ * Waits until the measured load of an integrity stage begins: when all agents have written their cold objects, which are never overwritten,
+ * or earlier if those writes stall. Meanwhile it keeps restarting the meter, so that the figures leave out the cold writes but include such
+ * a stall. A command of `during` that would end the stall then gets to run. Never rejects.
  */
 export async function untilLoad({ meter, load, others, isHeldBack, signal }: BeforeLoad): Promise<void> {
   meter.isReporting = false

@@ -16,8 +16,8 @@ export function heardLoadAfterMs(channel: Channel, sequence: number): number {
 }
 
 /**
- * Returns for how long the load has run without this agent, ms; 0 if it is in time. If it may be late, it first asks the other agents for
- * their ledgers. `unheardMs`: its wait for its witnesses.
+ * Returns for how long the other agents' load has run without this agent, ms; 0 if that is less than 2 s. If it may be late, it first asks
+ * the other agents for their ledgers. `unheardMs`: how long it has waited in `announce`.
  */
 export async function missedMsOf(
   { channel, handover }: Pick<PlanRuntime, 'channel' | 'handover'>,

@@ -14,9 +14,9 @@ interface Portion {
 const inPages = (bytes: number, round: (pages: number) => number): number => round(bytes / PAGE_BYTES) * PAGE_BYTES
 
 /**
- * Returns the region of a raw device that one agent uses in one load, with its objects spread evenly over it. `whole`: the part of the
- * device that the plan uses. `objects` is lower than that of the work if they don't all fit. Throws IoError BAD_WORK if there isn't room
- * for a hot and a cold object for each lane that writes.
+ * Returns the region of a raw device that one agent uses in one load, with its objects spread evenly over it. `whole`, the part of the
+ * device that the plan uses, is split evenly among the loads, and then among the agents. `objects` is lower than that of the work if they
+ * don't all fit. Throws IoError BAD_WORK unless each lane that writes has room for two objects: one to overwrite, and one to write once.
  */
 export function regionOf(
   { size, objects: wanted, concurrency }: Pick<IntegrityWork, 'size' | 'objects' | 'concurrency'>,

@@ -42,14 +42,14 @@ export function homeOfDevice(device: Device): Home & { readonly disk: Disk } {
   return { id: `${disk.boot} ${device.number}`, disk }
 }
 
-/** Whether any file system is mounted where `disk` was. */
+/** Tells whether `folder` lies on a mount with the mount point that was recorded in `disk`, whichever file system is there. */
 export function hasMount(folder: string, disk: Disk): boolean {
   return mountOf(resolvePath(folder))?.mountPoint === disk.mountPoint
 }
 
 /**
- * Whether the disk is mounted as before, so that a missing folder is a loss. The root file system is always mounted, so it only
- * counts after a restart of the host: until then, somebody may just have moved the folder.
+ * Tells whether `folder` is on a local disk with the mount point, type and size recorded in `disk`, so that a missing folder is a loss. The
+ * root file system is always mounted, so it only counts after a restart of the host: until then, somebody may just have moved the folder.
  */
 export function isBack(folder: string, disk: Disk): boolean {
   const now = diskOf(folder)

@@ -5,8 +5,8 @@ import type { Lease } from '../../system/lease.ts'
 import type { Clock, Measure } from './load.ts'
 
 /**
- * Returns a `measure` that waits for a lease before each read of an audit, and a clock that stands still without a lease. Otherwise the
- * audit would take its own wait for silent storage.
+ * Wraps `measure`, so that each read of an audit first waits for a valid lease (the leader's permission to use the storage). Also returns a
+ * clock that stands still without a lease, so that the audit doesn't mistake that wait for storage that hangs.
  */
 export function leasedReads(lease: Lease, measure: Measure, signal: AbortSignal): { clock: Clock; measure: Measure } {
   const before = lease.lapsedMs

@@ -14,8 +14,9 @@ export interface Removable extends Checked {
 }
 
 /**
- * Adds to what this agent's cleanup removes the writers that lost agents had audited, if it inherits and reaches them, with their evidence.
- * Its own note then tells `verify` that they were removed. `unsettled`: the lost auditors of whose objects some may stay.
+ * Returns `own`, the writers whose objects this agent's cleanup deletes, plus those audited by the lost agents that it cleans up for
+ * (`heirOf`), if it can reach their storage. Objects that those audits keep as evidence still stay. The agent's own note then tells
+ * `verify` what was removed. `unsettled`: the lost agents whose audited objects may not all be deleted.
  */
 export function withLostAudits(
   own: Removable,

@@ -12,8 +12,8 @@ const STEPS_AHEAD = 2
 const STEPS_MAX = 100_000
 
 /**
- * Tells whether a writer went on long after its last known ledger, by reading whether the storage has versions that come well after it.
- * `read` gives null if it finds nothing, or fails: the audit reports that.
+ * Tells whether a writer went on writing long after its last known ledger: it reads objects, and is true if one has a version well beyond
+ * that ledger. False for a final ledger. `read` gives null if it finds nothing, or fails: the audit reports that.
  */
 export async function isOvertaken(ledger: Ledger, read: (name: string) => Promise<Buffer | null>): Promise<boolean> {
   const { run, size, told, isFinal, coldFrom } = ledger

@@ -20,7 +20,10 @@ const SPREAD_MS_MAX = 1000
 /** For a ledger that is sent just before `keepTelling`. */
 export const PROMPT: NonNullable<Ledger['told']> = { everyMs: TELL_MS, writesMax: 0 }
 
-/** Whether a writer seems to have died, if its last ledger arrived `ageMs` ago. */
+/**
+ * Tells whether a writer seems to have died: its last ledger isn't final, and arrived `ageMs` ago, which is at least 2.5 times the longest
+ * interval between its ledgers.
+ */
 export function isSilent(ledger: Ledger, ageMs: number): boolean {
   return !ledger.isFinal && ageMs >= 2.5 * (isPrompt(ledger) ? ALIVE_MS : SPREAD_MS_MAX)
 }

@@ -5,7 +5,10 @@ import { agentOfWriter } from '../../../work/writers.ts'
 
 type Side = Pick<Ledger, 'writer' | 'home' | 'seen'>
 
-/** Whether two agents may have written to different storage. Ledgers of releases before 0.4 have no home. */
+/**
+ * Tells whether two agents may have written to different storage: true if the IDs of their storage (`home`) differ. False if one is
+ * missing, as in ledgers of releases before 0.4.
+ */
 export function mayBeApart(one: Ledger['home'], other: Ledger['home']): boolean {
   return one !== undefined && other !== undefined && one.id !== other.id
 }
@@ -16,23 +19,27 @@ export function isOfAgent({ writer }: Pick<Side, 'writer'>, agent: string): bool
 }
 
 /**
- * Tells whether two writers use separate storage. Different paths or addresses may lead to the same storage, so neither agent must ever
- * have found an object of the other.
+ * Tells whether two writers use separate storage: they belong to different agents, the IDs of their storage differ, and neither has ever
+ * found an object of the other. The IDs aren't enough, because different paths or addresses may lead to the same storage.
  */
 export function isApart(one: Side, other: Side): boolean {
   if (isOfAgent(one, other.writer)) return false
   return mayBeApart(one.home, other.home) && !one.seen.includes(other.writer) && !other.seen.includes(one.writer)
 }
 
-/** Whether no other agent reaches the objects of this writer. `all`: the ledgers of its load. */
+/**
+ * Tells whether this writer's storage is separate from that of every other agent (see `isApart`). Without other agents, it tells whether
+ * the storage is a local disk. `all`: the ledgers of its load.
+ */
 export function isOnOwnStorage(ledger: Side, all: readonly Side[]): boolean {
   const others = all.filter((other) => !isOfAgent(other, ledger.writer))
   return others.length === 0 ? ledger.home?.disk !== undefined : others.every((other) => isApart(ledger, other))
 }
 
 /**
- * Tells whether an agent reaches the objects of a ledger's writer. `all`: the ledgers of that load. An agent without a ledger took no part
- * in the load, so nothing shows that it has the writer's storage.
+ * Tells whether an agent can read the objects of a ledger's writer: it is that writer, the writer's storage is unknown, or its own ledger
+ * in `all` (those of that load) doesn't show separate storage. An agent without a ledger took no part in the load, so nothing shows that it
+ * has the writer's storage.
  */
 export function canRead(agent: string, ledger: Side, all: readonly Side[]): boolean {
   if (isOfAgent(ledger, agent) || ledger.home === undefined) return true

@@ -16,8 +16,8 @@ const PIECE_BYTES = 8 * 1024 * 1024
 const LARGE_BYTES = 64 * 1024 * 1024
 
 /**
- * Tells whether a share has so few large files that lanes would be idle if each file were written by one lane. Then all lanes write them
- * together.
+ * Tells whether all lanes should write an agent's files together, because some would be idle otherwise: there are fewer files than lanes,
+ * of one fixed size of at least 64 MiB. False for sparse files and for object storage.
  */
 export function isLarge({ collection, count }: Pick<OwnPart, 'collection' | 'count'>, lanes: number): boolean {
   const { size, bases, isSparse } = collection

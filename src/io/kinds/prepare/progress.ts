@@ -13,7 +13,10 @@ const OBJECT_BYTES = 4096
 /** Until the last object is complete. Sizes may be estimates, and an upload waits for its answer after its last byte. */
 const UNFINISHED_SHARE_MAX = 0.99
 
-/** Returns a function that gives the share that is done, 0..1. `keptCounts`: the objects of each collection that were there already. */
+/**
+ * Returns a function that gives the fraction of this agent's prepare that is done, 0..1, by bytes and objects. `keptCounts`: the objects of
+ * each collection that were there already.
+ */
 export function progressOfPrepare(
   boards: readonly Board[],
   collections: readonly Collection[],

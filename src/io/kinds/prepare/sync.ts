@@ -21,7 +21,11 @@ function foldersOf(work: PrepareWork): string[] {
   return [...new Set(urisOf(work))].flatMap((uri) => localPath(uri) ?? [])
 }
 
-/** Whether the lanes have to sync each file that they write. One sync at the end is much cheaper, but isn't possible everywhere. */
+/**
+ * Tells whether the lanes of a prepare have to sync each file that they write, because the much cheaper sync at the end isn't possible: the
+ * C module is missing, or a file system needs a sync of each file. False for object storage, and if Node forbids fsync and the C module is
+ * missing.
+ */
 export function needsFileSyncs(work: PrepareWork): boolean {
   // Node's permission model (--permission) forbids fsync, so there a prepare can only sync with the C module.
   if (native() === null) return process.permission === undefined && foldersOf(work).length > 0
@@ -30,8 +34,8 @@ export function needsFileSyncs(work: PrepareWork): boolean {
 }
 
 /**
- * Syncs the file systems on which a prepare has created files. Call it when the lanes have ended. Returns their result, which has failed if
- * the sync has. The wait isn't in its figures.
+ * Syncs the file systems on which a successful prepare has created files; without the C module, it only adds a warning. Call it when the
+ * lanes have ended. Returns their result, which has failed if the sync has. The wait isn't in its figures.
  */
 export async function syncPrepared(
   result: StageResult,

@@ -85,7 +85,10 @@ export function probe(device: string, region: Region | null): Probed[] | null {
   return [several(false), ...new Map(members.map((one) => [one.type, one])).values()]
 }
 
-/** The partitions of a table that is neither MBR nor GPT. Throws IoError. */
+/**
+ * Runs partx, and returns the byte ranges of a device's partitions, if `probed` shows a partition table that is neither MBR nor GPT.
+ * Otherwise the list is empty. Throws IoError.
+ */
 export function otherPartitions(device: string, probed: readonly Probed[]): Region[] {
   if (!probed.some(({ what, type }) => what.includes('partition table') && !/^(dos|gpt|PMBR)$/.test(type))) return []
   const { stdout } = run(

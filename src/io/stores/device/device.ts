@@ -213,7 +213,11 @@ export function describeMarks({ identity, signatures = [] }: DeviceMarks): strin
   return [identity, ...signatures].join(', ')
 }
 
-/** The whole blocks within a plan's `offset` and `size`. Throws IoError BAD_WORK if they don't fit the device. Pure. */
+/**
+ * Returns the byte range of a device that a plan uses: `size` bytes from `offset`, cut to whole blocks. Without a size, it goes to the
+ * device's end, or with `endMax` to that offset, but at most over the whole MiB that the device has left. Throws IoError BAD_WORK if the
+ * range doesn't fit the device, is less than a block, or isn't aligned to sectors. Pure.
+ */
 export function regionIn(device: Device, { offset, bytes: size, endMax }: DeviceRegion, blockBytes: number): Region {
   const { path: place, sectorBytes } = device
   const rest = device.bytes - offset

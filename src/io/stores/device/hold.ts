@@ -32,7 +32,10 @@ const WATCH_MS = 100
 /** An earlier stage of the plan may have written to the device. */
 const UNTOUCHED = 'This stage has written nothing to it'
 
-/** Looks at a device only if this node may read it. Throws IoError. */
+/**
+ * Inspects a block device as `lookAtDevice` does, and returns its size, signatures and uses. Throws IoError NOT_ALLOWED if this node may
+ * not read it, or NOT_REACHABLE.
+ */
 export function allowedDevice(uri: string, containment: Containment): Device {
   if (isAllowed(uri, containment)) return lookAtDevice(uri)
   const place = devicePath(uri) ?? localPath(uri)
@@ -80,7 +83,8 @@ function busy({ path }: Device, more = ''): IoError {
 
 /**
  * Checks that a device may be overwritten: nothing uses it, it isn't part of a volume group, array or pool, its signatures could be read,
- * and `--allow` covers it. Throws IoError IN_USE, NOT_WRITABLE or NOT_ALLOWED. Pure.
+ * and `--allow` names exactly this device. Throws IoError IN_USE, NOT_WRITABLE or NOT_ALLOWED. Pure.
+ * `writer`: the program that will write. For `fio`, it is also enough that `--allow` names a folder above a device without signatures.
  */
 export function checkWritable(device: Device, containment: Containment, writer: Writer = 'engine'): void {
   checkUnused(device)
@@ -112,8 +116,9 @@ export function checkWritable(device: Device, containment: Containment, writer: 
 }
 
 /**
- * Checks all rules for writing to a device, and opens it exclusively for this run, which keeps mounts and other runs away until `release`.
- * Call it before any write. `target`: a URI, or a device that was just inspected. Throws IoError.
+ * Checks the rules of `checkWritable` for `writer`, and opens the device exclusively, which keeps mounts and other runs away until
+ * `release`. Agents of the same `run` on this host share it. Call it before any write. `target`: a URI, or a device that was just
+ * inspected. Throws IoError.
  */
 export async function holdDevice(
   target: Device | string,

@@ -4,8 +4,8 @@ import type { Endpoint } from './endpoint.ts'
 import { Busy } from './persistence.ts'
 
 /**
- * Deletes a batch with `remove`, and after a pause retries the objects that were answered with "busy". Both functions return errors by the
- * names of objects. An endpoint without persistence sends the batch once.
+ * Deletes a batch with `remove`, and retries the objects whose delete was throttled, with the backoff of `endpoint.persistence`. Without
+ * that, it sends the batch once. Like `remove`, it returns the errors by object name.
  */
 export async function removePersistently<Item extends { readonly name: string }>(
   endpoint: Endpoint,

@@ -100,8 +100,8 @@ export function refusesBatch(error: unknown): boolean {
 export const NOT_A_BUCKET = 'NOT_A_BUCKET'
 
 /**
- * Turns a 404 for a listing or a batch into an error that explains it: the endpoint already has the bucket, and the server takes its second
- * mention for a key. Other errors are returned as they are.
+ * Turns a "no such object" error of a listing or a batch into an IoError that advises leaving the bucket out of the endpoint's URL. If the
+ * URL has it too, the server takes the second mention for a key. Other errors are returned as they are.
  */
 export function bucketError(error: unknown): unknown {
   if (!(error instanceof MissingObject)) return error

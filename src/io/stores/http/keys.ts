@@ -26,8 +26,8 @@ export function checkPath(path: string): string {
 }
 
 /**
- * Builds an encoded query string. It leaves out empty values unless it `keepsEmpty`; null is a key without a value. For signatures, keys
- * must be sorted.
+ * Builds an encoded query string. It leaves out keys whose value is '' unless `keepsEmpty` is true; null always gives `key=`. It doesn't
+ * sort: for signatures, pass the keys in sorted order.
  */
 export function queryOf(values: Readonly<Record<string, string | null>>, keepsEmpty = false): string {
   const entries = Object.entries(values).filter(([, value]) => keepsEmpty || value !== '')

@@ -36,7 +36,10 @@ export interface Listing extends Omit<ListQuery, 'start'> {
   readonly call: Call | undefined
 }
 
-/** The entries to ask for on one page. `marker`: where it starts; '' for the first one. */
+/**
+ * Returns how many entries to request for one page of a listing, as text: `firstMax` for the first page if it is set, else `entriesMax`.
+ * `marker`: where the page starts; '' for the first one.
+ */
 export function pageSize({ firstMax, entriesMax }: Pick<Listing, 'firstMax' | 'entriesMax'>, marker: string): string {
   return String(marker === '' ? (firstMax ?? entriesMax) : entriesMax)
 }

@@ -59,8 +59,8 @@ function covers(entry: string, { hostname, port, protocol }: URL): boolean {
 }
 
 /**
- * Returns whether requests to a URL go directly or through which proxy, with a note about that for error messages. Throws IoError BAD_URI
- * if the proxy's URL can't be used.
+ * Returns the proxy for requests to a URL, with a note about the route for error messages. The proxy is null unless `--proxy` was given
+ * (`isUsed`) and a proxy variable applies to the URL. Throws IoError BAD_URI if the proxy's URL can't be used.
  */
 export function routeTo(url: string, { isUsed, variables }: ProxySettings = { isUsed: false, variables: {} }): Route {
   const variable = proxyVariable(url, variables)

@@ -61,7 +61,7 @@ export function parseUploadId(text: string): string {
   return id
 }
 
-/** Parses XML or JSON. Returns null for other text, which the schemas then reject. */
+/** Parses XML or JSON. For other text it returns null or an empty object, which the schemas then reject. */
 export function parse(text: string): unknown {
   return orElse(() => (text.startsWith('{') ? JSON.parse(text) : parser.parse(text)), null)
 }

@@ -17,7 +17,10 @@ export function lacksBucket(uri: string): boolean {
   return HOST.test(parseUri(asFolder(uri)).path.replace(/\/+$/, ''))
 }
 
-/** Base URL for a host that a URI names. It uses https like the configured endpoint, or with port 443. Throws IoError BAD_URI. */
+/**
+ * Returns the base URL for the `host:port` in an s3:// URI: https if the port is 443 or the `configured` endpoint uses https, else http.
+ * Throws IoError BAD_URI.
+ */
 export function endpointFor(host: string, configured: string): string {
   const isSecure = host.endsWith(':443') || configured.startsWith('https://')
   const url = URL.parse(`${isSecure ? 'https' : 'http'}://${host}`)
