@@ -4,7 +4,10 @@ import { readDeflatedJson } from '../shared/system/deflated-json.ts'
 import { decodeResultWith } from '../work/results/result-codec.ts'
 import type { StageResult } from '../work/types.ts'
 
-/** Decodes a result like `decodeResult`, but in several slices, of which the first is on another thread. */
+/**
+ * Decodes and checks an encoded stage result like `decodeResult`, but inflates it on another thread, and yields to the event loop between
+ * parsing and checking. Rejects if the payload is invalid.
+ */
 export function readResult(payload: string): Promise<StageResult> {
   return decodeResultWith(payload, readDeflatedJson)
 }

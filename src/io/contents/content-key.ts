@@ -14,8 +14,8 @@ export const PLACE_BYTES = 8
 export const ANY_PLACE = 0
 
 /**
- * Returns the key with which an object of `size` bytes is written. Below PLACE_BYTES it leaves out the folder: such an object is too short
- * to tell it to readers, who may come through another gateway or mount.
+ * Returns the key from which the contents of an object of `size` bytes are generated: `key`, but without the folder's hash below
+ * PLACE_BYTES. Such an object is too short to hold that hash for readers, who may come through another gateway or mount.
  */
 export function keyToWrite(key: ContentKey, size: number): ContentKey {
   return size < PLACE_BYTES ? { name: key.name, place: ANY_PLACE } : key

@@ -93,8 +93,9 @@ export class Comparison implements Verifier {
 }
 
 /**
- * Whether a file that a lane found wrong has contents that the lane didn't try: another form, or the format of older releases.
- * `parts` reads it again from `offset`. Today's contents in the first form don't count: then the lane's own read was wrong.
+ * Tells whether a file that failed a lane's verification is valid after all: it matches another of the op's possible contents (`forms`), or
+ * the format of older releases. `parts` reads it again from `offset`. False if it matches the contents that the lane tried: then the lane's
+ * own read was wrong.
  */
 export function hasOtherContents(op: Operation, pools: ContentPools, offset: number, parts: Iterable<Buffer>): boolean {
   const comparison = new Comparison(op, pools)

@@ -98,8 +98,8 @@ export interface LaneContext {
 }
 
 /**
- * Takes the next objects of a share of `total` for one lane, `most` at once, and fewer towards the end of the share, so that all lanes finish at
- * about the same time. Null if none is left.
+ * Claims the next of `total` objects for one lane from a counter that all lanes share, and returns their positions, from `first` to before
+ * `end`. Null if none is left. It takes up to `most`, and fewer towards the end, so that all lanes finish at about the same time.
  */
 export function takeNext(
   { cursors, job }: LaneContext,
@@ -187,7 +187,10 @@ export function isUnanswered(error: unknown): boolean {
   return ['TIMED_OUT', 'ETIMEDOUT', 'CANCELLED'].includes(codeOf(error))
 }
 
-/** Counts a failed operation. `bytes`: what it would have transferred. `from`: when its latency begins. */
+/**
+ * Counts a failed operation as an error, and a measured one that timed out also as unanswered. A cancelled one is no error: it only counts
+ * as unanswered, if it was measured. `bytes`: what it would have transferred. `from`: when its latency begins.
+ */
 export function recordFailure(
   lane: LaneContext,
   failed: { readonly op: number; readonly name: string; readonly bytes: number; readonly measured: boolean },

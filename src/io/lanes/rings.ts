@@ -73,7 +73,10 @@ function ringsWorthWaking(lanes: number): number {
   return Math.max(2, Math.ceil(lanes / SMALL_BLOCK_LANES))
 }
 
-/** How many threads the lanes share. A disk with one queue answers up to 40 % faster if some cores stay free for its interrupts. */
+/**
+ * Returns how many threads the lanes share: one per core, or half as many on a disk with one queue below DEEP_LANES lanes per core. Such a
+ * disk answers up to 40 % faster if some cores stay free for its interrupts.
+ */
 export function ringsFor(lanes: number, isOneQueue: boolean, cores = os.availableParallelism()): number {
   return isOneQueue && lanes < DEEP_LANES * cores ? Math.ceil(cores / 2) : cores
 }

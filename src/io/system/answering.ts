@@ -20,8 +20,9 @@ const ASK_MS = 500
 const open = new Map<string, Promise<void>>()
 
 /**
- * Waits until the file system of each URI answers a statfs, without blocking this thread. An error is an answer. Ignores URIs that aren't
- * files. Throws IoError NOT_REACHABLE after `ms` without an answer. `hasDisk`: a local disk must show life too.
+ * Waits until the file system of each URI, up to PLACES_MAX of them, answers a statfs, without blocking this thread. An error is an answer.
+ * Ignores URIs that aren't files. Throws IoError NOT_REACHABLE after `ms` without an answer. `hasDisk`: a local disk must also be idle or
+ * finish a request.
  */
 export async function untilAnswering(
   uris: readonly string[],
@@ -58,7 +59,10 @@ export interface Watched {
   readonly signal: AbortSignal
 }
 
-/** Waits for `act`, which must not block this thread. Throws IoError LANE_LOST if a mount doesn't answer for `ms` meanwhile. */
+/**
+ * Runs `act`, which must not block this thread, and returns its value. Throws IoError LANE_LOST if a mount of `watched.uris` doesn't answer
+ * for `watched.ms` meanwhile, or if there is no progress for `watched.stillMs`.
+ */
 export async function whileAnswering<T>(watched: Watched, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const { what, uris, ms = SILENCE_MS, stillMs, progress, signal } = watched
   const ended = new AbortController()

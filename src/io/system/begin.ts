@@ -43,7 +43,10 @@ export async function announceStart({ startAt, signal, onStarted }: RunOptions):
   return startedAt
 }
 
-/** Does the work of a stage from its start. An error makes the stage fail, and a cancellation replaces any other reason. */
+/**
+ * Waits until the stage's start, runs `work` and returns its result. A thrown error gives a failed result. If the signal was aborted, the
+ * result fails as CANCELLED, whatever its status was.
+ */
 export async function runStage(
   options: RunOptions,
   work: (startedAt: number) => Promise<StageResult>,

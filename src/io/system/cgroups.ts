@@ -74,8 +74,8 @@ export function quotaOf(groups: readonly CpuGroup[] | null): number | null {
 }
 
 /**
- * The share of `ms` in which a quota held the process back, 0..1: for a quota that it can see, the share of the periods. Null if the
- * groups are unknown, or the process was moved to others.
+ * Returns the share of `ms` in which a CPU quota throttled the process, 0..1, from two readings of its cgroups. The most throttled cgroup
+ * counts, by its throttled periods or its waiting time per CPU. Null if the cgroups are unknown, or the process was moved to others.
  */
 export function throttledShare(
   before: readonly CpuGroup[] | null,

@@ -27,8 +27,8 @@ function resolvePrefix(prefix: string): string {
 }
 
 /**
- * Returns the containment for the plan of a user who started this node for it. It also allows the plan's commands, and the places that the
- * plan names (`named`), unless the user has named places with `--allow`.
+ * Returns the permissions for the plan of a user who started this node for it. Commands are always allowed. Unless the user has named
+ * places with `--allow`, the plan's places (`named`) are added too, but existing data may still only be destroyed in the default folders.
  */
 export function allowPlan(containment: Containment, named: readonly string[]): Containment {
   if (containment.isDefault !== true) return { ...containment, allowExec: true }
@@ -37,8 +37,8 @@ export function allowPlan(containment: Containment, named: readonly string[]): C
 }
 
 /**
- * Returns the containment with these URIs allowed too, for a stage that only reads them, as those of a log. The user of a plan has allowed
- * that with it, so this only applies if `allowPlan` has added the plan's places.
+ * Returns the permissions with these URIs allowed too, for a stage that only reads them, such as the objects of a log. Returns them
+ * unchanged unless `allowPlan` has added the plan's places, because only then has the user allowed what the plan names.
  */
 export function allowReads(containment: Containment, uris: readonly string[]): Containment {
   if (containment.mayDestroyIn === undefined) return containment
@@ -64,7 +64,7 @@ export function narrowed(containment: Containment, places: readonly string[]): C
   return { ...containment, allow, ownOnly: true }
 }
 
-/** The folder that a URI leads to now, with links resolved. Object stores have no links. */
+/** Returns the `file://` URI that a local URI leads to now, with links resolved. Other URIs are returned as they are. */
 export function resolveUri(uri: string): string {
   const { scheme, path: place } = parseUri(uri)
   return isLocal(scheme) ? `file://${resolvePath(place)}` : uri
@@ -120,7 +120,10 @@ export function isAllowed(uri: string, containment: Containment): boolean {
   }
 }
 
-/** Whether a path below /dev is in a mount or folder for files: the nearest folder that exists has no devices, and no links to any. */
+/**
+ * Tells whether a path below /dev is a place for ordinary files, as /dev/shm is: its nearest existing folder is on another file system than
+ * /dev, or holds only files and folders. False for /dev itself, /dev/disk and paths outside /dev.
+ */
 export function isOrdinaryFolder(place: string): boolean {
   let folder = place
   while (folder !== '/' && !existsSync(folder)) folder = path.dirname(folder)
@@ -153,7 +156,10 @@ export interface Loss {
   readonly needs?: string
 }
 
-/** Tells whether the user has allowed a stage to destroy this data. False if it is in a place that only the plan itself names. */
+/**
+ * Tells whether the user has allowed a stage to destroy this data. Always true unless `allowPlan` has added the plan's places; then it is
+ * only true in the places that were allowed before.
+ */
 export function mayLose({ uri }: Loss, { mayDestroyIn }: Containment): boolean {
   return mayDestroyIn === undefined || isAllowed(uri, { allow: mayDestroyIn, allowExec: false })
 }

@@ -34,7 +34,9 @@ export function usableCpus(read: ReadText = readTextOrEmpty): number {
   return Math.min(cpus, quotaOf(cpuGroups(read)) ?? cpus)
 }
 
-/** The memory of the host, or the limit of this process's control group if that is less. Infinite if the runtime tells neither. */
+/**
+ * Returns the host's memory in bytes, or the limit of this process's control group if that is less. Infinite if the runtime tells neither.
+ */
 export function usableMemory(): number {
   const limits = [() => os.totalmem(), () => process.constrainedMemory()].map((read) => orElse(read, 0))
   return Math.min(...limits.filter((bytes) => bytes > 0))

@@ -17,7 +17,10 @@ export function pageAligned(bytes: number): Buffer {
   return Buffer.from(new WebAssembly.Memory({ initial: Math.ceil(bytes / WASM_PAGE_BYTES) }).buffer, 0, bytes)
 }
 
-/** Returns the alignment for direct I/O to try first on a file, in bytes, if the system names none: see `guess_unit` in native/files.c. */
+/**
+ * Returns the alignment for direct I/O to try first on a file if the system names none, in bytes: a page on file systems that silently
+ * buffer unaligned requests, otherwise the smallest sector. As `guess_unit` in native/files.c.
+ */
 export function guessUnit(path: string | Buffer): number {
   const type = orElse(() => statfsSync(path).type >>> 0, 0)
   return FILE_SYSTEM_KINDS.some(({ buffersUnaligned }) => buffersUnaligned === type) ? PAGE_BYTES : SECTOR_MIN

@@ -12,7 +12,10 @@ export interface SharedLease {
   readonly aheadOfWallMs: number
 }
 
-/** Returns a function that says whether the lease is over. Call it when the task begins. */
+/**
+ * Returns a function that tells whether the agent's lease, its permission to use the storage, has run out by now. It sees renewals, and
+ * works in any thread. Call `watchLease` when the task begins.
+ */
 export function watchLease({ end, aheadOfWallMs }: SharedLease): () => boolean {
   const toEngineClock = Date.now() + aheadOfWallMs - performance.now()
   return () => performance.now() + toEngineClock >= (end[0] as number)

@@ -63,8 +63,8 @@ function mayRunShell(): boolean {
 
 /**
  * Starts a command with `start`, and a guard process that ends the command and all that it started if this process dies first, even by
- * SIGKILL. Call `endGuard` when the command has ended; it says whether processes that it left behind may continue. Without a shell, a
- * command outlives such a death.
+ * SIGKILL. Call `endGuard` when the command has ended, with true if processes that it left behind may continue. If this process can't run a
+ * shell, there is no guard.
  */
 export function startGuarded<Child extends ChildProcess>(
   mark: string,

@@ -27,8 +27,8 @@ const JUDGED_MAX = 32
 const END = Buffer.of(0)
 
 /**
- * Drops these files from the page cache, and waits until their dirty pages are written. Returns a warning if this isn't possible here; null
- * otherwise.
+ * Drops these files from the page cache, and waits until their dirty pages are written. Returns a warning if this isn't possible here, or
+ * if their file system may have a cache of its own; null otherwise.
  */
 export async function dropCache(files: Iterable<string>, signal: AbortSignal): Promise<AgentCause | null> {
   const library = native()

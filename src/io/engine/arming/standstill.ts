@@ -19,7 +19,10 @@ const PROBE_SHARE = 1 / 30
 /** Requests time out one after another. The first one speaks for all if the others have been silent for this share of its time. */
 const NEARLY = 0.9
 
-/** Resolves when a call on files hangs, or the thread that looks after the lanes. Rejects at the signal. */
+/**
+ * Resolves when a lane's call on a file, or the thread that looks after the lanes, has made no progress within the work's time limit.
+ * Rejects if the signal is aborted.
+ */
 export async function untilCallHangs({ boards, control, job }: Launched, signal: AbortSignal): Promise<void> {
   const { silenceMs, longCallMs } = patienceOf(job.work)
   const hasLongCalls = longCallMs > silenceMs && !deletesOnlySmallFiles(job.work)
@@ -86,8 +89,9 @@ class MountProbe {
 }
 
 /**
- * Resolves with the limit, ms, when no request of any lane has had an answer or made progress for that long. Each request ends by itself,
- * but a fixed amount of work would then wait again for each of its objects. Time without requests doesn't count.
+ * Resolves when no request of any lane has had a response or made progress within the work's time limit, and returns that limit, ms. Time
+ * without requests doesn't count. Each request times out by itself, but a fixed amount of work would then wait again for each of its
+ * objects. `hasFaults`: outages are expected, so a longer limit applies.
  */
 export async function untilServerIsSilent(
   { boards, control, job }: Launched,

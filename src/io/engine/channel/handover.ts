@@ -14,7 +14,7 @@ export const ASKED_MAX = 7
 const NO_PAGE = Number.MAX_SAFE_INTEGER
 type Members = Pick<StageContext, 'agent' | 'agents'>
 
-/** At most `count` other agents, beginning after this one. */
+/** Returns at most `count` other agents: those after this agent in the list, and then those from the list's start. */
 export function nextAgents({ agent, agents }: Members, count: number): string[] {
   const at = agents.indexOf(agent)
   return [...agents.slice(at + 1), ...agents.slice(0, Math.max(0, at))].slice(0, count)

@@ -105,8 +105,8 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
 }
 
 /**
- * Wraps a stage so that this agent's commands of `during` run beside its work, each at its time. The stage ends when its work and these
- * commands have ended.
+ * Wraps a stage so that this agent's commands of `during` run beside its work, each at its time. The stage ends when its work and the
+ * commands that have begun have ended. A process that replaces a lost one skips the commands whose time has passed.
  */
 export function withCommands(
   stage: ArmedStage,

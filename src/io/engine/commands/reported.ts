@@ -28,7 +28,10 @@ const line = z
   })
   .refine(({ count: ops, latency_ns }) => sum(Object.values(latency_ns)) <= ops, 'has more latencies than operations')
 
-/** Runs a command with the variable that names the file, and adds what it has written there to its result. */
+/**
+ * Calls `run` with the variable PACELINE_RESULTS, which names a temporary file, and returns its result with the statistics that the command
+ * has written to that file. An invalid file fails the result. If the temp folder isn't writable, the command runs without the variable.
+ */
 export async function withReported(run: (env: Record<string, string>) => Promise<StageResult>): Promise<StageResult> {
   const folder = orElse(() => mkdtempSync(path.join(tmpdir(), 'paceline-results-')), null)
   // Most commands report nothing, so they also run if the temp folder can't be written to.

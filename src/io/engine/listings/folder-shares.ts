@@ -16,10 +16,11 @@ export function mayContestFolders(one: WorkloadOp, other: WorkloadOp): boolean {
 }
 
 /**
- * Returns whether the folder with a URI is left to `op`. `users`: the ops of the stage that work on folders, including `op`.
+ * Returns a function that tells whether `op` may use the folder with a URI, so that competing ops get different folders. `users`: the ops
+ * of the stage that work on folders, including `op`.
  *
- * All stats are one side, and each rename or rmdir is one. With a stat, a rename and a rmdir, each gets about a third. The name decides,
- * so all agents choose the same side.
+ * A hash of the folder's name chooses among the ops whose paths match it, so all agents choose alike. All stats count as one op, and each
+ * rename or rmdir as another: with a stat, a rename and a rmdir, each gets about a third.
  */
 export function sideOf(op: WorkloadOp, users: readonly WorkloadOp[], runTag: string): (uri: string) => boolean {
   const sideFor = (one: WorkloadOp): WorkloadOp | string => (one.op === 'rename' || one.op === 'rmdir' ? one : one.op)

@@ -18,8 +18,9 @@ export interface LaneFolder {
 }
 
 /**
- * Returns the folders that this agent's lanes will put into with `folder: per_lane`, named as in lanes/load/picker.ts. Returns none for an
- * agent that comes back during the load, when the storage may be down.
+ * Returns the folders on file systems that this agent's lanes will put into with `folder: per_lane`, named as in lanes/load/picker.ts, so
+ * that they can be created beforehand. Empty if an op of the stage works on listed folders, or if the agent comes back during the load,
+ * when the storage may be down.
  */
 export function laneFoldersOf(work: ExecuteWork, context: StageContext, sources: readonly Source[]): LaneFolder[] {
   if (context.lateByMs !== undefined || !work.ops.some(({ hasLaneFolders }) => hasLaneFolders)) return []

@@ -150,7 +150,7 @@ export function queryOf(
   }
 }
 
-/** The folders that an op works on. Undefined if it works on files. */
+/** Returns the folders that an op works on, from the listings in `objects`. Undefined if the op works on files. */
 export function foldersFor(asked: Asked, work: ExecuteWork, objects: Listed['objects']): Matches | undefined {
   return OPERATIONS[asked.op.op].acceptsFolders ? objects.get(listingKey(asked, work))?.folders : undefined
 }

@@ -32,9 +32,9 @@ export function checkOwnFiles(listing: Listing, data: DataSpec, { counters }: Pi
 }
 
 /**
- * Checks that Paceline has written a file, and throws IoError NOT_ALLOWED otherwise. Random contents follow from a file's name, so its
- * first page proves who has written it, also after overwrites. Zeros prove nothing, and neither does an empty file, so the name must be one
- * of ours too.
+ * Checks that Paceline has written a file, and throws IoError NOT_ALLOWED otherwise. The name must have one of Paceline's patterns, and the
+ * first page must have the contents that follow from that name and `data`, as it does after overwrites too. The page alone isn't enough,
+ * because zeros or an empty file prove nothing.
  */
 export function checkOwnFile(file: string, data: DataSpec): void {
   const name = path.basename(file)

@@ -47,9 +47,9 @@ export function progressIn(boards: readonly Board[]): Progress {
 }
 
 /**
- * The rate of the second half of a stage if its backlog grew, in operations per second; otherwise null. Too few operations must have
- * ended in that half, and their mean latency must have risen as such a shortfall makes it rise. A short hiccup at the end only does
- * the first, and one that is worked off only the second.
+ * Returns the operations per second in the second half of a stage at a fixed rate if its backlog grew; otherwise null. The backlog grew if
+ * too few operations ended in that half, and their mean latency also rose to match. A short hiccup at the end only does the first, and one
+ * that is worked off only the second. `planned`: the number of operations for the whole stage.
  */
 export function rateBehind(half: Halfway, end: Progress, planned: number, durationMs: number): number | null {
   const ended = end.ended - half.ended

@@ -75,8 +75,8 @@ export function watchCacheEvidence(load: LoadPath, mounts: MissingMounts): Cache
 }
 
 /**
- * Returns a function that runs the `load` of a stage without lanes, and adds the cache evidence and the traffic of the devices to its
- * result. A mount that hangs leaves both unknown.
+ * Returns a function that runs the `load` of a stage without lanes, and adds to its result the traffic of the devices and the signs that it
+ * may not have reached the storage (see `watchCacheEvidence`). If a mount hangs now, that function adds neither.
  */
 export async function armCacheEvidence(
   path: LoadPath,

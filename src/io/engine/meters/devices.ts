@@ -27,7 +27,8 @@ export type Device = { readonly id: string } & ({ readonly disk: Disk } | Networ
 
 /**
  * Returns the disks and the NFS or SMB mounts that hold these files, for counting their traffic. `files`: absolute paths, which need not
- * exist yet. Null if one of them is somewhere else. Empty if only the process's own reads are counted.
+ * exist yet. Empty if all are on file systems such as Lustre, where only the process's own reads are counted. Otherwise null if any file is
+ * somewhere else, or if there are no files.
  */
 export function devicesOf(files: readonly string[]): readonly Device[] | null {
   const devices = new Map<string, Device>()

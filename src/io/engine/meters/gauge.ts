@@ -81,9 +81,9 @@ export function busyNs(boards: readonly Board[]): number {
 }
 
 /**
- * Average measured time of the lanes, in seconds, so that operations per second are right even if single operations take long. Each
- * lane begins between two operations. A part of its last one may be after the stage's time: the time is longer by what all these
- * parts would have taken. A lane that ran out of work counts until the last one ended.
+ * Returns the seconds by which to divide a stage's operations for its rate: the mean measured time of the lanes. A lane that ran out of
+ * work counts until the last one ended. If last operations ended after the stage's time, the time grows by what their late parts would have
+ * taken, so that the rate is right even if single operations take long.
  */
 export function measuredSeconds(boards: readonly Board[], durationMs: number | null = null): number {
   const endedAt = Math.max(0, ...boards.map(({ head }) => head[HEAD.ENDED_AT] ?? 0))
@@ -167,7 +167,10 @@ export function latenciesOf(boards: readonly Board[]): LatencyBins[] {
   return binsByOp(histograms)
 }
 
-/** Copies of the boards in which all lanes end at `at`, or when their counters were last collected. */
+/**
+ * Returns copies of the lanes' counters (boards) in which each lane that still runs has an end time: when its counters were last collected,
+ * or else `at`. It doesn't stop the lanes.
+ */
 export function stoppedAt(boards: readonly Board[], at: number): Board[] {
   return boards.map((board) => {
     // It is read first, so that an operation which has ended meanwhile gets no longer wait than it had.
@@ -221,8 +224,8 @@ export function inFlightOf(waiting: readonly Waiting[]): NonNullable<SoFar['inFl
 }
 
 /**
- * Returns the statistics with the operations that are still in flight added as unanswered, with their waits as latencies. Nobody knows the
- * size or the entry of such operations, unless all others of their kind have the same.
+ * Returns the statistics with the operations that are still in flight added as unanswered, with their waits as latencies. One that names no
+ * row joins the row of its kind of operation if there is just one, and otherwise the first size bucket, because its size is unknown.
  */
 export function withWaiting(stats: readonly OpStats[], waiting: readonly Waiting[]): OpStats[] {
   const added = [...Map.groupBy(waiting, ({ op, row }) => row ?? op).values()].map((all): OpStats => {

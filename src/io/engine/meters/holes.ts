@@ -14,8 +14,9 @@ const HOLES_MIN = 2
 const SECTOR_BYTES = 512
 
 /**
- * The first of these files that is sparse. `isOnDisk`: the kernel counts what this process reads from their device. That also shows
- * blocks which were only allocated, as by fallocate.
+ * Returns the first of these files that is sparse, judging by a few sample blocks; null if none is. Files that can't be read are skipped.
+ * `isOnDisk`: the kernel counts what this process reads from their device, so blocks that were only allocated, as by fallocate, count as
+ * holes too.
  */
 export async function findSparseFile(files: readonly string[], isOnDisk: boolean): Promise<string | null> {
   for (const file of files) {

@@ -92,8 +92,8 @@ function tcpCounter(tables: string, counter: string): number {
 }
 
 /**
- * The open connections to the server of a mount with these options. A container doesn't see those of a mount that its host has made,
- * and its own interface doesn't carry them.
+ * Returns the local and remote address of each open TCP connection to the server that a mount's options name. Empty in a container for a
+ * mount that its host has made: the container doesn't see those connections, and its own interface doesn't carry them.
  */
 export function connectionsOfMount(protocol: FileProtocol, options: readonly string[], read = readTextOrEmpty): Ends[] {
   const port = Number(options.find((one) => one.startsWith('port='))?.slice('port='.length)) || USUAL_PORTS[protocol]

@@ -22,8 +22,8 @@ export interface WriteLayout {
 }
 
 /**
- * Returns, for each entry of a workload whose written blocks are tracked, which files its item numbers stand for. With many files of
- * different sizes it takes a while.
+ * Returns, for each op of a workload whose written blocks are tracked, how its running block numbers map to prepared files or a raw device,
+ * and which of those blocks are this agent's. With many files of different sizes it takes a while.
  */
 export function writeLayouts(job: Pick<Job, 'context' | 'sources' | 'listings'>, work: ExecuteWork): WriteLayout[] {
   return describeWorkload({ ...job, lanes: 1 }, work).flatMap((described, entry) => {

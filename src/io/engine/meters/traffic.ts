@@ -206,8 +206,9 @@ function trafficOfNfs(before: MountCounters | undefined, after: MountCounters | 
 }
 
 /**
- * Returns the bytes that a disk has read or written between two readings; null if nobody counts. It also looks at the disks below: a mirror
- * writes more to its disks than it is given, and a device that stands for others may not count at all.
+ * Returns the bytes that a disk has read or written between two readings; null if they aren't counted. For a device on top of other disks,
+ * it is the smaller of its own count and their sum, because a mirror writes more to its disks than it is given. If the device counts
+ * nothing itself, it is their sum.
  */
 export function movedByDisk(
   { name, isCounted, below }: Disk,

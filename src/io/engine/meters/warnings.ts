@@ -68,7 +68,9 @@ export function loadWarnings(launched: Launched, result: StageResult, halves: re
   return [...found, ...rate, ...(namesLanes ? [] : waitWarnings(launched, result.endedAt))]
 }
 
-/** Whether a load that is under way may soon make up for what it lacks of its rate. */
+/**
+ * Tells whether a load at a fixed rate may still catch up: its stage is still running, and no operation has started a second or more late.
+ */
 export function isOnlyBehind(result: StageResult): boolean {
   return isUnderWay(result) && result.measuring.lagMs < CAUGHT_UP_MS
 }
@@ -203,8 +205,8 @@ export function busyShareOf({ durationMs }: ExecuteWork, { seconds, measuring }:
 }
 
 /**
- * Returns warnings if lanes were idle, ended early or starved, so that something other than the storage limited the speed. `worked`: see
- * `workedSeconds`.
+ * Returns warnings if lanes were idle, ended early or starved, so that something other than the storage limited the speed. Empty if the
+ * lanes wait on purpose, as at a fixed rate, or if the stage was too short to judge. `worked`: the mean seconds for which a lane had work.
  */
 export function engineLimits(work: ExecuteWork, result: StageResult, worked: number): AgentCause[] {
   const { seconds, stats, measuring } = result
@@ -291,14 +293,14 @@ export function threadLimits(threads: readonly BusyThread[], result: StageResult
 }
 
 /**
- * Adds the longest wait of a load at a fixed rate to the result's `room`. `waitedMs`: see `CpuRoom`; null, which adds nothing, if the load
- * had no fixed rate or didn't reach it.
+ * Returns the result with `waitedMs` added to its CPU figures (`room`): the longest that an operation at a fixed rate waited for its start.
+ * Adds nothing if the result has no `room`, or if `waitedMs` is null, as for a load that had no fixed rate or didn't reach it.
  */
 export function withWait(result: StageResult, waitedMs: number | null): StageResult {
   return result.room === undefined || waitedMs === null ? result : { ...result, room: { ...result.room, waitedMs } }
 }
 
-/** The longest wait of a workload whose lanes all had a fixed rate and reached it, ms. Otherwise null. */
+/** Returns the longest delay of an operation after its planned start, ms. Null unless all lanes had a fixed rate and reached it. */
 export function waitOfLanes({ assignments }: Launched, { diagnostics = [], measuring }: StageResult): number | null {
   const isReached = !diagnostics.some(({ code }) => MISSED_CODES.includes(code))
   return isReached && assignments.every(({ schedule }) => schedule !== undefined) ? measuring.lagMs : null

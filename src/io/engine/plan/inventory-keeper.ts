@@ -19,7 +19,10 @@ import { compute, type Threads } from '../tasks/run-task.ts'
 /** Up to this many objects are divided on the calling thread, which takes less time than asking another one. The answer is the same. */
 const FEW_OBJECTS = 20_000
 
-/** Tells whether the inventory and the work have so few prepared objects that the calling thread can divide them itself. */
+/**
+ * Tells whether the inventory and the work together have at most FEW_OBJECTS prepared objects. The calling thread then divides them among
+ * the agents itself, without a worker thread.
+ */
 export function areFew({ lots: ranges }: Inventory, work: LaneWork | undefined): boolean {
   const sets = [...ranges.map(({ set }) => set), ...(work === undefined ? [] : setsIn(work))]
   return sets.reduce((sum, set) => sum + collectionOf(set).count, 0) <= FEW_OBJECTS

@@ -45,12 +45,12 @@ export function withAmendedEditions(options: RunOptions, amend: (result: StageRe
   return { ...options, draft: { show, urge: () => draft.urge() } }
 }
 
-/** The result so far of a stage whose load hasn't begun. */
+/** Returns the partial result of a stage whose load hasn't begun: successful, with no operations and 0 seconds. */
 export function beforeLoad(): StageResult {
   return withSoFar({ ...resultSince(now()), seconds: 0 })
 }
 
-/** The result so far of a stage that can't say what it has done. */
+/** Returns a partial result from `startedAt` until now whose figures are marked as unknown, for a running stage that can't report them. */
 export function withoutFigures(startedAt: number): StageResult {
   return withSoFar(resultSince(startedAt), { unknown: ['figures'] })
 }

@@ -11,8 +11,9 @@ export interface DescribedAgent {
 }
 
 /**
- * Tells whether the other agents that use the same folders as `agent` also have its storage, judging by the hosts and devices that they
- * have described. `isIsolated`: each agent has objects of its own.
+ * Tells whether all other agents that use the same folders as `agent` see its storage; false if there are none. They must have described
+ * its devices, and be on its host unless those devices are remote servers. `isIsolated`: each agent has objects of its own, so all `others`
+ * must have its folders and its host.
  */
 export function haveStorageOf(agent: DescribedAgent, others: readonly DescribedAgent[], isIsolated: boolean): boolean {
   // An agent that is lost in its first stage has described no storage. It has that of the others if they agree.

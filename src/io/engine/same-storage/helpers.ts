@@ -15,7 +15,10 @@ import { within } from '../../system/clock.ts'
 /** If the storage doesn't answer in this time, the lanes find out why, ms. */
 const LOOK_MS = 10_000
 
-/** Returns the lost agents whose objects this agent can reach in a make-up: they had the same places as this agent for all sets. */
+/**
+ * Returns the lost agents whose share of a prepare this agent can finish: those that see the same objects as this agent in every set. Empty
+ * if each agent has objects of its own (`isolated`).
+ */
 export function reachedBy(work: PrepareWork, { lost }: MakeUpCrew): string[] {
   if (work.sharing === 'isolated') return []
   return lost.filter((agent) => setsIn(work).every(({ sharers }) => sharers?.includes(agent) ?? true))
@@ -28,8 +31,9 @@ interface Sample {
 }
 
 /**
- * Returns one object that each neighbouring helper of a make-up has prepared, so that this agent can look for it. It leaves out helpers
- * that are known to have this agent's storage. Pure.
+ * Returns one prepared object of each other agent that helps to finish a lost agent's prepare, so that this agent can look for it. It only
+ * takes helpers near this agent in the list, and none that is known to share its storage. Empty if the prepare just assumes that the
+ * objects exist. Pure.
  */
 export function samplesOfHelpers(inventory: Inventory, work: PrepareWork, crew: Crew): Sample[] {
   const isAssumed = work.skipVerification && !work.forceOverwrite
@@ -51,9 +55,9 @@ export function samplesOfHelpers(inventory: Inventory, work: PrepareWork, crew: 
 }
 
 /**
- * Checks that this agent sees objects that the other helpers of a make-up have prepared, and throws IoError NOT_SHARED otherwise. One URI
- * may lead to another storage on each host. A lost share would then be created where no later cleanup expects it. The other helpers have
- * finished their shares, so their objects show that without any marker.
+ * Checks that the agents which finish a lost agent's prepare share one storage: it looks for an object that each other helper has prepared,
+ * and throws IoError NOT_SHARED if one is missing. An error or a timeout passes. One URI may lead to another storage on each host, and the
+ * lost share would then be created where no later cleanup expects it.
  */
 export async function checkOneStorage(
   inventory: Inventory,

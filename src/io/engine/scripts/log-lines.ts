@@ -59,7 +59,10 @@ export async function eachLine(file: string, read: (line: string, number: number
   }
 }
 
-/** Adds up `weightOf` each line, and stops soon after `most`. It keeps nothing, so it is much quicker than reading the rows. */
+/**
+ * Returns the sum of `weightOf` over a file's lines, and stops reading soon after that sum exceeds `most`. It keeps nothing, so it is much
+ * quicker than reading the rows.
+ */
 export async function sumOfLines(file: string, most: number, weightOf: (line: string) => number): Promise<number> {
   let sum = 0
   try {

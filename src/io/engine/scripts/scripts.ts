@@ -60,7 +60,10 @@ export function partOf(log: ReplayLog, agentIndex: number, agents: number): Repl
   return part
 }
 
-/** Returns all operations of a scripted stage as this agent's part, and a function that gives their times after the stage. */
+/**
+ * Assigns all operations of a log to this agent, for a stage that has chosen them itself. Returns them as a part to replay, with a function
+ * that says after the stage when each began and ended.
+ */
 export function timedPartOf(log: ReplayLog): { readonly part: ReplayPart; readonly times: Times } {
   const memory = new SharedArrayBuffer(8 * NOTED_LENGTH * log.count)
   const noted = new Float64Array(memory).fill(-1)
@@ -72,8 +75,8 @@ export function timedPartOf(log: ReplayLog): { readonly part: ReplayPart; readon
 }
 
 /**
- * Returns the work with an entry for each kind of operation in a log, on the log's folders, and with one agent's mean rate at the replay's
- * speed. `used`: the kinds to include, as indexes in OPS.
+ * Returns the workload that replays a log: one op for each kind of operation in it, on the log's folders. Its rate is one agent's mean rate
+ * at the replay's speed; null without a speed. `used`: the kinds to include, as indexes in OPS.
  */
 export function workOfLog(
   work: ExecuteWork,

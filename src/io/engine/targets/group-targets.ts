@@ -3,7 +3,10 @@
 import { placesOf } from '../../../work/objects/glob.ts'
 import type { StageWork } from '../../../work/types.ts'
 
-/** Returns the URIs of the first entry of each lane group in these works, without repetitions. They stand for the group's storage. */
+/**
+ * Returns the URIs that stand for the storage of each lane group in these works: those of its first op, without repetitions. Ops without a
+ * `laneGroup` are left out.
+ */
 export function targetsOfGroups(works: readonly StageWork[]): string[] {
   const ops = works.flatMap((work) =>
     'ops' in work ? work.ops.filter(({ laneGroup }) => laneGroup !== undefined) : [],

@@ -13,8 +13,8 @@ const BY_UUID = '/dev/disk/by-uuid'
 const EXT_UUID_AT = 0x468
 
 /**
- * Returns what identifies a mounted volume: its UUID and creation time on a local disk, or else its source. It asks no server, so it
- * doesn't hang with a network file system.
+ * Returns what identifies a mounted volume: the UUID and creation time of ext, XFS, btrfs or f2fs, nothing for other file systems on a
+ * device, and the mount's source for the rest. It asks no server, so it doesn't hang with a network file system.
  */
 export function volumeMarks({ device, fileSystem, mountPoint }: Mount): Marks {
   if (!device.startsWith('/dev/')) return { source: device }

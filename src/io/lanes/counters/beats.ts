@@ -9,10 +9,10 @@ const BEAT_MS = 20
 const LEAD_MS = 3
 
 /**
- * Returns the time until the next beat, ms: the moment at which the counters of lanes on files are collected. `sinceStart`: ms since the
- * start of the stage.
- * `isFlowing`: every kind of operation succeeds, so nobody looks for the end of a pause. Then one beat before each reading of the engine is
- * enough, early enough that it may be late. Only a reading for a sample also gets a beat just before it.
+ * Returns the ms until the counters of lanes on files are next collected (a beat), usually at the next multiple of BEAT_MS. `sinceStart`:
+ * ms since the start of the stage.
+ * `isFlowing`: every kind of operation succeeds, so nobody looks for the end of a pause. If samples coincide with the engine's readings,
+ * there is then only one beat well before each reading, and one just before each sample.
  */
 export function untilBeat(sinceStart: number, work: LaneWork, isFlowing: boolean): number {
   const at = Math.max(0, sinceStart + LEAD_MS)

@@ -180,8 +180,8 @@ export interface Board {
 }
 
 /**
- * Returns the size of one lane's board, with counters for `slots` combinations of row and size bucket. It is rounded up to whole cache
- * lines, because neighbouring boards may belong to different threads.
+ * Returns the bytes of one lane's counters (its board), for `slots` combinations of operation and size bucket. They are rounded up to whole
+ * cache lines, because neighbouring boards may belong to different threads.
  */
 export function boardBytes(slots: number): number {
   const bytes = 8 * (HEAD.LENGTH + SUM.LENGTH * slots + WARM.LENGTH * GROUPS.length)

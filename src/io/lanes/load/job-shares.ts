@@ -12,8 +12,8 @@ export type JobShares = (job: number, jobs: number) => Share
 type Jobs = Pick<ExecuteWork, 'jobs' | 'filesPerJob'>
 
 /**
- * Returns a function that gives each of this agent's jobs its files, for timed random jobs, whose items are files. Each job gets at least
- * one: with 2 files and 4 jobs, the first two jobs share the first file.
+ * Returns a function that divides this agent's files among its jobs, for timed jobs with random access. Each job gets at least one: with 2
+ * files and 4 jobs, the first two jobs share the first file.
  */
 export function sharedFiles(parts: readonly LoadPart[], rank: Rank, work: Jobs): JobShares {
   const own = filesOfAgent(parts, rank, work)

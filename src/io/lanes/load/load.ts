@@ -151,7 +151,10 @@ export function newEntry(
   }
 }
 
-/** Which of the entry's shared cursors a lane takes its items from. Null if it has its stretch to itself. */
+/**
+ * Returns the index of the shared counter from which a lane takes its next file or block: 0 if all lanes go through one sequence together,
+ * or its job's index if the job has several lanes and a sequence of its own (order `stretch`). Null otherwise.
+ */
 export function sharedCursorOf({ order, sharesStretch }: LoadEntry, { index, depth }: JobPosition): number | null {
   if (sharesStretch) return 0
   return order === 'stretch' && depth > 1 ? index : null

@@ -19,7 +19,9 @@ export interface CollectionStores {
 /** The objects of a collection that an agent creates or deletes. */
 export type OwnPart = CollectionStores & Selection
 
-/** Combines the agent's shares with their stores. */
+/**
+ * Returns each of the agent's shares (the objects of one set that it creates or deletes) together with that set's collection and stores.
+ */
 export function ownParts(stores: readonly CollectionStores[], shares: readonly SetShare[]): OwnPart[] {
   return shares.map((share) => ({ ...(stores[share.index] as CollectionStores), table: null, ...share }))
 }
@@ -46,7 +48,7 @@ export function pointIn(parts: readonly OwnPart[], item: number, ref: ObjectRef)
 /** Most objects that a lane of a prepare or cleanup takes at once: lanes in different folders don't wait for each other. */
 export const TAKEN_AT_ONCE = 1024
 
-/** The agent's shares of the collections as parts of a load. */
+/** Converts each of the agent's shares (its objects of one prepared set) into a LoadPart, from which lanes choose their objects. */
 export function loadParts(collections: readonly Collection[], shares: readonly SetShare[]): LoadPart[] {
   return shares.map(({ index, table = null, ...share }) => {
     const collection = collections[index] as Collection

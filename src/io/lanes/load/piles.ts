@@ -16,7 +16,10 @@ import type { LaneAssignment } from '../jobs.ts'
 /** Each entry has a cursor, and a count of the lanes that perform it. The counts of the piles follow those of all entries. */
 const COUNTS_PER_ENTRY = 2
 
-/** Allocates the `cursors` of a workload: the shared counters from which the lanes take the next items of each entry and pile. */
+/**
+ * Allocates the zeroed shared counters from which lanes take their next file or block: for each of a workload's `entries` ops, a few common
+ * counters and one per lane.
+ */
 export function newCursors(entries: number, lanes: number): SharedArrayBuffer {
   return new SharedArrayBuffer(4 * entries * (COUNTS_PER_ENTRY + lanes))
 }
@@ -28,8 +31,8 @@ interface StageCursors {
 }
 
 /**
- * Returns a view of the shared counters of the entry at `position`. Each says how often lanes have taken from one pile (a lane's range of
- * names), also in vain. Stretches keep their shared cursors in the same place.
+ * Returns a view of the shared counters, one per lane, of the workload's op at `position`. Each says how often lanes have taken from one
+ * pile (a lane's range of names), also in vain. In the order `stretch`, they are the cursors of the jobs instead.
  */
 export function pileCounts({ cursors, entries, job }: StageCursors, position: number): Int32Array {
   const first = COUNTS_PER_ENTRY * entries.length + position * job.lanes

@@ -16,7 +16,10 @@ export interface Rewrites {
 /** Files whose sizes stand for those of their part. */
 const SAMPLES = 64
 
-/** Returns the variant of the contents for a lane's next write, after `written` earlier writes. As `next_variant` in native/choose.c. */
+/**
+ * Returns the number that varies the contents of a lane's next write, after `written` earlier writes. It changes every `period` writes, and
+ * is always `seed` if `period` is 0. As `next_variant` in native/choose.c.
+ */
 export function variantAt({ seed, period }: Rewrites, written: number): number {
   return period === 0 ? seed : mix32(seed + Math.floor(written / period))
 }

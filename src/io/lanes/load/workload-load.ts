@@ -80,8 +80,8 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
 }
 
 /**
- * Returns the number of jobs that this agent wants, if it has enough lanes. With `auto`, the entry with the fewest files decides. Undefined
- * if the workload has no jobs.
+ * Returns the number of jobs that this agent wants, if it has enough lanes; undefined if the workload has no jobs. With `auto`, it is the
+ * fewest files that any of its ops has, at least 1, and Infinity if none of its ops works on existing files.
  */
 export function countJobs(job: Given, work: ExecuteWork): number | undefined {
   if (work.jobs !== 'auto') return work.jobs

@@ -85,7 +85,10 @@ function listOf(bases: readonly string[], start: string, count: number, samples:
   }
 }
 
-/** Returns the label for the part of a prepared set that has every `step`-th file, beginning at `first`. Empty if that is the whole set. */
+/**
+ * Returns the label for the part of a prepared set that has every `step`-th file, beginning at `first`, such as `{ "number % 4": "1" }`.
+ * Empty if `step` is 1.
+ */
 export function everyNth(first: number, step: number): Touch['pieces'] {
   return step === 1 ? {} : { [`number % ${step}`]: String(first % step) }
 }

@@ -30,8 +30,8 @@ const BAND_FACTOR = 4
 const SIZED_MAX = 8
 
 /**
- * Divides the files that this agent will use in a workload or replay into groups that are each used evenly. Deletes and rmdirs get no
- * group.
+ * Describes the files that this agent will use in a workload or replay, to estimate cache hits. Each group has files that one op uses
+ * equally often, with their number and their share of the op's operations. Deletes get no group, and neither do a workload's rmdirs.
  */
 export function fileGroups(load: LoadFiles, work: ExecuteWork): FileGroup[] {
   const { context, replay } = load

@@ -9,8 +9,9 @@ import { type FileGroup, listedFiles } from './groups.ts'
 const USED = { nothing: 0, name: 1, data: 2 } as const
 
 /**
- * Returns a group of files for each kind of operation in this agent's part of a log, except deletes. Each counts the files that its
- * operation is the first to use.
+ * Describes the files that this agent will use in a replay, to estimate cache hits: one group for each kind of operation in its part of the
+ * log, except deletes. A file counts for the kind that uses it first, and again for the first read or write if only its name was used
+ * before.
  */
 export function groupsOfLog(
   { log, own }: ReplayPart,

@@ -66,8 +66,8 @@ export function skipsCache(
 }
 
 /**
- * Adds touches (records of which files a stage has used, and how often) to a result, except those without operations. Too many are joined
- * into a few, which count as warm.
+ * Adds touches (records of which files a stage has used, and how often) to a result, except those without operations. Above TOUCHES_MAX,
+ * those of the same op and cache are merged, and their files count as cached.
  */
 export function withTouches(result: StageResult, all: readonly Touch[]): StageResult {
   const touches = all.filter(({ count }) => count > 0)
