@@ -10,7 +10,8 @@ interface StageOfAgents {
 
 /**
  * Tells whether an agent's figures can be compared with those of the other agents in a stage: all its work is counted, or it worked for at
- * least half of a released stage. The storage may change over time, so an agent that was away for longer has met other conditions.
+ * least half of a stage whose barrier was released. The storage may change over time, so an agent that was away for longer has met other
+ * conditions.
  */
 export function isCompared(
   stage: StageOfAgents,

@@ -159,7 +159,10 @@ export function ambiguousReadings(text: string): Readings | undefined {
   return isClear ? undefined : { here: joined, other: fraction }
 }
 
-/** Whether `2,500` may be both one number and a list of them. `2,000` can't be a list. */
+/**
+ * Tells whether a text with commas can be read both as one number and as a list of numbers, like `2,500`. `2,000` can't be a list, because
+ * a number doesn't begin with 0.
+ */
 export function mayBeList(text: string): boolean {
   return /^\d{1,3}(?:,[1-9]\d\d)+\s*[^\d.,]*$/.test(text)
 }

@@ -29,7 +29,9 @@ export function printableInPlace(text: string): string {
   })
 }
 
-/** Escapes the hidden characters in JSON. JSON itself only requires it for the oldest of them. */
+/**
+ * Returns a JSON text with its hidden characters written as `\uXXXX`, except for line breaks. JSON itself only requires that below U+0020.
+ */
 export function withHiddenEscaped(json: string): string {
   const escaped = (character: string) =>
     character.replace(/[\s\S]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)

@@ -17,22 +17,31 @@ interface InPlan {
   readonly attempts?: readonly Attempt[]
 }
 
-/** Returns the attempt whose run of the stage `sequence` counts. Undefined unless the plan was resumed. */
+/**
+ * Returns the attempt (the first start of a plan, or a resumption) that ran the stage `sequence` last. Undefined unless the plan was
+ * resumed.
+ */
 export function attemptOf(context: InPlan, sequence: number = context.sequence): Attempt | undefined {
   return context.attempts?.findLast(({ from }) => from <= sequence)
 }
 
-/** The number that stands for the plan in the names of a stage's puts. */
+/**
+ * Returns the number that stands for the plan in the names of a stage's puts: the plan's number in its run, or in a resumed plan the tag of
+ * the attempt that ran the stage last.
+ */
 export function planTagOf(context: InPlan, sequence: number = context.sequence): number {
   return attemptOf(context, sequence)?.tag ?? context.plan
 }
 
-/** Whether an earlier attempt may have done a part of this stage. */
+/** Tells whether this is the stage at which the plan was last resumed, so that an earlier attempt may have done a part of it. */
 export function isRepeated({ attempts, sequence }: InPlan): boolean {
   return attempts?.at(-1)?.from === sequence
 }
 
-/** Whether a put with these numbers in its name is this plan's, and must still have what was written. */
+/**
+ * Tells whether an object with this plan tag and stage sequence in its name was put by this plan, and must still have what was written.
+ * False if a power cut may have damaged the unsynced files of that stage.
+ */
 export function isTrustedPut({ plan, attempts }: InPlan, tag: number, sequence: number): boolean {
   if (attempts === undefined) return tag === plan
   return attempts.some((one) => one.tag === tag && !one.unsynced.includes(sequence))

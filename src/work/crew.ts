@@ -3,8 +3,9 @@
 import type { StageContext } from './types.ts'
 
 /**
- * Returns the context with only the agents that work in this stage, and so share its work: the helpers of a make-up, the agent whose turn
- * it is, or the first `working` agents. If this agent isn't among them, its `agentIndex` is outside their list.
+ * Returns the context with only the agents that share the work of this stage: those that finish the work of lost agents (`makeUp`), else
+ * the only agent of this step (`turnOf`), else the first `working` agents. If this agent isn't among them, its `agentIndex` is outside
+ * their list.
  */
 export function crewOf<Context extends Pick<StageContext, 'agent' | 'agents' | 'working' | 'turnOf' | 'makeUp'>>(
   context: Context,

@@ -33,8 +33,8 @@ export function missedThroughput(
 }
 
 /**
- * Rounds the reached and the planned operations per second for "Only 95 of 100 ops/s were reached". The planned rate keeps its fraction,
- * and the reached one never looks as high as that.
+ * Rounds the reached and the planned operations per second for "Only 95 of 100 ops/s were reached". Each becomes a whole number, but the
+ * planned rate gets three digits below 100, and so does a reached one that would round up to it.
  */
 export function missedOps(reached: number, planned: number): { reached: number; planned: number } {
   const whole = Math.round(reached)

@@ -4,6 +4,7 @@ import { type RemoteScheme, SCHEMES, SERVICES } from '../shared/schemes.ts'
 import { isRemote } from '../shared/uri.ts'
 import type { StoreOptions } from './types.ts'
 
+/** Returns the text before a URI's first colon, such as `s3`. The URI must be one of object storage, which isn't checked. */
 export const remoteSchemeOf = (uri: string): RemoteScheme => uri.slice(0, uri.indexOf(':')) as RemoteScheme
 /** Returns the schemes of object storage among these URIs, each once. */
 export const schemesOf = (uris: readonly string[]): RemoteScheme[] => [

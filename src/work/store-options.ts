@@ -43,14 +43,20 @@ export interface OnStores {
   readonly threads?: number
 }
 
-/** The profiles for a URI: those of the nearest folder above it that has an owner. Undefined: the agent's usual credentials. */
+/**
+ * Returns the names of the `~/.aws` profiles for a URI: those of the nearest folder above it in `options.owners`, and otherwise the plan's.
+ * Undefined means the agent's usual credentials.
+ */
 export function credentialsIn(options: StoreOptions | undefined, uri: string): readonly string[] | undefined {
   const above = options?.owners?.filter(({ folder }) => uri.startsWith(folder)) ?? []
   const [nearest] = above.sort((a, b) => b.folder.length - a.folder.length)
   return nearest?.credentials ?? options?.credentials
 }
 
-/** Returns the options for the requests of an entry, which uses its own `credentials` or those of the plan, whoever owns the folder. */
+/**
+ * Returns the options with which all requests use these `credentials`, or the plan's if they are undefined. It drops `owners`, so the
+ * credentials of a folder don't apply.
+ */
 export function signedBy(options: StoreOptions | undefined, credentials: readonly string[] | undefined): StoreOptions {
   return { ...options, owners: undefined, credentials: credentials ?? options?.credentials }
 }

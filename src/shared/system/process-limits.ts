@@ -13,7 +13,10 @@ export interface ProcessLimits {
   readonly addressBytes: number
 }
 
-/** Parses the text of /proc/self/limits into the limits on open files, processes and address space. */
+/**
+ * Parses the text of /proc/self/limits into the hard limit on open files, and the soft limits on processes and address space. A missing or
+ * unlimited one is infinite.
+ */
 export function limitsIn(text: string): ProcessLimits {
   const numberAfter = (start: RegExp): number => Number(start.exec(text)?.[1] ?? Number.POSITIVE_INFINITY)
   return {

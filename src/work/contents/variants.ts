@@ -16,14 +16,20 @@ const FLIP = 0x6d
 /** Only the even words of a line change: the second word of a key must give the folder back. */
 const mayFlip = (offset: number): boolean => offset % 8 < 4
 
-/** Returns the mask with which a variant of the contents XORs one 32-bit word of each 64-byte line. `word`: 0 to 15. */
+/**
+ * Returns the mask that is XORed into one 32-bit word of each 64-byte line to get a variant, which is the data that a rewrite stores.
+ * `word`: 0 to 15. The mask is 0 for odd words, which never change.
+ */
 export function flipsOf(variant: number, word: number): number {
   if (word % 2 === 1) return 0
   // The multiplication moves each of four bits into a byte of its own.
   return ((((variant >>> (2 * word)) & 15) * 0x204081) & 0x1010101) * FLIP
 }
 
-/** Returns the bit of a variant that explains why the byte at `offset` is XORed with `difference`. 0 if no rewrite changes it so. */
+/**
+ * Returns, as a mask, the bit of a variant (the number of a rewrite's data) that XORs the byte at `offset` with `difference`. 0 if no
+ * rewrite changes the byte in that way.
+ */
 export function variantBit(offset: number, difference: number): number {
   if (difference !== FLIP || !mayFlip(offset)) return 0
   return 1 << (4 * ((offset % LINE_BYTES) >> 3) + (offset % 4))

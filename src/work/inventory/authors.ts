@@ -5,8 +5,8 @@ import type { Outcome, Receipt } from './effects.ts'
 import type { Inventory, ObjectRange } from './inventory.ts'
 
 /**
- * Counts the objects of a set that a prepare found and kept instead of writing them. Null if the receipts don't tell. `at` is the set's
- * position in the prepare, and `sets` the number of its sets.
+ * Counts the objects of a set that a prepare found and kept instead of writing them. Null if the agents' reports don't tell. `at` is the
+ * set's position in the prepare, and `sets` the number of its sets.
  */
 export function keptOf({ set, makers }: ObjectRange, at: number, sets: number, { receipts }: Outcome): number | null {
   const keptBy = ({ hasKeptObjects, forInventory }: Receipt): number | undefined => {
@@ -23,8 +23,8 @@ export function keptOf({ set, makers }: ObjectRange, at: number, sets: number, {
 }
 
 /**
- * Says who wrote the objects of a set that weren't known to exist before a prepare. The prepare has kept `kept` of the set's `count`
- * objects (null: unknown), which include the `known` ones that were known to exist.
+ * Says who wrote those of a set's `count` objects that weren't among the `known` ones before a prepare. `kept` is how many the prepare
+ * found and kept (null: unknown). Returns `this run` if it kept only the known ones, `another` if it kept all, and otherwise `unknown`.
  */
 export function authorOfNew(kept: number | null, known: number, count: number): ObjectRange['author'] {
   if (kept === known) return 'this run'

@@ -39,21 +39,27 @@ export interface Choice {
 export const takesAway = (op: WorkloadOp): boolean =>
   ['remove', 'rename'].includes(effectOf(op)) && !OPERATIONS[op.op].isOnFolders
 
-/** Whether an op uses the objects of a set that its path matches. */
+/**
+ * Tells whether this kind of op can work on the objects of a prepared set; it doesn't match the path. False for ops on folders, and for
+ * puts, which create new names. Only a put whose path ends with a slash can use a tree, whose files it replaces.
+ */
 export function canUse({ op, uris }: WorkloadOp, set: PreparedSet): boolean {
   if (OPERATIONS[op].isOnFolders) return false
   // Puts write new objects beside prepared ones. Only in trees do they replace existing files.
   return !OPERATIONS[op].makesNames || (!('count' in set) && uris.every((uri) => uri.endsWith('/')))
 }
 
-/** Returns the prepared sets from which a workload chooses its objects: all but those with `isRepeat`. */
+/**
+ * Returns the prepared sets and trees from which a workload chooses its objects. It leaves out empty ones, and those with `isRepeat`, whose
+ * objects don't exist at that time or are for another step.
+ */
 export function setsInUse(work: Parameters<typeof setsIn>[0]): PreparedSet[] {
   return setsIn(work).filter(({ isRepeat }) => isRepeat !== true)
 }
 
 /**
- * Decides which prepared objects each entry of a workload may use. An entry gets a `Choice` for each object range in which its path matches
- * objects, also deleted ones. An empty list means that its path isn't one of prepared objects.
+ * Decides which prepared objects each op of a workload may use, and returns one list for each op. The list has a `Choice` for each
+ * `ObjectRange` in which the op's path matches objects, even deleted ones. It is empty if the op uses no prepared objects.
  */
 export function choicesOf(inventory: Inventory, work: ExecuteWork, crew: Crew): Choice[][] {
   const sets = new ByFolder(setsInUse(work), foldersOfSet)

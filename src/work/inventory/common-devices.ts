@@ -35,7 +35,10 @@ export function commonDeviceOf({ uris, device }: WorkloadOp, { commonDevices }: 
   return known.find((one) => one.name === name) ?? { name, agents: [agent], hasNamesakes: false }
 }
 
-/** Returns the op with only those agents as the sharers of its raw device that are proven to reach it. They divide its blocks. */
+/**
+ * Returns the op in which only the agents that are proven to reach its raw device divide that device's blocks. The op is unchanged if it
+ * has no device, if the plan says that the hosts share it, or if no validation has compared the devices.
+ */
 export function withCommonDevice(op: WorkloadOp, inventory: Inventory): WorkloadOp {
   const common = commonDeviceOf(op, inventory)
   if (common === null || op.device === undefined) return op

@@ -16,24 +16,30 @@ import { foldersOfTwins } from './twins.ts'
 /** On each side. So the agents of up to 16 storages may take turns in the list. */
 const NEIGHBOURS = 16
 
-/** Returns the agents whose markers this agent looks for: up to 16 on each side of it in the list. */
+/**
+ * Returns the agents whose marker files this agent looks for, to test whether they share its storage: up to 16 on each side of it in the
+ * list.
+ */
 export function neighboursOf({ agent, agents }: Crew): string[] {
   const rank = agents.indexOf(agent)
   return agents.slice(Math.max(0, rank - NEIGHBOURS), rank + NEIGHBOURS + 1).filter((other) => other !== agent)
 }
 
-/** Returns the agents that markers have proved to see the same storage at a URI. Empty without a proof. */
+/** Returns the agents that are proven, by finding each other's marker files, to see the same storage at a URI. Empty without a proof. */
 export function agentsAt(uri: string, { commonFolders }: Pick<Inventory, 'commonFolders'>): readonly string[] {
   return commonFolders.find(({ place }) => placeOf(uri).startsWith(place))?.agents ?? []
 }
 
-/** Tells whether markers have proved that all these agents see the same folder for a set. */
+/** Tells whether marker files have proved that all these agents see the same folder for a prepared set. */
 export function isCommon(set: PreparedSet, agents: readonly string[], inventory: Inventory): boolean {
   const proven = new Set(foldersOfSet(set).flatMap((folder) => agentsAt(folder, inventory)))
   return agents.every((agent) => proven.has(agent))
 }
 
-/** Whether agents with different targets would divide some objects of the stage, if they knew that they have one storage. */
+/**
+ * Tells whether a stage prepares or may list objects at a target that not all agents have. If these targets prove to be one storage, the
+ * agents divide those objects. False in isolated mode.
+ */
 export function hasOwnEndpoints({ prepares, loads }: Effects): boolean {
   if ((prepares ?? loads)?.sharing === 'isolated') return false
 
@@ -42,9 +48,10 @@ export function hasOwnEndpoints({ prepares, loads }: Effects): boolean {
 }
 
 /**
- * Returns the folders in which a stage's agents test with markers whether they have one storage, without those that are proven already. A
- * prepare needs the proof if the agents have different endpoints for a set, or if it deals anew a twin, or what a lost agent has helped to
- * make.
+ * Returns the folders in which a stage's agents write marker files to test whether they share one storage. Folders that are proven already
+ * are left out, and a single agent gets none.
+ * Besides the stage's own `marks`, these are the folders of a prepare's sets for which the agents have different endpoints, whose names
+ * also exist on another endpoint, or which a lost agent has helped to make.
  */
 export function marksOf(inventory: Inventory, { prepares, marks = [] }: Effects, crew: Crew): Mark[] {
   const { agents } = crew

@@ -25,9 +25,9 @@ export interface Deal extends Choice {
 }
 
 /**
- * Decides how the prepared objects of a delete are divided among its agents, with one deal for each choice that has objects. An agent gets
- * what it has prepared, or with a shift what another agent has. That is uneven if other agents delete than have prepared, if the path is
- * like `*7.dat`, or if it leaves an agent short of its `expected_tasks`. Then the objects are dealt round-robin instead.
+ * Decides how the prepared objects of a delete are divided among its agents, with one `Deal` for each choice that has objects. An agent
+ * gets what it has prepared, or with `shift` what another agent has. The objects are dealt round-robin instead if that would be uneven: if
+ * other agents delete than have prepared, if the path is like `*7.dat`, or if an agent would be short of its `expected_tasks`.
  */
 export function dealsOf(op: WorkloadOp, choices: readonly Choice[], { shift = 0, opsMax }: ExecuteWork): Deal[] {
   const some = choices.filter(({ numbers }) => numbers.count > 0)
@@ -46,9 +46,10 @@ export function dealsOf(op: WorkloadOp, choices: readonly Choice[], { shift = 0,
 }
 
 /**
- * Returns the choices with only this agent's objects, for a stage with a shift, in which each agent uses what another has made. Lanes
- * divide objects by their positions, which only follow the makers until a delete leaves gaps. Null if the lanes should divide them anyway.
- * `isExclusive`: no two agents may get the same object.
+ * Narrows the choices to the objects that `agent` uses in a stage with `shift`: those prepared by the agent that many places after it.
+ * Lanes divide objects by position, which gives that result only until a delete leaves gaps.
+ * Null if the lanes should divide them anyway: all objects surely exist, other agents have written them, or an agent would get none
+ * although `isExclusive` forbids two agents to use one object.
  */
 export function shiftedTo(
   agent: string,
@@ -100,7 +101,7 @@ function rankOf({ by, rotation, performers }: Deal, number: number, position: nu
   return modulo((by === 'number' ? number : position) - rotation, performers.length)
 }
 
-/** How many objects each performer gets. */
+/** Returns how many objects a deal gives to each of its agents, in the order of `performers`. */
 export function countsOf(deal: Deal): number[] {
   const { by, numbers, performers, rotation } = deal
   const agents = performers.length
@@ -122,8 +123,8 @@ export function dealtTo(agent: string, { by, set, numbers, performers, rotation 
 }
 
 /**
- * Returns how many objects of a deal each performer has taken. `left` has each agent's count for this deal and the later ones, and is
- * lowered by the result. An agent without a count has taken all.
+ * Returns how many objects each agent of a deal has taken from it: its count in `left`, but at most what it was dealt. `left` has each
+ * agent's total for this deal and the later ones, and is lowered by the result. An agent without a count has taken its whole share.
  */
 export function takeFrom(deal: Deal, left: Map<string, number | undefined>): number[] {
   const counts = countsOf(deal)
@@ -135,7 +136,10 @@ export function takeFrom(deal: Deal, left: Map<string, number | undefined>): num
   })
 }
 
-/** Returns the numbers of the first `taken[rank]` objects of each performer of a deal. No count may be more than was dealt. */
+/**
+ * Returns the numbers of the objects that are taken once each agent of a deal has taken the first ones of its share. `taken` has their
+ * counts in the order of `performers`; none may be more than was dealt.
+ */
 export function firstOf(deal: Deal, taken: readonly number[]): Selection {
   const { numbers, performers } = deal
   const total = taken.reduce((sum, count) => sum + count, 0)

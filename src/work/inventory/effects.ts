@@ -78,14 +78,17 @@ export function troubledAmong(agents: readonly string[], { receipts }: Outcome):
   })
 }
 
-/** Whether the results show that these agents have written all their bytes, and kept no object. */
+/** Tells whether each of these agents has reported that it finished without errors, and kept no existing object instead of writing it. */
 export function haveWrittenAll(agents: readonly string[], { receipts }: Outcome): boolean {
   return agents
     .map((agent) => receipts.get(agent))
     .every((one) => one?.isFinished && one.hasErrors === false && one.hasKeptObjects === false)
 }
 
-/** The lost agents whose shares of a set the others have finished. `sharers`: the agents that see this set. */
+/**
+ * Returns the lost agents whose shares of a prepared set the other agents have finished. `sharers` are the agents that see this set. Empty
+ * if one of them didn't finish its part, or if a helper's report is missing.
+ */
 export function madeUpAmong(sharers: readonly string[], { receipts }: Outcome): readonly string[] {
   const reported = [...receipts.values()].filter(({ madeUp }) => madeUp !== undefined).length
   const parts = sharers.flatMap((agent) => receipts.get(agent)?.madeUp ?? [])

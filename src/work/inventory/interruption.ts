@@ -37,7 +37,10 @@ export interface Interruption<Stage> {
   readonly unsynced: readonly number[]
 }
 
-/** The inventory from which the next attempt goes on, once it has restored what damage.ts names. */
+/**
+ * Returns the inventory with which an interrupted plan resumes, assuming that the repairs of `restorationOf` are done. It adds what the
+ * begun stages may have changed, and after a crash it distrusts the contents of files.
+ */
 export function afterInterruption(before: Inventory, interruption: Interruption<StageEffects>): Inventory {
   const { begun, next, isClean, unsynced } = interruption
   // The repeated stage must not see the objects of a later prepare, nor miss those of a later cleanup.
@@ -110,8 +113,8 @@ export interface Need<Wanted extends ToList = ToList> {
 }
 
 /**
- * Returns the listings that show whether the objects still exist which the `later` stages use and don't make themselves. Each agent looks
- * for the prepared objects that it has made.
+ * Returns the listings with which a resumed plan checks that the objects still exist which its `later` stages use and don't make
+ * themselves. Stages after a cleanup don't count. Each agent looks for the prepared objects that it has made.
  */
 export function needsOf(inventory: Inventory, later: readonly StageEffects[]): Need[] {
   const ofRanges = new Map<ObjectRange, Need<RangeToList>>()

@@ -33,7 +33,10 @@ export const allNumbers = ({ count }: Pick<Found, 'count'>): number[] =>
 
 const nameIn = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
-/** The entries that may want the same objects as `op`, with `op` itself. None if no entry takes objects away from another one. */
+/**
+ * Returns those of `all` that compete with `op` for listed objects, including `op`: their folders are the same as its own, or inside or
+ * above them. Empty unless there are at least two, and one of them deletes or renames objects.
+ */
 export function rivalsOf(
   op: WorkloadOp,
   all: readonly PathToList[],
@@ -50,8 +53,9 @@ export function rivalsOf(
 }
 
 /**
- * Returns the numbers of the listed names that this agent uses for an entry, or null for all. `rivals`: see `rivalsOf`. If `isDealt`, they
- * are this agent's alone; otherwise the lanes still divide them among the agents.
+ * Returns the positions in a listing of the names that this agent uses for an op, or null for all. The names are first divided with
+ * `rivals`, the ops that compete for them. If `isDealt`, the result is this agent's alone; otherwise the lanes still divide it among the
+ * agents.
  */
 export function listedShare(
   found: Found,
@@ -118,8 +122,9 @@ interface Dealt {
 }
 
 /**
- * Divides listed objects among the agents by the maker's tag in each name, and returns this agent's share. An agent gets what it has made,
- * or with a shift what another agent has. If that leaves an agent short, the others give it their surplus.
+ * Divides listed objects among the agents, and returns this agent's share. An agent gets the objects with its tag in their names, which it
+ * has put, or with `shift` those of another agent; other names are spread over all. If all agents have the same listing and one would be
+ * short, the others give it their surplus.
  */
 export function dealByNames(found: Found, numbers: readonly number[]): Dealt {
   const { op, work, context, hasEachMade, isSameForAll } = found

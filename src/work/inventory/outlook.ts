@@ -12,7 +12,10 @@ import type { ExecuteWork, WorkloadOp } from '../types.ts'
 import { canUse, matchesOf, setsInUse } from './choices.ts'
 import { areNear, basesOfSet, foldersOfOp, namesOfSet } from './places.ts'
 
-/** Whether an op lists its objects if its path matches no prepared one. */
+/**
+ * Tells whether an op needs the names of existing objects, and so must list them if its path matches no prepared one. False for put, mkdir,
+ * list and versions, and on null:// outside an epoch.
+ */
 export function needsNames({ op, uris }: WorkloadOp, { isEpoch }: ExecuteWork): boolean {
   if (OPERATIONS[op].makesNames || listsNames(op)) return false
   return isEpoch === true || uris.some((uri) => kindOf(uri) !== 'nothing')
@@ -25,7 +28,7 @@ interface Sources {
 
 /**
  * Returns the prepared sets that an op's path may match, and whether the op may have to list its objects. It is quick for any number of
- * objects, and names too much if it can't tell.
+ * objects: in doubt, it includes a set and expects a listing.
  */
 export function possibleSources(op: WorkloadOp, work: ExecuteWork): Sources {
   return knownSources(work)(op)
@@ -62,7 +65,10 @@ export function mayNeedListing(op: WorkloadOp, work: ExecuteWork): boolean {
   return possibleSources(op, work).mayList
 }
 
-/** The ops whose paths match no prepared object, so that they use whatever is there. With many objects it may take a while. */
+/**
+ * Returns the ops that must list their objects, because they need existing ones and their paths match no prepared one. With many objects it
+ * may take a while.
+ */
 export function listingOps(work: ExecuteWork): WorkloadOp[] {
   return work.ops.filter((op) => {
     const { sets, mayList } = possibleSources(op, work)

@@ -54,7 +54,7 @@ export class ByFolder<Item> {
   }
 }
 
-/** All folders that are known to lead to a range. */
+/** Returns all folders through which these prepared objects are known to be reachable: those of their set, and those in `otherWays`. */
 export function foldersOfRange({ set, otherWays }: ObjectRange): readonly string[] {
   return otherWays.length === 0 ? foldersOfSet(set) : [...foldersOfSet(set), ...otherWays]
 }
@@ -70,25 +70,31 @@ export function haveOnePlace(one: PreparedSet, other: PreparedSet): boolean {
   return foldersOfSet(one).some((folder) => others.includes(folder))
 }
 
-/** Whether one of the folders is in or above one of the others. */
+/** Tells whether one of `folders` is the same as one of `others`, or inside it, or above it. Each must end with a slash. */
 export function areNear(folders: readonly string[], others: readonly string[]): boolean {
   return folders.some((folder) => others.some((other) => folder.startsWith(other) || other.startsWith(folder)))
 }
 
-/** Returns the op with its path repeated below each of the agent's endpoints. */
+/** Returns the op with its path repeated below each of the agent's endpoints. A path that is below none of them stays as it is. */
 export function onAllEndpoints(op: WorkloadOp, crew: Crew): WorkloadOp {
   const others = belowAllEndpoints(op.uris, crew.targets).filter((uri) => uri.endsWith(op.pattern ?? ''))
   return { ...op, uris: [...new Set([...op.uris, ...others])] }
 }
 
-/** The same set through the endpoints that it doesn't use. Null if there is none. */
+/**
+ * Returns a copy of the set whose base folders are the same paths below the agent's other endpoints. Null if the set uses all endpoints
+ * already, or is below none.
+ */
 export function onOtherEndpoints(set: PreparedSet, crew: Crew): PreparedSet | null {
   const own = set.baseUris.map(asFolder)
   const baseUris = belowAllEndpoints(own, crew.targets).filter((uri) => !own.includes(uri))
   return baseUris.length === 0 ? null : { ...set, baseUris }
 }
 
-/** Whether one of the set's folders is known to lead to the range. */
+/**
+ * Tells whether one of the folders of `set` is known to hold the objects of `range`: it is a folder of the range's own set, or is in
+ * `otherWays`.
+ */
 export function leadsTo(set: PreparedSet, range: ObjectRange): boolean {
   return haveOnePlace(set, range.set) || range.otherWays.some((folder) => foldersOfSet(set).includes(folder))
 }
@@ -111,8 +117,8 @@ export function throughEndpointOf(
 }
 
 /**
- * The numbers of the objects that both sets have. With 2 and 4 shards, these are 0, 1, 4, 5 and so on. Null if the sets are too large to
- * tell: `validate` refuses a plan in which both exist at once.
+ * Returns the numbers of the objects that have the same path in both sets; none if the sets have no folder in common. With 2 and 4 shards,
+ * these are 0, 1, 4, 5 and so on. Null if the sets are too large to tell: `validate` refuses a plan in which both exist at once.
  */
 export function sharedNames(one: PreparedSet, other: PreparedSet): Selection | null {
   return haveOnePlace(one, other) ? equalNames(one, other) : NO_NUMBERS
@@ -127,7 +133,10 @@ function equalNames(one: PreparedSet, other: PreparedSet): Selection | null {
   return common.count > COMPARED_MAX ? null : filtered(common, (number) => a.pathOf(number) === b.pathOf(number))
 }
 
-/** The numbers of a range whose objects this set has too. */
+/**
+ * Returns the numbers of the objects of `range` that `set` has too, with the same name in the same folder. Empty if the two are too large
+ * to compare.
+ */
 export function alsoIn(set: PreparedSet, range: ObjectRange): Selection {
   return leadsTo(set, range) ? intersection(range.numbers, equalNames(set, range.set) ?? NO_NUMBERS) : NO_NUMBERS
 }
@@ -147,7 +156,10 @@ function shapeOf({ layout: { width, perFolder, topLevel } }: Collection): string
   return `${width} ${perFolder} ${topLevel}`
 }
 
-/** The working agents that see the same objects as this one. `sharers`: see `ObjectSet`. */
+/**
+ * Returns the stage's working agents that see the same objects as this one: only itself in isolated mode, and otherwise itself and
+ * `sharers`. `sharers` undefined means all agents.
+ */
 export function sharersIn(crew: Crew, sharing: SharingMode, sharers: readonly string[] | undefined): readonly string[] {
   if (sharing !== 'isolated' && sharers === undefined) return crew.agents
 

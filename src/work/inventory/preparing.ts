@@ -60,7 +60,10 @@ function newRange({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Mak
   }
 }
 
-/** Whether all names of a set were prepared, and some of them still have its size. */
+/**
+ * Tells whether a set counts as prepared: the inventory knows all its names, and at least one of these objects isn't deleted and was
+ * prepared with the set's size.
+ */
 export function hasObjectsOf({ lots: ranges }: Inventory, set: PreparedSet): boolean {
   if (unknownIn(set, ranges).count > 0) return false
   return ranges.some(
@@ -81,7 +84,7 @@ function unknownIn(set: PreparedSet, ranges: readonly ObjectRange[]): Selection 
   return ranges.reduce((left, range) => without(left, alsoIn(set, range)), allBelow(namesOfSet(set).count))
 }
 
-/** Returns the inventory with the objects of these sets that no stage has touched yet. They are assumed to be in `state`. */
+/** Adds to the inventory the objects of these sets that it doesn't know yet, in the given `state`, and returns the new inventory. */
 export function withAssumedSets(
   inventory: Inventory,
   sets: readonly PreparedSet[],
@@ -100,7 +103,9 @@ export function withAssumedSets(
   return { ...inventory, lots: ranges }
 }
 
-/** The numbers of a range that one of its makers has created. */
+/**
+ * Returns those of `numbers` that `agent` has prepared, given that `makers` prepared the set round-robin. Empty if it isn't one of them.
+ */
 export function madeBy(
   agent: string,
   { set, numbers, makers }: Pick<ObjectRange, 'set' | 'numbers' | 'makers'>,
@@ -117,7 +122,8 @@ function shareOfMaker(agent: string, set: PreparedSet, { agents, rotation }: Mak
 
 /**
  * Tells whether a prepare must write objects even if they exist with the right size: if it is forced to, or if it would keep sparse files
- * where it needs contents. A sparse file has the right size, and a file system doesn't always show its holes.
+ * where it needs contents. A sparse file has the right size, and a file system doesn't always show its holes. With `skipVerification`, only
+ * force counts.
  */
 export function mustOverwrite({ lots: ranges }: Inventory, work: Preparation): boolean {
   if (work.forceOverwrite || work.skipVerification) return work.forceOverwrite
@@ -126,7 +132,10 @@ export function mustOverwrite({ lots: ranges }: Inventory, work: Preparation): b
   return setsIn(work).some((set) => set.isHollow !== true && sparse.some((range) => alsoIn(set, range).count > 0))
 }
 
-/** Returns the inventory after a prepare. The share of an agent that didn't finish becomes unsure, unless others made up for it. */
+/**
+ * Returns the inventory after a prepare. The objects of an agent that didn't finish count as possibly missing (`unsure`), unless other
+ * agents have finished its share. With `skipVerification` and without force, all new objects are assumed to exist.
+ */
 export function afterPrepare(inventory: Inventory, work: Preparation, outcome: Outcome): Inventory {
   const overwrites = mustOverwrite(inventory, work)
   if (work.skipVerification && !overwrites) return withAssumedSets(inventory, setsIn(work))
@@ -151,8 +160,8 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
 }
 
 /**
- * Returns, for each set of a prepare, the agents that create its objects. An agent gets the objects that it has made before, because each
- * host may have its own storage.
+ * Returns, for each set of a prepare, the agents that create its objects round-robin, and where the rotation starts. If the same agents
+ * have prepared it before, each gets the same objects again, because each host may have its own storage.
  */
 export function makersIn({ lots: ranges }: Inventory, work: Preparation, crew: Crew): Makers[] {
   const { sharing } = work
@@ -184,7 +193,10 @@ export function sharesOfMakers(
     .filter(({ count }) => count > 0)
 }
 
-/** What one agent of a prepare creates: its own share, or in a make-up its piece of each lost share. */
+/**
+ * Returns the object numbers that this agent of a prepare creates, set by set: its own share, or with `crew.makeUp` only its part of the
+ * shares of lost agents.
+ */
 export function sharesToCreate(inventory: Inventory, work: Preparation, crew: Crew): SetShare[] {
   if (crew.makeUp === undefined) return sharesOfMakers([crew.agent], inventory, work, crew)
 
@@ -319,8 +331,8 @@ export function afterEarlierPrepare(inventory: Inventory, work: Preparation, cre
 }
 
 /**
- * Marks as unsure the objects that these ops of an earlier run may have deleted or renamed. A run that only cleans up doesn't know how far
- * they have come.
+ * Returns the inventory in which prepared objects count as possibly missing (`unsure`) if one of these ops of an earlier run may have
+ * deleted or renamed any object of their set. A run that only cleans up doesn't know how far the ops have come.
  */
 export function afterEarlierLoads(inventory: Inventory, ops: readonly WorkloadOp[]): Inventory {
   const mayBeTaken = ({ set }: ObjectRange): boolean => ops.some((op) => takesAway(op) && mayMatch(op, set))

@@ -20,7 +20,10 @@ import {
 } from './inventory.ts'
 import { areNear, foldersOfOp, foldersOfSet, onAllEndpoints } from './places.ts'
 
-/** Whether the path of `op` may match what `maker` creates. */
+/**
+ * Tells whether the path of `op` may match the objects or folders that `maker` creates. False if `maker` creates nothing, or only the kind
+ * (objects or folders) that `op` can't work on.
+ */
 export function mayFind(op: WorkloadOp, maker: WorkloadOp): boolean {
   const { does, isOnFolders } = OPERATIONS[maker.op]
   const isSameKind = isOnFolders ? op.op === 'rmdir' || OPERATIONS[op.op].acceptsFolders : op.op !== 'rmdir'
@@ -38,13 +41,19 @@ export function mayFind(op: WorkloadOp, maker: WorkloadOp): boolean {
   })
 }
 
-/** The earlier entries whose new objects or folders an op may find. */
+/**
+ * Returns the records of the earlier puts, copies and mkdirs whose new objects or folders the op's path may match, on any of the agent's
+ * endpoints.
+ */
 export function makersFor(op: WorkloadOp, { written }: Pick<Inventory, 'written'>, crew: Crew): Written[] {
   const anywhere = onAllEndpoints(op, crew)
   return written.filter((one) => mayFind(anywhere, one.op))
 }
 
-/** Whether the op's path had objects that deletes may have taken. A delete of `data/*` doesn't show that `data/typo-*` ever had any. */
+/**
+ * Tells whether earlier deletes may explain why the op's path matches nothing: one may have removed earlier puts that the path matches, or
+ * a timed delete has worked within the path. A delete of `data/*` doesn't show that `data/typo-*` ever had any objects.
+ */
 export function mayBeUsedUp(op: WorkloadOp, inventory: Inventory, crew: Crew): boolean {
   if (makersFor(op, inventory, crew).some(({ thinnedBy }) => thinnedBy !== 'nobody')) return true
 
@@ -53,7 +62,10 @@ export function mayBeUsedUp(op: WorkloadOp, inventory: Inventory, crew: Crew): b
   return startsOf(onAllEndpoints(op, crew)).some((start) => removed.some((one) => one.startsWith(start)))
 }
 
-/** Whether lanes of the stage itself create objects for the op. */
+/**
+ * Tells whether another op of the same stage creates what this op works on, at a path that it may match: a put for a delete, or a mkdir for
+ * an rmdir. A put counts for a read only with `dynamicPutPool`.
+ */
 export function isFed(op: WorkloadOp, { ops, dynamicPutPool }: ExecuteWork): boolean {
   const usesPool = dynamicPutPool === true && OPERATIONS[op.op].does === 'read'
   const maker = usesPool ? 'put' : OPERATIONS[op.op].maker
@@ -62,12 +74,16 @@ export function isFed(op: WorkloadOp, { ops, dynamicPutPool }: ExecuteWork): boo
   )
 }
 
-/** Returns one data spec for each form of contents: specs with the same `formOf` count as one. */
+/** Returns the data specs without duplicates. Specs count as one if they give the same deduplication and compression (`formOf`). */
 export function distinctForms(all: readonly DataSpec[]): DataSpec[] {
   return [...new Map(all.map((data) => [JSON.stringify(formOf(data)), data])).values()]
 }
 
-/** The contents that a listed object may have: all that the plan writes near the path, and those that the entry names. */
+/**
+ * Returns the distinct data specs that an object may have which `op` finds by listing. They are the op's own, and those of the prepared
+ * sets and the writes whose folders are the same as the op's, or inside or above it, on any endpoint. Writes of this stage and earlier ones
+ * count, but not those of later stages.
+ */
 export function listedForms(op: WorkloadOp, inventory: Inventory, work: ExecuteWork, crew: Crew): DataSpec[] {
   const folders = foldersOfOp(onAllEndpoints(op, crew))
   const writes = [...inventory.written.map((one) => one.op), ...work.ops].filter((one) => transferOf(one.op) === 'put')
@@ -78,14 +94,15 @@ export function listedForms(op: WorkloadOp, inventory: Inventory, work: ExecuteW
   return distinctForms([...near, op].map(({ data }) => data))
 }
 
-/** The contents of the files that earlier puts have made for this op. */
+/** Returns the distinct data specs of the earlier puts whose objects the op's path may match. Empty if there are none. */
 export function putForms(op: WorkloadOp, inventory: Inventory, crew: Crew): DataSpec[] {
   return distinctForms(makersFor(op, inventory, crew).map((one) => one.op.data))
 }
 
 /**
- * Whether puts that replace one file at the same time may leave a mix. If one is at 3 MiB when another empties the file and writes
- * 1 MiB, there is a hole between them. That needs different sizes, and files that take several system calls.
+ * Tells whether these puts may leave a mix of contents if they replace one file at the same time. Puts on object storage never do.
+ * They may if their contents differ, or if their sizes vary and they are direct, deduplicated or take several system calls. If one is at 3
+ * MiB when another empties the file and writes 1 MiB, there is a hole between them.
  */
 export function mayTear(puts: readonly WorkloadOp[]): boolean {
   const onFiles = puts.filter(({ uris }) => uris.some((uri) => kindOf(uri) === 'files'))
@@ -113,7 +130,10 @@ export function joinedSizes(all: readonly PutSizes[]): PutSizes {
   return joined
 }
 
-/** Returns a key that is equal for the entries that `Inventory.written` keeps as one. */
+/**
+ * Returns a key that is equal for ops of one kind with the same paths, contents, subfolders and credentials. `Inventory.written` keeps such
+ * ops as one.
+ */
 export function keyOf(op: WorkloadOp): string {
   return JSON.stringify([op.op, op.uris, op.data, op.prefixShards, op.hasLaneFolders, op.credentials])
 }
@@ -157,8 +177,8 @@ export function withRemoval(inventory: Inventory, removal: Removal, agents: read
 }
 
 /**
- * Returns the inventory after a stage that may have created objects in these folders (null: anywhere). Paths near them that a delete had
- * emptied no longer count as empty.
+ * Returns the inventory after a stage that may have created objects in these folders (null: anywhere). A path that a delete had emptied no
+ * longer counts as empty if its folder is one of them, or inside or above one.
  */
 export function afterRefill(inventory: Inventory, folders: readonly string[] | null, crew: Crew): Inventory {
   const removals = inventory.removals.map(({ op, isEmptied, isTimed }) => ({

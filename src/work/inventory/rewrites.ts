@@ -15,8 +15,11 @@ export interface Rewritten {
 }
 
 /**
- * Says which object ranges a workload may overwrite, and whether it may overwrite the objects of puts. Two paths may lead to the same file,
- * so a write to files that the plan hasn't created counts as a rewrite of all.
+ * Says which prepared objects a workload may overwrite (`has`), and whether it may overwrite the objects of puts (`hasPuts`). Both are
+ * false if it writes to a raw device. `choices` has the prepared objects of each op.
+ * `has` is true for the ranges that its writes choose. Two paths may lead to one file, so it is true for all ranges if a chosen one may
+ * have existed before its prepare, or if a block write has no prepared files that surely exist. Only such a block write, or a put with
+ * `versions`, sets `hasPuts`.
  */
 export function rewrittenBy({ ops }: ExecuteWork, choices: readonly (readonly Choice[])[]): Rewritten {
   const writes = ops.flatMap((op, at) => (transferOf(op.op) === 'put' ? { op, own: choices[at] ?? [] } : []))
@@ -33,7 +36,10 @@ export function rewrittenBy({ ops }: ExecuteWork, choices: readonly (readonly Ch
   }
 }
 
-/** Whether a stage may rewrite any data. It needs no inventory, so it can be asked about later stages. */
+/**
+ * Tells whether a stage may overwrite existing data: it is a forced prepare or a replay, or it has block writes, puts with `versions`, or
+ * puts onto prepared files. False for commands and fio. It needs no inventory, so it can be asked about later stages.
+ */
 export function mayRewrite({ prepares, loads }: Effects): boolean {
   if (loads === undefined) return prepares?.forceOverwrite === true
   if (loads.replay != null) return true
@@ -45,7 +51,10 @@ export function mayRewrite({ prepares, loads }: Effects): boolean {
   })
 }
 
-/** Returns the inventory in which no object or device has a known variant of contents, so `verify` accepts any rewrite. */
+/**
+ * Returns the inventory that no longer knows which rewrite (variant) of its contents any object or device holds, so `verify` accepts each
+ * of them.
+ */
 export function withoutVariants(inventory: Inventory): Inventory {
   return {
     ...inventory,
@@ -55,7 +64,10 @@ export function withoutVariants(inventory: Inventory): Inventory {
   }
 }
 
-/** Whether it is an epoch that writes no block twice, so that one variant gives each block new bytes. */
+/**
+ * Tells whether a stage is an epoch with `verify` that writes blocks, and in which no two writes have the same paths, device region and
+ * agents. It then writes no block twice, so one variant of the contents gives each block new bytes.
+ */
 export function writesOnce({ isEpoch, ops, verify }: ExecuteWork): boolean {
   const writes = ops
     .filter((op) => effectOf(op) === 'rewrite')

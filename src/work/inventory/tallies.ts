@@ -16,8 +16,8 @@ import { isFed, keyOf } from './puts.ts'
 export interface KnownPuts extends Pick<Inventory, 'written' | 'commonFolders'> {}
 
 /**
- * Returns the puts that a listing is compared with, and which agents share their folders. Besides markers, the plan's `isShared` and its
- * lock files tell that the agents have one storage below their targets.
+ * Returns what is needed to check a listing for lost objects: the records of earlier writes, and which agents share each folder. Marker
+ * files prove that they share one. So do the plan's `isShared` and its lock files, for all folders below the targets.
  */
 export function knownPutsOf(inventory: Inventory, { isShared }: ExecuteWork, crew: Crew): KnownPuts {
   const { written, commonFolders, seeingLocks, lots: ranges } = inventory
@@ -48,8 +48,8 @@ export function totalOf(counts: CountsByAgent): number {
 }
 
 /**
- * Returns the tally of an earlier put with what a workload has put and deleted there. It is empty if nobody knows how many objects were
- * removed. `choices` has a list for each entry of the workload.
+ * Returns a put's counts of created and deleted objects, after adding what a workload has put and deleted at its path. The counts are reset
+ * to none if nobody knows how many objects were removed. `choices` has a list for each op of the workload.
  */
 export function tallyAfter(
   { op: put, tally }: Written,
@@ -105,8 +105,8 @@ export function mayReach(op: WorkloadOp, put: WorkloadOp, { targets = [] }: Crew
 }
 
 /**
- * Returns the counts of puts and deletes that tell how many objects a listing of an op's path must find. A command may remove objects on
- * purpose, so only `verify` still expects them after it.
+ * Adds up the counts of created and deleted objects of the earlier puts whose objects the op's path all matches. They tell how many objects
+ * a listing must find. A command may remove objects on purpose, so puts before a command only count with `verify`.
  */
 export function tallyFor(op: WorkloadOp, written: readonly Written[], { verify }: ExecuteWork): Tally {
   const all = written.filter((one) => findsAll(op, one.op) && (verify || !one.tally.hasMetCommand))

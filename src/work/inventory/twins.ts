@@ -14,31 +14,34 @@ import { alsoIn, foldersOfSet, haveOnePlace, leadsTo, onOtherEndpoints, sharedNa
 export const ONLY_FINISHED: Receipt = { isFinished: true, forInventory: { hasUnknownTwins: true } }
 
 /**
- * Tells whether a range has objects with the names of `set` on another endpoint, and isn't known to be in the set's folder. `moved` is the
- * same set through the other endpoints.
+ * Tells whether `range` has objects with the names of `set` on another endpoint, so that they may be the same objects. False if a cleanup
+ * has deleted them, or if they are known to be in the set's own folder. `moved` is the same set through the other endpoints.
  */
 export function isTwin(set: PreparedSet, moved: PreparedSet, range: ObjectRange): boolean {
   return range.state !== 'cleaned' && !leadsTo(set, range) && alsoIn(moved, range).count > 0
 }
 
 /**
- * Tells whether a set and a range in one folder are too large, with different layouts, to compare their names. They may have any name in
- * common, and a marker can't make them one, because nobody knows which. `moved`: see `isTwin`.
+ * Tells whether `moved` (a set through its other endpoints) and a range have a folder in common, but different layouts and too many names
+ * to compare. They may then have any name in common, and a marker file can't tell which.
  */
 export function mayBeTwin(moved: PreparedSet, range: ObjectRange): boolean {
   return sharedNames(moved, range.set) === null
 }
 
 /**
- * Tells whether the markers of a prepare have shown if its endpoints lead to one folder. The agents may have different endpoints, so it is
- * false if any agent reports that it has no answer.
+ * Tells whether the marker files of a prepare have shown if its endpoints lead to one folder, whatever the answer was. False if no agent
+ * has finished, or if any agent reports that it couldn't tell: the agents may have different endpoints.
  */
 export function haveCompared({ receipts }: Outcome): boolean {
   const all = [...receipts.values()]
   return all.some(({ isFinished }) => isFinished) && !all.some(({ forInventory }) => forInventory?.hasUnknownTwins)
 }
 
-/** Returns the inventory with a note that a prepare's markers have compared the folders of its twins, if they have. */
+/**
+ * Returns the inventory with a prepare's `foldersOfTwins` (folders with equal names on different endpoints) added to `comparedFolders`. It
+ * is unchanged for other stages, and if the marker files couldn't tell whether they are one folder.
+ */
 export function withComparedFolders(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {
   if (effects.prepares === undefined || !haveCompared(outcome)) return inventory
 
@@ -46,7 +49,10 @@ export function withComparedFolders(inventory: Inventory, effects: Effects, outc
   return { ...inventory, comparedFolders: [...new Set(folders)] }
 }
 
-/** Returns the folders of the twins (sets with equal names on different endpoints) that a prepare makes, or a cleanup deletes. */
+/**
+ * Returns the base folders of twins: the sets of a prepare or a cleanup that have the same object names as a set on another endpoint, and
+ * those other sets. Empty for other stages, and for an unforced prepare with `skipVerification`.
+ */
 export function foldersOfTwins({ lots: ranges }: Inventory, { prepares, cleans }: Effects, crew: Crew): string[] {
   // Such a prepare only names what an earlier run has left.
   if (prepares?.skipVerification && !prepares.forceOverwrite) return []
@@ -95,13 +101,19 @@ export function withSameFolders(inventory: Inventory, groups: Inventory['sameFol
   return { ...inventory, sameFolders }
 }
 
-/** The folders that are proven to be that of a set on one endpoint, including its own. None without a proof. */
+/**
+ * Returns all URIs that marker files have proved to be the same folder as the set's base folder, including its own. Empty without a proof,
+ * and always for a set with several different base folders.
+ */
 export function provenUris({ baseUris }: PreparedSet, { sameFolders }: Inventory): readonly string[] {
   const isOwn = (folder: string): boolean => baseUris.every((base) => placeOf(asFolder(base)) === placeOf(folder))
   return sameFolders.find((group) => group.some(isOwn)) ?? []
 }
 
-/** Returns the range with the folders that markers have proved to be its own added to `otherWays`. */
+/**
+ * Returns the range with more folders in `otherWays`: those that marker files have proved to be the same as its own. It is unchanged
+ * without a proof, or if its set has several base folders.
+ */
 export function withProvenUris(range: ObjectRange, inventory: Inventory): ObjectRange {
   const baseUris = provenUris(range.set, inventory)
   if (baseUris.length === 0) return range

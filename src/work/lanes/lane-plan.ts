@@ -25,7 +25,7 @@ export function mayRequest(work: LaneWork): boolean {
   return replay == null ? needsRequests(work) : replay.target === null || isRemote(replay.target)
 }
 
-/** The lanes of an agent that performs all ops, including those with a rate of their own. */
+/** Returns how many lanes an agent has if it performs all ops of a stage, including the lanes of ops with a rate of their own. */
 export function mostLanes(work: LaneWork): number {
   const lanes = laneGroups(work, null).reduce((sum, group) => sum + group.lanes, 0)
   return lanes === 0 ? work.concurrency : lanes
@@ -57,7 +57,7 @@ export function hasJobs(work: LaneWork): boolean {
   return isWorkload(work) && work.jobs !== undefined
 }
 
-/** The folders in which the stage may create, change or delete something. */
+/** Returns the folders in which a stage may create, change or delete something. A workload's raw devices are left out. */
 export function changedFolders(work: LaneWork): string[] {
   if (!isWorkload(work)) return urisOf(work)
   return work.ops.filter((op) => OPERATIONS[op.op].does !== 'read' && !isOnRawDevice(op)).flatMap(placesOf)
@@ -149,7 +149,10 @@ export function isPaced(work: LaneWork): boolean {
   return isWorkload(work) && work.ops.some(({ rate = work.rate }) => isFixedRate(rate))
 }
 
-/** Number of combinations of result row and size bucket that a lane may count. */
+/**
+ * Returns how many separate statistics a lane may need: one for each size bucket that each op can reach. Ops with the same kind and name
+ * share theirs.
+ */
 export function slotsFor(work: LaneWork): number {
   // Puts of all sizes, and one operation that moves no data.
   if (!isWorkload(work)) return 1 + BUCKETS
@@ -185,7 +188,10 @@ export function transferBytes(work: LaneWork): number {
 /** The times of a prepare or a cleanup. */
 export const UNTIMED = { warmupMs: 0, durationMs: null, perfLogIntervalMs: 1000 }
 
-/** Whether several endpoints get the same mix of operations. An entry may name one endpoint, and a log names one for each operation. */
+/**
+ * Tells whether each op of a workload has a path below each of `work.endpoints`, so that all of them get the same mix of operations. False
+ * without that list, and for a replay, whose log names an endpoint for each operation.
+ */
 export function spreadsEvenly(work: LaneWork): boolean {
   if (!isWorkload(work) || work.endpoints === undefined || work.replay != null) return false
   const folders = work.endpoints.map(asFolder)
@@ -195,18 +201,27 @@ export function spreadsEvenly(work: LaneWork): boolean {
 /** Stages that need lanes: all but validation and commands. */
 export type LaneWork = PrepareWork | ExecuteWork | CleanupWork
 
-/** Whether each lane works on items of its own, so that all agents need the same list of files, with their sizes. */
+/**
+ * Tells whether each lane gets its own share of an op's files or blocks, so that all agents need the same list of files, with their sizes.
+ * That is so for renames, and for block ops that aren't random, are in an epoch, or have `shift` or `blocks: written`.
+ */
 export function hasStretches({ op, order = 'random', blocks }: WorkloadOp, { isEpoch, shift }: ExecuteWork): boolean {
   if (!OPERATIONS[op].isOnBlocks) return op === 'rename'
   return order !== 'random' || isEpoch === true || shift !== undefined || blocks === 'written'
 }
 
-/** Whether its items are the blocks of all its files, which takes their sizes. Other ops choose a file first, and then a block in it. */
+/**
+ * Tells whether a block op chooses among the blocks of all its files as one sequence, which needs their sizes: it has a skew, or each lane
+ * has its own share (`hasStretches`). Other block ops choose a file first, and then a block in it.
+ */
 export function hasBlocksAsItems(spec: WorkloadOp, work: ExecuteWork): boolean {
   return OPERATIONS[spec.op].isOnBlocks === true && (spec.skew !== undefined || hasStretches(spec, work))
 }
 
-/** Whether the agents divide the objects, so that all need the whole listing in one order. */
+/**
+ * Tells whether the agents divide an op's objects, so that all need the whole listing in one order: in an epoch, with `shift`, or if each
+ * lane has its own share (`hasStretches`).
+ */
 export function isDivided(op: WorkloadOp, work: ExecuteWork): boolean {
   return work.isEpoch === true || work.shift !== undefined || hasStretches(op, work)
 }

@@ -64,8 +64,8 @@ export function blockOf({ op, rangeBytes, blockBytes = DEFAULT_BLOCK_BYTES }: Wo
 }
 
 /**
- * The bytes that one operation reads, writes or copies on average, in the sets with its smallest and its largest objects. Null for whole
- * objects that the plan hasn't prepared.
+ * Returns the bytes that one operation reads, writes or copies on average: `least` in the set with its smallest objects, and `most` in that
+ * with its largest. Both are 0 for metadata operations. Null for whole objects that the plan hasn't prepared.
  */
 export function bytesOfOp(op: WorkloadOp, work: ExecuteWork): { least: number; most: number } | null {
   const exactly = (bytes: number) => ({ least: bytes, most: bytes })

@@ -125,7 +125,10 @@ export function agentFolder(sharing: SharingMode, agent: string): string {
   return plain ? `${agent}/` : `${agent.replace(/[^A-Za-z0-9_-]/g, '_').slice(0, 60)}-${hashHex(agent)}/`
 }
 
-/** The folders that `key_prefix_shards` spreads puts over. */
+/**
+ * Returns the names of the subfolders that `key_prefix_shards` spreads objects over, in hexadecimal: `00/`, `01/`, … `0a/` and so on. Empty
+ * for one shard, the default, which needs no subfolder.
+ */
 export function shardFolders(shards = 1): string[] {
   return shards > 1 ? Array.from({ length: shards }, (_, shard) => shardFolder(shard, shards)) : []
 }
@@ -231,7 +234,10 @@ export class Tree extends Collection {
   }
 }
 
-/** Replaces `%d` and `%08d` from left to right. */
+/**
+ * Returns the mask with each placeholder such as `%d` or `%08d` replaced by the next of `values`, padded as by printf. A missing value
+ * counts as 0.
+ */
 export function fillMask(mask: string, values: readonly number[]): string {
   let next = 0
   return mask.replace(/%(0?)(\d{0,2})d/g, (_all, zero: string, width: string) => {
@@ -294,7 +300,10 @@ export interface PutFolders {
   readonly shards: number
 }
 
-/** Whether the last folder of a path, which ends with a slash, is a shard or the folder of a lane. */
+/**
+ * Tells whether the last folder of `dir`, which ends with a slash, is one that puts create: one of the `shards`, such as `0a/`, or the
+ * folder of a lane of this run.
+ */
 export function isPutFolder(dir: string, { runTag, shards }: PutFolders): boolean {
   const name = dir.slice(parentFolderOf(dir).length)
   return name === shardFolder(Number.parseInt(name, 16) || 0, shards) || (name.endsWith('_d/') && name.includes(runTag))
@@ -340,7 +349,10 @@ export function collectionsOf(
   return [...flat, ...deep]
 }
 
-/** The collections of a stage. If each agent has its own, those of the lost agents in `heirOf` follow. */
+/**
+ * Returns a `Collection` for each set and tree of a stage that has objects. In isolated mode they are in this agent's folder, and those of
+ * the lost agents in `heirOf` follow.
+ */
 export function collectionsIn(
   work: PrepareWork | ExecuteWork | CleanupWork,
   { agent, heirOf = [] }: Pick<StageContext, 'agent' | 'heirOf'>,

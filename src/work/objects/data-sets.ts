@@ -23,7 +23,7 @@ export const KEPT: Required<Owned> = {
   hasFolder: (path) => KEPT_FOLDER.test(path),
 }
 
-/** Whether a `base_uri` names a subfolder of a data set. */
+/** Tells whether a `base_uri` ends in a folder like `kept-1GiB/`, which is a subfolder of a data set whose objects outlive the run. */
 export function isKeptBase(base: string): boolean {
   return KEPT_BASE.test(base)
 }

@@ -20,7 +20,10 @@ export function isPathOfFolders(path: string): boolean {
 
 const hasPathOfFolders = ({ uris, pattern }: OpPath): boolean => isPathOfFolders(pattern ?? uris[0] ?? '')
 
-/** Whether an op works on folders, whoever has made them. */
+/**
+ * Tells whether an op works on any folders that its path matches, whoever has made them: its kind accepts folders, as stat and rename do,
+ * and its path has a wildcard and ends with a slash.
+ */
 export function namesFolders(op: WorkloadOp): boolean {
   return OPERATIONS[op.op].acceptsFolders === true && hasPathOfFolders(op)
 }

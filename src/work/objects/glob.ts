@@ -66,7 +66,10 @@ export function keyOfPaths({ uris, pattern }: Pick<WorkloadOp, 'uris' | 'pattern
   return JSON.stringify([pattern, uris])
 }
 
-/** The state of `pathsOf` after any of these folders, with any scheme that reaches them. */
+/**
+ * Returns the state of the automaton `paths` after it has read any one of these folder URIs, from which names in them can be matched. A
+ * folder of files is tried with both `file://` and `direct://`.
+ */
 export function stateIn(paths: Automaton, folders: readonly string[]): State {
   return paths.anyOf(folders.flatMap(withEachScheme).map((folder) => paths.after(paths.start, folder)))
 }

@@ -130,8 +130,8 @@ export class Ownership {
 }
 
 /**
- * Returns tests for the paths that a collection has in its base number `at`. Each object is in one base; the same name in another base
- * isn't the plan's. `includes` selects some objects by their numbers.
+ * Returns tests that tell whether a relative path is an object or a folder of the collection in its base folder number `at`. Each object is
+ * in one base; the same name in another base isn't the plan's. `includes` selects some objects by their numbers.
  */
 export function ownedPrepared(
   collection: Collection,
@@ -175,7 +175,7 @@ export function putPatternsOf({ putUris, putsAreLiteral }: Claim): Pattern[] {
   return putUris.map((uri) => parsePattern(uri, putsAreLiteral === true ? '' : uri))
 }
 
-/** All folders in which a claim has objects. */
+/** Returns each folder once in which a claim (the data that a stage or a plan owns) has prepared objects or puts new ones. */
 export function foldersOf(claim: Claim): string[] {
   const bases = [...claim.objects, ...claim.trees].flatMap(({ baseUris }) => baseUris.map(asFolder))
   return [...new Set([...bases, ...putPatternsOf(claim).map(({ folder }) => folder)])]

@@ -167,7 +167,7 @@ function bitsIn(word: number): number {
   return Math.imul((fours + (fours >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24
 }
 
-/** The numbers at some of the positions. */
+/** Returns the selected numbers at `count` positions: `first`, `first + step` and so on. These positions must exist. */
 export function atPositions(all: Selection, { first, step, count }: Share): Selection {
   return { first: all.first + first * all.step, step: all.step * step, count, table: all.table }
 }

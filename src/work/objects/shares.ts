@@ -32,7 +32,10 @@ export function rankAmong(sharers: readonly string[] | undefined, context: Membe
 
 type Members = Pick<StageContext, 'agent' | 'agentIndex' | 'agents'>
 
-/** The objects of each collection that this agent deletes. All agents take part, even if one of them created everything. */
+/**
+ * Returns, for each collection, the object numbers that this agent deletes: all in isolated mode, and otherwise its round-robin share among
+ * the agents that see the collection. All of them take part, even if one created everything.
+ */
 export function deletionShares(sharing: SharingMode, collections: readonly Shared[], context: Members): Share[] {
   let before = 0
   return collections.map(({ count, sharers }) => {
@@ -47,7 +50,10 @@ export function deletionShares(sharing: SharingMode, collections: readonly Share
 /** Returns the remainder of a division, which unlike `%` isn't negative for a negative value. */
 export const modulo = (value: number, by: number): number => ((value % by) + by) % by
 
-/** An agent's share of the numbers from `low` to before `end`. The first agent has the number `rotation`, the next one the next. */
+/**
+ * Returns an agent's round-robin share of the numbers from `low` to before `end`: those that equal `agentIndex + rotation` modulo the
+ * number of agents.
+ */
 export function shareOf({ agentIndex, agents }: Rank, rotation: number, low: number, end: number): Share {
   const first = low + modulo(agentIndex + rotation - low, agents)
   return { first, step: agents, count: Math.max(0, Math.ceil((end - first) / agents)) }
@@ -70,7 +76,10 @@ export function weightedShare(weights: readonly number[], index: number, before:
   return { first: dealtToFirst(index), step: 1, count: dealtToFirst(index + 1) - dealtToFirst(index) }
 }
 
-/** Piece `index` of a share that is cut into `pieces`: in one stretch, or every `pieces`-th number. */
+/**
+ * Cuts a share into `pieces` of nearly equal size, and returns piece `index`. It has consecutive members of the share, or with
+ * `isInterleaved` every `pieces`-th.
+ */
 export function stretchOf({ first, step, count }: Share, index: number, pieces: number, isInterleaved: boolean): Share {
   const [each, rest] = [Math.floor(count / pieces), count % pieces]
   const own = each + (index < rest ? 1 : 0)
@@ -90,7 +99,7 @@ export function objectsIn(shares: readonly Share[]): number {
 /** Average number of parts that each lane takes of a share, so that all lanes finish at about the same time. */
 const PARTS_PER_LANE = 4
 
-/** How many objects of a share of `count` a lane takes at once: `most`, or fewer if there isn't enough for all lanes. */
+/** Returns how many of `count` objects a lane takes at once: from 1 to `most`, and few enough that each lane takes about four batches. */
 export function takenAtOnce(count: number, lanes: number, most: number): number {
   return Math.max(1, Math.min(most, Math.floor(count / (lanes * PARTS_PER_LANE))))
 }

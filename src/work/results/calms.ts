@@ -222,7 +222,10 @@ function chanceOf(successes: number, gaps: readonly number[]): number {
   return chance
 }
 
-/** The parts of a span between the calms, which must be in order. Seconds 2 to 11, with a calm from 6 to 10, are 2 to 6 and 10 to 11. */
+/**
+ * Returns the parts of a span that lie between the calms (times in which operations succeeded), which must be in order. Seconds 2 to 11,
+ * with a calm from 6 to 10, are 2 to 6 and 10 to 11. A calm whose middle is outside the span is ignored.
+ */
 export function cutAt(span: Span, calms: readonly Span[]): Span[] {
   const parts: Span[] = []
   let fromMs = span.fromMs

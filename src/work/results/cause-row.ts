@@ -100,7 +100,10 @@ export function knownValues(read: Readonly<Record<string, unknown>>): Record<str
   return Object.fromEntries(entries)
 }
 
-/** Puts values into the text or the advice of a row. */
+/**
+ * Replaces the placeholders in a message with `values`. `{n}` is the value itself, `{n:}` groups its thousands, `{n:file}` gives "1 file"
+ * or "2 files", and `{n:is|are}` gives the first word if it is 1. A missing value is empty.
+ */
 export function fillIn(template: string, values: CauseValues): string {
   return template.replace(/\{(\w+)(?::([\w |]*))?\}/g, (_, name: string, noun: string | undefined) => {
     const value = values[name] ?? ''

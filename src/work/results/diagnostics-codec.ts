@@ -14,7 +14,10 @@ import {
 } from './causes.ts'
 import { LIMITS_MAX, NOTE_CHARS_MAX, WARNINGS_MAX } from './result-schema.ts'
 
-/** Returns a result's causes, cut down to what a peer accepts. If a program has changed `warnings` or `limits`, its sentences count. */
+/**
+ * Returns a result's causes (its warnings as codes with values), cut down to what a peer accepts. If a program has changed the sentences in
+ * `warnings` or `limits`, the causes are rebuilt from those.
+ */
 export function diagnosticsToSend(result: Diagnosed): readonly AgentCause[] {
   const { diagnostics = [] } = result
   const { warnings, limits } = diagnosedWith(diagnostics)

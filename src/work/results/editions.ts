@@ -30,15 +30,18 @@ export function isUnderWay({ soFar }: StageResult): boolean {
   return soFar !== undefined && soFar.isOver !== true
 }
 
-/** Marks a result as not final, or adds to its mark. */
+/**
+ * Returns the result marked as partial by the field `soFar`. `more` overrides the values of an existing mark, but their `unknown` lists are
+ * joined.
+ */
 export function withSoFar(result: StageResult, more: Partial<SoFar> = {}): StageResult & { readonly soFar: SoFar } {
   const unknown = [...new Set([...(result.soFar?.unknown ?? []), ...(more.unknown ?? [])])]
   return { ...result, soFar: { at: result.endedAt, ageMs: 0, waitingMs: 0, ...result.soFar, ...more, unknown } }
 }
 
 /**
- * Splits a running stage's result into a partial result with only its last sample, and the other samples that weren't sent yet. Earlier
- * editions have brought those up to the second `toldUntil`.
+ * Splits a running stage's result into a partial result with only its last sample, and the other samples that weren't sent yet: those after
+ * the second `toldUntil`.
  */
 export function editionOf(result: StageResult, toldUntil: number): Edition {
   const { perf } = result
@@ -49,8 +52,9 @@ export function editionOf(result: StageResult, toldUntil: number): Edition {
 }
 
 /**
- * Joins an edition and the samples of its process to a whole result with at most `max` samples. They may come in any order, twice, or
- * from later editions. A final result is returned as it is.
+ * Returns a partial result with its earlier samples put back, which its process has sent separately in `told`. They may come in any order,
+ * twice, or from later partial results. Gaps are filled, and samples are joined until at most `max` remain. A final result is returned as
+ * it is.
  */
 export function withSamples(result: StageResult, told: readonly ToldSample[], max = PERF_SAMPLES_MAX): StageResult {
   const perfFrom = result.soFar?.perfFrom ?? 0

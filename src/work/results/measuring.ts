@@ -268,7 +268,7 @@ function isCount(value: unknown): boolean {
   return Number.isSafeInteger(value) && Number(value) >= 0
 }
 
-/** How many samples each agent may keep: an even number. */
+/** Returns how many samples of its time series each agent may keep: its share of 40,000 as an even number, from 2 to 3,600. */
 export function samplesMax(agents: number): number {
   const pairs = Math.floor(PERF_SAMPLES_ALL_MAX / agents / 2)
   return Math.min(PERF_SAMPLES_MAX, Math.max(2, 2 * pairs))

@@ -26,7 +26,10 @@ export interface WatchList {
   readonly count: Int32Array
 }
 
-/** Returns the key by which an `OutageTracker` watches object `number` of a group. Never 0. The same as `is_watched` in native/lane.c. */
+/**
+ * Returns the hash by which an `OutageTracker` watches one kind of operation (`group`, an index) on object `number`. Never 0. The same as
+ * `is_watched` in native/lane.c.
+ */
 export function keyOf(group: number, number: number): number {
   return (Math.imul(group + 1, 0x9e3779b1) + (number | 0)) | (1 << 30)
 }

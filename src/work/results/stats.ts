@@ -6,8 +6,8 @@ import type { EndpointTotals, FirstByte, OpStats, Times } from '../types.ts'
 import { addHistogram, type Counts, encodeHistogram, readPercentiles, scratchCounts } from './histogram.ts'
 
 /**
- * Adds up statistics of the same op and size bucket, so that percentiles cover all latencies.
- * Sorted by op, then bucket. Throws IoError BAD_RESULT for a damaged histogram.
+ * Adds up statistics of the same op, size bucket and `job`, so that percentiles cover all latencies. Sorted by op, then bucket. Throws
+ * IoError BAD_RESULT for a damaged histogram.
  */
 export function mergeStats(lists: readonly (readonly OpStats[])[]): OpStats[] {
   const groups = Map.groupBy(lists.flat(), ({ op, bucketIndex, job = '' }) => `${op} ${bucketIndex} ${job}`)

@@ -50,7 +50,10 @@ interface OpenStreak extends Streak {
 /** Streaks find an outage from this share of the operations on, if it causes this many failures. */
 const COVERED = { percent: 5, failures: 20 }
 
-/** How many percent of an agent's `operations` of one kind must fail, so that an outage as long as all of them is found. */
+/**
+ * Returns the lowest percentage of failing operations at which an outage is reliably found, if one agent tries this many `operations` of
+ * one kind during it. The fewer operations there are, the higher it is, up to 100.
+ */
 export function coveredPercent(operations: number): number {
   return Math.min(100, Math.max(COVERED.percent, Math.round((100 * COVERED.failures) / operations)))
 }

@@ -60,8 +60,8 @@ function mayBeDeviceElsewhere(
 }
 
 /**
- * Returns a warning for an entry without `blocks: written` that may read holes, because a timed or counted stage has only begun to fill its
- * sparse files. Null for any other entry.
+ * Returns a warning if a read may meet holes, because an earlier timed or counted write may have filled only a part of its sparse files.
+ * Otherwise null. Call it only for an op without `blocks: written`.
  */
 export function holesNotice(
   op: WorkloadOp,

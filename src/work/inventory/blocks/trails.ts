@@ -12,7 +12,10 @@ import { haveOnePlace, performersAmong, sharersIn } from '../places.ts'
 /** In a receipt, it stands for the entry's raw device. */
 export const DEVICE_KEY = 'device'
 
-/** Returns the key that names these prepared files in a receipt. It is the same through all mounts. `numbers` must not be empty. */
+/**
+ * Returns the hash by which an agent's report refers to these prepared files. It is the same through all mounts. `numbers` must not be
+ * empty.
+ */
 export function keyOfFiles(set: PreparedSet, numbers: Selection, work: ExecuteWork): string {
   const place = setsIn(work).findIndex((one) => haveOnePlace(one, set))
   return hashHex(JSON.stringify([place, collectionOf(set).pathOf(numberAt(numbers, 0)), numbers.count]))
@@ -53,12 +56,18 @@ function trailOf(agent: string, { op, position, outcome }: EndedEntry, key: stri
   return { ...common, files: atPositions(numbers, files), runs, isPartial, isSure, incarnation }
 }
 
-/** Marks the trails of unsynced writes as unsure after a crash of the hosts, whose caches may have held those blocks. */
+/**
+ * Returns the trails (records of written blocks) with those of unsynced writes marked as unsure. Use it after a crash of the hosts, whose
+ * caches may have held those blocks.
+ */
 export function afterCrash(trails: readonly Trail[]): Trail[] {
   return trails.map((trail) => (trail.op.syncs ? trail : { ...trail, isSure: false }))
 }
 
-/** Tells whether the blocks that an op writes are recorded for reads with `blocks: written`. Random writes never are. */
+/**
+ * Tells whether the blocks that an op writes are recorded for reads with `blocks: written`. That is only so for a sequential or interleaved
+ * `write` in a stage with `tracksWrites`.
+ */
 export function leavesTrail(op: WorkloadOp | null, { tracksWrites }: ExecuteWork): boolean {
   return tracksWrites === true && op?.op === 'write' && (op.order ?? 'random') !== 'random'
 }

@@ -33,7 +33,10 @@ export interface WrittenShare {
 /** The owner of the blocks that all readers divide evenly. Any other is a position among the readers. */
 const NOBODY = -1
 
-/** Returns the prepared files that an entry uses in one range, with their sizes, their readers and the trails of writes in them. */
+/**
+ * Describes the prepared files that an op has chosen: their numbers, their sizes, the agents that read them, and the records of the blocks
+ * that were written in them (trails).
+ */
 export function filesOfChoice({ range, numbers, performers }: Choice): ReadFiles {
   const collection = collectionOf(range.set)
   return {
@@ -45,8 +48,9 @@ export function filesOfChoice({ range, numbers, performers }: Choice): ReadFiles
 }
 
 /**
- * Returns the blocks that this agent reads for an entry with `blocks: written`, and warnings about what it leaves out. `unusable` has the
- * trails in files that may be missing, or on a device that may be another one.
+ * Divides the blocks that earlier stages wrote among the readers of an op with `blocks: written`, and returns this agent's share with
+ * warnings about what is left out. With a skew, it gets all blocks; so it does outside an epoch if its share would be empty. `unusable` has
+ * the records of writes in files that may be missing, or on a device that may be another one.
  */
 export function writtenShare(
   all: readonly ReadFiles[],

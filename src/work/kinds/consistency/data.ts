@@ -26,7 +26,7 @@ const ONLY_ON: Partial<Record<PromiseName, 'files' | 'objects'>> = {
   append: 'files',
 }
 
-/** The promises that this kind of storage can make. */
+/** Returns the consistency guarantees, such as `read_after_write`, that can be tested on this kind of storage. */
 export function promisesOn(storage: 'files' | 'objects'): PromiseName[] {
   return PROMISES.filter((name) => (ONLY_ON[name] ?? storage) === storage)
 }

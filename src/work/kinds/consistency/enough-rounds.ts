@@ -6,8 +6,8 @@ import { type Endpoint, type KindCount, keyOfEndpoint, type PromiseName, type Re
 export const ROUNDS_NEEDED = 20
 
 /**
- * Returns the kinds of test rounds that a promise needs. Each kind finds faults that the others can't: only a reader that has looked too
- * early meets a cache of missing names.
+ * Returns the kinds of test rounds that are needed to check a guarantee (`promise`), or only `plain` if it has no special ones. Each kind
+ * finds faults that the others can't: only a reader that has looked too early meets a cache of missing names.
  */
 export function roundKindsOf(promise: PromiseName, isOnFiles: boolean): readonly RoundKind[] {
   switch (promise) {
@@ -57,8 +57,8 @@ export function countEndpoints(reports: readonly Report[]): number {
 }
 
 /**
- * Returns the number of rounds that count as proof. With several mounts or endpoints, only rounds between them do: one mount has one cache
- * and one table of locks.
+ * Returns the number of test rounds that count as proof: `contested` with one mount or endpoint, and `across` with several. Only rounds
+ * between them count then, because one mount has one cache and one table of locks.
  */
 export function countedRounds(rounds: Pick<KindCount, 'contested' | 'across'>, endpoints: number): number {
   return endpoints > 1 ? rounds.across : rounds.contested
@@ -89,8 +89,9 @@ export function endpointsApart(reports: readonly Report[]): readonly [Endpoint, 
 }
 
 /**
- * Returns the kinds of rounds that are worth more time because they have too few, for each promise that has such kinds. `reports` has the
- * newest report of each agent. With `afterMs`, only later rounds count.
+ * Returns, for each guarantee, the kinds of test rounds of which fewer than ROUNDS_NEEDED count so far. It leaves out guarantees that are
+ * broken or that the storage refuses, and is empty if the endpoints may not lead to one storage. `reports` has the newest report of each
+ * agent. With `afterMs`, only later rounds count.
  */
 export function roundsWanted(reports: readonly Report[], afterMs?: number): Map<PromiseName, RoundKind[]> {
   const wanted = new Map<PromiseName, RoundKind[]>()

@@ -2,7 +2,10 @@
 
 export type Option = (name: string) => string | null
 
-/** Whether a section's own `filename_format` is one that gets the prefix. */
+/**
+ * Tells whether the agent's name is put before a section's `filename_format`, so that each agent has its own files. That needs this option
+ * without `..`, a `directory`, no `filename`, and no `unique_filename=0`. `option` reads the section's options.
+ */
 export function takesPrefix(option: Option): boolean {
   const format = option('filename_format')
   if (format === null || option('filename') !== null || option('unique_filename') === '0') return false

@@ -122,7 +122,10 @@ export function optionsWith(
 /** A section with one of these depends on how far its former process has come, or needs an unknown time to start. */
 const NOT_RESUMED = ['wait_for', 'read_iolog', 'pre_read']
 
-/** Whether the group does the same from its start until a fixed time. */
+/**
+ * Tells whether all sections in the text of a fio job are `time_based`, without options that keep a new process from resuming them. The job
+ * then does the same from its start until a fixed time.
+ */
 export function isTimeBased(job: string): boolean {
   return readJobFile(job).every(runsByTime)
 }

@@ -19,7 +19,10 @@ export const MARKS_MAX = 1024
 /** The last ledgers of all agents travel in one decision, and a time takes about 3 bytes there. */
 const TIMES_OF_ALL_MAX = 512_000
 
-/** How many of its last writes an agent gives their exact time. Older ones are dated less exactly. */
+/**
+ * Returns for how many of its last writes each agent reports the exact time: 4,096, or fewer if there are many agents. Older writes are
+ * dated less exactly.
+ */
 export function timesMax(agents: number): number {
   return Math.min(TIMES_MAX, TIMES_OF_ALL_MAX / agents)
 }

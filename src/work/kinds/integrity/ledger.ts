@@ -195,7 +195,10 @@ export function recordsOf({ writer, lanes, at }: Ledger): LaneRecord[] {
 /** Time between two ledgers that differ. It leaves 2 of the promised 10 ms for the network. */
 export const TELL_MS = 8
 
-/** Whether the writer would have followed this ledger with a newer one within milliseconds. */
+/**
+ * Tells whether the writer of this ledger (its record of acknowledged writes) was sending a new one within TELL_MS of each change. If so,
+ * the ledger lacks at most the writes of a few milliseconds.
+ */
 export function isPrompt({ told }: Ledger): boolean {
   return told !== undefined && told.everyMs <= TELL_MS
 }

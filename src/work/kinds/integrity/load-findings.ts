@@ -46,7 +46,10 @@ export function unaudited(ledger: Ledger): Audited {
   }
 }
 
-/** Judges an object by the audit's reads through all endpoints. An endpoint that didn't answer is no evidence for the object. */
+/**
+ * Judges an object by the audit's reads through all endpoints. If a read found it wrong, it is `diverged` if another read was right, and
+ * otherwise `corrupt` or `lost`. If none did, it is `right`, or `unchecked` if an endpoint hasn't answered.
+ */
 export function verdictOf({ paths, isRightElsewhere }: Item): Kind | 'right' {
   const has = (state: Path['state']): boolean => paths.some((path) => path.state === state)
   if (!has('lost') && !has('corrupt')) return has('open') ? 'unchecked' : 'right'

@@ -18,7 +18,10 @@ export interface KvCacheWork {
   readonly kvCache?: KvCacheSpec
 }
 
-/** Returns the folders into which a replay puts the blocks if its log is such a trace. */
+/**
+ * Returns the folders into which a replay puts the blocks if its log is a trace of a KV cache, one for each endpoint. Empty without
+ * `kvCache` or a target.
+ */
 export function kvCacheFolders({ kvCache }: KvCacheWork): readonly string[] {
   return kvCache?.folders ?? []
 }
