@@ -21,8 +21,8 @@ import { runDisturbanceSchema } from './timeline-fields.ts'
 export const FORMAT = 10
 
 /**
- * Tells whether results of this folder format count waiting in their figures, and take the worst run for `max` and `errors`. They do from
- * format 5 on.
+ * Tells whether a result folder is judged by the rules of format 5 and later. In those, the worst of several runs counts for `max` and
+ * `errors`, instead of their median, and a step is also judged by the agents that didn't report.
  */
 export function countsWaiting(format: number): boolean {
   return format >= 5
