@@ -1,6 +1,8 @@
 /** Addresses as people write them. Commands import this file directly, because mod.ts loads libp2p. */
 
-/** Turns HOST:PORT into a multiaddr, and keeps multiaddrs. Null for anything else. */
+/**
+ * Turns HOST:PORT into a multiaddr. A text that starts with a slash is returned unchecked, up to 512 characters. Null for anything else.
+ */
 export function toMultiaddr(text: string): string | null {
   if (text.startsWith('/')) return text.length > 1 && text.length <= 512 ? text : null
   const parts = splitHostPort(text)

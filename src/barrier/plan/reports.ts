@@ -130,7 +130,7 @@ export function keptReports({ log }: PlanState, sequence: number): StageReport[]
 
 /**
  * Tells whether a member is ready at the barrier `sequence` without having worked in the stage, so that its report is empty. It was
- * admitted during the stage, or stopped before it.
+ * admitted during the stage or, if the plan keeps editions, stopped before it.
  */
 export function onlyWaits({ reports, log, editions }: PlanState, sequence: number, peer: PeerId): boolean {
   if (reports.get(sequence)?.get(peer)?.payload !== '') return false

@@ -65,8 +65,9 @@ export function tellWorkingFolder(plan: Plan, allow: readonly string[]): void {
 }
 
 /**
- * Returns the line to print for an agent's message about its raw device or its working folder. Null for other messages, if this host has
- * printed the same text already, or if `tellNotices` wasn't called for the plan, as when a program runs it.
+ * Returns the line to print for an agent's message about its raw device or its working folder. Null for other messages, if the command has
+ * announced that text before the start, or if `tellNotices` wasn't called for the plan, as when a program runs it. It doesn't remember the
+ * lines that it returns.
  */
 export function deviceLine(plan: Plan, { topic, message }: Post): string | null {
   const news = topic === deviceTopic.name ? deviceTopic.schema.parse(message) : null

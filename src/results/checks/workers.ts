@@ -45,8 +45,9 @@ export function isIdleByPlan(
 }
 
 /**
- * Returns the cause LIMIT_IDLE for the first turn (a step in which one agent works alone) that was left out, or has no value although its
- * agent had work. Undefined if there is none. `judged`: the points that have values.
+ * Returns the cause LIMIT_IDLE for the first turn (a step in which one agent works alone) that has no value although its agent had work, or
+ * that was left out because an agent was absent. Undefined if there is none. `op`: the operation that the limit is about. `judged`: the
+ * points that have values.
  */
 export function missedTurn(
   op: string | null,

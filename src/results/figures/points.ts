@@ -19,7 +19,8 @@ export interface Iteration extends IterationOutline {
 
 /**
  * Joins the iterations of a stage that have the same settings into points, with the median of their runs or of their steady window. It
- * leaves out set-ups and skipped iterations, and sets `repeated` and `steady` in the result of each point's last iteration.
+ * leaves out set-ups and skipped iterations. For repeated runs and steady rules, it sets `repeated` or `steady` in the result of the
+ * point's last iteration that ran to its end.
  * `countsWaiting`: the results have format 5 or later, in which the worst run counts for `max` and `errors`.
  */
 export function pointsOf(stage: StageOutline, iterations: readonly Iteration[], countsWaiting: boolean): Point[] {

@@ -15,7 +15,10 @@ export const LOOK_MS = 100
 /** A storage that hangs delays a stage, or the end of the plan, by at most this time. */
 export const PATIENCE_MS = 2000
 
-/** Returns the name of an agent's marker file. */
+/**
+ * Returns the name of an agent's marker: a small file that shows other agents whether they see the same storage. The name has a hash of the
+ * agent's.
+ */
 export const markerOf = (agent: string): string => `${LOCK}-${hashHex(agent)}`
 
 export interface WantedFolder {

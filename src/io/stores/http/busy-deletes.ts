@@ -4,8 +4,8 @@ import type { Endpoint } from './endpoint.ts'
 import { Busy } from './persistence.ts'
 
 /**
- * Deletes a batch with `remove`, and retries the objects whose delete was throttled, with the backoff of `endpoint.persistence`. Without
- * that, it sends the batch once. Like `remove`, it returns the errors by object name.
+ * Deletes a batch with `remove`, retries the throttled objects with the backoff of `endpoint.persistence`, and returns the other errors by
+ * object name. Throws IoError THROTTLED if the backoff gives up. Without `persistence`, it sends the batch once and returns all errors.
  */
 export async function removePersistently<Item extends { readonly name: string }>(
   endpoint: Endpoint,

@@ -23,7 +23,10 @@ const REFUSED: Readonly<Record<string, Refusal>> = {
   include: { why: 'other hosts do not have that file; put its text into this job' },
 }
 
-/** Why a job can't have this option; null if it can. */
+/**
+ * Returns why an option of a fio job can't work if several hosts run the job in step. Null for all other options, also unknown ones.
+ * `value` is null for an option without one.
+ */
 export function refusalOf(name: string, value: string | null): string | null {
   const refusal = Object.hasOwn(REFUSED, name) ? REFUSED[name] : undefined
   return refusal === undefined || refusal.unless?.includes(value ?? '') ? null : refusal.why
