@@ -30,7 +30,7 @@ export function printableInPlace(text: string): string {
 }
 
 /**
- * Returns a JSON text with its hidden characters written as `\uXXXX`, except for line breaks. JSON itself only requires that below U+0020.
+ * Returns a JSON text with its hidden characters written as escapes such as `\u200b`, except for line breaks. JSON itself only requires that below U+0020.
  */
 export function withHiddenEscaped(json: string): string {
   const escaped = (character: string) =>

@@ -352,13 +352,8 @@ export class Peers {
       await this.#link(record, connection)
     } catch (error) {
       // A peer that others have met speaks it, but may lack CPU time: the next look tries again.
-      if (
-        this.#dialer.isConnected(record) &&
-        !this.#closed &&
-        !isClosedByPeer(error) &&
-        !record.near &&
-        !record.present
-      ) {
+      const isStranger = !record.near && !record.present
+      if (isStranger && this.#dialer.isConnected(record) && !this.#closed && !isClosedByPeer(error)) {
         this.#events.onRefused('hello', record.peer, `a peer that speaks ${protocols.peer}`, allMessages(error))
         await connection.close().catch(() => undefined)
       }

@@ -62,7 +62,7 @@ export function mostToDevice({ toDevice, toDeviceMax }: StageSummary): number | 
 }
 
 /**
- * Returns the field `fromServer`: for each of stat, list and setattr, the share of the calls that caused a request to an NFS or SMB server,
+ * Returns the field `fromServer`: for each operation on names, such as stat, the share of the calls that caused a request to an NFS or SMB server,
  * 0..1. An operation is left out unless all agents that made it used only such servers.
  */
 export function serverShares(

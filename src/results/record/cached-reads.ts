@@ -14,7 +14,7 @@ const WARM_MAX = 1 - REACHED_MIN + 1e-9
 const isRead = (op: string): boolean => transferOf(op) === 'get'
 
 /**
- * Returns a cause if the plan lets a cache serve over a tenth of an iteration's reads, or of its stat, list or setattr calls, which would
+ * Returns a cause if the plan lets a cache serve over a tenth of an iteration's reads, or of its operations on names, which would
  * improve the figure of this limit. Null if it doesn't, or if the counters show that they reached the storage.
  */
 export function doubtAboutReads(
