@@ -18,7 +18,7 @@ export const lookup = stageKind({
 
   'src/criteria/kinds/lookup/findings.ts': `
 import { z } from 'zod'
-import { causeMakerOf, type Findings, type ValuesIn, whole } from '../../findings.ts'
+import { causeMakerOf, type Findings, type ValuesIn, ofWholeStage } from '../../findings.ts'
 import { sum } from '../../../shared/numbers.ts'
 
 const fields = { lookup: z.object({ misses: z.number() }).optional().describe('lookups that found nothing') }
@@ -37,7 +37,7 @@ export const lookup = {
       description: 'number of lookups that found nothing',
       unit: 'count',
       better: 'lower',
-      ofStage: whole(({ lookup }) => lookup?.misses),
+      ofStage: ofWholeStage(({ lookup }) => lookup?.misses),
       sentences: (counted) => ['misses of ' + counted.length + ' runs were counted'],
     },
   },
