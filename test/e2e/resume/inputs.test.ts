@@ -12,7 +12,9 @@ import { say } from '../../../src/cli/terminal/say.ts'
 import { Runs } from './runs.ts'
 
 vi.mock('../../../src/cli/launch/launch.ts')
-vi.mock('../../../src/cli/launch/former-peers.ts', () => ({ formerHere: async () => ({ stopped: [], folders: [] }) }))
+vi.mock('../../../src/cli/launch/former-peers.ts', () => ({
+  findFormerPeersHere: async () => ({ stopped: [], folders: [] }),
+}))
 vi.mock('../../../src/cli/terminal/say.ts')
 
 it("gives the launcher a replay's log again, and warns about an agent's unreadable decisions", async () => {
