@@ -16,7 +16,6 @@ import type { Pause } from './results/spans.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
 
-export type { ByteRate } from '../shared/quantities.ts'
 export type { FioWork } from './kinds/table.ts'
 export type { MeasuredOp, OpName } from './operations.ts'
 export type { RateSpec } from './rates.ts'
@@ -161,7 +160,7 @@ export interface WorkloadOp {
   /** The distribution by which some objects are chosen more often; with read and write, some blocks. Default: all equally often. */
   readonly skew?: SkewSpec
   /** Its path is outside /dev, but leads to a block device on the agent's host. Plans and the engine set it; see objects/raw-devices.ts. */
-  readonly isOnDevice?: true
+  readonly leadsToDevice?: true
   /** The part of a raw device that a read or write uses, and who shares it. Default: all of it. */
   readonly device?: DeviceUse
   /** Each lane creates its objects or folders in a folder of its own. Default: no. */

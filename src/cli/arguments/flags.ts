@@ -180,8 +180,8 @@ export function furtherOperands<T extends z.ZodType>(value: string, type: T, mar
 }
 
 /**
- * Declares a flag that also takes the command's extra operands as values, so that a shell pattern can follow it, as in `--compare
- * nightly/*`.
+ * Declares a flag that also takes the command's extra operands as values, so that a shell pattern can follow it, as in
+ * `--compare nightly/*`.
  */
 export function flagWithOperands<T extends z.ZodType>(value: string, type: T, help: string) {
   const own = z.array(type).readonly().default([])

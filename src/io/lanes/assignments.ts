@@ -47,7 +47,7 @@ export function lanesOf(
 }
 
 /** Divides a workload's limit of operations among the lane groups, and returns the allowance of each. Empty if there is no limit. */
-export function allowancesOf(work: LaneWork, groups: readonly LaneGroup[]): (Allowance | undefined)[] {
+function allowancesOf(work: LaneWork, groups: readonly LaneGroup[]): (Allowance | undefined)[] {
   if (!isWorkload(work) || work.opsMax === null) return []
 
   const entries = groups.map(({ ops }) => ops.flatMap((position) => work.ops[position] ?? []))
@@ -59,7 +59,7 @@ export function allowancesOf(work: LaneWork, groups: readonly LaneGroup[]): (All
  * Creates the schedule of start times that the lanes of group number `group` share at a fixed rate. Each group, agent and stage gets
  * different times. Undefined without a fixed rate.
  */
-export function scheduleOf(
+function scheduleOf(
   { ops, rate }: Pick<LaneGroup, 'ops' | 'rate'>,
   group: number,
   context: StageContext,

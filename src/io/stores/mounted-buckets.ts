@@ -7,8 +7,9 @@ import path from 'node:path'
 import { isFuse } from '../../shared/file-systems.ts'
 import { codeOf, isUnsupported } from '../../shared/io-errors.ts'
 import { localPath } from '../../shared/schemes.ts'
+import { resolvePath } from '../../shared/system/paths.ts'
 import type { Containment, OpName } from '../../work/types.ts'
-import { isAllowed, resolvePath } from '../system/containment.ts'
+import { isAllowed } from '../system/containment.ts'
 import { fileSystemOf, mountOf } from './mounts.ts'
 
 /** Some of these programs take writes anywhere in a file, but then upload all of it again at each close. */

@@ -4,8 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { FILE_SYSTEMS, fileSystemKind, isFuse } from '../../shared/file-systems.ts'
 import { orElse } from '../../shared/io-errors.ts'
 import { findOption, MOUNT_TABLE, type Mount, mountsIn } from '../../shared/mount-table.ts'
-import { isBlockDevice } from '../../shared/system/paths.ts'
-import { resolvePath } from '../system/containment.ts'
+import { isBlockDevice, resolvePath } from '../../shared/system/paths.ts'
 import { deviceNumberAt } from './device/device.ts'
 
 export type { Mount }

@@ -9,8 +9,6 @@ import { devicePath, resolvePath } from '../../shared/system/paths.ts'
 import { isLocal, parseUri } from '../../shared/uri.ts'
 import type { Containment } from '../../work/types.ts'
 
-export { resolvePath }
-
 /**
  * Resolves the operator's `--allow` prefixes (URIs or absolute paths). The default is a `paceline` folder in the temp directory
  * and one in the working directory. `file:` prefixes allow `direct:` too, because it is the same storage.

@@ -1,9 +1,9 @@
 /** Gives equal values of several plans one spelling: that of the first plan that has the value. Pure. */
 
 import { z } from 'zod'
+import type { ByteRate } from '../../shared/quantities.ts'
 import { msIn as fioMs, numberIn as fioNumber } from '../../work/kinds/fio/values.ts'
 import { bytesPerSecondOf } from '../../work/rates.ts'
-import type { ByteRate } from '../../work/types.ts'
 import { planSchema } from '../keys/schema.ts'
 import { valueAt } from '../language/plain-values.ts'
 import { anyRate, size } from '../language/schema-values.ts'

@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { plainName } from '../../shared/names.ts'
+import type { ByteRate } from '../../shared/quantities.ts'
 import {
   ambiguousReadings,
   durationText,
@@ -17,7 +18,6 @@ import {
 } from '../../shared/quantities.ts'
 import { shortUri } from '../../shared/schemes.ts'
 import { bytesPerSecondOf } from '../../work/rates.ts'
-import type { ByteRate } from '../../work/types.ts'
 
 const DAY_MS = 86_400_000
 

@@ -80,7 +80,7 @@ export function patternsOf({ uris, pattern }: Pick<WorkloadOp, 'uris' | 'pattern
 }
 
 /** The folders in which an op works, or its raw device. */
-export function placesOf(op: Pick<WorkloadOp, 'op' | 'uris' | 'pattern' | 'isOnDevice'>): readonly string[] {
+export function placesOf(op: Pick<WorkloadOp, 'op' | 'uris' | 'pattern' | 'leadsToDevice'>): readonly string[] {
   return isOnRawDevice(op) ? op.uris : patternsOf(op).map(({ folder }) => folder)
 }
 

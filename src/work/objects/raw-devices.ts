@@ -11,13 +11,13 @@ import type { StageWork, WorkloadOp } from '../types.ts'
 type DeviceTest = (path: string) => boolean
 
 /** Tells whether an op reads or writes blocks of a raw device. */
-export function isOnRawDevice(op: Pick<WorkloadOp, 'op' | 'uris' | 'isOnDevice'>): boolean {
-  return op.isOnDevice === true || hasBlocksAt(op, isNamedLikeDevice)
+export function isOnRawDevice(op: Pick<WorkloadOp, 'op' | 'uris' | 'leadsToDevice'>): boolean {
+  return op.leadsToDevice === true || hasBlocksAt(op, isNamedLikeDevice)
 }
 
-/** Sets `isOnDevice` if the op reads or writes a block device outside /dev. Otherwise it returns the same op. */
+/** Sets `leadsToDevice` if the op reads or writes a block device outside /dev. Otherwise it returns the same op. */
 export function markDevice(op: WorkloadOp, isBlockDevice: DeviceTest): WorkloadOp {
-  return !isOnRawDevice(op) && hasBlocksAt(op, isBlockDevice) ? { ...op, isOnDevice: true } : op
+  return !isOnRawDevice(op) && hasBlocksAt(op, isBlockDevice) ? { ...op, leadsToDevice: true } : op
 }
 
 /** Calls `markDevice` for the ops of a stage, and of the stages that it validates. It returns the same work if no op changes. */

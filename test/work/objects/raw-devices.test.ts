@@ -22,7 +22,7 @@ it.each([
 
 it('marks the stages that a validation checks too', () => {
   const validation = { type: 'validation', works: [workOn('direct:///volumes/disk')] } as unknown as ValidationWork
-  expect(markDevices(validation, isVolume)).toMatchObject({ works: [{ ops: [{ isOnDevice: true }] }] })
+  expect(markDevices(validation, isVolume)).toMatchObject({ works: [{ ops: [{ leadsToDevice: true }] }] })
 })
 
 it('returns the same work if nothing needs a mark, because the engine remembers works by their identity', () => {

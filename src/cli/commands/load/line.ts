@@ -67,8 +67,6 @@ export function withoutFlags(flags: readonly FlagSpec[]): Partial<LoadLine> {
   return Object.fromEntries(flags.map(({ key, usual }) => [key, usual]))
 }
 
-export type { ListFlag }
-
 /** The flags that take lists. The first one changes slowest. */
 const LISTS = load.flags
   .flatMap(({ key, sweep, print = String }) => (sweep === undefined ? [] : { key: key as ListFlag, print, ...sweep }))

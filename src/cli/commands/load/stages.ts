@@ -5,6 +5,7 @@ import { sum } from '../../../shared/numbers.ts'
 import { durationText, parseByteRate, shortSizeText } from '../../../shared/quantities.ts'
 import { meanBytes } from '../../../work/objects/amounts.ts'
 import { listsNames } from '../../../work/operations.ts'
+import type { ListFlag } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { deviceFill, type Keys } from '../own-plan.ts'
 import { keptFolderOf } from './data-set.ts'
@@ -13,7 +14,6 @@ import {
   hasOnlyBlocks,
   hasSkew,
   isOnBlocks,
-  type ListFlag,
   type LoadLine,
   listsOf,
   makes,

@@ -4,6 +4,7 @@ import type { Amount } from '../../../plan/kinds/kind.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { durationText, sizeText } from '../../../shared/quantities.ts'
 import { listsNames } from '../../../work/operations.ts'
+import type { ListFlag } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { rejoinFor } from '../../session/kill-flags.ts'
 import { CLEANUP, type Keys, planText } from '../own-plan.ts'
@@ -11,7 +12,6 @@ import {
   combinationsOf,
   hasOnlyBlocks,
   isOnBlocks,
-  type ListFlag,
   type LoadLine,
   listsOf,
   makes,

@@ -3,6 +3,7 @@
 import { realpathSync, statSync } from 'node:fs'
 import { relative } from 'node:path'
 import { localPath } from '../../../shared/schemes.ts'
+import { resolvePath } from '../../../shared/system/paths.ts'
 import { isRemote, parseUri } from '../../../shared/uri.ts'
 import {
   collectionOf,
@@ -21,7 +22,7 @@ import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { Containment, WorkloadOp } from '../../../work/types.ts'
 import type { Listing } from '../../lanes/jobs.ts'
 import type { ListedPage } from '../../stores/http/listing.ts'
-import { allowedRoot, resolvePath } from '../../system/containment.ts'
+import { allowedRoot } from '../../system/containment.ts'
 import { pagesIn, type Reader, withProfile } from './listing.ts'
 import { NameSample } from './name-sample.ts'
 

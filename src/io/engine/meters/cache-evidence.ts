@@ -2,7 +2,7 @@
 
 import { fileSystemKind, isFuse } from '../../../shared/file-systems.ts'
 import { kindOf, localPath } from '../../../shared/schemes.ts'
-import { isBlockDevice } from '../../../shared/system/paths.ts'
+import { isBlockDevice, resolvePath } from '../../../shared/system/paths.ts'
 import { transferOf } from '../../../work/operations.ts'
 import { withSoFar } from '../../../work/results/editions.ts'
 import { REACHED_MIN } from '../../../work/results/evidence.ts'
@@ -10,7 +10,6 @@ import type { CacheEvidence, RunOptions, StageResult } from '../../../work/types
 import { type Mount, mountOf } from '../../stores/mounts.ts'
 import { untilAnswering } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
-import { resolvePath } from '../../system/containment.ts'
 import { withAmendedEditions } from '../running/editor.ts'
 import type { MissingMounts } from '../targets/missing-mounts.ts'
 import { devicesOf } from './devices.ts'

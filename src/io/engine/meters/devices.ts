@@ -3,10 +3,10 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import path from 'node:path'
 import { fileProtocolOf, fileSystemKind, isFuse } from '../../../shared/file-systems.ts'
+import { resolvePath } from '../../../shared/system/paths.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import type { StageResult } from '../../../work/types.ts'
 import { mountOf, rawNumberOf } from '../../stores/mounts.ts'
-import { resolvePath } from '../../system/containment.ts'
 import { shareOf } from './smb-counters.ts'
 
 export interface Disk {

@@ -5,9 +5,9 @@ import os from 'node:os'
 import path from 'node:path'
 import { orElse } from '../../../shared/io-errors.ts'
 import { unescaped } from '../../../shared/mount-table.ts'
+import { resolvePath } from '../../../shared/system/paths.ts'
 import type { MissingMount } from '../../../work/types.ts'
 import { mountOf } from '../../stores/mounts.ts'
-import { resolvePath } from '../../system/containment.ts'
 import { readTextOrEmpty } from '../../system/cpu.ts'
 
 export interface HostView {

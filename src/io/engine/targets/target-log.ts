@@ -1,13 +1,13 @@
 /** Notes what the targets of a plan are stored on, once for each: a forgotten mount or a wrong server shows here. */
 
 import { existsSync, statSync } from 'node:fs'
+import { resolvePath } from '../../../shared/system/paths.ts'
 import { isLocal, isRemote, parseUri } from '../../../shared/uri.ts'
 import type { StoreOptions, TargetStorage } from '../../../work/types.ts'
 import { hostSettingsOf } from '../../stores/host-settings.ts'
 import { mountOf, rawNumberOf } from '../../stores/mounts.ts'
 import { serversOf } from '../../stores/remote.ts'
 import { untilAnswering } from '../../system/answering.ts'
-import { resolvePath } from '../../system/containment.ts'
 import type { KnownMounts } from './known-mounts.ts'
 import type { MissingMounts } from './missing-mounts.ts'
 

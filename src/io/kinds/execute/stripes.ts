@@ -2,13 +2,13 @@
 
 import { fileSystemKind } from '../../../shared/file-systems.ts'
 import { localPath } from '../../../shared/schemes.ts'
+import { resolvePath } from '../../../shared/system/paths.ts'
 import { blockOf } from '../../../work/objects/amounts.ts'
 import { placesOf } from '../../../work/objects/glob.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import type { Job } from '../../lanes/jobs.ts'
 import { mountOf } from '../../stores/mounts.ts'
-import { resolvePath } from '../../system/containment.ts'
 import { objectsIn } from './supply.ts'
 
 /**

@@ -4,10 +4,10 @@ import { statfsSync, statSync } from 'node:fs'
 import os from 'node:os'
 import { isOfOneHost } from '../../../shared/file-systems.ts'
 import { orElse } from '../../../shared/io-errors.ts'
+import { resolvePath } from '../../../shared/system/paths.ts'
 import type { Disk, Home } from '../../../work/kinds/integrity/data.ts'
 import { type Device, marksOf } from '../../stores/device/device.ts'
 import { mountOf } from '../../stores/mounts.ts'
-import { resolvePath } from '../../system/containment.ts'
 import { readTextOrEmpty } from '../../system/cpu.ts'
 
 /** Returns the name of this host, or '' if the runtime hides it. */

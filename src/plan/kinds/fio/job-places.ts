@@ -23,7 +23,7 @@ export function jobGetsPrefix(text: string, env: Readonly<Record<string, string>
  * Tells whether each of several agents puts its name before the `filename_format` of this fio section. That needs a `directory` and a
  * `filename_format` without `..`. False with `filename`, with `unique_filename=0`, and for a device.
  */
-export function getsPrefix(section: JobSection, env: Readonly<Record<string, string>>): boolean {
+function getsPrefix(section: JobSection, env: Readonly<Record<string, string>>): boolean {
   return takesPrefix((name) => optionsWith(env)(section, name)) && !namesIn(section, env).some(isDevice)
 }
 
@@ -57,10 +57,10 @@ export function jobLeaves(text: string, env: Readonly<Record<string, string>>): 
 }
 
 /** Tells whether a path of a fio job is the full path of a raw device. */
-export const isDevice = (place: string): boolean => path.isAbsolute(place) && devicePath(`file://${place}`) !== null
+const isDevice = (place: string): boolean => path.isAbsolute(place) && devicePath(`file://${place}`) !== null
 
 /** Returns the paths of the files of a fio section, or their patterns if fio generates the names. */
-export function namesIn(section: JobSection, env: Readonly<Record<string, string>>): string[] {
+function namesIn(section: JobSection, env: Readonly<Record<string, string>>): string[] {
   const writtenIn = optionsWith(env)
   const folders = splitPaths(writtenIn(section, 'directory') ?? writtenIn(section, 'opendir'))
   const names = splitPaths(writtenIn(section, 'filename'))

@@ -2,6 +2,8 @@ import { existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { Folders } from '../../../../src/io/stores/folders.ts'
 import { checkLoss } from '../../../../src/io/system/containment.ts'
+import { parsePlan } from '../../../../src/plan/mod.ts'
+import { isOnRawDevice } from '../../../../src/work/objects/raw-devices.ts'
 import {
   allowing,
   isRoot,
@@ -39,5 +41,18 @@ it.skipIf(!isRoot || !existsSync('/dev/loop-control'))(
       status: 'ok',
     })
     expect(readFileSync(device).some((byte) => byte !== 0)).toBe(false)
+  },
+)
+
+it.skipIf(!isRoot || !existsSync('/dev/loop-control'))(
+  'a plan gives a link to a device the region that it names',
+  () => {
+    const link = `${tempFolder()}/link`
+    symlinkSync(startDisk(2 ** 22, 512), link)
+    const plan = parsePlan(`{ target: "direct://${link}", size: 1MiB, duration: 1s, workload: [{ op: write }] }`)
+
+    const ops = plan.stages.map((stage) => stage.workFor('a')).flatMap((work) => ('ops' in work ? work.ops : []))
+    expect(ops.map(isOnRawDevice)).toEqual([true])
+    expect(ops[0]?.device).toMatchObject({ offset: 0, bytes: 2 ** 20 })
   },
 )
