@@ -14,7 +14,18 @@ import { once } from 'node:events'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
-export type Family = 'ipv4' | 'ipv6'
+/**
+ * How the addresses of each family begin. No packet leaves the namespaces, so they may use a public range. libp2p counts all of IPv4's
+ * documentation ranges as private, but not 3fff::/20.
+ */
+const FAMILIES = {
+  ipv4: { version: 4, start: '10' },
+  ipv6: { version: 6, start: 'fd' },
+  'public ipv4': { version: 4, start: '11' },
+  'global ipv6': { version: 6, start: '3fff:' },
+} as const
+
+export type Family = keyof typeof FAMILIES
 
 export interface Host {
   /** "h1", "h2", ...; for programs on the hosts also "host1", "host2", ... */
@@ -28,7 +39,10 @@ export interface Host {
 export interface HostNetworkOptions {
   /** 1 to 200. */
   readonly hosts: number
+  /** Default: `ipv4`, which is private, like `ipv6`. */
   readonly family?: Family
+  /** Default: true. The route only leads to the bridge. */
+  readonly hasDefaultRoute?: boolean
 }
 
 export interface DelayOptions {
@@ -63,6 +77,8 @@ export function whyNoNamespaces(): string | null {
 export class HostNetwork implements AsyncDisposable {
   readonly hosts: readonly Host[]
   readonly family: Family
+  readonly #isIp4: boolean
+  readonly #hasDefaultRoute: boolean
   /** The namespace of the bridge; it has an address too: clients and the relay run there. */
   readonly hub: Host
   readonly #children = new Set<ChildProcess>()
@@ -72,6 +88,8 @@ export class HostNetwork implements AsyncDisposable {
 
   private constructor(options: HostNetworkOptions) {
     this.family = options.family ?? 'ipv4'
+    this.#isIp4 = FAMILIES[this.family].version === 4
+    this.#hasDefaultRoute = options.hasDefaultRoute ?? true
     const tag = `pl${randomBytes(3).toString('hex')}`
     this.hub = this.#describe('hub', `${tag}-hub`, 254)
     this.hosts = Array.from({ length: options.hosts }, (_, at) =>
@@ -112,7 +130,13 @@ export class HostNetwork implements AsyncDisposable {
     nft(host, `add rule ${TABLE} loss iifname != "lo" ip daddr ${address} drop`)
   }
 
-  /** Gives all hosts a second network, eth1, with this many subnets: 10.80.0.N, 10.81.0.N and so on. */
+  /** Returns the IP number `at` of a subnet, such as 10.77.0.1 or fd77::1. eth0 has the subnet 77. */
+  addressIn(subnet: number, at: number): string {
+    const { start } = FAMILIES[this.family]
+    return this.#isIp4 ? `${start}.${subnet}.0.${at}` : `${start}${subnet}::${at.toString(16)}`
+  }
+
+  /** Gives all hosts a second network, eth1, with up to 20 subnets: 10.80.0.N, 10.81.0.N and so on, or those of another family. */
   addStorageNetwork(subnets: number): void {
     batch(this.hub, ['link add br1 type bridge forward_delay 0', 'link set br1 up'])
     for (const [at, host] of this.hosts.entries()) {
@@ -120,8 +144,8 @@ export class HostNetwork implements AsyncDisposable {
         `link add storage${at} type veth peer name eth1 netns ${host.namespace}`,
         `link set storage${at} master br1 up`,
       ])
-      const steps = Array.from({ length: subnets }, (_, subnet) => `addr add 10.${80 + subnet}.0.${at + 1}/24 dev eth1`)
-      batch(host, [...steps, 'link set eth1 up'])
+      const addresses = Array.from({ length: subnets }, (_, subnet) => this.addressIn(80 + subnet, at + 1))
+      batch(host, [...addresses.map((address) => this.#addressStep({ address }, 'eth1')), 'link set eth1 up'])
     }
   }
 
@@ -158,7 +182,7 @@ export class HostNetwork implements AsyncDisposable {
 
   /** Drops all packets from `from` to `to`. */
   cut(from: Host, to: Host): void {
-    const saddr = this.family === 'ipv4' ? 'ip saddr' : 'ip6 saddr'
+    const saddr = this.#isIp4 ? 'ip saddr' : 'ip6 saddr'
     nft(to, `add rule ${TABLE} cuts ${saddr} ${from.address} drop`)
   }
 
@@ -179,7 +203,7 @@ export class HostNetwork implements AsyncDisposable {
 
   /** Cuts a host off from all other hosts, but not from the hub. */
   cutOff(host: Host): void {
-    const ip = this.family === 'ipv4' ? 'ip' : 'ip6'
+    const ip = this.#isIp4 ? 'ip' : 'ip6'
     const others = `{ ${this.hosts.flatMap((one) => (one === host ? [] : one.address)).join(', ')} }`
     nft(host, `add rule ${TABLE} cuts ${ip} saddr ${others} drop; add rule ${TABLE} leaving ${ip} daddr ${others} drop`)
   }
@@ -231,7 +255,7 @@ export class HostNetwork implements AsyncDisposable {
     const child = this.spawn(this.hub, process.execPath, [relay, options], { stdio: ['ignore', 'pipe', 'inherit'] })
     this.#relay = child
     if (child.stdout !== null) await Promise.race([once(child.stdout, 'data'), failedExit(child)])
-    const [table, daddr] = this.family === 'ipv4' ? ['ip nat', 'ip daddr'] : ['ip6 nat', 'ip6 daddr']
+    const [table, daddr] = this.#isIp4 ? ['ip nat', 'ip daddr'] : ['ip6 nat', 'ip6 daddr']
     for (const host of this.hosts) {
       const rules = [`add table ${table}`, `add chain ${table} out { type nat hook output priority -100; }`]
       for (const [at, other] of this.hosts.entries()) {
@@ -256,8 +280,8 @@ export class HostNetwork implements AsyncDisposable {
   }
 
   #describe(name: string, namespace: string, at: number): Host {
-    const address = this.family === 'ipv4' ? `10.77.0.${at}` : `fd77::${at.toString(16)}`
-    return { name, namespace, address, prefix: `/${this.family === 'ipv4' ? 'ip4' : 'ip6'}/${address}` }
+    const address = this.addressIn(77, at)
+    return { name, namespace, address, prefix: `/ip${FAMILIES[this.family].version}/${address}` }
   }
 
   #build(): void {
@@ -273,9 +297,8 @@ export class HostNetwork implements AsyncDisposable {
         `link set veth${at} master br0`,
         `link set veth${at} up`,
       ])
-      // Multicast (for mDNS) needs a route. Nothing else is reachable.
-      const everywhere = this.family === 'ipv4' ? 'route add default dev eth0' : '-6 route add default dev eth0'
-      batch(host, ['link set lo up', this.#addressStep(host, 'eth0'), 'link set eth0 up', everywhere])
+      batch(host, ['link set lo up', this.#addressStep(host, 'eth0'), 'link set eth0 up'])
+      if (this.#hasDefaultRoute) batch(host, [`${this.#isIp4 ? '' : '-6 '}route add default dev eth0`])
       const chains = [
         `add table ${TABLE}`,
         `add chain ${TABLE} cuts { type filter hook input priority 0; }`,
@@ -293,11 +316,9 @@ export class HostNetwork implements AsyncDisposable {
     writeFileSync(`${NAMES}/${namespace}/hosts`, `${['127.0.0.1 localhost', ...names].join('\n')}\n`)
   }
 
-  #addressStep({ address }: Host, device: string): string {
+  #addressStep({ address }: Pick<Host, 'address'>, device: string): string {
     // "nodad": the address is usable at once, without a second of duplicate detection.
-    return this.family === 'ipv4'
-      ? `addr add ${address}/24 dev ${device}`
-      : `addr add ${address}/64 dev ${device} nodad`
+    return this.#isIp4 ? `addr add ${address}/24 dev ${device}` : `addr add ${address}/64 dev ${device} nodad`
   }
 
   #remove(): void {

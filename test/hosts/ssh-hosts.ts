@@ -6,7 +6,7 @@ import { chmod, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
+import { type Family, type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
 const SSHD = '/usr/sbin/sshd'
 /** All that Paceline needs on a host. */
@@ -75,8 +75,12 @@ export class SshHosts implements AsyncDisposable {
   }
 
   /** `options`: of the hosts that aren't like the others, by name. */
-  static async create(count: number, options: Readonly<Record<string, HostOptions>> = {}): Promise<SshHosts> {
-    const net = HostNetwork.create({ hosts: count })
+  static async create(
+    count: number,
+    options: Readonly<Record<string, HostOptions>> = {},
+    family: Family = 'ipv4',
+  ): Promise<SshHosts> {
+    const net = HostNetwork.create({ hosts: count, family })
     const set = new SshHosts(net, await mkdtemp(path.join(tmpdir(), 'pl-ssh-hosts-')), options)
     mkdirSync('/run/sshd', { recursive: true })
     for (const name of ['key', 'server']) {
