@@ -3,13 +3,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlanRef, PlanStatus } from '../../barrier/mod.ts'
 import type { Outline } from '../../criteria/mod.ts'
-import type { PeerInfo } from '../../mesh/mod.ts'
+import { now, type PeerInfo } from '../../mesh/mod.ts'
 import type { Observation, PlanEnd, ResultFolder } from '../../results/mod.ts'
 import { compareNames } from '../../shared/names.ts'
 import { type AskedMesh, agentsOf, askPeer } from '../control/ask-peers.ts'
-import type { NodeDocument, PeerStatus } from '../control/client-protocol.ts'
+import { type NodeDocument, type PeerStatus, SILENCE_MAX_MS } from '../control/client-protocol.ts'
 import { isDecided } from '../control/follow.ts'
-import { silentAfterMs } from '../control/progress.ts'
+import { type AgentView, silentAfterMs } from '../control/progress.ts'
 import { Pages, type PagesOptions } from './pages.ts'
 import { type Answer, type HttpServer, plainTextAnswer } from './server.ts'
 import type { Standpoint } from './standpoint.ts'
@@ -52,6 +52,8 @@ export class CommandPages implements Standpoint {
   readonly #pages: Pages
   /** When the first news of the running stage came. The decisions of the past come before them. */
   #currentAt: number | null = null
+  /** When the last document came. It is by the wall clock, because the other one stands still while a laptop sleeps. */
+  #heardAt: number | null = null
   /** Kept in case the later ones are overruled. */
   #decisions: DecisionDocument[] = []
   #outline: Outline | null = null
@@ -77,7 +79,13 @@ export class CommandPages implements Standpoint {
   /** Updates the pages with a document of the followed agent. */
   take(document: NodeDocument, from: PeerInfo): void {
     this.#followed = from
-    if (['progress', 'digest', 'alive'].includes(document.type)) this.#currentAt ??= performance.now()
+    if (this.isCutOff()) {
+      this.#currentAt = null
+      this.#isCaughtUp = false
+    }
+    this.#heardAt = Date.now()
+    if (['progress', 'digest', 'alive'].includes(document.type)) this.#currentAt ??= now()
+
     const { plan } = this.#pages.watch
     // After any other end, the plan may go on without the agent for which it has finished.
     if (document.type === 'finished') return isDecided(document) ? this.finished(document) : undefined
@@ -182,13 +190,16 @@ export class CommandPages implements Standpoint {
     return answer
   }
 
-  /** After attaching, counters would be too low without the progress of all agents. Some stages have none, so that wait has a limit. */
+  /**
+   * Tells whether all agents have reported since the command attached, or since it was cut off. Until then, counters would be too low. Some
+   * stages have no progress, so that wait has a limit.
+   */
   #hasCaughtUp(): boolean {
     const agents = this.#pages.watch.plan?.view.agents ?? []
-    const areHeard =
-      agents.some(({ progress }) => progress !== null) &&
-      agents.every(({ state, progress }) => state !== 'working' || progress !== null)
-    const hasWaited = this.#currentAt !== null && performance.now() - this.#currentAt > silentAfterMs(agents)
+    const since = this.#currentAt ?? Number.POSITIVE_INFINITY
+    const isHeard = ({ heardAt }: AgentView): boolean => heardAt !== undefined && heardAt >= since
+    const areHeard = agents.some(isHeard) && agents.every((agent) => agent.state !== 'working' || isHeard(agent))
+    const hasWaited = now() - since > silentAfterMs(agents)
     this.#isCaughtUp ||= areHeard || hasWaited || this.#isOver
     return this.#isCaughtUp
   }
@@ -229,14 +240,18 @@ export class CommandPages implements Standpoint {
     return this.leader() === this.name()
   }
 
+  isCutOff(): boolean {
+    return !this.#isOver && this.#heardAt !== null && Date.now() - this.#heardAt > SILENCE_MAX_MS
+  }
+
   state(): ReturnType<Standpoint['state']> {
     return { term: this.#term, clock: null, isInPlan: this.#pages.watch.shown?.view.end === null }
   }
 
   async status(): Promise<PeerStatus | null> {
-    const now = performance.now()
-    if (!this.#isOver && (this.#status === null || now - this.#status.askedAt > STATUS_EVERY_MS))
-      this.#status = { askedAt: now, answer: this.#askStatus() }
+    const askedAt = performance.now()
+    if (!this.#isOver && (this.#status === null || askedAt - this.#status.askedAt > STATUS_EVERY_MS))
+      this.#status = { askedAt, answer: this.#askStatus() }
     return (await this.#status?.answer) ?? null
   }
 

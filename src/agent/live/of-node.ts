@@ -76,6 +76,7 @@ function standpointOf(mesh: Mesh, status: () => PeerStatus): Standpoint {
     peers: () => mesh.peers(),
     leader: () => leaderOf(mesh),
     isLeader: () => mesh.status().role === 'leader',
+    isCutOff: () => false,
     state() {
       const { term, clock, plan } = mesh.status()
       return { term, clock, isInPlan: plan !== null }

@@ -203,28 +203,35 @@ export class Metrics {
     this.#fillCounters()
     const own = watch.plan?.nameOf(standpoint.peerId) ?? standpoint.name()
     const isChosen = (agent: string) => scope === 'all' || agent === own
+    // Counters that stand still would look like an outage of the storage. Without them, Prometheus shows a gap.
+    const isLoadKnown = !standpoint.isCutOff()
     const now = performance.now()
-    for (const [agent, [ops = 0, bytes = 0, errors = 0]] of this.#work.totals(now)) {
-      if (!isChosen(agent)) continue
-      this.#set('agentOps', ops, { agent })
-      this.#set('agentBytes', bytes, { agent })
-      this.#set('agentErrors', errors, { agent })
-    }
+    if (isLoadKnown) this.#fillWork(isChosen, now)
+
     const watched = watch.shown
     const { plan = 0, sequence = 0, stages: planned = [] } = watched?.view ?? {}
     this.#set('plan', plan)
     this.#set('planSequence', Math.min(sequence, planned.length))
     this.#set('planStages', planned.length)
     if (watched === null) return
-    this.#fillAgents(watched, isChosen)
+    this.#fillAgents(watched, isChosen, isLoadKnown)
     const summary = watched.summary()
     this.#fillStages(
       stages === 'all' ? summary : { ...summary, stages: summary.stages.slice(-FINISHED_STAGES) },
       isChosen,
     )
     this.#fillAnswers(summary)
-    if (watched.uid !== this.#uid) return
+    if (watched.uid !== this.#uid || !isLoadKnown) return
     this.#fillLatencies(watched, this.#work.latencies(isChosen, stages === 'all' ? Infinity : RECENT_STAGES, now))
+  }
+
+  #fillWork(isChosen: (agent: string) => boolean, now: number): void {
+    for (const [agent, [ops = 0, bytes = 0, errors = 0]] of this.#work.totals(now)) {
+      if (!isChosen(agent)) continue
+      this.#set('agentOps', ops, { agent })
+      this.#set('agentBytes', bytes, { agent })
+      this.#set('agentErrors', errors, { agent })
+    }
   }
 
   #fillLatencies({ view }: ShownPlan, latencies: readonly StageLatency[]): void {
@@ -268,7 +275,7 @@ export class Metrics {
     this.#set('started', performance.timeOrigin / 1000)
   }
 
-  #fillAgents({ view }: ShownPlan, isChosen: (agent: string) => boolean): void {
+  #fillAgents({ view }: ShownPlan, isChosen: (agent: string) => boolean, isLoadKnown: boolean): void {
     const isLeader = this.#options.standpoint.isLeader()
     const now = clock()
     for (const one of view.agents.slice(0, AGENTS_MAX)) {
@@ -277,7 +284,7 @@ export class Metrics {
       const isOwn = isChosen(agent)
       // A lost agent can't report itself.
       if (isOwn || (isLeader && state === 'dead')) this.#set('agentState', 1, { agent, state })
-      if (!isOwn || progress === null || view.end !== null) continue
+      if (!isOwn || !isLoadKnown || progress === null || view.end !== null) continue
       const isWorking = state === 'working'
       const done = state === 'ready' ? 1 : progress.done
       if (done !== null) this.#set('agentDone', done, { agent })

@@ -14,6 +14,8 @@ export interface Standpoint {
   /** Its name; null while there is none. */
   leader(): string | null
   isLeader(): boolean
+  /** No agent is heard while a plan runs, so nothing is known about its load. */
+  isCutOff(): boolean
   state(): Pick<CoreStatus, 'term' | 'clock'> & { readonly isInPlan: boolean }
   /** Null if no agent tells it. */
   status(): Promise<PeerStatus | null>

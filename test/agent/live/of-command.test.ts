@@ -1,6 +1,6 @@
 /** The metrics of a command, which changes the agent that it follows, and may be left and attached again. */
 
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import type { CounterStore } from '../../../src/agent/live/mod.ts'
 import { madeUpFeed } from './made-up-feed.ts'
 
@@ -106,4 +106,25 @@ it('after the end, a regular scraper gets the final values', async () => {
   } finally {
     clock.mockRestore()
   }
+})
+
+it('leaves out the load while it hears no agent, and until all have reported again', async () => {
+  const feed = await madeUpFeed(NAMES)
+  feed.begin()
+  const filled = await feed.scraped(opsOf('a'))
+  for (const name of NAMES) feed.report(name, { seconds: 60, ops: 6000, opsPerSecond: 100 })
+  const load = [opsOf('a'), TIMED, 'paceline_operations_per_second{agent="a"}']
+  expect(await Promise.all(load.map(feed.scraped))).toEqual([filled + 6000, 18_000, 100])
+
+  // A laptop has slept, so only its wall clock has moved.
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000)
+  onTestFinished(() => clock.mockRestore())
+  expect(await Promise.all(load.map(feed.scraped))).toEqual([Number.NaN, Number.NaN, Number.NaN])
+  expect(await feed.scraped('paceline_plan_running')).toBe(1)
+
+  feed.report('b', { seconds: 3660, ops: 366_000 })
+  const early = feed.scraped(opsOf('a'))
+  await fetch(`${feed.url}/healthz`)
+  for (const name of ['a', 'c']) feed.report(name, { seconds: 3660, ops: 366_000 })
+  expect(await early).toBe(filled + 366_000)
 })
