@@ -84,7 +84,15 @@ describe.each([
     const state = () => ({ term: 1, isInPlan: false, clock: null })
     const view = { plan: 1, sequence: 1, stages: [], agents: [], end: null }
     const node = {
-      standpoint: { name: () => 'a', peerId: 'a', state, peers: () => [], leader: () => 'a', isLeader: () => true },
+      standpoint: {
+        name: () => 'a',
+        peerId: 'a',
+        state,
+        peers: () => [],
+        leader: () => 'a',
+        isLeader: () => true,
+        isCutOff: () => false,
+      },
       watch: { shown: { uid: 'made-up', view, summary: () => results.summary(END) } },
       runId: 'made-up',
       version: '',
