@@ -7,6 +7,7 @@ import type {
   ReleaseDecision,
   StageReport,
   StartDecision,
+  Unreported,
 } from './protocol/decisions.ts'
 import type { Message, MessageType, ReadinessDigest, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec, ProcessId } from './protocol/plans.ts'
@@ -185,6 +186,8 @@ export type Output =
       readonly unilateral: boolean
       /** Reports that no decision carried: this peer's own, and those it collected as leader. */
       readonly reports: readonly StageReport[]
+      /** Only if the plan was aborted or has lost its quorum. Without a decision it has all other members, because they may go on. */
+      readonly unreported?: readonly Unreported[] | undefined
     }
   | { readonly type: 'submit_outcome'; readonly submission: string; readonly outcome: SubmitOutcome }
   | { readonly type: 'leader_elected'; readonly ballot: Ballot; readonly name: string }

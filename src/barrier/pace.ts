@@ -35,3 +35,19 @@ export function announceMs(state: CoreState): number {
 export function quickPingMs(state: CoreState): number {
   return Math.max(limits.quickPingMs, turnMs(state) * Math.min(1, sizeOf(state) / limits.usualPaceMax))
 }
+
+/**
+ * Returns the factor by which the waits of an abort grow with the number of members, and on a crowded host. They don't depend on the plan's
+ * heartbeats, because a person is waiting.
+ */
+export function abortSlowness(members: number, crowdedMs: number): number {
+  return Math.max(1, members / limits.usualPaceMax, crowdedMs / limits.idleHeartbeatMs)
+}
+
+/**
+ * Returns how long an agent may need to end its plan after it was asked to abort: for an election, the leader's wait for the members' work,
+ * and the decision. That is 21 s for up to 256 members. `crowdedMs` is `Crowd.connectMs`.
+ */
+export function abortWaitMs(members: number, crowdedMs = 0): number {
+  return (limits.stopMs + limits.collectMs + 2 * limits.stopAloneMs) * abortSlowness(members, crowdedMs) + 2 * crowdedMs
+}

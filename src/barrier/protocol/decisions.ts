@@ -159,6 +159,18 @@ export interface MeetingNote {
   readonly lost: readonly { readonly name: string; readonly reason: 'left' | 'lost' | 'late' | 'out of step' }[]
 }
 
+/** A member that hasn't ended its part in an aborted plan with a final report. */
+export interface Unreported {
+  readonly peer: PeerId
+  readonly name: string
+  /** `stopped`: it has confirmed that its work is over, or its process has ended. `unknown`: it may still be working. */
+  readonly state: 'stopped' | 'unknown'
+  /** Only if a lease or the common end limits the load of an unknown member: it ends at most this long after the decision, ms. */
+  readonly forMs?: number | undefined
+  /** `best_effort` has excluded it before the running stage, and it may have gone on alone. */
+  readonly wasExcluded?: true | undefined
+}
+
 export interface AbortDecision extends DecisionBase {
   readonly kind: 'abort'
   readonly policy: Policy
@@ -166,6 +178,8 @@ export interface AbortDecision extends DecisionBase {
   readonly reason: string
   readonly excluded: readonly Exclusion[]
   readonly reports: readonly StageReport[]
+  /** All other members have reported. Missing in the decisions of older result folders. */
+  readonly unreported?: readonly Unreported[] | undefined
   /** These two as in a release. */
   readonly silences?: readonly Silence[] | undefined
   readonly changes?: number | undefined

@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import type { CoreStatus, Leaderless, PlanStatus } from '../interface.ts'
 import { limits } from '../limits.ts'
-import type { Decision, StageReport } from './decisions.ts'
+import type { Decision, StageReport, Unreported } from './decisions.ts'
 import { NO_EDITION } from './editions.ts'
 import type { Message, ReadinessDigest, SubmitOutcome } from './messages.ts'
 import type { Member, PlanRef } from './plans.ts'
@@ -102,6 +102,17 @@ const silences = z
   .array(z.strictObject({ peer: id, name, from: time, until: time }))
   .max(limits.silencesMax)
   .optional()
+const unreported = z
+  .array(
+    z.strictObject({
+      peer: id,
+      name,
+      state: z.enum(['stopped', 'unknown']),
+      forMs: duration.optional(),
+      wasExcluded: z.literal(true).optional(),
+    }),
+  )
+  .max(limits.exclusionsMax)
 const decisionBase = { plan, sequence, ballot, leader: name }
 const names = z.array(name).max(limits.membersMax)
 const lost = z.strictObject({ name, reason: z.enum(['left', 'lost', 'late', 'out of step']) })
@@ -157,6 +168,7 @@ const decision = z.discriminatedUnion('kind', [
     reason: text,
     excluded: z.array(exclusion).max(limits.exclusionsMax),
     reports,
+    unreported: unreported.optional(),
     silences,
     changes: sequence.optional(),
   }),
@@ -402,6 +414,7 @@ interface Schemas {
   readonly exclusionReason: typeof exclusionReason
   readonly report: z.ZodType<StageReport>
   readonly decision: z.ZodType<Decision>
+  readonly unreported: z.ZodType<readonly Unreported[]>
   readonly digest: z.ZodType<ReadinessDigest>
   readonly outcome: z.ZodType<SubmitOutcome>
   readonly planStatus: z.ZodType<PlanStatus>
@@ -417,6 +430,7 @@ export const schemas: Schemas = {
   exclusionReason,
   report,
   decision,
+  unreported,
   digest,
   outcome,
   planStatus: z.enum(['completed', 'aborted', 'quorum_lost', 'excluded']),
