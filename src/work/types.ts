@@ -218,7 +218,8 @@ export interface ValidationWork extends TimeLimits, OnStores {
   readonly bytesNeeded: number
   /** Where these bytes go: objects to prepare, which may exist already, and other data. If omitted, each writable target needs all. */
   readonly space?: Pick<PrepareWork, 'objects' | 'trees' | 'sharing'> & {
-    readonly others: readonly { readonly uris: readonly string[]; readonly bytes: number }[]
+    /** `isTimed`: a slow storage gets fewer of them, so a lack of space is only a warning. */
+    readonly others: readonly { readonly uris: readonly string[]; readonly bytes: number; readonly isTimed?: boolean }[]
   }
   /** The commands that this agent runs in the plan. */
   readonly commands: readonly string[]

@@ -21,6 +21,8 @@ export interface ExactLine {
   readonly repeat: number
   readonly agents: number
   readonly notShared: boolean
+  /** Missing: no --interval. */
+  readonly intervalMs?: number
 }
 
 const COMMON = ['get', 'put', 'put get', 'put get delete', 'delete', 'randread', 'read', 'put read']
@@ -67,6 +69,7 @@ export function exactLine(seed: number): ExactLine {
     repeat: lists.includes('repeat') ? 2 : 1,
     agents,
     notShared: agents > 1 && random.chance(0.4),
+    ...(random.chance(0.4) && { intervalMs: 200 }),
   }
 }
 
@@ -82,6 +85,7 @@ export function wordsOf({
   repeat,
   agents,
   notShared,
+  intervalMs,
 }: ExactLine): string[] {
   const inK = (all: readonly number[]): string => all.map((bytes) => `${bytes / 1024}k`).join()
   const words = [
@@ -98,6 +102,7 @@ export function wordsOf({
     repeat > 1 && `--repeat ${repeat}`,
     agents > 1 && `--agents ${agents}`,
     notShared && '--not-shared',
+    intervalMs && `--interval ${intervalMs}ms`,
   ]
   return words.filter(Boolean).join(' ').split(' ')
 }
@@ -123,6 +128,7 @@ const ANY_FLAGS = [
   ['--jobs 2', '--jobs 1,3'],
   ['--depth 2', '--depth 1,4'],
   ['--agents 2', '--agents 3', '--agents 1,3'],
+  ['--interval 200ms'],
 ]
 
 /** Any phases with any flags, after the target. Most such lines can't work. */

@@ -6,13 +6,20 @@ import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { GUIDES } from '../../src/cli/arguments/guides.ts'
-import { describePlan } from '../../src/plan/mod.ts'
+import { describePlan, type Plan } from '../../src/plan/mod.ts'
 import { sum } from '../../src/shared/numbers.ts'
 import { pages, shellLines } from '../docs/pages.ts'
 import { anyWords } from './generate.ts'
 import { planOf, workingLine } from './translate.ts'
 
 const stagesOf = async (text: string) => parse((await planOf(text)).yaml).stages.slice(1)
+
+/** The different lengths of rows in the measured iterations, ms. */
+function intervalsOf({ outline, stages }: Plan): (number | null)[] {
+  const measured = outline.stages.flatMap(({ metrics, iterations }) => (metrics.length > 0 ? iterations : []))
+  const works = measured.flatMap(({ sequence }) => stages[sequence - 1]?.workFor('agent-1') ?? [])
+  return [...new Set(works.map((work) => ('perfLogIntervalMs' in work ? work.perfLogIntervalMs : null)))]
+}
 
 describe.each(['/mnt/x', 's3://bucket', '/dev/none', '/mnt/x /mnt/y', 's3://one s3://two/b', '/dev/no1 /dev/no2'])(
   'any line for %s gives a plan without notes, or offers one that does',
@@ -22,7 +29,9 @@ describe.each(['/mnt/x', 's3://bucket', '/dev/none', '/mnt/x /mnt/y', 's3://one 
     async function expectPlans(from: number, until: number): Promise<void> {
       for (let seed = from; seed < until; seed++) {
         const line = await workingLine(`${target} ${anyWords(seed).join(' ')}`)
-        expect((await planOf(line)).notices, line).toEqual([])
+        const plan = await planOf(line)
+        expect(plan.notices, line).toEqual([])
+        expect(intervalsOf(plan), line).toEqual([line.includes('--interval') ? 200 : 1000])
       }
     }
 

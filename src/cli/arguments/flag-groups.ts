@@ -21,7 +21,7 @@ const GROUPS: { readonly [Title in GroupTitle]?: readonly (Key | `${Command['nam
   'What plans may do': ['node.allowExec', 'allowPlan', 'workHere'],
   'Finding peers': ['peer', 'listen', 'wait', 'node.insecure', 'noMdns', 'noRendezvous'],
   Storage: ['endpoint', 'envFile', 'vmIdentity', 'set', 'allow', 'buffered', 'insecure', 'insecureTls', 'proxy'],
-  Results: ['label', 'out', 'json', 'junit', 'markdown', 'report.join', 'results', 'log'],
+  Results: ['label', 'out', 'interval', 'json', 'junit', 'markdown', 'report.join', 'results', 'log'],
   'Live view': ['http', 'httpTokenFile', 'linger', 'metrics'],
   'Other hosts': ['hostsFile', 'ssh', 'port', 'secretFile', 'detach', 'attach'],
   Slurm: ['slurm', 'nodes'],

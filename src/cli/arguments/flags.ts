@@ -73,6 +73,8 @@ export interface Traits {
   readonly needsTimedPhase?: true
   /** The keys of the plan that `load` derives from the flag. `--set` refuses them, and names the flag. */
   readonly planKeys?: readonly PlanKey[]
+  /** More keys that get the flag's value. `--set` may change them although the flag is given, and a note then says that it wins. */
+  readonly overridableKeys?: readonly string[]
   /** Makes a list of values a sweep of `load`. Only `sweepable` sets it. */
   readonly sweep?: Sweep
 }

@@ -42,7 +42,8 @@ import {
   sizes,
 } from './load-values.ts'
 
-const WEEK_MS = 7 * 86_400_000
+const HOUR_MS = 3_600_000
+const WEEK_MS = 7 * 24 * HOUR_MS
 
 /** One row for each operand and flag, in the order of a printed line. */
 const options = {
@@ -159,6 +160,7 @@ const options = {
       otherNames: ['--rate', '--rate_iops', '--rps-limit', '--limitread', '--limitwrite', '--io_rate'],
       decides: 'measurement',
       planKeys: [{ key: 'io_rate', isSettable: true }],
+      overridableKeys: ['io_rate.iops', 'io_rate.throughput'],
       sweep: { rank: 7, prefix: '@' },
     },
   ),
@@ -175,13 +177,25 @@ const options = {
       group: 'More about the load',
       otherNames: ['--fsync', '--fdatasync'],
       decides: 'measurement',
+      overridableKeys: ['sync'],
     },
   ),
   verify: toggle('check that reads return the data that was written', {
     group: 'More about the load',
     otherNames: ['--do_verify'],
     decides: 'measurement',
+    overridableKeys: ['verify'],
   }),
+  interval: optional(
+    'TIME',
+    duration.refine((ms) => ms >= 100 && ms <= HOUR_MS, 'must be between 100ms and 1h'),
+    'length of a row of the results over time; with this flag, every row is kept (default: 1s, and longer rows in long runs)',
+    {
+      otherNames: ['--log_avg_msec', '--status-interval', '--liveint', '--analyze.dur'],
+      decides: 'measurement',
+      overridableKeys: ['perf_log.interval'],
+    },
+  ),
   data: optional(
     'NAME',
     peerName,
@@ -232,6 +246,7 @@ const options = {
     'number of agents, or several numbers to compare (default: 1 locally, 3 on Kubernetes). With --hosts, the first N hosts run the load (default: all). With --slurm, it takes the place of --nodes',
     {
       group: 'Other hosts',
+      overridableKeys: ['agents'],
       sweep: { rank: 3, prefix: 'agents' },
     },
   ),

@@ -64,6 +64,7 @@ import { longestRunMs } from './longest-run.ts'
 import { explainRefusal } from './missing-agents.ts'
 import { ResumeCheck } from './resume/checking.ts'
 import type { StopSignals } from './signals.ts'
+import { spaceWarningOf } from './space-warning.ts'
 
 const MAY_HAVE_FINISHED =
   '. If only this machine was cut off, they may have finished it: look into their own result folders'
@@ -355,6 +356,7 @@ class Session {
     // The process that submitted the plan may have run some of them already.
     if (this.#options.attachedTo === null) this.#commands.decided(decision)
     if (!this.#options.quiet) this.#printRow()
+    this.#tell(spaceWarningOf(this.#options.plan, decision))
     this.#show(withDecision(this.#view, decision, unilateral, now))
     for (const one of toRecord) this.#write(one)
   }

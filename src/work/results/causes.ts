@@ -288,8 +288,8 @@ export const IO_CAUSES = {
     severity: 'warning',
     shown: 'for_run',
     when: '{uri} has {free} free, but the plan may write up to {needed}',
-    text: '{uri} has {free} of free space, but the plan needs {needed} if its timed writes fill their files',
-    advice: 'If the storage can write that much in their time, shorten them or use smaller files',
+    text: '{uri} has {free} of free space, but the plan may need {needed} by the end of its timed writes',
+    advice: 'If the storage can write that much in their time, shorten them, lower their rate, or use smaller files',
   },
   SPACE_UNKNOWN: { severity: 'note', text: 'Could not read the free space of {uri}: {reason}' },
   LINKS_SKIPPED: {

@@ -17,7 +17,7 @@ const FLAGS: Readonly<Record<Kind, readonly string[]>> = {
   ],
   time: [
     ...['--duration TIME', '--warmup TIME', '--time TIME', '--back-after TIME', '--until-all-back TIME'],
-    ...['--linger SECONDS', '--wait SECONDS', '--timeout SECONDS'],
+    ...['--linger SECONDS', '--wait SECONDS', '--timeout SECONDS', '--interval TIME'],
   ],
   rate: ['--io-rate RATE,...'],
   share: ['--fail-above SHARE'],
@@ -27,7 +27,7 @@ const FLAGS: Readonly<Record<Kind, readonly string[]>> = {
 /** The placeholders of all other flags. */
 const TEXTS = `
   ADDRESS DIR FILE HOST:PORT ID IMAGE KEY=VALUE LABEL LIST NAME NAME|PLAN PATH RESULTS RUN SHA-256 STAGE,... TEXT UID[:GID] URI URI-PREFIX URL
-  URL,... WHO@STAGE all|reports own|all json|pretty`.split(/\s+/)
+  URL,... FROM..TO WHO@STAGE all|reports own|all json|pretty`.split(/\s+/)
 
 /** Each value is followed by its spellings. */
 const SPELLINGS: Readonly<Record<Kind, readonly (readonly [number | string, ...string[]])[]>> = {

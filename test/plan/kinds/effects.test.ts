@@ -46,7 +46,9 @@ it('names a fixed rate as that of all agents', () => {
 it('names the rate of an entry, and what it overwrites', () => {
   expect(
     effectsOf(['type: execute, workload: [{ op: write, path: "d/*", name: log, agents: [1, 2], io_rate: 5 }]']),
-  ).toBe(`The entry "log" runs at 2 agents × 5 = 10 ops/s. The workload overwrites blocks of objects in ${X}d/*.`)
+  ).toBe(
+    `The entry "log" runs at 2 agents × 5 = 10 ops/s. At its rate, the workload writes about 600 KiB in place. The workload overwrites blocks of objects in ${X}d/*.`,
+  )
 })
 
 it('says that a cleanup deletes prepared objects that were there before, with all versions', () => {

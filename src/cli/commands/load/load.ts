@@ -33,7 +33,7 @@ export async function runLoad(line: LoadLine, words: readonly string[]): Promise
   for (const { message } of plan.notices) say(`note: ${message}`)
   if (line.printPlan) return printPlan(plan, line, site)
 
-  const announcement = changesWrites(line) ? undefined : announcementOf(line, targets, site, stages)
+  const announcement = changesWrites(line) ? undefined : announcementOf(line, targets, site, stages, plan)
   return await start(line, targets, site, stages, { text: plan.yaml, announcement, line: typedLine(words) })
 }
 

@@ -1,10 +1,16 @@
 /** What `paceline load` says before and after its run. Pure. */
 
 import { CHANGES_OF_FILES } from '../../../io/mod.ts'
-import { formatBytes, plural, withoutZeros } from '../../../shared/format.ts'
+import { isKnown, isMuchLess, type PacedWrites, pacedWritesOf } from '../../../plan/kinds/execute/paced-writes.ts'
+import type { Shares } from '../../../plan/kinds/mod.ts'
+import { localPeerNames, type Plan, withAgents } from '../../../plan/mod.ts'
+import { wantedAgents } from '../../../plan/wanted.ts'
+import { sharesOf } from '../../../plan/work-shares.ts'
+import { formatBytes, formatCount, plural, withoutZeros } from '../../../shared/format.ts'
 import { isFull, isUnsupported } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { printable } from '../../../shared/width.ts'
+import type { ExecuteWork } from '../../../work/types.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
 import type { SessionEnd } from '../../session/session.ts'
@@ -41,6 +47,50 @@ export function announcementOf(
   targets: Targets,
   site: Site,
   stages: readonly TranslatedStage[],
+  plan: Plan,
+): string {
+  const paced = pacedWritesOfLine(plan, site)
+  return [aboutPlaces(line, targets, site, stages, paced), ...aboutPacedWrites(line, site, paced)].join('\n')
+}
+
+/** In each target. */
+function pacedWritesOfLine(plan: Plan, { agents, places }: Site): PacedWrites {
+  const named = withAgents(plan, localPeerNames(plan, agents))
+  const isWorkload = (shares: Shares): shares is Shares<ExecuteWork> => shares.every(({ work }) => 'ops' in work)
+  const measured = plan.outline.stages.flatMap(({ metrics, iterations }) => (metrics.length > 0 ? iterations : []))
+  const shares = sharesOf(named, wantedAgents(named, agents))
+
+  const all = pacedWritesOf(measured.map(({ sequence }) => shares[sequence - 1] ?? []).filter(isWorkload))
+  const each = (total: number): number => Math.round(total / places.length)
+  return {
+    created: { objects: each(all.created.objects), bytes: each(all.created.bytes) },
+    keptBytes: each(all.keptBytes),
+    overwrittenBytes: each(all.overwrittenBytes),
+  }
+}
+
+/** Tells the bytes that the line writes from the space that it needs. */
+function aboutPacedWrites({ once }: LoadLine, { places }: Site, paced: PacedWrites): string[] {
+  const { created, keptBytes, overwrittenBytes } = paced
+  const each = places.length > 1 ? ' in each target' : ''
+
+  const sentences: string[] = []
+  if (isKnown(overwrittenBytes) && !once) {
+    sentences.push(`At its rate, it writes about ${amount(overwrittenBytes)} in place${each}.`)
+  }
+  if (isKnown(created.bytes) && isMuchLess(keptBytes, created.bytes)) {
+    const left = keptBytes === 0 ? 'keep up with its puts' : `leave about ${amount(keptBytes)} of the new ones${each}`
+    sentences.push(`Its deletes ${left}.`)
+  }
+  return sentences
+}
+
+function aboutPlaces(
+  line: LoadLine,
+  targets: Targets,
+  site: Site,
+  stages: readonly TranslatedStage[],
+  paced: PacedWrites,
 ): string {
   const all = (placeIn: typeof ownPlace): string => printable(targets.map((target) => placeIn(line, target)).join(', '))
   const each = targets.length > 1 ? ' in each target' : ''
@@ -54,7 +104,7 @@ export function announcementOf(
 
   const temporary = stages.filter(({ isKept }) => !isKept)
   const end = line.noCleanup ? 'stays' : 'is deleted at the end'
-  const created = `The load creates ${createdText(line, site, temporary)}${each} in a new folder.\nIt ${end}: ${all(ownPlace)}`
+  const created = `The load creates ${createdText(line, site, temporary, paced)}${each} in a new folder.\nIt ${end}: ${all(ownPlace)}`
   if (line.data === null) return created
 
   const kept = stages.filter(({ isKept }) => isKept)
@@ -83,17 +133,26 @@ function changesOf(kept: readonly TranslatedStage[]): string[] {
   return [...new Set(ops)].flatMap((op) => CHANGES_OF_KEPT[op] ?? [])
 }
 
-function createdText({ phases, once, ioRate }: LoadLine, { kind }: Site, stages: readonly TranslatedStage[]): string {
+function createdText(
+  { phases, once, ioRate }: LoadLine,
+  { kind }: Site,
+  stages: readonly TranslatedStage[],
+  { created }: PacedWrites,
+): string {
   const ops = opsIn(...phases)
   const inFolder = ops.includes('mkdir') || ops.includes('rmdir') ? 'name' : 'file'
   const thing = kind === 'objects' ? 'object' : inFolder
 
   const { objects, bytes } = storedBy(stages)
   const asItCan = ioRate === null ? 'as it can' : 'as its rate allows'
+  const sizeText = (size: number): string => (size === 0 ? '' : ` (${amount(size)})`)
+  const isPaced = !once && isKnown(created.objects)
+  if (objects === 0 && isPaced) return `about ${plural(created.objects, thing)}${sizeText(created.bytes)}`
   if (objects === 0) return `as many ${thing}s ${asItCan}`
 
   const upTo = stages.some(({ mayStoreLess }) => mayStoreLess) ? 'up to ' : ''
-  const known = `${upTo}${plural(objects, thing)}${bytes === 0 ? '' : ` (${amount(bytes)})`}`
+  const known = `${upTo}${plural(objects, thing)}${sizeText(bytes)}`
+  if (isPaced) return `${known}, and about ${formatCount(created.objects)} more${sizeText(created.bytes)},`
   if (!once && ops.some(makes)) return `${known}, and as many more ${asItCan},`
   const copies = stages.some(({ keys }) => keys.workload?.some(({ op }) => op === 'copy'))
   return copies ? `${known}, and copies of them,` : known

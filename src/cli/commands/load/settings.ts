@@ -45,10 +45,10 @@ const CHANGES_DATA =
 
 /**
  * Expands each `--set KEY=VALUE` of the line into settings as `run` takes them: one for each stage or workload entry that takes the key.
- * Throws PacelineError USAGE for a key that has no effect, or that conflicts with the line.
+ * Throws PacelineError USAGE for a key that has no effect, or that conflicts with the line. `words`: only these settings.
  */
-export function settingsOf(line: LoadLine, stages: readonly TranslatedStage[]): string[] {
-  return line.set.flatMap((typed) => {
+export function settingsOf(line: LoadLine, stages: readonly TranslatedStage[], words = line.set): string[] {
+  return words.flatMap((typed) => {
     const word = plainSetting(typed)
     const key = word.slice(0, word.indexOf('=')).trim()
     const [first = ''] = key.split('.')

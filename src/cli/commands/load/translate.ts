@@ -78,7 +78,7 @@ export function usesStartOfDevice({ phases, size, existing }: LoadLine, { kind }
 
 /** Returns the YAML of a line's plan: a validation, these stages, and a cleanup if the line needs one. `--set` isn't applied yet. */
 export function planOfLine(line: LoadLine, site: Site, stages: readonly TranslatedStage[]): string {
-  const { verify, notShared } = line
+  const { verify, interval, notShared } = line
   const { kind, uris, places } = site
 
   const keys = {
@@ -86,6 +86,7 @@ export function planOfLine(line: LoadLine, site: Site, stages: readonly Translat
     ...(places.length === 1 && uris.length > 1 && { multi_endpoint: { endpoints: uris } }),
     ...(usesStartOfDevice(line, site) && { max_size: sizeText(USUAL_DEVICE_BYTES) }),
     ...(verify && { verify }),
+    ...(interval !== null && { perf_log: { interval: durationText(interval) } }),
     ...(line.kill.length > 0 && { barrier: barrierForKills(line) }),
     ...(kind === 'objects' && { error_handling: { measure_throttling: true } }),
     ...(notShared && { distributed: { shared_filesystem: false } }),

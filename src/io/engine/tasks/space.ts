@@ -53,7 +53,10 @@ export function checkSpace(
       if ((needs[0]?.bytes ?? 0) > (prepared.get(key)?.[0]?.bytes ?? 0)) prepared.set(key, needs)
     }
   }
-  return check([...[...prepared.values()].flat(), ...others.flatMap(({ uris, bytes }) => spread(uris, bytes))])
+  const ofOthers = others.flatMap(({ uris, bytes, isTimed = false }) =>
+    spread(uris, bytes).map((need) => ({ ...need, isTimed })),
+  )
+  return check([...[...prepared.values()].flat(), ...ofOthers])
 }
 
 /** Checks that there is room for the objects that a resumed plan prepares again. `folder`: see `agentFolder`. Throws IoError NO_SPACE. */

@@ -15,6 +15,8 @@ interface Created extends Amount {
   readonly isUpperBound?: boolean
 }
 
+type IsMeant = (op: WorkloadOp, work: ExecuteWork) => boolean
+
 /** Tells whether a workload entry creates objects or folders. An entry with the weight 0 never does. */
 export function creates({ op, weight }: WorkloadOp): boolean {
   return weight > 0 && OPERATIONS[op].does === 'create'
@@ -46,6 +48,26 @@ export function createdText({ iterations, mayEndEarly }: StageWorks<ExecuteWork>
   return `${mayBeLess ? 'up to ' : ''}about ${count}${size} in ${ends}`
 }
 
+/**
+ * Adds up the objects and bytes of the entries that `isMeant` chooses, on all these agents. Both are infinite if such an entry has no fixed
+ * rate, or if neither a time nor a number of operations ends its load.
+ */
+export function amountAtRates(roles: readonly Role[], isMeant: IsMeant): Amount {
+  const amounts = roles.flatMap(({ work, mixes, names }) => {
+    const ofAll = sum(mixes, (mix) => opsPerSecondOf(mix, work))
+    // Mixes without a fixed rate may take none of `opsMax`.
+    const secondsOfCount =
+      Number.isFinite(ofAll) && work.opsMax !== null ? work.opsMax / ofAll : Number.POSITIVE_INFINITY
+    const seconds = Math.min(secondsOf(work), secondsOfCount)
+
+    return mixes.flatMap((mix) => {
+      const each = amountOfOne(mix, work, isMeant)
+      return each.objects === 0 ? [] : times(names.length * seconds * opsPerSecondOf(mix, work), each)
+    })
+  })
+  return total(amounts)
+}
+
 function secondsOf({ durationMs, warmupMs }: ExecuteWork): number {
   return ((durationMs ?? Number.POSITIVE_INFINITY) + warmupMs) / 1000
 }
@@ -60,7 +82,7 @@ function mostIterations(roles: readonly Role[]): number {
 /** By one agent in one iteration. All its mixes take from the same `opsMax`. */
 function createdBy({ work, mixes }: Role): Created {
   const opsMax = work.opsMax ?? Number.POSITIVE_INFINITY
-  const all = mixes.map((mix) => ({ perSecond: opsPerSecondOf(mix, work), each: createdByOne(mix, work) }))
+  const all = mixes.map((mix) => ({ perSecond: opsPerSecondOf(mix, work), each: amountOfOne(mix, work, creates) }))
   const creating = all.filter(({ each }) => each.objects > 0)
   const createdIn = (seconds: number): Amount =>
     total(creating.map(({ perSecond, each }) => times(seconds * perSecond, each)))
@@ -85,12 +107,14 @@ function opsPerSecondOf({ ops, rate }: Mix, work: ExecuteWork): number {
   return opsPerSecondAt(rate, rate.throughput === undefined ? 0 : bytesOfMix(ops, work, 'least'))
 }
 
-/** By one operation of a mix, on average. With `versions: 3`, three puts write one object. */
-function createdByOne({ ops }: Mix, work: ExecuteWork): Amount {
-  const amounts = ops.filter(creates).map((op) => {
-    const versions = op.uris.every(isRemote) ? (op.versions ?? 1) : 1
-    return times(shareAmong(ops, op), { objects: 1 / versions, bytes: bytesOfOp(op, work)?.most ?? 0 })
-  })
+/** By one operation of a mix, on average. With `versions: 3`, three puts write one object. A delete may take a batch of them. */
+function amountOfOne({ ops }: Mix, work: ExecuteWork, isMeant: IsMeant): Amount {
+  const amounts = ops
+    .filter((op) => isMeant(op, work))
+    .map((op) => {
+      const versions = op.uris.every(isRemote) ? (op.versions ?? 1) : 1
+      return times(shareAmong(ops, op), { objects: (op.batch ?? 1) / versions, bytes: bytesOfOp(op, work)?.most ?? 0 })
+    })
   return total(amounts)
 }
 

@@ -19,6 +19,7 @@ import { type Reading, type Scene, type StagePart, stageKind, type Written } fro
 import { secondsOfLoad } from '../slow-storage.ts'
 import { placeOfStage } from '../work.ts'
 import { loadOfWorkload } from './load.ts'
+import { spaceOfWorkload } from './paced-writes.ts'
 import { opsOfAllSteps } from './sizes.ts'
 import {
   describeLoad,
@@ -95,6 +96,7 @@ export const execute = stageKind({
   describe: (work, shares) =>
     work.pace === undefined ? describeLoad(work, shares) : describePace(work.pace, work.concurrency, shares),
   load: loadOfWorkload,
+  needs: spaceOfWorkload,
   estimate: secondsOfLoad,
   effects: loadEffects,
 })

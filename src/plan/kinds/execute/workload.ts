@@ -28,6 +28,7 @@ import {
 } from '../work.ts'
 import { createdText, creates } from './created.ts'
 import { checkJobs, jobKeys, jobsIn, jobsText } from './jobs.ts'
+import { pacedWritesText } from './paced-writes.ts'
 import { agentsAtStageRate, checkByteRates, rateIn, ratesText, rateText } from './rates.ts'
 import { type Role, rolesIn, shareAmong } from './roles.ts'
 import { checkSizes, withSizes } from './sizes.ts'
@@ -312,7 +313,12 @@ export function loadEffects(stage: StageWorks<ExecuteWork>): Effects {
   })
   return {
     writes: places.length === 0 ? [] : [{ amount: createdText(stage), places }],
-    sentences: [...ratesText(stage), ...sentences, ...ops.filter(({ op }) => op === 'write').flatMap(overwriteText)],
+    sentences: [
+      ...ratesText(stage),
+      ...pacedWritesText(stage),
+      ...sentences,
+      ...ops.filter(({ op }) => op === 'write').flatMap(overwriteText),
+    ],
   }
 }
 

@@ -6,6 +6,7 @@ import { objectsMax } from '../../language/schema-storage.ts'
 import { count } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import { loadOfWorkload } from '../execute/load.ts'
+import { spaceOfWorkload } from '../execute/paced-writes.ts'
 import { opsOfAllSteps } from '../execute/sizes.ts'
 import {
   describeLoad,
@@ -77,6 +78,7 @@ export const hybrid = stageKind({
   },
   describe: describeLoad,
   load: loadOfWorkload,
+  needs: spaceOfWorkload,
   estimate: secondsOfLoad,
   effects: loadEffects,
 })

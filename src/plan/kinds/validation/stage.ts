@@ -46,6 +46,7 @@ function workAt({ plan, whole, place }: Scene): ValidationWork {
   const firstCommand = needs.findIndex(({ commands }) => commands !== undefined)
   const { objects, trees } = setsOf(whole.prepares, place)
   const others = needs.flatMap(({ stores }) => stores ?? [])
+  const paced = needs.flatMap(({ mayStore = [] }) => mayStore).map((one) => ({ ...one, isTimed: true }))
   const bytes = [
     ...objects.map((set) => set.count * meanBytes(set)),
     ...trees.map((tree) => treeFiles(tree) * meanBytes(tree)),
@@ -61,7 +62,7 @@ function workAt({ plan, whole, place }: Scene): ValidationWork {
     targets: targetsOf(plan, whole, place),
     ...(marked.length === 0 ? {} : { marked }),
     bytesNeeded: Math.round(sum(bytes)),
-    space: { objects, trees, sharing: plan.settings.sharing, others },
+    space: { objects, trees, sharing: plan.settings.sharing, others: [...others, ...paced] },
     opTimeoutMs: plan.settings.opTimeoutMs,
     silenceMs: plan.settings.silenceMs,
     commands: [...required.flatMap(({ commands }) => commands ?? []), ...own],
