@@ -24,11 +24,12 @@ export const commandFields = {
         reason: text,
         before: loadSchema,
         after: loadSchema,
+        dip: z.object({ fromMs: number, ms: number, opsPerSecond: number, p99Us: number.nullable() }).optional(),
       }),
     )
     .default([])
     .describe(
-      "the commands of `during`: where and when each ran, for how long, and why it failed. `before` and `after` have the load's rate and p99 on either side of the command",
+      "the commands of `during`: where and when each ran, for how long, and why it failed. `before` and `after` have the load's rate and p99 on either side of the command. If the rate fell after it, `dip` has that time, with its rate and p99",
     ),
   recoveries: z
     .array(

@@ -7,6 +7,7 @@ import { answerSchema, verdictSchema } from './answer-schema.ts'
 import { attemptSchema } from './attempt-schema.ts'
 import { bottleneckSchema } from './bottlenecks.ts'
 import { checkSchema } from './check-schema.ts'
+import { eventSchema } from './event-fields.ts'
 import { KIND_FIELDS } from './kinds/table.ts'
 import { outlineSchema } from './outline.ts'
 import { firstFields, lastFields } from './stage-schema.ts'
@@ -107,6 +108,11 @@ export const summarySchema = z.object({
     .array(runDisturbanceSchema)
     .default([])
     .describe('the periods in which something was wrong, earliest first'),
+  events: z
+    .array(eventSchema)
+    .optional()
+    .describe('the [events](#events) of the run, earliest first; from format 11 on'),
+  eventsLeftOut: number.optional().describe('how many more events there were than [could be kept](events.md#limits)'),
   stages: z.array(stageSchema).describe('the results of each [iteration](glossary.md)'),
   notReached: names.default([]).describe('stages that never started'),
   leaders: z

@@ -1,6 +1,7 @@
 /** Tables, sentences and charts, ready to show. The terminal, the page and Markdown only lay them out. Data only. */
 
 import type { Unit, Verdict } from '../criteria/answer-schema.ts'
+import type { EventKind } from '../criteria/event-fields.ts'
 import type { Table, Tone, TonedText } from '../criteria/table.ts'
 import type { ShownSweep } from './study/chart-types.ts'
 
@@ -131,6 +132,26 @@ export interface ShownDiagnosis {
   readonly causes: readonly (TonedText & { readonly cause: string; readonly loads: string })[]
   /** One for each load. */
   readonly tables: readonly Table[]
+}
+
+/** An event, for a mark in a chart. */
+export interface EventMark extends TonedText {
+  /** Unix time on the leader's clock, ms. */
+  readonly at: number
+  readonly ms: number
+  readonly sequence: number
+  readonly kinds: readonly EventKind[]
+}
+
+/** The longest events of a run, in the order of time. */
+export interface ShownEvents {
+  /** Of all events, also those that the table lacks. */
+  readonly count: number
+  /** "12 events", "The 500 longest of 731 events". */
+  readonly title: string
+  readonly table: Table
+  /** One for each row of the table. */
+  readonly marks: readonly EventMark[]
 }
 
 /** The results of a run, as all outputs show them. */
