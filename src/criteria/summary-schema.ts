@@ -17,9 +17,10 @@ import { runDisturbanceSchema } from './timeline-fields.ts'
  * Of result folders. 2: text in TSV files is quoted like in CSV files, and kept from being read as a formula. 3: outline, metrics,
  * diagnostics, answers and verdict. 4: checks, files.json, and diagnostics without sentences in the agents' reports. 5: the causes of checks.
  * 6: the work of lost processes is in the figures, and so are operations that were due and never sent. 7: reports say what a stage
- * has done to objects. 8: the label, and the settings of the hosts. 9: jobs, loads, and the typed line.
+ * has done to objects. 8: the label, and the settings of the hosts. 9: jobs, loads, and the typed line. 10: the maximum and a
+ * coarse histogram in each row over time. 11: fine histograms and loads in those rows, whose percentiles are true ones.
  */
-export const FORMAT = 10
+export const FORMAT = 11
 
 /**
  * Tells whether a result folder is judged by the rules of format 5 and later. In those, the worst of several runs counts for `max` and
@@ -72,7 +73,7 @@ const killSchema = z.object({
 export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
 
 export const summarySchema = z.object({
-  format: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, FORMAT]).describe('format version of the result folder'),
+  format: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, FORMAT]).describe('format version of the result folder'),
   run: text.describe('run ID'),
   label: text.optional().describe('from `--label`'),
   line: text.optional().describe('the `paceline load` command as it was typed, without secrets'),

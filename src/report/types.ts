@@ -8,6 +8,9 @@ import type { RunSummary, StageSummary } from '../criteria/summary-schema.ts'
 import type { About } from '../shared/about.ts'
 import type { Chart, Overview } from './shown.ts'
 import type { ShownSweep } from './study/chart-types.ts'
+import type { AgentSeries, StageSeries } from './timeline/series-types.ts'
+
+export type { AgentSeries, LoadSeries, StageSeries } from './timeline/series-types.ts'
 
 type Summary = Pick<RunSummary, 'run' | 'plan' | 'hash' | 'status' | 'reason' | 'unilateral' | 'storage'>
 
@@ -182,27 +185,6 @@ export interface ReportEvent {
   readonly at: number
   readonly weight: 'plain' | 'warning' | 'bad'
   readonly text: string
-}
-
-/** Throughput and latency of a stage in intervals of equal length; the last one may be shorter. */
-export interface StageSeries {
-  readonly sequence: number
-  readonly from: number
-  readonly to: number
-  readonly step: number
-  readonly agents: readonly AgentSeries[]
-}
-
-/** One value per interval. Percentiles are the highest of the samples that overlap it; null without operations. */
-export interface AgentSeries {
-  readonly name: string
-  readonly opsPerSecond: readonly number[]
-  readonly mibPerSecond: readonly number[]
-  readonly errors: readonly number[]
-  readonly p50Us: readonly (number | null)[]
-  readonly p99Us: readonly (number | null)[]
-  /** Missing if no sample has a maximum, as up to format 9. */
-  readonly maxUs?: readonly (number | null)[]
 }
 
 /** The latencies of all agents together over time. */

@@ -58,12 +58,15 @@ export const COMMAND_KILL_MS = 300
 export const RESULT_TEXT_CHARS_MAX = 8 * 1024 * 1024
 export const RESULT_JSON_BYTES_MAX = 64 * 1024 * 1024
 
-/**
- * Samples in the result of one agent, and of all agents together; a longer stage has longer intervals. A sample takes about 140
- * characters. If a decision held much more than 5 MiB of results, peers that forward it would be too busy to answer in time.
- */
+/** Samples in the result of one agent, and of all agents together; a longer stage has longer intervals. */
 export const PERF_SAMPLES_MAX = 3600
 export const PERF_SAMPLES_ALL_MAX = 40_000
+/**
+ * Characters that these samples may take in a report, and in all reports of a decision. If a decision held much more than 5 MiB of results,
+ * peers that forward it would be too busy to answer in time. A sample takes 100 to 200 characters, and about as many for each further load.
+ */
+export const PERF_CHARS_MAX = 1_000_000
+export const PERF_CHARS_ALL_MAX = 5_600_000
 
 /** Attempts for one S3 request: the default of the AWS clients, and the maximum for AWS_MAX_ATTEMPTS. */
 export const S3_ATTEMPTS_DEFAULT = 3

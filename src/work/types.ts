@@ -7,6 +7,7 @@ import type { OpName } from './operations.ts'
 import type { TimeLimits } from './progress.ts'
 import type { RateSpec } from './rates.ts'
 import type { Failing } from './results/failing.ts'
+import type { FineHistogram } from './results/fine-histogram.ts'
 import type { LatencyBins } from './results/latency-bins.ts'
 import type { Outage } from './results/outages.ts'
 import type { Waiting } from './results/pauses.ts'
@@ -503,6 +504,8 @@ export interface StageProgress {
   readonly isOver?: boolean | undefined
   /** The latencies of each operation since the end of the warm-up. */
   readonly latencies?: readonly LatencyBins[] | undefined
+  /** The latencies of the operations since the last report. Missing if there are none. */
+  readonly histogram?: FineHistogram | undefined
 }
 
 /** What the operator of this node allows. */

@@ -1,13 +1,26 @@
 /** Throughput and latency over time, in few enough intervals for one page. Pure. */
 
-import { pointsOfEach } from '../../results/folder/read-thinned.ts'
+import { chartStep, pointsOfEach } from '../../results/folder/read-thinned.ts'
 import type { Observation, PerfRow } from '../../results/mod.ts'
+import { rowHasOnlyPercentiles } from '../../results/tables/perf-log.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
-import type { AgentSeries, ReportStage, StageSeries } from '../types.ts'
+import {
+  HistogramSum,
+  histogramText,
+  partOfHistogram,
+  percentileOf,
+  type Shares,
+} from '../../work/results/fine-histogram.ts'
+import type { LoadSample } from '../../work/results/load-samples.ts'
+import type { ReportStage } from '../types.ts'
+import type { AgentSeries, LoadSeries, StageSeries } from './series-types.ts'
 import type { Samples } from './stage-samples.ts'
 
 /** What an agent did from the end of its last row up to `second`. */
-export type SeriesRow = Pick<PerfRow, 'second' | 'ops' | 'bytes' | 'errors' | 'p50Us' | 'p99Us' | 'maxUs'>
+export type SeriesRow = Pick<
+  PerfRow,
+  'second' | 'ops' | 'bytes' | 'errors' | 'p50Us' | 'p99Us' | 'maxUs' | 'histogram' | 'loads'
+>
 
 /** `start`: seconds between the start of the load and that of the agent. */
 interface AgentRows {
@@ -16,14 +29,14 @@ interface AgentRows {
   readonly rows: readonly SeriesRow[]
 }
 
-/** Returns each agent's rates and latencies over time for each stage that has samples, in few enough intervals for one page. */
+/** Returns the rates and latencies over time for each stage that has samples, in few enough intervals for one page. */
 export function seriesOf(
   stages: readonly ReportStage[],
   samples: readonly Samples[],
   observed: readonly Observation[] = [],
 ): StageSeries[] {
   const seconds = sum(stages, ({ from, agents }) => Math.max(from, ...agents.map(({ to }) => to)) - from)
-  const step = stepOf(samples, seconds, pointsOfEach(new Set(samples.map(({ agent }) => agent)).size))
+  const most = pointsOfEach(new Set(samples.map(({ agent }) => agent)).size)
   return stages.flatMap(({ sequence, from: released, agents }) => {
     const startOf = (agent: string) => Math.max(released, agents.find(({ name }) => name === agent)?.from ?? released)
     const own = samples.filter((one) => one.sequence === sequence)
@@ -41,7 +54,7 @@ export function seriesOf(
         rows: inOrder([...former.map((row) => ({ ...row, p50Us: 0 })), ...reported]),
       }
     })
-    return rows.length === 0 ? [] : [stageSeries(sequence, from, rows, step, short)]
+    return rows.length === 0 ? [] : [stageSeries(sequence, from, rows, stepOf(own, seconds, most), short)]
   })
 }
 
@@ -61,10 +74,7 @@ function inOrder(rows: readonly SeriesRow[]): SeriesRow[] {
  */
 export function stepOf(samples: readonly Samples[], seconds: number, most: number): number {
   const intervals = samples.flatMap(({ rows }) => rows.slice(1).map((row, at) => row.second - (rows[at]?.second ?? 0)))
-  const interval = medianOf(intervals) || 1
-  // Rounds jitter away: to whole seconds, or to tenths for shorter intervals.
-  const own = interval >= 0.75 ? Math.round(interval) : Math.max(0.1, Math.round(interval * 10) / 10)
-  return own * Math.max(1, Math.ceil(seconds / own / most))
+  return chartStep(medianOf(intervals) || 1, seconds / most)
 }
 
 /**
@@ -81,12 +91,34 @@ export function stageSeries(
   const length = Math.max(1e-3, ...all.map(({ start, rows }) => start + (rows.at(-1)?.second ?? 0)))
   // A very short last interval would show a meaningless rate, so it is merged into the one before.
   const grid = { step, count: Math.max(1, Math.floor(length / step + 0.75)), length }
+  const hasUpperLimits = all.some(({ rows }) => rows.some(rowHasOnlyPercentiles))
+  const newSums = (): Sums => new Sums(grid, hasUpperLimits, round)
+
+  const total = newSums()
+  const loads = new Map<string, Sums>()
+  const agents = all.map(({ name, start, rows }) => {
+    const own = newSums()
+    for (const [at, row] of rows.entries()) {
+      const parts = partsOf({ from: start + (rows[at - 1]?.second ?? 0), to: start + row.second }, grid)
+      own.add(row, parts)
+      total.add(row, parts)
+      for (const load of row.loads ?? []) {
+        if (!loads.has(load.name)) loads.set(load.name, newSums())
+        loads.get(load.name)?.add(workOfLoad(load), parts)
+      }
+    }
+    return own.series(name)
+  })
+
   return {
     sequence,
     from,
     to: from + Number(length.toFixed(4)),
     step,
-    agents: all.map((own) => agentSeries(own, grid, round)),
+    agents,
+    total: total.loadSeries('all'),
+    ...(loads.size > 0 && { loads: [...loads].map(([name, sums]) => sums.loadSeries(name)) }),
+    ...(hasUpperLimits && { hasUpperLimits }),
   }
 }
 
@@ -96,37 +128,112 @@ interface Grid {
   readonly length: number
 }
 
-function agentSeries({ name, rows, start }: AgentRows, grid: Grid, round: (value: number) => number): AgentSeries {
-  const zeros = () => Array.from({ length: grid.count }, () => 0)
-  const sums = { ops: zeros(), bytes: zeros(), errors: zeros(), p50: zeros(), p99: zeros(), max: zeros() }
+type Work = Omit<SeriesRow, 'second' | 'loads'>
+
+function workOfLoad({ ops, bytes, errors, maxNs, histogram }: LoadSample): Work {
+  return { ops, bytes, errors, p50Us: 0, p99Us: 0, maxUs: maxNs / 1000, histogram }
+}
+
+/** The part of a row that lies in the interval number `at`. */
+interface RowPart {
+  readonly at: number
+  /** Its share of the row's counts. */
+  readonly share: number
+  /** Its share of the row's latencies. Null if the row only touches the interval. */
+  readonly latencies: Shares | null
+}
+
+/** Starts differ, so a row may only touch an interval. That interval gets none of its latencies: one slow second must not look like two. */
+function partsOf(time: { from: number; to: number }, grid: Grid): RowPart[] {
+  const parts = overlaps(time, grid)
+  const largest = Math.max(...parts.map(({ share }) => share))
+  const weights = parts.map(({ share }) => (share < largest / 2 ? 0 : share))
+  const whole = sum(weights)
+
   let before = 0
-  for (const row of rows) {
-    const interval = { from: start + before, to: start + row.second }
-    before = row.second
-    const parts = overlaps(interval, grid)
-    const largest = Math.max(...parts.map(({ share }) => share))
-    for (const { at, share } of parts) {
-      sums.ops[at] = (sums.ops[at] ?? 0) + row.ops * share
-      sums.bytes[at] = (sums.bytes[at] ?? 0) + row.bytes * share
-      sums.errors[at] = (sums.errors[at] ?? 0) + row.errors * share
-      // Starts differ, so a sample may only touch this interval. One slow operation must not look like two.
-      if (share < largest / 2) continue
-      sums.max[at] = Math.max(sums.max[at] ?? 0, row.maxUs ?? 0)
-      if (row.ops === 0) continue
-      sums.p50[at] = Math.max(sums.p50[at] ?? 0, row.p50Us)
-      sums.p99[at] = Math.max(sums.p99[at] ?? 0, row.p99Us)
+  return parts.map(({ at, share }, position) => {
+    const from = before / whole
+    before += weights[position] ?? 0
+    return { at, share, latencies: weights[position] === 0 ? null : { from, until: before / whole } }
+  })
+}
+
+/** What has happened in one interval. `p50Us` and `p99Us` are the highest of its rows, for rows without histograms. */
+type Interval = Record<'ops' | 'bytes' | 'errors' | 'p50Us' | 'p99Us' | 'maxUs', number> & {
+  readonly latencies: HistogramSum
+}
+
+/** Adds up the rows of an agent, of a load or of all agents in each interval. */
+class Sums {
+  readonly #grid: Grid
+  readonly #hasUpperLimits: boolean
+  readonly #round: (value: number) => number
+  readonly #intervals: readonly Interval[]
+
+  constructor(grid: Grid, hasUpperLimits: boolean, round: (value: number) => number) {
+    this.#grid = grid
+    this.#hasUpperLimits = hasUpperLimits
+    this.#round = round
+    this.#intervals = Array.from({ length: grid.count }, () => ({
+      ops: 0,
+      bytes: 0,
+      errors: 0,
+      p50Us: 0,
+      p99Us: 0,
+      maxUs: 0,
+      latencies: new HistogramSum(),
+    }))
+  }
+
+  add(work: Work, parts: readonly RowPart[]): void {
+    for (const { at, share, latencies } of parts) {
+      const interval = this.#intervals[at]
+      if (interval === undefined) continue
+      interval.ops += work.ops * share
+      interval.bytes += work.bytes * share
+      interval.errors += work.errors * share
+      if (latencies === null) continue
+
+      interval.maxUs = Math.max(interval.maxUs, work.maxUs ?? 0)
+      interval.latencies.add(partOfHistogram(work.histogram, latencies))
+      if (work.ops === 0) continue
+      interval.p50Us = Math.max(interval.p50Us, work.p50Us)
+      interval.p99Us = Math.max(interval.p99Us, work.p99Us)
     }
   }
-  const rate = (sum: number, at: number) => round(sum / widthAt(at, grid))
-  const percentile = (us: number) => (us === 0 ? null : round(us))
-  return {
-    name,
-    opsPerSecond: sums.ops.map(rate),
-    mibPerSecond: sums.bytes.map((bytes, at) => rate(bytes / 1048576, at)),
-    errors: sums.errors.map(round),
-    p50Us: sums.p50.map(percentile),
-    p99Us: sums.p99.map(percentile),
-    ...(sums.max.some((us) => us > 0) && { maxUs: sums.max.map(percentile) }),
+
+  series(name: string): AgentSeries {
+    const intervals = this.#intervals
+    const rate = (amount: number, at: number): number => this.#round(amount / widthAt(at, this.#grid))
+    const latency = (us: number): number | null => (us === 0 ? null : this.#round(us))
+    const percentiles = intervals.map((interval) => this.#percentilesOf(interval))
+    return {
+      name,
+      opsPerSecond: intervals.map(({ ops }, at) => rate(ops, at)),
+      mibPerSecond: intervals.map(({ bytes }, at) => rate(bytes / 1048576, at)),
+      errors: intervals.map(({ errors }) => this.#round(errors)),
+      p50Us: percentiles.map(({ p50Us }) => latency(p50Us)),
+      p99Us: percentiles.map(({ p99Us }) => latency(p99Us)),
+      ...(intervals.some(({ maxUs }) => maxUs > 0) && { maxUs: intervals.map(({ maxUs }) => latency(maxUs)) }),
+    }
+  }
+
+  loadSeries(name: string): LoadSeries {
+    if (this.#hasUpperLimits) return this.series(name)
+    return {
+      ...this.series(name),
+      histograms: this.#intervals.map(({ latencies }) => histogramText(latencies.histogram)),
+    }
+  }
+
+  #percentilesOf(interval: Interval): Pick<Interval, 'p50Us' | 'p99Us'> {
+    if (this.#hasUpperLimits) return interval
+
+    const { histogram } = interval.latencies
+    const maxNs = interval.maxUs === 0 ? undefined : 1000 * interval.maxUs
+    const us = (percent: number): number =>
+      histogram === undefined ? 0 : percentileOf(histogram, percent, maxNs) / 1000
+    return { p50Us: us(50), p99Us: us(99) }
   }
 }
 

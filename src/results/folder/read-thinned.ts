@@ -6,9 +6,11 @@
 import path from 'node:path'
 import type { RunSummary } from '../../criteria/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
+import { HistogramSum, percentileOf } from '../../work/results/fine-histogram.ts'
 import { addHistogram, encodeHistogram, scratchCounts } from '../../work/results/histogram.ts'
+import { sumOfLoads } from '../../work/results/load-samples.ts'
 import type { Latency } from '../tables/latency-log.ts'
-import type { PerfGroup, PerfRow } from '../tables/perf-log.ts'
+import { type PerfGroup, type PerfRow, rowHasOnlyPercentiles } from '../tables/perf-log.ts'
 import {
   collectBatches,
   latenciesIn,
@@ -81,6 +83,16 @@ export function pointsOfEach(agents: number): number {
   return Math.max(50, Math.min(POINTS_MAX, Math.floor(POINTS_OF_ALL_MAX / Math.max(1, agents))))
 }
 
+/**
+ * Returns the length of a chart's intervals in seconds: that of a row, or the first multiple of it that reaches `secondsMin`. So an interval
+ * has whole rows.
+ */
+export function chartStep(rowSeconds: number, secondsMin: number): number {
+  // Rounds jitter away: to whole seconds, or to tenths for shorter rows.
+  const own = rowSeconds >= 0.75 ? Math.round(rowSeconds) : Math.max(0.1, Math.round(rowSeconds * 10) / 10)
+  return own * Math.max(1, Math.ceil(secondsMin / own))
+}
+
 /** By the summary that was read with the log. So the check of a folder and its page share one pass over millions of rows. */
 const thinned = new WeakMap<RunSummary, PerfRow[]>()
 
@@ -100,45 +112,90 @@ async function joinedRows(
   progress?: Progress,
 ): Promise<PerfRow[]> {
   const seconds = stages.reduce((sum, stage) => sum + stage.seconds, 0)
-  const step = Math.max(1, Math.ceil(seconds / pointsOfEach(agents.length)))
-  const intervalOf = ({ second }: PerfRow): number => Math.floor((second - 1e-6) / step)
+  const secondsMin = seconds / pointsOfEach(agents.length)
   const done: PerfRow[] = []
-  const open = new Map<string, PerfRow>()
+  const open = new Map<string, JoinedRow>()
   for await (const rows of perfRowsIn(dir, format, (share) => progress?.('Reading the log', share))) {
     for (const row of rows) {
       const last = open.get(row.agent)
-      const isSame = last?.stage === row.stage && last.second <= row.second && intervalOf(last) === intervalOf(row)
-      if (last !== undefined && !isSame) done.push(last)
-      open.set(row.agent, isSame ? together(last, row) : row)
+      if (last?.take(row) === true) continue
+      if (last !== undefined) done.push(last.row())
+      open.set(row.agent, new JoinedRow(row, last?.endBefore(row) ?? 0, secondsMin))
     }
   }
-  return [...done, ...open.values()]
+  return [...done, ...[...open.values()].map((one) => one.row())]
 }
 
-/** Two rows of one agent. Rates and CPU shares stay those of the first: a page has no use for them. */
-function together(a: PerfRow, b: PerfRow): PerfRow {
-  return {
-    agent: a.agent,
-    at: Math.max(a.at, b.at),
-    second: Math.max(a.second, b.second),
-    stage: a.stage,
-    get: groupsTogether(a.get, b.get),
-    put: groupsTogether(a.put, b.put),
-    meta: groupsTogether(a.meta, b.meta),
-    cpu: a.cpu,
-    errors: a.errors + b.errors,
-    warm: a.warm || b.warm,
-    ops: a.ops + b.ops,
-    bytes: a.bytes + b.bytes,
-    opsPerSecond: a.opsPerSecond,
-    mibPerSecond: a.mibPerSecond,
-    p50Us: Math.max(a.p50Us, b.p50Us),
-    p99Us: Math.max(a.p99Us, b.p99Us),
-    maxUs: Math.max(a.maxUs ?? 0, b.maxUs ?? 0) || (a.maxUs && b.maxUs),
+/**
+ * Joins the rows of one agent that lie in the same interval of a chart. Rates and CPU shares stay those of the first row: a page has no
+ * use for them.
+ */
+class JoinedRow {
+  readonly #sum: { -readonly [Key in keyof PerfRow]: PerfRow[Key] }
+  readonly #histogram = new HistogramSum()
+  /** The loads of its rows. They are added up in batches. */
+  #loads: PerfRow['loads'][]
+  #hasOnlyPercentiles: boolean
+  /** Where the interval ends, in seconds after the start of the stage. */
+  readonly #until: number
+
+  /** `from`: the second at which `first` begins. `secondsMin`: the shortest interval that a page has room for. */
+  constructor(first: PerfRow, from: number, secondsMin: number) {
+    this.#sum = { ...first }
+    this.#histogram.add(first.histogram)
+    this.#loads = [first.loads]
+    this.#hasOnlyPercentiles = rowHasOnlyPercentiles(first)
+
+    const step = chartStep(first.second - from, secondsMin)
+    this.#until = step * (1 + Math.floor((from + first.second) / 2 / step))
+  }
+
+  /** The second at which the agent's next row begins. Undefined if that row belongs to another stage. */
+  endBefore({ stage, second }: PerfRow): number | undefined {
+    return stage === this.#sum.stage && second >= this.#sum.second ? this.#sum.second : undefined
+  }
+
+  /** Adds the agent's next row, and returns true, if its middle lies in the interval. Timers fire a little late, so its end may not. */
+  take(row: PerfRow): boolean {
+    const sum = this.#sum
+    const from = this.endBefore(row)
+    if (from === undefined || (from + row.second) / 2 >= this.#until) return false
+
+    sum.at = Math.max(sum.at, row.at)
+    sum.second = row.second
+    sum.get = groupsTogether(sum.get, row.get)
+    sum.put = groupsTogether(sum.put, row.put)
+    sum.meta = groupsTogether(sum.meta, row.meta)
+    sum.errors += row.errors
+    sum.warm ||= row.warm
+    sum.ops += row.ops
+    sum.bytes += row.bytes
+    sum.p50Us = Math.max(sum.p50Us, row.p50Us)
+    sum.p99Us = Math.max(sum.p99Us, row.p99Us)
+    sum.maxUs = Math.max(sum.maxUs ?? 0, row.maxUs ?? 0) || (sum.maxUs && row.maxUs)
+
+    this.#histogram.add(row.histogram)
+    this.#hasOnlyPercentiles ||= rowHasOnlyPercentiles(row)
+    if (row.loads !== undefined && this.#loads.push(row.loads) >= LOADS_BATCH) this.#loads = [sumOfLoads(this.#loads)]
+    return true
+  }
+
+  /** Without a histogram, as up to format 10, the percentiles are the highest of the rows. So are those of `get`, `put` and `meta`. */
+  row(): PerfRow {
+    const sum = this.#sum
+    const histogram = this.#hasOnlyPercentiles ? undefined : this.#histogram.histogram
+    if (histogram === undefined) return { ...sum, histogram, loads: sumOfLoads(this.#loads) }
+
+    const us = (percent: number): number => percentileOf(histogram, percent, 1000 * (sum.maxUs ?? Infinity)) / 1000
+    return { ...sum, p50Us: us(50), p99Us: us(99), histogram, loads: sumOfLoads(this.#loads) }
   }
 }
 
+const LOADS_BATCH = 16
+
 function groupsTogether(a: PerfGroup, b: PerfGroup): PerfGroup {
+  if (b.ops === 0 && b.bytes === 0) return a
+
   const ops = a.ops + b.ops
   return {
     ops,

@@ -17,7 +17,7 @@ import {
   type LatencyRow,
   parseLatencyRow,
 } from '../tables/latency-rows.ts'
-import { PERF_LOG_HEAD, PERF_LOG_HEAD_WITHOUT_MAX, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
+import { isPerfLogHead, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
 import { ResultsError } from './errors.ts'
 import { type Observation, observationSchema } from './observed.ts'
 import { concludeAgain, withOldCauses } from './old-causes.ts'
@@ -77,17 +77,20 @@ export async function collectBatches<T>(parts: AsyncIterable<readonly T[]>): Pro
 
 type OnShare = (share: number) => void
 
-/** The rows of perf_log.tsv, some at a time. `format`: that of the folder. */
-export async function* perfRowsIn(dir: string, format: number, onShare?: OnShare): AsyncGenerator<PerfRow[]> {
-  const name = 'perf_log.tsv'
+/** The rows of perf_log.tsv or perf_log_all.tsv, some at a time. `format`: that of the folder. */
+export async function* perfRowsIn(
+  dir: string,
+  format: number,
+  onShare?: OnShare,
+  name = 'perf_log.tsv',
+): AsyncGenerator<PerfRow[]> {
   const readerFor = (head: string): ReturnType<typeof perfRowReader> => {
-    const hasMax = head === PERF_LOG_HEAD
-    if (!hasMax && head !== PERF_LOG_HEAD_WITHOUT_MAX) throwDamaged(dir, name, 'it is not a performance log')
-    return perfRowReader(format, hasMax)
+    if (!isPerfLogHead(head)) throwDamaged(dir, name, 'it is not a performance log')
+    return perfRowReader(format, head)
   }
   let read: ReturnType<typeof perfRowReader> | undefined
   for await (const lines of linesIn(dir, name, onShare)) {
-    read ??= readerFor(`${lines.shift()}\n`)
+    read ??= readerFor(lines.shift() ?? '')
     yield lines.map((line) => read?.(line) ?? throwDamaged(dir, name, 'a row is not complete'))
   }
 }

@@ -97,8 +97,8 @@ export class ResultsFolder implements OpenFolder {
   readonly #unlogged = new Set<StageRecord>()
   /** Whether `finish` has begun, so that the logs wait for no more results. */
   #isFinishing = false
-  /** Stages that are already in each log of all agents together. */
-  readonly #totalled = { perfOfAll: new WeakSet<StageRecord>(), latencyRows: new WeakSet<StageRecord>() }
+  /** Stages that are already in the logs of all agents together. */
+  readonly #totalled = new WeakSet<StageRecord>()
   /** The agents' files of samples. A new folder has none: they are only complete, or fetched, when the plan has ended. */
   #sampleFiles: Promise<ReadonlySet<string>> | undefined
   /** The agents' rows whose tables are written. */
@@ -287,18 +287,19 @@ export class ResultsFolder implements OpenFolder {
 
   /**
    * Appends a stage's rows of all agents together to perf_log_all.tsv and latency_over_time.tsv. It does so only once, so an agent that
-   * reports later isn't included. The rows are made for each log, because they may not fit into memory.
+   * reports later isn't included. The rows may not fit into memory, so both logs get them in one pass.
    */
   async #logTotal(stage: StageRecord, samplesOf: SamplesOf, yielder: Yielder): Promise<void> {
+    if (this.#totalled.has(stage)) return
+
     const { sequence, name } = stage
-    for (const log of ['perfOfAll', 'latencyRows'] as const) {
-      if (this.#totalled[log].has(stage)) continue
-      const lines = totalOf(figuredAgents(stage), samplesOf).map((row) =>
-        log === 'perfOfAll' ? totalLine(name, row) : latencyRowLine(sequence, name, row),
-      )
-      await this.#logs[log].append(lines, yielder)
-      this.#totalled[log].add(stage)
-    }
+    await GrowingFile.appendToAll(
+      [this.#logs.perfOfAll, this.#logs.latencyRows],
+      totalOf(figuredAgents(stage), samplesOf),
+      [(row) => totalLine(name, row), (row) => latencyRowLine(sequence, name, row)],
+      yielder,
+    )
+    this.#totalled.add(stage)
   }
 
   /** Yields the files that a stage needs written: its table, and the agents' tables, reports and outputs that are new. */

@@ -51,9 +51,9 @@ export class Cells {
     return divisor === 0 ? digits : digits / divisor
   }
 
-  /** Undefined for an empty cell at the end of the line. */
+  /** Undefined for an empty cell. */
   amountIfAny(): number | undefined {
-    if (this.#at !== this.#line.length) return this.amount()
+    if (this.#at !== this.#line.length && this.#line.charCodeAt(this.#at) !== TAB) return this.amount()
     this.#at++
     return undefined
   }

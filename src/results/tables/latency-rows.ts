@@ -1,6 +1,7 @@
 /** latency_over_time.tsv has a coarse histogram for each row of perf_log_all.tsv. It is what the heat map shows. Pure. */
 
-import { addBins, BIN_BOUNDS_NS, type Bins, countIn, trimmedBins } from '../../work/results/latency-bins.ts'
+import { addHistograms, trimmed } from '../../work/results/fine-histogram.ts'
+import { BIN_BOUNDS_NS, type Bins } from '../../work/results/latency-bins.ts'
 import { Cells } from './cells.ts'
 import { microsecondsCell, type TimedSample } from './perf-log.ts'
 import { cellText, tsvLine } from './tsv.ts'
@@ -36,7 +37,8 @@ export function latencyRowOf(sequence: number, { from, sample: { second, maxNs =
 /** Formats one sample of all agents as a line of latency_over_time.tsv. */
 export function latencyRowLine(sequence: number, stage: string, { at, from, sample }: TimedSample): string {
   const { second, warm, maxNs = 0, bins } = sample
-  const counts = BIN_NAMES.map((_, bin) => (bins === undefined ? 0 : countIn(bins, bin)))
+  const { first, counts } = bins ?? { first: 0, counts: [0] }
+  const all = `${'0\t'.repeat(first)}${counts.join('\t')}${'\t0'.repeat(BIN_NAMES.length - first - counts.length)}`
   const start = [
     sequence,
     cellText(stage),
@@ -46,7 +48,7 @@ export function latencyRowLine(sequence: number, stage: string, { at, from, samp
     warm ? 1 : 0,
     microsecondsCell(maxNs / 1000),
   ]
-  return `${start.join('\t')}\t${counts.join('\t')}\n`
+  return `${start.join('\t')}\t${all}\n`
 }
 
 const cells = new Cells()
@@ -57,7 +59,7 @@ export function parseLatencyRow(line: string): LatencyRow | null {
   const sequence = cells.amount()
   const [_stage, _at, from, second] = [cells.text(), cells.amount(), cells.amount(), cells.amount()]
   const [_warm, maxUs] = [cells.amount(), cells.amount()]
-  const bins = trimmedBins(BIN_NAMES.map(() => cells.amount()))
+  const bins = trimmed(BIN_NAMES.map(() => cells.amount()))
   return cells.isWhole ? { sequence, from, second, maxUs, bins } : null
 }
 
@@ -76,7 +78,7 @@ export function addLatencyRow(rows: LatencyRow[], row: LatencyRow, seconds: numb
     ...last,
     second,
     maxUs: Math.max(last.maxUs, row.maxUs),
-    bins: addBins(last.bins, row.bins),
+    bins: addHistograms(last.bins, row.bins),
   }
 }
 

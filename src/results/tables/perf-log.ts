@@ -3,6 +3,7 @@
  * same columns, with one row for all agents together. Pure.
  */
 
+import { latenciesInCells, latencyCellsOf, type RowLatencies } from '../../work/results/load-samples.ts'
 import type { GroupSample, PerfSample } from '../../work/results/measuring.ts'
 import type { ToldSample } from '../../work/results/so-far.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
@@ -14,8 +15,11 @@ type Volume = Readonly<Record<'ops' | 'bytes' | 'opsPerSecond' | 'mibPerSecond',
 
 export type PerfGroup = Volume & Readonly<Record<'meanUs' | 'p50Us' | 'p90Us' | 'p99Us', number>>
 
-/** Its own counts, rates and percentiles are those of all operations together. */
-export interface PerfRow extends Volume {
+/**
+ * Its own counts, rates and percentiles are those of all operations together. `histogram` and `loads` are those of its sample, in ns, and
+ * are missing up to format 10.
+ */
+export interface PerfRow extends Volume, RowLatencies {
   readonly agent: string
   /** End of the interval, on the clock of the leader that started the stage, ms. */
   readonly at: number
@@ -35,6 +39,17 @@ export interface PerfRow extends Volume {
   readonly p99Us: number
   /** The highest latency. 0 without latencies, and missing if the run didn't measure it: up to format 9. */
   readonly maxUs?: number | undefined
+}
+
+/** Whether a row has latencies, but no histogram of them, as up to format 10. Of several such rows, only an upper limit is known. */
+export function rowHasOnlyPercentiles({ histogram, p99Us }: Pick<PerfRow, 'histogram' | 'p99Us'>): boolean {
+  return histogram === undefined && p99Us > 0
+}
+
+/** Returns the mean latency of all operations in a row. Undefined if it has no latencies. */
+export function meanUsOf({ get, put, meta }: PerfRow): number | undefined {
+  const ops = get.ops + put.ops + meta.ops
+  return ops === 0 ? undefined : (get.ops * get.meanUs + put.ops * put.meanUs + meta.ops * meta.meanUs) / ops
 }
 
 /** Gives the samples of an agent. Those of a folder may be finer than those of its report, and too many for memory. */
@@ -130,10 +145,15 @@ function perfRow(agent: string, stage: string, { at, from, sample }: TimedSample
     },
     errors: sample.errors,
     warm: sample.warm,
-    ...volumeOf(sample, seconds),
+    ops: sample.ops,
+    bytes: sample.bytes,
+    opsPerSecond: sample.ops / seconds,
+    mibPerSecond: sample.bytes / 2 ** 20 / seconds,
     p50Us: sample.p50Ns / 1000,
     p99Us: sample.p99Ns / 1000,
     maxUs: maxUsOf(sample),
+    histogram: sample.histogram,
+    loads: sample.loads,
   }
 }
 
@@ -142,21 +162,24 @@ function maxUsOf({ maxNs, ops }: PerfSample): number | undefined {
   return ops === 0 ? 0 : undefined
 }
 
-function volumeOf({ ops, bytes }: Pick<Volume, 'ops' | 'bytes'>, seconds: number): Volume {
-  return { ops, bytes, opsPerSecond: ops / seconds, mibPerSecond: bytes / 2 ** 20 / seconds }
-}
-
-function groupOf(group: GroupSample, seconds: number): PerfGroup {
-  const { meanNs, p50Ns, p90Ns, p99Ns } = group
-  const times = { meanUs: meanNs / 1000, p50Us: p50Ns / 1000, p90Us: p90Ns / 1000, p99Us: p99Ns / 1000 }
-  return { ...volumeOf(group, seconds), ...times }
+function groupOf({ ops, bytes, meanNs, p50Ns, p90Ns, p99Ns }: GroupSample, seconds: number): PerfGroup {
+  return {
+    ops,
+    bytes,
+    opsPerSecond: ops / seconds,
+    mibPerSecond: bytes / 2 ** 20 / seconds,
+    meanUs: meanNs / 1000,
+    p50Us: p50Ns / 1000,
+    p90Us: p90Ns / 1000,
+    p99Us: p99Ns / 1000,
+  }
 }
 
 const groupColumns = ['ops', 'bytes', 'iops', 'mbps', 'mean_us', 'p50_us', 'p90_us', 'p99_us']
 const dataGroups = (['get', 'put'] as const).flatMap((name) => groupColumns.map((column) => `${name}_${column}`))
 const metaColumns = ['meta_ops', 'meta_iops', 'meta_mean_us', 'meta_p50_us', 'meta_p90_us', 'meta_p99_us']
 
-const columns = [
+const FORMAT_9_COLUMNS = [
   ...['agent_id', 'timestamp_epoch_ms', 'elapsed_s', 'stage'],
   ...dataGroups,
   ...metaColumns,
@@ -164,9 +187,17 @@ const columns = [
   ...['ops', 'bytes', 'iops', 'mibps', 'p50_us', 'p99_us'],
 ]
 
-export const PERF_LOG_HEAD = tsvLine([...columns, 'max_us'])
-/** Up to format 9. */
-export const PERF_LOG_HEAD_WITHOUT_MAX = tsvLine(columns)
+/** Format 10 has the first of these. */
+const ADDED_COLUMNS = ['max_us', 'histogram', 'loads']
+
+export const PERF_LOG_HEAD = tsvLine([...FORMAT_9_COLUMNS, ...ADDED_COLUMNS])
+
+/** Whether a line is the head of a perf_log.tsv. That of an older log ends earlier, and a later release may append columns. */
+export function isPerfLogHead(line: string): boolean {
+  const names = line.split('\t')
+  const known = [...FORMAT_9_COLUMNS, ...ADDED_COLUMNS]
+  return names.length >= FORMAT_9_COLUMNS.length && names.every((name, at) => name === (known[at] ?? name))
+}
 
 /** Formats a row as a line of perf_log.tsv. A log may have millions of lines, so only their names go through the checks of `tsvLine`. */
 export function perfLine(row: PerfRow): string {
@@ -177,7 +208,8 @@ export function perfLine(row: PerfRow): string {
   const cpuCells = `${cpu.user.toFixed(1)}\t${cpu.system.toFixed(1)}\t${cpu.iowait.toFixed(1)}`
   const ofAll = `${volumeCells(row)}\t${microsecondsCell(row.p50Us)}\t${microsecondsCell(row.p99Us)}`
   const highest = maxUs === undefined ? '' : microsecondsCell(maxUs)
-  return `${start}\t${groups}\t${cpuCells}\t${row.errors}\t${row.warm ? 1 : 0}\t${ofAll}\t${highest}\n`
+  const [histogram, loads] = latencyCellsOf(row)
+  return `${start}\t${groups}\t${cpuCells}\t${row.errors}\t${row.warm ? 1 : 0}\t${ofAll}\t${highest}\t${histogram}\t${loads}\n`
 }
 
 function groupCells(group: PerfGroup): string {
@@ -202,9 +234,10 @@ export function microsecondsCell(us: number): string {
 
 /**
  * Returns a fast parser for the lines of perf_log.tsv, which may have millions. It gives null for a line that isn't a row.
- * `format`: that of the log's folder. `hasMax`: the log has the column `max_us`.
+ * `format`: that of the log's folder. `head`: the log's first line, which `isPerfLogHead` has accepted.
  */
-export function perfRowReader(format: number, hasMax = true): (line: string) => PerfRow | null {
+export function perfRowReader(format: number, head: string = PERF_LOG_HEAD): (line: string) => PerfRow | null {
+  const added = head.split('\t').length - FORMAT_9_COLUMNS.length
   // A name that is part of its line would keep the line in memory.
   const names = new Map<string, string>()
   const nameOf = (cell: string): string => {
@@ -228,7 +261,7 @@ export function perfRowReader(format: number, hasMax = true): (line: string) => 
   return (line) => {
     cells.begin(line)
     // In the order of the columns. Spread syntax would take several times as long.
-    const row: PerfRow = {
+    const row: { -readonly [Key in keyof PerfRow]: PerfRow[Key] } = {
       agent: nameOf(cells.text()),
       at: cells.amount(),
       second: cells.amount(),
@@ -245,8 +278,17 @@ export function perfRowReader(format: number, hasMax = true): (line: string) => 
       mibPerSecond: cells.amount(),
       p50Us: cells.amount(),
       p99Us: cells.amount(),
-      maxUs: hasMax ? cells.amountIfAny() : undefined,
+      maxUs: added > 0 ? cells.amountIfAny() : undefined,
+      histogram: undefined,
+      loads: undefined,
     }
+    if (added >= ADDED_COLUMNS.length) {
+      const latencies = latenciesInCells(cells.text(), cells.text())
+      if (latencies === null) return null
+      row.histogram = latencies.histogram
+      row.loads = latencies.loads
+    }
+    for (let unknown = ADDED_COLUMNS.length; unknown < added; unknown++) cells.text()
     return cells.isWhole ? row : null
   }
 }

@@ -3,8 +3,24 @@
  * sample counts for the time that it covers, and is divided if that lies in several rows. The rows always add up to the samples. Pure.
  */
 
-import { BIN_BOUNDS_NS, trimmedBins } from '../../work/results/latency-bins.ts'
-import { type GroupSample, joinSamples, type PerfSample } from '../../work/results/measuring.ts'
+import {
+  cellStartNs,
+  type FineHistogram,
+  GOLDEN_RATIO,
+  partOfHistogram,
+  type Shares,
+} from '../../work/results/fine-histogram.ts'
+import { BIN_BOUNDS_NS } from '../../work/results/latency-bins.ts'
+import { histogramOfLoads, type LoadSample } from '../../work/results/load-samples.ts'
+import {
+  type GroupSample,
+  joinSamples,
+  type PerfSample,
+  sumOfSamples,
+  type Tail,
+  tailOfHistogram,
+  withTruePercentiles,
+} from '../../work/results/measuring.ts'
 import type { ToldSample } from '../../work/results/so-far.ts'
 
 /** The samples of one agent. `start`: the second of the total at which its own seconds are 0. */
@@ -19,8 +35,6 @@ const SNAP_SHARE = 0.02
 const ROW_SHARE_MIN = 0.5
 /** A sample this many times as long as the one before it may be that of a process that stood still. Joined ones only double. */
 const STILL_LENGTHS = 3
-/** Its multiples are spread evenly between whole numbers. */
-const GOLDEN_RATIO = 0.618_033_988_75
 
 /**
  * Adds up the samples of all agents by the time that they cover, and yields the totals in order. No total mixes samples of the warm-up with
@@ -67,7 +81,7 @@ function rowOf(
       end = Math.max(end, parts.at(-1)?.second ?? from)
     }
   }
-  return { ...parts.reduce(joinSamples), second: end, cpu: meanCpu(parts) }
+  return { ...sumOfSamples(parts), second: end, cpu: meanCpu(parts) }
 }
 
 /** Reads the samples of one agent, in parts if necessary. Its times are those of the total. */
@@ -127,15 +141,8 @@ class Cursor {
   }
 }
 
-/** Shares of a sample's time, 0..1. */
-interface Shares {
-  readonly from: number
-  readonly until: number
-}
-
 /** The parts of a sample have whole counts, which add up to the sample's. */
 function partOf(sample: PerfSample, shares: Shares, rounding: number): PerfSample {
-  const { maxNs, bins, get, put, meta, ...rest } = sample
   const upTo = (count: number, share: number): number => Math.floor(count * share + rounding)
   const partOfCount = (count: number): number => upTo(count, shares.until) - upTo(count, shares.from)
   const volumeOf = ({ ops, bytes }: Pick<GroupSample, 'ops' | 'bytes'>): Pick<GroupSample, 'ops' | 'bytes'> => {
@@ -143,30 +150,56 @@ function partOf(sample: PerfSample, shares: Shares, rounding: number): PerfSampl
     return { ops: partOfCount(ops), bytes: bytesUpTo(shares.until) - bytesUpTo(shares.from) }
   }
 
-  const tail = tailOf(sample, shares)
+  const loads = sample.loads?.map((load): LoadSample => {
+    const histogram = partOfHistogram(load.histogram, shares, rounding)
+    const maxNs = highestIn(histogram, load.maxNs)
+    return { ...load, ...volumeOf(load), errors: partOfCount(load.errors), maxNs, histogram }
+  })
+  const histogram = loads === undefined ? partOfHistogram(sample.histogram, shares, rounding) : histogramOfLoads(loads)
+  const tail =
+    sample.histogram === undefined
+      ? partOfBins(sample, shares)
+      : tailOfHistogram(histogram, highestIn(histogram, sample.maxNs ?? 0))
+
   const capped = (ns: number, ops: number): number => (ops === 0 ? 0 : Math.min(ns, tail.maxNs ?? ns))
   const groupOf = (group: GroupSample): GroupSample => {
     const { ops, bytes } = volumeOf(group)
     const [p50Ns, p90Ns, p99Ns] = [capped(group.p50Ns, ops), capped(group.p90Ns, ops), capped(group.p99Ns, ops)]
-    return { ops, bytes, meanNs: capped(group.meanNs, ops), p50Ns, p90Ns, p99Ns }
+    // A lower mean in one part would need a higher one in another, or the parts wouldn't give the sample's mean.
+    return { ops, bytes, meanNs: ops === 0 ? 0 : group.meanNs, p50Ns, p90Ns, p99Ns }
   }
-  const groups = { get: groupOf(get), put: groupOf(put), meta: groupOf(meta) }
+  const groups = { get: groupOf(sample.get), put: groupOf(sample.put), meta: groupOf(sample.meta) }
 
   // A sample that stands for missed ones has no groups.
-  const hasGroups = get.ops + put.ops + meta.ops === sample.ops
+  const hasGroups = sample.get.ops + sample.put.ops + sample.meta.ops === sample.ops
   const sumOf = (key: 'ops' | 'bytes'): number => groups.get[key] + groups.put[key] + groups.meta[key]
   const { ops, bytes } = hasGroups && sample.ops > 0 ? { ops: sumOf('ops'), bytes: sumOf('bytes') } : volumeOf(sample)
-  const percentiles = { p50Ns: capped(sample.p50Ns, ops), p99Ns: capped(sample.p99Ns, ops) }
-  return { ...rest, ops, bytes, errors: partOfCount(sample.errors), ...percentiles, ...groups, ...tail }
+  // Only old samples may have percentiles without a histogram.
+  const withPercentiles = sample.histogram === undefined ? ops : 0
+  return withTruePercentiles({
+    second: sample.second,
+    ops,
+    bytes,
+    errors: partOfCount(sample.errors),
+    p50Ns: capped(sample.p50Ns, withPercentiles),
+    p99Ns: capped(sample.p99Ns, withPercentiles),
+    ...groups,
+    warm: sample.warm,
+    cpu: sample.cpu,
+    ...tail,
+    ...(loads && { loads }),
+  })
 }
 
-/** Nobody knows when in its sample a slow operation has ended. It counts for the middle, so that it is in exactly one row. */
-function tailOf({ maxNs, bins }: PerfSample, { from, until }: Shares): Pick<PerfSample, 'maxNs' | 'bins'> {
-  if (maxNs === undefined || bins === undefined) return {}
+/** The highest latency that a part of a histogram can have. `maxNs`: that of the whole histogram. */
+function highestIn(part: FineHistogram | undefined, maxNs: number): number {
+  return part === undefined ? 0 : Math.min(maxNs, cellStartNs(part.first + part.counts.length))
+}
 
-  const counts = bins.counts.map((count) => Math.round(count * until) - Math.round(count * from))
-  const own = trimmedBins(counts, bins.first)
-  if (own === undefined) return {}
+/** Samples of format 10 have only these bins. */
+function partOfBins({ maxNs, bins }: PerfSample, shares: Shares): Tail {
+  const own = partOfHistogram(bins, shares)
+  if (maxNs === undefined || own === undefined) return {}
   return { maxNs: Math.min(maxNs, BIN_BOUNDS_NS[own.first + own.counts.length - 1] ?? maxNs), bins: own }
 }
 

@@ -1,5 +1,6 @@
 /** Histograms that are small enough to be sent every second: two bins for each power of two, from 1 µs to 69 s. Pure. */
 
+import { cellOf, type FineHistogram, trimmed } from './fine-histogram.ts'
 import { type Counts, histogramIndex, lowestAt } from './histogram.ts'
 
 /** Counters of a full histogram in one bin. No counter is split, so the bins are exact. */
@@ -12,7 +13,7 @@ export const BIN_BOUNDS_NS: readonly number[] = Array.from({ length: (LAST_END -
   lowestAt(FIRST_END + bin * WIDTH),
 )
 
-/** How many latencies each bin has. */
+/** How many latencies each bin has. Bins have the form of a fine histogram, so its functions also add, trim and divide them. */
 export interface Bins {
   /** The bin of `counts[0]`: empty bins at both ends are left out. */
   readonly first: number
@@ -35,37 +36,30 @@ export interface FullHistogram {
 export function binsByOp(histograms: readonly FullHistogram[]): LatencyBins[] {
   return [...Map.groupBy(histograms, ({ op }) => op)].flatMap(([op, parts]) => {
     const bins = new Array<number>(BIN_BOUNDS_NS.length + 1).fill(0)
-    for (const { counts } of parts) addToBins(bins, counts, 1)
-    const used = trimmedBins(bins)
+    for (const { counts } of parts) addToBins(bins, counts)
+    const used = trimmed(bins)
     const totalNs = Math.round(parts.reduce((sum, part) => sum + part.totalNs, 0))
     return used === undefined ? [] : [{ op, totalNs, ...used }]
   })
 }
 
-/** The bins of coarse histograms together. Undefined if they are empty. */
-export function binsOfCoarse(histograms: readonly Counts[]): Bins | undefined {
-  const bins = new Array<number>(BIN_BOUNDS_NS.length + 1).fill(0)
-  for (const counts of histograms) addToBins(bins, counts, 8)
-  // The counts of fio's first measured interval are scaled.
-  return trimmedBins(bins.map(Math.round))
+const FIRST_END_CELL = cellOf(2 ** 10)
+const CELLS_IN_BIN = 8
+
+function binOfCell(cell: number): number {
+  if (cell < FIRST_END_CELL) return 0
+  return Math.min(BIN_BOUNDS_NS.length, 1 + Math.floor((cell - FIRST_END_CELL) / CELLS_IN_BIN))
 }
 
-/** Drops the empty bins at both ends. `first`: the number of the first of `counts`. Undefined if all are empty. */
-export function trimmedBins(counts: readonly number[], first = 0): Bins | undefined {
-  const from = counts.findIndex((count) => count > 0)
-  if (from < 0) return undefined
-  return { first: first + from, counts: counts.slice(from, counts.findLastIndex((count) => count > 0) + 1) }
-}
-
-/** Returns the sum of two binned histograms. Undefined stands for an empty one. */
-export function addBins(a: Bins | undefined, b: Bins | undefined): Bins | undefined {
-  if (a === undefined || b === undefined) return a ?? b
-
-  const first = Math.min(a.first, b.first)
-  const end = Math.max(a.first + a.counts.length, b.first + b.counts.length)
-  const counts: number[] = []
-  for (let bin = first; bin < end; bin++) counts.push(countIn(a, bin) + countIn(b, bin))
-  return { first, counts }
+/** Reduces a fine histogram to the few bins of BIN_BOUNDS_NS. No cell is split, so the bins are exact. */
+export function binsOfHistogram({ first, counts }: FineHistogram): Bins {
+  const firstBin = binOfCell(first)
+  const bins = new Array<number>(binOfCell(first + counts.length - 1) - firstBin + 1).fill(0)
+  for (let at = 0; at < counts.length; at++) {
+    const bin = binOfCell(first + at) - firstBin
+    bins[bin] = (bins[bin] as number) + (counts[at] as number)
+  }
+  return { first: firstBin, counts: bins }
 }
 
 /** Returns how many latencies are in the bin with this number. */
@@ -73,11 +67,10 @@ export function countIn({ first, counts }: Bins, bin: number): number {
   return bin < first ? 0 : (counts[bin - first] ?? 0)
 }
 
-/** `scale` is 8 for a coarse histogram. */
-function addToBins(bins: number[], counts: Counts, scale: 1 | 8): void {
+function addToBins(bins: number[], counts: Counts): void {
   const { length } = counts
   for (let bin = 0, at = 0; at < length; bin++) {
-    const end = bin < BIN_BOUNDS_NS.length ? Math.min(length, (FIRST_END + bin * WIDTH) / scale) : length
+    const end = bin < BIN_BOUNDS_NS.length ? Math.min(length, FIRST_END + bin * WIDTH) : length
     bins[bin] = (bins[bin] ?? 0) + sumOf(counts, at, end)
     at = end
   }

@@ -1,9 +1,12 @@
 /** The samples that show how a stage went over time. Pure. */
 
+import { sum } from '../../shared/numbers.ts'
 import { PERF_SAMPLES_ALL_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
 import { GROUPS } from '../operations.ts'
-import { COARSE_LENGTH, highestAt, totalOf, valueAtPercentile } from './histogram.ts'
-import { addBins, BIN_BOUNDS_NS, type Bins, binsOfCoarse } from './latency-bins.ts'
+import { CELLS, cellOf, type FineHistogram, percentileOf, sumOfHistograms, trimmed } from './fine-histogram.ts'
+import { COARSE_LENGTH, highestAt, lowestAt, totalOf, valueAtPercentile } from './histogram.ts'
+import { BIN_BOUNDS_NS, type Bins, binsOfHistogram } from './latency-bins.ts'
+import { type LoadSample, sumOfLoads } from './load-samples.ts'
 
 /** Operations of one kind in one interval. */
 export interface GroupSample {
@@ -22,12 +25,18 @@ export interface PerfSample {
   readonly ops: number
   readonly bytes: number
   readonly errors: number
+  /** Within 3.2 % of the percentiles of the interval's operations. Up to format 10, a joined sample has the highest of its parts. */
   readonly p50Ns: number
   readonly p99Ns: number
   /** The highest latency of the operations that succeeded in the interval, up to 0.8 % too high. Missing without latencies, and up to format 9. */
   readonly maxNs?: number
   /** A coarse histogram of the same latencies: see `BIN_BOUNDS_NS`. Missing if `maxNs` is. */
   readonly bins?: Bins
+  /** A fine histogram of the same latencies. Missing if `maxNs` is, and up to format 10. */
+  readonly histogram?: FineHistogram
+  /** Only if the stage has several loads: those that this agent works on. They add up to the sample. */
+  readonly loads?: readonly LoadSample[]
+  /** If a joined sample has several kinds of operations, the percentiles of each kind are the highest of its parts. */
   readonly get: GroupSample
   readonly put: GroupSample
   /** Stat, list, delete. */
@@ -99,15 +108,47 @@ function sumOfGroups(reading: CounterReading): GroupCounts {
   return all
 }
 
-type Tail = Pick<PerfSample, 'maxNs' | 'bins'>
+export type Tail = Pick<PerfSample, 'maxNs' | 'bins' | 'histogram'>
+
+/** Returns the fields of a sample that show how these latencies are distributed. Empty without latencies. */
+export function tailOfHistogram(histogram: FineHistogram | undefined, maxNs: number): Tail {
+  return histogram === undefined ? {} : { maxNs, bins: binsOfHistogram(histogram), histogram }
+}
+
+/** The cell of a fine histogram for each counter of a coarse one. */
+const CELL_OF_COARSE = Uint16Array.from({ length: COARSE_LENGTH }, (_, at) => cellOf(lowestAt(8 * at)))
 
 /** A lane may count a latency between the readings of its operations and of its histogram. So groups without operations count too. */
 function tailOf(reading: CounterReading): Tail {
-  const bins = binsOfCoarse(reading.map(({ counts }) => counts))
-  if (bins === undefined) return {}
+  const highest = Math.max(0, ...reading.map(({ counts }) => lastUsedIn(counts)))
+  return tailOfHistogram(histogramOfCoarse(reading.map(({ counts }) => counts)), highestAt(highest * 8 + 7))
+}
 
-  const highest = Math.max(...reading.map(({ counts }) => lastUsedIn(counts)))
-  return { maxNs: highestAt(Math.max(0, highest) * 8 + 7), bins }
+/** Adds up the coarse histograms in which lanes count, as the fine histogram of a row. Undefined if they are empty. */
+export function histogramOfCoarse(all: readonly Float64Array[]): FineHistogram | undefined {
+  const cells = new Array<number>(CELLS).fill(0)
+  for (const coarse of all) addToCells(cells, coarse)
+
+  const used = trimmed(cells)
+  // The counts of fio's first measured interval are scaled.
+  return used && trimmed(used.counts.map(Math.round), used.first)
+}
+
+function addToCells(cells: number[], coarse: Float64Array): void {
+  for (let at = 0; at < coarse.length; at++) {
+    const count = coarse[at] as number
+    if (count === 0) continue
+    const cell = CELL_OF_COARSE[at] as number
+    cells[cell] = (cells[cell] as number) + count
+  }
+}
+
+/** Computes what one load has done. `reading` has only what has happened within the interval. */
+export function loadSampleOf(name: string, reading: CounterReading, errors: number): LoadSample {
+  const { maxNs = 0, histogram } = tailOf(reading)
+  const [ops, bytes] = [sum(reading, (group) => group.ops), sum(reading, (group) => group.bytes)]
+  const meanNs = ops === 0 ? 0 : Math.round(sum(reading, ({ ns }) => ns) / ops)
+  return { name, ops, bytes, errors, meanNs, maxNs, histogram }
 }
 
 /** -1 if no counter has an operation. */
@@ -117,13 +158,10 @@ function lastUsedIn(counts: Float64Array): number {
   return at
 }
 
-function joinTails(a: Tail, b: Tail): Tail {
-  const bins = addBins(a.bins, b.bins)
-  return bins === undefined ? {} : { maxNs: Math.max(a.maxNs ?? 0, b.maxNs ?? 0), bins }
-}
+const NO_OPERATIONS: GroupSample = { ops: 0, bytes: 0, meanNs: 0, p50Ns: 0, p90Ns: 0, p99Ns: 0 }
 
 function sampleOf(group: GroupCounts | undefined): GroupSample {
-  if (group === undefined || group.ops === 0) return { ops: 0, bytes: 0, meanNs: 0, p50Ns: 0, p90Ns: 0, p99Ns: 0 }
+  if (group === undefined || group.ops === 0) return NO_OPERATIONS
   const { ops, bytes, ns, counts } = group
   const total = totalOf(counts)
   const at = (percent: number): number => valueAtPercentile(counts, percent, total, 8)
@@ -190,40 +228,90 @@ export function joinSamplePairs(samples: readonly PerfSample[]): PerfSample[] {
   return joined
 }
 
-/**
- * Joins two consecutive samples into one that ends with `b`. The maximum and the histogram stay exact. Exact percentiles of both intervals
- * together can't be computed from theirs, so it takes the higher one, which is an upper limit.
- */
+/** Joins two samples into one that ends with `b`. */
 export function joinSamples(a: PerfSample, b: PerfSample): PerfSample {
-  return {
-    second: b.second,
-    ops: a.ops + b.ops,
-    bytes: a.bytes + b.bytes,
-    errors: a.errors + b.errors,
-    p50Ns: Math.max(a.p50Ns, b.p50Ns),
-    p99Ns: Math.max(a.p99Ns, b.p99Ns),
-    ...joinTails(a, b),
-    get: joinGroups(a.get, b.get),
-    put: joinGroups(a.put, b.put),
-    meta: joinGroups(a.meta, b.meta),
-    warm: a.warm,
-    cpu: b.cpu,
-  }
+  return sumOfSamples([a, b])
 }
 
-function joinGroups(a: GroupSample, b: GroupSample): GroupSample {
-  const ops = a.ops + b.ops
+/** Whether a sample has latencies, but no fine histogram of them, as up to format 10. */
+export function hasOnlyPercentiles({ histogram, p99Ns, bins }: PerfSample): boolean {
+  return histogram === undefined && (p99Ns > 0 || bins !== undefined)
+}
+
+/**
+ * Adds up at least one sample, of consecutive intervals or of several agents. The sum ends with the last one, and has its `cpu`. Counts,
+ * the maximum and the histograms stay exact, and the percentiles come from the histogram. If a sample `hasOnlyPercentiles`, they are the
+ * highest of the parts instead, which is an upper limit.
+ */
+export function sumOfSamples(parts: readonly PerfSample[]): PerfSample {
+  const first = parts[0] as PerfSample
+  const last = parts.at(-1) as PerfSample
+  if (parts.length === 1) return first
+
+  const loads = sumOfLoads(parts.map((part) => part.loads))
+  return withTruePercentiles({
+    second: last.second,
+    ops: sum(parts, ({ ops }) => ops),
+    bytes: sum(parts, ({ bytes }) => bytes),
+    errors: sum(parts, ({ errors }) => errors),
+    p50Ns: highestOf(parts, ({ p50Ns }) => p50Ns),
+    p99Ns: highestOf(parts, ({ p99Ns }) => p99Ns),
+    get: sumOfGroupSamples(parts.map(({ get }) => get)),
+    put: sumOfGroupSamples(parts.map(({ put }) => put)),
+    meta: sumOfGroupSamples(parts.map(({ meta }) => meta)),
+    warm: first.warm,
+    cpu: last.cpu,
+    ...sumOfTails(parts),
+    ...(loads && { loads }),
+  })
+}
+
+function sumOfTails(parts: readonly PerfSample[]): Tail {
+  const maxNs = highestOf(parts, (part) => part.maxNs ?? 0)
+  if (!parts.some(hasOnlyPercentiles)) return tailOfHistogram(sumOfHistograms(parts.map((one) => one.histogram)), maxNs)
+
+  const bins = sumOfHistograms(parts.map((part) => part.bins))
+  return bins === undefined ? {} : { maxNs, bins }
+}
+
+function sumOfGroupSamples(parts: readonly GroupSample[]): GroupSample {
+  const [ops, bytes] = [sum(parts, (part) => part.ops), sum(parts, (part) => part.bytes)]
+  if (ops === 0 && bytes === 0) return NO_OPERATIONS
   return {
     ops,
-    bytes: a.bytes + b.bytes,
-    meanNs: ops === 0 ? 0 : Math.round((a.meanNs * a.ops + b.meanNs * b.ops) / ops),
-    p50Ns: Math.max(a.p50Ns, b.p50Ns),
-    p90Ns: Math.max(a.p90Ns, b.p90Ns),
-    p99Ns: Math.max(a.p99Ns, b.p99Ns),
+    bytes,
+    meanNs: ops === 0 ? 0 : Math.round(sum(parts, (part) => part.meanNs * part.ops) / ops),
+    p50Ns: highestOf(parts, ({ p50Ns }) => p50Ns),
+    p90Ns: highestOf(parts, ({ p90Ns }) => p90Ns),
+    p99Ns: highestOf(parts, ({ p99Ns }) => p99Ns),
   }
 }
 
-/** Checks a sample of another agent; later versions may add fields. A long stage has thousands, for which a schema takes too long. */
+function highestOf<T>(items: readonly T[], of: (item: T) => number): number {
+  return items.reduce((highest, item) => Math.max(highest, of(item)), 0)
+}
+
+/**
+ * Returns a sample with the percentiles of its histogram, if it has one. If all its operations are of one kind, that kind gets them too.
+ */
+export function withTruePercentiles(sample: PerfSample): PerfSample {
+  const { histogram, maxNs } = sample
+  if (histogram === undefined) return sample
+
+  const [p50Ns, p99Ns] = [percentileOf(histogram, 50, maxNs), percentileOf(histogram, 99, maxNs)]
+  const ofGroups = sample.get.ops + sample.put.ops + sample.meta.ops
+  const groupOf = (group: GroupSample): GroupSample => {
+    if (group.ops === 0 || group.ops < ofGroups) return group
+    const { ops, bytes, meanNs } = group
+    return { ops, bytes, meanNs, p50Ns, p90Ns: percentileOf(histogram, 90, maxNs), p99Ns }
+  }
+  return { ...sample, p50Ns, p99Ns, get: groupOf(sample.get), put: groupOf(sample.put), meta: groupOf(sample.meta) }
+}
+
+/**
+ * Checks a sample in the JSON of formats 1 to 9. Later formats have samples as cells, which are checked as they are read, so a `histogram`
+ * or `loads` in JSON is refused. A long stage has thousands of samples, for which a schema takes too long.
+ */
 export function isPerfSample(value: unknown): value is PerfSample {
   return (
     isRecord(value) &&
@@ -231,6 +319,8 @@ export function isPerfSample(value: unknown): value is PerfSample {
     [value.second, value.p50Ns, value.p99Ns].every(isAmount) &&
     [value.get, value.put, value.meta].every(isGroup) &&
     (value.maxNs === undefined ? value.bins === undefined : isAmount(value.maxNs) && isBins(value.bins)) &&
+    value.histogram === undefined &&
+    value.loads === undefined &&
     typeof value.warm === 'boolean' &&
     (value.cpu === null || isCpu(value.cpu))
   )
@@ -261,11 +351,12 @@ function isRecord(value: unknown): value is Record<string, unknown> {
 }
 
 function isAmount(value: unknown): boolean {
-  return typeof value === 'number' && value >= 0 && value <= Number.MAX_SAFE_INTEGER
+  return typeof value === 'number' && value >= 0 && Number.isFinite(value)
 }
 
+/** A count has no upper limit: the bytes of a week on many hosts pass 2^53. */
 function isCount(value: unknown): boolean {
-  return Number.isSafeInteger(value) && Number(value) >= 0
+  return Number.isInteger(value) && Number(value) >= 0
 }
 
 /** Returns how many samples of its time series each agent may keep: its share of 40,000 as an even number, from 2 to 3,600. */

@@ -1,19 +1,30 @@
-/** A sample as a row of short texts, for reports, editions and files. Pure. */
+/**
+ * A sample as a row of short texts, for reports, editions and files. New cells come last, and need no new format: a reader ignores those
+ * that it doesn't know, and takes missing ones for empty. Pure.
+ */
 
-import { PERF_SAMPLES_MAX } from '../limits.ts'
-import { type GroupSample, isPerfSample, type PerfSample } from './measuring.ts'
+import { deflateSync } from 'node:zlib'
+import { PERF_CHARS_ALL_MAX, PERF_CHARS_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
+import { binsOfHistogram } from './latency-bins.ts'
+import { latenciesInCells, latencyCellsOf } from './load-samples.ts'
+import { type GroupSample, isPerfSample, joinSamplePairs, type PerfSample } from './measuring.ts'
 import type { ToldSample } from './so-far.ts'
 
 const GROUP_CELLS = ['ops', 'bytes', 'mean_ns', 'p50_ns', 'p90_ns', 'p99_ns']
 
-const SAMPLE_CELLS = [
+const FORMAT_10_CELLS = [
   ...['second', 'is_warmup', 'errors', 'cpu_user', 'cpu_system', 'cpu_iowait', 'max_ns', 'first_bin', 'bin_counts'],
   ...['ops', 'bytes', 'p50_ns', 'p99_ns'],
   ...['get', 'put', 'meta'].flatMap((group) => GROUP_CELLS.map((cell) => `${group}_${cell}`)),
 ]
 
+/** With a histogram, `first_bin` and `bin_counts` are empty, because it gives them. */
+const SAMPLE_CELLS = [...FORMAT_10_CELLS, 'histogram', 'loads']
+const HISTOGRAM_CELL = SAMPLE_CELLS.indexOf('histogram')
+
 function cellsOf(sample: PerfSample): (number | string)[] {
-  const { second, warm, errors, cpu, maxNs = '', bins } = sample
+  const { second, warm, errors, cpu, maxNs = '' } = sample
+  const bins = sample.histogram === undefined ? sample.bins : undefined
   const groupCells = (one: GroupSample): number[] => [one.ops, one.bytes, one.meanNs, one.p50Ns, one.p90Ns, one.p99Ns]
   return [
     ...[second, warm ? 1 : 0, errors],
@@ -21,6 +32,7 @@ function cellsOf(sample: PerfSample): (number | string)[] {
     ...[maxNs, bins?.first ?? '', bins?.counts.join(' ') ?? ''],
     ...[sample.ops, sample.bytes, sample.p50Ns, sample.p99Ns],
     ...[sample.get, sample.put, sample.meta].flatMap(groupCells),
+    ...latencyCellsOf(sample),
   ]
 }
 
@@ -54,7 +66,16 @@ function sampleInCells(cellAt: (position: number) => string | undefined): PerfSa
     meta: group(25),
     ...(counts && { maxNs: number(6), bins: { first: number(7), counts: counts.split(' ').map(Number) } }),
   }
-  return isPerfSample(sample) ? sample : null
+  const latencies = latenciesInCells(cellAt(HISTOGRAM_CELL) ?? '', cellAt(HISTOGRAM_CELL + 1) ?? '')
+  if (latencies === null || !isPerfSample(sample)) return null
+
+  const { histogram, loads } = latencies
+  if (histogram !== undefined) {
+    const maxNs = number(6)
+    if (!(maxNs >= 0 && Number.isFinite(maxNs))) return null
+    Object.assign(sample, { maxNs, bins: binsOfHistogram(histogram), histogram })
+  }
+  return loads === undefined ? sample : Object.assign(sample, { loads })
 }
 
 /** The names of the cells of `sampleLine`. */
@@ -69,7 +90,7 @@ export function sampleLine({ from, sample }: ToldSample, separator: ',' | '\t'):
 export function sampleInLine(line: string, separator: ',' | '\t'): ToldSample | null {
   const cells = line.split(separator)
   const from = Number(cells[0])
-  const sample = cells.length === SAMPLE_LINE_CELLS.length ? sampleInCells((position) => cells[position + 1]) : null
+  const sample = cells.length > FORMAT_10_CELLS.length ? sampleInCells((position) => cells[position + 1]) : null
   return sample !== null && Number.isFinite(from) && from >= 0 ? { from, sample } : null
 }
 
@@ -82,7 +103,7 @@ export function columnsOf(samples: readonly PerfSample[]): string[] {
   return SAMPLE_CELLS.map((_, position) => rows.map((row) => row[position]).join(','))
 }
 
-/** Decodes the samples from the texts of `columnsOf`, and throws if they are damaged. It ignores columns that a later release adds. */
+/** Decodes the samples from the texts of `columnsOf`, and throws if they are damaged. */
 export function samplesInColumns(texts: readonly string[]): PerfSample[] {
   const columns = texts.map((text) => text.split(',', PERF_SAMPLES_MAX + 1))
   const [seconds = []] = columns
@@ -93,4 +114,26 @@ export function samplesInColumns(texts: readonly string[]): PerfSample[] {
     if (sample === null) throw new Error(`perf: row ${row + 1} is not a sample`)
     return sample
   })
+}
+
+/**
+ * Returns an agent's samples for its report, joined in pairs until they fit into its share of a decision. So wider histograms and more loads
+ * mean longer rows. The warm-up and the measured time keep at least one sample each.
+ */
+export function samplesThatFit(samples: readonly PerfSample[], agents: number): readonly PerfSample[] {
+  const charsMax = Math.min(PERF_CHARS_MAX, PERF_CHARS_ALL_MAX / agents)
+  let fitting = samples
+  while (!fitsInto(charsMax, fitting)) {
+    const fewer = joinSamplePairs(fitting)
+    if (fewer.length === fitting.length) break
+    fitting = fewer
+  }
+  return fitting
+}
+
+/** A report is compressed, and then grows by a third as base64. */
+function fitsInto(charsMax: number, samples: readonly PerfSample[]): boolean {
+  const text = JSON.stringify(columnsOf(samples))
+  const bytesMax = 0.75 * charsMax
+  return text.length <= bytesMax || deflateSync(text).length <= bytesMax
 }

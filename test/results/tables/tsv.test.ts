@@ -55,7 +55,7 @@ describe('texts in a TSV file', () => {
   it('come back as stage names of the performance log', () => {
     for (const seed of seeds) {
       const name = anyText(new Prng(seed))
-      const row = perfRowReader(2)(perfLine({ ...ROW, stage: name }).trimEnd())
+      const row = perfRowReader(2)(perfLine({ ...ROW, stage: name }).slice(0, -1))
       expect(row?.stage, `seed ${seed}`).toBe(shown(name))
     }
   })
@@ -73,7 +73,7 @@ describe('texts in a TSV file', () => {
 
   it('are read as they are from folders of format 1, which did not quote', () => {
     const old = perfLine({ ...ROW, stage: 'STAGE' })
-      .trimEnd()
+      .slice(0, -1)
       .replace('STAGE', '"reads"')
     expect(perfRowReader(1)(old)?.stage).toBe('"reads"')
   })
@@ -102,18 +102,18 @@ const ROW: PerfRow = {
 
 describe('numbers in the performance log', () => {
   const read = perfRowReader(5)
-  const line = perfLine({ ...ROW, stage: 'read' }).trimEnd()
-  const withLast = (cell: string) => read(line.replace(/[^\t]*$/, cell))
+  const line = perfLine({ ...ROW, stage: 'read' }).slice(0, -1)
+  const withMax = (cell: string) => read(line.replace(/[^\t]*\t\t$/, `${cell}\t\t`))
 
   it('are read exactly', () => {
     const prng = new Prng(1)
     const digits = (most: number) => Array.from({ length: prng.int(1, most) }, () => prng.int(0, 9)).join('')
     const cells = Array.from({ length: 5000 }, (_, at) => (at % 2 === 0 ? digits(20) : `${digits(14)}.${digits(6)}`))
-    for (const cell of [...cells, '1e+21', '.5', '5.', '7\r']) expect(withLast(cell)?.maxUs, cell).toBe(Number(cell))
+    for (const cell of [...cells, '1e+21', '.5', '5.', '7\r']) expect(withMax(cell)?.maxUs, cell).toBe(Number(cell))
   })
 
   it.each(['-1', 'NaN', 'Infinity', '.', '1.2.3', '1,5', '1\t', '1\t2'])('%j spoils its row, and no other', (cell) => {
-    expect(withLast(cell)).toBeNull()
+    expect(withMax(cell)).toBeNull()
     expect(read(line)).not.toBeNull()
   })
 

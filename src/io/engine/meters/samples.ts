@@ -6,6 +6,7 @@ import { COARSE_LENGTH, totalOf, valueAtPercentile } from '../../../work/results
 import {
   type CounterReading,
   type GroupCounts,
+  histogramOfCoarse,
   type Interval,
   intervalOf,
   joinSamplePairs,
@@ -59,10 +60,12 @@ function read(boards: readonly Board[]): Reading {
 }
 
 /**
- * Returns a function that gives the median, the p99 and the maximum latency of the operations since its last call. Progress needs them five
+ * Returns a function that gives the median, the p99, the maximum and the histogram of the latencies of the operations since its last call. Progress needs them five
  * times per second, on a core that lanes need, so it reuses its counters.
  */
-export function recentLatencies(boards: readonly Board[]): () => Pick<StageProgress, 'p50Ns' | 'p99Ns' | 'maxNs'> {
+export function recentLatencies(
+  boards: readonly Board[],
+): () => Pick<StageProgress, 'p50Ns' | 'p99Ns' | 'maxNs' | 'histogram'> {
   const threads = [...onePerThread(boards)].map(({ coarse }) => ({ coarse, seen: coarse.slice() }))
   const counts = new Float64Array(COARSE_LENGTH)
   return () => {
@@ -70,7 +73,7 @@ export function recentLatencies(boards: readonly Board[]): () => Pick<StageProgr
     for (const { coarse, seen } of threads) addIncreases(counts, coarse, seen)
     const total = totalOf(counts)
     const at = (percentile: number): number => valueAtPercentile(counts, percentile, total, 8)
-    return { p50Ns: at(50), p99Ns: at(99), maxNs: at(100) }
+    return { p50Ns: at(50), p99Ns: at(99), maxNs: at(100), histogram: histogramOfCoarse([counts]) }
   }
 }
 

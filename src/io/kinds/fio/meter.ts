@@ -25,7 +25,7 @@ const REPEAT_SECONDS = 3
 /** Each report gets an edition. If the next report is this late, an edition goes out without it, ms. */
 const LATE_REPORT_MS = 200
 
-const STILL = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0 }
+const STILL = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, histogram: undefined }
 
 /** Starts meters. The returned function reads them. */
 export type StartMeters = () => () => Partial<StageResult>
@@ -143,6 +143,7 @@ export class FioMeter {
       p50Ns: sample.p50Ns,
       p99Ns: sample.p99Ns,
       maxNs: sample.maxNs,
+      histogram: sample.histogram,
       done: left === null ? null : seconds / (seconds + left),
       latencies: latenciesOf(document),
     })

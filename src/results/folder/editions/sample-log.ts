@@ -14,7 +14,9 @@ import type { ToldSample } from '../../../work/results/so-far.ts'
 
 /** Samples in one block. At least this many stay uncompressed, for receivers that are a little behind. */
 const BLOCK_SAMPLES = 64
-const BLOCK_BYTES_MAX = 1024 * BLOCK_SAMPLES
+/** A line with nine loads whose latencies fill all cells is shorter. */
+const LINE_CHARS_MAX = 32 * 1024
+const BLOCK_BYTES_MAX = LINE_CHARS_MAX * BLOCK_SAMPLES
 /** All blocks must fit into one post. Beyond this many characters, the oldest block goes, and the chart shows its mean rate. */
 const BLOCKS_CHARS_MAX = 800_000
 
@@ -23,7 +25,7 @@ const JOINED_SECONDS_MAX = 0.75
 
 const lineSchema = z
   .string()
-  .refine((line) => line.length <= 2000 && sampleInLine(line, ',') !== null, 'is not a sample')
+  .refine((line) => line.length <= LINE_CHARS_MAX && sampleInLine(line, ',') !== null, 'is not a sample')
 /** Lines from `samplesToTell`. Files up to format 9 have objects. */
 const samplesSchema = z.array(lineSchema.or(toldSampleSchema)).max(PERF_SAMPLES_MAX).readonly()
 type Samples = z.infer<typeof samplesSchema>

@@ -31,37 +31,52 @@ export class GrowingFile {
 
   /** Appends lines, which must have their line breaks, and syncs the file if `syncs` is set. Throws ResultsError. */
   async append(lines: Iterable<string>, yielder: Yielder = new Yielder()): Promise<void> {
+    await GrowingFile.appendToAll([this], lines, [(line) => line], yielder)
+  }
+
+  /**
+   * Appends a line for each of `rows` to each of `files`, so that the rows needn't be made twice. `lineOf` has a function for each file. If
+   * one file fails, all stay unchanged. Throws ResultsError.
+   */
+  static async appendToAll<Row>(
+    files: readonly GrowingFile[],
+    rows: Iterable<Row>,
+    lineOf: readonly ((row: Row) => string)[],
+    yielder: Yielder,
+  ): Promise<void> {
+    const appends: Append[] = []
     try {
-      const handle = await open(this.#temporary ?? this.#file, constants.O_WRONLY | constants.O_CREAT)
-      try {
-        const length = await this.#write(handle, lines, yielder)
-        // `paceline report` may have added the rows of the running stage meanwhile.
-        if (this.#head !== '') await handle.truncate(length)
-        if (this.syncs) await handle.datasync()
-        this.#length = length
-      } catch (error) {
-        await handle.truncate(this.#length ?? 0).catch(() => {})
-        throw error
-      } finally {
-        await handle.close()
+      for (const file of files) appends.push(await file.#begin())
+      for (const row of rows) {
+        for (const [at, append] of appends.entries()) append.text += lineOf[at]?.(row) ?? ''
+        // One row may take milliseconds to make: it may be the total of 1,000 agents.
+        if (appends.every(({ text }) => text.length < CHUNK_CHARS) && !yielder.isDue) continue
+        for (const append of appends) await writeText(append)
+        await yielder.yieldIfDue()
       }
+      for (const append of appends) await append.file.#complete(append)
+      // NFS may only report a failed write now.
+      for (const { handle } of appends) await handle.close()
+      for (const { file, length } of appends) file.#length = length
     } catch (error) {
-      throw unwritableError(this.#file, error)
+      for (const { file, handle } of appends) {
+        await handle.truncate(file.#length ?? 0).catch(() => {})
+        await handle.close().catch(() => {})
+      }
+      throw unwritableError((files[0] as GrowingFile).#file, error)
     }
   }
 
-  async #write(handle: FileHandle, lines: Iterable<string>, yielder: Yielder): Promise<number> {
-    let length = this.#length ?? 0
-    let text = this.#length === null ? this.#head : ''
-    for (const line of lines) {
-      text += line
-      // One line may take milliseconds to make: it may be the total of 1,000 agents.
-      if (text.length < CHUNK_CHARS && !yielder.isDue) continue
-      length = await writeAt(handle, text, length)
-      text = ''
-      await yielder.yieldIfDue()
-    }
-    return await writeAt(handle, text, length)
+  async #begin(): Promise<Append> {
+    const handle = await open(this.#temporary ?? this.#file, constants.O_WRONLY | constants.O_CREAT)
+    return { file: this, handle, length: this.#length ?? 0, text: this.#length === null ? this.#head : '' }
+  }
+
+  async #complete(append: Append): Promise<void> {
+    await writeText(append)
+    // `paceline report` may have added the rows of the running stage meanwhile.
+    if (this.#head !== '') await append.handle.truncate(append.length)
+    if (this.syncs) await append.handle.datasync()
   }
 
   /** Removes a new version that hasn't replaced the old file. */
@@ -81,15 +96,23 @@ export class GrowingFile {
   }
 }
 
-/** Returns the position after the text. */
-async function writeAt(handle: FileHandle, text: string, position: number): Promise<number> {
-  const bytes = Buffer.from(text)
+/** An append that is under way. `text` waits to be written at the position `length`. */
+interface Append {
+  readonly file: GrowingFile
+  readonly handle: FileHandle
+  length: number
+  text: string
+}
+
+async function writeText(append: Append): Promise<void> {
+  const bytes = Buffer.from(append.text)
   let written = 0
   while (written < bytes.length) {
-    const { bytesWritten } = await handle.write(bytes, written, bytes.length - written, position + written)
+    const { bytesWritten } = await append.handle.write(bytes, written, bytes.length - written, append.length + written)
     written += bytesWritten
   }
-  return position + written
+  append.length += written
+  append.text = ''
 }
 
 /**
