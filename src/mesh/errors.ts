@@ -8,6 +8,7 @@ export type MeshErrorCode =
   | 'MESH_SECRET'
   | 'MESH_FIPS'
   | 'MESH_RENDEZVOUS'
+  | 'MESH_MULTICAST'
   | 'MESH_BAD_LINE'
   | 'MESH_UNREACHED'
   | 'MESH_ONLY_IPV6'

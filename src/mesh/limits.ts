@@ -21,6 +21,8 @@ export const limits = {
   /** Multicast DNS: the time between two questions on a network, and how many peers of one mesh answer each. */
   questionMs: 10_000,
   answersMax: 2,
+  /** This many of the longest addresses make an answer of 1,050 bytes. Each link of IPv6 carries 1,232 in one packet. */
+  answerAddressesMax: 12,
   /** An answer waits for a random time of up to this for each known peer, so that the first ones make the others needless. */
   answerEachMs: 10,
   /** Unknown peers that multicast DNS has found, and that are dialled at once. Each introduces the rest of its mesh. */
@@ -87,8 +89,8 @@ export const limits = {
   hearsayMax: 4096,
   /** Peers that are remembered, including those that have gone. */
   peersMax: 8192,
-  /** Addresses whose last result is remembered. */
-  addressesKnownMax: 8192,
+  /** Addresses whose last result is remembered: all that 2,048 peers can announce. */
+  addressesKnownMax: 32_768,
   /** A connection on which a request can't be opened within this time is replaced by a new one. */
   requestOpenMs: 1500,
   /** If a peer answers nothing for this long, a new connection to it is tried. Also the least age of a link that is replaced. */

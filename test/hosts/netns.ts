@@ -208,6 +208,11 @@ export class HostNetwork implements AsyncDisposable {
     nft(host, `add rule ${TABLE} cuts ${ip} saddr ${others} drop; add rule ${TABLE} leaving ${ip} daddr ${others} drop`)
   }
 
+  /** From now on, eth0 of this host doesn't reach other hosts that are separated, not even by multicast. It still reaches the hub. */
+  separate(host: Host): void {
+    batch(this.hub, [`link set veth${this.hosts.indexOf(host)} type bridge_slave isolated on`])
+  }
+
   /** Drops everything that comes in, goes out, or both. */
   isolate(host: Host, direction: 'in' | 'out' | 'both' = 'both'): void {
     if (direction !== 'out') nft(host, `add rule ${TABLE} cuts iifname != "lo" drop`)

@@ -16,6 +16,10 @@ export interface Variant {
   readonly name: string
   readonly family: Family
   readonly discovery: 'join' | 'mdns'
+  /** Default: true. */
+  readonly hasDefaultRoute?: boolean
+  /** The hosts listen on all interfaces, and only a second one, with this many subnets, connects them. */
+  readonly secondSubnets?: number
   /** Share of lost packets at each host, 0 to 1. */
   readonly loss?: number
   /** What each host can send, Mbit/s. */
@@ -26,10 +30,21 @@ export interface Variant {
   readonly unreachable?: 'first' | 'last'
 }
 
+/** The ways in which hosts meet, on addresses of each kind. */
+export const meetings: readonly Variant[] = [
+  { name: 'public IPv4', family: 'public ipv4', discovery: 'join' },
+  { name: 'global IPv6', family: 'global ipv6', discovery: 'join' },
+  { name: 'mDNS, public IPv4', family: 'public ipv4', discovery: 'mdns', hasDefaultRoute: false },
+  { name: 'mDNS, global IPv6', family: 'global ipv6', discovery: 'mdns', hasDefaultRoute: false },
+  { name: 'mDNS, eth1', family: 'public ipv4', discovery: 'mdns', secondSubnets: 20 },
+  { name: 'mDNS, eth1, IPv6', family: 'global ipv6', discovery: 'mdns', secondSubnets: 20 },
+]
+
 export const variants: readonly Variant[] = [
   { name: 'clean', family: 'ipv4', discovery: 'join' },
   { name: 'clean, IPv6', family: 'ipv6', discovery: 'join' },
   { name: 'multicast DNS', family: 'ipv4', discovery: 'mdns' },
+  ...meetings,
   { name: 'bad address first', family: 'ipv4', discovery: 'join', unreachable: 'first' },
   { name: 'bad address last', family: 'ipv4', discovery: 'join', unreachable: 'last' },
   { name: '2 % loss', family: 'ipv4', discovery: 'join', loss: 0.02 },
@@ -50,8 +65,13 @@ export interface Outcome {
 
 /** Throws if the plan doesn't complete, if decisions differ, or if a peer wasn't in step. */
 export async function runVariant(variant: Variant, count: number, runtimes: readonly Runtime[]): Promise<Outcome> {
-  await using network = HostNetwork.create({ hosts: count, family: variant.family })
+  const { family, hasDefaultRoute = true, secondSubnets } = variant
+  await using network = HostNetwork.create({ hosts: count, family, hasDefaultRoute })
   await using cluster = await openCluster()
+  if (secondSubnets !== undefined) {
+    network.addStorageNetwork(secondSubnets)
+    for (const host of network.hosts) network.separate(host)
+  }
   network.setLoss(variant.loss ?? 0)
   if (variant.rate !== undefined) network.setRate(variant.rate)
   if (variant.delayMs !== undefined) {
@@ -61,7 +81,7 @@ export async function runVariant(variant: Variant, count: number, runtimes: read
   const names = await startPeers({ cluster, network, variant, runtimes })
   await cluster.met(names, WAIT_MS)
   const metMs = performance.now() - began
-  await completePlan(cluster, network, names)
+  await completePlan(cluster, network, names, variant.discovery)
   await checkEnd(cluster, names)
   return { metMs, spreadsMs: spreads(cluster, names), barriersMs: barriers(cluster, names) }
 }
@@ -108,7 +128,8 @@ async function startPeer({ cluster, network, variant }: Start, host: Host, runti
   })
 }
 
-function listenAddresses(network: HostNetwork, host: Host, { unreachable }: Variant): string[] {
+function listenAddresses(network: HostNetwork, host: Host, { unreachable, secondSubnets }: Variant): string[] {
+  if (secondSubnets !== undefined) return ['/ip4/0.0.0.0', '/ip6/::']
   if (unreachable === undefined) return [host.prefix]
   const address = host.address.replace('10.77.', '10.78.')
   network.addUnreachable(host, address)
@@ -116,14 +137,20 @@ function listenAddresses(network: HostNetwork, host: Host, { unreachable }: Vari
 }
 
 /** Submits the plan from another machine, to a host that isn't the one that all others joined. */
-export async function completePlan(cluster: Cluster, network: HostNetwork, names: readonly string[]): Promise<void> {
+export async function completePlan(
+  cluster: Cluster,
+  network: HostNetwork,
+  names: readonly string[],
+  discovery: Variant['discovery'] = 'join',
+): Promise<void> {
   const slow = names[1] ?? ''
   await hold(cluster, slow)
   const asked = network.host(network.hosts.length - 1)
+  const peer = discovery === 'join' ? ['--peer', `${asked.prefix}/tcp/${PORT}`] : []
   const submit = await cluster.submit(
     heldPlan(cluster, { policy: 'all_or_nothing' }),
-    ['--agents', String(names.length), '--secret-file', secretOf(cluster), '--peer', `${asked.prefix}/tcp/${PORT}`],
-    { prefix: inside(network.hub), env: { TMPDIR: cluster.folder } },
+    ['--agents', String(names.length), '--secret-file', secretOf(cluster), ...peer],
+    { prefix: inside(network.hub), env: { TMPDIR: cluster.folder }, mdns: discovery === 'mdns' },
   )
   const early = submit.ended.then(({ code }) => {
     if (code !== 0) throw new Error(`The submitter ended with ${code}: ${submit.stderr}`)

@@ -31,11 +31,11 @@ export function hostOf(address: string): string | undefined {
 
 /**
  * Looks up the host name in a multiaddr, and returns one address for each of its IPs; none if the name isn't found. An address without a
- * name is returned as it is.
+ * name is returned in its usual spelling: people write an IPv6 address in many ways.
  */
 export async function resolveAddress(address: string): Promise<string[]> {
   const target = hostAndPortOf(address)
-  if (target === undefined || ipOf(address) !== undefined) return [address]
+  if (target === undefined || ipOf(address) !== undefined) return [multiaddr(address).toString()]
 
   const found = await lookup(target.host, { all: true, family: target.family }).catch(() => [])
   return found.map((one) => `/ip${one.family}/${one.address}/tcp/${target.port}`)

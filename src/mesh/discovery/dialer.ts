@@ -5,7 +5,7 @@ import type { Connection } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { limits } from '../limits.ts'
 import type { PeerRecord } from '../links/peer-records.ts'
-import type { Node } from '../transport/libp2p-node.ts'
+import { listeningAt, type Node } from '../transport/libp2p-node.ts'
 import type { AddressBook } from './address-book.ts'
 import { isLoopback, withoutPeer, withPeer } from './addresses.ts'
 import { isRefusal, NO_HANDSHAKE, type Unreached, whyUnreached } from './dial-errors.ts'
@@ -77,7 +77,7 @@ export class Dialer {
     const usable = (outside.length === 0 ? addrs : outside).filter(isWanted)
     if (near || usable.length === 0) return usable
 
-    const own = this.#node.getMultiaddrs().map((address) => withoutPeer(address.toString()))
+    const own = listeningAt(this.#node).map(withoutPeer)
     return usable.filter((address) => !own.includes(withoutPeer(address))).sort((a, b) => this.#book.compare(a, b))
   }
 

@@ -110,15 +110,28 @@ export class Finder {
 
   /** Only if others can reach this peer at all. */
   async #openMulticast(): Promise<void> {
-    const { mdns, secret, insecure, runId } = this.#options
+    const { mdns, secret, insecure, runId, role } = this.#options
     if (!mdns || (secret === null && !insecure)) return
-    const { directory } = this.#peers
-    this.#multicast = new Multicast(runId, {
-      ownAddresses: () => this.#peers.where.told().addrs,
-      agents: directory.agents,
+    const { directory, where } = this.#peers
+    const self = { runId, peerId: this.#node.peerId.toString(), agents: directory.agents, isClient: role === 'client' }
+    this.#multicast = new Multicast(self, {
+      ownAddresses: () => where.own(),
       onFound: (peer, addrs) => directory.discover(peer, addrs),
+      onFailure: (device, error) => this.#warnOfMulticast(device, error),
     })
-    await this.#multicast.open(this.#node)
+    await this.#multicast.open()
+  }
+
+  #warnOfMulticast(device: string, error: unknown): void {
+    const { role, join } = this.#options
+    // A client needs only one peer.
+    if (this.#closing.aborted || (role === 'client' && join.length > 0)) return
+
+    const flag = role === 'client' ? '--peer' : '--join'
+    const message =
+      `Cannot use multicast DNS on ${device} (${error instanceof Error ? error.message : error}), so nodes on that network may not be found. ` +
+      `Name one with ${flag} HOST:PORT, and add --no-mdns`
+    this.#events.emit({ type: 'trouble', error: new MeshError('MESH_MULTICAST', message, error) })
   }
 
   #join(): void {

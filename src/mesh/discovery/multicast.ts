@@ -1,104 +1,114 @@
-/**
- * Multicast DNS whose traffic doesn't grow with the peers. As shipped, each peer asks every 10 s, and each answers each question. Here a
- * peer stays quiet if another has just asked, or if two of its mesh have answered (RFC 6762, sections 7.3 and 7.4). Each separate mesh
- * still answers, so they find each other.
- */
+/** Finds peers by multicast DNS, on each interface that this peer listens on. Hosts needn't have a default route. */
 
-import { createHash } from 'node:crypto'
-import { type PeerDiscovery, start, stop } from '@libp2p/interface'
-import { multiaddr } from '@multiformats/multiaddr'
 import { limits } from '../limits.ts'
-import { hasMembers } from '../members.ts'
-import type { Node } from '../transport/libp2p-node.ts'
+import { ipOf, isLoopback } from './addresses.ts'
+import { familyOf, isLinkLocal, isLoopbackIp, type OwnIp, ownIps, subnetOf } from './interfaces.ts'
+import { type LinkParts, MulticastLink, type Network } from './multicast-link.ts'
+import { serviceOf } from './multicast-records.ts'
 
-type Factory = ReturnType<typeof import('@libp2p/mdns')['mdns']>
-
-/** The package asks once when it starts, and then at this interval: the longest that a timer has. */
-const NEVER_MS = 2 ** 31 - 1
-/** A client that has found nobody asks after this share of the usual time. */
-const ALONE_SHARE = 0.2
-
-interface Question {
-  readonly questions?: readonly { readonly name: string; readonly type: string }[]
-}
-
-/** Members of the package that we use. `_onMdnsQuery` is private, and sends the answer. */
-interface Responder {
-  _onMdnsQuery: (question: Question) => void
-  readonly mdns?: { query(question: Question): void }
+export interface MulticastParts extends Pick<LinkParts, 'peerId' | 'agents' | 'isClient'> {
+  readonly runId: string
 }
 
 export interface MulticastActs {
-  /** None in a client, which only asks. */
+  /** Where this peer listens, the best address first. */
   ownAddresses(): readonly string[]
-  /** The other agents of this peer's mesh. */
-  readonly agents: ReadonlySet<string>
   onFound(peer: string, addrs: readonly string[]): void
+  /** Called once, when a socket first fails to bind or to send. The other interfaces go on, and this one is tried again. */
+  onFailure(device: string, error: unknown): void
 }
 
-/** Finds peers of the run on the local network by multicast DNS, and answers their questions. */
+/** Keeps a `MulticastLink` for each network of this peer, also for interfaces that come up later. */
 export class Multicast {
+  readonly #parts: MulticastParts
   readonly #acts: MulticastActs
-  readonly #tag: string
-  #discovery: PeerDiscovery | undefined
-  #asking: NodeJS.Timeout | undefined
-  #answering: NodeJS.Timeout | undefined
-  /** Answers of this peer's mesh since the question that it may answer. */
-  #answers = 0
+  /** By `keyOf` their network. */
+  readonly #links = new Map<string, MulticastLink>()
+  /** As of the last update. */
+  #ownIps: readonly OwnIp[] = []
+  #timer: NodeJS.Timeout | undefined
+  #hasFailed = false
 
-  constructor(runId: string, acts: MulticastActs) {
+  constructor(parts: MulticastParts, acts: MulticastActs) {
+    this.#parts = parts
     this.#acts = acts
-    this.#tag = `_pl-${createHash('sha256').update(runId).digest('hex').slice(0, 16)}._udp.local`
   }
 
-  /** Starts to ask and to answer. If a version of the package lacks the members of `Responder`, it only asks once; a test then fails. */
-  async open({ logger }: Node): Promise<void> {
-    const { mdns } = await import('@libp2p/mdns')
-    // An answer has to fit into one packet.
-    const getAddresses = () => this.#acts.ownAddresses().map((address) => multiaddr(address))
-    const components = { logger, addressManager: { getAddresses } } as unknown as Parameters<Factory>[0]
-    const discovery = mdns({ serviceTag: this.#tag, interval: NEVER_MS })(components)
-    this.#discovery = discovery
-
-    discovery.addEventListener('peer', ({ detail: { id, multiaddrs } }) => {
-      if (this.#acts.agents.has(id.toString())) this.#answers += 1
-      else if (multiaddrs.length > 0) this.#acts.onFound(id.toString(), multiaddrs.map(String))
-    })
-    if (hasMembers<Pick<Responder, '_onMdnsQuery'>>(discovery, { _onMdnsQuery: 'function' })) this.#quieten(discovery)
-    await start(discovery)
+  /** Starts to ask and to answer. */
+  async open(): Promise<void> {
+    const { default: createSocket } = await import('multicast-dns')
+    this.#update(createSocket)
+    this.#timer = setInterval(() => this.#update(createSocket), limits.questionMs).unref()
   }
 
   async close(): Promise<void> {
-    await stop(this.#discovery)
-    clearTimeout(this.#asking)
-    clearTimeout(this.#answering)
+    clearInterval(this.#timer)
+    await Promise.all([...this.#links.values()].map((link) => link.close()))
   }
 
-  #quieten(responder: Responder): void {
-    const answer = responder._onMdnsQuery
-    this.#askLater(responder)
+  #update(createSocket: LinkParts['createSocket']): void {
+    this.#ownIps = ownIps()
+    const networks = new Map(this.#networks().map((network) => [keyOf(network), network]))
 
-    responder._onMdnsQuery = (question) => {
-      if (question.questions?.[0]?.name !== this.#tag) return
-      this.#askLater(responder)
-      if (this.#answering !== undefined) return
-
-      this.#answers = 0
-      const waitMs = Math.random() * limits.answerEachMs * (this.#acts.agents.size + 1)
-      this.#answering = setTimeout(() => {
-        this.#answering = undefined
-        if (this.#answers < limits.answersMax) answer(question)
-      }, waitMs).unref()
+    for (const [key, link] of this.#links) {
+      if (networks.has(key) && !link.isBroken) continue
+      this.#links.delete(key)
+      void link.close()
+    }
+    for (const [key, network] of networks) {
+      if (!this.#links.has(key)) this.#links.set(key, this.#openLink(createSocket, network))
     }
   }
 
-  #askLater(responder: Responder): void {
-    const isLost = this.#acts.agents.size === 0 && this.#acts.ownAddresses().length === 0
-    const waitMs = limits.questionMs * (isLost ? ALONE_SHARE : 1) * (1 + Math.random() / 4)
-    clearTimeout(this.#asking)
-    this.#asking = setTimeout(() => {
-      this.#askLater(responder)
-      responder.mdns?.query({ questions: [{ name: this.#tag, type: 'PTR' }] })
-    }, waitMs).unref()
+  /** Returns the networks on which this peer listens; for a client, all of its host. Linux's loopback has no multicast for IPv6. */
+  #networks(): Network[] {
+    const listening = new Set(this.#acts.ownAddresses().map(ipOf))
+    const isUsed = (ip: string): boolean => (this.#parts.isClient ? !isLinkLocal(ip) : listening.has(ip))
+    const used = this.#ownIps.filter(({ ip }) => isUsed(ip) && ip !== '::1')
+    return used.filter((own) => own === used.find((other) => isSameNetwork(own, other)))
   }
+
+  #openLink(createSocket: LinkParts['createSocket'], network: Network): MulticastLink {
+    const { runId, ...self } = this.#parts
+    return new MulticastLink(
+      { ...self, createSocket, network, service: serviceOf(runId) },
+      {
+        addresses: () => this.#addressesFor(network),
+        isFromHere: (ip) => this.#mayComeFrom(network, ip),
+        onFound: (peer, addrs) => this.#acts.onFound(peer, addrs),
+        onFailure: (error) => this.#onFailure(network, error),
+      },
+    )
+  }
+
+  /** Returns this peer's addresses, with those on the network first. Loopback addresses are only of use on loopback. */
+  #addressesFor(network: Network): string[] {
+    const ips = this.#ownIps.flatMap((own) => (isSameNetwork(own, network) ? own.ip : []))
+    const all = this.#acts.ownAddresses()
+    const here = all.filter((address) => ips.includes(ipOf(address) ?? ''))
+    return [...here, ...all.filter((address) => !here.includes(address) && !isLoopback(address))]
+  }
+
+  /** A sender that is in none of this host's subnets may be on any network. A socket for IPv6 only gets the packets of its interface. */
+  #mayComeFrom(network: Network, sender: string): boolean {
+    if (familyOf(network.ip) === 'ipv6') return true
+    const shared = this.#ownIps.filter((own) => subnetOf(own)(sender))
+    return shared.length === 0 || shared.some((own) => isSameNetwork(own, network))
+  }
+
+  #onFailure({ device, ip }: Network, error: unknown): void {
+    // Peers of one host also hear each other on its other interfaces.
+    const isNeedless = isLoopbackIp(ip) && this.#links.size > 1
+    if (this.#hasFailed || isNeedless) return
+    this.#hasFailed = true
+    this.#acts.onFailure(device, error)
+  }
+}
+
+function isSameNetwork(a: Network, b: Network): boolean {
+  return a.device === b.device && familyOf(a.ip) === familyOf(b.ip)
+}
+
+function keyOf({ device, ip }: Network): string {
+  return `${device} ${ip}`
 }

@@ -3,10 +3,11 @@
 import type { PeerId } from '@libp2p/interface'
 import { limits } from '../limits.ts'
 import type { Hello } from '../messages/wire.ts'
-import type { Node } from '../transport/libp2p-node.ts'
+import { listeningAt, type Node } from '../transport/libp2p-node.ts'
 import type { PeerInfo } from '../types.ts'
 import type { AddressBook, FailedAddress } from './address-book.ts'
 import { endpointOf, ipOf, isLoopback, isSameAddress } from './addresses.ts'
+import { spreadOverInterfaces } from './interfaces.ts'
 
 /** Lists and orders the addresses of this peer and of others, and tells from their connections which peers share a host. */
 export class Whereabouts {
@@ -20,7 +21,9 @@ export class Whereabouts {
 
   /** Where this peer listens: named networks come first, and loopback, which other hosts can't use, comes last. */
   own(): string[] {
-    return this.bestFirst(this.#node.getMultiaddrs().map((address) => address.toString()))
+    const all = listeningAt(this.#node)
+    // Others are only told the first ones.
+    return this.bestFirst(all.length > limits.addressesMax ? spreadOverInterfaces(all) : all)
   }
 
   /** What this peer's hello says about its addresses. A peer without --join learns from it which network the others have named. */
@@ -31,7 +34,7 @@ export class Whereabouts {
   }
 
   isOwn(address: string): boolean {
-    const own = this.#node.getMultiaddrs().map(String)
+    const own = listeningAt(this.#node)
     // On Debian, a host's own name means this address.
     const isOwnName = ipOf(address) === '127.0.1.1'
     const hasSamePort = (one: string) => !isLoopback(one) && endpointOf(one)?.port === endpointOf(address)?.port

@@ -10,7 +10,7 @@ import { tcp } from '@libp2p/tcp'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
 import type { AddressBook } from '../discovery/address-book.ts'
-import { isLoopback } from '../discovery/addresses.ts'
+import { isLoopback, withPeer } from '../discovery/addresses.ts'
 import { allMessages, MeshError } from '../errors.ts'
 import { limits } from '../limits.ts'
 import type { MeshOptions } from '../types.ts'
@@ -28,7 +28,7 @@ type Settings = Libp2pOptions<Services>
 interface Services extends Record<string, unknown> {
   readonly identify: Identify
   readonly pubsub: GossipSub
-  readonly listeners: { add(address: Multiaddr): Promise<void> }
+  readonly listeners: { add(address: Multiaddr): Promise<void>; addresses(): Multiaddr[] }
 }
 
 /** `privateKey` fixes the peer ID, and so the place in line. Only benchmarks and tests do that. */
@@ -37,6 +37,15 @@ export type NodeOptions = MeshOptions & { readonly privateKey?: PrivateKey }
 /** The gossip topic of a run. */
 export function topicOf(runId: string): string {
   return `/paceline/${runId}/1`
+}
+
+/**
+ * Returns the addresses on which the node listens now, with its peer ID. libp2p's `getMultiaddrs` would leave out the public ones, until a
+ * service that we don't run has confirmed them.
+ */
+export function listeningAt({ services, peerId }: Node): string[] {
+  const addresses = services.listeners.addresses().map((address) => withPeer(address.toString(), peerId.toString()))
+  return [...new Set(addresses)]
 }
 
 /** Starts the libp2p node of this peer. Throws MeshError if it can't listen at an address, mustn't without a secret, or can't encrypt. */
@@ -85,7 +94,10 @@ export async function startNode(options: NodeOptions, gate: Gate, book: AddressB
       services: {
         // Gossipsub demands it, but is told its peers (messages/gossip-links.ts). On a host with hundreds of addresses it fails.
         identify: identify({ timeout: limits.patientDialMs, runOnConnectionOpen: false }),
-        listeners: ({ transportManager }) => ({ add: (address) => transportManager.listen([address]) }),
+        listeners: ({ transportManager }) => ({
+          add: (address) => transportManager.listen([address]),
+          addresses: () => transportManager.getAddrs(),
+        }),
         pubsub: gossipsub({
           emitSelf: false,
           allowPublishToZeroTopicPeers: true,

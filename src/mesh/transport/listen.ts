@@ -1,7 +1,7 @@
 /** Turns what a person gave in --listen into IP addresses at which other hosts can reach this one. */
 
-import { networkInterfaces } from 'node:os'
 import { hostOf, ipOf, isLoopback, resolveAddress } from '../discovery/addresses.ts'
+import { isGuestBridge, isLinkLocal, isLoopbackIp, ownIps } from '../discovery/interfaces.ts'
 import { MeshError } from '../errors.ts'
 
 export interface Listening {
@@ -11,8 +11,6 @@ export interface Listening {
 
 const ALL_IP4 = '/ip4/0.0.0.0/'
 const ALL_IP6 = '/ip6/::/'
-/** The bridges of Docker, Podman, libvirt, LXC and Incus. Only this host's own guests reach their addresses. */
-const GUEST_BRIDGE = /^((docker|podman|cni-podman|virbr|lxcbr|lxdbr|incusbr)\d+|docker_gwbridge|br-[0-9a-f]{12})$/
 
 /**
  * Returns the addresses to listen on, with host names replaced by this host's IPs. On a host with only IPv6, it adds [::] to 0.0.0.0, with
@@ -23,15 +21,22 @@ export async function resolveListen(given: readonly string[]): Promise<Listening
   const addresses = [...new Set(resolved.flat())]
 
   const everywhere = addresses.filter((address) => address.startsWith(ALL_IP4))
-  const hasIp6 = addresses.some((address) => address.startsWith('/ip6/'))
-  if (everywhere.length === 0 || hasIp6 || !isIp6Only()) return { addresses }
+  if (everywhere.length === 0 || !isIp6Only()) return { addresses }
+  if (addresses.some((address) => address.startsWith('/ip6/'))) return { addresses: withoutClash(addresses) }
 
   const message =
     'This host has only IPv6, so no other host reaches it at 0.0.0.0. It listens on [::] too: write --listen [::]:PORT'
   return {
-    addresses: [...addresses, ...everywhere.map((address) => address.replace(ALL_IP4, ALL_IP6))],
+    addresses: withoutClash([...addresses, ...everywhere.map((address) => address.replace(ALL_IP4, ALL_IP6))]),
     warning: new MeshError('MESH_ONLY_IPV6', message),
   }
+}
+
+/** On Deno, leaves out 0.0.0.0 if [::] has the same port. There [::] also takes IPv4, so it would find its port in use. */
+function withoutClash(addresses: readonly string[]): readonly string[] {
+  if (process.versions.deno === undefined) return addresses
+  const clashes = (one: string) => one.startsWith(ALL_IP4) && addresses.includes(one.replace(ALL_IP4, ALL_IP6))
+  return addresses.filter((address) => !clashes(address))
 }
 
 async function ownAddressesOf(address: string): Promise<string[]> {
@@ -54,13 +59,12 @@ async function ownAddressesOf(address: string): Promise<string[]> {
 }
 
 function isIp6Only(): boolean {
-  const ips = outsideIps((name) => !GUEST_BRIDGE.test(name))
+  const ips = outsideIps((name) => !isGuestBridge(name))
   return ips.length > 0 && ips.every((ip) => ip.includes(':'))
 }
 
 /** Without loopback and link-local addresses, which libp2p doesn't use between hosts. */
 function outsideIps(isWanted: (interfaceName: string) => boolean = () => true): string[] {
-  const interfaces = Object.entries(networkInterfaces()).filter(([name]) => isWanted(name))
-  const all = interfaces.flatMap(([, list]) => list?.map(({ address }) => address) ?? [])
-  return all.filter((ip) => !/^(127\.|169\.254\.|::1$|fe80:)/.test(ip))
+  const ips = ownIps().flatMap(({ device, ip }) => (isWanted(device) ? ip : []))
+  return ips.filter((ip) => !isLoopbackIp(ip) && !isLinkLocal(ip))
 }

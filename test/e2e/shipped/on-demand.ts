@@ -116,7 +116,7 @@ export const USES: readonly Use[] = [
       'mesh/mod.ts',
       'agent/live/mod.ts',
       'agent/tracing/otlp.ts',
-      '@libp2p/mdns',
+      'multicast-dns',
     ],
   },
 ]
