@@ -4,6 +4,7 @@ import { writeSync } from 'node:fs'
 import { pino } from 'pino'
 import { now } from '../mesh/mod.ts'
 import { formatBytes, formatCount, formatSeconds } from '../shared/format.ts'
+import { describeReason } from '../shared/io-errors.ts'
 import { paint } from '../shared/paint.ts'
 import { describeFailure } from '../shared/system/failure.ts'
 import { printable } from '../shared/width.ts'
@@ -42,6 +43,16 @@ function createJsonLog(options: LogOptions): Log {
   }
 }
 
+/** A process has one standard output, so it has one such reason. */
+let loss: string | null = null
+
+/** Returns why the log has lost lines since the last call, such as a full disk. Null if it has lost none. */
+export function takeLogLoss(): string | null {
+  const reason = loss
+  loss = null
+  return reason
+}
+
 /**
  * A peer continues if its log can't be written. A closed pipe, a closed terminal or a slow reader only costs lines; other
  * errors are reported once.
@@ -50,7 +61,9 @@ function tellLost(): (error: unknown) => void {
   let told = false
   return (error) => {
     const { code, message } = describeFailure(error)
-    if (told || ['EPIPE', 'EAGAIN', 'EIO'].includes(code)) return
+    if (['EPIPE', 'EAGAIN', 'EIO'].includes(code)) return
+    loss = describeReason(error)
+    if (told) return
     told = true
     process.stderr.write(`paceline: cannot write the log (${message}); continuing without it\n`)
   }

@@ -144,6 +144,8 @@ export interface Job {
   /** The lanes of this thread. */
   readonly assignments: readonly LaneAssignment[]
   readonly slots: number
+  /** By the position of an entry: the `load` of the lanes that perform it. Empty in a stage with one load. */
+  readonly loadOfEntry: Readonly<Record<number, number>>
   /** True if threads of the C module work on files. */
   readonly usesQueues: boolean
   /** Null if nothing is on object storage. */

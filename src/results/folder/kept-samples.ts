@@ -6,11 +6,13 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 import { appendFile, copyFile, readdir } from 'node:fs/promises'
 import path from 'node:path'
+import { describeReason } from '../../shared/io-errors.ts'
 import type { PerfSample } from '../../work/results/measuring.ts'
 import { SAMPLE_LINE_CELLS, sampleInLine, sampleLine } from '../../work/results/sample-cells.ts'
 import type { ToldSample } from '../../work/results/so-far.ts'
 import { type AgentStage, processesOf, shiftOf } from '../reports/processes.ts'
 import { finerSamples } from '../tables/finer-samples.ts'
+import { ResultsError } from './errors.ts'
 import { agentFolder, makeFolder, unwritableError } from './files/atomic-files.ts'
 import { sizeOf } from './reader.ts'
 
@@ -33,10 +35,16 @@ export class SampleFile {
   #path: Promise<string | null> | undefined
   #waiting: string[] = []
   #hasFailed = false
+  #loss: string | null = null
 
   /** `file` gives its path; null if no results are written. */
   constructor(file: () => Promise<string | null>) {
     this.#file = file
+  }
+
+  /** Why the file lacks samples so far. Null if it doesn't. */
+  get loss(): string | null {
+    return this.#loss
   }
 
   /**
@@ -44,7 +52,10 @@ export class SampleFile {
    * come.
    */
   add(sample: ToldSample): boolean {
-    if (this.#waiting.length >= WAITING_MAX) return false
+    if (this.#waiting.length >= WAITING_MAX) {
+      this.#loss ??= 'the disk did not answer'
+      return false
+    }
     return this.#waiting.push(`${sampleLine(sample, '\t')}\n`) === 1
   }
 
@@ -59,6 +70,7 @@ export class SampleFile {
       const file = await this.#path
       if (file !== null) await appendFile(file, head + text)
     } catch (error) {
+      this.#loss ??= describeReason(error instanceof ResultsError ? (error.cause ?? error) : error)
       if (this.#hasFailed) return
       this.#hasFailed = true
       throw error

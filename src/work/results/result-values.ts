@@ -2,8 +2,9 @@
 
 import { z } from 'zod'
 
-export const amount = z.number().min(0).max(Number.MAX_SAFE_INTEGER)
-export const count = amount.int()
+/** Neither has an upper limit, unlike `z.int()`: the bytes and nanoseconds of a week pass 2^53. */
+export const amount = z.number().min(0)
+export const count = amount.refine(Number.isInteger, 'must be a whole number')
 /** Returns the schema of a string with at most `max` characters. */
 export const text = (max: number): z.ZodString => z.string().max(max)
 export const share = z.number().min(0).max(1)

@@ -19,6 +19,17 @@ export const SETUP_CAUSES = {
     text: "Paceline's own results are on the storage under test, so their syncs may have caused the pause",
     advice: 'Put --out and TMPDIR on another disk',
   },
+  ROWS_NOT_KEPT: {
+    severity: 'warning',
+    when: 'An agent could not write all rows of `perf_log.interval` to its disk: {reason}',
+    text: 'Some rows of perf_log.interval could not be written: {reason}. The charts and logs have longer rows for that time; the totals are complete',
+    advice: "Make room for the agent's result folder, or choose a longer interval",
+  },
+  LOG_NOT_WRITTEN: {
+    severity: 'warning',
+    shown: 'for_run',
+    text: "The agent's log lacks lines, because it could not be written: {reason}. The figures are complete",
+  },
   DEVICE_NOT_SHARED: {
     severity: 'note',
     text: "{device} isn't known to be the same device on all hosts, so each host with its own uses all of its blocks",

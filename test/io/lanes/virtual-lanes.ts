@@ -43,6 +43,7 @@ function jobFor(work: ExecuteWork): Job {
     threads: 1,
     assignments,
     slots: BUCKETS,
+    loadOfEntry: {},
     usesQueues: true,
     remote: null,
     control: new SharedArrayBuffer(4 * CONTROL.LENGTH),

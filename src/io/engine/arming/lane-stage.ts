@@ -13,6 +13,7 @@ import {
   slotsFor,
   urisOf,
 } from '../../../work/lanes/lane-plan.ts'
+import { loadNamesOf } from '../../../work/lanes/stage-loads.ts'
 import { threadsFor } from '../../../work/lanes/thread-count.ts'
 import { patienceOf } from '../../../work/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
@@ -156,12 +157,17 @@ export class LaneStage {
     const rows = rowsOf('ops' in work ? work : {})
     const host = { cpus: usableCpus(), memoryBytes: usableMemory(), addressBytes: addressBytesMax() }
     const threads = await pool.take(threadsFor(work, lanes.length, this.context, host))
-    const counts = threads.map(() => newCounts(slots, rows.length))
+    const loadNames = loadNamesOf(work, this.context)
+    const loads = [...new Set(loadNames.values())]
+    const loadOfEntry = Object.fromEntries([...loadNames].map(([position, name]) => [position, loads.indexOf(name)]))
+    const counts = threads.map(() => newCounts(slots, rows.length, Math.max(1, loads.length)))
     const board = newBoard(slots, lanes.length)
     const assignments = lanes.map((lane, index) => ({
       ...lane,
       index,
       rows,
+      loads,
+      load: loadOfEntry[lane.ops[0] ?? 0],
       board,
       boardAt: index * boardBytes(slots),
       counts: counts[index % threads.length] as SharedArrayBuffer,
@@ -175,6 +181,7 @@ export class LaneStage {
       lanes: lanes.length,
       threads: threads.length,
       slots,
+      loadOfEntry,
       usesQueues: needsQueues(work),
       remote: this.remote,
       control: new SharedArrayBuffer(4 * CONTROL.LENGTH),

@@ -10,18 +10,20 @@ import { meanBucket } from '../../../work/objects/sizes.ts'
 import { MEASURED_OPS, OPERATIONS } from '../../../work/operations.ts'
 import { countsOf, encodeHistogram, HISTOGRAM_MAX_NS } from '../../../work/results/histogram.ts'
 import { failResult } from '../../../work/results/result.ts'
+import { count as anyCount } from '../../../work/results/result-values.ts'
 import { mergeStats } from '../../../work/results/stats.ts'
 import type { OpStats, StageResult } from '../../../work/types.ts'
 
 const BYTES_MAX = 16 * 1024 * 1024
 
+/** A histogram holds counts up to 2^53. Bytes may be more. */
 const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
 
 const line = z
   .strictObject({
     op: z.enum(MEASURED_OPS.filter((op) => OPERATIONS[op].isReported)),
     count,
-    bytes: count.default(0),
+    bytes: anyCount.default(0),
     errors: count.default(0),
     /** Number of operations by latency in nanoseconds. */
     latency_ns: z.record(z.string().regex(/^\d{1,15}$/, 'must be whole nanoseconds'), count).default({}),

@@ -1,16 +1,20 @@
 /** Samples of a running stage, one per second: all operations including the warm-up, by gets, puts and others. */
 
+import { sum } from '../../../shared/numbers.ts'
 import { BUCKETS } from '../../../work/objects/sizes.ts'
 import { GROUPS } from '../../../work/operations.ts'
 import { COARSE_LENGTH, totalOf, valueAtPercentile } from '../../../work/results/histogram.ts'
 import {
+  addReading,
   type CounterReading,
+  emptyReading,
   type GroupCounts,
   histogramOfCoarse,
   type Interval,
   intervalOf,
   joinSamplePairs,
   joinSamples,
+  loadSampleOf,
   samplesMax,
 } from '../../../work/results/measuring.ts'
 import type { ToldSample } from '../../../work/results/so-far.ts'
@@ -22,13 +26,29 @@ import { totalsOf, warmupOf } from './gauge.ts'
 
 const NO_COUNTS = new Float64Array(0)
 
-interface Reading {
+interface Counted {
   readonly groups: CounterReading
   readonly errors: number
 }
 
+/** `loads` is empty in a stage with one load. */
+interface Reading extends Counted {
+  readonly loads: readonly (Counted & { readonly name: string })[]
+}
+
 /** What the lanes have counted so far. */
 function read(boards: readonly Board[]): Reading {
+  const names = boards[0]?.loads ?? []
+  if (names.length === 0) return { ...readLoad(boards), loads: [] }
+
+  const loads = names.map((name, at) => ({ name, ...readLoad(boards.filter(({ load }) => load === at)) }))
+  // Lanes go on counting, so a second reading wouldn't give the sum of the loads.
+  const groups = loads.reduce((all, load) => addReading(all, load.groups, 1), emptyReading())
+  return { groups, errors: sum(loads, ({ errors }) => errors), loads }
+}
+
+/** `boards`: all that belong to one load. */
+function readLoad(boards: readonly Board[]): Counted {
   const groups = GROUPS.map(() => ({ ops: 0, bytes: 0, ns: 0, counts: NO_COUNTS }))
   const keys = new Set<number>()
   for (const { slotOf } of onePerThread(boards)) {
@@ -66,11 +86,13 @@ function read(boards: readonly Board[]): Reading {
 export function recentLatencies(
   boards: readonly Board[],
 ): () => Pick<StageProgress, 'p50Ns' | 'p99Ns' | 'maxNs' | 'histogram'> {
-  const threads = [...onePerThread(boards)].map(({ coarse }) => ({ coarse, seen: coarse.slice() }))
+  const watched = [...onePerThread(boards)]
+    .flatMap(({ coarseOfLoads }) => coarseOfLoads)
+    .map((coarse) => ({ coarse, seen: coarse.slice() }))
   const counts = new Float64Array(COARSE_LENGTH)
   return () => {
     counts.fill(0)
-    for (const { coarse, seen } of threads) addIncreases(counts, coarse, seen)
+    for (const { coarse, seen } of watched) addIncreases(counts, coarse, seen)
     const total = totalOf(counts)
     const at = (percentile: number): number => valueAtPercentile(counts, percentile, total, 8)
     return { p50Ns: at(50), p99Ns: at(99), maxNs: at(100), histogram: histogramOfCoarse([counts]) }
@@ -87,8 +109,22 @@ function addIncreases(into: Float64Array, groups: Float64Array, seen: Float64Arr
 }
 
 function between(before: Reading, now: Reading): Interval {
-  const groups = now.groups.map((group, at) => increaseOf(group, before.groups[at]))
-  return intervalOf(groups, now.errors - before.errors)
+  const all = countedBetween(before, now)
+  const interval = intervalOf(all.groups, all.errors)
+  if (now.loads.length === 0) return interval
+
+  const loads = now.loads.map((load, at) => {
+    const { groups, errors } = countedBetween(before.loads[at] as Counted, load)
+    return loadSampleOf(load.name, groups, errors)
+  })
+  return { ...interval, loads }
+}
+
+function countedBetween(before: Counted, now: Counted): Counted {
+  return {
+    groups: now.groups.map((group, at) => increaseOf(group, before.groups[at])),
+    errors: now.errors - before.errors,
+  }
 }
 
 /** Counters only grow. */

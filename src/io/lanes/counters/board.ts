@@ -152,6 +152,7 @@ export const HEAD = {
 export const SUM = { COUNT: 0, BYTES: 1, ERRORS: 2, NS: 3, UNANSWERED: 4, WAITED_NS: 5, NAMES: 6, LENGTH: 7 } as const
 
 const WARM_SLOT = -1
+const COARSE_OF_LOAD = COARSE_LENGTH * GROUPS.length
 const CACHE_LINE_BYTES = 64
 
 /** Memory of a lane, and what all lanes of its thread count together: histograms are too large for one per lane. */
@@ -162,18 +163,26 @@ export interface BoardMemory {
   readonly counts: SharedArrayBuffer
   /** Default: one for each of OPS. */
   readonly rows?: readonly ResultRow[]
+  /** Only if the stage has several loads: the names of those that this agent works on, and the position of the lane's load among them. */
+  readonly loads?: readonly string[] | undefined
+  readonly load?: number | undefined
 }
 
-/** A slot belongs to one row and size bucket. The last three arrays belong to all lanes of the thread. */
+/** A slot belongs to one row and size bucket. The arrays from `slotOf` on belong to all lanes of the thread. */
 export interface Board {
   readonly rows: readonly ResultRow[]
+  /** As in `BoardMemory`. Empty and 0 in a stage with one load. */
+  readonly loads: readonly string[]
+  readonly load: number
   readonly head: Float64Array
   readonly sums: Float64Array
   /** Sums of the warm-up by group. They aren't in any slot. */
   readonly warm: Float64Array
   /** Slot + 1 of each row and bucket; 0 if it has none yet. */
   readonly slotOf: Float64Array
-  /** Coarse histograms by group, including the warm-up. */
+  /** For each load: coarse histograms by group, including the warm-up. */
+  readonly coarseOfLoads: readonly Float64Array[]
+  /** Those of the lane's own load. */
   readonly coarse: Float64Array
   /** Counters of 32 bits would overflow within hours on a large host. */
   readonly fine: Float64Array
@@ -199,30 +208,36 @@ export function newBoard(slots: number, lanes = 1): SharedArrayBuffer {
 /**
  * Allocates the shared memory for the latency histograms that all lanes of one thread count in, for `slots` combinations of row and size.
  */
-export function newCounts(slots: number, rows = OPS.length): SharedArrayBuffer {
-  return new SharedArrayBuffer(8 * (rows * BUCKETS + COARSE_LENGTH * GROUPS.length + HISTOGRAM_LENGTH * slots))
+export function newCounts(slots: number, rows = OPS.length, loads = 1): SharedArrayBuffer {
+  return new SharedArrayBuffer(8 * (rows * BUCKETS + COARSE_OF_LOAD * loads + HISTOGRAM_LENGTH * slots))
 }
 
 /** Returns typed views of a lane's counters and of its thread's histograms in shared memory. */
-export function openBoard({ board, boardAt = 0, counts, rows = PLAIN_ROWS }: BoardMemory, slots: number): Board {
+export function openBoard(memory: BoardMemory, slots: number): Board {
+  const { board, boardAt = 0, counts, rows = PLAIN_ROWS, loads = [], load = 0 } = memory
   const head = new Float64Array(board, boardAt, HEAD.LENGTH)
   const sums = new Float64Array(board, boardAt + head.byteLength, SUM.LENGTH * slots)
   const warm = new Float64Array(board, sums.byteOffset + sums.byteLength, WARM.LENGTH * GROUPS.length)
-  const { slotOf, coarse, fine } = openCounts(counts, rows.length)
-  return { rows, head, sums, warm, slotOf, coarse, fine }
+  const { slotOf, coarseOfLoads, fine } = openCounts(counts, rows.length, Math.max(1, loads.length))
+  const coarse = coarseOfLoads[load] as Float64Array
+  return { rows, loads, load, head, sums, warm, slotOf, coarseOfLoads, coarse, fine }
 }
 
-type Counts = Pick<Board, 'slotOf' | 'coarse' | 'fine'>
+type Counts = Pick<Board, 'slotOf' | 'coarseOfLoads' | 'fine'>
 
 /** The lanes of a thread share these views too. */
 const openedCounts = new WeakMap<SharedArrayBuffer, Counts>()
 
-function openCounts(counts: SharedArrayBuffer, rows: number): Counts {
+function openCounts(counts: SharedArrayBuffer, rows: number, loads: number): Counts {
   let opened = openedCounts.get(counts)
   if (opened === undefined) {
     const slotOf = new Float64Array(counts, 0, rows * BUCKETS)
-    const coarse = new Float64Array(counts, slotOf.byteLength, COARSE_LENGTH * GROUPS.length)
-    opened = { slotOf, coarse, fine: new Float64Array(counts, slotOf.byteLength + coarse.byteLength) }
+    const startOf = (load: number): number => slotOf.byteLength + 8 * COARSE_OF_LOAD * load
+    const coarseOfLoads = Array.from(
+      { length: loads },
+      (_, at) => new Float64Array(counts, startOf(at), COARSE_OF_LOAD),
+    )
+    opened = { slotOf, coarseOfLoads, fine: new Float64Array(counts, startOf(loads)) }
     openedCounts.set(counts, opened)
   }
   return opened
@@ -258,13 +273,13 @@ export class Recorder {
   /** Counts a successful, measured operation that took `ns`. `row`: a position in the board's rows, which begin with OPS. */
   success(row: number, bytes: number, ns: number): void {
     const slot = this.#slot(row * BUCKETS + bucketOf(bytes))
-    this.#addLatencies(row, slot, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
+    this.#addLatencies(this.#board.coarse, row, slot, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
     this.#addSums(row, slot, 1, bytes, ns)
   }
 
   /** Counts an operation of the warm-up. */
   warm(row: number, bytes: number, ns: number): void {
-    this.#addLatencies(row, WARM_SLOT, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
+    this.#addLatencies(this.#board.coarse, row, WARM_SLOT, histogramIndex(Math.min(ns, HISTOGRAM_MAX_NS)), 1)
     this.#addSums(row, WARM_SLOT, 1, bytes, ns)
   }
 
@@ -273,11 +288,15 @@ export class Recorder {
     this.#addSums(row, bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket), count, bytes, ns)
   }
 
-  /** Adds latencies that the C module has counted for all lanes of the thread. `pairs`: a counter of the histogram, and its increase. */
-  addCounters(row: number, bucket: number | null, pairs: Float64Array): void {
+  /**
+   * Adds latencies that the C module has counted for all lanes of the thread, so they may be of another `load` than this lane's. `pairs`: a
+   * counter of the histogram, and its increase.
+   */
+  addCounters(load: number, row: number, bucket: number | null, pairs: Float64Array): void {
+    const coarse = this.#board.coarseOfLoads[load] as Float64Array
     const slot = bucket === null ? WARM_SLOT : this.#slot(row * BUCKETS + bucket)
     for (let at = 0; at < pairs.length; at += 2) {
-      this.#addLatencies(row, slot, (pairs[at] as number) | 0, pairs[at + 1] as number)
+      this.#addLatencies(coarse, row, slot, (pairs[at] as number) | 0, pairs[at + 1] as number)
     }
   }
 
@@ -291,8 +310,8 @@ export class Recorder {
     return (this.#board.rows[row] as ResultRow).op
   }
 
-  #addLatencies(row: number, slot: number, index: number, count: number): void {
-    const { fine, coarse } = this.#board
+  #addLatencies(coarse: Float64Array, row: number, slot: number, index: number, count: number): void {
+    const { fine } = this.#board
     const step = (GROUP_OF[this.#opOf(row)] as number) * COARSE_LENGTH + (index >> 3)
     coarse[step] = (coarse[step] as number) + count
     const counter = slot * HISTOGRAM_LENGTH + index

@@ -98,7 +98,7 @@ export class RunningLoad {
    * Adds the latencies of the collected successes to the histograms, which all lanes of the thread share. Returns whether every entry had
    * successes.
    */
-  collectLatencies({ recorder, endpoints }: LaneContext): boolean {
+  collectLatencies({ job, recorder, endpoints }: LaneContext): boolean {
     const entries = new Set<LoadEntry>()
     for (const key of this.#changed) {
       const pairs = this.#news.subarray(0, this.#library.latencies(key, this.#news))
@@ -109,7 +109,7 @@ export class RunningLoad {
 
       const { entry, bucket } = this.#meaningOf(key)
       entries.add(entry)
-      recorder.addCounters(entry.row, bucketInResults(entry, bucket), pairs)
+      recorder.addCounters(job.loadOfEntry[entry.position ?? 0] ?? 0, entry.row, bucketInResults(entry, bucket), pairs)
     }
     this.#changed.clear()
     return entries.size === this.memory.entries.length

@@ -114,7 +114,7 @@ describe('counters', () => {
 
   it('count more than 2 ** 32 operations with the same latency', () => {
     const { boards, recorder } = open()
-    for (let i = 0; i < 3; i++) recorder.addCounters(PUT, 1, Float64Array.of(40, 2 ** 31))
+    for (let i = 0; i < 3; i++) recorder.addCounters(0, PUT, 1, Float64Array.of(40, 2 ** 31))
     expect(collectStats(boards)[0]?.count).toBe(3 * 2 ** 31)
   })
 

@@ -1,0 +1,86 @@
+/**
+ * Tells the loads of a stage apart. A mix that shares its lanes is one load, and so are equal loads on several targets. Other entries with
+ * lanes of their own, such as tenants and roles, are different loads. Pure.
+ */
+
+import { isOnRawDevice } from '../objects/raw-devices.ts'
+import { LOAD_NAME_CHARS_MAX, LOADS_MAX, OTHER_LOADS } from '../results/load-samples.ts'
+import type { ExecuteWork, StageContext, WorkloadOp } from '../types.ts'
+import { isWorkload, type LaneWork, laneGroups } from './lane-plan.ts'
+
+/** The lane groups that do one load. Each is the positions of its entries in the workload. */
+type Load = readonly (readonly number[])[]
+
+/**
+ * Returns the name of the load that each entry of a workload belongs to on this agent, by the entry's position. All agents give a load the
+ * same name. Empty if the stage has only one load.
+ */
+export function loadNamesOf(
+  work: LaneWork,
+  { agent, agents }: Pick<StageContext, 'agent' | 'agents'>,
+): Map<number, string> {
+  if (!isWorkload(work)) return new Map()
+  const loads = loadsOf(work, agents)
+  if (loads.length < 2) return new Map()
+
+  const names = namesOf(loads, work)
+  const own = laneGroups(work, { agent }).flatMap(({ ops }) => {
+    const load = loads.findIndex((groups) => groups.some((group) => group.join() === ops.join()))
+    return ops.map((position): [number, string] => [position, names[load] ?? OTHER_LOADS])
+  })
+  return new Map(own)
+}
+
+/** Returns the loads of all agents, in the order of their first entries. */
+function loadsOf(work: ExecuteWork, agents: readonly string[]): Load[] {
+  const named = new Set(work.ops.flatMap((op) => op.agents ?? []))
+  // All agents that no entry names do the same.
+  const roles = [...named, ...agents.filter((agent) => !named.has(agent)).slice(0, 1)]
+  const groups = roles.flatMap((agent) => laneGroups(work, { agent }).map(({ ops }) => ops))
+  const distinct = [...new Map(groups.map((ops) => [ops.join(), ops])).values()]
+
+  const ordered = distinct.sort(([a = 0], [b = 0]) => a - b)
+  return [...Map.groupBy(ordered, (ops) => identityOf(ops, work)).values()]
+}
+
+/** Lane groups with the same identity are one load. Each of several targets has a `lane_group`, and the same entries apart from its place. */
+function identityOf(positions: readonly number[], work: ExecuteWork): string {
+  const entries = entriesAt(positions, work)
+  if (entries.some(({ laneGroup }) => laneGroup === undefined)) return positions.join()
+  return JSON.stringify(entries.map(withoutTarget))
+}
+
+/** The last folder of a path stays: gets of `small/*` and of `large/*` are different loads, although their entries are equal otherwise. */
+function withoutTarget(entry: WorkloadOp): object {
+  const { uris, pattern, name, laneGroup, sharers, device, leadsToDevice, ...load } = entry
+  return { ...load, folder: isOnRawDevice(entry) ? '' : uris[0]?.split('/').slice(-2) }
+}
+
+/** Returns different names for the first LOADS_MAX loads. */
+function namesOf(loads: readonly Load[], work: ExecuteWork): string[] {
+  const first = loads.slice(0, LOADS_MAX)
+  const plain = first.map((load) => shortened(plainNameOf(load, work)))
+  const isTaken = (name: string, at: number): boolean =>
+    name === OTHER_LOADS || plain.some((other, otherAt) => other === name && otherAt !== at)
+  return plain.map((name, at) => (isTaken(name, at) ? `${name} (load ${at + 1})` : name))
+}
+
+/** "reader", "get+put", "tenant-a get". On several targets, the names of the entries are those of the targets. */
+function plainNameOf(load: Load, work: ExecuteWork): string {
+  const entries = entriesAt(load[0] ?? [], work)
+  const [{ name, laneGroup, credentials } = {}] = entries
+  const words = entries.map((entry) => (load.length > 1 ? entry.op : (entry.name ?? entry.op)))
+  const owner = credentials?.[0] ?? (load.length > 1 ? undefined : laneGroup)
+  const mix = [...new Set(words)].join('+')
+  return owner === undefined || name !== undefined ? mix : `${owner} ${mix}`
+}
+
+/** Leaves room for the number that tells equal names apart. */
+function shortened(name: string): string {
+  const charsMax = LOAD_NAME_CHARS_MAX - ` (load ${LOADS_MAX})`.length
+  return (name.length > charsMax ? `${name.slice(0, charsMax - 1)}…` : name).toWellFormed()
+}
+
+function entriesAt(positions: readonly number[], { ops }: ExecuteWork): WorkloadOp[] {
+  return positions.flatMap((position) => ops[position] ?? [])
+}
