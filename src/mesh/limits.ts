@@ -154,6 +154,14 @@ export const limits = {
   /** Lost peers are dialled after one look, then less and less often, for an hour. */
   searchLooksApart: 12,
   searchLooksMax: 1440,
+  /** Whoever listens at a lost agent's addresses is sought for a day. The waits stay below the 30 s in which a plan gathers its agents. */
+  successorSearchMs: 24 * 60 * 60_000,
+  successorWaitMaxMs: 15_000,
+  /** The longest wait while another program or run has the port. */
+  strangerWaitMaxMs: 10 * 60_000,
+  /** About this many agents try a lost one in each round, and each tries at most this many lost ones in a look. */
+  successorSeekers: 4,
+  successorTriesPerLook: 2,
   streamOpenMs: 3000,
   linkOpenMs: 15_000,
   leaveMs: 2000,

@@ -1,6 +1,7 @@
 /** One peer of the mesh: libp2p below, the barrier core inside, the command line above. */
 
 import { randomBytes } from 'node:crypto'
+import { setMaxListeners } from 'node:events'
 import type { Stream } from '@libp2p/interface'
 import {
   barrierLimits,
@@ -42,6 +43,7 @@ import { checkAcquaintance, checkMessage, checkOwn, checkProgress, isOfType } fr
 import { checkOptions } from './options.ts'
 import { listenWhenFree } from './transport/busy-port.ts'
 import { Gate } from './transport/connection-gate.ts'
+import { askListener, runToken } from './transport/echo.ts'
 import { type Node, startNode } from './transport/libp2p-node.ts'
 import { resolveListen } from './transport/listen.ts'
 import type { ClientChannel, Mesh, MeshEvent, MeshOptions, PathTrial, PeerInfo, RefuseReason } from './types.ts'
@@ -120,6 +122,7 @@ class RunningMesh implements Mesh {
     this.#options = options
     this.peerId = node.peerId.toString()
     this.name = options.name
+    setMaxListeners(0, this.#closing.signal)
     const { runId: run, name, role, version } = options
     const self = { run, name, incarnation: this.incarnation, role, version, runtime: runtimeName() }
     this.#peers = new Peers(parts, self, {
@@ -136,7 +139,10 @@ class RunningMesh implements Mesh {
       },
       onRefused: (...refusal) => this.#refused(...refusal),
       onOtherRelease: (other) => this.#emit({ type: 'other_release', ...other }),
-      onLook: () => this.#coreLinks.look(),
+      onLook: () => {
+        this.#coreLinks.look()
+        this.#successors.look()
+      },
       slowness: () => this.#driver?.slowness() ?? 1,
       isCrowded: () => this.crowdedMs() > 0,
     })
@@ -147,7 +153,14 @@ class RunningMesh implements Mesh {
       onCrowd: (input) => this.#driver?.feed(input),
       onRefused: (...refusal) => this.#refused(...refusal),
     })
-    this.#successors = new Successors(this.#peers)
+    const token = runToken(parts.secret, run)
+    this.#successors = new Successors({
+      peers: () => this.#peers.list(),
+      agents: () => this.#peers.directory.agents.size + 1,
+      isOwn: (address) => this.#peers.where.isOwn(address),
+      ask: (address) => askListener(address, token, this.#closing.signal),
+      join: (address) => this.#peers.join(address),
+    })
     const member: Member = { peer: this.peerId, name, incarnation: this.incarnation }
     const carrier: Carrier = {
       carry: (output) => this.#carry(output),
@@ -200,8 +213,7 @@ class RunningMesh implements Mesh {
   }
 
   unreached(): readonly FailedAddress[] {
-    const unjoined = [...this.#finder.unjoined].map(([address, { words }]) => ({ address, reason: words }))
-    return [...unjoined, ...this.#peers.unreached()]
+    return this.#finder.unreached()
   }
 
   networkProblems(): readonly string[] {
@@ -210,8 +222,8 @@ class RunningMesh implements Mesh {
       return address === undefined ? [] : describeUnreached(address, LARGE_PACKETS_LOST, name)
     })
     // A refusal is the usual answer while a node starts.
-    const blocked = [...this.#finder.unjoined].filter(([, { kind }]) => kind !== 'refused')
-    return [...lossy, ...blocked.map(([address, why]) => describeUnreached(address, why))].filter(
+    const blocked = this.#finder.unjoined().filter(({ why }) => why.kind !== 'refused')
+    return [...lossy, ...blocked.map(({ address, why }) => describeUnreached(address, why))].filter(
       (text) => text !== undefined,
     )
   }
@@ -426,6 +438,7 @@ class RunningMesh implements Mesh {
   #onUp(peer: PeerInfo): void {
     this.#emit({ type: 'peer_joined', peer })
     if (peer.role !== 'agent') return
+    this.#successors.onArrived(peer)
     const { peerId, name, incarnation, version } = peer
     if (version !== this.#options.version) this.#emit({ type: 'other_release', name, version: showVersion(version) })
     this.#driver?.feed({ type: 'peer_up', member: { peer: peerId, name, incarnation } })
@@ -446,7 +459,9 @@ class RunningMesh implements Mesh {
     this.#subscribers.remove(peer.peerId)
     this.posts.forget(peer.peerId)
     this.#emit({ type: 'peer_left', peer: { ...peer, connected: false } })
-    if (peer.role === 'agent') this.#driver?.feed({ type: 'peer_down', peer: peer.peerId })
+    if (peer.role !== 'agent' || this.#driver === undefined) return
+    this.#driver.feed({ type: 'peer_down', peer: peer.peerId })
+    this.#successors.onLost(peer, this.#peers.directory.formerAddresses(peer.peerId))
   }
 
   /** Warns that the connection to a peer keeps failing and recovering. */

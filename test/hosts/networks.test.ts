@@ -155,3 +155,41 @@ test('nodes name a network that loses large packets, and move to the other one',
   expect(await warningOf(cluster, 'h1', 'MESH_UNREACHED')).toContain('MTU')
   await untilOnlyOn(network, network.hosts, STORAGE)
 })
+
+test("a --join address behind a firewall isn't a problem once its node has dialled in", async () => {
+  await using network = HostNetwork.create({ hosts: 2 })
+  await using cluster = await Cluster.create()
+  const [h1, h2] = [network.host(0), network.host(1)]
+  network.reject(h1, PORT)
+  const start = (host: Host, other: Host) => {
+    const args = ['--insecure', '--no-rendezvous', '--listen', `0.0.0.0:${PORT}`, '--join', `${other.name}:${PORT}`]
+    cluster.start(host.name, { prefix: on(host), args })
+  }
+  start(h2, h1)
+  await warningOf(cluster, 'h2', 'MESH_UNREACHED')
+  start(h1, h2)
+  await cluster.met(undefined, WAIT_MS)
+
+  const flags = ['--run-id', cluster.runId, '--peer', `127.0.0.1:${PORT}`, '--json']
+  const status = cluster.command(['status', ...flags], { prefix: on(h2) })
+  await status.ended
+  const { peers } = JSON.parse(status.stdout)
+  const { status: own } = peers.find(({ name }: { name: string }) => name === 'h2')
+  expect(own.unreached).toBeUndefined()
+})
+
+test('a refusal proves the end of a node, although its public address is behind a firewall', async () => {
+  await using network = HostNetwork.create({ hosts: 3 })
+  await using cluster = await Cluster.create()
+  for (const [at, host] of network.hosts.entries()) network.addUnreachable(host, `11.78.0.${at + 1}`)
+  startAll(cluster, network)
+  await cluster.met(undefined, WAIT_MS)
+
+  await hold(cluster, 'h3')
+  const flags = ['--peer', `127.0.0.1:${PORT}`, '--agents', '3']
+  await cluster.submit(heldPlan(cluster, { policy: 'all_or_nothing' }), flags, { prefix: on(network.host(0)) })
+  await untilWaiting(cluster, ['h1', 'h2'], HELD, WAIT_MS)
+  await cluster.kill('h3')
+  // Without proof, the others would wait 60 s for it.
+  await cluster.until('the plan ends', () => cluster.of('run.finished', 'h1').length > 0, CUT_MS)
+})

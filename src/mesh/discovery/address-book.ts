@@ -13,6 +13,8 @@ export interface FailedAddress {
 
 interface Experience {
   hasWorked: boolean
+  /** Its host has connected to us from there. */
+  isLikely?: boolean
   /** Why the last attempt failed; undefined if it worked, or if nobody tried. */
   failure: string | undefined
   /** Its peer says that it is on a network that a person has named. */
@@ -44,7 +46,7 @@ export class AddressBook {
 
   /** Notes that the address is a better guess than the peer's others, because its host has just connected to us from there. */
   noteLikely(address: string): void {
-    this.#note(address, {})
+    this.#note(address, { isLikely: true })
   }
 
   /** Notes that its peer says that the address is on a network that a person has named. */
@@ -62,6 +64,15 @@ export class AddressBook {
 
   triedLargePackets(address: string, result: 'passed' | 'lost'): void {
     this.#note(address, { losesLargePackets: result === 'lost' })
+  }
+
+  /**
+   * Returns those of a peer's addresses that have never had a connection, if another one has. They may be on a network that this host
+   * doesn't reach, such as a public one behind a firewall, so their silence says nothing about the peer.
+   */
+  unproven(addresses: readonly string[]): string[] {
+    const unused = addresses.filter((address) => !(this.#of(address)?.hasWorked || this.#of(address)?.isLikely))
+    return unused.length < addresses.length ? unused : []
   }
 
   losesLargePackets(address: string): boolean {

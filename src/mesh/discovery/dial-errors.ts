@@ -13,7 +13,7 @@ export class NoAnswerError extends Error {
   }
 }
 
-/** The connection is open, and the handshake hasn't ended: the other side may expect another secret, or be very busy. */
+/** The connection is open, and the handshake hasn't ended: the other side is very busy, suspended or another program. */
 export const NO_HANDSHAKE = 'no handshake'
 
 export type UnreachedKind =
@@ -28,7 +28,7 @@ export type UnreachedKind =
   | 'name_not_found'
   /** A peer with another ID answered. */
   | 'other_peer'
-  /** The connection opened, and the handshake failed. */
+  /** The connection opened, and the other side ended the handshake, as a peer with another secret does. */
   | 'handshake'
   | 'unknown'
 
@@ -36,6 +36,8 @@ export interface Unreached {
   readonly kind: UnreachedKind
   /** For people. */
   readonly words: string
+  /** A peer has answered there earlier, so the port was open. */
+  readonly hasAnswered?: true
 }
 
 export const LARGE_PACKETS_LOST: Unreached = { kind: 'large_packets', words: 'large packets are lost: check the MTU' }
@@ -45,7 +47,7 @@ export const ANOTHER_PEER: Unreached = { kind: 'other_peer', words: 'another pee
 const OTHER_PEER = /UnexpectedPeer|does not match expected remote identity key/
 
 const kinds: readonly { readonly kind: UnreachedKind; readonly pattern: RegExp; readonly words: string }[] = [
-  { kind: 'handshake', pattern: new RegExp(NO_HANDSHAKE), words: NO_HANDSHAKE },
+  { kind: 'unknown', pattern: new RegExp(NO_HANDSHAKE), words: NO_HANDSHAKE },
   { kind: 'refused', pattern: /ECONNREFUSED/, words: 'connection refused' },
   { kind: 'no_route', pattern: /ENETUNREACH|EADDRNOTAVAIL/, words: 'no route to this address' },
   {
@@ -73,20 +75,31 @@ export function whyUnreached(error: unknown): Unreached {
 const cures: Readonly<Partial<Record<UnreachedKind, string>>> = {
   refused:
     'No node listens there yet, or a firewall rejects the port. A node that is reached over IPv6 needs --listen [::]:PORT',
-  no_answer: 'A firewall drops the packets, or the host is down. Open that TCP port between the hosts',
-  no_route: 'Open that TCP port between the hosts, or use an address that this host can reach',
+  no_answer: 'If the host is up, a firewall drops the packets: open that TCP port between the hosts',
+  no_route: 'If the host is up, open that TCP port between the hosts, or use an address that this host can reach',
   name_not_found: 'Check the spelling, or use the IP address',
   large_packets: 'Small packets arrive. Give the hosts and the switches between them the same MTU',
 }
+
+const ANSWERED_EARLIER = 'A node has answered there earlier: check its host, and the network to it'
 
 /**
  * Returns a warning that an address can't be reached, with the cause and the cure; undefined if the network isn't the cause. `name` is that
  * of the peer there.
  */
-export function describeUnreached(address: string, { kind, words }: Unreached, name?: string): string | undefined {
-  const cure = cures[kind]
+export function describeUnreached(
+  address: string,
+  { kind, words, hasAnswered }: Unreached,
+  name?: string,
+): string | undefined {
+  const cure = hasAnswered && isSilence(kind) ? ANSWERED_EARLIER : cures[kind]
   const where = name === undefined ? shortAddress(address) : `${name} at ${shortAddress(address)}`
   return cure === undefined ? undefined : `Cannot reach ${where} (${words}). ${cure}`
+}
+
+/** Tells whether nothing has come back from the host itself. */
+export function isSilence(kind: UnreachedKind): boolean {
+  return kind === 'no_answer' || kind === 'no_route'
 }
 
 /** Tells whether the error says that the other side closed or reset the connection, as a client does that has finished before our hello. */

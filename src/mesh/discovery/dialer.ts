@@ -8,7 +8,7 @@ import type { PeerRecord } from '../links/peer-records.ts'
 import { listeningAt, type Node } from '../transport/libp2p-node.ts'
 import type { AddressBook } from './address-book.ts'
 import { isLoopback, withoutPeer, withPeer } from './addresses.ts'
-import { isRefusal, NO_HANDSHAKE, type Unreached, whyUnreached } from './dial-errors.ts'
+import { isRefusal, isSilence, NO_HANDSHAKE, type Unreached, whyUnreached } from './dial-errors.ts'
 import { firstOpen, knock } from './knock.ts'
 import { isAlive } from './rendezvous.ts'
 
@@ -202,7 +202,8 @@ export class Dialer {
       return false
     }
     if (hasEnded(record)) return true
-    const knocked = await knock(this.targets(record), limits.probeMs)
+    const targets = this.targets(record)
+    const knocked = await knock(targets, limits.probeMs, this.#book.unproven(targets))
     if (knocked === 'refused') return true
     if (knocked === 'open' && !staysOpen) return false
     try {
@@ -241,8 +242,10 @@ export class Dialer {
         errors.set(address, error)
       }
     }
+
+    const silent = this.#book.unproven(all).filter((address) => isSilence(whyUnreached(errors.get(address)).kind))
     throw new AggregateError(
-      all.map((address) => errors.get(address)),
+      all.filter((address) => !silent.includes(address)).map((address) => errors.get(address)),
       'No address of the peer works',
     )
   }

@@ -12,7 +12,7 @@ import type { PeerRecord, Records } from '../links/peer-records.ts'
 import { checkIntroduced, type Identity, type Introduced, type Introduction } from '../messages/wire.ts'
 import { echoToken, tryEcho } from '../transport/echo.ts'
 import type { PeerInfo } from '../types.ts'
-import { withPeer } from './addresses.ts'
+import { isSameAddress, withPeer } from './addresses.ts'
 import { LARGE_PACKETS_LOST } from './dial-errors.ts'
 import { type Dialer, hasEnded } from './dialer.ts'
 import type { Entry } from './rendezvous.ts'
@@ -68,6 +68,23 @@ export class Directory {
   /** Peers of which only the addresses are known. */
   unmet(): PeerRecord[] {
     return [...this.#parts.records.all()].filter(({ info }) => info === undefined)
+  }
+
+  /** Tells whether an agent that is here listens at this address, whichever side has dialled. */
+  hasAgentAt(address: string): boolean {
+    const { records, dialer } = this.#parts
+    const isSame = (one: string): boolean => isSameAddress(one, address)
+    return records.agents().some((record) => dialer.targets(record, isSame).length > 0)
+  }
+
+  /**
+   * Returns where to look for a later process of this peer. Nowhere if it is banned, or on this host, where the rendezvous folder shows its
+   * successor.
+   */
+  formerAddresses(peer: string): string[] {
+    const { records, dialer } = this.#parts
+    const record = records.get(peer)
+    return record === undefined || record.near || record.guard.banned ? [] : dialer.targets(record)
   }
 
   /** True while an unknown peer is being dialled, or is connected but hasn't said hello. */

@@ -7,9 +7,9 @@ import { limits } from '../limits.ts'
 import type { Peers } from '../links/peers.ts'
 import type { Node } from '../transport/libp2p-node.ts'
 import type { MeshEvent, MeshOptions, RefuseReason } from '../types.ts'
-import type { AddressBook } from './address-book.ts'
-import { describeUnreached, type Unreached, whyUnreached } from './dial-errors.ts'
-import { Joiner } from './join.ts'
+import type { AddressBook, FailedAddress } from './address-book.ts'
+import { describeUnreached, type Unreached } from './dial-errors.ts'
+import { Joiner, type Unjoined } from './join.ts'
 import { Multicast } from './multicast.ts'
 import { type Entry, Rendezvous, sealOf } from './rendezvous.ts'
 
@@ -32,8 +32,6 @@ export interface FinderEvents {
  */
 export class Finder {
   readonly crowd: CrowdWatch
-  /** Addresses of `join` that don't answer. */
-  readonly unjoined = new Map<string, Unreached>()
   readonly #node: Node
   readonly #book: AddressBook
   readonly #peers: Peers
@@ -67,6 +65,20 @@ export class Finder {
   /** Looks in the rendezvous folder for a peer that another one has named, because it may be on this host. */
   lookFor(peer: string): void {
     this.#rendezvous?.lookFor(peer)
+  }
+
+  /** Returns the addresses of `join` at which no peer is connected, and why. */
+  unjoined(): Unjoined[] {
+    return this.#joiner?.unjoined() ?? []
+  }
+
+  /** Returns the same, and the best address of each peer that others have named and this one can't reach. */
+  unreached(): FailedAddress[] {
+    const { directory, where } = this.#peers
+    const unjoined = this.unjoined().map(({ address, why }) => ({ address, reason: why.words }))
+    const unmet = directory.unmet().flatMap(({ addrs }) => where.failures(where.bestFirst(addrs)).slice(0, 1))
+    // A restarted agent has the address of its former process.
+    return [...unjoined, ...unmet.filter(({ address }) => !directory.hasAgentAt(address))]
   }
 
   joinNow(): void {
@@ -140,14 +152,12 @@ export class Finder {
       dial: (address: string, onSlow: (error: Error) => void) =>
         this.#peers.join(address, this.#options.group === undefined ? onSlow : undefined),
       isConnected: (peer: string) => this.#peers.isHere(peer),
+      hasAgentAt: (address: string) => this.#peers.directory.hasAgentAt(address),
       isOwn: (address: string) => this.#peers.where.isOwn(address),
       onNamed: (address: string) => this.#book.named.add(address),
-      onReached: (address: string) => void this.unjoined.delete(address),
-      onFailure: (address: string, error: unknown) => {
-        const { kind, words } = whyUnreached(error)
-        this.unjoined.set(address, { kind, words })
-        const event = { reason: 'join', from: address, expected: 'a peer of this run', got: words } as const
-        this.#events.emit({ type: 'refused', ...event, problem: kind })
+      onFailure: ({ address, why }: Unjoined) => {
+        const event = { reason: 'join', from: address, expected: 'a peer of this run', got: why.words } as const
+        this.#events.emit({ type: 'refused', ...event, problem: why.kind })
       },
     }
     const waitMsMax = this.#options.group === undefined ? limits.joinRetryMaxMs : limits.groupJoinRetryMaxMs
@@ -157,7 +167,7 @@ export class Finder {
     // A client names these causes in its own error.
     if (this.#options.role === 'client') return
     setTimeout(() => {
-      for (const [address, why] of this.unjoined) this.warnUnreached(address, why)
+      for (const { address, why } of this.unjoined()) this.warnUnreached(address, why)
     }, limits.unjoinedWarningMs).unref()
   }
 

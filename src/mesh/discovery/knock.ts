@@ -18,16 +18,30 @@ export type Knock =
 /**
  * Finds out with plain TCP connections whether anything listens at one of the addresses: `open`, `refused` by all, or `unknown`. Tries all
  * at the same time, but none if one isn't an IP with a TCP port: the result is then `unknown`. Never rejects.
+ * The addresses in `unproven` get less time, and only count if they are open.
  */
-export async function knock(addresses: readonly string[], timeoutMs: number): Promise<Knock> {
+export async function knock(
+  addresses: readonly string[],
+  timeoutMs: number,
+  unproven: readonly string[] = [],
+): Promise<Knock> {
   if (addresses.length === 0 || addresses.some((address) => endpointOf(address) === undefined)) return 'unknown'
 
   const over = new AbortController()
+  const errors: unknown[] = []
+  const knockAt = async (address: string): Promise<Socket> => {
+    if (unproven.includes(address)) return await openSocket(address, limits.headStartMs, over.signal)
+    return await openSocket(address, timeoutMs, over.signal).catch((error: unknown) => {
+      errors.push(error)
+      throw error
+    })
+  }
+
   try {
-    await Promise.any(addresses.map((address) => openSocket(address, timeoutMs, over.signal)))
+    await Promise.any(addresses.map(knockAt))
     return 'open'
-  } catch (error) {
-    return isRefusal(error) ? 'refused' : 'unknown'
+  } catch {
+    return isRefusal(new AggregateError(errors)) ? 'refused' : 'unknown'
   } finally {
     over.abort()
   }

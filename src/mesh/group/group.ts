@@ -2,6 +2,7 @@
 
 import { barrierLimits, type Decision, type PlanRef, rosterOf } from '../../barrier/mod.ts'
 import { endpointOf, withoutPeer } from '../discovery/addresses.ts'
+import { NO_HANDSHAKE } from '../discovery/dial-errors.ts'
 import { createMesh } from '../mesh.ts'
 import type { Mesh, MeshEvent } from '../types.ts'
 import { meetingOf, payloadOf } from './data.ts'
@@ -195,7 +196,8 @@ class Membership implements Group {
     const problems = unreached
       .slice(0, FAILURES_MAX)
       .map(({ address, reason }) => `From ${this.name}, ${withoutPeer(address)} can't be reached: ${reason}`)
-    if (problems.length > 0) {
+    // If a handshake has begun, a process listens there, and its port is open.
+    if (unreached.some(({ reason }) => reason !== NO_HANDSHAKE)) {
       problems.push('Start the process there, or set the port that it listens on to one that the firewall admits')
     }
     const { listenLater } = this.#settings.mesh

@@ -6,7 +6,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection, Stream } from '@libp2p/interface'
 import { now } from '../clock.ts'
-import type { FailedAddress } from '../discovery/address-book.ts'
 import { hostOf } from '../discovery/addresses.ts'
 import { isClosedByPeer, type Unreached } from '../discovery/dial-errors.ts'
 import { Dialer } from '../discovery/dialer.ts'
@@ -29,7 +28,7 @@ import {
   wireVersion,
 } from '../messages/wire.ts'
 import type { Gate } from '../transport/connection-gate.ts'
-import { echoToken } from '../transport/echo.ts'
+import { echoToken, runToken } from '../transport/echo.ts'
 import type { Node } from '../transport/libp2p-node.ts'
 import type { PathTrial, PeerInfo, RefuseReason } from '../types.ts'
 import { judgeHello } from './greeting.ts'
@@ -145,7 +144,7 @@ export class Peers {
       unlink: (record) => this.#unlink(record),
     })
     gate.open({
-      echoToken: echoToken(secret, peerId),
+      echoTokens: [echoToken(secret, peerId), runToken(secret, self.run)],
       isOwn: (address) => this.where.isOwn(address),
       isBanned: (peer) => this.#records.get(peer)?.guard.banned ?? false,
       onRefused: (reason, from, expected, got) => events.onRefused(reason, from, expected, got),
@@ -216,11 +215,6 @@ export class Peers {
   /** Peers that are here, and those that were. */
   list(): PeerInfo[] {
     return this.#records.infos().map((info) => this.where.withFailures(info))
-  }
-
-  /** For each peer that others have named and this one can't reach: its best address. */
-  unreached(): FailedAddress[] {
-    return this.directory.unmet().flatMap(({ addrs }) => this.where.failures(this.where.bestFirst(addrs)).slice(0, 1))
   }
 
   /** The name of an agent that is here, in this incarnation. */

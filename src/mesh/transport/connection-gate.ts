@@ -5,10 +5,11 @@ import type { Connection, ConnectionGater, ConnectionProtector, MultiaddrConnect
 import { limits } from '../limits.ts'
 import type { RefuseReason } from '../types.ts'
 import { isHandshake } from './echo.ts'
+import { isGreeting, peek, senderOf } from './first-bytes.ts'
 
 export interface GateEvents {
-  /** The first bytes of a connection that only tries the path to this peer. */
-  readonly echoToken: Buffer
+  /** The first bytes of a connection that only tries the path to this peer, or looks for its run. */
+  readonly echoTokens: readonly Buffer[]
   /** This peer listens at that address. */
   isOwn(address: string): boolean
   isBanned(peer: string): boolean
@@ -26,18 +27,26 @@ export class Gate {
     // by itself would also refuse loopback and private addresses in some set-ups; here they are the rule.
     denyDialMultiaddr: (address) => this.#events?.isOwn(address.toString()) ?? false,
     denyInboundConnection: async (raw) => {
-      if (this.#events !== undefined && !(await isHandshake(raw, this.#events.echoToken))) return true
+      if (this.#events !== undefined && !(await isHandshake(raw, this.#events.echoTokens))) return true
+      const first = await peek(raw)
+      const sender = first && senderOf(first)
+      if (sender === (this.#isPrivate ? 'without a secret' : 'with a secret')) {
+        this.#refuseSecret(hostOf(raw), `a peer ${sender}`)
+        return true
+      }
+      if (sender !== undefined) this.#peerHosts.set(raw, hostOf(raw))
       this.#watch(raw)
       return false
     },
     denyInboundEncryptedConnection: (peer, raw) => {
-      this.#shaken.add(raw)
+      this.#judged.add(raw)
       return this.#events?.isBanned(peer.toString()) ?? false
     },
   }
-  readonly #shaken = new WeakSet<MultiaddrConnection>()
-  /** Connections on which the other side has begun a handshake. */
-  readonly #begun = new WeakSet<object>()
+  /** Connections whose handshake has ended well, or has been reported. */
+  readonly #judged = new WeakSet<object>()
+  /** The hosts of the incoming connections that have begun as those of a peer do. */
+  readonly #peerHosts = new WeakMap<object, string>()
   readonly #isPrivate: boolean
   #events: GateEvents | undefined
   /** Connections whose peer hasn't said hello yet, and for how many looks. */
@@ -51,13 +60,20 @@ export class Gate {
     this.#events = events
   }
 
-  /** Wraps the protector of a private network, and notes on which connections the other side has begun its handshake. */
+  /** Wraps the protector of a private network, and ends the incoming connections of peers with another secret. */
   watched(protector: ConnectionProtector): ConnectionProtector {
     return {
       protect: async (raw, options) => {
         const sealed = await protector.protect(raw, options)
-        this.#begun.add(raw)
-        return sealed
+        const host = this.#peerHosts.get(raw)
+        if (host === undefined) return sealed
+
+        // libp2p would take random bytes for the start of a long message, and wait for the rest.
+        const first = await peek(sealed, options?.signal)
+        if (first === undefined || isGreeting(first)) return sealed
+        this.#judged.add(raw)
+        this.#refuseSecret(host, 'a peer with another secret')
+        throw new Error('another secret')
       },
     }
   }
@@ -88,15 +104,17 @@ export class Gate {
     }
   }
 
+  #refuseSecret(host: string, got: string): void {
+    const expected = this.#isPrivate ? 'a peer with the secret of this run' : 'a peer without a secret'
+    this.#events?.onRefused('handshake', host, expected, got)
+  }
+
+  /** Reports a handshake that fails for another cause than the secret: it may be a port scan, or a peer that has stopped waiting. */
   #watch(raw: MultiaddrConnection): void {
     raw.addEventListener('close', (event) => {
-      if (this.#shaken.has(raw)) return
       const error = 'error' in event && event.error instanceof Error ? event.error : undefined
-      // A peer that only checks whether anybody listens here closes the connection without sending anything.
-      if (error === undefined && !this.#begun.has(raw)) return
-      const got = error?.message ?? 'a connection that was closed at once'
-      const expected = this.#isPrivate ? 'a peer with the secret of this run' : 'a peer without a secret'
-      this.#events?.onRefused('handshake', hostOf(raw), expected, got.slice(0, 300))
+      if (this.#judged.has(raw) || error === undefined) return
+      this.#events?.onRefused('hello', hostOf(raw), 'a complete handshake', error.message.slice(0, 300))
     })
   }
 }

@@ -19,6 +19,11 @@ import { normalizeSecret } from './secret.ts'
 /** `unknown`: the port is open, but the process was too busy or has ended. */
 export type Echo = 'passed' | 'unknown' | Unreached
 
+/** Who listens at an address. `stranger`: another program or run, or a process that is too busy to answer. */
+export type Listener = 'this_run' | 'stranger' | 'nobody'
+
+const TOKEN_BYTES = 32
+
 /**
  * Returns a SHA-256 hash of the peer ID and the run's secret, if any. A connection sends it to ask `peer` for an echo, which tests the
  * network path. Only holders of the secret can make it, and only that peer answers it.
@@ -28,27 +33,35 @@ export function echoToken(secret: Uint8Array | null, peer: string): Buffer {
   return createHash('sha256').update(`paceline echo ${peer}`).update(key).digest()
 }
 
+/** Returns the token that each peer of a run answers, and no peer of another run. No peer ID contains a space. */
+export function runToken(secret: Uint8Array | null, runId: string): Buffer {
+  return echoToken(secret, `run ${runId}`)
+}
+
 /**
- * Tells whether an incoming connection is a libp2p handshake, and not a test of the path. If its first bytes aren't the token, it leaves
- * them for the handshake. Otherwise it serves the echo to its end, and resolves to false.
+ * Tells whether an incoming connection is a libp2p handshake, and not a test of the path. If its first bytes aren't a token, it leaves them
+ * for the handshake. Otherwise it serves the echo to its end, and resolves to false. A token that isn't among `tokens` gets a single byte.
  */
-export function isHandshake(raw: MultiaddrConnection, token: Buffer): Promise<boolean> {
+export function isHandshake(raw: MultiaddrConnection, tokens: readonly Buffer[]): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>()
   let echoedBytes = 0
+  let isForThisPeer = false
   let timer: NodeJS.Timeout | undefined
 
   const take = ({ data }: StreamMessageEvent): void => {
-    if (echoedBytes === 0 && !token.equals(data.subarray())) {
+    const isFirst = echoedBytes === 0
+    if (isFirst && data.byteLength !== TOKEN_BYTES) {
       raw.removeEventListener('message', onMessage)
       raw.unshift(data)
       return resolve(true)
     }
+    if (isFirst) isForThisPeer = tokens.some((token) => token.equals(data.subarray()))
 
     // On a path that loses large packets, the end of the connection is stuck behind them.
     timer ??= setTimeout(resolve, limits.echoMs, false).unref()
     echoedBytes += data.byteLength
-    if (echoedBytes > token.length + limits.echoBytes) return resolve(false)
-    raw.send(data)
+    if (echoedBytes > TOKEN_BYTES + (isForThisPeer ? limits.echoBytes : 0)) return resolve(false)
+    raw.send(isForThisPeer ? data : Uint8Array.of(0))
   }
 
   const onMessage = (event: StreamMessageEvent): void => {
@@ -107,6 +120,26 @@ export async function tryEcho(address: string, token: Buffer, stop: AbortSignal)
   stop.removeEventListener('abort', giveUp)
   over.abort()
   return echo ?? 'unknown'
+}
+
+/** Sends the run's token to an address, and returns who listens there. This needs no handshake, and no node logs it. Never rejects. */
+export async function askListener(address: string, token: Buffer, stop: AbortSignal): Promise<Listener> {
+  if (stop.aborted) return 'nobody'
+  const over = new AbortController()
+  const giveUp = (): void => over.abort()
+  stop.addEventListener('abort', giveUp)
+
+  try {
+    const socket = await openSocket(address, limits.connectMs, over.signal)
+    const closed = new Promise((resolve) => socket.once('close', () => resolve(false)))
+    const isOurs = await atMost(limits.dialMs, Promise.race([answersToken(socket, token), closed]))
+    return isOurs ? 'this_run' : 'stranger'
+  } catch {
+    return 'nobody'
+  } finally {
+    stop.removeEventListener('abort', giveUp)
+    over.abort()
+  }
 }
 
 function answersToken(socket: Socket, token: Buffer): Promise<boolean> {

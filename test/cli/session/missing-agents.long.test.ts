@@ -5,7 +5,6 @@ import { PlanFeed } from '../../../src/agent/control/feed.ts'
 import { serveClients } from '../../../src/agent/control/serve-clients.ts'
 import { TurnedAwayList } from '../../../src/agent/control/turned-away.ts'
 import { explainRefusal } from '../../../src/cli/session/missing-agents.ts'
-import { limits } from '../../../src/mesh/limits.ts'
 import { generateSecret, normalizeSecret } from '../../../src/mesh/mod.ts'
 import { barrierPlan } from '../../mesh/barriers.ts'
 import { type TestPeer, World } from '../../mesh/helpers.ts'
@@ -30,8 +29,7 @@ it('a refusal names a node with another run ID, and the host of one with another
 
   await world.peer('stray', { ...options, join: [b.address], runId: 'other' })
   await world.peer('locked', { ...options, join: [b.address], secret: newSecret() })
-  // With another secret, a message reads as random bytes. These may announce a longer one, so the handshake only fails at its time limit.
-  await Promise.all([b.untilRefused('hello'), b.untilRefused('handshake', 2 * limits.patientDialMs)])
+  await Promise.all([b.untilRefused('hello'), b.untilRefused('handshake')])
   const client = await world.peer('client', { ...options, join: [a.address], role: 'client' })
   await client.until('it is connected', () => client.connected().length > 0)
 

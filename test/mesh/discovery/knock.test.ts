@@ -24,6 +24,8 @@ it('tells open ports, closed ports and unknown addresses apart', async () => {
   expect(await knock([one.open], 1000)).toBe('open')
   expect(await knock([other.open], 1000)).toBe('refused')
   expect(await knock([other.open, one.open], 1000)).toBe('open')
+  // An address that has never had a connection only counts if it is open.
+  expect(await knock([other.open, one.open], 1000, [one.open])).toBe('open')
   expect(await knock([], 1000)).toBe('unknown')
   expect(await knock([other.open, '/dns4/host.example/tcp/4001'], 1000)).toBe('unknown')
   await one.close()

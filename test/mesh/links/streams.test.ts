@@ -244,7 +244,7 @@ function fakeNode(connections: () => object[]) {
     peerId: peerIdFromString('12D3KooWFNiSq6XvbpRPjfvHDk4zEQ8Y5sTQVQhyC73sb1nQXNPp'),
     handle: async () => {},
     getConnections: connections,
-    getMultiaddrs: () => [],
+    services: { listeners: { addresses: () => [] } },
   })
   const connect = (peer: string) => events.dispatchEvent(Object.assign(new Event('peer:connect'), { detail: peer }))
   // biome-ignore lint/suspicious/noExplicitAny: what is used of a node
