@@ -73,7 +73,8 @@ function widestOf(all: readonly Rows[]): Rows | undefined {
   return all.filter((one) => one.reportedMs > one.intervalMs).sort((a, b) => b.reportedMs - a.reportedMs)[0]
 }
 
+/** Rows with wide histograms or several loads may be joined further, to fit their bytes. */
 function describeWidth({ name, agents, reportedMs }: Rows): string {
   const width = withoutZeros(formatSeconds(reportedMs / 1000))
-  return `with ${plural(agents, 'agent')}, each row over time of stage "${name}" will cover ${width}`
+  return `with ${plural(agents, 'agent')}, each row over time of stage "${name}" will cover at least ${width}`
 }

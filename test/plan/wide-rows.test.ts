@@ -12,12 +12,14 @@ it.each([
   ['60s', 1000, '2 s'],
 ])('a stage of %s on %i agents announces rows of %s, unless the plan writes an interval', (duration, agents, width) => {
   const advice = 'For one a second, add --set perf_log.interval=1s'
-  expect(rowNotes(duration, agents)).toEqual([expect.stringContaining(`will cover ${width}. ${advice}`)])
+  expect(rowNotes(duration, agents)).toEqual([expect.stringContaining(`will cover at least ${width}. ${advice}`)])
   expect(unfetchedRowsNotice(planOf(duration), agents)).toBeNull()
 
   const written = 'perf_log: { interval: 1s }'
   expect(rowNotes(duration, agents, written)).toEqual([])
-  expect(unfetchedRowsNotice(planOf(duration, written), agents)).toContain(`will cover ${width}. Each node keeps`)
+  expect(unfetchedRowsNotice(planOf(duration, written), agents)).toContain(
+    `will cover at least ${width}. Each node keeps`,
+  )
 })
 
 it('a stage whose rows all fit has no note', () => {

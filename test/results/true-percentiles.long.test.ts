@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { readSummary } from '../../src/results/mod.ts'
 import { sum } from '../../src/shared/numbers.ts'
 import { PERF_CHARS_ALL_MAX } from '../../src/work/limits.ts'
+import { samplesMax } from '../../src/work/results/measuring.ts'
 import { History, type HistorySketch, type Plant } from './histories.ts'
 import { expectTrueCharts, expectTrueTotal } from './true-percentiles.ts'
 
@@ -35,7 +36,7 @@ const loadsOf = (count: number) =>
 it.each<HistorySketch>([
   { seed: 1, agents: 1, seconds: HOUR },
   { seed: 2, agents: 1, seconds: WEEK, shape: 'bursty' },
-  { seed: 3, agents: 3, seconds: DAY, shape: 'bursty', loads: loadsOf(2) },
+  { seed: 3, agents: 3, seconds: DAY, intervalSeconds: 16, shape: 'bursty', loads: loadsOf(2) },
   { seed: 4, agents: 64, seconds: 8 * HOUR, opsPerSecond: 0.5 },
   { seed: 5, agents: 1000, seconds: WEEK, shape: 'bursty' },
 ])('$agents agents for $seconds s have true percentiles in their joined rows', { timeout: 300_000 }, async (sketch) => {
@@ -44,7 +45,7 @@ it.each<HistorySketch>([
 
   await expectTrueCharts(history, dir)
   await expectTrueCharts(history, dir, 0)
-  expect(await expectTrueTotal(history, dir)).toBeLessThan(history.rows)
+  expect(await expectTrueTotal(history, dir)).toBeLessThanOrEqual(samplesMax(sketch.agents))
 })
 
 it('a log with all rows is thinned for the page to true percentiles', { timeout: 300_000 }, async () => {

@@ -3,6 +3,7 @@
 import { chartStep, pointsOfEach } from '../../results/folder/read-thinned.ts'
 import type { Observation, PerfRow } from '../../results/mod.ts'
 import { rowHasOnlyPercentiles } from '../../results/tables/perf-log.ts'
+import { isJoinedMore } from '../../results/tables/perf-total.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import {
   HistogramSum,
@@ -73,8 +74,13 @@ function inOrder(rows: readonly SeriesRow[]): SeriesRow[] {
  * `most` intervals.
  */
 export function stepOf(samples: readonly Samples[], seconds: number, most: number): number {
-  const intervals = samples.flatMap(({ rows }) => rows.slice(1).map((row, at) => row.second - (rows[at]?.second ?? 0)))
-  return chartStep(medianOf(intervals) || 1, seconds / most)
+  const lengths = samples.map(({ rows }) => rows.slice(1).map((row, at) => row.second - (rows[at]?.second ?? 0)))
+  const usual = medianOf(lengths.flat()) || 1
+  const longer = lengths
+    .filter(({ length }) => length > 2)
+    .map(medianOf)
+    .filter((own) => isJoinedMore(own, usual))
+  return chartStep(Math.max(usual, ...longer), seconds / most)
 }
 
 /**

@@ -37,6 +37,14 @@ const ROW_SHARE_MIN = 0.5
 const STILL_LENGTHS = 3
 
 /**
+ * Whether samples of this length were joined once or twice more than those of the `usual` length. That happens to an agent with wider
+ * histograms or more loads, because rows are limited by their bytes. Totals and charts then follow the longer rows, so that none is divided.
+ */
+export function isJoinedMore(length: number, usual: number): boolean {
+  return length > 1.4 * usual && length < 4.1 * usual
+}
+
+/**
  * Adds up the samples of all agents by the time that they cover, and yields the totals in order. No total mixes samples of the warm-up with
  * those of the measured time, although agents end their warm-ups a moment apart.
  */
@@ -54,7 +62,10 @@ function* rowsWhile(all: readonly Cursor[], isOpen: (cursor: Cursor) => boolean)
     const working = open.filter(({ position }) => position <= firstEnd)
     const usualLength = lowMedian(working.map(({ length }) => length))
 
-    const row = rowOf(open, isOpen, from, Math.max(from, lowMedian(working.map(({ nextEnd }) => nextEnd))))
+    const usualEnd = lowMedian(working.map(({ nextEnd }) => nextEnd))
+    const longerEnds = working.filter((one) => one.hasLongerRows(from, usualLength)).map(({ end }) => end)
+
+    const row = rowOf(open, isOpen, from, Math.max(from, usualEnd, ...longerEnds))
     if (last !== undefined && row.second - from < ROW_SHARE_MIN * usualLength) {
       last = { from: last.from, sample: { ...joinSamples(last.sample, row), cpu: last.sample.cpu } }
       continue
@@ -93,6 +104,8 @@ class Cursor {
   /** Of the sample. */
   end: number
   length = 0
+  /** That of the sample before it. 0 for the first one. */
+  #lengthBefore = 0
   /** The operations of the sample have waited for most of it, so they have all ended at its end. */
   #stoodStill = false
   readonly #start: number
@@ -112,6 +125,13 @@ class Cursor {
   /** Where this agent would end the next row. If little is left of its sample, that is the likely end of the next one. */
   get nextEnd(): number {
     return this.end - this.position < this.length / 2 ? this.end + this.length : this.end
+  }
+
+  /** Whether its sample begins at `from`, and was joined more than usual. A single long sample is that of a late or stalled process. */
+  hasLongerRows(from: number, usualLength: number): boolean {
+    const { length } = this
+    if (!isJoinedMore(length, usualLength) || Math.abs(this.end - length - from) > SNAP_SHARE * length) return false
+    return this.#lengthBefore === 0 ? this.sample?.histogram !== undefined : this.#lengthBefore > length / 1.4
   }
 
   /** The work up to `until`, which isn't after the end of the sample. */
@@ -137,11 +157,12 @@ class Cursor {
     const length = this.end - this.position
     const isSudden = this.length > 0 && length > STILL_LENGTHS * this.length
     this.#stoodStill = isSudden && (this.sample?.maxNs ?? 0) / 1e9 > length / 2
+    this.#lengthBefore = this.length
     this.length = length
   }
 }
 
-/** The parts of a sample have whole counts, which add up to the sample's. */
+/** The parts of a sample have whole counts, which add up to the sample's. Each load is rounded by itself. */
 function partOf(sample: PerfSample, shares: Shares, rounding: number): PerfSample {
   const upTo = (count: number, share: number): number => Math.floor(count * share + rounding)
   const partOfCount = (count: number): number => upTo(count, shares.until) - upTo(count, shares.from)

@@ -135,3 +135,22 @@ describe('in generated runs', () => {
     }
   })
 })
+
+it('follows the rows of an agent that were joined once more, so that its slow operations stay in their time', () => {
+  const rowsOf = (length: number, latenciesIn: (second: number) => number[]): PerfSample[] =>
+    Array.from({ length: 8 / length }, (_, at) => sampleOf((at + 1) * length, latenciesIn((at + 1) * length)))
+  const usual = { start: 0, samples: rowsOf(1, () => [1e6]) }
+  const joined = { start: 0.001, samples: rowsOf(2, (second) => new Array(3).fill(second === 4 ? 5e8 : 1e6)) }
+
+  const rows = [...totalSamples([usual, usual, joined])].map(({ sample }) => [
+    Math.round(sample.second),
+    sample.ops,
+    sample.p99Ns > 1e8,
+  ])
+  expect(rows).toEqual([
+    [2, 7, false],
+    [4, 7, true],
+    [6, 7, false],
+    [8, 7, false],
+  ])
+})

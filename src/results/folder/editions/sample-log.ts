@@ -6,9 +6,10 @@
 import { deflateSync, inflateSync } from 'node:zlib'
 import { z } from 'zod'
 import { orElse } from '../../../shared/io-errors.ts'
+import { sum } from '../../../shared/numbers.ts'
 import { PERF_SAMPLES_MAX } from '../../../work/limits.ts'
 import { toldSampleSchema } from '../../../work/results/editions.ts'
-import { joinSamplePairs } from '../../../work/results/measuring.ts'
+import { joinSamplePairs, joinSamples } from '../../../work/results/measuring.ts'
 import { sampleInLine, sampleLine } from '../../../work/results/sample-cells.ts'
 import type { ToldSample } from '../../../work/results/so-far.ts'
 
@@ -17,8 +18,8 @@ const BLOCK_SAMPLES = 64
 /** A line with nine loads whose latencies fill all cells is shorter. */
 const LINE_CHARS_MAX = 32 * 1024
 const BLOCK_BYTES_MAX = LINE_CHARS_MAX * BLOCK_SAMPLES
-/** All blocks must fit into one post. Beyond this many characters, the oldest block goes, and the chart shows its mean rate. */
-const BLOCKS_CHARS_MAX = 800_000
+/** All samples must fit into one post. Beyond this many characters, older ones are joined in pairs. */
+const LOG_CHARS_MAX = 800_000
 
 /** Longer samples aren't joined: many of those only come at once after a process has stood still. */
 const JOINED_SECONDS_MAX = 0.75
@@ -54,10 +55,16 @@ export const sampleNewsSchema = z.object({
 })
 export type SampleNews = z.infer<typeof sampleNewsSchema>
 
+/** Compressed samples. `seconds`: the time that they cover, once it was needed. */
+interface Block {
+  readonly text: string
+  seconds?: number
+}
+
 /** Keeps the samples that one process has published in one stage, and compresses the older ones. */
 export class SampleLog {
   #count = 0
-  #blocks: string[] = []
+  #blocks: Block[] = []
   #recent: Samples[number][] = []
 
   get count(): number {
@@ -69,7 +76,7 @@ export class SampleLog {
     const count = this.#count
     const first = this.#recent.length - (count - known)
     if (first >= 0) return { count, recent: this.#recent.slice(first) }
-    return { count, recent: [...this.#recent], blocks: [...this.#blocks] }
+    return { count, recent: [...this.#recent], blocks: this.#blocks.map(({ text }) => text) }
   }
 
   /**
@@ -83,7 +90,7 @@ export class SampleLog {
     if (lacking <= recent.length) this.#recent.push(...recent.slice(-lacking))
     else if (blocks === undefined) return
     else {
-      this.#blocks = [...blocks]
+      this.#blocks = blocks.map((text) => ({ text }))
       this.#recent = [...recent]
     }
     this.#count = count
@@ -92,20 +99,63 @@ export class SampleLog {
 
   /** Returns all samples in order, but leaves out a damaged block. The result then says that it lacks samples. */
   all(): ToldSample[] {
-    const all = [...this.#blocks.flatMap((block) => orElse(() => samplesIn(block), [])), ...this.#recent]
-    return all.flatMap((one) => (typeof one === 'string' ? (sampleInLine(one, ',') ?? []) : one))
+    return [...this.#blocks.flatMap(samplesInBlock), ...decoded(this.#recent)]
   }
 
   #compress(): void {
-    const oldest = this.#recent.splice(0, BLOCK_SAMPLES)
-    this.#blocks.push(deflateSync(JSON.stringify(oldest)).toString('base64'))
+    this.#blocks.push(blockOf(this.#recent.splice(0, BLOCK_SAMPLES)))
 
-    let chars = this.#blocks.reduce((sum, block) => sum + block.length, 0)
-    while (chars > BLOCKS_CHARS_MAX) chars -= this.#blocks.shift()?.length ?? chars
+    // The samples that aren't compressed may double before the next block.
+    const charsMax = LOG_CHARS_MAX - 2 * JSON.stringify(this.#recent.slice(0, BLOCK_SAMPLES)).length
+    while (this.#blocks.length > 1 && sum(this.#blocks, ({ text }) => text.length) > charsMax) this.#joinShortest()
+  }
+
+  /** Makes one block of the two neighbours that cover the least time, so that samples stay about equally long. */
+  #joinShortest(): void {
+    const seconds = this.#blocks.map(secondsOf)
+    const ofPairs = seconds.slice(1).map((own, at) => own + (seconds[at] ?? 0))
+    const at = ofPairs.indexOf(Math.min(...ofPairs))
+
+    const fewer = inPairs(this.#blocks.slice(at, at + 2).flatMap(samplesInBlock))
+    this.#blocks.splice(at, 2, blockOf(fewer.map((one) => sampleLine(one, ','))))
   }
 }
 
-function samplesIn(block: string): Samples {
-  const text = inflateSync(Buffer.from(block, 'base64'), { maxOutputLength: BLOCK_BYTES_MAX }).toString()
-  return samplesSchema.parse(JSON.parse(text))
+/**
+ * Joins samples in pairs, where one begins as the other ends. A stage may tell a sample again as part of a longer one, which replaces it. The
+ * last sample stays alone, because the next block may replace it in that way.
+ */
+function inPairs(told: readonly ToldSample[]): ToldSample[] {
+  const samples = told.filter(({ from }, at) => (told[at + 1]?.from ?? Number.POSITIVE_INFINITY) > from)
+  const joined: ToldSample[] = []
+  for (let at = 0; at < samples.length; at++) {
+    const [a, b] = [samples[at] as ToldSample, at + 2 < samples.length ? samples[at + 1] : undefined]
+    if (b === undefined || b.from !== a.sample.second || b.sample.warm !== a.sample.warm) joined.push(a)
+    else {
+      joined.push({ from: a.from, sample: joinSamples(a.sample, b.sample) })
+      at++
+    }
+  }
+  return joined
+}
+
+function blockOf(samples: Samples): Block {
+  return { text: deflateSync(JSON.stringify(samples)).toString('base64') }
+}
+
+function secondsOf(block: Block): number {
+  block.seconds ??= sum(samplesInBlock(block), ({ from, sample }) => sample.second - from)
+  return block.seconds
+}
+
+/** A damaged block has none. */
+function samplesInBlock({ text }: Block): ToldSample[] {
+  return orElse(() => {
+    const json = inflateSync(Buffer.from(text, 'base64'), { maxOutputLength: BLOCK_BYTES_MAX }).toString()
+    return decoded(samplesSchema.parse(JSON.parse(json)))
+  }, [])
+}
+
+function decoded(samples: Samples): ToldSample[] {
+  return samples.flatMap((one) => (typeof one === 'string' ? (sampleInLine(one, ',') ?? []) : one))
 }
