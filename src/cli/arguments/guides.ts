@@ -160,13 +160,10 @@ export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
   report: {
     examples: [
       ['Show the results of a run again', 'results/monday'],
+      ['The figures of its second hour', 'results/monday --window 1h..2h'],
       ['Which of these runs or labels is faster?', '--compare results/monday results/tuesday'],
-      [
-        'Fail if the latest run is worse by more than 10 %',
-        '--compare results/monday results/tuesday --fail-above 10%',
-      ],
     ],
-    usual: ['compare', 'baseline', 'csv', 'failAbove', 'record'],
+    usual: ['window', 'compare', 'baseline', 'csv', 'failAbove', 'record'],
   },
   verify: {
     examples: [

@@ -2,6 +2,7 @@
 
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
+import { parseWindow } from '../../shared/time-window.ts'
 import {
   agents,
   command,
@@ -21,6 +22,17 @@ import { flag, flagWithOperands, optional, path, place, repeatable, share, toggl
 
 /** The folder of the plans that `--for` knows by name. */
 export const REQUIREMENTS = fileURLToPath(new URL('../../../examples/requirements/', import.meta.url))
+
+const timeWindow = z
+  .string()
+  .max(200, 'is too long')
+  .transform((text, context) => {
+    const window = parseWindow(text)
+    if (typeof window !== 'string') return window
+
+    context.addIssue({ code: 'custom', message: window })
+    return z.NEVER
+  })
 
 const junit = file('also write the record as JUnit XML, with a test case for each limit or promise')
 
@@ -67,6 +79,11 @@ export const report = command({
   options: {
     dir: flag('DIR', path),
     others: repeatable('DIR...', path, '', Number.POSITIVE_INFINITY),
+    window: repeatable(
+      'FROM..TO',
+      timeWindow,
+      'print the figures of this part of a run, such as 1h..2h or 2027-01-09T02:00.., beside those of the whole stage; may be repeated',
+    ),
     compare: flagWithOperands(
       'DIR',
       path,
@@ -77,7 +94,9 @@ export const report = command({
       z.string().max(4096, 'is too long'),
       "the group that the others are compared with (default: the oldest run's group)",
     ),
-    csv: file('write a CSV file with one row for each run, load and operation; takes one or several DIRs'),
+    csv: file(
+      'write a CSV file with one row for each run, load and operation; takes one or several DIRs. With --window, one row for each window, stage and load',
+    ),
     record: flagWithOperands(
       'DIR',
       path,
@@ -100,6 +119,11 @@ export const report = command({
   },
   rules: [
     {
+      given: ['window'],
+      with: ['others', 'compare', 'record', 'join'],
+      error: '--window: takes one DIR, and cannot be combined with --compare, --record or --join',
+    },
+    {
       given: ['others'],
       without: ['compare', 'record', 'join', 'csv'],
       error: 'paceline report takes one DIR: for several, add --compare or --csv FILE',
@@ -120,6 +144,7 @@ export const report = command({
   ],
   notes: [
     'DIR is a result folder; its report.html is regenerated. If DIR contains result folders instead, their runs are listed.',
+    'FROM and TO are durations since the first measured stage began, or dates and times, in UTC unless they have an offset. Either may be left out. A window is widened to whole rows. --window writes nothing into DIR.',
     'Exit codes: 0 written; 1 a folder is incomplete, or cannot be read or written; 7 --fail-above found a change for the worse. With --record, the codes are as for "paceline accept".',
   ],
 })

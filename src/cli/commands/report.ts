@@ -1,4 +1,4 @@
-/** `paceline report`: rebuilds the report of a result folder and prints its tables, lists or compares runs, or joins them into a record. */
+/** `paceline report`: rebuilds the report of a result folder and prints its tables or windows, lists or compares runs, or joins them. */
 
 import path from 'node:path'
 import { besideVerdict, type Damage, VERDICTS } from '../../criteria/mod.ts'
@@ -16,12 +16,15 @@ import { lookOf, say, verdictLine } from '../terminal/say.ts'
 import { compareFolders, listFolders } from './many-runs.ts'
 import { runFoldersIn } from './read-runs.ts'
 import { recordFolders } from './record.ts'
+import { reportWindows } from './report-windows.ts'
 
 /**
  * Runs `paceline report`: rebuilds a result folder's report and prints its tables, or lists, compares or records several runs. Returns the
  * exit code. That of a rebuild is about the folder, not about its run: 1 if a file isn't whole and can't be made again.
  */
 export async function runReport(command: Options<'report'>, words: readonly string[] = []): Promise<number> {
+  if (command.window.length > 0) return await reportWindows(command)
+
   const given = [command.dir, ...command.others]
   if (command.record.length > 0) return await recordFolders([...command.record, ...given], command)
   if (command.compare.length > 0) return await compareFolders(await comparedIn(command, words), command)

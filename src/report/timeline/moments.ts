@@ -28,7 +28,11 @@ const ARMING_MS = 3000
  * Puts the times of a run on one clock, the first leader's, and returns when its stages and each agent's work began and ended, in seconds
  * after the start.
  */
-export function momentsOf({ summary, decisions, observed }: ResultFolder): Moments {
+export function momentsOf({
+  summary,
+  decisions,
+  observed,
+}: Pick<ResultFolder, 'summary' | 'decisions' | 'observed'>): Moments {
   const leaderOf = new Map(decisions.map(({ sequence, leader }) => [sequence, leader]))
   const reference = leaderOf.get(0) ?? summary.stages[0]?.leader ?? ''
   // Agents report their offset to the leader whose decision started the stage. That leader's own offset links it to the first.

@@ -52,6 +52,7 @@ async function report(dir: string, more: Partial<Parameters<typeof runReport>[0]
     dir,
     others: [],
     compare: [],
+    window: [],
     baseline: null,
     csv: null,
     record: [],

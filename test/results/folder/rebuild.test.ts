@@ -141,6 +141,7 @@ it('if the folder cannot be written, the error says what to do', async () => {
     dir: results.dir,
     others: [],
     compare: [],
+    window: [],
     baseline: null,
     csv: null,
     record: [],

@@ -1,0 +1,115 @@
+/** The figures of windows as text for a terminal, and as CSV. Pure. */
+
+import { formatCount, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
+import { type CsvValue, csvOf } from '../page/csv.ts'
+import type { Table } from '../shown.ts'
+import { joinBlocks, type TableOptions, tableLines, textLines } from '../terminal-text.ts'
+import { lengthText } from './notes.ts'
+import { spanText } from './run-times.ts'
+import type { ComparedFigures, Window, WindowFigures, WindowPart, Windows } from './types.ts'
+
+const INDENT = '   '
+const UNKNOWN = '-'
+
+/** Returns a block for each window, with a table for each iteration in it. */
+export function windowsInTerminal({ windows }: Windows, look: TableOptions): string {
+  return joinBlocks(windows.map((window) => linesOfWindow(window, look)))
+}
+
+function linesOfWindow(window: Window, look: TableOptions): string[] {
+  const noteLines = (notes: readonly string[]): string[] => notes.flatMap((text) => textLines({ text }, look, INDENT))
+
+  return [
+    ...textLines({ text: `window ${window.text}` }, look),
+    ...noteLines(window.notes),
+    ...window.parts.flatMap((part) => [
+      ...textLines({ text: titleOf(part) }, look),
+      ...tableLines(tableOf(part), look),
+      ...noteLines(part.notes),
+    ]),
+  ]
+}
+
+function titleOf(part: WindowPart): string {
+  const { stage, isWarmup, agents, from, until } = part
+  const name = isWarmup ? `${stage} (warm-up)` : stage
+  return `${name} | ${spanText(part)} | ${lengthText(until - from)}, ${plural(agents.length, 'agent')}`
+}
+
+function tableOf(part: WindowPart): Table {
+  const rowsOf = (start: string, { window, whole }: ComparedFigures): Table['rows'] =>
+    [
+      [`${start}window`, ...cellsOf(window)],
+      [`${start}whole stage`, ...cellsOf(whole)],
+    ].map((texts) => ({ cells: texts.map((text) => ({ text })) }))
+
+  const titles = ['ops/s', 'throughput', 'errors', 'mean', 'p50', 'p99', 'max']
+  return {
+    title: '',
+    columns: [{ title: '', isText: true }, ...titles.map((title) => ({ title }))],
+    rows: [...rowsOf('', part), ...part.loads.flatMap((load) => rowsOf(`${load.name}: `, load))],
+  }
+}
+
+function cellsOf(figures: WindowFigures | null): string[] {
+  if (figures === null) return Array(7).fill(UNKNOWN)
+
+  const latency = (us: number | null, atMostUs?: number): string => {
+    if (us !== null) return formatMicroseconds(us)
+    return atMostUs === undefined ? UNKNOWN : `≤ ${formatMicroseconds(atMostUs)}`
+  }
+  return [
+    formatRate(figures.opsPerSecond),
+    formatThroughput(figures.mibPerSecond),
+    formatCount(figures.errors),
+    latency(figures.meanUs),
+    latency(figures.p50Us, figures.p50AtMostUs),
+    latency(figures.p99Us, figures.p99AtMostUs),
+    latency(figures.maxUs),
+  ]
+}
+
+const FIGURE_COLUMNS: Readonly<Record<string, (figures: WindowFigures) => number | null | undefined>> = {
+  seconds: ({ seconds }) => seconds,
+  ops: ({ ops }) => ops,
+  bytes: ({ bytes }) => bytes,
+  errors: ({ errors }) => errors,
+  ops_per_second: ({ opsPerSecond }) => opsPerSecond,
+  bytes_per_second: ({ mibPerSecond }) => mibPerSecond * 2 ** 20,
+  mean_us: ({ meanUs }) => meanUs,
+  p50_us: ({ p50Us }) => p50Us,
+  p99_us: ({ p99Us }) => p99Us,
+  max_us: ({ maxUs }) => maxUs,
+}
+const LIMIT_COLUMNS: typeof FIGURE_COLUMNS = {
+  p50_at_most_us: ({ p50AtMostUs }) => p50AtMostUs,
+  p99_at_most_us: ({ p99AtMostUs }) => p99AtMostUs,
+}
+
+/** Returns CSV text with a row for each window, iteration and load. The row of all loads together has no `load`. Unknown cells are empty. */
+export function windowsInCsv({ run, windows }: Windows): string {
+  const titles = [
+    ...['run', 'window', 'sequence', 'stage', 'is_warmup', 'load', 'from', 'until', 'agents'],
+    ...Object.keys({ ...FIGURE_COLUMNS, ...LIMIT_COLUMNS }),
+    ...Object.keys(FIGURE_COLUMNS).map((title) => `stage_${title}`),
+    'notes',
+  ]
+  const numbersOf = (columns: typeof FIGURE_COLUMNS, figures: WindowFigures | null): CsvValue[] =>
+    Object.values(columns).map((valueIn) => {
+      const value = figures === null ? null : valueIn(figures)
+      return value == null ? null : Number(value.toFixed(6))
+    })
+
+  const rows = windows.flatMap(({ text, parts, notes }) =>
+    parts.flatMap((part) =>
+      [{ ...part, name: null }, ...part.loads].map(({ name, window, whole }) => [
+        ...[run, text, part.sequence, part.stage, Number(part.isWarmup), name],
+        ...[new Date(part.from).toISOString(), new Date(part.until).toISOString(), part.agents.length],
+        ...numbersOf({ ...FIGURE_COLUMNS, ...LIMIT_COLUMNS }, window),
+        ...numbersOf(FIGURE_COLUMNS, whole),
+        [...notes, ...part.notes].join(' '),
+      ]),
+    ),
+  )
+  return csvOf([titles, ...rows])
+}
