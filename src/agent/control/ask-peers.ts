@@ -108,7 +108,8 @@ export async function askPeer<T>(
   }
 }
 
-async function askStatus(mesh: AskedMesh, peer: PeerInfo): Promise<PeerStatus | null> {
+/** Asks one peer for its status. Null if it doesn't answer within 3 s. */
+export async function askStatus(mesh: AskedMesh, peer: PeerInfo): Promise<PeerStatus | null> {
   const read = (answer: NodeDocument) => (answer.type === 'status' ? answer.status : null)
   // Shown as "no answer".
   return await askPeer(mesh, peer, { type: 'status' }, AbortSignal.timeout(ANSWER_TIMEOUT_MS), read).catch(() => null)

@@ -61,6 +61,7 @@ import { canRedraw, say } from '../terminal/say.ts'
 import { linesOnFinishedRow } from './finished-row.ts'
 import type { KillLogs } from './kill-logs.ts'
 import { longestRunMs } from './longest-run.ts'
+import { lostHostNotice } from './lost-host.ts'
 import { explainRefusal } from './missing-agents.ts'
 import { ResumeCheck } from './resume/checking.ts'
 import type { StopSignals } from './signals.ts'
@@ -158,6 +159,11 @@ export const QUIT_BY_HAND: SessionEnd = {
  * how the command lost or left it.
  */
 export async function followSession(options: SessionOptions): Promise<SessionEnd> {
+  if (options.attachedTo === null) {
+    const notice = await lostHostNotice({ ...options, origin: options.noted?.note.origin })
+    if (notice !== null) say(`note: ${notice}`)
+  }
+
   const session = new Session(options)
   return { ...(await session.run()), source: options.plan, planId: session.planId, isGenerated: session.isGenerated }
 }
