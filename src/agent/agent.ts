@@ -11,6 +11,7 @@ import {
   rankOf,
   type StageReport,
   type StartDecision,
+  type Unreported,
   type WantedEdition,
 } from '../barrier/mod.ts'
 import { exitOf, NO_OUTLINE } from '../criteria/mod.ts'
@@ -82,6 +83,8 @@ export interface Agent {
   leave(exit: number): Promise<number | null>
   /** Resolves when no stage runs, and the last one has published its report. */
   stageEnded(): Promise<void>
+  /** Returns the members that may still be working when the latest plan has ended like this. */
+  stillWorking(end: Event<'plan_finished'>): Unreported[]
   /** Resolves when the submission's plan has ended here and its results are written; at once if it isn't the latest plan. */
   untilWritten(submission: string): Promise<void>
   /** Tells all members of the submission's plan what its submitter says about its commands. */
@@ -152,6 +155,7 @@ export function startAgent(options: AgentOptions): Agent {
   return {
     passOn: (submission, news) => work?.passOn(submission, news),
     stageEnded: async () => await work?.stages.ended(),
+    stillWorking: (end) => work?.stages.stillWorking(end) ?? [],
     untilWritten: async (submission) => await work?.untilWritten(submission),
     handOver: async () => await work?.stages.handOver(LEFT),
     leave: async (exit) => {
@@ -163,6 +167,8 @@ export function startAgent(options: AgentOptions): Agent {
 
 interface AgentEnd extends Pick<Event<'plan_finished'>, 'status' | 'reason' | 'unilateral' | 'reports'> {
   readonly exit: number
+  /** Only after an abort: the members that may still be working. */
+  readonly stillWorking?: readonly Unreported[]
 }
 
 /** Runs one plan on this agent, from its start until its results are written. */
@@ -328,9 +334,12 @@ class PlanWork {
     return await this.#end({ status: 'excluded', reason: LEFT, unilateral: false, reports: [], exit })
   }
 
-  async finish({ plan, status, reason, unilateral, reports }: Event<'plan_finished'>): Promise<void> {
+  async finish(event: Event<'plan_finished'>): Promise<void> {
+    const { plan, status, reason, unilateral, reports } = event
     if (plan.uid !== this.#start.plan.uid) return
-    await this.#end({ status, reason, unilateral, reports, exit: EXIT_OF_STATUS[status] })
+
+    const ofAbort = status === 'aborted' && { stillWorking: this.stages.stillWorking(event) }
+    await this.#end({ status, reason, unilateral, reports, exit: EXIT_OF_STATUS[status], ...ofAbort })
   }
 
   /**
@@ -342,7 +351,7 @@ class PlanWork {
     return await this.#finished
   }
 
-  async #close({ status, reason, unilateral, reports, ...end }: AgentEnd): Promise<number> {
+  async #close({ status, reason, unilateral, reports, stillWorking, ...end }: AgentEnd): Promise<number> {
     const { editions } = this.exchange
     // The check of a resumed plan is no stage.
     for (const report of reports) if (report.sequence >= this.#runtime.firstSequence) editions.add(report)
@@ -354,7 +363,7 @@ class PlanWork {
     const results = await this.#ownResults()
     const onFailure = (error: unknown) => this.#warn('Could not complete the results', error)
     const ending = {
-      end: { status, reason, unilateral },
+      end: { status, reason, unilateral, ...(stillWorking && { stopped: this.#allBut(stillWorking) }) },
       undelivered,
       agent: this.agent,
       atEnd: this.#options.atEnd,
@@ -365,12 +374,23 @@ class PlanWork {
     await this.#runtime.close().catch((error) => this.#warn('Could not stop the engine', error))
     const plan = this.#start.plan.number
     const { log, planFinished } = this.#options.observers
-    log({ event: 'run.finished', plan, status, exit, reason, unilateral, results: results?.folder.dir ?? '' })
+    const mayStillWork = stillWorking?.map(({ peer: _, state: __, ...one }) => one) ?? []
+    log({
+      event: 'run.finished',
+      ...{ plan, status, exit, reason, unilateral, results: results?.folder.dir ?? '' },
+      ...(mayStillWork.length > 0 && { mayStillWork }),
+    })
     if (this.#return === null) planFinished(exit)
     else void this.#return.promise.then((isBack) => isBack || planFinished(exit))
     // Last, because a client that learns of it may stop this peer.
     this.#written.resolve()
     return exit
+  }
+
+  /** Returns the names of the plan's other members. */
+  #allBut(members: readonly Unreported[]): string[] {
+    const names = new Set(members.map(({ name }) => name))
+    return this.#start.members.flatMap(({ name }) => (names.has(name) ? [] : name))
   }
 
   /** Returns this process's journal. Null if there is none, or if the folder belongs to the process that has replaced this one. */

@@ -174,6 +174,12 @@ export const logEventSchema = z.discriminatedUnion('event', [
         .boolean()
         .describe('true if this peer acted without a quorum: it passed a barrier alone, or stopped alone'),
       results: text.describe('result folder of this peer; empty if none could be written'),
+      mayStillWork: z
+        .array(z.strictObject({ name: text, forMs: number.optional(), wasExcluded: z.literal(true).optional() }))
+        .optional()
+        .describe(
+          "after an abort: the `name` of each agent that this peer doesn't know to have stopped. `forMs`: its load ends within this time. `wasExcluded`: it was lost in an earlier stage",
+        ),
     })
     .describe('the plan has ended for this peer'),
 ])

@@ -1,6 +1,6 @@
 /** The stages of one plan on this agent. It runs each one, publishes its editions, arms the next one, and reports ready. */
 
-import type { Member, Output, StartDecision } from '../barrier/mod.ts'
+import type { Member, Output, StartDecision, Unreported } from '../barrier/mod.ts'
 import { NOT_BEGUN, now } from '../io/mod.ts'
 import type { Mesh, MeshEvent } from '../mesh/mod.ts'
 import { keptSamplesName, SampleFile } from '../results/folder/kept-samples.ts'
@@ -24,6 +24,7 @@ import { passBarrier } from './passing.ts'
 import { runFrom } from './stage-run.ts'
 import { hasBegun, hasSatOut, type Start, waitForStageStart } from './stage-start.ts'
 import { SubmitterCommands } from './submitter-commands.ts'
+import { stillWorking } from './unreported.ts'
 
 export interface OwnStagesOptions {
   readonly mesh: Mesh
@@ -61,6 +62,8 @@ export class OwnStages {
   /** The last progress of the running stage. */
   #progress: StageProgress = NOT_BEGUN
   #running: { readonly sequence: number; readonly cancel: AbortController; readonly done: Promise<void> } | null = null
+  /** When the duration of the running stage ends, by the own clock. Null if it has none, or its load hasn't begun. */
+  #loadEndsAt: number | null = null
   /** True if the leader is about to abort the plan, and waits for the report of the cancelled stage. */
   #isAborting = false
   #isLeaving = false
@@ -80,6 +83,7 @@ export class OwnStages {
     const cancel = new AbortController()
     this.commands.stageBegins()
     this.#progress = NOT_BEGUN
+    this.#loadEndsAt = null
     this.#running = { sequence: event.sequence, cancel, done: this.#run(event, cancel.signal) }
   }
 
@@ -91,6 +95,12 @@ export class OwnStages {
   stopForAbort(reason: string): void {
     this.#isAborting = true
     this.cancel(reason)
+  }
+
+  /** Returns the members that may still be working when the plan has ended like this. */
+  stillWorking(end: Extract<Output, { type: 'plan_finished' }>): Unreported[] {
+    const policy = this.#start.spec.stages[(this.#running?.sequence ?? 0) - 1]?.barrier.policy
+    return stillWorking(end, policy, this.#loadEndsAt === null ? null : Math.max(0, this.#loadEndsAt - now()))
   }
 
   async ended(): Promise<void> {
@@ -181,12 +191,14 @@ export class OwnStages {
     }
     const stage = { event, runtime: this.#runtime, mesh, signal, onProgress }
     const keepsSamples = await this.#runtime.keepsSamples()
+    const plannedSeconds = await this.#runtime.plannedSeconds(sequence)
     const start = await waitForStageStart(stage)
 
     const reportOf = await this.#reporter(sequence, start)
     const result = await runFrom(start, stage, {
       onSample: keepsSamples && makeUp === undefined ? this.#sampleKeeper(sequence) : undefined,
       onStarted: (at) => {
+        this.#loadEndsAt = plannedSeconds === null ? null : at + 1000 * plannedSeconds
         if (makeUp === undefined) this.#logStarted(sequence, at, start.offsetMs)
       },
       onEdition: (edition: Edition) =>

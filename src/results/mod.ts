@@ -50,7 +50,7 @@ export {
   toldEditionSchema,
   wholeReport,
 } from './folder/editions/editions.ts'
-export { reportsToJoin } from './folder/editions/join.ts'
+export { LateWork, reportsToJoin } from './folder/editions/join.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, writeWhole } from './folder/files/atomic-files.ts'
 export { untilDiskIsQuiet } from './folder/files/quiet-disk.ts'
 export { hasHeir, markOwner, OWN_FILES, type Owner, ownersIn, takeOverFormer, wasTakenOver } from './folder/former.ts'
@@ -65,7 +65,13 @@ export {
 export { OBSERVATIONS_MAX, type Observation, observationSchema } from './folder/observed.ts'
 export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
 export { type ResultFolder, readDecisions } from './folder/reader.ts'
-export { readInspected, rebuildResults, rebuildWithDisagreement, rewindResults } from './folder/rebuild.ts'
+export {
+  readInspected,
+  rebuildResults,
+  rebuildWithDisagreement,
+  rebuildWithStopped,
+  rewindResults,
+} from './folder/rebuild.ts'
 export { Recorder } from './folder/recorder.ts'
 export { ResultsSoFar } from './folder/so-far.ts'
 export { holdsSyncs } from './folder/sync-hold.ts'

@@ -50,8 +50,13 @@ const requestSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('written'), submission: z.string().max(128) }),
   /** The launcher of this agent's process has seen it end. `ranMsAgo`: when it last saw it run. */
   z.object({ type: z.literal('ended'), peer: name, ranMsAgo: z.number().nonnegative().optional() }),
-  /** On a separate stream, or on the stream that submitted or follows the plan. With `submission`, it concerns no other plan. */
-  z.object({ type: z.literal('abort'), reason: z.string().max(500), submission: z.string().max(128).optional() }),
+  /** On a separate stream, or on the stream that submitted or follows the plan. With a plan's `submission` or `uid`, it concerns no other plan. */
+  z.object({
+    type: z.literal('abort'),
+    reason: z.string().max(500),
+    submission: z.string().max(128).optional(),
+    uid: z.string().max(1000).optional(),
+  }),
   /** Only on the stream that submitted or follows the plan. */
   z.object({ type: z.literal('commands'), news: commandNewsSchema }),
 ])
@@ -204,6 +209,8 @@ const documentSchema = z.discriminatedUnion('type', [
     status: schemas.planStatus,
     reason: z.string(),
     unilateral: z.boolean(),
+    /** After an abort: the members that this node doesn't know to have stopped. All others have. */
+    stillWorking: schemas.unreported.optional(),
   }),
   /** The node doesn't know the plan (follow), or runs none (abort). */
   z.object({ type: z.literal('no_plan') }),

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { type Leaderless, mayReturnAs, type PlanRef, type StartDecision } from '../../barrier/mod.ts'
+import { type Leaderless, mayReturnAs, type PlanRef, type StartDecision, type Unreported } from '../../barrier/mod.ts'
 import { type ClientChannel, type MeshEvent, now } from '../../mesh/mod.ts'
 import { EditionCursor, type Editions, OBSERVATIONS_MAX } from '../../results/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
@@ -19,6 +19,7 @@ import { observationOf } from './observations.ts'
 type DecisionDocument = Extract<NodeDocument, { type: 'decision' }>
 type ObservedDocument = Extract<NodeDocument, { type: 'observed' }>
 type FinishedDocument = Extract<NodeDocument, { type: 'finished' }>
+type PlanFinished = Extract<MeshEvent, { type: 'plan_finished' }>
 
 /** One plan as this node saw it. */
 export interface KeptPlan {
@@ -33,6 +34,16 @@ export interface KeptPlan {
   readonly clients: Set<string>
   finished: FinishedDocument | null
 }
+
+/** What the feed asks this node's agent when a plan ends. */
+interface FedAgent {
+  /** Resolves when it runs no stage. */
+  stageEnded(): Promise<void>
+  /** The members that may still be working after this end. */
+  stillWorking(end: PlanFinished): readonly Unreported[]
+}
+
+const IDLE_AGENT: FedAgent = { stageEnded: async () => {}, stillWorking: () => [] }
 
 const PLANS_KEPT = 2
 /** A cancelled stage ends within this time, unless its storage hangs. */
@@ -58,7 +69,7 @@ export class PlanFeed {
   readonly #leaderless: () => Leaderless | null
   /** The name of the last one that was elected. */
   #leader: string | null = null
-  readonly #stageEnded: () => Promise<void>
+  readonly #agent: FedAgent
   readonly #records: KeptPlan[] = []
   readonly #followers = new Set<Follower>()
   /** Resolves when the first client follows a plan. */
@@ -72,9 +83,9 @@ export class PlanFeed {
   /** Callers of `started` that are still waiting. */
   readonly #awaited = new Set<{ readonly submission: string; settle(plan: KeptPlan | null): void }>()
 
-  /** `name`: of this node. `leaderless`: its current state. `stageEnded`: resolves when it runs no stage. */
-  constructor(name: string, leaderless: () => Leaderless | null, stageEnded = async (): Promise<void> => {}) {
-    this.#stageEnded = stageEnded
+  /** `name`: of this node. `leaderless`: its current state. `agent`: the one that runs its stages. */
+  constructor(name: string, leaderless: () => Leaderless | null, agent: FedAgent = IDLE_AGENT) {
+    this.#agent = agent
     this.#name = name
     this.#leaderless = leaderless
   }
@@ -93,6 +104,10 @@ export class PlanFeed {
 
   bySubmission(submission: string): KeptPlan | null {
     return this.#records.find((record) => record.start.spec.submission === submission) ?? null
+  }
+
+  byUid(uid: string | undefined): KeptPlan | null {
+    return this.#records.find(({ plan }) => plan.uid === uid) ?? null
   }
 
   /** Waits for the start of a submission's plan; null after the timeout. */
@@ -182,11 +197,11 @@ export class PlanFeed {
       const now = this.#leaderless()
       return now !== null && now.plan.uid === record.plan.uid && now.sinceMs >= LEADERLESS_AFTER_MS ? now : null
     }
-    const follower = new Follower(channel, record, leaderless, () => this.#followers.delete(follower))
+    const follower = new Follower(channel, record, after, leaderless, () => this.#followers.delete(follower))
     this.#followers.add(follower)
     this.#followed.resolve()
     record.clients.add(channel.peer)
-    for (const document of record.decisions) if (document.decision.sequence > after) follower.push(document)
+    for (const document of record.decisions) follower.push(document)
     if (record.members !== undefined) follower.push(record.members)
     for (const document of record.observed) follower.push(document)
     // The client's last peer may have died with the writer of one of these.
@@ -205,7 +220,7 @@ export class PlanFeed {
 
   /** If no decision has ended the plan, the editions are all that the client gets. The last one comes when the stage has stopped. */
   async #end(follower: Follower, document: FinishedDocument): Promise<void> {
-    if (!isDecided(document)) await atMost(STOP_MS, this.#stageEnded())
+    if (!isDecided(document)) await atMost(STOP_MS, this.#agent.stageEnded())
     this.#offerEditions(follower)
     follower.end(document)
   }
@@ -258,8 +273,10 @@ export class PlanFeed {
     this.#tell(decision.plan, document)
   }
 
-  #onFinished({ plan, status, reason, unilateral }: Extract<MeshEvent, { type: 'plan_finished' }>): void {
-    const document: FinishedDocument = { type: 'finished', plan, status, reason, unilateral }
+  #onFinished(event: PlanFinished): void {
+    const { plan, status, reason, unilateral } = event
+    const ofAbort = status === 'aborted' && { stillWorking: this.#agent.stillWorking(event) }
+    const document: FinishedDocument = { type: 'finished', plan, status, reason, unilateral, ...ofAbort }
     const record = this.#records.find((one) => one.plan.uid === document.plan.uid)
     if (record !== undefined) record.finished = document
     for (const follower of this.#followers)
@@ -290,6 +307,8 @@ const SEVERAL_MAX = 256
 class Follower {
   readonly plan: PlanRef
   readonly done: Promise<void>
+  /** The client only wants the decisions after this sequence. One that asks every agent to abort wants none: each has all reports. */
+  readonly #after: number
   readonly #channel: ClientChannel
   readonly #queue: NodeDocument[] = []
   readonly #packer = new Packer()
@@ -310,10 +329,12 @@ class Follower {
   constructor(
     channel: ClientChannel,
     { plan, start }: KeptPlan,
+    after: number,
     leaderless: () => Leaderless | null,
     onDone: () => void,
   ) {
     this.plan = plan
+    this.#after = after
     this.#gathers = start.members.length > UNGATHERED_MAX
     this.#channel = channel
     this.#alive = setInterval(() => this.#sayAlive(leaderless()), ALIVE_INTERVAL_MS)
@@ -328,7 +349,7 @@ class Follower {
   }
 
   push(document: NodeDocument): void {
-    if (this.#ended) return
+    if (this.#ended || (document.type === 'decision' && document.decision.sequence <= this.#after)) return
     if (document.type === 'digest') {
       const { digest } = document
       const readiness = JSON.stringify({ ...digest, digestSequence: Math.floor(digest.digestSequence / SAME_DIGESTS) })

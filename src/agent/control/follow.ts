@@ -8,13 +8,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Member, SubmitOutcome } from '../../barrier/mod.ts'
 import { someOf } from '../../barrier/mod.ts'
 import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
-import type { PlanEnd } from '../../results/mod.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
 import { agentsOf } from './ask-peers.ts'
 import { Backlog, withSilenceLimit } from './backlog.ts'
 import { type ClientRequest, type NodeDocument, SILENCE_MAX_MS } from './client-protocol.ts'
 import { FollowedPeers } from './followed-peers.ts'
-import { AgentStopper, describeStop, hasStoppedAlone } from './stop-agents.ts'
+import { AgentStopper, hasStoppedAlone, STOPPED_ALONE, stopPatienceMs } from './stop-agents.ts'
 
 export interface FollowOptions {
   readonly mesh: Pick<Mesh, 'peerId' | 'peers' | 'onEvent' | 'openClient' | 'crowdedMs'>
@@ -64,7 +63,10 @@ export type FollowEnd =
   /** No peer is left that knows of the plan; `silent`: names of those that may, and can't be reached. */
   | { readonly kind: 'lost'; readonly silent: readonly string[] }
 
-type Finished = { readonly kind: 'finished' } & Pick<Extract<NodeDocument, { type: 'finished' }>, keyof PlanEnd>
+type Finished = { readonly kind: 'finished' } & Pick<
+  Extract<NodeDocument, { type: 'finished' }>,
+  'status' | 'reason' | 'unilateral'
+>
 /** The peer continued without a quorum; the others may know more. */
 type Alone = { readonly kind: 'alone' }
 
@@ -85,9 +87,8 @@ const RETRY_AFTER_MS = 500
 /** Time for connected peers to answer before one that continued alone is followed. */
 const ALONE_AFTER_MS = 2000
 const OPEN_TIMEOUT_MS = 3000
-/** If an abort isn't decided after this time, all agents are told. They get the second time to stop by themselves. */
+/** If an abort isn't decided after this time, all agents are told. */
 const TELL_ALL_AFTER_MS = 500
-const STOPPED_AFTER_MS = 5000
 
 /**
  * Submits a plan, or joins one that runs, passes its documents to `onDocument`, and returns how it ended. If the followed peer dies or
@@ -127,8 +128,6 @@ class PlanFollower {
   #only: Only | null = null
   /** A peer that knows more than that member; follow it next. */
   #overruling: Source | null = null
-  /** Resolves when all agents have answered an abort, or have had their time. Null before an abort. */
-  #allTold: Promise<unknown> | null = null
 
   constructor(options: FollowOptions) {
     this.#options = options
@@ -140,7 +139,7 @@ class PlanFollower {
     const { abortPlan } = this.#options
     const over = new AbortController()
     const onAbort = (): void => {
-      this.#allTold = sleep(TELL_ALL_AFTER_MS + this.#crowdedMs(), undefined, { signal: over.signal }).then(
+      sleep(TELL_ALL_AFTER_MS + this.#crowdedMs(), undefined, { signal: over.signal }).then(
         () => this.#tellAll(over.signal),
         () => {},
       )
@@ -181,7 +180,6 @@ class PlanFollower {
         // A majority may still decide, or go on without this peer.
         known.isDone = true
         this.#quorumLost = end
-        if (hasStoppedAlone(end)) await this.#allTold
       } else return end
     }
     return this.#quorumLost === null ? { kind: 'lost', silent: this.#silent() } : this.#lostFor(this.#quorumLost)
@@ -191,11 +189,14 @@ class PlanFollower {
   async #tellAll(over: AbortSignal): Promise<void> {
     const { mesh, plan, abortPlan } = this.#options
     const request = { type: 'abort', reason: String(abortPlan.reason), submission: plan.submission } as const
-    const stopper = new AgentStopper(mesh, request, STOPPED_AFTER_MS + this.#crowdedMs())
+    const stopper = new AgentStopper(mesh)
     over.addEventListener('abort', () => stopper.close())
 
     const tell = async (peer: PeerInfo): Promise<void> => {
-      const answer = await stopper.ask(peer, (editions) => this.#passOn(editions, peer))
+      const onDocument = (document: NodeDocument): void => {
+        if (document.type === 'editions') this.#passOn(document, peer)
+      }
+      const answer = await stopper.ask(peer, { request, patienceMs: this.#stopPatienceMs(), onDocument })
       if (answer === null) this.#peers.of(peer.peerId).hasMissedAbort = true
       if (answer?.type === 'no_plan') this.#peers.of(peer.peerId).isStranger = true
       if (answer?.type !== 'finished' || !hasStoppedAlone(answer)) return
@@ -235,7 +236,14 @@ class PlanFollower {
     }
     if (isEndless) return true
     const patienceMs = this.#accepted ? (this.#options.patienceMs ?? SILENT_MAX_MS) : SILENT_MAX_MS
-    return silentMs < patienceMs && now - Math.max(this.#heardAt, this.#reachedAt) < LOST_AFTER_MS
+    // The agents that didn't answer the one that has stopped alone may only be starved, and still decide with the work of all.
+    const mayDecide = this.#quorumLost !== null && hasStoppedAlone(this.#quorumLost)
+    const lostAfterMs = mayDecide ? this.#stopPatienceMs() : LOST_AFTER_MS
+    return silentMs < patienceMs && now - Math.max(this.#heardAt, this.#reachedAt) < lostAfterMs
+  }
+
+  #stopPatienceMs(): number {
+    return stopPatienceMs(this.#members.length, this.#crowdedMs())
   }
 
   /** Agents that may know of the plan, and aren't known to have ended. */
@@ -259,11 +267,11 @@ class PlanFollower {
   }
 
   /**
-   * Adds the agents whose fate is unknown to the reason of an end. Peers that have gone may have completed the plan without those that were
-   * cut off.
+   * Adds to the reason of an end that no majority has decided it. After a lost quorum, it names the agents whose fate is unknown: peers that
+   * have gone may have completed the plan without those that were cut off.
    */
   #lostFor(end: Finished): Finished {
-    if (hasStoppedAlone(end)) return { ...end, reason: `${end.reason}; ${describeStop(this.#peers.mayGoOn())}` }
+    if (hasStoppedAlone(end)) return { ...end, reason: `${end.reason}; ${STOPPED_ALONE}` }
 
     const unheard = this.#members.filter(({ peer }) => !this.#peers.of(peer).isDone).map(({ name }) => name)
     if (unheard.length === 0) return end

@@ -1,9 +1,8 @@
 /** What a client knows about each peer of a plan, and who may therefore still go on with it. Pure. */
 
-import { type CoreStatus, type Member, majorityOf, type PeerId } from '../../barrier/mod.ts'
+import { type Member, majorityOf, type PeerId, type Unreported } from '../../barrier/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { NodeDocument } from './client-protocol.ts'
-import { endedMembers } from './leaderless.ts'
 import { hasStoppedAlone } from './stop-agents.ts'
 
 class FollowedPeer {
@@ -33,9 +32,10 @@ export class FollowedPeers {
   /** The sequence of the running stage, as the group has agreed. */
   #sequence = 0
   #members: readonly Member[] = []
-  /** Names of the members that a peer without a leader knew to have ended, and of those that have said goodbye, as in a shutdown. */
-  #ended: readonly string[] = []
+  /** Names of the members that have said goodbye, as in a shutdown. */
   #left: readonly string[] = []
+  /** Names of the members that may still be working, by all answers to an abort so far. Null before the first answer. */
+  #stillWorking: ReadonlySet<string> | null = null
 
   /** Returns the record of a peer, which the caller may change. Creates it if the peer is new. */
   of(peerId: PeerId): FollowedPeer {
@@ -60,7 +60,6 @@ export class FollowedPeers {
       case 'alive': {
         const { leaderless } = document
         this.#left = leaderless?.missing.flatMap(({ name, reason }) => (reason === 'left' ? name : [])) ?? []
-        if (leaderless !== null) this.#ended = endedMembers(leaderless)
         if (leaderless === null) peer.lead = 'led'
         else if (peer.lead === 'led') peer.lead = 'leaderless'
         return
@@ -72,24 +71,25 @@ export class FollowedPeers {
       }
       case 'finished':
         peer.hasGivenUp ||= document.status === 'quorum_lost' || hasStoppedAlone(document)
+        if (document.stillWorking !== undefined) this.#narrow(document.stillWorking)
     }
   }
 
-  /** Updates the records from a peer's status, for a client that asks each peer once instead of following one. The answers add up. */
-  takeStatus({ members, leaderless }: CoreStatus, from: PeerId): void {
-    this.of(from).isDone = true
-    this.#members = [...new Map([...this.#members, ...members].map((one) => [one.peer, one])).values()]
-    if (leaderless !== null) this.#ended = [...this.#ended, ...endedMembers(leaderless)]
+  /** A member has stopped if any agent knows that. */
+  #narrow(stillWorking: readonly Unreported[]): void {
+    const names = stillWorking.map(({ name }) => name)
+    this.#stillWorking = new Set(names.filter((name) => this.#stillWorking?.has(name) ?? true))
   }
 
   forgetCuts(): void {
     for (const one of this.#peers.values()) one.seemsCutOff = false
   }
 
-  /** The members that aren't known to have stopped or ended. */
-  mayGoOn(): string[] {
-    const open = this.#members.filter(({ peer, name }) => !this.of(peer).isDone && !this.#ended.includes(name))
-    return [...new Set(open.map(({ name }) => name))]
+  /** The names of the members that are known to have stopped after an abort. */
+  stopped(): string[] {
+    const hasStopped = ({ peer, name }: Member): boolean =>
+      this.of(peer).hasGivenUp || this.#stillWorking?.has(name) === false
+    return this.#members.filter(hasStopped).map(({ name }) => name)
   }
 
   /** True if the members that haven't given up are too few for a decision, or can only decide to abort. */

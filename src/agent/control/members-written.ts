@@ -9,6 +9,11 @@ const WRITTEN_MS = 5000
 /** Waits until each connected member of these decisions has written its result folder or is gone, for 5 s at most. */
 export async function untilWritten(mesh: AskedMesh, submission: string, decisions: readonly Decision[]): Promise<void> {
   const members = new Set(decisions.flatMap((decision) => decision.members.map(({ peer }) => peer)))
+  // These haven't answered the leader either.
+  const last = decisions.at(-1)
+  for (const { peer, state } of (last?.kind === 'abort' && last.unreported) || [])
+    if (state === 'unknown') members.delete(peer)
+
   const asked = mesh.peers().filter(({ peerId, connected }) => connected && members.has(peerId))
   const request = { type: 'written', submission } as const
 

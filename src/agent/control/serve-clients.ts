@@ -100,8 +100,9 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
         await obey(channel, documents, tell, (reason) => options.mesh.abort(reason))
       return
     case 'abort':
-      if (request.submission !== undefined) return await abortOwn(channel, request.submission, request.reason, options)
-      return await abort(channel, request.reason, options)
+      if (request.submission === undefined && request.uid === undefined)
+        return await abort(channel, request.reason, options)
+      return await abortOwn(channel, request, options)
     case 'written':
       // The client may give up first.
       await Promise.race([options.untilWritten(request.submission), documents.next()])
@@ -209,14 +210,13 @@ function noteEnded(mesh: Mesh, peer: string, ranMsAgo: number | undefined): void
   mesh.noteEvidence?.(member, { kind: 'gone' })
 }
 
-/** Also says how the plan has ended, if it is over here. */
+/** Aborts only the plan that the request names. Also says how that plan has ended, if it is over here. */
 async function abortOwn(
   channel: ClientChannel,
-  submission: string,
-  reason: string,
+  { submission, uid, reason }: Extract<ClientRequest, { type: 'abort' }>,
   { mesh, feed }: ServeOptions,
 ): Promise<void> {
-  const record = feed.bySubmission(submission)
+  const record = submission === undefined ? feed.byUid(uid) : feed.bySubmission(submission)
   if (record === null) return await sendLast(channel, { type: 'no_plan' })
 
   if (mesh.status().plan?.uid === record.plan.uid) mesh.abort(reason)

@@ -1,6 +1,6 @@
 /** Takes an abort to each agent. Without a majority there is no decision, and only the agents that hear it themselves stop. */
 
-import { barrierLimits, type PeerId, someOf } from '../../barrier/mod.ts'
+import { abortWaitMs, type PeerId } from '../../barrier/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
 import { type AskedMesh, askPeer } from './ask-peers.ts'
 import type { ClientRequest, NodeDocument } from './client-protocol.ts'
@@ -13,33 +13,37 @@ export function hasStoppedAlone(end: { readonly status: string; readonly unilate
   return end.status === 'aborted' && end.unilateral
 }
 
-/**
- * Explains that the agents have stopped without a majority, and how to stop those that may go on. `goingOn`: the members that aren't known
- * to have stopped or ended.
- */
-export function describeStop(goingOn: readonly string[]): string {
-  const what = `no majority decided within ${barrierLimits.stopAloneMs / 1000} s, so the agents in reach stopped by themselves`
-  if (goingOn.length === 0) return what
-  return `${what}. ${someOf(goingOn)} may go on: run "paceline abort" on a host that reaches them, or end their processes`
+/** How a plan has ended if the agents that heard the abort got no decision. */
+export const STOPPED_ALONE = 'no majority agreed on the abort, so the agents in reach stopped by themselves'
+
+/** An agent answers after its plan has ended, so a command waits this much longer than the agent may need. */
+const ANSWER_MS = 2000
+
+/** Returns how long a command waits for an agent that it has asked to abort, ms. That is longer than the leader waits for the members. */
+export function stopPatienceMs(members: number, crowdedMs = 0): number {
+  return abortWaitMs(members, crowdedMs) + ANSWER_MS
 }
 
-/** Sends an abort to single agents, and waits up to `patienceMs` for each to stop. */
+export interface StopOrder {
+  readonly request: Extract<ClientRequest, { type: 'abort' }>
+  readonly patienceMs: number
+  /** Gets what the agent sends before its answer, such as its last work. */
+  readonly onDocument?: (document: NodeDocument) => void
+}
+
+/** Sends an abort to single agents, and waits for each to stop. */
 export class AgentStopper {
   readonly #mesh: AskedMesh
-  readonly #request: ClientRequest
-  readonly #patienceMs: number
   readonly #asked = new Map<PeerId, Promise<StopAnswer>>()
   readonly #closing = new AbortController()
 
-  constructor(mesh: AskedMesh, request: Extract<ClientRequest, { type: 'abort' }>, patienceMs: number) {
+  constructor(mesh: AskedMesh) {
     this.#mesh = mesh
-    this.#request = request
-    this.#patienceMs = patienceMs
   }
 
-  /** Asks each agent once, and resolves when the plan has ended there. `onEditions` gets its last work. */
-  ask(peer: Pick<PeerInfo, 'peerId' | 'addrs'>, onEditions?: (document: NodeDocument) => void): Promise<StopAnswer> {
-    const answer = this.#asked.get(peer.peerId) ?? this.#ask(peer, onEditions)
+  /** Asks each agent once, and resolves when the plan has ended there. */
+  ask(peer: Pick<PeerInfo, 'peerId' | 'addrs'>, order: StopOrder): Promise<StopAnswer> {
+    const answer = this.#asked.get(peer.peerId) ?? this.#ask(peer, order)
     this.#asked.set(peer.peerId, answer)
     return answer
   }
@@ -51,17 +55,18 @@ export class AgentStopper {
 
   async #ask(
     peer: Pick<PeerInfo, 'peerId' | 'addrs'>,
-    onEditions?: (document: NodeDocument) => void,
+    { request, patienceMs, onDocument }: StopOrder,
   ): Promise<StopAnswer> {
     const late = new AbortController()
-    const timer = setTimeout(() => late.abort(), this.#patienceMs)
+    const timer = setTimeout(() => late.abort(), patienceMs)
     const signal = AbortSignal.any([this.#closing.signal, late.signal])
     const read = (document: NodeDocument): StopAnswer => {
-      if (document.type === 'editions') onEditions?.(document)
-      return answerIn(document)
+      const answer = answerIn(document)
+      if (answer === null) onDocument?.(document)
+      return answer
     }
 
-    const answer = await askPeer(this.#mesh, peer, this.#request, signal, read).catch(() => null)
+    const answer = await askPeer(this.#mesh, peer, request, signal, read).catch(() => null)
     clearTimeout(timer)
     return answer
   }

@@ -14,6 +14,7 @@ import { meshLog } from '../../agent/mesh-log.ts'
 import { Observers } from '../../agent/observer.ts'
 import { collectGarbageWhenIdle } from '../../agent/spare-memory.ts'
 import { startTracing } from '../../agent/tracing/mod.ts'
+import { abortWaitMs } from '../../barrier/mod.ts'
 import { resolveContainment } from '../../io/mod.ts'
 import { splitHostPort } from '../../mesh/host-port.ts'
 import { createMesh, type Mesh, runtimeName } from '../../mesh/mod.ts'
@@ -116,11 +117,10 @@ async function startLook({ http, httpTokenFile }: Options<'node'>): Promise<Look
 
 async function takePart({ command, mesh, observers, containment, signals, look }: RunningNode): Promise<number> {
   const { log } = observers
-  const feed = new PlanFeed(
-    mesh.name,
-    () => mesh.status().leaderless,
-    () => agent.stageEnded(),
-  )
+  const feed = new PlanFeed(mesh.name, () => mesh.status().leaderless, {
+    stageEnded: () => agent.stageEnded(),
+    stillWorking: (end) => agent.stillWorking(end),
+  })
   const version = ownVersion()
   const planEnded = Promise.withResolvers<number>()
   const broken = Promise.withResolvers<'a defect'>()
@@ -202,16 +202,19 @@ function parentOf(mesh: Mesh): Parent {
     if (event.type === 'plan_withdrawn') isReturning = false
   })
 
-  const parent = listenToParent(() => hasStarted || isReturning || mesh.status().plan !== null)
+  const parent = listenToParent({
+    hasPlan: () => hasStarted || isReturning || mesh.status().plan !== null,
+    abortMs: () => abortWaitMs(mesh.status().members.length, mesh.crowdedMs?.()),
+  })
   void parent.killed.then((reason) => {
     if (mesh.status().plan !== null) mesh.abort(reason)
   })
   return parent
 }
 
-/** Only after an end that the group has decided. After any other, the remaining agents may still work in these folders. */
+/** Only after an end that the group has decided, and all have confirmed. After any other, the remaining agents may still work in these folders. */
 async function removeOwnFolders({ ownFolders }: Parent, { latest }: PlanFeed, runId: string): Promise<void> {
-  if (latest?.finished == null || !isDecided(latest.finished)) return
+  if (latest?.finished == null || !isDecided(latest.finished) || latest.finished.stillWorking?.length) return
   for (const folder of ownFolders) if (isOwnFolder(folder, runId)) await removeOwnFolder(folder)
 }
 

@@ -11,6 +11,7 @@ import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } fro
 import type { StopSignals } from '../session/signals.ts'
 import type { Leaving } from './leave.ts'
 import { type LiveView, startLiveView } from './live-view.ts'
+import { LooseEnds } from './loose-ends.ts'
 import type { Answer } from './remote/launcher.ts'
 
 /** Long, because the hosts may be busy starting all the peers. */
@@ -74,12 +75,14 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
   const tellsFirst = !set.isHere || run.command.http !== null
   let live: LiveView | null = null
   let end: SessionEnd | null = null
+  let looseEnds: LooseEnds | null = null
   let left: Promise<void> | undefined
+  let quit: Promise<unknown> | null = null
   const leave = (): Promise<void> => {
     // The second Ctrl-C ends a started plan, and this command too.
     const isHurried = plan.started === 'yes' && end?.status === 'interrupted'
-    const quit = isHurried ? Promise.resolve() : (signals.next?.() ?? null)
-    left ??= set.leave({ started: plan.started, end, quit })
+    quit ??= isHurried ? Promise.resolve() : (signals.next?.() ?? null)
+    left ??= set.leave({ started: plan.started, end, quit, looseEnds })
     return left
   }
   try {
@@ -87,9 +90,15 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
     const peers = await Promise.race([set.start(signals.first), signals.first])
     end =
       peers === null || typeof peers === 'string' ? QUIT_BY_HAND : await follow(peers, { ...run, live }, caller, plan)
+    looseEnds = LooseEnds.of(end)
     if (run.command.kill.length > 0 && end.results !== null && end.summary !== null) {
       await set.fetchLogs(end, leave)
       end = await withKillLogs(end, end.results.dir, end.summary)
+    }
+    if (looseEnds !== null) {
+      // The last screen needs the work of the agents that have missed the end, and whether they could be stopped.
+      await leave()
+      end = await looseEnds.complete(end, quit)
     }
     if (tellsFirst) caller.onEnd?.(end, run.runId)
     // Hosts may be paid for, so they don't wait for readers.

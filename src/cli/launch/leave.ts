@@ -3,6 +3,7 @@
 import { atMost } from '../../shared/system/at-most.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { sayWhile } from '../terminal/spinner.ts'
+import type { LooseEnds, PeerWithWork } from './loose-ends.ts'
 import { nameHosts } from './remote/host-list.ts'
 import type { Answer } from './remote/launcher.ts'
 import { HostWarnings } from './remote/problems.ts'
@@ -16,10 +17,9 @@ const ANSWER_MS = 5000
 /** After this time, the user is told why the command hasn't ended yet. */
 const TELL_AFTER_MS = 5000
 
-export interface PeerToLeave {
+export interface PeerToLeave extends PeerWithWork {
   /** Its host, as messages name it. */
   readonly target: string
-  readonly agent: string
   /** Rejects if the peer may still run. */
   stop(): Promise<void>
   hasResults(): Promise<Answer>
@@ -36,6 +36,8 @@ export interface Leaving {
   readonly end: SessionEnd | null
   /** Ends the wait. Null: nothing does. */
   readonly quit: Promise<unknown> | null
+  /** Gets the work and the ends of the agents that have missed the end of the plan. */
+  readonly looseEnds?: LooseEnds | null
 }
 
 /**
@@ -55,6 +57,7 @@ export async function leavePeers<Peer extends PeerToLeave>(peers: readonly Peer[
         const limit = isHealthy ? patience.long : usualLimit(peer, patience, losses.get(peer.agent) ?? 0)
         if ((await Promise.race([peer.stop(), limit])) === 'late') throw new Error(`${peer.target} does not answer`)
         patience.renew()
+        leaving.looseEnds?.noteStopped(peer.agent)
         if (await clearPeer(peer, leaving)) kept.delete(peer)
       } catch (error) {
         warnings.add(peer.target, error)
@@ -113,7 +116,8 @@ async function usualLimit(peer: PeerToLeave, patience: Patience, silentMs: numbe
 }
 
 /** False if its files stay. */
-async function clearPeer(peer: PeerToLeave, { started, end }: Leaving): Promise<boolean> {
+async function clearPeer(peer: PeerToLeave, { started, end, looseEnds }: Leaving): Promise<boolean> {
+  await looseEnds?.fetchWork(peer)
   if (end?.results != null) await peer.fetch(end.results.dir)
   const hasArrived = end?.results != null && end.isWhole
   if (!hasArrived && (started === 'unknown' ? await peer.hasResults() : started) !== 'no') return false

@@ -20,6 +20,7 @@ import { chaosOf, describeChaos } from './kill.ts'
 import { describeLeftovers, type Started } from './leftovers.ts'
 import { describeResuming } from './resume/offer.ts'
 import type { SessionEnd, SessionOptions } from './session.ts'
+import { describeUnconfirmed } from './unconfirmed.ts'
 
 /** A plan that a command starts. */
 export interface Launch extends Pick<SessionOptions, 'noted'> {
@@ -67,8 +68,9 @@ export function tellEnd(
     return
   }
   const why = whyLines(end, lookOf(process.stderr))
+  const unconfirmed = describeUnconfirmed(end.summary?.mayStillWork ?? end.mayStillWork ?? [], Date.now())
   // The resume comes first, because the cleanup deletes what it needs.
-  for (const line of [...why, ...advice, ...describeResuming(end, runId, command)]) say(line)
+  for (const line of [...why, ...unconfirmed, ...advice, ...describeResuming(end, runId, command)]) say(line)
   for (const line of describeLeftovers(end, runId, command, savePlan)) say(line)
   if (!json && (end.summary !== null || why.length > 0)) process.stdout.write('\n')
   // The causes of a diagnosis are its answer. A verdict below them would contradict its exit code.

@@ -4,10 +4,10 @@ import { type AskedMesh, agentsOf, askStatus } from '../../agent/control/ask-pee
 import { majorityOf, type Policy, type Wanted } from '../../barrier/mod.ts'
 import { shortAddress, splitHostPort } from '../../mesh/host-port.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
-import { setFlag } from '../../plan/language/set-flag.ts'
 import { localPeerNames, NO_FILE, type Plan, PlanError, planOfText, timeNeeded } from '../../plan/mod.ts'
 import { wantedAgents } from '../../plan/wanted.ts'
 import type { Origin } from '../../results/mod.ts'
+import { shellWord } from '../../shared/width.ts'
 
 /** A shorter plan is cheap to run again. */
 const LONG_PLAN_SECONDS = 3600
@@ -47,7 +47,7 @@ export async function lostHostNotice({ mesh, plan, agents, origin }: PlanToStart
   if (isFixed) return `${risk}.`
 
   const policy = keepsMajority(agentsByHost) ? 'majority' : 'best_effort'
-  const flags = (await keysThatHelp(plan, policy, agentsByHost)).map((key) => setFlag(key, policy))
+  const flags = (await keysThatHelp(plan, policy, agentsByHost)).map((key) => `--set ${shellWord(`${key}=${policy}`)}`)
   const change = flags.length === 0 ? `set the type of each barrier to ${policy}` : `add ${flags.join(' ')}`
   // A resumed run can't change its plan.
   const when = plan.resumesAt === undefined ? 'To go on without it' : 'To let a new run go on without it'

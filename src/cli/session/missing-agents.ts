@@ -27,9 +27,17 @@ const ASKING_MS = 5000
 const SENTENCES_MAX = 6
 const NAMES_MAX = 24
 
-const OPEN_PORT = 'Open the TCP port of --listen between these hosts'
 const SAME_SECRET = 'Start all nodes with the same --secret-file'
 const WAIT_LONGER = 'To wait longer, add --set distributed.agent_ready_timeout=5m'
+
+/** What to do about an address that can't be reached, by the words with which the mesh reports that. */
+const ADVICE_ON_FAILURES: readonly (readonly [words: RegExp, advice: string])[] = [
+  [/^no handshake/, `Its process may be overloaded or suspended. ${WAIT_LONGER}`],
+  [/handshake/, SAME_SECRET],
+  [/^connection refused/, 'Check that a node listens there, and that no firewall rejects its port'],
+  [/^no answer|no route/, 'Open the TCP port of --listen between these hosts, or check that the host is up'],
+  [/^large packets/, 'Give the hosts and the switches between them the same MTU'],
+]
 
 /**
  * Returns why the leader has refused to start a plan. If agents were missing, it asks the connected agents what they know of those, and
@@ -115,8 +123,12 @@ function absenceOf(agent: PeerInfo, leader: Gathered['leader'], answers: readonl
 
   const failure = failureBetween(ofLeader, agent) ?? failureBetween(answerOf(agent.peerId), ofLeader?.peers[0])
   const why = `runs, but has no connection to the leader, ${leader.name}`
-  if (failure !== undefined) return { who, why: `${why} (${failure})`, advice: OPEN_PORT }
-  return { who, why, advice: `${OPEN_PORT}, and name the leader's address with --join` }
+  if (failure !== undefined) return { who, why: `${why} (${failure})`, advice: adviceOn(failure) }
+  return { who, why, advice: "Name the leader's address with --join" }
+}
+
+function adviceOn(failure: string): string {
+  return ADVICE_ON_FAILURES.find(([words]) => words.test(failure))?.[1] ?? 'Check the addresses in --join and --listen'
 }
 
 /** Why one agent can't reach another; undefined if it hasn't tried. */
@@ -159,7 +171,7 @@ function unreachedAddresses(answers: readonly Answer[], met: readonly PeerInfo[]
     .map(({ address, reason }) => ({
       who: shortAddress(address),
       why: `can't be reached (${reason})`,
-      advice: reason.includes('handshake') ? SAME_SECRET : 'Check the address in --join, and open its TCP port',
+      advice: adviceOn(reason),
     }))
 }
 

@@ -39,8 +39,8 @@ export function describeSearch(search: Search): string {
   if (peers.length === 0) {
     const where = noMdns ? 'on this host' : 'on this host or by multicast DNS'
     return (
-      `No peer of run "${runId}" found ${where} ${within}. Is a "paceline node --run-id ${runId}" running, by the same user, ` +
-      'with the same secret? Name a peer on another host with --peer HOST:PORT'
+      `No peer of run "${runId}" found ${where} ${within}. Is a "paceline node --run-id ${runId}" running, by the same user? ` +
+      'Name a peer on another host with --peer HOST:PORT'
     )
   }
   const reasons = peers.map((address) => {
@@ -64,5 +64,5 @@ const remedies: Readonly<Record<Problem, (search: Search) => string>> = {
       ? 'the peer has another secret, or none. Use the same --secret-file everywhere'
       : 'the peer needs a secret. Use its --secret-file',
   unknown: () =>
-    'it did not answer as a peer of this run. Is it overloaded, or does it have another secret or version?',
+    'it has not answered as a peer of this run yet, and may be overloaded. A longer --wait may show the cause',
 }

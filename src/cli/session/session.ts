@@ -36,7 +36,6 @@ import {
   type Past,
   type PlanEnd,
   type PlanNote,
-  type PlanResults,
   Recorder,
   type ResultsInit,
   ResultsSoFar,
@@ -48,7 +47,7 @@ import {
   withUnwritten,
 } from '../../results/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
-import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { orElse } from '../../shared/io-errors.ts'
 import { wantsColor } from '../../shared/paint.ts'
 import { atMost } from '../../shared/system/at-most.ts'
@@ -59,13 +58,16 @@ import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
 import { deviceLine } from '../terminal/notices.ts'
 import { canRedraw, say } from '../terminal/say.ts'
 import { linesOnFinishedRow } from './finished-row.ts'
-import type { KillLogs } from './kill-logs.ts'
 import { longestRunMs } from './longest-run.ts'
 import { lostHostNotice } from './lost-host.ts'
 import { explainRefusal } from './missing-agents.ts'
 import { ResumeCheck } from './resume/checking.ts'
+import { QUIT_BY_HAND, type SessionEnd } from './session-end.ts'
 import type { StopSignals } from './signals.ts'
 import { spaceWarningOf } from './space-warning.ts'
+import { describeAwaitedStop, stillAtWork, TELL_AWAITED_MS } from './unconfirmed.ts'
+
+export { QUIT_BY_HAND, type SessionEnd }
 
 const MAY_HAVE_FINISHED =
   '. If only this machine was cut off, they may have finished it: look into their own result folders'
@@ -109,50 +111,8 @@ export interface SessionOptions {
   readonly onStarted: () => void
 }
 
-export interface SessionEnd {
-  readonly status: PlanStatus | 'accepted' | 'rejected' | 'lost' | 'interrupted'
-  readonly plan: number
-  readonly reason: string
-  readonly unilateral: boolean
-  readonly exit: number
-  /** Null with `detach`, or if none could be written. */
-  readonly results: Pick<PlanResults, 'dir'> | null
-  /** They contain all that is known of the plan, up to its end. */
-  readonly isWhole: boolean
-  /** The agents are out of reach, and may still work on the plan. */
-  readonly mayGoOn?: boolean
-  /** The agents ended while they were out of reach, so they may have done more than the results say. */
-  readonly mayHaveFinished?: boolean
-  /** With `quorum_lost`: the agents that this command hasn't heard can't go on either. */
-  readonly isLostForAll?: boolean
-  readonly summary: RunSummary | null
-  readonly source?: Plan
-  /** Tells this run of the plan from all others. Missing if it never started. */
-  readonly planId?: string | undefined
-  /** A resume was refused, because needed objects are gone. The others are still there. */
-  readonly lacksObjects?: boolean
-  /** See `Origin`. */
-  readonly isGenerated?: boolean | undefined
-  /** A cause of the end that only the launcher knows, such as the time limit of a job. `reason` includes it. */
-  readonly launcherCause?: string
-  /** Only with `--kill`. */
-  readonly killLogs?: KillLogs
-}
-
 /** After the first Ctrl-C, a command that only watches waits this long for its result folder, ms. */
 const QUIT_WRITES_MS = 10_000
-
-/** The end of a session that was cancelled before a peer was asked for anything. */
-export const QUIT_BY_HAND: SessionEnd = {
-  plan: 0,
-  status: 'interrupted',
-  reason: 'cancelled (Ctrl-C)',
-  unilateral: false,
-  exit: EXIT_INTERRUPTED,
-  results: null,
-  isWhole: false,
-  summary: null,
-}
 
 /**
  * Submits a plan to the mesh, or attaches to one, shows its progress, and writes its result folder. Resolves to how the plan ended, or to
@@ -216,6 +176,7 @@ class Session {
       this.#display.print('aborting the plan; press Ctrl-C again to quit at once')
       this.#commands.cancel()
       abort.abort(this.#options.stopReason ?? (signal === 'SIGINT' ? QUIT_BY_HAND.reason : 'cancelled by a signal'))
+      void this.#tellAwaited()
     })
     const note = JSON.stringify(this.#options.noted?.note ?? { origin: { version: ownVersion() } })
     const following = followPlan({
@@ -265,9 +226,24 @@ class Session {
     }
   }
 
+  async #tellAwaited(): Promise<void> {
+    const names = (await atMost(TELL_AWAITED_MS, this.#isOver.promise)) === 'late' ? this.#notStopped() : []
+    const crowdedMs = this.#options.mesh.crowdedMs?.()
+    if (names.length > 0) this.#display.print(describeAwaitedStop(names, this.#view.agents.length, crowdedMs))
+  }
+
+  #notStopped(): string[] {
+    const last = this.#decisions.at(-1)?.decision
+    if (last?.kind !== 'abort') return stillAtWork(this.#view, this.#editions, this.#peers.stopped())
+    return last.unreported?.flatMap(({ name, state, forMs }) => (state === 'unknown' && forMs !== 0 ? name : [])) ?? []
+  }
+
   /** Doesn't wait for the plan. Data that it has lost so far still decides the exit code. */
   #quit(): SessionEnd {
-    const quit = { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#recorder.results }
+    // The command ends its own local agents. One that only watches has asked for no abort.
+    const leavesAgents = this.#abort.signal.aborted && this.#options.noted?.note.origin.agentsOn !== 'this machine'
+    const mayStillWork = leavesAgents ? this.#notStopped().map((agent) => ({ agent, until: null })) : []
+    const quit = { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#recorder.results, mayStillWork }
     const end = { status: 'aborted', reason: quit.reason, unilateral: false } as const
     if (this.#inMemory(end)?.verdict !== 'data_lost') return quit
     return { ...quit, reason: `${quit.reason}. The plan had found lost data by then`, exit: EXIT_DATA_LOST }
@@ -574,7 +550,7 @@ class Session {
   }
 
   async #finish(status: PlanStatus, reason: string, unilateral: boolean): Promise<RunSummary | null> {
-    const summary = await this.#complete({ status, reason, unilateral })
+    const summary = await this.#complete({ status, reason, unilateral, stopped: this.#peers.stopped() })
     return summary === null || this.#whyUnwritten === null ? summary : withUnwritten(summary, this.#whyUnwritten)
   }
 

@@ -214,6 +214,12 @@ export const WORK_CAUSES = {
     when: "{agents} was stopped early. Its work is shown separately, and isn't included in the totals",
     text: '{agents} {was} stopped before the end; its work is listed separately and not included in the totals',
   },
+  WORK_ADDED: {
+    severity: 'warning',
+    shown: 'for_run',
+    when: "The work of {agents} missed the end of the plan. A launcher or `report --join` has added it from the agents' own folders",
+    text: "The work of {agents} missed the end of the plan, and was added from the agents' own folders",
+  },
   AGENT_LATE: { ...failure, text: '{agents} finished after the barrier was released' },
   AGENT_LATE_APART: {
     ...failure,

@@ -45,6 +45,9 @@ export function reportedCauses(stage: StageRecord, facts: Facts, before: StageRe
   const ofAgents = stage.agents.flatMap((one) => ofAgent(one, figured.includes(one), hasStayed(one.agent)))
   causes.push(...missingWork(stage, facts), ...mergeCausesOver('agents', ofAgents))
 
+  const added = new Set(reports.figured.flatMap(({ agent, isAdded }) => (isAdded ? agent : [])))
+  if (added.size > 0) causes.push(causeOf('WORK_ADDED', {}, { agents: [...added] }))
+
   for (const reason of stage.unreadable) causes.push(causeOf('REPORT_UNREADABLE', { reason }))
   if (decision?.kind === 'abort') causes.push(causeOf('ABORTED', { reason: decision.reason }))
 

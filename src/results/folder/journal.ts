@@ -34,7 +34,7 @@ import {
   sizeOf,
   throwDamaged,
 } from './reader.ts'
-import { decisionOf, endOf, type Report, specOf, stageReport, startOf } from './restored.ts'
+import { decisionOf, endOf, lastReleasedIn, type Report, specOf, stageReport, startOf } from './restored.ts'
 import { ResultsSoFar } from './so-far.ts'
 import { holdsSyncs } from './sync-hold.ts'
 import type { OpenFolder, ResultsEnd, ResultsInit } from './types.ts'
@@ -58,7 +58,9 @@ const entrySchema = z
     decision: decisionLineSchema.extend({ ready: z.array(name) }),
     observation: observationSchema,
     undelivered: report,
-    end: summarySchema.pick({ status: true, reason: true, unilateral: true }),
+    end: summarySchema
+      .pick({ status: true, reason: true, unilateral: true })
+      .extend({ stopped: z.array(name).readonly().optional() }),
   })
   .partial()
 type Entry = z.infer<typeof entrySchema>
@@ -291,8 +293,9 @@ export async function unpackJournal(dir: string): Promise<RunSummary | null> {
   try {
     const { lines, end, isClosed } = await replayJournal(dir, init, results)
     // The folder may have newer reports from other folders, whose files must not be overwritten with older ones.
+    const released = lastReleasedIn(lines)
     for (const [sequence, files] of await reportFilesIn(dir)) {
-      const saved = sequence < lines.length ? [] : await readReports(dir, files)
+      const saved = sequence <= released ? [] : await readReports(dir, files)
       for (const one of saved) if (one.undelivered) results.addUndelivered(stageReport(one))
     }
     // The agent may have been killed between its two files.

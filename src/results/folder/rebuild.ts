@@ -69,6 +69,16 @@ export async function rebuildWithDisagreement(dir: string, disagreement: Disagre
   return await rebuild(dir, { ...found, outline: { ...found.outline, disagreement } })
 }
 
+/**
+ * Makes the results of a plan that didn't complete again, with all reports that the folder has, and now that the agents `stopped` are known
+ * to have ended. The summary keeps that for later rebuilds. Throws ResultsError.
+ */
+export async function rebuildWithStopped(dir: string, stopped: readonly string[]): Promise<RunSummary> {
+  const found = await inspect(dir)
+  if (found.lost.length > 0) return await damagedSummary(dir, found)
+  return await rebuild(dir, found, undefined, [], stopped)
+}
+
 /** The summary of a folder, with `damaged` if a file isn't whole. It writes nothing. Throws ResultsError. */
 export async function readInspected(dir: string, progress?: Progress): Promise<RunSummary> {
   const found = await inspect(dir, progress)
@@ -115,7 +125,14 @@ export function restoredFrom(
   if (first === undefined) throw damageError(dir, [{ file: 'decisions.jsonl', problem: 'cut short' }])
   const end = endOf(dir, list?.end ?? summary, lines, outline)
   const start = startOf(first, specOf(lines, yaml, outline))
-  return { end, init: { out: path.dirname(dir), runId: end.run, start, outline } }
+  return { end: { ...end, ...stoppedIn(summary) }, init: { out: path.dirname(dir), runId: end.run, start, outline } }
+}
+
+/** Only the summary keeps what its writer has learned about the agents' ends. If it is lost, these ends are unknown again. */
+function stoppedIn(summary: RunSummary | null): Pick<ResultsEnd, 'stopped'> {
+  if (summary?.mayStillWork === undefined) return {}
+  const unconfirmed = new Set(summary.mayStillWork.map(({ agent }) => agent))
+  return { stopped: summary.agents.filter((agent) => !unconfirmed.has(agent)) }
 }
 
 /**
@@ -139,6 +156,7 @@ async function rebuild(
   found: Inspected,
   progress?: Progress,
   joined: readonly StageReport[] = [],
+  stopped: readonly string[] = [],
 ): Promise<RunSummary> {
   const { init, end } = restoredFrom(dir, found)
   const results = new ResultsFolder(dir, init)
@@ -147,7 +165,7 @@ async function rebuild(
     await restore(results, dir, found, init.start, progress)
     for (const report of joined) results.addUndelivered(report)
     await writeOutline(dir, init.outline)
-    return await results.finish(end)
+    return await results.finish({ ...end, stopped: [...(end.stopped ?? []), ...stopped] })
   } finally {
     await results.discardLogs()
   }

@@ -81,7 +81,10 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
     reports: here.map(stageReport),
     ...(line.silences && { silences: line.silences.map((one) => ({ peer: one.name, ...one })) }),
   }
-  if (line.kind === 'abort') return { ...common, kind: 'abort', reason: line.reason ?? '' }
+  if (line.kind === 'abort') {
+    const unreported = line.unreported?.map((one) => ({ peer: one.name, ...one }))
+    return { ...common, kind: 'abort', reason: line.reason ?? '', ...(unreported && { unreported, at: line.at }) }
+  }
   const returned = membersOf(line.returned ?? []).map((member, index) => ({
     ...member,
     at: line.returnedAt?.[index] ?? 0,
@@ -105,6 +108,11 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
  */
 export function stageReport({ agent, process = agent, sequence, payload }: Report): StageReport {
   return { peer: process, name: agent, sequence, status: 'ok', payload }
+}
+
+/** Returns the sequence of the last barrier that these decisions have released; 0 if there was only the start. */
+export function lastReleasedIn(lines: readonly DecisionLine[]): number {
+  return lines.findLast(({ kind }) => kind !== 'abort')?.sequence ?? 0
 }
 
 /**

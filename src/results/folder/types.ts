@@ -18,6 +18,8 @@ export interface ResultsEnd {
   readonly status: PlanStatus | 'running'
   readonly reason: string
   readonly unilateral: boolean
+  /** After an abort: the agents that the writer knows to have stopped, although no decision or report may say so. */
+  readonly stopped?: readonly string[] | undefined
 }
 
 export type PlanEnd = ResultsEnd

@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import {
+  type AbortDecision,
   type Decision,
   type Exclusion,
   mayReturnAs,
@@ -89,6 +90,11 @@ export const decisionLineSchema = z.object({
   id: z.string().max(1000).optional(),
   note: keptNoteSchema.optional(),
   reason: z.string().optional(),
+  /** Of an abort, from format 11 on: the members that haven't reported, and when it was proposed, in the leader's clock. */
+  unreported: z
+    .array(z.object({ name, state: z.enum(['stopped', 'unknown']), forMs: time, wasExcluded: mark }))
+    .optional(),
+  at: time,
   unilateral: z.literal(true).optional(),
 })
 export type DecisionLine = z.infer<typeof decisionLineSchema>
@@ -304,7 +310,8 @@ function keep(stage: StageRecord, report: AgentStage): boolean {
   if (stage.isBeforeEditions && own.length > 0) return false
 
   const same = own.filter((one) => one.process === report.process)
-  const replaces = (a: AgentStage, b: AgentStage): boolean => madeAt(a) >= madeAt(b) && (a.delivered || !b.delivered)
+  const weightOf = (one: AgentStage): number => (one.delivered ? 2 : isAddedToAbort(one, stage) ? 1 : 0)
+  const replaces = (a: AgentStage, b: AgentStage): boolean => madeAt(a) >= madeAt(b) && weightOf(a) >= weightOf(b)
   if (same.some((one) => replaces(one, report))) return false
 
   for (const one of same) if (replaces(report, one)) reports.splice(reports.indexOf(one), 1)
@@ -344,17 +351,28 @@ function hasSameReports(a: AgentStage, b: AgentStage): boolean {
 
 /**
  * One report for each process whose work the results of a stage contain. A report in a decision comes first, so that all peers have
- * the same results. Until the stage has a decision, the processes that only this peer knows count too.
+ * the same results. Until the stage has a decision, the processes that only this peer knows count too. After an abort, a newer report that
+ * was added from an agent's folder takes the place of the decision's.
  */
 export function figuredProcesses(stage: Pick<StageRecord, 'reports' | 'decision' | 'isBeforeEditions'>): AgentStage[] {
   const { reports } = stage
   const decided = new Set(reports.filter(({ delivered }) => delivered).map(({ process }) => process))
-  return reports.filter((one) => one.delivered || (!hasAgreedFigures(stage) && !decided.has(one.process)))
+  const added = new Set(reports.filter((one) => isAddedToAbort(one, stage)).map(({ process }) => process))
+
+  return reports.filter((one) => {
+    if (added.has(one.process)) return isAddedToAbort(one, stage)
+    return one.delivered || (!hasAgreedFigures(stage) && !decided.has(one.process))
+  })
+}
+
+/** Later stages build on the figures of a release, so those never change. Nothing follows an abort. */
+function isAddedToAbort({ isAdded }: AgentStage, { decision }: Pick<StageRecord, 'decision'>): boolean {
+  return isAdded === true && decision?.kind === 'abort'
 }
 
 /** Returns one entry for each agent whose work the results of a stage contain, with the reports of its processes joined. */
 export function figuredAgents(stage: StageRecord): AgentStage[] {
-  return stage.agents.filter(({ delivered }) => delivered || !hasAgreedFigures(stage))
+  return stage.agents.filter((one) => one.delivered || isAddedToAbort(one, stage) || !hasAgreedFigures(stage))
 }
 
 /** Up to format 5, an abort didn't carry the work that it stopped. */
@@ -387,6 +405,14 @@ function lossesIn(decision: Decision): Pick<DecisionLine, 'losses'> {
 function silencesIn(decision: Decision): Pick<DecisionLine, 'silences'> {
   const silences = decision.kind === 'start' ? undefined : decision.silences
   return silences === undefined ? {} : { silences: silences.map(({ name, from, until }) => ({ name, from, until })) }
+}
+
+function unreportedIn({
+  unreported,
+  at,
+}: AbortDecision & { readonly at?: number | undefined }): Pick<DecisionLine, 'unreported' | 'at'> {
+  if (unreported === undefined) return {}
+  return { unreported: unreported.map(({ peer: _, ...one }) => one), ...(at !== undefined && { at }) }
 }
 
 function exclusionOf({ name, reason, lostAt, backAt, dueAt }: Exclusion): DecisionLine['excluded'][number] {
@@ -428,7 +454,7 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
     startAt: decision.kind === 'abort' ? null : decision.startAt,
     waitedMs: decision.kind === 'release' ? decision.waitedMs : null,
     ...(decision.kind === 'start' ? { hash: decision.spec.hash, ...notedIn(decision) } : {}),
-    ...(decision.kind === 'abort' ? { reason: decision.reason } : {}),
+    ...(decision.kind === 'abort' ? { reason: decision.reason, ...unreportedIn(decision) } : {}),
     ...(unilateral ? { unilateral } : {}),
   }
 }

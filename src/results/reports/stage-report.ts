@@ -1,7 +1,7 @@
 /** What a member's READY contains: its result of the stage, its clock offset to the leader, and what it runs on. */
 
 import { z } from 'zod'
-import { barrierLimits, encodedBytes, type PlanSpec } from '../../barrier/mod.ts'
+import { barrierLimits, encodedBytes, type PlanSpec, type StageReport } from '../../barrier/mod.ts'
 import { FORMAT } from '../../criteria/mod.ts'
 import type { Kill } from '../../plan/mod.ts'
 import { type About, aboutSchema } from '../../shared/about.ts'
@@ -47,6 +47,8 @@ export interface ReportContent {
   readonly kill?: string | undefined
   /** What the agent has heard of the submitter's commands. Missing if the stage has none, and up to format 4. */
   readonly commands?: readonly ToldAction[] | undefined
+  /** No decision contained it: a launcher or `report --join` has taken it from an agent's folder. See `markedAsAdded`. */
+  readonly isAdded?: true | undefined
   /** Only in format 5: what the agent has heard of the loads of other processes. */
   readonly witnessed?: Witnessed | undefined
 }
@@ -77,6 +79,7 @@ const envelope = z.object({
   killedBy: z.array(killFlag).min(1).optional(),
   kill: killFlag.optional(),
   commands: commandNewsSchema.shape.actions.optional(),
+  isAdded: z.literal(true).optional(),
   witnessed: witnessedSchema.optional(),
   /** Text of `encodeResult`. */
   result: z.string(),
@@ -152,6 +155,11 @@ export async function readAhead(
 export function decodeReport(payload: string): ReportContent {
   const opened = openEnvelope(payload)
   return contentOf(opened, decodeResult(opened.result))
+}
+
+/** Returns a readable report with the mark by which it counts in the totals of an aborted stage, although the abort didn't contain it. */
+export function markedAsAdded(report: StageReport): StageReport {
+  return { ...report, payload: JSON.stringify({ ...JSON.parse(report.payload), isAdded: true }) }
 }
 
 /** Tells whether a payload is an undamaged report. */

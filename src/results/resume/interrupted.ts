@@ -10,10 +10,10 @@ export function firstUnreleased({ stages }: RunSummary): number {
 }
 
 /** Tells whether a run was aborted in good order: all agents agreed on it, and none of its last iteration died or was cut off. */
-export function hasEndedCleanly({ status, unilateral, stages }: RunSummary): boolean {
+export function hasEndedCleanly({ status, unilateral, stages, mayStillWork = [] }: RunSummary): boolean {
   const losses = stages.at(-1)?.excluded.filter(({ reason }) => reason !== 'failed' && reason !== 'left') ?? []
   const isCutOff = stages.at(-1)?.agents.some(({ processes }) => processes?.at(-1)?.isFinal === false)
-  return status === 'aborted' && !unilateral && losses.length === 0 && !isCutOff
+  return status === 'aborted' && !unilateral && losses.length + mayStillWork.length === 0 && !isCutOff
 }
 
 /**

@@ -7,19 +7,21 @@ import { summaryOfStage } from '../figures/iteration.ts'
 import { killsOf } from '../figures/kills.ts'
 import { withLostShares } from '../figures/lost-shares.ts'
 import { storageOf } from '../figures/target-storage.ts'
+import { mayStillWorkIn } from '../figures/unconfirmed.ts'
 import { attemptsBefore, noteOf } from '../reports/plan-note.ts'
 import type { PlanRecord } from '../reports/plan-record.ts'
 import { withTimeline } from '../timeline/timeline.ts'
 import { conclude } from './conclude.ts'
 import { withViews } from './views.ts'
 
-type End = Pick<RunSummary, 'status' | 'reason' | 'unilateral'>
+type End = Pick<RunSummary, 'status' | 'reason' | 'unilateral'> & { readonly stopped?: readonly string[] | undefined }
 
 /**
  * Makes the content of summary.json from the decisions and reports of a plan: the figures and timeline of each iteration, the checks, and
  * the verdict.
  */
-export function summaryOf(record: PlanRecord, runId: string, { status, reason, unilateral }: End): RunSummary {
+export function summaryOf(record: PlanRecord, runId: string, end: End): RunSummary {
+  const { status, reason, unilateral, stopped = [] } = end
   const { start } = record
   const agents = start.members.map(({ name }) => name)
   const iterations = record.outline.stages.flatMap((stage) => stage.iterations)
@@ -49,6 +51,7 @@ export function summaryOf(record: PlanRecord, runId: string, { status, reason, u
     ...absencesOf(record.lines, record.stages, stages, resumed),
     ...(resumed.length > 0 && { resumed }),
     ...killsOf(record),
+    ...(status === 'aborted' && mayStillWorkIn(record, stopped)),
     stages,
     notReached: start.spec.stages.map(({ name }) => name).slice(record.stages.at(-1)?.sequence ?? 0),
     leaders: leadersOf(record),

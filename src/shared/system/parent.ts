@@ -20,8 +20,6 @@ export const KILLED_SIGNAL = 'SIGUSR2'
 /** `paceline abort` sends that signal too if it has no key. It first writes its reason to this file in the peer's working folder. */
 export const REASON_FILE = 'abort.txt'
 const KILLED = 'the command that started the run was killed'
-/** After that signal, the agents have this long to agree on an abort. Without a majority they can't, so each then leaves. */
-export const ABORT_MAX_MS = 10_000
 
 /** A parent on the same machine names its own result folder in this variable, because it writes there during the stages. */
 export const PARENT_OUT_VARIABLE = 'PACELINE_PARENT_OUT'
@@ -37,6 +35,12 @@ export interface Parent {
   readonly ownFolders: readonly string[]
 }
 
+export interface OwnPlan {
+  hasPlan(): boolean
+  /** How long the agents may need to agree on an abort, ms. After `KILLED_SIGNAL`, this process leaves by then in any case. */
+  abortMs(): number
+}
+
 const never = new Promise<never>(() => {})
 
 export const NO_PARENT: Parent = { killed: never, ended: never, stopped: never, ownFolders: [] }
@@ -45,7 +49,7 @@ export const NO_PARENT: Parent = { killed: never, ended: never, stopped: never, 
  * Reads the lines that the parent process writes to `input`, and returns promises that say when to abort the plan or to leave. While
  * `hasPlan` is true, no silence of the parent ends this process.
  */
-export function listenToParent(hasPlan: () => boolean, input: NodeJS.ReadableStream = process.stdin): Parent {
+export function listenToParent({ hasPlan, abortMs }: OwnPlan, input: NodeJS.ReadableStream = process.stdin): Parent {
   const gone = Promise.withResolvers<string>()
   const stopped = Promise.withResolvers<string>()
   const killed = Promise.withResolvers<string>()
@@ -54,7 +58,7 @@ export function listenToParent(hasPlan: () => boolean, input: NodeJS.ReadableStr
   const onKilled = (): void => {
     const reason = reasonOfSignal()
     killed.resolve(reason)
-    setTimeout(() => gone.resolve(reason), hasPlan() ? ABORT_MAX_MS : 0)
+    setTimeout(() => gone.resolve(reason), hasPlan() ? abortMs() : 0)
   }
 
   /** Only set for a remote parent. */

@@ -16,6 +16,7 @@ it('hosts may stop one after another, and only a silent one is kept', async () =
       stop: () => new Promise<void>((resolve) => setTimeout(resolve, 1000 * seconds)),
       hasResults: async () => 'no',
       fetch: async () => {},
+      resultFolders: async () => [],
       remove: async () => {},
     }),
   )
@@ -33,7 +34,15 @@ it.each([
 ])('after %s (%s, %j), a silent host gets %i s', async (_, status, excluded, seconds) => {
   vi.useFakeTimers()
   const never = () => new Promise<never>(() => {})
-  const peer = { target: 'host', agent: 'c', stop: never, hasResults: never, fetch: never, remove: never }
+  const peer = {
+    target: 'host',
+    agent: 'c',
+    stop: never,
+    hasResults: never,
+    fetch: never,
+    resultFolders: never,
+    remove: never,
+  }
   const end = { status, summary: { stages: [{ excluded }] } } as unknown as SessionEnd
   const hasLeft = vi.fn()
   void leavePeers([peer], { started: 'yes', end, quit: null }).then(hasLeft)

@@ -34,6 +34,17 @@ it('names that agent even if only one witness answers, and says that the others 
   expect(text).toContain("1 of 2 connected agents didn't say")
 })
 
+it('only advises to open a port if the failure points to one', () => {
+  const witness = { peers: [n2, n1, n3] }
+  const failing = (reason: string) => [{ peers: [n1, n2], unreached: [{ address: addressOf(3), reason }] }, witness]
+
+  expect(explained([1, 2], failing('large packets are lost: check the MTU'))).toMatch(
+    /\)\. Give the hosts .* same MTU$/,
+  )
+  expect(explained([1, 2], failing('name not found'))).not.toMatch(/port|secret/)
+  expect(explained([1, 2], [{ peers: [n1, n2] }, witness])).not.toMatch(/port|secret/)
+})
+
 it('tells an agent that has gone from one that came too late', () => {
   const text = explained([1], [{ peers: [n1, agent(2, { connected: false }), n3] }])
   expect(text).toContain('Missing: n2. It was connected earlier')

@@ -2,13 +2,9 @@
 
 import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import {
-  ABORT_MAX_MS,
-  HERE_EVERY_MS,
-  KILLED_SIGNAL,
-  listenToParent,
-  SILENT_MAX_MS,
-} from '../../../src/shared/system/parent.ts'
+import { HERE_EVERY_MS, KILLED_SIGNAL, listenToParent, SILENT_MAX_MS } from '../../../src/shared/system/parent.ts'
+
+const ABORT_MS = 21_000
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
 afterEach(() => void vi.useRealTimers())
@@ -16,7 +12,7 @@ afterEach(() => void vi.useRealTimers())
 /** `lines` arrive, one every few seconds; then a long time passes, and the input ends if `ends`. */
 async function endAfter(lines: readonly string[], ends: boolean, hasPlan = false): Promise<string> {
   const input = new PassThrough()
-  const end = listenToParent(() => hasPlan, input).ended
+  const end = listenToParent({ hasPlan: () => hasPlan, abortMs: () => ABORT_MS }, input).ended
   for (const line of lines) {
     input.write(line)
     await new Promise(setImmediate)
@@ -47,12 +43,12 @@ it('the end of a local parent ends a peer with a plan too', async () => {
 
 it('after the death of a remote parent, a peer first asks for an abort, and leaves if none comes', async () => {
   const input = new PassThrough()
-  const { killed, ended } = listenToParent(() => true, input)
+  const { killed, ended } = listenToParent({ hasPlan: () => true, abortMs: () => ABORT_MS }, input)
   input.write('here\n')
   await new Promise(setImmediate)
 
   process.emit(KILLED_SIGNAL, KILLED_SIGNAL)
-  await vi.advanceTimersByTimeAsync(ABORT_MAX_MS - 1)
+  await vi.advanceTimersByTimeAsync(ABORT_MS - 1)
   expect([await killed, await Promise.race([ended, 'runs'])]).toEqual([expect.stringContaining('was killed'), 'runs'])
   await vi.advanceTimersByTimeAsync(1)
   expect(await ended).toContain('was killed')

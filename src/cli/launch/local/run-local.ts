@@ -171,6 +171,7 @@ function toLeave(peers: LocalPeers, name: string): PeerToLeave {
       copyOwnFiles(peers, name, dir).catch((error: unknown) => {
         throw new Error(`Could not copy the logs of ${name}: ${describeFailure(error).message}`)
       }),
+    resultFolders: () => peers.resultsOf(name),
     remove: async () => {},
   }
 }

@@ -14,6 +14,7 @@ import { type StopSignals, watchSignals } from '../../session/signals.ts'
 import { say } from '../../terminal/say.ts'
 import { launcherOfRun } from '../launchers.ts'
 import { type LiveView, startLiveView } from '../live-view.ts'
+import { LooseEnds } from '../loose-ends.ts'
 import { nothingFound } from './collect-results.ts'
 import { type FoundRun, findRun, howStarted } from './find-run.ts'
 import { nameHosts } from './host-list.ts'
@@ -85,14 +86,20 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
   const { runId, found, run, signals, live } = attached
   const concluded = await run.conclude(await listen(attached), signals.first)
   const end = concluded.status === 'interrupted' ? leftAlone(concluded, launcher, attached) : concluded
-  tell(end, launcher, attached)
+  // The last screen needs the work of the agents that have missed the end, and whether they could be stopped.
+  const looseEnds = LooseEnds.of(end)
+  if (looseEnds === null) tell(end, launcher, attached)
 
   // A user who stops watching leaves the run alone.
   if (end.results === null || !end.isWhole) return end.exit
   await forgetGone(runId, found)
-  await run.leave({ started: 'yes', end, quit: signals.next() })
-  await live?.linger(end, signals.first)
-  return end.exit
+  const quit = signals.next()
+  await run.leave({ started: 'yes', end, quit, looseEnds })
+
+  const whole = (await looseEnds?.complete(end, quit)) ?? end
+  if (looseEnds !== null) tell(whole, launcher, attached)
+  await live?.linger(whole, signals.first)
+  return whole.exit
 }
 
 /** Ctrl-C only ends the watching, so the last lines must not offer a cleanup. */

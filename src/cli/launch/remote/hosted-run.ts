@@ -185,8 +185,9 @@ export class HostedRun {
     if (others.length < GROUP_MIN) return false
 
     const limit = `up to ${GIVE_UP_MS / 60_000} minutes without an answer`
+    const all = new Set([...this.#peers.map(({ target }) => target), ...silent]).size
     say(
-      `Only a minority of the agents was heard. ${nameHosts(others)} may go on with the plan; waiting for them (${limit})`,
+      `Only a minority of the ${all} agents was heard. ${nameHosts(others)} may go on with the plan; waiting for them (${limit})`,
     )
     return true
   }
@@ -267,6 +268,9 @@ export class HostedRun {
     const peers = this.#peers.filter((peer) => peer.isToLeave)
     const silent = this.#silent().filter((target) => !peers.some((peer) => peer.target === target))
     const vanished = this.#peers.filter(({ state }) => state === 'gone').map(({ at }) => at.folder)
+    for (const { at, state } of this.#peers) {
+      if (state === 'ended' || state === 'gone') leaving.looseEnds?.noteStopped(at.name)
+    }
     const { runId } = this.#options
     await forgetPeers(runId, vanished, [])
     if (leaving.end !== null && isDecided(leaving.end)) await noteEnd(runId, this.folders)

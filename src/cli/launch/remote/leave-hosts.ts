@@ -3,6 +3,7 @@
 import path from 'node:path'
 import { isDecided } from '../../../agent/control/follow.ts'
 import { agentFolder } from '../../../results/mod.ts'
+import { atMost } from '../../../shared/system/at-most.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
 import { say } from '../../terminal/say.ts'
 import { useKeptRows } from '../kept-rows.ts'
@@ -13,6 +14,9 @@ import { HostWarnings } from './problems.ts'
 import { fetchFiles, hasResults, type PeerFolder, removeFolder } from './remote-peer.ts'
 import { forgetPeers } from './run-state.ts'
 import { removalCommand } from './started.ts'
+
+/** A host that needs longer to remove the run's own folder is named with the command that does it. */
+const REMOVE_MS = 20_000
 
 export interface RunOnHosts {
   readonly runId: string
@@ -44,10 +48,18 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
   const stopped = new Set<string>()
   const cleared = new Set<string>()
   const warnings = new HostWarnings()
-  // One after the other, because they may be one folder on two mounts.
+  // The results don't depend on this.
   const removeOwn = async (host: PeerFolder['host']): Promise<void> => {
-    for (const folder of ownFolders) await removeFolder(host, folder)
+    try {
+      // One after the other, because they may be one folder on two mounts.
+      for (const folder of ownFolders) await removeFolder(host, folder)
+      cleared.add(host.target)
+    } catch (error) {
+      warnings.add(host.target, error)
+    }
   }
+  // An agent that still works would fail on the missing files, and create new ones. So it gets its chance to stop first.
+  const removesLast = (leaving.looseEnds?.unconfirmed.size ?? 0) > 0
   const toLeave = peers.map((peer): PeerToLeave => {
     const { at } = peer
     const { host, folder } = at
@@ -60,21 +72,28 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
             `${host.target} does not answer, or could not stop its agent. Its process ID is in ${folder}/pid there`,
           )
         stopped.add(host.target)
-        if (ownFolders.length === 0) return
-        // The results don't depend on this.
-        await removeOwn(host).then(
-          () => cleared.add(host.target),
-          (error: unknown) => warnings.add(host.target, error),
-        )
+        if (!removesLast) await removeOwn(host)
       },
       hasResults: () => hasResults(at),
       fetch: (dir) => twice(() => fetchOwnFiles(at, dir, leaving)),
+      resultFolders: async (patterns, draft) => {
+        const onHost = patterns.map((pattern) => `results/*/${pattern}`)
+        await twice(() => fetchFiles(at, onHost, placeIn(draft, at)))
+        return [draft]
+      },
       remove: () => twice(() => removeFolder(host, folder)),
     }
   })
   const left = [...(await leavePeers(toLeave, leaving)).map(({ target }) => target), ...silent]
+  if (removesLast) {
+    const removals = peers.flatMap(({ at: { host } }) => (stopped.has(host.target) ? removeOwn(host) : []))
+    await atMost(REMOVE_MS, Promise.race([Promise.all(removals), leaving.quit ?? new Promise(() => {})]))
+  }
   warnings.tell()
   const gone = left.length === 0 ? [] : await launcher.goneOf(left)
+  for (const { at } of all) {
+    if ([...gone, ...run.gone].includes(at.host.target)) leaving.looseEnds?.noteStopped(at.name)
+  }
   const kept = left.filter((target) => !gone.includes(target))
   const targets = peers.map(({ at }) => at.host.target)
   await launcher.release(kept)

@@ -3,6 +3,7 @@
  * can't decide that: through a tunnel, a peer that has ended looks the same as a broken connection.
  */
 
+import { abortWaitMs } from '../../../barrier/mod.ts'
 import type { PeerState } from './remote-peer.ts'
 
 const TICK_MS = 250
@@ -19,8 +20,6 @@ const LOOKS_PER_TICK = 16
 const LAST_HOSTS_MS = 30_000
 /** After Ctrl-C, the user waits this long for a host. */
 const STOPPING_MS = 8000
-/** After Ctrl-C, hosts that answer stop their peers themselves if the mesh stays silent for this long. */
-const UNHEARD_STOP_MS = 20_000
 export const GIVE_UP_MS = 15 * 60_000
 
 export interface Watched {
@@ -124,7 +123,9 @@ export class Lookout {
     if (state === 'decided') silence.decidedAt ??= this.#awakeMs
     if (state === 'working') silence.workingAt = this.#awakeMs
     if (state === 'working' && !peer.isFrozen()) silence.movingAt = this.#awakeMs
-    if (state === 'working' && this.#stopWantedFor(this.#silence.since) >= UNHEARD_STOP_MS) void peer.stop()
+    // After Ctrl-C, hosts stop their peers themselves if the mesh stays silent for longer than an abort can take.
+    const isAbortOverdue = this.#stopWantedFor(this.#silence.since) >= abortWaitMs(this.#peers.length)
+    if (state === 'working' && isAbortOverdue) void peer.stop()
 
     const pauseMs = Math.min(PAUSE_MAX_MS, PAUSE_MS + (this.#awakeMs - silence.since) / 10)
     this.#dueAt.set(peer, this.#awakeMs + pauseMs)

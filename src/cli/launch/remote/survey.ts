@@ -80,8 +80,9 @@ export async function askHost(
   script: string,
   args: readonly string[],
   input: readonly Buffer[] = [],
+  waitMs = 0,
 ): Promise<Answers> {
-  const output = await runCheck(host, script, args, input)
+  const output = await runCheck(host, script, args, input, waitMs)
   if (output.code === 0 && output.stdout.length > 0) return answersIn(output.stdout.toString('utf8'))
 
   const what =
@@ -92,15 +93,16 @@ export async function askHost(
   )
 }
 
-/** Throws a PacelineError `HOST_UNUSABLE` if the script hangs. */
+/** Throws a PacelineError `HOST_UNUSABLE` if the script hangs. `waitMs`: how long the script itself may wait. */
 async function runCheck(
   host: Host,
   script: string,
   args: readonly string[],
   input: readonly Buffer[] = [],
+  waitMs = 0,
 ): Promise<Output> {
   const child = host.start(script, args)
-  const output = await atMost(host.checkMs, outputOf(child, input, printedBy(child)))
+  const output = await atMost(host.checkMs + waitMs, outputOf(child, input, printedBy(child)))
   if (output !== 'late') return output
 
   child.kill()

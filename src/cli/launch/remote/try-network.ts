@@ -240,6 +240,6 @@ function causeAndCure(problem: Failed['problem'], port: number): string {
     case 'other_peer':
       return 'another program or host answers there; name the hosts by addresses at which they reach each other'
     default:
-      return `the connection fails; ${open}`
+      return "the connection fails; the agents' logs say why"
   }
 }

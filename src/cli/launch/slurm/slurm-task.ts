@@ -4,9 +4,12 @@ import { cp, readFile, rm } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isDecided } from '../../../agent/control/follow.ts'
+import { abortWaitMs } from '../../../barrier/mod.ts'
 import { hasRejoin, timeNeeded, withAgents } from '../../../plan/mod.ts'
-import { newFolder } from '../../../results/mod.ts'
+import { LateWork, newFolder, readDecisions } from '../../../results/mod.ts'
 import { inputError, PacelineError } from '../../../shared/errors.ts'
+import { atMost } from '../../../shared/system/at-most.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
 import type { Launch } from '../../session/ending.ts'
@@ -14,11 +17,13 @@ import { setEnvironment } from '../../session/env-file.ts'
 import { readSecret } from '../../session/mesh-options.ts'
 import { checkOut } from '../../session/mounts.ts'
 import { agreedIn } from '../../session/partial-results.ts'
+import type { SessionEnd } from '../../session/session.ts'
 import { watchSignals } from '../../session/signals.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
 import { LocalPeers, type SlurmTask } from '../local/local-peers.ts'
 import { keepLogs, runOnLocalPeers } from '../local/run-local.ts'
+import { lackingFinalReport } from '../loose-ends.ts'
 import { multiaddrOf } from '../remote/host.ts'
 import { JOINED_HOSTS, planHosts, readHostList } from '../remote/host-list.ts'
 import { inCache, writePrivate } from '../remote/run-state.ts'
@@ -122,6 +127,10 @@ async function takePart(
     signals.first,
     peers.untilUnused(plan.agentReadyTimeoutMs + KEY_WAIT_MS),
   ])
+  // srun gives Ctrl-C to all tasks, and the first one aborts the plan. An agent that left now would miss that decision.
+  if (failure === 'SIGINT' && (await peers.resultsOf(task.name)).length > 0) {
+    await atMost(abortWaitMs(task.all.length), Promise.race([peers.ended, signals.second]))
+  }
   await peers.stop()
   let isNeeded = false
   try {
@@ -145,10 +154,29 @@ async function takePart(
     const own = await agreedIn(folder).catch(() => 0)
     const first = dir === null ? 0 : await agreedIn(dir).catch(() => 0)
     const { exit, keeps } = endOfOtherTask({ status, unilateral, own, first })
+    if (dir !== null && mayHaveLateWork(end, task.name)) await copyLateWork(folder, dir, task.name)
     if (dir !== null) isNeeded = !(await keepLogs(peers, [task.name], { ...end, results: { dir } })) || keeps
     return { exit: isWriter ? end.exit : exit, isFirstLost: remaining[0] !== task.all[0] }
   } finally {
     if (isNeeded) say(`The results and the log of ${task.name} stay on its node, in ${peers.scratch}`)
     else await peers.removeScratch()
+  }
+}
+
+/** Whether this task's agent has ended without a decision that has its final report. */
+function mayHaveLateWork({ status, summary, unilateral }: SessionEnd, agent: string): boolean {
+  if (status === 'completed' || summary === null) return false
+  return !isDecided({ status, unilateral }) || lackingFinalReport(summary).includes(agent)
+}
+
+/** The first task may have ended by now, or may still write the results, so this one doesn't make them again. */
+async function copyLateWork(folder: string, dir: string, agent: string): Promise<void> {
+  // After any other end, this task keeps its own files, or the others have gone on without its agent.
+  const decisions = await readDecisions(dir).catch(() => [])
+  if (decisions.at(-1)?.kind !== 'abort') return
+
+  const lateWork = await LateWork.of(dir)
+  if (await lateWork.copyFrom(folder, agent)) {
+    say(`The work of ${agent} missed the end of the plan. "paceline report ${dir}" adds it to the results`)
   }
 }

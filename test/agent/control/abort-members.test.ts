@@ -1,8 +1,8 @@
 /** How the answers to an abort are understood. The peers are simulated. */
 
 import { expect, it } from 'vitest'
+import { askMembers } from '../../../src/agent/control/abort-members.ts'
 import type { NodeDocument, PeerStatus } from '../../../src/agent/control/client-protocol.ts'
-import { askMembers } from '../../../src/cli/commands/abort.ts'
 import type { ClientChannel, PeerInfo } from '../../../src/mesh/mod.ts'
 
 const PLAN = { number: 1, uid: 'made-up' }
