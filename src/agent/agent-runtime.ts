@@ -403,6 +403,12 @@ export class AgentRuntime {
     return prepared?.plan.stages[sequence - 1]?.waitsUntilArmed === true && this.reasonToSkip(sequence) === undefined
   }
 
+  /** Whether the stage's load begins some time after its start, as after the cold writes of an integrity stage. */
+  async isDelayed(sequence: number): Promise<boolean> {
+    const prepared = await this.#prepared.catch(() => null)
+    return prepared?.plan.stages[sequence - 1]?.isDelayed === true
+  }
+
   /** For the stage in which this process is admitted: how long after its start the load began, ms. Infinite if it hasn't yet. */
   async loadAfterMs(sequence: number, members: readonly Member[]): Promise<number> {
     if (this.reasonToSkip(sequence) !== undefined) return 0

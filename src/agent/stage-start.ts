@@ -104,18 +104,17 @@ async function lateStart(stage: ReleasedStage, byMs: number): Promise<Start> {
     // The others may have listed for an hour, or still be listing. Only the leader knows when their load begins.
     const common = await commonStart(stage, 0)
     if (common === null) return { startAt: now(), offsetMs, offsetErrorMs, lateByMs: 0 }
+
+    // If the others wrote their first objects for 20 s, a process that enters at second 50 is only 30 s late for the load.
+    // What fails here also fails the arming, and the stage then says why.
+    const loadAfterMs = await runtime.loadAfterMs(sequence, members).catch(() => 0)
     const startAt = Math.max(event.startAt, common.startAt, now() + ARM_AGAIN_MS)
-    return { startAt, offsetMs, offsetErrorMs, lateByMs: startAt - common.startAt }
+    return { startAt, offsetMs, offsetErrorMs, lateByMs: Math.max(0, startAt - common.startAt - loadAfterMs) }
   }
 
-  // If the others wrote their first objects for 20 s, a process that enters at second 50 is only 30 s late for the load.
-  // What fails here also fails the arming, and the stage then says why.
-  const loadAfterMs = await runtime.loadAfterMs(sequence, members).catch(() => 0)
-  const lateAfter = (delayMs: number): number => Math.max(0, byMs + delayMs - loadAfterMs)
-
-  await runtime.arm(sequence, members, lateAfter(0)).catch(() => {})
+  await runtime.arm(sequence, members, byMs).catch(() => {})
   const delayMs = now() > event.startAt ? now() + ARM_AGAIN_MS - event.startAt : 0
-  return { startAt: event.startAt + delayMs, offsetMs, offsetErrorMs, lateByMs: lateAfter(delayMs) }
+  return { startAt: event.startAt + delayMs, offsetMs, offsetErrorMs, lateByMs: byMs + delayMs }
 }
 
 /** Finishes the arming, and waits for the other agents. Null if the stage has failed or was cancelled: it then waits for nobody. */

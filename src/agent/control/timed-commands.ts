@@ -114,7 +114,7 @@ export class TimedCommands {
     if (decision.kind === 'abort' || planned === undefined) return
     // The start is in the leader's clock, which may differ from this one by any amount.
     const leadMs = Math.min(Math.max(0, decision.startAt - now()), barrierLimits.startLeadMaxMs)
-    const startAt = planned.isDelayed || planned.waitsUntilArmed ? Number.POSITIVE_INFINITY : now() + leadMs
+    const startAt = planned.waitsUntilArmed ? Number.POSITIVE_INFINITY : now() + leadMs
     const stage = newStage(sequence, startAt)
     this.#stage = stage
     if (Number.isFinite(startAt)) stage.plannedEnd = this.#endAfter(-leadMs)

@@ -179,7 +179,10 @@ export interface StagePart<Work extends StageWork = StageWork> {
   readonly isUneven?: boolean
   /** Its program works for a time of its own, which isn't a duration of the plan. */
   readonly timesItself?: boolean
-  /** Its load begins later than the stage, so commands wait until an agent reports progress. */
+  /**
+   * Its load begins later than the stage, so commands wait until an agent reports progress. Like any load, it gets a common start: an agent
+   * that was cut off while it waited at the barrier would miss it otherwise.
+   */
   readonly isDelayed?: boolean
   readonly dropsCache?: boolean
   /** Default: the stage's `timeout_secs`. `number` counts the part's own `times` from 1. */

@@ -167,7 +167,7 @@ export class Schedule {
         ...(kinds[stage.type].isCommand && { isCommand: true }),
         during: commandsOf(one),
         ...(of.isDelayed && { isDelayed: true }),
-        ...(role !== 'setup' && kinds[stage.type].waitsUntilArmed && { waitsUntilArmed: true }),
+        ...(role !== 'setup' && (kinds[stage.type].waitsUntilArmed || of.isDelayed) && { waitsUntilArmed: true }),
         cleans: stage.cleans === true,
         expectedSeconds: secondsOf(one),
         ...(of.time?.warmupMs ? { warmupSeconds: of.time.warmupMs / 1000 } : {}),
