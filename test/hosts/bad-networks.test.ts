@@ -6,8 +6,11 @@ import { play } from './bad-networks/play.ts'
 import { describeStory, storyOf } from './bad-networks/story.ts'
 import { whyNoNamespaces } from './netns.ts'
 
-/** Between them they have Deno, full links, an integrity stage, and outages of the leader and at the last barrier. */
-const SEEDS = [16, 20, 35]
+/**
+ * Between them they have Deno, full links, an integrity stage, and outages of the leader and at the last barrier. The first is harmless.
+ * Nothing here needs a calm machine, because the judge measures a busy one.
+ */
+const SEEDS = [9, 16, 20, 35]
 
 // They mostly wait.
 describe.skipIf(whyNoNamespaces() !== null).concurrent('a healthy plan completes', { timeout: 600_000 }, () => {

@@ -2,7 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { isDeciding } from '../../../src/criteria/mod.ts'
+import { type Doubt, objectionsTo } from './evidence.ts'
 import type { Played } from './play.ts'
+import { wasCalm } from './starvation.ts'
 import { COUNTED_PUTS, PREPARED, type Story } from './story.ts'
 
 /** For each stage: the request that the bucket has logged, and its folder. */
@@ -13,14 +15,17 @@ const REQUESTS: Readonly<Record<string, readonly [op: string, folder: string]>> 
   counted: ['put', 'counted/'],
 }
 
+/** Returns a sentence for each fault. A doubt is a fault unless the test has its own evidence for that cause. */
 export function faultsOf(story: Story, played: Played): string[] {
   const { summary, exits, decisions } = played
   if (summary.status !== 'completed') return [`the plan ended with ${summary.status}: ${summary.reason}`]
 
-  const [first] = decisions.values()
+  const [first] = Object.values(decisions)
   return [
-    ...[...exits].flatMap(([name, code]) => (code === 0 ? [] : `${name} exited with ${code}`)),
-    ...[...decisions].flatMap(([name, own]) => (isDeepStrictEqual(own, first) ? [] : `${name} has other decisions`)),
+    ...Object.entries(exits).flatMap(([name, code]) => (code === 0 ? [] : `${name} exited with ${code}`)),
+    ...Object.entries(decisions).flatMap(([name, own]) =>
+      isDeepStrictEqual(own, first) ? [] : `${name} has other decisions`,
+    ),
     ...wrongCounts(story, played),
     ...untrueDoubts(story, played),
     ...wrongSilences(played),
@@ -46,71 +51,45 @@ function wrongCounts({ cables }: Story, { summary, served }: Played): string[] {
   return left === 0 ? faults : [...faults, `${left} objects are left`]
 }
 
-/** Those of a busy machine, which only the agents themselves can see. A counted stage can be too short to rule that out. */
-const OF_MACHINE = [
-  'STALLED',
-  'CLIENT_SATURATED',
-  'RATE_LAGGED',
-  'RATE_NOT_REACHED',
-  'INTEGRITY_RATE_MISSED',
-  'PAUSE_UNSURE',
-  'TOO_SHORT_FOR_CPU',
-]
-/** Requests to the storage took long, or some took much longer than others. */
-const OF_STORAGE_PATH = ['PAUSED', 'OUTAGE', 'MORE_OUTAGES', 'SLOW_OPERATIONS']
-/** An agent has learned of a start too late. */
-const OF_LATE_START = ['START_MISSED', 'STARTS_APART']
-
-/** An outage that begins this shortly before a start, or later, can't be noticed in time. */
-const UNNOTICED_MS = 3000
-
-interface Doubt {
-  readonly code: string
-  readonly stage: string | null
-}
-
-/** The causes of the checks that keep the run from passing. */
+/** The causes of the checks that keep the run from passing, each once. */
 export function doubtsOf({ summary }: Played): Doubt[] {
   const lowering = summary.checks.filter(({ verdict }) => verdict !== 'passed')
-  // A check that one agent has broken also lists what the others couldn't see, such as their CPU quota.
-  return lowering.flatMap(({ stage, causes, ...outcome }) =>
-    causes.filter((cause) => isDeciding(cause, outcome)).map(({ code }) => ({ code, stage })),
+  const doubts = lowering.flatMap(({ stage, causes, ...outcome }) =>
+    causes
+      // A check that one agent has broken also lists what the others couldn't see, such as their CPU quota.
+      .filter((cause) => isDeciding(cause, outcome))
+      .flatMap(({ code, agents, values, iterations }) => {
+        const stages = iterations.length > 0 ? iterations : [stage ?? 'the run']
+        return stages.map((name) => ({ code, stage: name, agents, values }))
+      }),
   )
+  // A check of the whole run repeats those of its stages.
+  return [...new Map(doubts.map((doubt) => [JSON.stringify(doubt), doubt])).values()]
 }
 
 function untrueDoubts(story: Story, played: Played): string[] {
   const { verdict } = played.summary
-  if (verdict !== 'passed' && verdict !== 'doubtful') return [`the verdict is ${verdict}`]
+  const doubts = doubtsOf(played)
+  const due = doubts.length === 0 ? 'passed' : 'doubtful'
+  if (verdict !== due) return [`the verdict is ${verdict} with ${doubts.length} doubts`]
 
-  const untrue = doubtsOf(played).filter((doubt) => !isTrue(doubt, story, played))
-  return untrue.map(({ code, stage }) => `${code} in ${stage} has no cause in this story`)
+  const faults = doubts.flatMap((doubt) =>
+    objectionsTo(doubt, story, played).map(
+      (objection) => `${doubt.code} ${JSON.stringify(doubt.values)} in ${doubt.stage} lacks evidence: ${objection}`,
+    ),
+  )
+  if (verdict === 'passed' || !mustPass(story, played)) return faults
+  return [...faults, 'the run is doubtful on a harmless network and a calm machine']
 }
 
-function isTrue({ code, stage }: Doubt, { cables, lossShare }: Story, played: Played): boolean {
-  // Packets are lost, or wait in a queue.
-  const isUneven = lossShare > 0 || cables.some(({ narrow }) => narrow !== null)
-  if (OF_MACHINE.includes(code)) return true
-  if (OF_STORAGE_PATH.includes(code)) return isUneven || wasStarved(stage, played)
-  return OF_LATE_START.includes(code) && (isUneven || isCutAtStart(stage, played) || wasStarved(stage, played))
-}
-
-/** Several runs share the machine. */
-function wasStarved(name: string | null, played: Played): boolean {
-  return doubtsOf(played).some(({ code, stage }) => code === 'STALLED' && (name === null || stage === name))
-}
-
-/** `name`: null for a doubt about the whole run. */
-function isCutAtStart(name: string | null, { summary, cuts }: Played): boolean {
-  return summary.stages.some((stage, at) => {
-    if (name !== null && stage.name !== name) return false
-
-    // All hosts have the same clock.
-    const start = Math.min(...stage.agents.map(({ startedAt }) => startedAt))
-    const barrierAt = Math.max(0, ...(summary.stages[at - 1]?.agents ?? []).map(({ endedAt }) => endedAt))
-    // An integrity stage has no roll call after its barrier.
-    const lastAskedAt = stage.type === 'integrity' ? barrierAt : start
-    return cuts.some(({ from }) => lastAskedAt - UNNOTICED_MS < from && from < start)
-  })
+/** Tells whether a story was harmless and the machine calm, from a second before each load to its end. */
+export function mustPass({ isHarmless }: Story, { summary, readings }: Played): boolean {
+  const measured = summary.stages.filter(({ type }) => type !== 'prepare' && type !== 'cleanup')
+  const loads = measured.map(({ agents }) => ({
+    from: Math.min(...agents.map(({ startedAt }) => startedAt)) - 1000,
+    until: Math.max(...agents.map(({ endedAt }) => endedAt)),
+  }))
+  return isHarmless && loads.every((load) => wasCalm(load, [...summary.agents, 'bucket'], readings))
 }
 
 /** An outage of an agent is listed if it was long, and fell between the start and the last decision. */

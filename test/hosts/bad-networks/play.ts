@@ -7,25 +7,42 @@ import { Cluster, type PeerOptions, type Program } from '../../e2e/cluster.ts'
 import { KEYS, type Served } from '../../e2e/resume/bucket.ts'
 import { layCable } from '../cables.ts'
 import { type Host, HostNetwork } from '../netns.ts'
+import { Probe } from './machine.ts'
+import { capture, repeatsIn, requestsIn, type Segment } from './packets.ts'
+import type { Reading } from './probe.ts'
+import type { Span } from './spans.ts'
 import type { Outage, Story } from './story.ts'
 
 /** For a run that hangs. */
 const WAIT_MS = 300_000
 
-export interface Cut {
+export interface Cut extends Span {
   readonly host: string
-  /** Unix time, ms. */
-  readonly from: number
-  readonly until: number
 }
 
+/** TCP had to send data from one agent to another again. It lasts from the first attempt to a later one. */
+export interface Repeat extends Span {
+  readonly sender: string
+  readonly receiver: string
+}
+
+/** All that a run leaves for the judge. It is plain JSON, so it can be kept and judged again. */
 export interface Played {
   readonly summary: RunSummary
   /** By agent, and for the submitter. */
-  readonly exits: ReadonlyMap<string, number | null>
-  readonly decisions: ReadonlyMap<string, unknown>
+  readonly exits: Readonly<Record<string, number | null>>
+  readonly decisions: Readonly<Record<string, unknown>>
   readonly served: readonly Served[]
   readonly cuts: readonly Cut[]
+  /** How the machine has treated the agents and the bucket. */
+  readonly readings: readonly Reading[]
+  /** Each agent's requests to the bucket, as its packets show them. */
+  readonly requests: Readonly<Record<string, readonly Span[]>>
+  readonly repeats: readonly Repeat[]
+  /** When any agent learned of a leader. */
+  readonly elections: readonly { readonly at: number; readonly leader: string }[]
+  /** When each agent began a stage. An integrity stage begins with its cold writes, before its load. */
+  readonly starts: readonly { readonly at: number; readonly stage: string }[]
   /** What the submitter has printed, and the agents' events. */
   readonly screen: string
   readonly timeline: string
@@ -36,6 +53,7 @@ const on = ({ namespace }: Host): PeerOptions => ({ prefix: ['ip', 'netns', 'exe
 export async function play(story: Story): Promise<Played> {
   await using network = HostNetwork.create({ hosts: story.cables.length + 1 })
   await using cluster = await Cluster.create()
+  using probe = new Probe()
   const agents = network.hosts.slice(0, -1)
   for (const [at, cable] of story.cables.entries()) await layCable(network, network.host(at), cable, cluster.folder)
   network.setLoss(story.lossShare)
@@ -43,6 +61,10 @@ export async function play(story: Story): Promise<Played> {
   const script = fileURLToPath(new URL('../../e2e/resume/bucket.ts', import.meta.url))
   const bucket = cluster.command([network.hub.address], { ...on(network.hub), script })
   while (!bucket.stdout.includes('\n') && bucket.end === null) await sleep(20)
+
+  probe.watch('bucket', bucket)
+  const captures = new Map<Host, () => Segment[]>()
+  for (const host of agents) captures.set(host, await capture(network, host, cluster.folder))
 
   const storage = ['--allow', 's3://bucket/', '--endpoint', bucket.stdout.trim()]
   const args = [
@@ -56,7 +78,8 @@ export async function play(story: Story): Promise<Played> {
     'host1:4001',
   ]
   for (const [at, host] of agents.entries()) {
-    cluster.start(host.name, { ...on(host), env: KEYS, args, runtime: story.hasDeno && at === 0 ? 'deno' : 'node' })
+    const runtime = story.hasDeno && at === 0 ? 'deno' : 'node'
+    probe.watch(host.name, cluster.start(host.name, { ...on(host), env: KEYS, args, runtime }))
   }
   await cluster.met(undefined, WAIT_MS)
 
@@ -70,13 +93,13 @@ export async function play(story: Story): Promise<Played> {
   for (const outage of story.outages) cuts.push(...(await cutOff(outage, network, cluster, submitter)))
   await cluster.until('all have ended', haveEnded, WAIT_MS)
 
-  const decisions = new Map<string, unknown>()
-  for (const { name } of agents) decisions.set(name, await cluster.decisions(name).catch(() => null))
+  const decisions: Record<string, unknown> = {}
+  for (const { name } of agents) decisions[name] = await cluster.decisions(name).catch(() => null)
   return {
     summary: (await cluster.summary().catch((error) => {
       throw new Error(`${error.message}\n${cluster.timeline()}`)
     })) as unknown as RunSummary,
-    exits: new Map([...programs].map(([name, { end }]) => [name, end?.code ?? null])),
+    exits: Object.fromEntries([...programs].map(([name, { end }]) => [name, end?.code ?? null])),
     decisions,
     served: bucket.stdout
       .trim()
@@ -84,9 +107,29 @@ export async function play(story: Story): Promise<Played> {
       .slice(1)
       .map((line) => JSON.parse(line)),
     cuts,
+    readings: await probe.finish(),
+    ...trafficOf(captures, network.hub),
+    elections: cluster.of('leader.elected').map(({ time, leader }) => ({ at: time, leader: String(leader) })),
+    starts: cluster.of('stage.started').map(({ ownAt, stage }) => ({ at: Number(ownAt), stage: String(stage) })),
     screen: submitter.stderr + submitter.stdout,
     timeline: cluster.timeline(1000).replace(/\nclient: .*/s, ''),
   }
+}
+
+/** Reads the agents' captures. The bucket runs on the `hub`. */
+function trafficOf(captures: ReadonlyMap<Host, () => Segment[]>, hub: Host): Pick<Played, 'requests' | 'repeats'> {
+  const requests: Record<string, Span[]> = {}
+  const repeats: Repeat[] = []
+  for (const [host, segmentsSoFar] of captures) {
+    const segments = segmentsSoFar()
+    requests[host.name] = requestsIn(segments, hub.address)
+    for (const sender of captures.keys()) {
+      if (sender === host) continue
+      const spans = repeatsIn(segments, sender.address)
+      repeats.push(...spans.map((span) => ({ ...span, sender: sender.name, receiver: host.name })))
+    }
+  }
+  return { requests, repeats }
 }
 
 /** Nothing if the plan has ended first. If the event has passed during an earlier outage, this one follows at once. */
@@ -110,8 +153,8 @@ async function cutOff(outage: Outage, network: HostNetwork, cluster: Cluster, su
   const victim = network.hosts.find(({ name }) => name === names[outage.victim])
   if (victim === undefined) return []
 
-  network.cutOff(victim)
   const from = Date.now()
+  network.cutOff(victim)
   await sleep(outage.lastsMs)
   network.heal(victim)
   const until = Date.now()

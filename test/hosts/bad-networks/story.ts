@@ -15,6 +15,8 @@ export interface Outage {
 
 export interface Story {
   readonly seed: number
+  /** Nothing in it is a reason for a doubt: it has no loss, no full link, and no outage of an agent. */
+  readonly isHarmless: boolean
   /** One for each agent. */
   readonly cables: readonly Cable[]
   readonly lossShare: number
@@ -23,13 +25,21 @@ export interface Story {
   readonly plan: object
   /** The names of its stages. */
   readonly stages: readonly string[]
+  /** The names of those with a fixed rate. */
+  readonly pacedStages: readonly string[]
   readonly outages: readonly Outage[]
 }
 
 export const PREPARED = 24
 export const COUNTED_PUTS = 24
 /** A request takes about 200 ms on the worst link, so 20 requests a second keep four lanes busy. */
-const LANES = 8
+export const LANES = 8
+export const OPS_PER_SECOND = 20
+/** The duration of each load that has one. */
+export const LOAD_MS = 6000
+
+/** Every fourth seed has a harmless network. */
+const isHarmlessSeed = (seed: number): boolean => seed % 4 === 1
 
 export function storyOf(seed: number): Story {
   const prng = new Prng(seed)
@@ -37,36 +47,53 @@ export function storyOf(seed: number): Story {
 
   const hosts = prng.pick([2, 3, 3, 3, 4, 5])
   const roundTripMs = prng.pick([1, 40, 150, 300])
-  const isFilled = prng.chance(0.4)
+  const isHarmless = isHarmlessSeed(seed)
+  const isFilled = prng.chance(0.4) && !isHarmless
   const narrow = isFilled ? { mbits: prng.pick([5, 10]), queueMs: prng.pick([100, 400]) } : null
   const cable = { delayMs: roundTripMs / 4, jitterMs: roundTripMs / 20, narrow }
 
   const stages = stagesOf(prng, isFilled)
   const ensure_objects = [{ base_uri: 'data/', count: PREPARED, size: isFilled ? '128KiB' : '4KiB' }]
+  const lossShare = prng.pick([0, 0.01, 0.05])
+  const hasDeno = prng.chance(0.25)
+  const outages = outagesOf(prng, stages.length)
   return {
     seed,
+    isHarmless,
     cables: Array.from({ length: hosts }, () => cable),
-    lossShare: prng.pick([0, 0.01, 0.05]),
-    hasDeno: prng.chance(0.25),
+    lossShare: isHarmless ? 0 : lossShare,
+    hasDeno,
     plan: { target: 's3://bucket/bench/', concurrency: LANES, prepare: { ensure_objects }, stages },
     stages: stages.map(({ name }) => name),
-    outages: outagesOf(prng, stages.length),
+    pacedStages: stages.flatMap((stage) => ('io_rate' in stage ? stage.name : [])),
+    // The agents don't need the submitter.
+    outages: isHarmless ? outages.slice(0, 1).map((outage) => ({ ...outage, victim: 'submitter' })) : outages,
   }
 }
 
 function stagesOf(prng: Prng, isFilled: boolean): ({ readonly name: string } & Record<string, unknown>)[] {
-  const pace = isFilled ? {} : { io_rate: { iops: 20, distribution: 'fixed' } }
+  const pace = isFilled ? {} : { io_rate: { iops: OPS_PER_SECOND, distribution: 'fixed' } }
   const size = isFilled ? '128KiB' : '4KiB'
+  const duration = `${LOAD_MS / 1000}s`
   const loads = [
-    { name: 'read', type: 'execute', duration: '6s', ...pace, workload: [{ op: 'get', path: 'data/*' }] },
-    { name: 'write', type: 'execute', duration: '6s', ...pace, workload: [{ op: 'put', path: 'timed/', size }] },
+    { name: 'read', type: 'execute', duration, ...pace, workload: [{ op: 'get', path: 'data/*' }] },
+    { name: 'write', type: 'execute', duration, ...pace, workload: [{ op: 'put', path: 'timed/', size }] },
     {
       name: 'counted',
       type: 'hybrid',
       expected_tasks: COUNTED_PUTS,
       workload: [{ op: 'put', path: 'counted/', size }],
     },
-    { name: 'integrity', type: 'integrity', duration: '6s', objects: 8, size: '4KiB', io_rate: { iops: 20 } },
+    // It doesn't use the plan's `concurrency`.
+    {
+      name: 'integrity',
+      type: 'integrity',
+      duration,
+      concurrency: LANES,
+      objects: 8,
+      size: '4KiB',
+      io_rate: { iops: OPS_PER_SECOND },
+    },
   ]
   // `paceline load` ends its plans with the second one.
   const barrier = prng.pick([{}, { barrier: { type: 'best_effort', wait_for_silent: true } }])
@@ -93,9 +120,10 @@ function outagesOf(prng: Prng, stages: number): Outage[] {
   })
 }
 
-export function describeStory({ cables, lossShare, hasDeno, stages, outages }: Story): string {
+export function describeStory({ isHarmless, cables, lossShare, hasDeno, stages, outages }: Story): string {
   const [{ delayMs = 0, narrow = null } = {}] = cables
   const network = [
+    ...(isHarmless ? ['harmless'] : []),
     `${cables.length} hosts${hasDeno ? ' (one with Deno)' : ''}`,
     `${4 * delayMs} ms`,
     `${100 * lossShare} % loss`,
