@@ -6,6 +6,7 @@ import { canUse, setsInUse } from '../../../work/inventory/choices.ts'
 import { mayMatch } from '../../../work/objects/amounts.ts'
 import { patternsOf } from '../../../work/objects/glob.ts'
 import { effectOf } from '../../../work/operations.ts'
+import { isFixedRate } from '../../../work/rates.ts'
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import type { AgentPlace, Place } from '../../language/places.ts'
 import { isBelow } from '../../language/storage.ts'
@@ -63,7 +64,7 @@ export function isMuchLess(bytes: number, than: number): boolean {
 
 /** Returns the space that one iteration's new objects take on an agent's storage, with those of the agents that share that storage. */
 export function spaceOfWorkload(work: ExecuteWork, place: AgentPlace): Needs {
-  if (!work.ops.some(creates)) return {}
+  if (!work.ops.some((op) => creates(op) && isFixedRate(op.rate ?? work.rate))) return {}
 
   const rootsAt = ({ endpoints, target }: Place): readonly string[] => endpoints ?? (target === null ? [] : [target])
   const { members } = place
