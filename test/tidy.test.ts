@@ -112,12 +112,12 @@ const ORDERED_FOLDERS = {
   'src/results': [
     'reports',
     'figures',
+    'tables',
     'timeline',
     'checks',
     'diagnosis',
     'verdict',
     'record',
-    'tables',
     'folder',
     'resume',
     'mod.ts',

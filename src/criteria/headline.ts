@@ -67,7 +67,9 @@ function asksForLatency(results: readonly StageSummary[]): boolean {
  * Tells whether the operations of these iterations have a mean size of at least 128 KiB. People then ask for the throughput, and not for
  * operations per second.
  */
-export function isLarge(results: readonly Pick<StageSummary, 'ops'>[]): boolean {
+export function isLarge(
+  results: readonly { readonly ops: readonly Pick<StageSummary['ops'][number], 'op' | 'count' | 'bytes'>[] }[],
+): boolean {
   const ops = results.flatMap((one) => one.ops).filter(({ op }) => countsInTotals(op))
   return sum(ops, ({ bytes }) => bytes) / sum(ops, ({ count }) => count) >= LARGE_BYTES
 }

@@ -238,14 +238,14 @@ function isAboutFigures({ code }: Cause): boolean {
 function figureNotesOf({ chosen, points }: ChartedPart, apart: ChartedPart['points']): TonedText[] {
   const ofPoints = [chosen, ...points.filter((point) => !apart.includes(point))].flatMap(({ results }) => results)
   const iterations = [...new Set(ofPoints)]
-  const notes = iterations.flatMap(({ name, causes }) =>
-    causes.filter(isAboutFigures).map((cause) => ({ name, text: sentenceOf(cause).text })),
-  )
+  const noted = iterations.filter(({ causes }) => causes.some(isAboutFigures))
 
-  const told = notes
+  const told = noted
     .slice(0, FIGURE_NOTES_MAX)
-    .map(({ name, text }) => (iterations.length > 1 ? `${name}: ${text}` : text))
-  const others = notes.slice(FIGURE_NOTES_MAX).map(({ name }) => name)
+    .flatMap(({ name, causes }) =>
+      causes.filter(isAboutFigures).map((cause) => (iterations.length > 1 ? `${name}: ` : '') + sentenceOf(cause).text),
+    )
+  const others = noted.slice(FIGURE_NOTES_MAX).map(({ name }) => name)
   const rest = others.length === 0 ? [] : [`likewise ${listed(others)}`]
   return [...told, ...rest].map((text) => ({ text }))
 }

@@ -2,6 +2,7 @@
 
 import { codeInCell } from '../shared/markdown.ts'
 import { printable } from '../shared/width.ts'
+import { longestEvents } from './events.ts'
 import type { Headline, Overview, Table } from './shown.ts'
 
 /** Longer lists end with their number. */
@@ -10,6 +11,7 @@ const LINES_MAX = 10
 /** Returns the verdict, checks, headlines and tables of a run as Markdown. `about`: a line about the run, below the title. */
 export function overviewInMarkdown(overview: Overview, about: string): string {
   const { title, verdict, checks, headlines, stages, answers, tables, hosts, incomplete, remarks } = overview
+  const events = longestEvents(overview.events, LINES_MAX)
   const blocks = [
     `**${escaped(title)}**: ${verdict.word}${verdict.unchecked === undefined ? '' : ` (${verdict.unchecked})`}`,
     escaped(about),
@@ -25,7 +27,10 @@ export function overviewInMarkdown(overview: Overview, about: string): string {
         listOf(sentences.map(({ text }) => text)),
         table === null ? '' : tableInMarkdown(table),
       ]),
-    ...tables.flatMap((table) => [`**${table.title}**`, tableInMarkdown(table)]),
+    ...[...tables, ...(events.rows.length > 0 ? [events] : [])].flatMap((table) => [
+      `**${table.title}**`,
+      tableInMarkdown(table),
+    ]),
     listOf(incomplete.map(({ text }) => text)),
     listOf(remarks),
   ]

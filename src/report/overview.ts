@@ -20,12 +20,13 @@ import { withAdviceOnce } from './causes/advice-once.ts'
 import { outcomeText } from './causes/outcome.ts'
 import type { ChartedPart } from './charts.ts'
 import { withDiagnosis } from './diagnosis.ts'
+import { eventsShownFor } from './events.ts'
 import { headlinesOf, partsWithLines } from './headlines.ts'
 import { hostsTable } from './hosts-table.ts'
 import { withLeadingStep } from './leading-step.ts'
 import type { Overview, TonedText } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
-import { reasonsOf } from './shown-checks.ts'
+import { firstReasons, reasonsOf } from './shown-checks.ts'
 import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
 import { inStages, warningsOf, warningText } from './warnings.ts'
 
@@ -72,6 +73,8 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     title: summary.outline.name || `${summary.run} plan ${summary.plan}`,
     verdict: isRunning ? RUNNING : { word: inCapitals(summary.verdict), ...wordsBeside(summary), mark, tone },
     checks,
+    reasons: [],
+    events: eventsShownFor(summary),
     headlines: partsWithLines(parts).flatMap((part) => headlinesOf(part, notesOf(part).slice(isTold(part) ? 1 : 0))),
     agents: summary.agents.length,
     hosts: hostsTable(answered, summary),
@@ -99,9 +102,10 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
       ...reachedLines(parts),
     ],
     warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
-    remarks: remarks.map(warningText),
+    remarks: remarks.filter(({ code }) => rowOf(code)?.shown !== 'in_events').map(warningText),
   }
-  return withAdviceOnce(withDiagnosis(overview, summary))
+  const shown = withAdviceOnce(withDiagnosis(overview, summary))
+  return { ...shown, reasons: firstReasons(shown.checks) }
 }
 
 /** Returns the words that stand beside the verdict. They don't repeat the verdict or say "with problems", because the checks name those. */

@@ -16,7 +16,7 @@ import {
   weightOf,
   worstOf,
 } from '../criteria/mod.ts'
-import { listed } from '../shared/format.ts'
+import { formatCount, listed } from '../shared/format.ts'
 import { shownReturns } from './absences.ts'
 import { blameOnlyCulprits } from './causes/culprits.ts'
 import { isWarning, type Mention, mentionsIn, mentionsOfCheck } from './causes/mentions.ts'
@@ -25,6 +25,9 @@ import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
 import { isNoteOfStage } from './headlines.ts'
 import type { ShownCheck } from './shown.ts'
 import { inStages, stageNames, type Warning, warningOf, warningText } from './warnings.ts'
+
+/** The page begins with at most this many lines of reasons. */
+const REASONS_MAX = 5
 
 /** For a warning that is no check, such as a slow host. */
 const ANSWER = { names: [], result: 'broken', verdict: 'passed', mark: '!', tone: 'warning' } as const
@@ -56,21 +59,64 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
   const lines = [...shownReturns(run), ...linesOfWholeChecks(checks.filter(isDue), run)]
   const remarks: Warning[] = []
 
-  for (const topic of topicsOf(blameOnlyCulprits(mentions, run), run.stages).values()) {
-    if (outcomesOf(topic).length > 0) {
-      lines.push(lineOfTopic(topic, run))
+  for (const [topic, ...shorter] of withStallsTogether(topicsOf(blameOnlyCulprits(mentions, run), run.stages))) {
+    const outcomes = [topic, ...shorter].flatMap(outcomesOf)
+    if (outcomes.length > 0) {
+      lines.push(shownCheck(outcomes, topicText(topic, run) + describeShorter(shorter)))
       continue
     }
 
     // Its check says it in other words, or has found that it did no harm.
     if (topic.told.every((one) => checkExplaining(one, run) !== undefined)) continue
 
-    const warning = warningOf(topic, run)
+    const own = warningOf(topic, run)
+    const warning = { ...own, text: own.text + describeShorter(shorter) }
     if (rowOf(warning.code)?.shown === 'as_answer') lines.push({ ...ANSWER, text: warningText(warning) })
     else remarks.push(warning)
   }
 
   return { checks: [...inOrder(lines), ...linesOfEnd(end, run)], remarks }
+}
+
+/**
+ * Returns the topics of each line. The pauses and outages that are reasons for the verdict share one line, the longest first, and so do the
+ * others. The list of events has each of them.
+ */
+function withStallsTogether(topics: ReadonlyMap<string, Topic>): [Topic, ...Topic[]][] {
+  const isStall = ({ told: [{ code }] }: Topic): boolean =>
+    rowOf(code)?.shown === 'in_events' && rowOf(code)?.tells === 'pause'
+  const secondsOf = ({ told }: Topic): number => Number(told[0].values.seconds)
+  const lines = Map.groupBy(topics.values(), (topic) => (isStall(topic) ? outcomesOf(topic).length > 0 : topic))
+
+  return [...lines.values()].map((own) => own.sort((a, b) => secondsOf(b) - secondsOf(a)) as [Topic, ...Topic[]])
+}
+
+/** Counts the pauses and outages that the longest one stands for. Empty if there are none. */
+function describeShorter(shorter: readonly Topic[]): string {
+  const all = shorter.flatMap(({ told }) => told)
+  if (all.length === 0) return ''
+
+  const open = all.some(({ values }) => values.isOpen) ? ', and nobody saw one of them end' : ''
+  return `. That was the longest of ${formatCount(all.length + 1)} pauses and outages${open}`
+}
+
+/**
+ * Returns at most five lines for the top of a page, the weightiest first. If there are more, the last line sums up the rest. `checks`: the
+ * weightiest last.
+ */
+export function firstReasons(checks: readonly ShownCheck[]): ShownCheck[] {
+  const all = checks.toReversed()
+  const [weightiest, ...others] = all.slice(REASONS_MAX - 1)
+  if (weightiest === undefined || others.length === 0) return all
+
+  const rest = [weightiest, ...others]
+  const names = [...new Set(rest.flatMap((one) => (one.result === 'held' ? [] : one.names)))]
+  const count = formatCount(rest.length)
+  const about = names.length === 0 ? '' : `, about ${listed(names)}`
+  const text = rest.every(({ result }) => result === 'held')
+    ? `${count} more checks held`
+    : `${count} more findings${about}`
+  return [...all.slice(0, REASONS_MAX - 1), { ...weightiest, names, text, isRest: true }]
 }
 
 /** Turns checks that belong to no run's summary into lines with ticks and crosses, the weightiest last. */

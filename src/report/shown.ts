@@ -126,6 +126,8 @@ export interface ShownCheck extends TonedText {
   readonly mark: string
   /** It says why the plan didn't complete. */
   readonly isEnd?: boolean
+  /** It sums up the lines that had no room. */
+  readonly isRest?: boolean
 }
 
 export interface ShownDiagnosis {
@@ -162,6 +164,9 @@ export interface Overview {
   readonly verdict: Badge & { readonly word: string; readonly unchecked?: string }
   /** Expectations and promises, every other check that didn't hold, and slow hosts. The weightiest comes last. */
   readonly checks: readonly ShownCheck[]
+  /** At most five lines of `checks`, the weightiest first. If there are more, the last one sums up the rest. */
+  readonly reasons: readonly ShownCheck[]
+  readonly events: ShownEvents
   readonly diagnosis?: ShownDiagnosis
   readonly headlines: readonly Headline[]
   /** How many agents began the run. Rates are their total, and depths those of one. */
@@ -183,7 +188,7 @@ export interface Overview {
   readonly facts: readonly string[]
   /** What to know before trusting the numbers, the most important first. */
   readonly warnings: readonly string[]
-  /** The warnings that `checks` doesn't have. */
+  /** The warnings that neither `checks` nor `events` has. */
   readonly remarks: readonly string[]
 }
 

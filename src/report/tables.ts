@@ -290,25 +290,29 @@ export function firstByteTable(stages: readonly StageSummary[]): Table {
   return { title: 'Time to first byte', columns: [...textColumns('stage', 'op'), ...TIME_COLUMNS], rows }
 }
 
-/** Returns the table of the commands that ran during a load: when, for how long, and the rate and p99 before and after each. */
+/** Returns the table of the commands that ran during a load: when, for how long, and the rate and p99 before each, in its dip, and after it. */
 export function actionsTable(stages: readonly StageSummary[]): Table {
+  const hasDips = stages.some(({ actions }) => actions.some(({ dip }) => dip !== undefined))
   const rows = stages.flatMap(({ name: stage, actions }) =>
-    actions.map(({ name, on, atMs, ms, reason, before, after }): Row => {
+    actions.map(({ name, on, atMs, ms, reason, before, dip, after }): Row => {
       const command: Cell = reason === '' ? { text: name } : { text: `${name} (failed)`, tone: 'bad' }
-      const rates = [before, after].map((load) => valueCell(load?.opsPerSecond, 'ops/s'))
-      const latencies = [before, after].map((load) => valueCell(load?.p99Us, 'us'))
+      const loads = hasDips ? [before, dip, after] : [before, after]
+      const rates = loads.map((load) => valueCell(load?.opsPerSecond, 'ops/s'))
+      const latencies = loads.map((load) => valueCell(load?.p99Us, 'us'))
       const times = [atMs, ms].map((time) => valueCell(time / 1000, 's'))
       return { cells: [{ text: stage }, command, { text: on }, ...times, ...rates, ...latencies] }
     }),
   )
+  // The mean after a command includes its dip.
+  const later = hasDips ? ['in dip', 'mean after'] : ['after']
   const columns: Column[] = [
     { title: 'stage', isText: true, spare: 1 },
     { title: 'command', isText: true },
     { title: 'on', isText: true, spare: 3 },
     { title: 'at', unit: 's' },
     { title: 'took', unit: 's', spare: 2 },
-    ...['ops/s before', 'after'].map((title) => ({ title, unit: 'ops/s' })),
-    ...['p99 before', 'after'].map((title) => ({ title, unit: 'us' })),
+    ...['ops/s before', ...later].map((title) => ({ title, unit: 'ops/s' })),
+    ...['p99 before', ...(hasDips ? ['in dip', 'after'] : later)].map((title) => ({ title, unit: 'us' })),
   ]
   return { title: 'Commands during the load', columns, rows }
 }

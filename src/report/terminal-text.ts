@@ -5,6 +5,7 @@ import { plural } from '../shared/format.ts'
 import { type Color, paint } from '../shared/paint.ts'
 import { clip, columnsOf, printable } from '../shared/width.ts'
 import { wrap } from '../shared/wrap.ts'
+import { longestEvents } from './events.ts'
 import { overviewOf } from './overview.ts'
 import type {
   Column,
@@ -36,6 +37,8 @@ const NAME_COLUMNS_MIN = 8
 const LAST_LINES = 12
 /** Some tables and facts have a line for each agent. The report has them all. */
 const LISTED_MAX = 40
+/** The longest events. The report has more. */
+const EVENTS_MAX = 3
 
 /**
  * Returns all results of a run as text for a terminal: its tables, then one line for each measured stage, then the reasons for the verdict.
@@ -58,11 +61,18 @@ export function renderOverview(overview: Overview, look: TableOptions, isBrief =
     incomplete.flatMap((line) => textLines(line, look)),
     ...answers.filter(({ isPlain }) => !isPlain).map((answer) => answerLines(answer, headlines, look)),
     ...tables.map((table) => [...titleLines(table.title, look), ...shortTableLines(table, look)]),
+    eventLines(overview, look),
     [...setUpLine, ...shortFacts(facts)].flatMap((text) => textLines({ text }, look)),
     warningLines(remarks, look),
     tableLines(hosts, look),
     ...lastBlocks(overview, look),
   ])
+}
+
+/** Returns the terminal lines that count the events of a run, and list the longest. None if it had none. */
+export function eventLines({ events }: Overview, look: TableOptions): string[] {
+  const table = longestEvents(events, EVENTS_MAX)
+  return events.count === 0 ? [] : [...titleLines(table.title, look), ...tableLines(table, look)]
 }
 
 function shortTableLines(table: Table, look: TableOptions): string[] {

@@ -23,6 +23,7 @@ export { speedText } from './diagnosis/sentences.ts'
 export { bestSpeed, type Speed, type Trial, totalSpeed, trialsIn } from './diagnosis/trials.ts'
 export { wasOverloaded } from './figures/curves.ts'
 export { joinReadings } from './figures/points.ts'
+export { trendsSoFar } from './figures/rates/rate-note.ts'
 export { startSpreadOf } from './figures/start-spread.ts'
 export {
   isRefuted,
@@ -99,4 +100,7 @@ export { bestVerdictOf, type PlannedWork, standingCauses } from './resume/standi
 export type { Latency } from './tables/latency-log.ts'
 export type { PerfRow } from './tables/perf-log.ts'
 export { safeName } from './tables/safe-name.ts'
+export { eventsSoFar } from './timeline/events/finder.ts'
+export { type Happening, happeningsOf, longestIn } from './timeline/events/happenings.ts'
+export { eventsOfRun } from './timeline/events/of-run.ts'
 export { shortenCauses } from './verdict/views.ts'

@@ -6,7 +6,7 @@ import type { SkewSpec } from './objects/skew.ts'
 import type { OpName } from './operations.ts'
 import type { TimeLimits } from './progress.ts'
 import type { RateSpec } from './rates.ts'
-import type { Failing } from './results/failing.ts'
+import type { Failing, Throttling } from './results/failing.ts'
 import type { FineHistogram } from './results/fine-histogram.ts'
 import type { LatencyBins } from './results/latency-bins.ts'
 import type { Outage } from './results/outages.ts'
@@ -470,6 +470,10 @@ export interface StageResult extends CommonResults {
   readonly partialOutages?: readonly Outage[]
   /** When operations failed. Missing if none did, or if the stage doesn't look for outages. */
   readonly failing?: Failing
+  /** When requests were throttled and retried. Missing if none was, and up to format 10. */
+  readonly throttling?: Throttling
+  /** How many pauses, outages and bursts these lists had no room for. Missing if they have all. */
+  readonly spansLeftOut?: number
   /** The commands of `during` that name this agent. */
   readonly actions?: readonly Action[]
 }

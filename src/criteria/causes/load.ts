@@ -1,9 +1,10 @@
 /** Causes about the course of a load: its errors, pauses, commands and rate, and the data that it read. Pure. */
 
-import { formatSeconds, formatShare, formatValue, withoutZeros } from '../../shared/format.ts'
+import { formatShare } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { CauseRows, CauseValues } from '../../work/results/cause-row.ts'
 import { failure } from './cause.ts'
+import { describeLatencyChange, describeRateChange } from './trends.ts'
 
 function totalOf(all: readonly CauseValues[], name: string): number {
   return sum(all, (values) => Number(values[name]))
@@ -12,7 +13,10 @@ function totalOf(all: readonly CauseValues[], name: string): number {
 function failedInAll(all: readonly CauseValues[]): CauseValues {
   const failed = totalOf(all, 'failed')
   const of = totalOf(all, 'of')
-  return { ...all[0], failed, of, share: formatShare(failed / of) }
+  // The sentence adds an "s".
+  const ops = [...new Set(all.map(({ op }) => op))]
+  const op = ops.length > 2 ? 'operation' : ops.join('s and ')
+  return { ...all[0], op, failed, of, share: formatShare(failed / of) }
 }
 
 function verifiedInAll(all: readonly CauseValues[]): CauseValues {
@@ -42,19 +46,6 @@ function throttledInAll(all: readonly CauseValues[]): CauseValues {
   return { throttled: totalOf(all, 'throttled'), answered: totalOf(all, 'answered') }
 }
 
-/** The rates are in `unit`. The change began at second `from` of the load, and ended at second `until`. */
-type RateChange = { before: number; after: number; unit: 'ops/s' | 'MiB/s'; from: number; until: number }
-
-/** "fell from 39 to 8 ops/s after 12 s", "rose from 200 MiB/s to 1.2 GiB/s within the first 3m 20s". */
-function describeRateChange({ before, after, unit, from, until }: RateChange): string {
-  const rate = (value: number): string => withoutZeros(formatValue(value, unit))
-  const change = `${after < before ? 'fell' : 'rose'} from ${rate(before)} to ${rate(after)}${unit === 'ops/s' ? ' ops/s' : ''}`
-  const time = (seconds: number): string => (seconds < 60 ? `${seconds} s` : formatSeconds(seconds))
-
-  if (time(from) === time(until)) return `${change} after ${time(from)}`
-  return from === 0 ? `${change} within the first ${time(until)}` : `${change} between ${time(from)} and ${time(until)}`
-}
-
 export const LOAD_CAUSES = {
   NONE_FAILED: { checks: ['no_errors'], result: 'held', text: '{count:operation} succeeded, and none failed' },
   NO_PAUSE_SEEN: { checks: ['no_pause'], result: 'held', text: 'The agents saw no pause in {seconds} s' },
@@ -82,7 +73,7 @@ export const LOAD_CAUSES = {
     text: '{failed:} of {of:} {op}s failed ({share}){details}',
     brief: 'operations failed',
     phrases: failurePhrases,
-    merge: { same: ['op', 'onlyOn', 'error1', 'error2', 'error3', 'otherErrors', 'details'], total: failedInAll },
+    merge: { same: ['onlyOn', 'error1', 'error2', 'error3', 'otherErrors', 'details'], total: failedInAll },
   },
   THROTTLED_SHARE: {
     severity: 'note',
@@ -157,6 +148,7 @@ export const LOAD_CAUSES = {
     text: 'Only the results of the process that submitted the plan say whether "{name}" ran',
   },
   PAUSED: {
+    shown: 'in_events',
     severity: 'warning',
     checks: ['no_pause'],
     result: 'broken',
@@ -174,6 +166,7 @@ export const LOAD_CAUSES = {
     text: 'summary.json lists {count:shorter pause} too',
   },
   OUTAGE: {
+    shown: 'in_events',
     severity: 'warning',
     checks: ['no_pause'],
     result: 'broken',
@@ -201,6 +194,7 @@ export const LOAD_CAUSES = {
     advice: 'Divide the stage with repeat',
   },
   SLOW_ANSWER: {
+    shown: 'in_events',
     severity: 'note',
     explainedBy: ['SLOW_OPERATIONS'],
     when: 'The slowest {op} took {seconds} s, while other operations completed normally',
@@ -286,6 +280,13 @@ export const LOAD_CAUSES = {
     merge: 'never',
     when: 'The rate [fell or rose](results.md#a-rate-that-doesnt-hold) during the iteration',
     text: describeRateChange,
+  },
+  LATENCY_CHANGED: {
+    severity: 'note',
+    shown: 'with_figures',
+    merge: 'never',
+    when: 'The p50 or the p99 [rose or fell](results.md#a-latency-that-doesnt-hold) during the iteration',
+    text: describeLatencyChange,
   },
   NOT_STEADY: {
     severity: 'warning',

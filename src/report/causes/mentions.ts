@@ -33,7 +33,7 @@ export function mentionsIn(run: RunSummary, checks: readonly Check[]): Mention[]
   const counted = checks.flatMap((check) => mentionsOfCheck(check, sequences))
   const others = mentionsOfIterations(run).filter((one) => one.excuse !== undefined || checksOf(one).length === 0)
 
-  return sortAndShorten([...counted, ...others])
+  return inOrder([...counted, ...others])
 }
 
 /**
@@ -77,13 +77,15 @@ function isOfInterest({ code, excuse }: Cause, isMeasured: boolean): boolean {
 
 /** Returns the causes sorted by their iterations, with only a few pauses of each iteration. */
 export function sortAndShorten(mentions: readonly Mention[]): Mention[] {
-  // Causes of a whole stage come last.
-  const placeOf = ({ sequence = Number.MAX_SAFE_INTEGER }: Mention): number => sequence
-  const sorted = mentions.toSorted((a, b) => placeOf(a) - placeOf(b))
-
-  return [...Map.groupBy(sorted, ({ sequence }) => sequence)].flatMap(([sequence, own]) =>
+  return [...Map.groupBy(inOrder(mentions), ({ sequence }) => sequence)].flatMap(([sequence, own]) =>
     sequence === undefined ? own : shortenCauses(own).map((cause) => ({ ...cause, sequence })),
   )
+}
+
+/** Sorts causes by their iterations. Those of a whole stage come last. */
+function inOrder(mentions: readonly Mention[]): Mention[] {
+  const placeOf = ({ sequence = Number.MAX_SAFE_INTEGER }: Mention): number => sequence
+  return mentions.toSorted((a, b) => placeOf(a) - placeOf(b))
 }
 
 /** Tells whether a cause is worth a line by itself. Other causes only say why their check has its result. */

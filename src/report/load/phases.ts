@@ -11,7 +11,15 @@ import { notesOf, partsOf } from '../shown-answers.ts'
 import { partInWords } from '../study/load-words.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { inOrder, varyingParts } from '../study/varying.ts'
-import { checkLines, joinBlocks, type TableOptions, tableLines, textLines, warningLines } from '../terminal-text.ts'
+import {
+  checkLines,
+  eventLines,
+  joinBlocks,
+  type TableOptions,
+  tableLines,
+  textLines,
+  warningLines,
+} from '../terminal-text.ts'
 import { noteOnEnds, notesOnSlower, type TargetFigures, targetsIn } from './targets.ts'
 
 const RATES = ['ops', 'throughput']
@@ -47,6 +55,7 @@ export function renderPhases(summary: RunSummary, overview: Overview, look: Tabl
 
   return joinBlocks([
     ...tablesOf(rows, look),
+    eventLines(overview, look),
     [
       ...incomplete,
       ...[...withOneStorage(facts, summary), ...total, ...lineOnTargets(summary), ...linesOnDeletes(summary)].map(

@@ -9,6 +9,8 @@ import {
   SUBMITTER,
 } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { percentileOf, sumOfHistograms } from '../../work/results/fine-histogram.ts'
+import { hasOnlyPercentiles, type PerfSample } from '../../work/results/measuring.ts'
 import type { Action } from '../../work/timed-command.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 
@@ -115,13 +117,20 @@ function loadBetween(
       return sample.warm || middleMs < fromMs || middleMs >= toMs ? [] : { ...sample, seconds }
     })
     const total = (key: 'ops' | 'seconds'): number => sum(samples, (sample) => sample[key])
-    const p99Ns = samples.reduce((most, sample) => Math.max(most, sample.p99Ns), 0)
-    return total('seconds') > 0 ? { ops: total('ops'), seconds: total('seconds'), partial, p99Ns } : []
+    return total('seconds') > 0 ? { ops: total('ops'), seconds: total('seconds'), partial, samples } : []
   })
   if (loads.length === 0) return undefined
-  const p99Ns = Math.max(...loads.map((load) => load.p99Ns))
+  const p99Ns = p99NsOf(loads.flatMap(({ samples }) => samples))
   // The time after the loss of an agent has no samples, and counts all the same.
   const longest = Math.max(...loads.map(({ seconds }) => seconds))
   const opsPerSecond = sum(loads, ({ ops, seconds, partial }) => ops / (partial ? longest : seconds))
   return { opsPerSecond, p99Us: p99Ns === 0 ? null : p99Ns / 1000 }
+}
+
+/** Returns the p99 of all these samples; 0 without latencies. Samples up to format 10 have no histograms, and only give an upper limit. */
+function p99NsOf(samples: readonly PerfSample[]): number {
+  if (samples.some(hasOnlyPercentiles)) return samples.reduce((most, { p99Ns }) => Math.max(most, p99Ns), 0)
+
+  const histogram = sumOfHistograms(samples.map((one) => one.histogram))
+  return histogram === undefined ? 0 : percentileOf(histogram, 99)
 }

@@ -29,7 +29,7 @@ import { deviceShares, serverShares } from './device-shares.ts'
 import { failuresOf } from './failures.ts'
 import { killedAt, missedUpToFormat9 } from './kills.ts'
 import { mergedStats } from './merged.ts'
-import { changedRateIn } from './rates/rate-note.ts'
+import { trendsIn } from './rates/rate-note.ts'
 import { reportedCauses } from './reported-causes.ts'
 import { outagesOf, silencesOf } from './silences.ts'
 import { stageSeconds } from './stage-time.ts'
@@ -153,7 +153,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
       record.stages.find(({ sequence }) => sequence === stage.sequence - 1),
     ),
     ...wrongDataIn(stage, record),
-    ...(onlySetsUp ? [] : changedRateIn(stage, facts, outlined?.type ?? '', planned)),
+    ...(onlySetsUp ? [] : trendsIn(stage, facts, outlined?.type ?? '', planned)),
     ...(facts.killed === undefined ? missedUpToFormat9(stage) : []),
   ]
   const effects = causes.map(({ code }) => rowOf(code)?.effect)

@@ -22,7 +22,7 @@ export type FileList = z.infer<typeof fileListSchema>
 
 /** Leaves out the user's own files, and the logs that a command copies from its peers later. */
 const LISTED =
-  /^(plan\.yaml|(outline|failover)\.json|(decisions|observed)\.jsonl|perf_log(_all)?\.tsv|latency\.hlog|latency_over_time\.tsv|\d+_.*_results\.tsv|agents\/[^/]+\/\d+_.*\.(tsv|json|txt))$/
+  /^(plan\.yaml|(outline|failover)\.json|(decisions|observed)\.jsonl|perf_log(_all)?\.tsv|latency\.hlog|(latency_over_time|events)\.tsv|\d+_.*_results\.tsv|agents\/[^/]+\/\d+_.*\.(tsv|json|txt))$/
 
 /**
  * Writes files.json, which says how the plan ended and how large each result file is. `sampleFiles`: the agents' files of samples that the

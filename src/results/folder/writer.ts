@@ -20,11 +20,13 @@ import {
   type StageRecord,
 } from '../reports/plan-record.ts'
 import { readAhead } from '../reports/stage-report.ts'
+import { EVENT_ROWS, eventLines } from '../tables/event-rows.ts'
 import { LATENCY_LOG_HEAD, latencyLines } from '../tables/latency-log.ts'
 import { LATENCY_ROWS, LATENCY_ROWS_HEAD, latencyRowLine } from '../tables/latency-rows.ts'
 import { PERF_LOG_HEAD, perfLines, type SamplesOf, totalLine, totalOf } from '../tables/perf-log.ts'
 import { safeName } from '../tables/safe-name.ts'
 import { resultsTsv } from '../tables/tsv.ts'
+import { eventsOfRun, findingEvents, hasEvents } from '../timeline/events/of-run.ts'
 import { agentReportText, readReportsOf, reportStem } from './agent-report.ts'
 import { writeFileList } from './file-list.ts'
 import {
@@ -211,6 +213,7 @@ export class ResultsFolder implements OpenFolder {
     await this.#logs.decisions.flush()
     await this.replaceLogs()
     const summary = this.summary(end)
+    await writeWhole(path.join(this.dir, EVENT_ROWS), eventLines(eventsOfRun(summary), summary))
     const { run, status, reason, unilateral } = summary
     if (status !== 'running')
       await writeFileList(this.dir, { run, status, reason, unilateral }, await this.#sampleFiles)
@@ -287,15 +290,20 @@ export class ResultsFolder implements OpenFolder {
 
   /**
    * Appends a stage's rows of all agents together to perf_log_all.tsv and latency_over_time.tsv. It does so only once, so an agent that
-   * reports later isn't included. The rows may not fit into memory, so both logs get them in one pass.
+   * reports later isn't included. The rows may not fit into memory, so both logs get them in one pass, which also finds the
+   * events.
    */
   async #logTotal(stage: StageRecord, samplesOf: SamplesOf, yielder: Yielder): Promise<void> {
-    if (this.#totalled.has(stage)) return
+    const rows = findingEvents(stage, this.#record, totalOf(figuredAgents(stage), samplesOf))
+    if (this.#totalled.has(stage)) {
+      if (!hasEvents(stage)) for (const _ of rows) if (yielder.isDue) await yielder.yieldIfDue()
+      return
+    }
 
     const { sequence, name } = stage
     await GrowingFile.appendToAll(
       [this.#logs.perfOfAll, this.#logs.latencyRows],
-      totalOf(figuredAgents(stage), samplesOf),
+      rows,
       [(row) => totalLine(name, row), (row) => latencyRowLine(sequence, name, row)],
       yielder,
     )

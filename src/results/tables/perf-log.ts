@@ -8,7 +8,7 @@ import type { GroupSample, PerfSample } from '../../work/results/measuring.ts'
 import type { ToldSample } from '../../work/results/so-far.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 import { Cells } from './cells.ts'
-import { totalSamples } from './perf-total.ts'
+import { type TotalSample, totalSamples } from './perf-total.ts'
 import { cellText, textOfCell, tsvLine } from './tsv.ts'
 
 type Volume = Readonly<Record<'ops' | 'bytes' | 'opsPerSecond' | 'mibPerSecond', number>>
@@ -110,7 +110,10 @@ export interface TimedSample extends ToldSample {
 }
 
 /** Yields the samples of all these agents added up over time. Their seconds count from the start of the first agent. */
-export function* totalOf(agents: readonly AgentStage[], samplesOf = reportedSamples): Generator<TimedSample> {
+export function* totalOf(
+  agents: readonly AgentStage[],
+  samplesOf = reportedSamples,
+): Generator<TimedSample & TotalSample> {
   const sampled = agents.filter(({ result }) => result.perf.length > 0)
   // A clock that wasn't compared may be hours off. Such an agent counts as having started with the first one.
   const compared = sampled.filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)

@@ -29,6 +29,12 @@ export interface Track {
   readonly samples: Iterable<PerfSample>
 }
 
+/** One row of the total. */
+export interface TotalSample extends ToldSample {
+  /** The operations that each track has in it. */
+  readonly opsOfTracks: readonly number[]
+}
+
 /** Timers fire a little late. A sample that ends within this share of a row's length from the row's end isn't divided. */
 const SNAP_SHARE = 0.02
 /** A row that is shorter than this share of its samples joins the one before it: single operations would distort its rate. */
@@ -48,14 +54,14 @@ export function isJoinedMore(length: number, usual: number): boolean {
  * Adds up the samples of all agents by the time that they cover, and yields the totals in order. No total mixes samples of the warm-up with
  * those of the measured time, although agents end their warm-ups a moment apart.
  */
-export function* totalSamples(tracks: readonly Track[]): Generator<ToldSample> {
+export function* totalSamples(tracks: readonly Track[]): Generator<TotalSample> {
   const cursors = tracks.map((track, at) => new Cursor(track, (0.5 + at * GOLDEN_RATIO) % 1))
   yield* rowsWhile(cursors, ({ sample }) => sample?.warm === true)
   yield* rowsWhile(cursors, ({ sample }) => sample !== undefined)
 }
 
-function* rowsWhile(all: readonly Cursor[], isOpen: (cursor: Cursor) => boolean): Generator<ToldSample> {
-  let last: ToldSample | undefined
+function* rowsWhile(all: readonly Cursor[], isOpen: (cursor: Cursor) => boolean): Generator<TotalSample> {
+  let last: TotalSample | undefined
   for (let open = all.filter(isOpen); open.length > 0; open = open.filter(isOpen)) {
     const from = Math.max(last?.sample.second ?? 0, lowest(open.map(({ position }) => position)))
     const firstEnd = lowest(open.map(({ nextEnd }) => nextEnd))
@@ -67,11 +73,12 @@ function* rowsWhile(all: readonly Cursor[], isOpen: (cursor: Cursor) => boolean)
 
     const row = rowOf(open, isOpen, from, Math.max(from, usualEnd, ...longerEnds))
     if (last !== undefined && row.second - from < ROW_SHARE_MIN * usualLength) {
-      last = { from: last.from, sample: { ...joinSamples(last.sample, row), cpu: last.sample.cpu } }
+      const opsOfTracks = last.opsOfTracks.map((ops, at) => ops + (all[at]?.countTaken() ?? 0))
+      last = { from: last.from, sample: { ...joinSamples(last.sample, row), cpu: last.sample.cpu }, opsOfTracks }
       continue
     }
     if (last !== undefined) yield last
-    last = { from, sample: row }
+    last = { from, sample: row, opsOfTracks: all.map((cursor) => cursor.countTaken()) }
   }
   if (last !== undefined) yield last
 }
@@ -108,6 +115,7 @@ class Cursor {
   #lengthBefore = 0
   /** The operations of the sample have waited for most of it, so they have all ended at its end. */
   #stoodStill = false
+  #takenOps = 0
   readonly #start: number
   readonly #samples: Iterator<PerfSample, undefined>
   readonly #rounding: number
@@ -145,9 +153,17 @@ class Cursor {
     const isWhole = until >= end && end - position === length
     const part = isWhole ? sample : partOf(sample, { from: shareAt(position), until: shareAt(until) }, this.#rounding)
 
+    this.#takenOps += part.ops
     this.position = until
     if (until >= end) this.#advance()
     return { ...part, second: until }
+  }
+
+  /** Returns the operations that have been taken since the last call. */
+  countTaken(): number {
+    const ops = this.#takenOps
+    this.#takenOps = 0
+    return ops
   }
 
   #advance(): void {

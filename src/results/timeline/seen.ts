@@ -31,6 +31,8 @@ export interface Load {
   readonly commandsAt: readonly number[]
   /** Requests to object storage end at `op_timeout`. A call to a file system can't be ended, but some kinds stop waiting for it. */
   readonly canTimeOut: boolean
+  /** Failures that are further apart than this are never one disturbance, ms. Default: no limit. */
+  readonly calmMsMax?: number
 }
 
 /**
@@ -141,7 +143,7 @@ function failingIn(samples: StageResult['perf']): Failing {
 function errorsIn(
   { bursts, succeededAfter, again }: Failing,
   result: StageResult,
-  { commandsAt, plannedMs }: Load,
+  { commandsAt, plannedMs, calmMsMax = Number.POSITIVE_INFINITY }: Load,
 ): (Span & { isOpen: boolean; failed: number })[] {
   const commandOf = ({ fromMs }: Burst): number => commandsAt.filter((atMs) => atMs - SLACK_MS <= fromMs).length
   const spans: { fromMs: number; ms: number; failed: number; gaps: number[] }[] = []
@@ -151,7 +153,8 @@ function errorsIn(
     for (const burst of own) {
       const [before, after] = [gaps.slice(Math.max(0, at - GAPS_KEPT), at), gaps.slice(at + 1, at + 1 + GAPS_KEPT)]
       const last = spans.at(-1)
-      if (last !== undefined && at > 0 && (gaps[at] ?? 0) <= Math.max(SUCCESSES_MIN, sum(before), sum(after)))
+      const goesOn = at > 0 && (gaps[at] ?? 0) <= Math.max(SUCCESSES_MIN, sum(before), sum(after))
+      if (last !== undefined && goesOn && burst.fromMs - endOf(last) <= calmMsMax)
         Object.assign(last, {
           ms: endOf(burst) - last.fromMs,
           failed: last.failed + burst.failed,

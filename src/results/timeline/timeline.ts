@@ -6,13 +6,25 @@ import {
   FINDINGS,
   type IterationOutline,
   lacksWork,
+  type Outline,
+  type RunSummary,
   readingsOf,
   type StageSummary,
   type Unseen,
 } from '../../criteria/mod.ts'
 import { isRemote } from '../../shared/uri.ts'
+import { withActions } from '../figures/command-results.ts'
+import { summaryOfStage } from '../figures/iteration.ts'
+import { withLostShares } from '../figures/lost-shares.ts'
 import { heardOfLost, replacedOf } from '../reports/format-5.ts'
-import { type AgentStage, figuredAgents, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
+import { memo } from '../reports/memo.ts'
+import {
+  type AgentStage,
+  figuredAgents,
+  figuredProcesses,
+  type PlanRecord,
+  type StageRecord,
+} from '../reports/plan-record.ts'
 import { knownSpanOf } from '../reports/processes.ts'
 import { faultCauses, interruptionCauses } from './causes.ts'
 import { leftOpenIn } from './left-open.ts'
@@ -22,6 +34,24 @@ import { lagOf, loadEndOf, SLACK_MS, seenIn, startOf } from './seen.ts'
 import { type Fault, windowsOf } from './windows.ts'
 
 type Views = Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs' | 'partialOutages' | 'longestOutageMs'>
+
+/** Returns the summary of an iteration with its figures, its commands and its timeline. `status`: how the plan has ended. */
+export function timedStage(stage: StageRecord, record: PlanRecord, status: RunSummary['status']): StageSummary {
+  const planned = plannedOf(stage, record)
+  const submitted = record.actions.get(stage.sequence) ?? []
+  const worked = withLostShares(summaryOfStage(stage, record), stage, planned?.dueObjects, { record, status })
+  const figures = withActions(worked, planned?.actions ?? [], submitted, stage)
+  return withTimeline(figures, stage, planned, record.outline.targets ?? [])
+}
+
+const outlinesOf = memo(
+  ({ stages }: Outline) => new Map(stages.flatMap(({ iterations }) => iterations).map((one) => [one.sequence, one])),
+)
+
+/** Returns what the plan says about an iteration. */
+export function plannedOf({ sequence }: StageRecord, { outline }: PlanRecord): IterationOutline | undefined {
+  return outlinesOf(outline).get(sequence)
+}
 
 /**
  * Returns an iteration's summary with its timeline: its pauses and outages, the windows of its faults, its recoveries, and the causes and

@@ -2,15 +2,13 @@
 
 import type { RunSummary } from '../../criteria/mod.ts'
 import { absencesOf } from '../figures/absences.ts'
-import { withActions } from '../figures/command-results.ts'
-import { summaryOfStage } from '../figures/iteration.ts'
 import { killsOf } from '../figures/kills.ts'
-import { withLostShares } from '../figures/lost-shares.ts'
 import { storageOf } from '../figures/target-storage.ts'
 import { mayStillWorkIn } from '../figures/unconfirmed.ts'
 import { attemptsBefore, noteOf } from '../reports/plan-note.ts'
 import type { PlanRecord } from '../reports/plan-record.ts'
-import { withTimeline } from '../timeline/timeline.ts'
+import { eventsIn, withCommandDips } from '../timeline/events/of-run.ts'
+import { timedStage } from '../timeline/timeline.ts'
 import { conclude } from './conclude.ts'
 import { withViews } from './views.ts'
 
@@ -24,16 +22,7 @@ export function summaryOf(record: PlanRecord, runId: string, end: End): RunSumma
   const { status, reason, unilateral, stopped = [] } = end
   const { start } = record
   const agents = start.members.map(({ name }) => name)
-  const iterations = record.outline.stages.flatMap((stage) => stage.iterations)
-  const outlines = new Map(iterations.map((one) => [one.sequence, one]))
-
-  const stages = record.stages.map((stage) => {
-    const planned = outlines.get(stage.sequence)
-    const submitted = record.actions.get(stage.sequence) ?? []
-    const worked = withLostShares(summaryOfStage(stage, record), stage, planned?.dueObjects, { record, status })
-    const figures = withActions(worked, planned?.actions ?? [], submitted, stage)
-    return withTimeline(figures, stage, planned, record.outline.targets ?? [])
-  })
+  const stages = record.stages.map((stage) => withCommandDips(timedStage(stage, record, status), stage, record))
 
   const resumed = [...attemptsBefore(start.spec)]
   const { label, line } = noteOf(start.spec)?.origin ?? {}
@@ -52,6 +41,7 @@ export function summaryOf(record: PlanRecord, runId: string, end: End): RunSumma
     ...(resumed.length > 0 && { resumed }),
     ...killsOf(record),
     ...(status === 'aborted' && mayStillWorkIn(record, stopped)),
+    ...eventsIn(record),
     stages,
     notReached: start.spec.stages.map(({ name }) => name).slice(record.stages.at(-1)?.sequence ?? 0),
     leaders: leadersOf(record),

@@ -54,8 +54,9 @@ interface Display {
    * - `for_run`: it isn't about the speed of its own stage, so it is shown even if that stage only sets up.
    * - `in_comparisons`: a figure means something else than usual, so a comparison with other runs says it.
    * - `with_figures`: the figures of its iteration hide something, so a note stands below every row and comparison that has them.
+   * - `in_events`: the list of events tells it, so it only gets a line as a reason for the verdict.
    */
-  readonly shown?: 'as_answer' | 'for_run' | 'in_comparisons' | 'with_figures'
+  readonly shown?: 'as_answer' | 'for_run' | 'in_comparisons' | 'with_figures' | 'in_events'
   /**
    * How the causes of several agents or iterations share a line. Default: a number that differs becomes a range, "2 to 9 s".
    * - `never`: each has its own line.

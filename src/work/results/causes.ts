@@ -237,6 +237,7 @@ export const IO_CAUSES = {
     advice: 'Repeat the test with less load on the host',
   },
   OUTAGE_UNSURE: {
+    shown: 'in_events',
     severity: 'note',
     when: 'Separate failures may really be one outage of {seconds} s, because too few {op} operations succeeded between them',
     text: 'Too few {op}s succeeded between the failures to rule out an outage of {seconds} s',

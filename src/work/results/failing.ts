@@ -29,8 +29,16 @@ export const failingSchema = z.object({
 })
 export type Failing = Data<typeof failingSchema>
 
+/** The times in which requests got a "busy" answer and were retried. `count`: how many. */
+export const throttlingSchema = z
+  .array(z.object({ fromMs: z.number().min(0), ms: z.number().min(0), count: z.number().min(0) }))
+  .max(PAUSES_MAX)
+export type Throttling = Data<typeof throttlingSchema>
+
 /** Records the bursts in which operations failed, and how many operations succeeded between the failures. */
 export class FailureLog {
+  /** How often two bursts became one, because there were too many. */
+  joinedBursts = 0
   readonly #bursts: Burst[] = []
   #last = { succeeded: 0, failed: 0 }
   #succeededAfter = 0
@@ -64,6 +72,7 @@ export class FailureLog {
     if (this.#quietBefore(bursts.length - 1) < PAUSE_MS_MIN) this.#join(bursts.length - 1)
     if (bursts.length <= PAUSES_MAX) return
     // No failure may be forgotten, so the two closest bursts become one.
+    this.joinedBursts++
     const quiet = bursts.map((_, at) => this.#quietBefore(at))
     this.#join(quiet.indexOf(Math.min(...quiet)))
   }

@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod'
+import { sum } from '../../shared/numbers.ts'
 import { joinOutages, type Outage, type Suspected } from './outages.ts'
 import {
   endOf,
@@ -176,6 +177,17 @@ export class PauseDetector {
   }
 
   /**
+   * Counts the pauses and the hanging operations that the lists have no room for. An operation hangs in each pause too, so only the hangs
+   * beyond the number of pauses count. `largest`: as in `outages`.
+   */
+  leftOut(largest: (op: string) => number): number {
+    const watches = [...this.#ops.values()]
+    const pauses = sum(watches, (watch) => watch.dropped.pauses + watch.pauses(this.#clock).length)
+    const hangs = sum(watches, (watch) => watch.dropped.hangs + watch.hangs(this.#clock, largest(watch.last.op)).length)
+    return Math.max(0, pauses - PAUSES_MAX) + Math.max(0, hangs - pauses - PAUSES_MAX)
+  }
+
+  /**
    * Operations that hung and times in which some `failed`, the earliest first. `largest`: the bytes of the largest operations of a
    * kind, which may take longer.
    *
@@ -230,6 +242,8 @@ interface Moment {
 
 class OpWatch {
   last: Activity
+  /** How many of each were forgotten, because longer ones took their room. */
+  readonly dropped = { pauses: 0, hangs: 0 }
   #gap: Gap | null = null
   #candidates: Candidate[] = []
   #oldest: Oldest | null = null
@@ -269,7 +283,7 @@ class OpWatch {
     const ms = this.oldestMs(clock)
     if (this.#oldest !== null && (ms > PAUSE_MS_MIN || this.#usual.isUnusual(ms))) {
       this.#waits.push({ op, fromMs: this.#oldest.fromMs, ms, surelyMs: ms - stepMs })
-      if (this.#waits.length > 2 * PAUSES_MAX) this.#waits = longest(this.#waits)
+      if (this.#waits.length > 2 * PAUSES_MAX) this.#dropShortWaits()
     }
 
     const fromMs = Math.max(0, atMs - Math.max(0, at - oldestAt))
@@ -339,7 +353,21 @@ class OpWatch {
       wholeMs: wholeMs - ms + still.ms,
       hasFailed: gap.hasFailed,
     })
-    if (this.#candidates.length > 2 * PAUSES_MAX) this.#candidates = longest(this.#candidates)
+    if (this.#candidates.length > 2 * PAUSES_MAX) this.#dropShortCandidates()
+  }
+
+  #dropShortCandidates(): void {
+    const count = (): number => this.#candidates.filter((one) => this.#isPause(one.ms, one.bytes, one.hasFailed)).length
+    const before = count()
+    this.#candidates = longest(this.#candidates)
+    this.dropped.pauses += before - count()
+  }
+
+  #dropShortWaits(): void {
+    const count = (): number => this.#waits.filter(({ surelyMs }) => surelyMs > this.limitMs(0)).length
+    const before = count()
+    this.#waits = longest(this.#waits)
+    this.dropped.hangs += before - count()
   }
 
   gapMs(clock: number): number {

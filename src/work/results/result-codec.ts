@@ -8,7 +8,7 @@ import { BUCKET_LABELS } from '../objects/sizes.ts'
 import { ACTIONS_MAX, actionSchema } from '../timed-command.ts'
 import type { StageResult } from '../types.ts'
 import { diagnosticsToSend, receivedDiagnostics } from './diagnostics-codec.ts'
-import { failingSchema } from './failing.ts'
+import { failingSchema, throttlingSchema } from './failing.ts'
 import { readPercentiles } from './histogram.ts'
 import { outageSchema } from './outages.ts'
 import { resultSchema } from './result-schema.ts'
@@ -21,6 +21,8 @@ const stageResult = resultSchema.extend({
   pauses: z.array(pauseSchema).max(PAUSES_MAX).exactOptional(),
   partialOutages: z.array(outageSchema).max(PAUSES_MAX).exactOptional(),
   failing: failingSchema.exactOptional(),
+  throttling: throttlingSchema.exactOptional(),
+  spansLeftOut: z.number().min(0).exactOptional(),
   /** From format 10 on, these have the samples, and `perf` is empty. */
   perfColumns: z.array(z.string()).max(100).exactOptional(),
   actions: z.array(actionSchema).max(ACTIONS_MAX).exactOptional(),

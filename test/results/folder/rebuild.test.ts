@@ -207,6 +207,7 @@ describe('a result folder', () => {
       'agents/gamma/01_check_results.tsv',
       'agents/gamma/02_read_results.tsv',
       'decisions.jsonl',
+      'events.tsv',
       'files.json',
       'latency.hlog',
       'latency_over_time.tsv',

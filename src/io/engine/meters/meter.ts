@@ -50,6 +50,8 @@ export class StageMeter {
   readonly #cpu = measureCpu()
   readonly #byteRate = new ByteRate()
   readonly #failures = new FailureLog()
+  /** Has the requests that were throttled and retried. */
+  readonly #throttled = new FailureLog()
   readonly #timers = new Map<unknown, ReturnType<typeof setTimeout>>()
   #startAt = 0
   /** The CPU time of the load, if lanes worked on after it. */
@@ -114,6 +116,7 @@ export class StageMeter {
   }
 
   #read(at: number): void {
+    this.#throttled.read(at - this.#startAt, [{ succeeded: 0, failed: headSum(this.#options.boards, HEAD.THROTTLED) }])
     const activities = this.#options.activity?.()
     if (activities === undefined) return
     this.#pauses.read(at, activities)
@@ -187,12 +190,18 @@ export class StageMeter {
     const again = { succeeded: headSum(boards, HEAD.SUCCEEDED_AGAIN), failed: headSum(boards, HEAD.FAILED_AGAIN) }
     const failed = this.#failures.failing(again)
     const outages = activity === null ? null : this.#pauses.outages(failing(), largestIn(built.stats))
+    const throttling = this.#throttled
+      .failing()
+      ?.bursts.map(({ fromMs, ms, failed }) => ({ fromMs, ms, count: failed }))
+    const spansLeftOut = this.#pauses.leftOut(largestIn(built.stats)) + this.#failures.joinedBursts
     const result = {
       ...built,
       measuring: { ...built.measuring, stalledMs: this.#stalls.totalMs },
       errorSamples: joinErrors(errors()),
       failures: joinFailures(errors()),
       ...(failed && { failing: failed }),
+      ...(throttling && { throttling }),
+      ...(spansLeftOut > 0 && { spansLeftOut }),
       ...(outages && { pauses: this.#pauses.pauses(), partialOutages: outages }),
     }
     // It is compared with the longest pause, so it is as exact as that.

@@ -55,7 +55,7 @@ export function onStageClock(stage: ArmedStage, lateByMs: number): ArmedStage {
 }
 
 function movedResult(result: StageResult, lateByMs: number): StageResult {
-  const { startedAt, perf, pauses, partialOutages, failing, parts } = result
+  const { startedAt, perf, pauses, partialOutages, failing, throttling, parts } = result
   const moved = <One extends Span>(span: One): One => ({ ...span, fromMs: span.fromMs + Math.round(lateByMs) })
   const second = Math.round(lateByMs) / 1000
   // A sample begins where the one before it ends, so the time without this process needs one too.
@@ -68,5 +68,6 @@ function movedResult(result: StageResult, lateByMs: number): StageResult {
     ...(pauses && { pauses: pauses.map(moved) }),
     ...(partialOutages && { partialOutages: partialOutages.map(moved) }),
     ...(failing && { failing: { ...failing, bursts: failing.bursts.map(moved) } }),
+    ...(throttling && { throttling: throttling.map(moved) }),
   }
 }

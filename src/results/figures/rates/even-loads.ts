@@ -1,32 +1,31 @@
 /**
  * The times of an iteration in which the agents asked for the same load, and what they did in these times. Only there does a change of
- * the rate say something about the storage. Pure.
+ * the rate or the latency say something about the storage. Pure.
  */
 
-import { type IterationOutline, isSlowAnswer } from '../../../criteria/mod.ts'
-import { medianOf, sum } from '../../../shared/numbers.ts'
-import type { PerfSample } from '../../../work/results/measuring.ts'
+import {
+  FINDINGS,
+  type IterationOutline,
+  isMeasurement,
+  isSlowAnswer,
+  type KindValues,
+  type StageSummary,
+} from '../../../criteria/mod.ts'
+import { sum } from '../../../shared/numbers.ts'
 import type { Span } from '../../../work/results/spans.ts'
 import type { StageResult } from '../../../work/types.ts'
 import { type AgentStage, figuredProcesses, type StageRecord } from '../../reports/plan-record.ts'
 import { knownSpanOf } from '../../reports/processes.ts'
+import { overlapOf, type Sample, type Sampled, type Time } from './intervals.ts'
 import { INTERVALS_MIN } from './rate-change.ts'
 
-/** In seconds after the start of the iteration's load, as all times here are. */
-interface Time {
-  readonly from: number
-  readonly until: number
-}
+export type Facts = KindValues & Pick<StageSummary, 'ops'>
 
-/** The work of all agents in one interval. */
-export interface Interval extends Time {
-  ops: number
-  bytes: number
-}
-
-export interface EvenLoad {
-  /** They have one length. Those with a pause or an outage are left out. */
-  readonly intervals: readonly Interval[]
+/** A time in which the same processes worked with all their lanes. */
+export interface EvenLoad extends Time {
+  /** The Unix time from which the seconds count, on the leader's clock, ms. */
+  readonly startAt: number
+  readonly processes: readonly Process[]
   /** The mean number of operations that ran at once. */
   readonly inFlight: number
   /** An agent was lost before it began. */
@@ -40,16 +39,33 @@ interface Process {
   readonly working: Time
   /** When all its lanes were at work and measured. */
   readonly even: Time
-  /** Its pauses and outages. */
+  /** Its pauses and outages, with the time in which it made up for them. */
   readonly waits: readonly Time[]
 }
 
-/** An interval is left out if more than this share of it lies in a pause. The last one may lack as much. */
-const SPOILED_SHARE = 0.1
+/** A fixed rate makes up for a pause, so its rate and its latencies are higher for up to this many times its length after it. */
+const BACKLOG_FACTOR = 3
+
+/** Tells whether the agents ask for a constant load in an iteration. `type`: the kind of its stage. */
+export function hasEvenLoad(
+  stage: StageRecord,
+  facts: Facts,
+  type: string,
+  planned: IterationOutline | undefined,
+): boolean {
+  // Older formats don't say when a lost agent has worked.
+  if (stage.isBeforeEditions || planned?.role === 'setup' || !isMeasurement(facts)) return false
+  if (FINDINGS.some((kind) => kind.setsOwnPace?.(facts, type))) return false
+
+  // From then on, the load is another one.
+  return !figuredProcesses(stage).some(({ result }) =>
+    result.diagnostics?.some(({ code }) => code === 'OBJECTS_RAN_OUT'),
+  )
+}
 
 /**
- * Cuts an iteration into the periods in which the agents asked for a constant load, the earliest first, each with the work done in equal
- * intervals. A new period begins whenever an agent comes or goes. Short periods are left out.
+ * Cuts an iteration into the periods in which the agents asked for a constant load, the earliest first. A new period begins whenever an
+ * agent comes or goes. Short periods are left out.
  */
 export function evenLoadsIn(stage: StageRecord, planned: IterationOutline | undefined): EvenLoad[] {
   const reports = figuredProcesses(stage).filter(({ result }) => result.perf.length > 0)
@@ -62,9 +78,8 @@ export function evenLoadsIn(stage: StageRecord, planned: IterationOutline | unde
     .flatMap(({ lostAt }) => (lostAt === undefined ? [] : (lostAt - startAt) / 1000))
     .filter((second) => second > 0)
 
-  const end = endOf(processes, planned)
   const events = processes.flatMap(({ working, even }) => [working.from, working.until, even.from, even.until])
-  const bounds = [...new Set([...events, ...losses].map((second) => Math.min(second, end)))].sort((a, b) => a - b)
+  const bounds = [...new Set([...events, ...losses])].sort((a, b) => a - b)
 
   return bounds.flatMap((until, at): EvenLoad | [] => {
     const from = bounds[at - 1] ?? until
@@ -75,8 +90,13 @@ export function evenLoadsIn(stage: StageRecord, planned: IterationOutline | unde
 
     const inFlight = sum(working, ({ result }) => inFlightOf(result))
     const followsLoss = losses.some((second) => second <= from)
-    return { intervals: intervalsOf(working, { from, until }, inFlight), inFlight, followsLoss }
+    return { from, until, startAt, processes: working, inFlight, followsLoss }
   })
+}
+
+/** Returns the samples of a period, and the times in it that a pause or an outage has affected. */
+export function sampledIn({ from, until, processes, inFlight }: EvenLoad): Sampled {
+  return { from, until, inFlight, samples: processes.map(samplesOf), waits: processes.flatMap(({ waits }) => waits) }
 }
 
 function startOf({ result, offsetMs }: AgentStage): number {
@@ -102,7 +122,9 @@ function processOf(result: StageResult, start: number, planned: IterationOutline
   }
 
   const outages = (result.partialOutages ?? []).filter((one) => !isSlowAnswer({ isOpen: false, ...one }))
-  return { result, start, working, even, waits: [...(result.pauses ?? []), ...outages].map(timeOf) }
+  const factor = result.measuring.latencyFrom === 'intended_start' ? 1 + BACKLOG_FACTOR : 1
+  const waits = [...(result.pauses ?? []), ...outages].map(({ fromMs, ms }) => timeOf({ fromMs, ms: factor * ms }))
+  return { result, start, working, even, waits }
 }
 
 /** In a load with a count, lanes end one after another, and the rate falls with them. */
@@ -115,65 +137,15 @@ function secondsWithAllLanes(result: StageResult, planned: IterationOutline | un
   return isTimed || isRunning ? Number.POSITIVE_INFINITY : 0
 }
 
-/** The timeline tells what follows a command. A fixed rate makes up for a pause, so it is higher for a while after that. */
-function endOf(processes: readonly Process[], planned: IterationOutline | undefined): number {
-  const commands = (planned?.actions ?? []).map(({ atMs }) => atMs / 1000)
-  const paced = processes.filter(({ result }) => result.measuring.latencyFrom === 'intended_start')
-  return Math.min(...commands, ...paced.map(({ waits }) => Math.min(...waits.map(({ from }) => from))))
-}
-
 function inFlightOf({ stats, seconds, measuring }: StageResult): number {
   return Math.min(measuring.lanes, sum(stats, ({ totalNs }) => totalNs) / 1e9 / seconds || 0)
 }
 
-function overlapOf(a: Time, b: Time): number {
-  return Math.max(0, Math.min(a.until, b.until) - Math.max(a.from, b.from))
-}
-
-function intervalsOf(processes: readonly Process[], time: Time, inFlight: number): Interval[] {
-  const samples = processes.map(samplesOf)
-  const seconds = intervalSecondsOf(samples, time, inFlight)
-  const intervals = Array.from({ length: Math.floor((time.until - time.from) / seconds + SPOILED_SHARE) }, (_, at) => {
-    const from = time.from + at * seconds
-    return { from, until: from + seconds, ops: 0, bytes: 0, waited: 0 }
-  })
-  const touchedBy = ({ from, until }: Time) =>
-    intervals.slice(
-      Math.max(0, Math.floor((from - time.from) / seconds)),
-      Math.max(0, Math.ceil((until - time.from) / seconds)),
-    )
-
-  for (const sample of samples.flat()) {
-    for (const interval of touchedBy(sample)) {
-      const share = overlapOf(sample, interval) / (sample.until - sample.from)
-      interval.ops += share * sample.ops
-      interval.bytes += share * sample.bytes
-    }
-  }
-  for (const wait of processes.flatMap(({ waits }) => waits)) {
-    for (const interval of touchedBy(wait)) interval.waited = Math.max(interval.waited, overlapOf(wait, interval))
-  }
-
-  return intervals.filter(({ waited }) => waited <= SPOILED_SHARE * seconds)
-}
-
-function samplesOf({ result: { perf }, start }: Process): Interval[] {
-  const intervalOf = ({ second, ops, bytes }: PerfSample, at: number): Interval => ({
-    from: start + (perf[at - 1]?.second ?? 0),
-    until: start + second,
-    ops,
-    bytes,
-  })
-  return perf.map(intervalOf).filter(({ from, until }) => until > from)
-}
-
-/** A whole number of samples, in which most lanes end an operation. Otherwise large objects would leave intervals empty. */
-function intervalSecondsOf(samples: readonly (readonly Interval[])[], time: Time, inFlight: number): number {
-  const within = samples.map((own) => own.filter((sample) => overlapOf(sample, time) > 0))
-  const lengths = within.map((own) => medianOf(own.map(({ from, until }) => until - from)))
-  // Timers fire a little late, but the samples keep to their schedule.
-  const sampleSeconds = Math.max(1, Math.round(10 * Math.max(...lengths)) / 10)
-
-  const latency = (inFlight * (time.until - time.from)) / sum(within.flat(), ({ ops }) => ops)
-  return sampleSeconds * Math.max(1, Math.round(latency / sampleSeconds) || 1)
+function samplesOf({ result: { perf }, start }: Process): Sample[] {
+  return perf
+    .map(({ second, ops, bytes, histogram, loads }, at) => {
+      const from = start + (perf[at - 1]?.second ?? 0)
+      return { from, until: start + second, ops, bytes, histogram, loads }
+    })
+    .filter(({ from, until }) => until > from)
 }

@@ -1,5 +1,5 @@
 /**
- * Finds out whether a series of counts has left its level for good, or only varies. test/results/figures/rates/rate-change.long.test.ts
+ * Finds out whether a series of counts or latencies has left its level for good, or only varies. test/results/figures/rates/rate-change.long.test.ts
  * counts the false alarms and the misses of these limits. Pure.
  */
 
@@ -17,6 +17,27 @@ export interface Change extends Ramp {
   readonly last: number
 }
 
+/** How the values of a series are compared. */
+interface Scale {
+  /** A high value varies more than a low one. This gives numbers that vary about equally, and `back` undoes it. */
+  even(value: number): number
+  back(evened: number): number
+  /** A smaller change gets no note: the last level must be below or above these multiples of the first. */
+  readonly fallMax: number
+  readonly riseMin: number
+  readonly isHigherBetter: boolean
+}
+
+export const RATE: Scale = {
+  even: Math.sqrt,
+  back: (root) => root ** 2,
+  fallMax: 0.75,
+  riseMin: 1.5,
+  isHigherBetter: true,
+}
+export const LATENCY: Scale = { even: Math.log, back: Math.exp, fallMax: 0.6, riseMin: 1.5, isHigherBetter: false }
+export const TAIL_LATENCY: Scale = { ...LATENCY, fallMax: 0.4, riseMin: 1.8 }
+
 /** Fewer intervals can't show both a change and the noise around it. */
 export const INTERVALS_MIN = 8
 /** A cache may be full after one interval. Any other rate must last for this many, counted from the middle of the change. */
@@ -25,9 +46,8 @@ const LEVEL_INTERVALS = 4
 const LAST_SHARE = 0.01
 /** If a change takes all the time, this share of it at each end stands for the level there. */
 const EDGE_SHARE = 0.1
-/** A smaller change gets no note: a fall by a quarter, or a rise by a half. */
-const FALL_MAX = 0.75
-const RISE_MIN = 1.5
+/** The end of the series, this share of its last level, must be nearer to that level than to the first one. */
+const END_SHARE = 0.25
 /** The two counts must differ by this many standard deviations of random arrivals. */
 const COUNT_DEVIATIONS = 4
 /** The same for the noise of the series. Slow noise looks like a trend in a short series, so that needs more. */
@@ -43,30 +63,36 @@ const WEIGHT_MAX = 2
 const COARSE_PLACES = 32
 
 /**
- * Finds where a series of counts has moved to another level for good. Undefined if it only varies, or is too short.
- * `counts`: operations or bytes in intervals of one length. `ops`: the operations in these intervals. `inFlight`: how many run at once.
+ * Finds where a series has moved to another level for good. Undefined if it only varies, or is too short.
+ * `values`: operations, bytes or a percentile, in intervals of one length.
  */
-export function changeIn(counts: readonly number[], ops: readonly number[], inFlight: number): Change | undefined {
-  if (counts.length < INTERVALS_MIN) return undefined
+export function changeIn(values: readonly number[], scale: Scale): Change | undefined {
+  if (values.length < INTERVALS_MIN) return undefined
 
-  // A high rate varies more than a low one. Their square roots vary about equally.
-  const roots = counts.map(Math.sqrt)
-  const ramp = bestRamp(roots)
+  const evened = values.map(scale.even)
+  const ramp = bestRamp(evened)
   const edge = Math.max(1, Math.ceil(EDGE_SHARE * (ramp.until - ramp.from)))
-  const change = { ...ramp, first: Math.max(ramp.from, edge), last: Math.max(counts.length - ramp.until, edge) }
+  const change = { ...ramp, first: Math.max(ramp.from, edge), last: Math.max(values.length - ramp.until, edge) }
 
-  const [before, after] = levelsOf(counts, change)
-  if (after >= FALL_MAX * before && after <= RISE_MIN * before) return undefined
+  const [before, after] = levelsOf(values, change)
+  if (after >= scale.fallMax * before && after <= scale.riseMin * before) return undefined
 
   const middle = middleOf(ramp)
-  if (counts.length - middle < Math.max(LEVEL_INTERVALS, LAST_SHARE * counts.length)) return undefined
+  if (values.length - middle < Math.max(LEVEL_INTERVALS, LAST_SHARE * values.length)) return undefined
   // Many loads are slow in their first seconds, while they open connections.
-  if (after > before && middle < LEVEL_INTERVALS) return undefined
+  if (after > before === scale.isHigherBetter && middle < LEVEL_INTERVALS) return undefined
 
-  return exceedsCounting(ops, change, inFlight) && exceedsNoise(roots, change) ? change : undefined
+  return staysUntilEnd(evened, change) && exceedsNoise(evened, change, scale) ? change : undefined
 }
 
-/** The mean count of an interval at the first and at the last level. */
+/** A rate that falls from 180 to 64 and comes back has no last level of 100. */
+function staysUntilEnd(evened: readonly number[], change: Change): boolean {
+  const [before, after] = levelsOf(evened, change)
+  const atEnd = meanOf(evened.slice(-Math.ceil(END_SHARE * change.last)))
+  return Math.abs(atEnd - after) < Math.abs(atEnd - before)
+}
+
+/** The mean value of an interval at the first and at the last level. */
 export function levelsOf(counts: readonly number[], { first, last }: Change): [before: number, after: number] {
   return [meanOf(counts.slice(0, first)), meanOf(counts.slice(-last))]
 }
@@ -80,10 +106,11 @@ function middleOf({ from, until }: Ramp): number {
 }
 
 /**
+ * Tells whether the operations of the two levels differ by more than chance. `inFlight`: how many run at once.
  * Few operations differ by chance. Also, lanes may end their operations together: if 16 gets take 3 s each, 10 s have 48 or 64 of them.
  * So one such wave is taken from the higher count, and added to the lower one.
  */
-function exceedsCounting(ops: readonly number[], change: Change, inFlight: number): boolean {
+export function exceedsCounting(ops: readonly number[], change: Change, inFlight: number): boolean {
   const { first, last } = change
   const [before, after] = levelsOf(ops, change)
   const difference = Math.abs(before - after) - (inFlight / 2) * (1 / first + 1 / last)
@@ -92,18 +119,18 @@ function exceedsCounting(ops: readonly number[], change: Change, inFlight: numbe
   return difference > COUNT_DEVIATIONS * Math.sqrt(mean / first + mean / last)
 }
 
-/** Compares the change with how much the series wanders around its ramp. `roots`: the square roots of the counts. */
-function exceedsNoise(roots: readonly number[], change: Change): boolean {
-  const { length } = roots
+/** Compares the change with how much the series wanders around its ramp. `evened`: its values, by `scale.even`. */
+function exceedsNoise(evened: readonly number[], change: Change, scale: Scale): boolean {
+  const { length } = evened
   const shorter = Math.max(1, Math.floor(Math.min(middleOf(change), length - middleOf(change))))
-  const shape = roots.map((_, at) => progressAt(at, change))
-  const wandering = movingMeans(residualsOf(roots, shape), Math.min(shorter, Math.round(length / NOISE_WINDOWS)))
+  const shape = evened.map((_, at) => progressAt(at, change))
+  const wandering = movingMeans(residualsOf(evened, shape), Math.min(shorter, Math.round(length / NOISE_WINDOWS)))
   const noise = Math.sqrt(meanOf(wandering.map((mean) => mean ** 2)))
 
-  const [before, after] = levelsOf(roots, change)
+  const [before, after] = levelsOf(evened, change)
+  const factor = scale.back(after) / scale.back(before)
   // Noise rarely changes a rate tenfold, so a large change needs fewer deviations. The weight is 0.5 for a fall by a quarter, and 1.5 for one to a tenth.
-  const weight =
-    Math.min(WEIGHT_MAX, Math.sqrt(2 * Math.abs(Math.log(after / before)))) * Math.min(1, shorter / BURST_INTERVALS)
+  const weight = Math.min(WEIGHT_MAX, Math.sqrt(Math.abs(Math.log(factor)))) * Math.min(1, shorter / BURST_INTERVALS)
   const needed = length < LONG_INTERVALS ? NOISE_DEVIATIONS.short : NOISE_DEVIATIONS.long
 
   return weight * Math.abs(after - before) > needed * noise

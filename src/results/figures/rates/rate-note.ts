@@ -1,75 +1,129 @@
-/** The note about a rate that doesn't hold. It is made with the figures, because the samples are dropped after that. Pure. */
+/** The notes about a rate or a latency that doesn't hold. They are made with the figures, because the samples are dropped after that. Pure. */
 
-import {
-  type Cause,
-  causeOf,
-  FINDINGS,
-  type IterationOutline,
-  isLarge,
-  isMeasurement,
-  type KindValues,
-  type StageSummary,
-} from '../../../criteria/mod.ts'
+import { type Cause, causeOf, type IterationOutline, isLarge } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
+import { countOf, type FineHistogram, percentileOf, sumOfHistograms } from '../../../work/results/fine-histogram.ts'
 import { figuredProcesses, type StageRecord } from '../../reports/plan-record.ts'
-import { type EvenLoad, evenLoadsIn } from './even-loads.ts'
-import { type Change, changeIn, levelsOf } from './rate-change.ts'
+import { evenLoadsIn, type Facts, hasEvenLoad, sampledIn } from './even-loads.ts'
+import { type Interval, type Sample, type Series, seriesIn, type Time } from './intervals.ts'
+import { withoutPassingDips } from './passing.ts'
+import { type Change, changeIn, exceedsCounting, LATENCY, levelsOf, RATE, TAIL_LATENCY } from './rate-change.ts'
 
 /** Operations and bytes must both change by this factor. Otherwise the load has only come to objects of another size. */
 const BOTH_FACTOR = 1.1
+/** If the size of the operations changes by this factor along with their latency, it explains that. */
+const SIZE_FACTOR = 1.25
 /** A change counts as sudden if it takes at most this many intervals, or this share of the time before it. */
 const SUDDEN = { intervals: 2, share: 0.05 }
 /** An agent that stood still for a while only explains a level that is at most this many times as long. */
 const STALL_FACTOR = 3
+/** A sudden change belongs to a command if it comes within this many intervals of its start. */
+const COMMAND_INTERVALS = 3
+/** A change that ends after this second gets the time of day. */
+const CLOCK_SECONDS = 120
+/** The first of these that has changed is told. `ops`: how many operations a percentile needs. */
+const PERCENTILES = [
+  { percent: 50, ops: 8, scale: LATENCY },
+  { percent: 99, ops: 500, scale: TAIL_LATENCY },
+]
+
+/** What else may explain a change. */
+interface Circumstances {
+  /** When the load began, as Unix time on the leader's clock, ms. */
+  readonly startAt: number
+  /** The seconds at which commands began. */
+  readonly commands: readonly number[]
+  /** An agent was lost before this time began. */
+  readonly followsLoss: boolean
+  /** The longest time for which one agent stood still. */
+  readonly stalledSeconds: number
+}
+
+/** A change in some intervals of a series. */
+interface Trend {
+  readonly change: Change
+  readonly intervals: readonly Time[]
+  readonly isWorse: boolean
+}
 
 /**
- * Returns the cause RATE_CHANGED if an iteration's rate fell or rose for good under a constant load. It only states the first change.
- * `type`: the kind of the stage.
+ * Returns the causes RATE_CHANGED and LATENCY_CHANGED for each load of an iteration whose rate or latency fell or rose for good, although
+ * the agents asked for the same. Each only states the first change. `type`: the kind of the stage.
  */
-export function changedRateIn(
+export function trendsIn(
   stage: StageRecord,
-  facts: KindValues & Pick<StageSummary, 'ops'>,
+  facts: Facts,
   type: string,
   planned: IterationOutline | undefined,
 ): Cause[] {
-  // Older formats don't say when a lost agent has worked.
-  if (stage.isBeforeEditions || planned?.role === 'setup' || !isMeasurement(facts)) return []
-  if (FINDINGS.some((kind) => kind.setsOwnPace?.(facts, type))) return []
+  if (!hasEvenLoad(stage, facts, type, planned)) return []
 
-  const reported = figuredProcesses(stage).map(({ result }) => result.diagnostics ?? [])
-  // From then on, the load is another one.
-  if (reported.flat().some(({ code }) => code === 'OBJECTS_RAN_OUT')) return []
-
-  const stalls = reported.map((own) => own.filter(({ code }) => code === 'STALLED' || code === 'WAITED_FOR_LEASE'))
+  const stalls = figuredProcesses(stage).map(({ result }) =>
+    (result.diagnostics ?? []).filter(({ code }) => code === 'STALLED' || code === 'WAITED_FOR_LEASE'),
+  )
   const stalledSeconds = Math.max(0, ...stalls.map((own) => sum(own, ({ values }) => Number(values.seconds))))
-  const measure = isLarge([facts]) ? 'bytes' : 'ops'
+  const commands = (planned?.actions ?? []).map(({ atMs }) => atMs / 1000)
 
-  return evenLoadsIn(stage, planned)
-    .flatMap((load) => causeIn(load, measure, stalledSeconds) ?? [])
-    .slice(0, 1)
+  const causes = evenLoadsIn(stage, planned).flatMap((load) =>
+    seriesIn(sampledIn(load)).flatMap((series) => {
+      const hasLargeOps = series.name === undefined ? isLarge([facts]) : movesMuch(series)
+      return causesIn(series, hasLargeOps, { ...load, commands, stalledSeconds })
+    }),
+  )
+  return [...Map.groupBy(causes, ({ code, values }) => `${code} ${values.load}`).values()].flatMap((own) =>
+    own.slice(0, 1),
+  )
 }
 
-function causeIn(load: EvenLoad, measure: 'ops' | 'bytes', stalledSeconds: number): Cause | undefined {
-  const { intervals, inFlight, followsLoss } = load
+export interface RowsSoFar {
+  /** When the load began, as Unix time in ms. */
+  readonly startAt: number
+  /** The total of all agents, while they asked for the same load. Each covers the seconds from `from` to `second`. */
+  readonly rows: readonly (Omit<Sample, 'until'> & { readonly second: number })[]
+  /** The mean number of operations that run at once. */
+  readonly inFlight?: number
+}
+
+/** Returns the same causes as `trendsIn`, for a stage that is still running. */
+export function trendsSoFar({ startAt, rows, inFlight = 0 }: RowsSoFar): Cause[] {
+  const samples = rows.map((row) => ({ ...row, until: row.second })).filter(({ from, until }) => until > from)
+  const time = { from: samples[0]?.from ?? 0, until: samples.at(-1)?.until ?? 0 }
+  const given = { startAt, commands: [], followsLoss: false, stalledSeconds: 0 }
+
+  return seriesIn({ ...time, samples: [samples], waits: [], inFlight }).flatMap((series) =>
+    causesIn(series, movesMuch(series), given),
+  )
+}
+
+function movesMuch({ intervals }: Series): boolean {
+  const total = { op: 'get', count: sum(intervals, ({ ops }) => ops), bytes: sum(intervals, ({ bytes }) => bytes) }
+  return isLarge([{ ops: [total] }])
+}
+
+function causesIn(series: Series, hasLargeOps: boolean, given: Circumstances): Cause[] {
+  const rate = rateCause(series, hasLargeOps ? 'bytes' : 'ops', given)
+  const latency = PERCENTILES.values()
+    .map((percentile) => latencyCause(series, percentile, given))
+    .find((cause) => cause !== undefined)
+
+  const load = series.name === undefined ? {} : { load: series.name }
+  return [rate, latency].flatMap((cause) => (cause ? { ...cause, values: { ...cause.values, ...load } } : []))
+}
+
+function rateCause(series: Series, measure: 'ops' | 'bytes', given: Circumstances): Cause | undefined {
+  const intervals = withoutPassingDips(series.intervals, (one) => one[measure])
   const counts = { ops: intervals.map(({ ops }) => ops), bytes: intervals.map(({ bytes }) => bytes) }
-  const change = changeIn(counts[measure], counts.ops, inFlight)
-  const [first] = intervals
-  if (change === undefined || first === undefined) return undefined
+  const change = changeIn(counts[measure], RATE)
+  if (change === undefined || !exceedsCounting(counts.ops, change, series.inFlight)) return undefined
 
   const [before, after] = levelsOf(counts[measure], change)
-  const isFall = after < before
-  // A storage that has lost a host with the agent gets faster when it has recovered.
-  if (followsLoss && !isFall) return undefined
-  if (!Object.values(counts).every((own) => goesAlong(own, change, isFall))) return undefined
+  const trend = { change, intervals, isWorse: after < before }
+  if (!Object.values(counts).every((own) => goesAlong(own, change, trend.isWorse))) return undefined
+  if (isExplained(trend, given)) return undefined
 
-  const seconds = first.until - first.from
-  const middle = (change.from + change.until) / 2
-  const slowSeconds = seconds * (isFall ? intervals.length - middle : middle)
-  if (slowSeconds <= STALL_FACTOR * stalledSeconds) return undefined
-
-  const rateOf = (count: number): number => rounded(count / seconds / (measure === 'bytes' ? 2 ** 20 : 1))
+  const rateOf = (count: number): number => rounded(count / lengthOf(trend) / (measure === 'bytes' ? 2 ** 20 : 1))
   const unit = measure === 'bytes' ? 'MiB/s' : 'ops/s'
-  return causeOf('RATE_CHANGED', { before: rateOf(before), after: rateOf(after), unit, ...timesOf(change, load) })
+  return causeOf('RATE_CHANGED', { before: rateOf(before), after: rateOf(after), unit, ...timesOf(trend, given) })
 }
 
 /** True for the bytes of a load that moves none. */
@@ -78,15 +132,96 @@ function goesAlong(counts: readonly number[], change: Change, isFall: boolean): 
   return isFall ? before >= BOTH_FACTOR * after : after >= BOTH_FACTOR * before
 }
 
-/** In whole seconds after the start of the load. */
-function timesOf(change: Change, { intervals }: EvenLoad): { from: number; until: number } {
+function latencyCause(series: Series, wanted: (typeof PERCENTILES)[number], given: Circumstances): Cause | undefined {
+  const { percent, ops, scale } = wanted
+  const all = timedIntervalsOf(series.intervals, ops).map((one) => ({
+    ...one,
+    ns: percentileOf(one.histogram, percent),
+  }))
+  const intervals = withoutPassingDips(all, ({ ns }) => 1 / ns)
+  const change = changeIn(
+    intervals.map(({ ns }) => Math.max(1, ns)),
+    scale,
+  )
+  if (change === undefined) return undefined
+
+  const before = joined(intervals.slice(0, change.first))
+  const after = joined(intervals.slice(-change.last))
+  const [beforeUs, afterUs] = [
+    percentileOf(before.histogram, percent) / 1000,
+    percentileOf(after.histogram, percent) / 1000,
+  ]
+  // The percentile of a whole level may differ from the mean of those of its intervals.
+  if (afterUs >= scale.fallMax * beforeUs && afterUs <= scale.riseMin * beforeUs) return undefined
+
+  const trend = { change, intervals, isWorse: afterUs > beforeUs }
+  const growth = after.bytes / after.ops / (before.bytes / before.ops)
+  const isOfSize = trend.isWorse ? growth > SIZE_FACTOR : growth < 1 / SIZE_FACTOR
+  if (isOfSize || isExplained(trend, given)) return undefined
+
+  const levels = { beforeUs: Number(beforeUs.toPrecision(2)), afterUs: Number(afterUs.toPrecision(2)) }
+  return causeOf('LATENCY_CHANGED', { percent, ...levels, ...timesOf(trend, given) })
+}
+
+interface TimedInterval extends Time {
+  readonly ops: number
+  readonly bytes: number
+  readonly histogram: FineHistogram
+}
+
+/** Joins equally many intervals, so that each has about `ops` latencies or more. It leaves out those without any. */
+function timedIntervalsOf(intervals: readonly Interval[], ops: number): TimedInterval[] {
+  const timed = sum(intervals, ({ histograms }) => sum(histograms, countOf))
+  const together = Math.ceil((ops * intervals.length) / timed)
+
+  return Array.from({ length: Math.floor(intervals.length / together) }, (_, at) => {
+    const parts = intervals.slice(at * together, (at + 1) * together)
+    return { ...totalOf(parts), histogram: sumOfHistograms(parts.flatMap(({ histograms }) => histograms)) }
+  }).filter((one): one is TimedInterval => one.histogram !== undefined)
+}
+
+/** `parts`: at least one. */
+function joined(parts: readonly TimedInterval[]): TimedInterval {
+  return { ...totalOf(parts), histogram: sumOfHistograms(parts.map(({ histogram }) => histogram)) as FineHistogram }
+}
+
+function totalOf(parts: readonly Omit<TimedInterval, 'histogram'>[]): Omit<TimedInterval, 'histogram'> {
+  const time = { from: parts[0]?.from ?? 0, until: parts.at(-1)?.until ?? 0 }
+  return { ...time, ops: sum(parts, ({ ops }) => ops), bytes: sum(parts, ({ bytes }) => bytes) }
+}
+
+/** The seconds of one interval. */
+function lengthOf({ intervals: [first] }: Trend): number {
+  return first === undefined ? 0 : first.until - first.from
+}
+
+/** Tells whether a change follows from a loss, a command, or an agent that stood still. The events tell those. */
+function isExplained(trend: Trend, given: Circumstances): boolean {
+  const { change, intervals, isWorse } = trend
+  const { from, until } = timesOf(trend, given)
+  // A storage that has lost a host or a disk gets faster when it has recovered.
+  if (!isWorse && (given.followsLoss || given.commands.some((second) => second <= until))) return true
+
+  const nearSeconds = COMMAND_INTERVALS * lengthOf(trend)
+  if (from === until && given.commands.some((second) => Math.abs(from - second) <= nearSeconds)) return true
+
+  const middle = (change.from + change.until) / 2
+  return lengthOf(trend) * (isWorse ? intervals.length - middle : middle) <= STALL_FACTOR * given.stalledSeconds
+}
+
+/** In whole seconds after the start of the load. Late times also get `startAt`. */
+function timesOf(
+  { change, intervals }: Trend,
+  { startAt }: Circumstances,
+): { from: number; until: number; startAt?: number } {
   const secondOf = (at: number): number => intervals[at]?.from ?? intervals.at(-1)?.until ?? 0
   const [from, until] = [secondOf(change.from), secondOf(change.until)]
+  const clock = until > CLOCK_SECONDS && { startAt: Math.round(startAt) }
   const isSudden = change.until - change.from <= SUDDEN.intervals || until - from <= SUDDEN.share * from
-  if (!isSudden) return { from: Math.round(from), until: Math.round(until) }
+  if (!isSudden) return { from: Math.round(from), until: Math.round(until), ...clock }
 
   const middle = Math.max(1, Math.round(secondOf(Math.floor((change.from + change.until) / 2))))
-  return { from: middle, until: middle }
+  return { from: middle, until: middle, ...clock }
 }
 
 /** The levels are estimates, so they keep two digits below 100 and three above. */

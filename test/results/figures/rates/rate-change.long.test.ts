@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { Cause, IterationOutline } from '../../../../src/criteria/mod.ts'
-import { changedRateIn } from '../../../../src/results/figures/rates/rate-note.ts'
+import { trendsIn } from '../../../../src/results/figures/rates/rate-note.ts'
 import type { AgentStage, StageRecord } from '../../../../src/results/reports/plan-record.ts'
 import { sum } from '../../../../src/shared/numbers.ts'
 import { hashText } from '../../../../src/work/random.ts'
@@ -29,7 +29,7 @@ function noteOf(load: Load, dice: Dice): Cause['values'] | undefined {
   const planned = { role: 'answer', expectedSeconds: drainShare ? null : warmupSeconds + seconds } as IterationOutline
   const count = sum(reports, ({ result }) => sum(result?.perf ?? [], ({ ops }) => ops))
   const ops = [{ op: 'get', count, bytes: count * size }] as never
-  return changedRateIn(stage, { ops }, 'execute', planned)[0]?.values
+  return trendsIn(stage, { ops }, 'execute', planned)[0]?.values
 }
 
 function anyLoad(dice: Dice): Load {

@@ -1,0 +1,141 @@
+/** The events of a run as a table. Pure. */
+
+import { type EventKind, type EventLoad, isLarge, type RunEvent, type RunSummary } from '../criteria/mod.ts'
+import { eventsOfRun, longestIn } from '../results/mod.ts'
+import { formatCount, formatSeconds, formatTimeOfDay, listed, plural, withoutZeros } from '../shared/format.ts'
+import type { Cell, Column, EventMark, Row, ShownEvents, Tone } from './shown.ts'
+import { valueCell } from './tables.ts'
+
+/** The page lists this many events. */
+const ROWS_MAX = 500
+/** Up to this many hosts are named. */
+const NAMED_MAX = 3
+const UNKNOWN: Cell = { text: 'unknown' }
+
+const WORDS: Readonly<Record<EventKind, (event: RunEvent) => string>> = {
+  command: ({ commands = [] }) => `command ${listed(commands)}`,
+  loss: () => 'agent lost',
+  silence: () => 'agent silent',
+  pause: () => 'pause',
+  outage: () => 'outage',
+  errors: ({ failed }) => (failed === undefined ? 'errors' : plural(failed, 'error')),
+  throttling: describeThrottling,
+  dip: () => 'dip',
+  slow: () => 'slow',
+}
+
+export interface EventOptions {
+  /** How many agents the run has. */
+  readonly agents: number
+  /** How many more events there were. */
+  readonly leftOut?: number | undefined
+  /** By sequence. Without them, the table has no column for the stage. */
+  readonly stageNames?: ReadonlyMap<number, string>
+  /** How many events the table may have. Default: 500. */
+  readonly most?: number
+}
+
+/** Returns the longest events of a run, ready to show. */
+export function eventsShownFor(run: RunSummary): ShownEvents {
+  const stageNames = new Map(run.stages.map(({ sequence, name }) => [sequence, name]))
+  return shownEvents(eventsOfRun(run), { agents: run.agents.length, leftOut: run.eventsLeftOut, stageNames })
+}
+
+/** Returns the longest of these events, in the order of time, as a table and as marks for charts. */
+export function shownEvents(all: readonly RunEvent[], options: EventOptions): ShownEvents {
+  const { agents, leftOut = 0, stageNames, most = ROWS_MAX } = options
+  const events = longestIn(all, most, ({ ms }) => ms)
+  const unit = events.length > 0 && events.every(movesMuch) ? 'MiB/s' : 'ops/s'
+
+  const everyColumn: readonly (readonly [Column, (event: RunEvent) => Cell] | false)[] = [
+    [{ title: 'time (UTC)', isText: true, isFixed: true }, ({ at }) => ({ text: timeOf(at) })],
+    [{ title: 'length', unit: 's' }, lengthCell],
+    [{ title: 'what', isText: true }, (event) => ({ text: describeEvent(event), tone: toneOf(event) })],
+    agents > 1 && [{ title: 'hosts', isText: true }, (event) => ({ text: describeHosts(event, agents) })],
+    stageNames !== undefined && [
+      { title: 'stage', isText: true, spare: 3 },
+      ({ sequence }) => ({ text: stageNames.get(sequence) ?? '' }),
+    ],
+    [{ title: unit === 'ops/s' ? 'ops/s before' : 'rate before', unit }, ({ before }) => rateCell(before, unit)],
+    [{ title: 'during', unit }, ({ during }) => rateCell(during, unit)],
+    [{ title: 'p99 before', unit: 'us', spare: 2 }, ({ before }) => latencyCell(before)],
+    [{ title: 'p99 during', unit: 'us', spare: 1 }, ({ during }) => latencyCell(during)],
+  ]
+  const columns = everyColumn.filter((one) => one !== false)
+  const rows = events.map((event): Row => ({ cells: columns.map(([, cellOf]) => cellOf(event)) }))
+
+  const count = all.length + leftOut
+  const title = titleOf(rows.length, count)
+  return { count, title, table: { title, columns: columns.map(([column]) => column), rows }, marks: events.map(markOf) }
+}
+
+/** Returns the table with only the `most` longest of its events. Its title counts all. */
+export function longestEvents({ count, table, marks }: ShownEvents, most: number): ShownEvents['table'] {
+  const positions = longestIn([...marks.keys()], most, (at) => marks[at]?.ms ?? 0)
+  return { ...table, title: titleOf(positions.length, count), rows: positions.flatMap((at) => table.rows[at] ?? []) }
+}
+
+function titleOf(shown: number, count: number): string {
+  return shown === count ? plural(count, 'event') : `The ${formatCount(shown)} longest of ${plural(count, 'event')}`
+}
+
+/** Tells whether the speed around an event is told as a throughput, as that of its stage is. */
+function movesMuch({ before, during }: RunEvent): boolean {
+  const load = [before, during].find((one) => one !== null && one.opsPerSecond > 0)
+  if (!load) return false
+
+  return isLarge([{ ops: [{ op: 'get', count: load.opsPerSecond, bytes: load.mibPerSecond * 2 ** 20 }] }])
+}
+
+/** "2027-01-09 15:47:02". */
+function timeOf(at: number): string {
+  return `${new Date(at).toISOString().slice(0, 10)} ${formatTimeOfDay(at)}`
+}
+
+function lengthCell({ ms, isOpen }: RunEvent): Cell {
+  const seconds = ms < 1000 ? ms / 1000 : Math.round(ms / 100) / 10
+  return { text: `${isOpen ? '≥ ' : ''}${withoutZeros(formatSeconds(seconds))}`, value: ms / 1000 }
+}
+
+/** "command restart, pause, 1,200 errors". */
+function describeEvent(event: RunEvent): string {
+  return event.kinds.map((kind) => WORDS[kind](event)).join(', ')
+}
+
+/** Without errors of another kind, `failed` counts the operations that the storage refused. */
+function describeThrottling({ kinds, failed, throttled }: RunEvent): string {
+  const counts = [
+    ...(failed === undefined || kinds.includes('errors') ? [] : [`${formatCount(failed)} failed`]),
+    ...(throttled === undefined ? [] : [`${formatCount(throttled)} retried`]),
+  ]
+  return counts.length === 0 ? 'throttling' : `throttling (${counts.join(', ')})`
+}
+
+/** A command by itself did no harm. */
+function toneOf({ kinds }: RunEvent): Tone | undefined {
+  return kinds.every((kind) => kind === 'command') ? undefined : 'warning'
+}
+
+/** "all", "h1, h2", "h1, h2 and 38 more". */
+function describeHosts(event: RunEvent, all: number): string {
+  const { agents, agentCount } = event
+  if (agentCount === 0) return toneOf(event) === undefined ? '-' : 'unknown'
+  if (agentCount >= all) return 'all'
+  if (agentCount <= NAMED_MAX) return agents.join(', ')
+
+  return `${agents.slice(0, NAMED_MAX - 1).join(', ')} and ${formatCount(agentCount - NAMED_MAX + 1)} more`
+}
+
+function rateCell(load: EventLoad | null, unit: 'ops/s' | 'MiB/s'): Cell {
+  return load === null ? UNKNOWN : valueCell(unit === 'ops/s' ? load.opsPerSecond : load.mibPerSecond, unit)
+}
+
+/** If no operation succeeded, there is no latency to know. */
+function latencyCell(load: EventLoad | null): Cell {
+  return load === null || (load.p99Us === null && load.opsPerSecond > 0) ? UNKNOWN : valueCell(load.p99Us, 'us')
+}
+
+function markOf(event: RunEvent): EventMark {
+  const { at, ms, sequence, kinds } = event
+  return { at, ms, sequence, kinds, text: `${describeEvent(event)} (${lengthCell(event).text})`, tone: toneOf(event) }
+}

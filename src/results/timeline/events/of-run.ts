@@ -1,0 +1,190 @@
+/** Finds the events of each iteration from its timeline and its rows, and makes the list of the run. Pure. */
+
+import { type Disturbance, endOf, type RunEvent, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { absencesOf } from '../../figures/absences.ts'
+import { areBusyAnswers } from '../../figures/busy.ts'
+import { evenLoadsIn, hasEvenLoad } from '../../figures/rates/even-loads.ts'
+import { figuredAgents, figuredProcesses, type PlanRecord, type StageRecord } from '../../reports/plan-record.ts'
+import { totalOf } from '../../tables/perf-log.ts'
+import type { TotalSample } from '../../tables/perf-total.ts'
+import { absencesIn } from '../absent.ts'
+import { lagOf, seenIn } from '../seen.ts'
+import { plannedOf, timedStage } from '../timeline.ts'
+import { EventFinder, type FoundEvents } from './finder.ts'
+import { type Happening, happeningsOf } from './happenings.ts'
+
+/** Rare errors are one disturbance, however far apart they are. As events, they are only one if they are at most this far apart, ms. */
+const CALM_MS_MAX = 60_000
+
+/** Throttled requests that are at most this far apart are one event, ms. */
+const THROTTLING_GAP_MS = 5000
+
+/** The first format of result folders that has events. */
+const FIRST_FORMAT = 11
+
+type Found = FoundEvents & { readonly version: number }
+
+/** The rows of an iteration are dropped from memory, so its events are kept until its record changes. */
+const foundIn = new WeakMap<StageRecord, Found>()
+
+/** Tells whether the events of an iteration have been found since its record last changed. */
+export function hasEvents(stage: StageRecord): boolean {
+  return foundIn.get(stage)?.version === stage.version
+}
+
+/**
+ * Yields the `rows` of an iteration's total, and finds its events on the way. The summaries of this record then have these events. So a
+ * folder that has finer rows than the reports finds shorter dips. No check reads events, so all folders still have the same verdict.
+ */
+export function* findingEvents<Row extends TotalSample>(
+  stage: StageRecord,
+  record: PlanRecord,
+  rows: Iterable<Row>,
+): Generator<Row> {
+  const { version } = stage
+  const finder = finderOf(stage, record)
+  for (const row of rows) {
+    const { second, ops, bytes, errors, histogram, warm } = row.sample
+    finder.add({ from: row.from, second, ops, bytes, errors, histogram, warm, opsOfAgents: row.opsOfTracks })
+    yield row
+  }
+  foundIn.set(stage, { ...finder.finish(), version })
+}
+
+function eventsOf(stage: StageRecord, record: PlanRecord): FoundEvents {
+  if (!hasEvents(stage)) findingEvents(stage, record, totalOf(figuredAgents(stage))).forEach(() => {})
+  return foundIn.get(stage) as Found
+}
+
+/** Returns the fields `events` and `eventsLeftOut` of a summary. Results of older releases keep their summary, so they get none. */
+export function eventsIn(record: PlanRecord): Pick<RunSummary, 'events' | 'eventsLeftOut'> {
+  if (record.format < FIRST_FORMAT) return {}
+
+  const found = record.stages.map((stage) => eventsOf(stage, record))
+  const leftOut = sum(found, (one) => one.leftOut) + sum(record.stages, droppedByAgents)
+  return { events: found.flatMap(({ events }) => events), ...(leftOut > 0 && { eventsLeftOut: leftOut }) }
+}
+
+/** All agents may have dropped the same pauses, so the highest count is all that is sure. */
+function droppedByAgents(stage: StageRecord): number {
+  return Math.max(0, ...figuredProcesses(stage).map(({ result }) => result.spansLeftOut ?? 0))
+}
+
+/** Returns an iteration's summary with the `dip` of each command after which the load got slower. */
+export function withCommandDips(summary: StageSummary, stage: StageRecord, record: PlanRecord): StageSummary {
+  if (record.format < FIRST_FORMAT) return summary
+
+  const { dips } = eventsOf(stage, record)
+  if (dips.size === 0) return summary
+
+  const actions = summary.actions.map((action) =>
+    dips.has(action.name) ? { ...action, dip: dips.get(action.name) } : action,
+  )
+  return { ...summary, actions }
+}
+
+/** Returns the events of a run. A summary of an older release has none, so they are made from its timeline, without their rates. */
+export function eventsOfRun({ events, stages, disturbances }: RunSummary): readonly RunEvent[] {
+  if (events !== undefined) return events
+
+  const bySequence = Map.groupBy(disturbances, ({ sequence }) => sequence)
+  return stages.flatMap((stage) => {
+    const startAt = startOf(stage)
+    if (startAt === undefined) return []
+
+    const known = happeningsIn(stage, bySequence.get(stage.sequence) ?? [], startAt)
+    return new EventFinder({ sequence: stage.sequence, startAt, known, evenTimes: [] }).finish().events
+  })
+}
+
+/** When the first agent began its load, on the leader's clock. A clock that wasn't compared may be hours off. Undefined without reports. */
+function startOf({ agents, missing }: StageSummary): number | undefined {
+  const worked = agents.filter(({ name, ops }) => ops.length > 0 && !missing.includes(name))
+  const compared = worked.filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
+  const best = [compared, worked, agents].find((some) => some.length > 0)
+  return best && Math.min(...best.map(({ startedAt, offsetMs }) => startedAt + offsetMs))
+}
+
+function finderOf(stage: StageRecord, record: PlanRecord): EventFinder {
+  const summary = timedStage(stage, record, 'running')
+  const planned = plannedOf(stage, record)
+  // If no agent has reported, the iteration began when the barrier before it said.
+  const startAt = startOf(summary) ?? record.lines.find((one) => one.sequence === stage.sequence - 1)?.startAt ?? 0
+  const { away = [] } = absencesOf(record.lines, [stage], [summary], [])
+  const disturbances = [...withErrorsApart(summary, stage), ...absencesIn(summary, away)]
+
+  const outlined = record.outline.stages.find(({ iterations }) => iterations.some((one) => one === planned))
+  const isEven = outlined?.metrics.length !== 0 && hasEvenLoad(stage, summary, outlined?.type ?? '', planned)
+  return new EventFinder({
+    sequence: stage.sequence,
+    startAt,
+    workers: { count: summary.counted.length + summary.partial.length, ops: summary.ops.map(({ op }) => op) },
+    known: [...happeningsIn(summary, disturbances, startAt), ...throttlingIn(stage, startAt)],
+    evenTimes: isEven ? evenLoadsIn(stage, planned) : [],
+    agentsOfRows: figuredAgents(stage).flatMap(({ agent, result }) => (result.perf.length > 0 ? agent : [])),
+  })
+}
+
+/** Returns the disturbances of an iteration, but cuts those of rare errors at each long calm. */
+function withErrorsApart({ disturbances = [], actions }: StageSummary, stage: StageRecord): Disturbance[] {
+  if (!disturbances.some(({ kind, ms }) => kind === 'errors' && ms > CALM_MS_MAX)) return disturbances
+
+  const apart = seenIn({
+    agents: figuredProcesses(stage),
+    plannedMs: 1000 * (stage.plannedSeconds ?? Number.POSITIVE_INFINITY),
+    commandsAt: actions.map(({ atMs }) => atMs),
+    canTimeOut: false,
+    calmMsMax: CALM_MS_MAX,
+  })
+  return [...disturbances.filter(({ kind }) => kind !== 'errors'), ...apart.filter(({ kind }) => kind === 'errors')]
+}
+
+/** Returns all that a summary knows to have happened in an iteration. `disturbances`: with its absences. */
+function happeningsIn(stage: StageSummary, disturbances: readonly Disturbance[], startAt: number): Happening[] {
+  // An agent that stays away has an absence in each later iteration too, and so has one that only started late.
+  const lost = stage.excluded.flatMap(({ name, reason }) => (reason === 'dead' || reason === 'left' ? name : []))
+  const told = disturbances.filter(
+    ({ kind, agents }) => kind !== 'absence' || agents.some((name) => lost.includes(name)),
+  )
+
+  const isThrottled = stage.failures.length > 0 && areBusyAnswers(stage.failures)
+  const sampleMs = stage.recoveries?.find((one) => one.sampleMs !== undefined)?.sampleMs
+  const disturbed = happeningsOf(told, sampleMs).map(
+    (one): Happening => (one.kind === 'errors' && isThrottled ? { ...one, kind: 'throttling' } : one),
+  )
+
+  // A command that never ran has no length and no exit code.
+  const commands = stage.actions
+    .filter(({ ms, exitCode }) => ms > 0 || exitCode !== null)
+    .map(({ name, atMs, ms }): Happening => ({ kind: 'command', name, fromMs: atMs, ms, agents: [] }))
+  const silences = [...stage.outages, ...(stage.silences ?? [])].map(
+    ({ agent, from, until }): Happening => ({
+      kind: 'silence',
+      fromMs: from - startAt,
+      ms: until - from,
+      agents: [agent],
+    }),
+  )
+  return [...disturbed, ...commands, ...silences]
+}
+
+/** Returns the times in which requests got a "busy" answer and were retried. */
+function throttlingIn(stage: StageRecord, startAt: number): Happening[] {
+  return figuredProcesses(stage).flatMap((process) => {
+    const lagMs = lagOf(process, startAt)
+    const own: Happening[] = []
+    for (const { fromMs, ms, count } of process.result.throttling ?? []) {
+      const goesOn = own.slice(-1).some((last) => lagMs + fromMs - endOf(last) <= THROTTLING_GAP_MS)
+      const begun = (goesOn && own.pop()) || { fromMs: lagMs + fromMs, throttled: 0 }
+      own.push({
+        kind: 'throttling',
+        fromMs: begun.fromMs,
+        ms: lagMs + fromMs + ms - begun.fromMs,
+        agents: [process.agent],
+        throttled: (begun.throttled ?? 0) + count,
+      })
+    }
+    return own
+  })
+}
