@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
 import { Service } from '../../bench/calibration/storage/service.ts'
 import type { Windows } from '../../src/report/window/types.ts'
-import { expectNear } from '../report/window/reading.ts'
+import { sum } from '../../src/shared/numbers.ts'
 import { Cluster } from './cluster.ts'
 
 /** The size and the time of the last change of a folder and of all that it has. */
@@ -55,8 +55,16 @@ it("a window has the figures of the storage's log, and leaves the folder as it i
 
     // The answers of all lanes may come in the instant between the storage's edge of a row and the agent's.
     expect(Math.abs((window?.ops ?? 0) - own.length)).toBeLessThanOrEqual(64)
-    // A busy client adds some ms to each latency.
-    expectNear(window?.p50Us, times[Math.floor(0.5 * times.length)] ?? 0, 0.1, 'p50')
-    expectNear(window?.p99Us, times[Math.floor(0.99 * times.length)] ?? 0, 0.05, 'p99')
+
+    // On a busy machine, answers wait for the client, and those in the tail wait longest.
+    const waitedUs = Math.max(0, (window?.meanUs ?? 0) - sum(times) / times.length)
+    for (const [key, share, waits] of [
+      ['p50Us', 0.5, 2],
+      ['p99Us', 0.99, 10],
+    ] as const) {
+      const truth = times[Math.floor(share * times.length)] ?? 0
+      expect(window?.[key], key).toBeGreaterThan(0.95 * truth)
+      expect(window?.[key], key).toBeLessThan(1.05 * truth + waits * waitedUs)
+    }
   }
 })

@@ -8,6 +8,8 @@ import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage
 import { mountFolder } from '../../bench/calibration/storage/folder.ts'
 import { Service } from '../../bench/calibration/storage/service.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
+import { collectBatches } from '../../src/results/folder/reader.ts'
+import { stageRowsIn } from '../../src/results/folder/stage-rows.ts'
 import { clockVariables, ownAheadMs, readClocks } from '../agent-clocks.ts'
 import { Cluster } from '../e2e/cluster.ts'
 import { isRoot } from '../io/helpers.ts'
@@ -37,9 +39,19 @@ async function play(line: ExactLine, kills: readonly string[] = []): Promise<Req
     expect([...service.objects.keys(), ...(await readdir(folder))]).toEqual([])
     expect(readsOfHoles(service.log)).toEqual([])
 
-    const { stages, answers }: RunSummary = JSON.parse(program.stdout).summary
+    const { summary, results }: { summary: RunSummary; results: string } = JSON.parse(program.stdout)
+    const { stages, answers } = summary
     expect(stages.flatMap(({ killed = [] }) => killed)).toHaveLength(kills.length)
     const measured = stages.filter(({ sequence }) => answers.some(({ sequences }) => sequences.includes(sequence)))
+    if (line.intervalMs !== undefined) {
+      const rows = await collectBatches(stageRowsIn(path.resolve(cluster.folder, results), summary, 'total'))
+      for (const { sequence, name, seconds } of measured) {
+        // A busy agent makes longer rows.
+        const least = Math.floor((0.5 * 1000 * seconds) / line.intervalMs)
+        expect(rows.filter((row) => row.sequence === sequence).length, name).toBeGreaterThanOrEqual(least)
+      }
+    }
+
     const toMonotonic = await readClocks(clockFile)
     const inLog = (name: string, time: number): number => toMonotonic(name, time) + ownAheadMs()
 

@@ -69,7 +69,7 @@ export function exactLine(seed: number): ExactLine {
     repeat: lists.includes('repeat') ? 2 : 1,
     agents,
     notShared: agents > 1 && random.chance(0.4),
-    ...(random.chance(0.4) && { intervalMs: 200 }),
+    ...(seed % 3 === 1 && { intervalMs: 200 }),
   }
 }
 

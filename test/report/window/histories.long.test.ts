@@ -17,7 +17,7 @@ const SKETCHES: readonly (HistorySketch & { readonly keepsAll?: boolean })[] = [
   { seed: 1, agents: 1, seconds: HOUR, shape: 'bursty' },
   { seed: 2, agents: 3, seconds: 3 * HOUR, shape: 'bursty', intervalSeconds: 1, keepsAll: true },
   { seed: 3, agents: 3, seconds: 168 * HOUR, shape: 'bursty', loads: LOADS },
-  { seed: 4, agents: 1000, seconds: 24 * HOUR, shape: 'bursty', intervalSeconds: 8192 },
+  { seed: 4, agents: 1000, seconds: 24 * HOUR, shape: 'bursty', intervalSeconds: 2048 },
 ]
 
 it.each(SKETCHES)('$agents agents for $seconds s', async ({ keepsAll, ...sketch }) => {
