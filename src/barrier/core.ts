@@ -41,6 +41,7 @@ import {
 } from './leadership/election.ts'
 import { onEvidence } from './leadership/ended.ts'
 import { firstInLine, loseLeader, scheduleElection, stepDown } from './leadership/following.ts'
+import { noteUnanswered } from './leadership/hearsay.ts'
 import {
   endQuery,
   extendSilenceLimits,
@@ -54,6 +55,7 @@ import {
   onUnreachable,
   tickLiveness,
 } from './leadership/liveness.ts'
+import { onReceiving, watchProgress } from './leadership/stuck.ts'
 import { answerAgain, onPrevote, onVote } from './leadership/voting.ts'
 import { limits } from './limits.ts'
 import { electorate, isMember, openPlan, samePlan } from './membership.ts'
@@ -75,7 +77,7 @@ import {
   sendReady,
   tickMember,
 } from './plan/member.ts'
-import { stopIfUndecided, wantStop } from './plan/stopping-alone.ts'
+import { extendAbort, stopIfUndecided, wantStop } from './plan/stopping-alone.ts'
 import {
   onSubmit,
   onSubmitReply,
@@ -196,6 +198,7 @@ function take(step: Step, input: Input): void {
       greet(step, [input.member.peer])
       remind(step, input.member.peer)
       awaitGreeting(step)
+      withPeer(step, input.member.peer, (known) => watchProgress(step, known, null))
       return
     case 'peer_down':
       onPeerDown(step, input.peer)
@@ -208,6 +211,13 @@ function take(step: Step, input: Input): void {
       return
     case 'evidence':
       return onEvidence(step, input, input.evidence)
+    case 'receiving':
+      withPeer(step, input.peer, (known) => noteSignOfLife(step, known))
+      return onReceiving(step, input.peer)
+    case 'path_tried':
+      return withPeer(step, input.peer, (known) => {
+        known.largePackets = input.largePackets
+      })
     case 'crowd':
       return onCrowd(step, input.crowd)
     case 'submit':
@@ -253,6 +263,11 @@ function take(step: Step, input: Input): void {
   }
 }
 
+function withPeer({ state }: Step, peer: PeerId, use: (known: PeerState) => void): void {
+  const known = state.peers.get(peer)
+  if (known !== undefined) use(known)
+}
+
 /** Starts to leave the run. A member of a group first asks to be dropped. `isPatient`: wait until members have the last decision. */
 function beginLeaving({ state, now }: Step, isPatient: boolean): void {
   if (state.plan?.group != null) state.departing ??= { since: now, to: null, askAt: now }
@@ -285,6 +300,7 @@ function takeMessage(step: Step, from: PeerId, incarnation: string, message: Mes
   known.hasSpoken = true
   noteSignOfLife(step, known)
   dispatch(step, known, message)
+  watchProgress(step, known, message.type === 'ping' ? message : null)
 }
 
 /** Passes a message to its handler. */
@@ -300,6 +316,7 @@ function dispatch(step: Step, known: PeerState, message: Message): void {
       noteVacancy(step, known, message)
       return onHeartbeat(step, known, message)
     case 'prevote':
+      noteUnanswered(step.state, message)
       return onPrevote(step, from, message)
     case 'prevote_reply':
       return onPrevoteReply(step, from, message)
@@ -453,6 +470,7 @@ function discountLateness(step: Step, lateMs: number): void {
   const collection = state.lead?.collection ?? null
   if (collection !== null && !isStarved)
     collection.until = Math.min(now + paced(state, limits.collectMs), collection.until + 2 * lateMs)
+  if (state.plan !== null) extendAbort(step, state.plan, lateMs)
   if (campaign !== null) campaign.retryAt = Math.min(campaign.retryAt + 2 * lateMs, campaign.latestAt)
   if (lateMs > limits.pauseMs && !isStarved) afterPause(step)
 }

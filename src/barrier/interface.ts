@@ -38,10 +38,17 @@ export type Input =
   /** Its host refused the connection that `probe` asked for: nothing listens there, or another incarnation does. */
   | { readonly type: 'unreachable'; readonly peer: PeerId }
   | ({ readonly type: 'evidence'; readonly evidence: Evidence } & ProcessId)
+  /** More of a message from this peer has come, but not all of it yet. Send it about once a second while a slow message arrives. */
+  | { readonly type: 'receiving'; readonly peer: PeerId }
+  /** The path to this peer was tried with large packets. The result only explains a loss, and never causes one. */
+  | { readonly type: 'path_tried'; readonly peer: PeerId; readonly largePackets: 'passed' | 'lost' }
   | { readonly type: 'crowd'; readonly crowd: Crowd }
   /** This peer's own plan submission, or one handed to it by a client. */
   | { readonly type: 'submit'; readonly spec: PlanSpec }
-  /** Without a decision within 3 s, the plan ends for this peer alone: `aborted` and `unilateral`. */
+  /**
+   * `stop_stage` follows at once. After 3 s without a decision or a leader that is collecting, the plan ends for this peer alone: `aborted`
+   * and `unilateral`.
+   */
   | { readonly type: 'abort'; readonly reason: string }
   /** The submitter cancels its plan. If the plan has begun, it is aborted. */
   | { readonly type: 'withdraw'; readonly submission: string; readonly reason: string }
@@ -216,7 +223,7 @@ export interface Leaderless {
   readonly members: number
   /** Members that do not answer this peer. */
   readonly missing: readonly { readonly name: string; readonly reason: AbsenceReason }[]
-  /** Members that seem present, but have sent nothing since this peer lost its leader. Missing while an election may still be under way. */
+  /** @deprecated It is never set: `missing` has these members as `not answering`. */
   readonly unheard?: readonly string[] | undefined
   /** When this peer stops waiting, ms from now; null while its stage can run to its end. */
   readonly givesUpInMs: number | null

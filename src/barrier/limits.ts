@@ -13,10 +13,16 @@ export const limits = {
   /** A leader waits this long for editions, and repeats its question at this interval. */
   collectMs: 1000,
   collectAgainMs: 250,
+  /** A question about one more process gets at least this long. */
+  collectLeastMs: 300,
+  /** It names up to this many processes. A longer one has a bit for each member. */
+  collectNamesMax: 16,
   /** The last release of a plan waits this much longer. With the default heartbeats, a silent witness is lost before that. */
   lastCollectMs: 5000,
-  /** Before an abort, members have this part of that time to stop and give their final reports. */
-  stopMs: 700,
+  /** Before an abort, members have this long to stop and give their final reports. With `collectMs`, an abort waits for 15 s. */
+  stopMs: 14_000,
+  /** Meanwhile the leader repeats its order at this interval, which also shows that it is still collecting. */
+  stopAgainMs: 1000,
   /** The payload of a ready that is sent along with a vote. */
   promisedReadyCharsMax: 64 * 1024,
   /** The leader sends a proposal up to this size to every member itself: that is faster than passing it on. */
@@ -158,7 +164,7 @@ export const limits = {
   leaseMarginShare: 0.05,
   /** A leader only announces the start of a load if it has heard a majority at most this long before all were armed. */
   rollCallMs: 100,
-  /** A member that was asked to abort waits this long for the decision, and then stops by itself. */
+  /** A member that was asked to abort leaves the plan this long after the request, or after it last heard a collecting leader. */
   stopAloneMs: 3000,
   /** Interval for sending a submission again until a leader answers. */
   submitRetryMs: 500,
@@ -178,6 +184,15 @@ export const limits = {
   deafIntervals: 2,
   /** A new leader continues the waits for silent members, unless it has had no heartbeat for this many times the usual silence. */
   unwatchedSilences: 3,
+  /** A member is lost if a message that a barrier needs makes no progress for this long, or as long as the barrier waits for silence. */
+  stuckMs: 60_000,
+  /** The time between two signs of life counts for at most this share of that: it may have been an outage, or a pause. */
+  stuckGapShare: 0.25,
+  /** A slow message counts as still arriving for this long after its last piece. */
+  receivingMs: 3000,
+  /** In a large run, this many successors of the leader also query the members that don't answer it. They query and name this many. */
+  secondOpinions: 2,
+  secondOpinionMembersMax: 8,
   /** A decision lists the longest silences above this time: up to so many of each member, and in all. */
   listedSilenceMs: 5000,
   silencesEachMax: 100,

@@ -121,7 +121,7 @@ export function ownStageNote(plan: PlanState, now: number): StageNote | undefine
 }
 
 /**
- * Returns the part of a ready that says why a leader stopped the stage; empty if none did. It keeps every leader from releasing a stage
+ * Returns the part of a ready that says why this peer was stopped; empty if it wasn't. It keeps every leader from releasing a stage
  * that was cut short.
  */
 export function stoppedNote({ isStopped, abortReason }: PlanState): Pick<ReadyNote, 'stopped'> {

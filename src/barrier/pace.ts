@@ -40,8 +40,13 @@ export function quickPingMs(state: CoreState): number {
  * Returns the factor by which the waits of an abort grow with the number of members, and on a crowded host. They don't depend on the plan's
  * heartbeats, because a person is waiting.
  */
-export function abortSlowness(members: number, crowdedMs: number): number {
+function abortSlowness(members: number, crowdedMs: number): number {
   return Math.max(1, members / limits.usualPaceMax, crowdedMs / limits.idleHeartbeatMs)
+}
+
+/** Returns the duration `ms` of a wait in an abort, scaled to this run. */
+export function abortPaced(state: CoreState, ms: number): number {
+  return ms * abortSlowness(sizeOf(state), state.crowd.connectMs)
 }
 
 /**

@@ -9,10 +9,12 @@ import type {
   Decision,
   Exclusion,
   GroupNote,
+  PathFault,
   ReadyStatus,
   ReleaseDecision,
   StageReport,
   StartDecision,
+  StuckMessage,
 } from './protocol/decisions.ts'
 import type { Echo, Message, ReadinessDigest, StageNote, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './protocol/plans.ts'
@@ -38,6 +40,13 @@ export interface PeerState {
   backAt: number
   /** When its last answer to a query came, which shows that messages also reach it. */
   answeredAt: number
+  pingedAt: number
+  /** Since when it has left this candidate's pre-votes unanswered; null if it was heard after the last one. */
+  unansweredSince: number | null
+  /** Other members have heard it during its present silence. */
+  isHeardByOthers: boolean
+  /** The result of the last trial of the path to it; null without one. */
+  largePackets: 'passed' | 'lost' | null
   /** A message has come from it. In a large run, peers know of each other long before that. */
   hasSpoken: boolean
   /** `silent`: it didn't answer. `dead`: its process is gone. `left`: it announced that it was leaving the run. */
@@ -49,6 +58,16 @@ export interface PeerState {
   noNewsAt: number | null
   /** Offsets to its clock, the best sample first. */
   offsets: readonly OffsetSample[]
+}
+
+/** A message that a barrier needs, and that hasn't passed between a member and the leader yet. */
+export interface Overdue {
+  readonly message: StuckMessage
+  /** The slot that the member was at. */
+  readonly slot: number
+  /** For how long it had made no progress at `at`, when the member was last heard. */
+  readonly forMs: number
+  readonly at: number
 }
 
 /** A ready that this peer holds: its own, the leader's, and on the leader everybody's. */
@@ -84,6 +103,10 @@ export interface Aborting {
   readonly reason: string
   readonly excluded: readonly Exclusion[]
   readonly since: number
+  /** The members that were already silent then. */
+  readonly silent: ReadonlySet<PeerId>
+  /** When the wait for final reports ends. */
+  until: number
   /** When to send `stop` (again). */
   stopAt: number
 }
@@ -233,12 +256,20 @@ export interface PlanState {
   waitingSince: number
   unilateral: boolean
   abortReason: string | null
-  /** A leader has stopped this peer's work, because of `abortReason`. */
+  /** This peer does no more work, because of `abortReason`. It was asked to abort, or a leader has stopped it. */
   isStopped: boolean
+  /** The members that have told this peer the same of themselves, after their stage had ended. */
+  readonly stopped: Set<PeerId>
   /** This peer itself was asked to abort. It leaves the plan at `dueAt`, which is null before the plan's start. */
   wantedStop: { readonly reason: string; dueAt: number | null } | null
   /** Members that are alive but have left this plan. */
   gone: Set<PeerId>
+  /** Why some of them have left, this peer included. */
+  readonly pathFaults: Map<PeerId, PathFault>
+  /** Leader: by member. They outlast its term, because stuck messages may cause many elections. */
+  readonly overdue: Map<PeerId, Overdue>
+  /** In a large run without a leader: the members that don't answer the last candidate. */
+  unanswered: ReadonlySet<PeerId>
   readonly waits: Map<PeerId, Wait>
   /** Members that will never accept the start, with their reasons. */
   refusals: Map<PeerId, string>
@@ -259,6 +290,8 @@ export interface ArchivedPlan {
   readonly status: PlanStatus
   /** This peer was only cut off, and may ask to be admitted again. */
   mayReturn: boolean
+  /** Only if this peer has left because its messages were stuck. */
+  readonly path: PathFault | undefined
 }
 
 /** The newest decision, if this peer made it or it ends a plan. */
@@ -355,6 +388,10 @@ export interface LeaderState {
   recheckAt: number | null
   collection: Collection | null
   aborting: Aborting | null
+  /** When a message that a barrier needs last made progress, to or from any member. */
+  movedAt: number
+  /** The members that are lost because a message is stuck. */
+  readonly stuck: Set<PeerId>
   gathering: Gathering | null
   readonly applicants: Map<PeerId, Applicant>
   readonly leases: Leases
@@ -441,6 +478,8 @@ export interface CoreState {
   /** Submissions that this peer turned down as leader. */
   closedSubmits: Map<string, SubmitOutcome>
   pingAt: number
+  /** The last piece of a slow message that has come. */
+  received: { readonly from: PeerId; readonly at: number } | null
   /** The last pong of a leader. */
   echo: Echo | null
   /** Quick pings left to measure the clock offset to a new leader. */
@@ -500,6 +539,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     submits: new Map(),
     closedSubmits: new Map(),
     pingAt: now,
+    received: null,
     echo: null,
     quickPings: 0,
     nonce: 0,
@@ -529,6 +569,10 @@ export function newPeer(member: Member, now: number): PeerState {
     silentSince: now,
     backAt: now,
     answeredAt: Number.NEGATIVE_INFINITY,
+    pingedAt: now,
+    unansweredSince: null,
+    isHeardByOthers: false,
+    largePackets: null,
     hasSpoken: false,
     verdict: 'alive',
     query: null,

@@ -27,7 +27,10 @@ export function showInput(input: Input): string {
       return `peer_up ${input.member.peer}`
     case 'peer_down':
     case 'unreachable':
+    case 'receiving':
       return `${input.type} ${input.peer}`
+    case 'path_tried':
+      return `path_tried ${input.peer} ${input.largePackets}`
     case 'evidence':
       return `evidence ${input.peer} ${input.evidence.kind}`
     case 'submit':

@@ -32,6 +32,7 @@ const FROM_EACH_MEMBER: ReadonlySet<MessageType | Input['type']> = new Set([
   'prevote_reply',
   'promise',
   'ready',
+  'receiving',
   'unreachable',
 ])
 
@@ -71,7 +72,7 @@ function repeats(step: Step, from: PeerId, ping: Ping): boolean {
     known?.hasSpoken === true && known.verdict === 'alive' && known.query === null && !isSilent(step, known)
   if (!isWell || !samePlan(known.plan, ping.plan)) return false
   if (lead === null) return true
-  if (lead.deafSince !== null || lead.gathering !== null) return false
+  if (lead.deafSince !== null || lead.gathering !== null || ping.stopped !== undefined) return false
 
   const plan = openPlan(step.state)
   return plan === null || !(needsEchoes(step, plan) || advancesLoad(plan, from, ping))

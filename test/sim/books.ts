@@ -44,6 +44,8 @@ export interface PlanBook {
   readonly gaveUp: Set<Proc>
   /** The processes whose engine was ready for the plan. */
   readonly armed: Set<string>
+  /** When a leader last said that it is collecting for an abort. The rule of aborts limits that. */
+  collectedAt: number
 }
 
 export interface ProcBook {
@@ -65,7 +67,7 @@ export interface ProcBook {
   /** It has finished that stage, and hasn't begun to help. A make-up that it hasn't heard of changes nothing. */
   isReady: boolean
   unilateral: boolean
-  /** A leader has stopped its work. */
+  /** It was told to stop its stage, or has said that it is stopped. */
   isStopped: boolean
   /** When it was first asked to abort since its last plan, by its own clock. */
   abortAskedAt: number | null
@@ -86,6 +88,8 @@ export interface CheckerOptions {
   readonly calm: boolean
   /** Clocks that jump make measured waits meaningless. */
   readonly clocksJump: boolean
+  /** Tells whether large messages are lost on a path from or to this host. Default: no. */
+  losesLarge?(host: string): boolean
 }
 
 export class Books {
@@ -133,6 +137,7 @@ export class Books {
       ended: new Map(),
       gaveUp: new Set(),
       armed: new Set(),
+      collectedAt: Number.NEGATIVE_INFINITY,
     }
     this.plans.set(uid, book)
     return book

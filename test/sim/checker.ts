@@ -57,6 +57,7 @@ export class Checker implements Watcher {
     this.tally.count(proc, output)
     switch (output.type) {
       case 'send':
+        if ('stopped' in output.message) this.books.ofPeer(proc).isStopped = true
         this.#agreement.said(proc, output.message)
         this.#arming.said(proc, output.message)
         this.#spread.carried(proc, output)

@@ -15,6 +15,7 @@ import {
 import { Bandwidth } from './bandwidth.ts'
 import { Clock } from './clock.ts'
 import { Links } from './links.ts'
+import { Narrows } from './narrows.ts'
 import { Network } from './network.ts'
 import type { Prng } from './prng.ts'
 import type { ClusterOptions, Proc, Watcher } from './proc.ts'
@@ -26,6 +27,7 @@ const STEPS_PER_SECOND_MAX = 20_000
 
 export class Cluster {
   readonly network: Network
+  readonly narrows = new Narrows()
   readonly procs: Proc[] = []
   readonly watchers: Watcher[] = []
   now = 0
@@ -199,6 +201,11 @@ export class Cluster {
     })
   }
 
+  /** Closes the connections of a process, which are then made again. */
+  reconnect(proc: Proc): void {
+    this.#links.breakAll(proc)
+  }
+
   heal(): void {
     this.#trace(null, '*', 'heal')
     for (const deliver of this.network.heal()) this.after(this.#prng.between(0.1, 50), deliver)
@@ -284,7 +291,12 @@ export class Cluster {
       this.network.hold(proc.host, target.host, deliver)
       return
     }
-    const at = this.#bandwidth?.arrival(this.now, proc.host, target.host, message) ?? this.now
+    const passage = this.narrows.pass(this.now, proc.host, target.host, message)
+    if (passage === null) return
+    for (let at = passage.from + 1000; at < passage.until; at += 1000) {
+      this.at(at, () => proc.state !== 'gone' && this.arrive(target, { type: 'receiving', peer: from }))
+    }
+    const at = this.#bandwidth?.arrival(this.now, proc.host, target.host, message) ?? passage.until
     for (const delay of this.network.fates()) this.at(at + delay, deliver)
   }
 

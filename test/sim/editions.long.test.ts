@@ -403,13 +403,13 @@ it("a straggler's final report replaces its edition in a later decision", () => 
 })
 
 it('an abort has the final reports of those that stop, and editions of the others', () => {
-  const story = new Story()
+  const story = new Story({ stageMs: 60_000 })
   story.loseWithDifferentEditions()
   story.hanging.add(story.y)
   story.world.cluster.abort(story.w, 'by hand')
-  expect(story.msUntilDecided()).toBeLessThan(1000)
+  expect(Math.floor(story.msUntilDecided() / 1000)).toBe(14)
   const { first, w, x, y, z } = story
-  expect([first, w, x, y, z].flatMap((proc) => story.carried(proc))).toEqual(['final', 'final', 'final', 4, 3])
+  expect([first, w, x, y, z].flatMap((proc) => story.carried(proc))).toEqual(['final', 'final', 'final', 17, 3])
 })
 
 it('a stopped stage is never released, also if the leader dies after it has stopped one member', () => {

@@ -117,7 +117,9 @@ it('2 agents: each names the other soon after a cut, although their connection l
   for (const proc of show.cluster.live()) {
     const { leaderless } = show.cluster.statusOf(proc)
     const other = show.others(proc)[0]?.host
-    expect(leaderless && describeLeaderless(leaderless)).toMatch(new RegExp(`no answer from ${other} for \\d s`))
+    expect(leaderless && describeLeaderless(leaderless)).toContain(
+      `1 of 2 members can be reached, waiting for ${other} (`,
+    )
   }
 })
 

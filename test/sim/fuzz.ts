@@ -14,6 +14,7 @@ import type { Proc } from './proc.ts'
 import { checkProgress } from './progress.ts'
 import { PromiseRule } from './promises.ts'
 import { withRestarts } from './restarts.ts'
+import { AbortRule } from './rules/abort-rule.ts'
 import { EditionRule } from './rules/edition-rule.ts'
 import { LoadRule } from './rules/load-rule.ts'
 import { MembershipRule } from './rules/membership-rule.ts'
@@ -103,6 +104,7 @@ class Performance {
       new PromiseRule(),
       new PatienceRule(cluster, this.#checker.books),
       new LoadRule(cluster, this.#checker, { clocksJump: scenario.clocksJump, isPrompt: isPrompt(scenario) }),
+      new AbortRule(cluster, this.#checker, scenario.clocksJump),
       new SubmissionRule(this.#checker.books),
       {
         booted: () => undefined,

@@ -8,6 +8,7 @@ import { exitCodes, type FailureKind, SimFailure } from './failure.ts'
 import { runHistory } from './fuzz.ts'
 import { type GroupHistory, rareInGroups, runGroupHistory } from './groups/history.ts'
 import { pretendLarge } from './large-runs.ts'
+import { rareWithPaths, runPathHistory } from './paths.ts'
 import { rareWithRestarts } from './restarts.ts'
 import { rareWithSilences } from './silences.ts'
 import { Tally } from './tally.ts'
@@ -18,6 +19,7 @@ interface Kind {
   readonly restarts: boolean
   readonly editions: boolean
   readonly silences: boolean
+  readonly paths: boolean
   readonly isLarge: boolean
   readonly members: number | null
 }
@@ -68,7 +70,7 @@ function tryHistory(
   if (kind.isLarge) pretendLarge()
   try {
     const { isGroup, members, restarts, editions, silences } = kind
-    const run = isGroup ? runGroupHistory : runHistory
+    const run = isGroup ? runGroupHistory : kind.paths ? runPathHistory : runHistory
     const options = {
       restarts,
       editions,
@@ -97,6 +99,7 @@ async function main(): Promise<void> {
       restarts: { type: 'boolean', default: false },
       editions: { type: 'boolean', default: false },
       silences: { type: 'boolean', default: false },
+      paths: { type: 'boolean', default: false },
       large: { type: 'boolean', default: false },
       'keep-going': { type: 'boolean', default: false },
       // Each rare case must have occurred at least once.
@@ -104,8 +107,8 @@ async function main(): Promise<void> {
     },
   })
   const members = values.members === undefined ? null : wholeNumber('--members', values.members)
-  const { groups: isGroup, restarts, editions, silences } = values
-  const kind = { isGroup, restarts, editions, silences, members, isLarge: values.large }
+  const { groups: isGroup, restarts, editions, silences, paths } = values
+  const kind = { isGroup, restarts, editions, silences, paths, members, isLarge: values.large }
   if (values.seed !== undefined) {
     one(wholeNumber('--seed', values.seed), kind, values.trace)
     return
@@ -120,7 +123,8 @@ async function main(): Promise<void> {
   process.exitCode = 1
 }
 
-function rareIn({ isGroup, restarts, editions, silences }: Kind): readonly string[] | undefined {
+function rareIn({ isGroup, restarts, editions, silences, paths }: Kind): readonly string[] | undefined {
+  if (paths) return rareWithPaths
   if (silences) return rareWithSilences
   if (isGroup) return rareInGroups
   if (editions) return restarts ? [...rareWithEditions, 'editions in a change'] : rareWithEditions
@@ -187,9 +191,9 @@ async function many(from: number, runs: number, workers: number, kind: Kind, kee
   return tally
 }
 
-function tell(found: Found, { isGroup, restarts, editions, silences, members, isLarge }: Kind): void {
+function tell(found: Found, { isGroup, restarts, editions, silences, paths, members, isLarge }: Kind): void {
   const size = members === null ? '' : ` --members ${members}`
-  const flag = isGroup ? ' --groups' : restarts ? ' --restarts' : ''
+  const flag = isGroup ? ' --groups' : paths ? ' --paths' : restarts ? ' --restarts' : ''
   process.stdout.write(`FAILED ${found.kind} seed=${found.seed} git=${commit()}\n  ${found.message}\n`)
   const more = `${editions ? ' --editions' : ''}${silences ? ' --silences' : ''}${isLarge ? ' --large' : ''}`
   process.stdout.write(`  replay: npm run sim -- --seed ${found.seed}${size}${flag}${more} --trace\n`)

@@ -23,6 +23,8 @@ export interface Mutation {
   readonly withEditions?: boolean
   /** Histories whose barriers wait for silent members find it. */
   readonly withSilences?: boolean
+  /** Histories with a faulty path find it. */
+  readonly withPaths?: boolean
   /** The scenario in test/barrier/scenarios that finds it, if no history does. */
   readonly story?: string
   /** The test in test/sim that finds it. */

@@ -3,6 +3,7 @@
  * be decided soon after the last necessary member became ready.
  */
 
+import { barrierLimits } from '../../src/barrier/mod.ts'
 import { majority } from './ballots.ts'
 import { isSame, membersAt, type PlanBook, readyKey } from './books.ts'
 import type { Checker } from './checker.ts'
@@ -25,7 +26,7 @@ export function checkProgress(cluster: Cluster, checker: Checker): void {
     if (open === undefined) continue
     const due = dueOf(cluster, checker, book, open)
     if (due === undefined) continue
-    const waited = cluster.now - due.since - (due.rejoinMs ?? 0)
+    const waited = cluster.now - Math.max(due.since + (due.rejoinMs ?? 0), book.collectedAt + barrierLimits.stopAgainMs)
     const isAtRest = due.since >= checker.books.healedAt + REST_MS
     const bound =
       (isAtRest ? REST_SLACK_MS : boundMs(book, open)) + leaseMs(book, open) + silentMs(checker, book, open, due)

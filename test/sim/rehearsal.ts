@@ -8,6 +8,7 @@ import type { CutMode } from './network.ts'
 import { Prng } from './prng.ts'
 import type { Proc } from './proc.ts'
 import { PromiseRule } from './promises.ts'
+import { AbortRule } from './rules/abort-rule.ts'
 import { EditionRule } from './rules/edition-rule.ts'
 import { LoadRule } from './rules/load-rule.ts'
 import { MembershipRule } from './rules/membership-rule.ts'
@@ -70,6 +71,7 @@ export class Rehearsal {
     // With limited bandwidth a leader may be unable to send, so it doesn't count as healthy.
     if (charsPerMs === undefined) cluster.watchers.push(this.#steady, new MembershipRule(cluster, this.checker))
     cluster.watchers.push(new LoadRule(cluster, this.checker, { clocksJump: false, isPrompt: true }))
+    cluster.watchers.push(new AbortRule(cluster, this.checker, false))
     cluster.watchers.push(this.checker, new IncarnationRule(), new PromiseRule(), {
       booted: () => undefined,
       fed: () => undefined,

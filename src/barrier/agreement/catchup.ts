@@ -18,6 +18,8 @@ export function askDecisions(step: Step, plan: PlanState, to: PeerId, until: num
   const { state, now } = step
   const { catchup } = plan
   if (catchup !== null && now < catchup.at + catchup.waitMs) return
+  // A slow message is arriving from that peer, which may be the answer. Further copies would only hold up the next barrier.
+  if (state.received?.from === to && now - state.received.at < limits.receivingMs) return
   const intervalMs = heartbeatSpec(state).heartbeatIntervalMs
   const waitMs = catchup === null ? intervalMs : Math.min(2 * catchup.waitMs, limits.repeatIntervalsMax * intervalMs)
   plan.catchup = { until, at: now, waitMs }
@@ -94,5 +96,7 @@ export function refuse(step: Step, to: PeerId, ballot: Ballot, plan: PlanRef, re
   if (!refusedPlans.includes(plan.uid)) refusedPlans.push(plan.uid)
   if (refusedPlans.length > limits.refusedPlansMax) refusedPlans.shift()
   const leftAt = leftPlan(step.state, plan)?.decisions.length
-  step.send(to, { type: 'refuse', ballot, plan, reason, accepted, busyWith, planMax, ...(leftAt && { leftAt }) })
+  const path = step.state.archive.find(({ ref }) => samePlan(ref, plan))?.path
+  const how = { ...(leftAt && { leftAt }), ...(path && { path }) }
+  step.send(to, { type: 'refuse', ballot, plan, reason, accepted, busyWith, planMax, ...how })
 }

@@ -5,6 +5,7 @@
 
 import { assert } from '../assert.ts'
 import { faultOf, isNamed } from '../invariants.ts'
+import { noteMoved } from '../leadership/stuck.ts'
 import { limits } from '../limits.ts'
 import {
   attendees,
@@ -215,6 +216,7 @@ export function onAccept(step: Step, from: PeerId, message: Of<'accept'>): void 
   if (lead.proposal === null || !isMember(state, attendees(plan), from)) return
   if (lead.accepts.has(from)) return
   lead.accepts.add(from)
+  noteMoved(step, from)
   onHolder(step, lead, from)
 }
 
@@ -259,6 +261,7 @@ export function onRefuse(step: Step, known: PeerState, message: Of<'refuse'>): v
   if (hasReturned && message.busyWith === null && sendWelcome(step, plan, from)) return
   state.planMax = Math.max(state.planMax, message.planMax)
   plan.gone.add(from)
+  if (message.path !== undefined) plan.pathFaults.set(from, message.path)
   if (plan.openSlot > 0) return
   if (!message.accepted) plan.refusals.set(from, message.reason)
   // A start that a majority refuses can't be decided any more.

@@ -4,7 +4,7 @@
  */
 
 import { limits } from '../limits.ts'
-import { heartbeatSpec, isMember } from '../membership.ts'
+import { hasMajority, heartbeatSpec, isMember } from '../membership.ts'
 import { compareBallots, sameBallot } from '../protocol/ballot.ts'
 import type { AcceptedNote, Decision } from '../protocol/decisions.ts'
 import type { Ballot, PeerId } from '../protocol/plans.ts'
@@ -48,6 +48,19 @@ export function recall(step: Step, plan: PlanState, lead: LeaderState, ballot: B
   lead.recall = { ballot, asked: asked.add(next), from: next, until: now + waitMs, waitMs }
   const { ref, openSlot } = plan
   step.send(next, { type: 'vote', ballot: lead.ballot, plan: ref, sequence: openSlot, inFull: true })
+  return true
+}
+
+/**
+ * Leader: forgets the promises of the voters that hold the value of `ballot`, if the other voters are a majority, and returns true. That
+ * majority hasn't accepted the value, so it wasn't chosen at that ballot. A holder whose large messages are lost could otherwise keep every
+ * leader from proposing.
+ */
+export function doWithoutHolders(plan: PlanState, lead: LeaderState, ballot: Ballot): boolean {
+  const others = new Map([...lead.promises].filter(([peer]) => !hasAccepted(plan, lead, peer, ballot)))
+  const voters = plan.members.map(({ peer }) => peer)
+  if (!hasMajority(voters, others)) return false
+  lead.promises = others
   return true
 }
 

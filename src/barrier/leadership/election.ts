@@ -30,6 +30,7 @@ import {
   standsAt,
   stepDown,
 } from './following.ts'
+import { noteAsked } from './hearsay.ts'
 import { recheckMembers } from './liveness.ts'
 import { ownAccepted } from './voting.ts'
 
@@ -51,12 +52,14 @@ function standForElection(step: Step): void {
     ...patience(step),
   }
   const plan = openPlan(state)
+  const note = plan === null ? {} : noteAsked(step, plan)
   // Those that would stand next hear it first.
   step.sendEach(isLarge(state) ? electorate(state).sort() : electorate(state), {
     type: 'prevote',
     ballot,
     plan: plan?.ref ?? null,
     sequence: plan?.openSlot ?? 0,
+    ...note,
   })
   countCampaign(step)
 }
@@ -308,6 +311,8 @@ function newLeader(ballot: Ballot, promises: LeaderState['promises'], now: numbe
     applicants: new Map(),
     collection: null,
     aborting: null,
+    movedAt: Number.NEGATIVE_INFINITY,
+    stuck: new Set(),
     leases: { echoes: new Map(), ends: new Map(), promises: promises.size, promisedAt: now, basis: null },
     allArmedAt: null,
     deafSince: null,

@@ -3,13 +3,14 @@
 import { assert } from '../assert.ts'
 import { isNamed } from '../invariants.ts'
 import { limits } from '../limits.ts'
-import { electorate, heartbeatSpec, nameOf, openPlan, ownStageNote } from '../membership.ts'
+import { electorate, heartbeatSpec, nameOf, openPlan, ownStageNote, stoppedNote } from '../membership.ts'
 import { isLarge, turnMs } from '../pace.ts'
 import { compareBallots, sameBallot, showBallot } from '../protocol/ballot.ts'
 import type { Message } from '../protocol/messages.ts'
 import type { Ballot, Member, PeerId } from '../protocol/plans.ts'
 import type { CoreState } from '../state.ts'
 import type { Step } from '../step.ts'
+import { hearsNote } from './hearsay.ts'
 
 /**
  * Makes this peer follow the leader of `ballot`, and returns true. Returns false instead if the ballot is older than this peer's promise.
@@ -133,6 +134,7 @@ export function pingPeer(step: Step, to: PeerId): void {
   const sequence = plan?.openSlot ?? 0
   const stage = plan === null ? undefined : ownStageNote(plan, now)
   const echo = plan?.lease == null ? null : state.echo
+  const receivedMs = now - (state.received?.at ?? Number.NEGATIVE_INFINITY)
   step.send(to, {
     type: 'ping',
     sentAt: now,
@@ -141,6 +143,10 @@ export function pingPeer(step: Step, to: PeerId): void {
     planMax,
     ...(stage && { stage }),
     ...(echo && { echo }),
+    ...(plan !== null && !plan.running && stoppedNote(plan)),
+    ...(plan?.reports.get(plan.openSequence)?.has(state.self.peer) && { isReady: true }),
+    ...(receivedMs < limits.stuckMs && { receivedMs }),
+    ...(plan !== null && hearsNote(step, plan)),
   })
 }
 

@@ -96,6 +96,8 @@ export function noteSignOfLife(step: Step, known: PeerState): void {
   noteAlive(state, known.member)
   known.lastHeardAt = now
   known.silentSince = now
+  known.unansweredSince = null
+  known.isHeardByOthers = false
   if (known.verdict !== 'left') known.verdict = 'alive'
   if (known.query !== null) endQuery(state, known)
 }

@@ -96,12 +96,28 @@ function isMissed(moment: Moment, known: PeerState): boolean {
   return hasIgnoredQuery && isSilent(moment, known)
 }
 
-/** Returns what is known about a lost member: that its process has ended, or how long it has been silent. Empty if neither. */
+/** Returns what is known about a lost member: that its process has ended, or how long it has been silent, and any evidence against the path to it. */
 export function lossOf({ state, now }: Moment, plan: PlanState, member: Member): Loss {
   const known = state.peers.get(member.peer)
   const isRestarted = known !== undefined && known.member.incarnation !== member.incarnation
   if (isRestarted || known?.verdict === 'dead' || hasEnded(state, member)) return { hasEnded: true }
-  return known?.verdict === 'silent' ? { silentMs: Math.max(0, Math.round(now - lastSign(state, plan, member))) } : {}
+  if (known?.verdict !== 'silent') return {}
+
+  const evidence = {
+    ...(known.isHeardByOthers && { isHeardByOthers: true as const }),
+    // A trial that passed before the silence says nothing about it.
+    ...(known.largePackets === 'lost' && { largePackets: known.largePackets }),
+  }
+  const path = Object.keys(evidence).length > 0 && { path: { leader: state.self.name, ...evidence } }
+  return { silentMs: Math.max(0, Math.round(now - lastSign(state, plan, member))), ...path }
+}
+
+/** Leader: returns the names of the members that have left its queries unanswered. */
+export function missedNames(moment: Moment, plan: PlanState): string[] {
+  return plan.members.flatMap(({ peer, name }) => {
+    const known = moment.state.peers.get(peer)
+    return known !== undefined && (known.verdict !== 'alive' || isMissed(moment, known)) ? name : []
+  })
 }
 
 /** Leader: returns the part of a digest that says which members don't answer, and whose process has ended. */

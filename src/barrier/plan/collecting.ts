@@ -7,7 +7,7 @@
 
 import { limits } from '../limits.ts'
 import { isAlive } from '../membership.ts'
-import { paced } from '../pace.ts'
+import { abortPaced, paced } from '../pace.ts'
 import type { ReleaseDecision } from '../protocol/decisions.ts'
 import { LAST_SERIAL, NO_EDITION, rankOf, workKey } from '../protocol/editions.ts'
 import type { WantedEdition } from '../protocol/messages.ts'
@@ -16,6 +16,7 @@ import type { Collection, LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { isLost } from './absence.ts'
 import { droppedWork } from './dropped-work.ts'
+import { packWanted } from './packed-members.ts'
 import type { Standing } from './policy.ts'
 import { heldReports } from './reports.ts'
 
@@ -23,7 +24,7 @@ import { heldReports } from './reports.ts'
  * Lists each member or dropped process and stage for which this peer has no final report, with the serial of the newest partial report
  * (edition) that it has. Empty if the driver keeps no editions.
  */
-export function unreported(plan: PlanState): WantedEdition[] {
+export function wantedEditions(plan: PlanState): WantedEdition[] {
   const { editions, members, reports, openSequence } = plan
   if (!editions.areKept) return []
   const open = members.map((member) => ({ ...member, sequence: openSequence, after: NO_EDITION }))
@@ -47,7 +48,7 @@ export function ofLost(wanted: readonly WantedEdition[], standings: readonly Sta
 }
 
 /** Returns the members that can answer the leader: those that are connected and not lost, and the leader itself. */
-export function reachable({ state }: Step, standings: readonly Standing[]): PeerId[] {
+function reachable({ state }: Step, standings: readonly Standing[]): PeerId[] {
   const present = standings.filter((one) => !isLost(one)).map(({ peer }) => peer)
   return present.filter((peer) => peer === state.self.peer || state.peers.get(peer)?.connected === true)
 }
@@ -72,7 +73,8 @@ export function awaitsEditions(
 
   if (now >= collection.askAt) {
     collection.askAt = now + paced(step.state, limits.collectAgainMs)
-    step.sendEach(awaited, { type: 'collect', ballot: lead.ballot, plan: plan.ref, nonce: collection.nonce, wanted })
+    const question = { nonce: collection.nonce, ...packWanted(plan, wanted) }
+    step.sendEach(awaited, { type: 'collect', ballot: lead.ballot, plan: plan.ref, ...question })
   }
   lead.recheckAt = Math.min(collection.askAt, until)
   return true
@@ -109,14 +111,14 @@ function collectionFor(step: Step, plan: PlanState, lead: LeaderState, wanted: r
   const keys = wanted.map(workKey)
   if (before !== null && keys.every((key) => before.keys.has(key))) return before
 
-  const until = before?.until ?? (lead.aborting?.since ?? now) + paced(state, limits.collectMs)
+  const until = before?.until ?? now + (lead.aborting === null ? paced : abortPaced)(state, limits.collectMs)
   state.nonce += 1
   lead.collection = {
     nonce: state.nonce,
     keys: new Set(keys),
     answered: new Set(),
     askAt: now + paced(state, limits.collectAgainMs),
-    until: Math.max(until, now + paced(state, limits.collectMs - limits.stopMs)),
+    until: Math.max(until, now + paced(state, limits.collectLeastMs)),
   }
   step.emit({ type: 'editions_wanted', plan: plan.ref, asker: state.self.peer, nonce: state.nonce, wanted })
   return lead.collection

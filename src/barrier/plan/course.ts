@@ -29,6 +29,7 @@ import type { Step } from '../step.ts'
 import { emitStop } from './aborting.ts'
 import { canHelp, reopen, runMakeUp } from './make-up.ts'
 import { carriedFinals, dropCarried, heldReports, keptReports, reportsOf, settleEditions } from './reports.ts'
+import { unreportedNote } from './unreported.ts'
 
 interface Clock {
   readonly offsetMs: number
@@ -84,8 +85,12 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
     unilateral: false,
     abortReason: null,
     isStopped: false,
+    stopped: new Set(),
     wantedStop: null,
     gone: new Set(),
+    pathFaults: new Map(),
+    overdue: new Map(),
+    unanswered: new Set(),
     waits: new Map(),
     refusals: new Map(),
     digest: null,
@@ -286,7 +291,8 @@ function takeBack(step: Step, plan: PlanState, change: ReleaseDecision): void {
   const admitted = change.members.filter((member) => isNamed(admittedBy(change), member))
   plan.roster = [...plan.roster, ...admitted]
   // What a lost member said doesn't count for a later process with its peer ID, which has promised nothing.
-  for (const said of [...votesOf(state), plan.gone, plan.stageNotes, state.lead?.applicants]) {
+  const notes = [plan.gone, plan.pathFaults, plan.stopped, plan.overdue, plan.stageNotes]
+  for (const said of [...votesOf(state), ...notes, state.lead?.stuck, state.lead?.applicants]) {
     for (const { peer } of admitted) said?.delete(peer)
   }
   // The change says whether a replaced member has reported. This peer keeps its own results in any case.
@@ -336,7 +342,7 @@ function moveGroup(step: Step, plan: PlanState, decision: ReleaseDecision, note:
   const isNextMeeting = note.meetings !== group.note.meetings
   const held = (isNextMeeting ? undefined : plan.reports.get(plan.position)) ?? new Map<PeerId, HeldReport>()
   // What a dropped peer said doesn't count for a later process with its peer ID, which has promised nothing.
-  for (const said of [...votesOf(state), group.leavers, held]) {
+  for (const said of [...votesOf(state), group.leavers, held, plan.overdue, state.lead?.stuck]) {
     for (const peer of said?.keys() ?? []) if (!stays.has(peer)) said?.delete(peer)
   }
   const reportedAt = isNextMeeting ? undefined : plan.reportedAt.get(plan.position)
@@ -472,7 +478,9 @@ export function finish(step: Step, status: PlanStatus, reason: string, isCutOff 
   const shown = plan.decisions[0]?.kind === 'start'
   if (shown) {
     const reports = heldReports(plan, Math.max(plan.openSequence, plan.position))
-    step.emit({ type: 'plan_finished', plan: plan.ref, status, reason, unilateral: plan.unilateral, reports })
+    const { ref, unilateral } = plan
+    const others = unreportedNote(state, plan, status)
+    step.emit({ type: 'plan_finished', plan: ref, status, reason, unilateral, reports, ...others })
   } else step.emit({ type: 'plan_withdrawn', plan: plan.ref })
   if (shown && plan.group !== null) finishSeeking(step)
   else archive(step, plan, shown ? status : 'aborted', shown && isCutOff && !plan.unilateral)
@@ -480,6 +488,7 @@ export function finish(step: Step, status: PlanStatus, reason: string, isCutOff 
   // Assume that the others are free again. One that isn't will refuse the next start.
   for (const peer of state.peers.values()) if (samePlan(peer.plan, plan.ref)) peer.plan = null
   if (state.lead !== null) resetLead(step)
+  state.lead?.stuck.clear()
 }
 
 /** Keeps the last plans for members that were away. Abandoned starts are limited separately, so they never evict a real plan. */
@@ -488,7 +497,8 @@ function archive({ state }: Step, plan: PlanState, status: PlanStatus, isCutOff:
   const mayReturn = isCutOff && spec.stages.slice(plan.openSequence - 1).some(mayRejoin)
   // After this peer has stopped alone, the others may still run the plan.
   const known = status === 'aborted' && plan.unilateral ? 'quorum_lost' : status
-  state.archive.push({ ref, submission: spec.submission, roster, decisions: log, status: known, mayReturn })
+  const path = plan.pathFaults.get(state.self.peer)
+  state.archive.push({ ref, submission: spec.submission, roster, decisions: log, status: known, mayReturn, path })
   const began = (one: { readonly decisions: readonly Decision[] }) => one.decisions[0]?.kind === 'start'
   const alike = state.archive.filter((one) => began(one) === began(plan))
   if (alike.length > limits.archivedPlansMax) state.archive = state.archive.filter((one) => one !== alike[0])

@@ -12,7 +12,7 @@ import {
   propose,
   tickProposal,
 } from '../agreement/consensus.ts'
-import { recall, valueAt } from '../agreement/recall.ts'
+import { doWithoutHolders, recall, valueAt } from '../agreement/recall.ts'
 import { assert } from '../assert.ts'
 import { founders } from '../group/admission.ts'
 import { nextInGroup } from '../group/meeting.ts'
@@ -25,10 +25,12 @@ import {
   keepSilences,
   lossOf,
   lostAfterMs,
+  missedNames,
   noteWatched,
   silenceNote,
   silencesSoFar,
 } from '../leadership/silence.ts'
+import { stuckPath } from '../leadership/stuck.ts'
 import { limits } from '../limits.ts'
 import {
   groupOf,
@@ -51,10 +53,11 @@ import { encodedBytes } from '../protocol/payloads.ts'
 import type { Member, PeerId, StageSpec } from '../protocol/plans.ts'
 import type { Gathering, LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
-import { awaitsWork } from './aborting.ts'
+import { awaitsWork, newAborting } from './aborting.ts'
 import { awaitedNote, judgeWithWaits, rejoinNote, withLastSign, withSilence } from './absence.ts'
+import { giveUpIfBlocked } from './blocked.ts'
 import { changesSoFar, headOf, nextChange } from './changes.ts'
-import { awaitsEditions, ofLost, unreported } from './collecting.ts'
+import { awaitsEditions, ofLost, wantedEditions } from './collecting.ts'
 import { bind } from './course.ts'
 import { awaitsSilent, awaitsSilentOf } from './lease.ts'
 import { startIfAllArmed } from './load-start.ts'
@@ -63,6 +66,7 @@ import { packHeartbeat } from './packed-heartbeat.ts'
 import { firstReady, majorityOf, type Standing } from './policy.ts'
 import { fittingReports, heldReports, onlyWaits } from './reports.ts'
 import { closeGathering, wantedPeers } from './submission.ts'
+import { unreportedAtAbort } from './unreported.ts'
 
 /**
  * Leader: takes the next step towards a decision, such as proposing a start or a release, or announcing a chosen value. Returns true if
@@ -79,12 +83,15 @@ export function advance(step: Step): boolean {
     scheduleElection(step, limits.campaignRetryMs)
     return false
   }
+  if (giveUpIfBlocked(step, plan, lead)) return false
   if (lead.proposal !== null) return decideIfChosen(step) ? opened(step) : giveUpStart(step, plan, lead)
   if (!hasPromises(plan, lead)) return false
   const ballot = carriedOver(plan, lead)
   const value = ballot === null ? null : valueAt(plan, ballot)
-  // If no holder sends the value, a new vote shows whether anybody still has it.
-  if (ballot !== null && value === null) return recall(step, plan, lead, ballot) ? false : callVote(step)
+  if (ballot !== null && value === null) {
+    // If no holder sends the value, and the other voters are too few, a new vote shows whether anybody still has it.
+    return recall(step, plan, lead, ballot) ? false : doWithoutHolders(plan, lead, ballot) || callVote(step)
+  }
   const carried = ballot === null || value === null ? null : { ballot, decision: value }
   if (value !== null && awaitsSilentOf(step, plan, lead, value)) return false
   const decision = nextDecision(step, plan, lead, carried)
@@ -244,7 +251,7 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
   const change = nextChange(step, plan, lead, stage, standings)
   if (change !== null && stage.isLeased === true && awaitsSilent(step, plan, lead, change.excluded)) return null
   if (change !== null)
-    return awaitsEditions(step, plan, lead, standings, ofLost(unreported(plan), standings)) ? null : change
+    return awaitsEditions(step, plan, lead, standings, ofLost(wantedEditions(plan), standings)) ? null : change
   lead.recheckAt = verdict.kind === 'pending' ? verdict.recheckAt : null
   if (verdict.kind === 'pending') {
     // A lost member is back, so the answers would be outdated at the next loss.
@@ -252,9 +259,10 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
     startIfAllArmed(step, plan, lead, standings, startLeadMs(step, lead))
     return null
   }
-  if (verdict.kind === 'abort') return abort(step, plan, lead, verdict.reason, verdict.excluded)
+  if (verdict.kind === 'abort')
+    return abort(step, plan, lead, verdict.reason + splitNote(step, plan, verdict.excluded), verdict.excluded)
   if (awaitsSilent(step, plan, lead, verdict.excluded)) return null
-  if (awaitsEditions(step, plan, lead, standings, unreported(plan))) return null
+  if (awaitsEditions(step, plan, lead, standings, wantedEditions(plan))) return null
   const held = heldReports(plan, plan.openSequence)
   const finals = held.filter(isFinal)
   const reports = fittingReports(plan, held)
@@ -290,12 +298,10 @@ function abort(
   reason: string,
   excluded: readonly Exclusion[],
 ): Decision | null {
-  lead.aborting ??= {
+  lead.aborting ??= newAborting(step, plan, lead, {
     reason,
     excluded: excluded.map((one) => withSilence(step, plan, one)),
-    since: step.now,
-    stopAt: step.now,
-  }
+  })
   if (plan.openSequence > 0 && awaitsWork(step, plan, lead, lead.aborting, standingsOf(step, plan))) return null
   return {
     kind: 'abort',
@@ -305,8 +311,18 @@ function abort(
     reason: lead.aborting.reason,
     excluded: lead.aborting.excluded,
     reports: fittingReports(plan, heldReports(plan, plan.openSequence)),
+    at: step.now,
+    unreported: unreportedAtAbort(step, plan, lead),
     ...silencesSoFar(step, plan, lead.aborting.excluded),
   }
+}
+
+/** Returns the end of an abort's reason if several members don't answer, as in a split. The first loss may already end the plan. */
+function splitNote(step: Step, plan: PlanState, excluded: readonly Exclusion[]): string {
+  const missed = excluded.some(({ silentMs }) => silentMs !== undefined) ? missedNames(step, plan) : []
+  if (missed.length < 2) return ''
+  const { length } = plan.members
+  return `; ${length - missed.length} of ${length} members answer, but not ${someOf(missed)}`
 }
 
 /** Returns the reason for an abort if the stage's reports don't fit into one decision. */
@@ -332,9 +348,15 @@ export function standingsOf(
     // A member that only waits starts no time limit for those that work.
     const readyAt = onlyWaits(plan, plan.openSequence, peer) ? null : (report?.readyAt ?? null)
     const here = peer === state.self.peer
-    if (!here && (known?.verdict === 'left' || plan.gone.has(peer))) return { peer, name, state: 'left', readyAt }
+    if (!here && (known?.verdict === 'left' || plan.gone.has(peer))) {
+      const path = plan.pathFaults.get(peer)
+      return { peer, name, state: 'left', readyAt, ...(path && { loss: { path } }) }
+    }
     if (!here && !isAlive(known, incarnation)) {
       return { peer, name, state: 'dead', readyAt, loss: lossOf(step, plan, member) }
+    }
+    if (state.lead?.stuck.has(peer)) {
+      return { peer, name, state: 'dead', readyAt, loss: { path: stuckPath(state, plan, peer) } }
     }
     const failed = report?.status === 'failed' && stage?.optional !== true
     if (report === undefined || (needsAnswers && !failed && known !== undefined && isSilent(step, known))) {

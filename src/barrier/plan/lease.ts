@@ -65,7 +65,7 @@ function grant(step: Step, plan: PlanState, lead: LeaderState, peer: PeerId): nu
   const { ends } = lead.leases
   lead.leases.basis ??= { followedAt: lastFollowed(step, plan, lead), staying: stayingMembers(plan, lead) }
   const { followedAt, staying } = lead.leases.basis
-  if (memberOf(staying, peer) === undefined) return NEVER
+  if (memberOf(staying, peer) === undefined || lead.stuck.has(peer)) return NEVER
 
   const timers = heartbeatSpec(state)
   const until = Math.min(now + leaseMsOf(timers), followedAt + outlastMsOf(timers))
@@ -78,13 +78,14 @@ function lastFollowed({ state, now }: Step, plan: PlanState, { leases: { echoes 
   return times.sort((a, b) => b - a)[majorityOf(times.length) - 1] ?? NEVER
 }
 
-/** A value without the others may have been chosen already. */
+/** A value without the others may have been chosen already. After an abort nobody stays, because it says when their leases end. */
 function stayingMembers(plan: PlanState, lead: LeaderState): readonly Member[] {
-  if (lead.proposal !== null) return lead.proposal.members
+  const stayAfter = (value: Decision | null) => (value === null || value.kind === 'abort' ? [] : value.members)
+  if (lead.proposal !== null) return stayAfter(lead.proposal)
   if (!hasPromises(plan, lead)) return []
 
   const carried = carriedOver(plan, lead)
-  return carried === null ? plan.members : (valueAt(plan, carried)?.members ?? [])
+  return carried === null ? plan.members : stayAfter(valueAt(plan, carried))
 }
 
 /**
@@ -165,16 +166,32 @@ export function awaitsSilent(step: Step, plan: PlanState, lead: LeaderState, exc
 }
 
 /**
- * Leader: tells whether it must put off `carried`, a release that an earlier leader proposed, because a silent member that it drops may
- * still have a lease. A leader between the two may have renewed leases without knowing of it. False in a stage without leases.
+ * Leader: tells whether it must put off `carried`, a value that an earlier leader proposed, because a silent member may have a longer
+ * lease than that value assumes. A leader between the two may have renewed leases without knowing of it. False in a stage without leases.
  */
 export function awaitsSilentOf(step: Step, plan: PlanState, lead: LeaderState, carried: Decision): boolean {
-  if (carried.kind !== 'release' || stageAt(plan, plan.openSequence)?.isLeased !== true) return false
+  if (carried.kind === 'start' || stageAt(plan, plan.openSequence)?.isLeased !== true) return false
+  if (carried.kind === 'abort') {
+    const limited = (carried.unreported ?? []).filter(({ forMs }) => forMs !== undefined)
+    return awaitsSilent(
+      step,
+      plan,
+      lead,
+      limited.map(({ peer, name }) => ({ peer, name, reason: 'dead' })),
+    )
+  }
 
   const isDropped = ({ peer }: Exclusion): boolean => !carried.members.some((one) => one.peer === peer)
   // Only with editions does a decision say who was known to have ended.
   const maySurvive = ({ isSilent }: Exclusion): boolean => isSilent === true || !plan.editions.areKept
   return awaitsSilent(step, plan, lead, carried.excluded.filter(isDropped).filter(maySurvive))
+}
+
+/** Leader: returns for how much longer a member that hears nobody may work in the open stage; null if no lease or common end limits that. */
+export function workLeftMs(step: Step, plan: PlanState, lead: LeaderState, peer: PeerId): number | null {
+  const endAt = workEndOf(step, plan, lead, peer)
+  const isLimited = endAt > NEVER || stageAt(plan, plan.openSequence)?.isLeased === true
+  return isLimited ? Math.max(0, Math.ceil(endAt - step.now)) : null
 }
 
 /** From when on a member that hears nobody begins no operation of the open stage. */

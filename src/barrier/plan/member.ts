@@ -5,9 +5,11 @@ import { farewellMs } from '../agreement/last-decision.ts'
 import type { AbsenceReason, Leaderless } from '../interface.ts'
 import { hasEnded } from '../leadership/ended.ts'
 import { firstInLine, follow, pingPeer, rejectBallot } from '../leadership/following.ts'
+import { isUnanswering, noteHeard, querySilent } from '../leadership/hearsay.ts'
 import { inviteToPlan } from '../leadership/liveness.ts'
 import { addRelayed, addSample, bestSample, offsetSample } from '../leadership/offset.ts'
 import { keepSilences, lostAfterMsOf, noteWatched } from '../leadership/silence.ts'
+import { noteMoved } from '../leadership/stuck.ts'
 import { ownReady } from '../leadership/voting.ts'
 import { limits } from '../limits.ts'
 import {
@@ -28,14 +30,13 @@ import {
 } from '../membership.ts'
 import { isLarge, quickPingMs } from '../pace.ts'
 import { sameBallot, showBallot } from '../protocol/ballot.ts'
-import { memberOf } from '../protocol/members.ts'
 import type { Message } from '../protocol/messages.ts'
 import { someOf } from '../protocol/names.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { isOfLastPass, passOf } from '../protocol/slots.ts'
 import type { CoreState, PeerState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
-import { askAbort } from './aborting.ts'
+import { askAbort, noteStopped } from './aborting.ts'
 import { noteAwaited, noteSigns } from './absence.ts'
 import { finish, releaseAlone } from './course.ts'
 import { digestSoon, greet } from './leader.ts'
@@ -82,6 +83,11 @@ export function onPing(step: Step, known: PeerState, message: Of<'ping'>): void 
   })
   // After the pong, from which a new member learns this leader's clock.
   if (plan !== null) noteStage(step, plan, from, message)
+  if (message.stopped === undefined && message.hears === undefined) return
+  const isOfPlan = plan !== null && samePlan(plan.ref, message.plan) && isMember(state, plan.members, from)
+  if (!isOfPlan) return
+  noteStopped(plan, from, message.stopped)
+  noteHeard(step, message)
 }
 
 /**
@@ -140,6 +146,7 @@ export function onHeartbeat(step: Step, known: PeerState, message: Of<'heartbeat
   plan.digest = { ballot: message.ballot, digest }
   noteAwaited(plan, digest, step.now)
   keepSilences(plan, digest, step.now)
+  querySilent(step, plan, () => firstInLine(state))
   if (message.sequence === plan.openSlot) {
     noteSigns(plan, { silentMs }, step.now)
     plan.signErrorMs = message.packed?.stepMs ?? 0
@@ -196,11 +203,12 @@ export function keepReport(
   from: PeerId,
   note: Pick<Of<'ready'>, 'sequence' | 'status' | 'payload' | 'waitedMs' | 'stopped' | 'pass'>,
 ): void {
-  if (note.stopped !== undefined) plan.abortReason ??= note.stopped
+  noteStopped(plan, from, note.stopped)
   if (!isOfLastPass(plan.log, { ...note, peer: from })) return
   const reports = reportsOf(plan, note.sequence)
   if (reports.has(from)) return
   reports.set(from, { status: note.status, payload: note.payload, readyAt: step.now - note.waitedMs })
+  noteMoved(step, from)
   digestSoon(step)
 }
 
@@ -345,11 +353,17 @@ function isLateReport(plan: PlanState, from: PeerId, sequence: number): boolean 
   return !carriedFinals(plan, sequence).some((report) => report.peer === from)
 }
 
+/** When this peer gives up on the others, or null. It doesn't while a slow message arrives: that may be the decision that it lacks. */
+function quorumLostAt(state: CoreState): number | null {
+  const lostAt = patienceEndsAt(state)
+  return lostAt === null || state.received === null ? lostAt : Math.max(lostAt, state.received.at + limits.receivingMs)
+}
+
 /**
- * When this peer gives up on the others: after `agent_barrier_timeout`, and after an election had time to finish. Null
+ * When this peer has waited long enough for the others: after `agent_barrier_timeout`, and after an election had time to finish. Null
  * while it has a leader or waits for nobody.
  */
-function quorumLostAt(state: CoreState): number | null {
+function patienceEndsAt(state: CoreState): number | null {
   const { plan } = state
   if (plan !== null && groupOf(plan) !== null) return groupLostAt(state, plan)
   if (plan === null) return null
@@ -397,7 +411,7 @@ function workLostAt(state: CoreState, plan: PlanState): number | null {
 
 /** The processes of so many members have ended that no majority is left. */
 function isHopeless(state: CoreState, plan: PlanState): boolean {
-  const ended = missingMembers(state, plan).filter(({ reason }) => isOut(reason))
+  const ended = plan.members.filter((one) => one.peer !== state.self.peer && isOut(absence(state, plan, one)))
   return plan.members.length - ended.length < majorityOf(plan.members.length)
 }
 
@@ -436,29 +450,18 @@ export function leaderless(state: CoreState, now: number): Leaderless | null {
     plan: plan.ref,
     sinceMs,
     members: plan.members.length,
-    missing: missingMembers(state, plan),
-    ...(sinceMs >= silenceMs(state) && { unheard: unheardMembers(state, plan) }),
+    missing: missingMembers({ state, now }, plan),
     givesUpInMs: lostAt === null ? null : Math.max(0, lostAt - now),
     next: policy === 'best_effort' && plan.position > 0 ? 'unilateral' : 'quorum_lost',
   }
 }
 
-/** Only a leader queries silent members, and a dead connection may look open for a minute. */
-function unheardMembers(state: CoreState, plan: PlanState): string[] {
-  // In a large run, only the first in line have a reason to speak.
-  const speakers = isLarge(state)
-    ? firstInLine(state).flatMap((peer) => memberOf(plan.members, peer) ?? [])
-    : plan.members
-  return speakers.flatMap((member) => {
-    const isPresent = member.peer !== state.self.peer && absence(state, plan, member) === null
-    const heardAt = state.peers.get(member.peer)?.lastHeardAt ?? Number.NEGATIVE_INFINITY
-    return isPresent && heardAt <= state.leaderlessSince ? member.name : []
-  })
-}
-
-function missingMembers(state: CoreState, plan: PlanState): Leaderless['missing'] {
+/** Returns the members against which this peer has evidence. One that it has neither asked nor heard of isn't among them. */
+function missingMembers(moment: Pick<Step, 'state' | 'now'>, plan: PlanState): Leaderless['missing'] {
+  const { state } = moment
   return plan.members.flatMap((member) => {
-    const reason = member.peer === state.self.peer ? null : absence(state, plan, member)
+    if (member.peer === state.self.peer) return []
+    const reason = absence(state, plan, member) ?? (isUnanswering(moment, plan, member.peer) ? 'not answering' : null)
     return reason === null ? [] : [{ name: member.name, reason }]
   })
 }
@@ -480,7 +483,7 @@ function loseQuorum(step: Step): void {
   const { plan } = state
   if (plan === null) return
   const stage = stageAt(plan, plan.position)
-  const missing = missingMembers(state, plan)
+  const missing = missingMembers(step, plan)
   const members = plan.members.length
   const why = someOf(missing.map(({ name, reason }) => `${name}: ${reason}`))
   const reason =

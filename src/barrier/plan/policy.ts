@@ -1,6 +1,6 @@
 /** Decides when a barrier may be released: a pure function of the members' states. */
 
-import type { Decision, Exclusion, Loss } from '../protocol/decisions.ts'
+import type { Decision, Exclusion, Loss, PathFault } from '../protocol/decisions.ts'
 import { someOf } from '../protocol/names.ts'
 import type { BarrierSpec, LimitRule, PeerId, Policy } from '../protocol/plans.ts'
 
@@ -18,7 +18,7 @@ export interface Standing {
   readonly lateFrom?: number
   /** For how long a waiting member had shown no work when it last said so, ms. Missing if it has shown none. */
   readonly idleMs?: number | undefined
-  /** What is known about a member that is `dead`. */
+  /** What is known about a member that is `dead`, or has `left`. */
   readonly loss?: Loss | undefined
 }
 
@@ -209,11 +209,38 @@ function describe(excluded: readonly Exclusion[]): string {
   return someOf(sentences)
 }
 
-/** Says how a member was lost: "its process ended", or "no answer for 60 s". Empty if neither is known. */
-export function describeLoss({ hasEnded, silentMs }: Loss): string {
+/** Says how a member was lost, such as "its process ended" or "no answer for 60 s". Empty if nothing is known. */
+export function describeLoss({ hasEnded, silentMs, path }: Loss): string {
   if (hasEnded) return 'its process ended'
-  if (silentMs === undefined) return ''
-  return `no answer for ${silentMs < 1000 ? `${silentMs} ms` : `${Math.floor(silentMs / 1000)} s`}`
+  if (path !== undefined) return `${describePath(path, silentMs)}${describeTrial(path)}`
+  return silentMs === undefined ? '' : `no answer for ${showMs(silentMs)}`
+}
+
+/** The text follows the member's name, so with that of the leader it names both ends of the path. */
+function describePath({ leader, stuck, isHeardByOthers }: PathFault, silentMs = 0): string {
+  if (stuck === undefined) {
+    const others = isHeardByOthers ? ', although other agents heard it: check the path between these two' : ''
+    return `no answer to ${leader} for ${showMs(silentMs)}${others}`
+  }
+  const what = {
+    report: `its report didn't reach ${leader}`,
+    ping: `it was connected to ${leader}, but its pings didn't arrive`,
+    decision: `a message of ${leader} with the plan or its results didn't reach it`,
+    any: "large messages didn't pass between it and most other agents",
+  }
+  return `${what[stuck.message]} for ${showMs(stuck.forMs)}`
+}
+
+/** Returns the result of the path's trial with large packets, as the end of a sentence. Empty without a trial. */
+export function describeTrial({ largePackets }: PathFault): string {
+  if (largePackets === undefined) return ''
+  return largePackets === 'lost'
+    ? '; a trial shows that the path loses large packets: check its MTU'
+    : '; the last trial of the path with large packets passed'
+}
+
+function showMs(ms: number): string {
+  return ms < 1000 ? `${ms} ms` : `${Math.floor(ms / 1000)} s`
 }
 
 /** Returns the reason for an abort at the barrier's timeout. */

@@ -1,17 +1,26 @@
-/** Anyone can stop: a member that was asked to abort its plan, and gets no decision in time, leaves the plan and decides nothing. */
+/**
+ * Anyone can stop: a member that is asked to abort its plan stops its load at once. If it then gets no decision, and hears no leader that
+ * is collecting, it leaves the plan and decides nothing.
+ */
 
 import { scheduleElection, stepDown } from '../leadership/following.ts'
 import { limits } from '../limits.ts'
-import { paced } from '../pace.ts'
+import { openPlan } from '../membership.ts'
+import { abortPaced } from '../pace.ts'
+import type { PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
+import { stopAloneMs, stopStage } from './aborting.ts'
 import { finish } from './course.ts'
 
 /**
- * Notes that a person or a program has asked this peer itself to abort, so that it stops alone if no decision comes. Don't call it for a
- * request that another member passes on. Does nothing in a group (`joinGroup`).
+ * Stops the load of this peer, which a person or a program has asked to abort, and notes that it stops alone if no decision comes. Don't
+ * call it for a request that another member passes on. Does nothing in a group (`joinGroup`).
  */
-export function wantStop({ state: { plan } }: Step, reason: string): void {
-  if (plan !== null && plan.group === null) plan.wantedStop ??= { reason, dueAt: null }
+export function wantStop(step: Step, reason: string): void {
+  const { plan } = step.state
+  if (plan === null || plan.group !== null) return
+  plan.wantedStop ??= { reason, dueAt: null }
+  if (openPlan(step.state) !== null) stopStage(step, plan, reason)
 }
 
 /** Ends the plan for this peer alone, if it was asked to abort and the members haven't decided that in time (`limits.stopAloneMs`). */
@@ -21,13 +30,26 @@ export function stopIfUndecided(step: Step): void {
   // Before its start, a plan has no load.
   if (plan?.wantedStop == null || plan.openSequence === 0) return
 
-  plan.wantedStop.dueAt ??= now + paced(state, limits.stopAloneMs) + state.crowd.connectMs
-  if (now < plan.wantedStop.dueAt) return
+  plan.wantedStop.dueAt ??= now + stopAloneMs(state)
+  // No decision can come if this peer goes on alone, or the last barrier is released.
+  if (now < plan.wantedStop.dueAt && openPlan(state) !== null) return
 
+  resign(step)
+  plan.unilateral = true
+  finish(step, 'aborted', plan.wantedStop.reason)
+}
+
+/** Gives up the lead and any campaign, because this peer is about to leave its plan without a decision. */
+export function resign(step: Step): void {
+  const { state } = step
   if (state.lead !== null) stepDown(step, 'it has left the plan')
   state.campaign = null
   if (state.leader === null) scheduleElection(step, limits.campaignRetryMaxMs)
+}
 
-  plan.unilateral = true
-  finish(step, 'aborted', plan.wantedStop.reason)
+/** Extends the waits of an abort, because this process was `lateMs` late itself, and couldn't hear the others. */
+export function extendAbort({ state, now }: Step, { wantedStop }: PlanState, lateMs: number): void {
+  if (wantedStop?.dueAt != null) wantedStop.dueAt = Math.min(now + stopAloneMs(state), wantedStop.dueAt + lateMs)
+  const aborting = state.lead?.aborting ?? null
+  if (aborting !== null) aborting.until = Math.min(now + abortPaced(state, limits.stopMs), aborting.until + lateMs)
 }

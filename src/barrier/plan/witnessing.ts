@@ -12,8 +12,9 @@ import type { Member, PeerId } from '../protocol/plans.ts'
 import { passOf } from '../protocol/slots.ts'
 import type { PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
-import { stopStage } from './aborting.ts'
+import { onStop } from './aborting.ts'
 import { successors } from './member.ts'
+import { unpackWanted } from './packed-members.ts'
 import { heldReports, keepEditions } from './reports.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
@@ -28,7 +29,7 @@ export function onEditionMessage(step: Step, sender: Member, message: EditionMes
   if (plan === null) return
   switch (message.type) {
     case 'stop':
-      return stopStage(step, plan, message)
+      return onStop(step, plan, sender.peer, message)
     case 'collect':
       return onCollect(step, plan, sender.peer, message)
     case 'editions':
@@ -63,8 +64,8 @@ function planOf(step: Step, from: PeerId, message: EditionMessage): PlanState | 
   return null
 }
 
-function onCollect(step: Step, plan: PlanState, asker: PeerId, { nonce, wanted }: Of<'collect'>): void {
-  const request = { plan: plan.ref, asker, nonce, wanted }
+function onCollect(step: Step, plan: PlanState, asker: PeerId, message: Of<'collect'>): void {
+  const request = { plan: plan.ref, asker, nonce: message.nonce, wanted: unpackWanted(plan, message) }
   if (plan.editions.areKept) step.emit({ type: 'editions_wanted', ...request })
   else answerWithEditions(step, { type: 'editions', ...request, reports: [] })
 }

@@ -8,11 +8,30 @@ import type { Ballot, Member, PeerId, PlanRef, PlanSpec, Policy } from './plans.
  */
 export type ExclusionReason = 'dead' | 'failed' | 'straggler' | 'left' | 'unreachable'
 
-/** What the leader knew about a member when it was lost. Both are missing if it knew neither. */
+/**
+ * A message that doesn't arrive: a member's `report` or `ping`, or a `decision` for it. `any`: messages between a leader and so many
+ * members that it had no majority left.
+ */
+export type StuckMessage = 'report' | 'ping' | 'decision' | 'any'
+
+/** Evidence that the network has failed between a member and the leader, while the member was running. */
+export interface PathFault {
+  /** The name of the leader. */
+  readonly leader: string
+  /** Only if the two were still in contact: the message that made no progress, and for how long, ms. */
+  readonly stuck?: { readonly message: StuckMessage; readonly forMs: number } | undefined
+  /** Other members heard it while the leader didn't. */
+  readonly isHeardByOthers?: true | undefined
+  /** The result of the leader's last trial of this path with large packets. */
+  readonly largePackets?: 'passed' | 'lost' | undefined
+}
+
+/** What the leader knew about a member when it was lost. What it didn't know is missing. */
 export interface Loss {
   readonly hasEnded?: true | undefined
   /** It hadn't answered for this long, ms. */
   readonly silentMs?: number | undefined
+  readonly path?: PathFault | undefined
 }
 
 /** A time in which a member didn't answer the leader. In the clock of the decision's `ballot.peer`, ms. */
@@ -53,7 +72,7 @@ export interface ReadyNote {
   readonly payload: string
   /** How long the member has been waiting, ms. */
   readonly waitedMs: number
-  /** Only if a leader has stopped the stage: the reason of its abort. */
+  /** Only if the member was stopped for an abort, and does no more work: the reason. */
   readonly stopped?: string | undefined
   /** As in a report. */
   readonly pass?: number | undefined
@@ -165,7 +184,7 @@ export interface Unreported {
   readonly name: string
   /** `stopped`: it has confirmed that its work is over, or its process has ended. `unknown`: it may still be working. */
   readonly state: 'stopped' | 'unknown'
-  /** Only if a lease or the common end limits the load of an unknown member: it ends at most this long after the decision, ms. */
+  /** Only if a lease or the common end limits the load of an unknown member: it ends this long after the decision's `at`, ms. */
   readonly forMs?: number | undefined
   /** `best_effort` has excluded it before the running stage, and it may have gone on alone. */
   readonly wasExcluded?: true | undefined
@@ -178,6 +197,8 @@ export interface AbortDecision extends DecisionBase {
   readonly reason: string
   readonly excluded: readonly Exclusion[]
   readonly reports: readonly StageReport[]
+  /** When it was proposed, in the clock of `ballot.peer`, ms. Missing in a group, and in older result folders. */
+  readonly at?: number | undefined
   /** All other members have reported. Missing in the decisions of older result folders. */
   readonly unreported?: readonly Unreported[] | undefined
   /** These two as in a release. */

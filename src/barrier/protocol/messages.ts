@@ -3,6 +3,7 @@
 import type {
   AcceptedNote,
   Decision,
+  PathFault,
   ReadyNote,
   ReadyStatus,
   ReleaseDecision,
@@ -108,6 +109,14 @@ export type Message =
       readonly stage?: StageNote | undefined
       /** Only in a plan with leases. */
       readonly echo?: Echo | undefined
+      /** As in a ready. Only once the sender's stage has ended. */
+      readonly stopped?: ReadyNote['stopped']
+      /** The sender has a report for its open sequence. */
+      readonly isReady?: true | undefined
+      /** The time since it last got a piece of a slow message, ms. Missing if that was long ago. */
+      readonly receivedMs?: number | undefined
+      /** Members that don't answer the leader, but that the sender hears. */
+      readonly hears?: readonly PeerId[] | undefined
     }
   /** Leader to members: all are armed for the load that ends at the barrier `sequence`. `startAt` is in the leader's clock. */
   | {
@@ -158,6 +167,8 @@ export type Message =
       readonly ballot: Ballot
       readonly plan: PlanRef | null
       readonly sequence: number
+      /** Only in a large run, where few members stand: those that don't answer this candidate (plan/packed-members.ts). */
+      readonly unanswered?: string | undefined
     }
   | {
       readonly type: 'prevote_reply'
@@ -223,6 +234,8 @@ export type Message =
       readonly accepted: boolean
       /** Only if it may return: the slot that was open when it left. A change from that slot on overrides this refusal. */
       readonly leftAt?: number | undefined
+      /** Only if it has left the plan because its messages were stuck while it led. */
+      readonly path?: PathFault | undefined
       /** The plan that the sender is running; null when idle. */
       readonly busyWith: PlanRef | null
       readonly planMax: number
@@ -253,7 +266,7 @@ export type Message =
       readonly stopped?: ReadyNote['stopped']
       readonly pass?: ReadyNote['pass']
     }
-  /** Leader to members that still work: it will abort the plan at `sequence`, and waits briefly for their reports. */
+  /** Leader to members, about once a second: it will abort the plan at `sequence`, and is collecting their work. */
   | {
       readonly type: 'stop'
       readonly ballot: Ballot
@@ -268,6 +281,8 @@ export type Message =
       readonly plan: PlanRef
       readonly nonce: number
       readonly wanted: readonly WantedEdition[]
+      /** More wanted editions, of any serial: for each stage, a set of members (plan/packed-members.ts). */
+      readonly packed?: readonly { readonly sequence: number; readonly members: string }[] | undefined
     }
   | {
       readonly type: 'editions'

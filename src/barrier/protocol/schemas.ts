@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import type { CoreStatus, Leaderless, PlanStatus } from '../interface.ts'
 import { limits } from '../limits.ts'
-import type { Decision, StageReport, Unreported } from './decisions.ts'
+import type { Decision, PathFault, StageReport, Unreported } from './decisions.ts'
 import { NO_EDITION } from './editions.ts'
 import type { Message, ReadinessDigest, SubmitOutcome } from './messages.ts'
 import type { Member, PlanRef } from './plans.ts'
@@ -29,6 +29,7 @@ const ballot = z.strictObject({ term, peer: z.string().max(128) })
 const plan = z.strictObject({ number: count, uid: z.string().min(1).max(300) })
 const member = z.strictObject({ peer: id, name, incarnation: id })
 const members = z.array(member).max(limits.membersMax)
+const packedMembers = z.string().max(limits.membersMax)
 const peers = z.array(id).max(limits.membersMax)
 const policy = z.enum(['all_or_nothing', 'majority', 'best_effort'])
 const readyStatus = z.enum(['ok', 'failed'])
@@ -75,12 +76,19 @@ const spec = z.strictObject({
   group: z.strictObject({ size: z.number().int().min(1).max(limits.membersMax), isOpen: z.boolean() }).optional(),
 })
 const exclusionReason = z.enum(['dead', 'failed', 'straggler', 'left', 'unreachable'])
+const pathFault = z.strictObject({
+  leader: name,
+  stuck: z.strictObject({ message: z.enum(['report', 'ping', 'decision', 'any']), forMs: duration }).optional(),
+  isHeardByOthers: z.literal(true).optional(),
+  largePackets: z.enum(['passed', 'lost']).optional(),
+})
 const exclusion = z.strictObject({
   peer: id,
   name,
   reason: exclusionReason,
   hasEnded: z.literal(true).optional(),
   silentMs: duration.optional(),
+  path: pathFault.optional(),
   isSilent: z.literal(true).optional(),
   heardForMs: duration.optional(),
   lostAt: time.optional(),
@@ -168,6 +176,7 @@ const decision = z.discriminatedUnion('kind', [
     reason: text,
     excluded: z.array(exclusion).max(limits.exclusionsMax),
     reports,
+    at: time.optional(),
     unreported: unreported.optional(),
     silences,
     changes: sequence.optional(),
@@ -218,7 +227,13 @@ const outcome = z.discriminatedUnion('status', [
 ])
 
 const electionMessages = [
-  z.strictObject({ type: z.literal('prevote'), ballot, plan: plan.nullable(), sequence }),
+  z.strictObject({
+    type: z.literal('prevote'),
+    ballot,
+    plan: plan.nullable(),
+    sequence,
+    unanswered: packedMembers.optional(),
+  }),
   z.strictObject({
     type: z.literal('prevote_reply'),
     ballot,
@@ -262,6 +277,7 @@ const consensusMessages = [
     reason: text,
     accepted: z.boolean(),
     leftAt: sequence.optional(),
+    path: pathFault.optional(),
     busyWith: plan.nullable(),
     planMax: count,
   }),
@@ -286,6 +302,10 @@ const memberMessages = [
     planMax: count,
     stage: stageNote.optional(),
     echo: z.strictObject({ ballot, sentAt: time }).optional(),
+    stopped: text.optional(),
+    isReady: z.literal(true).optional(),
+    receivedMs: duration.optional(),
+    hears: peers.optional(),
   }),
   z.strictObject({ type: z.literal('load_start'), ballot, plan, sequence, startAt: time }),
   z.strictObject({
@@ -335,7 +355,17 @@ const ended = z
 
 const editionMessages = [
   z.strictObject({ type: z.literal('stop'), ballot, plan, sequence, reason: text }),
-  z.strictObject({ type: z.literal('collect'), ballot, plan, nonce: count, wanted: wantedEditions }),
+  z.strictObject({
+    type: z.literal('collect'),
+    ballot,
+    plan,
+    nonce: count,
+    wanted: wantedEditions,
+    packed: z
+      .array(z.strictObject({ sequence, members: packedMembers }))
+      .max(limits.stagesMax)
+      .optional(),
+  }),
   z.strictObject({ type: z.literal('editions'), plan, nonce: count, reports, ended }),
   z.strictObject({
     type: z.literal('deposit'),
@@ -412,6 +442,7 @@ interface Schemas {
   readonly members: z.ZodType<readonly Member[]>
   readonly policy: typeof policy
   readonly exclusionReason: typeof exclusionReason
+  readonly pathFault: z.ZodType<PathFault>
   readonly report: z.ZodType<StageReport>
   readonly decision: z.ZodType<Decision>
   readonly unreported: z.ZodType<readonly Unreported[]>
@@ -428,6 +459,7 @@ export const schemas: Schemas = {
   members,
   policy,
   exclusionReason,
+  pathFault,
   report,
   decision,
   unreported,

@@ -54,7 +54,7 @@ export const liesOfLeases: readonly Mutation[] = [
   },
   {
     name: 'a member stops without a decision at once',
-    edits: [edit('plan/stopping-alone.ts', 'now + paced(state, limits.stopAloneMs)', 'now')],
+    edits: [edit('plan/stopping-alone.ts', '??= now + stopAloneMs(state)', '??= now')],
   },
   {
     name: 'a load stops without a decision although the others are only silent',

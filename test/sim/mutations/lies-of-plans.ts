@@ -225,7 +225,7 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'the end of a plan hides that a peer continued alone',
-    edits: [edit('plan/course.ts', 'unilateral: plan.unilateral, reports })', 'unilateral: false, reports })')],
+    edits: [edit('plan/course.ts', 'reason, unilateral, reports,', 'reason, unilateral: false, reports,')],
   },
   {
     name: 'two decisions contain the same report',
@@ -421,7 +421,7 @@ export const liesOfPlans: readonly Mutation[] = [
     edits: [
       edit(
         'plan/leader.ts',
-        'return recall(step, plan, lead, ballot) ? false : callVote(step)',
+        'return recall(step, plan, lead, ballot) ? false : doWithoutHolders(plan, lead, ballot) || callVote(step)',
         'recall(step, plan, lead, ballot)',
       ),
     ],
@@ -431,7 +431,7 @@ export const liesOfPlans: readonly Mutation[] = [
     edits: [
       edit(
         'plan/leader.ts',
-        'recall(step, plan, lead, ballot) ? false : callVote(step)',
+        'recall(step, plan, lead, ballot) ? false : doWithoutHolders(plan, lead, ballot) || callVote(step)',
         'recall(step, plan, lead, ballot) && false',
       ),
     ],

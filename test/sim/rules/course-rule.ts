@@ -250,12 +250,15 @@ export class CourseRule {
       }
     } else if (status === 'aborted') {
       const askedMs = this.#ownNow(proc) - (own.abortAskedAt ?? Number.POSITIVE_INFINITY)
-      if (stopsAlone && askedMs < barrierLimits.stopAloneMs - 1)
+      const canBeDecided = !own.unilateral && own.decided <= stages
+      if (stopsAlone && askedMs < (canBeDecided ? barrierLimits.stopAloneMs - 1 : 0))
         violated('1 agreement', `${name} aborts without a decision`)
     } else if (status === 'excluded') {
       if (last === null || last.kind === 'abort' || last.members.some((member) => isSame(member, proc.member))) {
         violated('1 agreement', `${name} leaves the plan without being excluded`)
       }
+    } else if (output.reason.startsWith('large messages')) {
+      if (this.#options.losesLarge?.(proc.host) !== true) violated('7 honesty', `${name} ends with "${output.reason}"`)
     } else this.#checkQuorumLost(proc, book)
     this.#checkKept(proc, book, output)
     book.ended.set(proc, status)
@@ -281,7 +284,7 @@ export class CourseRule {
     const own = this.#books.ofPeer(proc)
     const name = proc.member.peer
     const stage = book.stages[own.position - 1]
-    if (!own.unilateral && !own.isStopped && stage?.barrier.policy === 'best_effort') {
+    if (!own.unilateral && !own.isStopped && own.abortAskedAt === null && stage?.barrier.policy === 'best_effort') {
       violated('4 policy', `${name} stops at a best_effort barrier instead of going on`)
     }
     if (this.#options.calm) violated('5 progress', `${name} loses a quorum although all is well`)

@@ -21,7 +21,7 @@ interface Question {
 }
 
 /** A leader that proposes sooner after its question has had all answers. */
-const LEAST_WAIT_MS = barrierLimits.collectMs - barrierLimits.stopMs - 1
+const LEAST_WAIT_MS = barrierLimits.collectLeastMs - 1
 
 function rankOf({ serial, pass = 0 }: StageReport): number {
   return Math.max(serial ?? Number.POSITIVE_INFINITY, pass * SERIALS_PER_PASS)

@@ -1,6 +1,6 @@
-/** Who may touch the storage, and when: common starts, leases, and stops without a decision. It compares in true time. */
+/** Who may touch the storage, and when: common starts and leases. It compares in true time. */
 
-import { barrierLimits, type Decision, type Input, type Output } from '../../../src/barrier/mod.ts'
+import type { Decision, Input, Output } from '../../../src/barrier/mod.ts'
 import { majority } from '../ballots.ts'
 import { isSame, membersAt, newlyExcluded } from '../books.ts'
 import type { Checker } from '../checker.ts'
@@ -12,8 +12,6 @@ type Of<T extends Output['type']> = Extract<Output, { type: T }>
 
 /** Estimates of one start may differ by this much, ms. */
 const SAME_START_MS = 250
-/** A timer may be this late, ms. */
-const SLACK_MS = 50
 
 export interface LoadRuleOptions {
   /** A clock that jumps ends a leader's wait early. */
@@ -45,7 +43,6 @@ export class LoadRule implements Watcher {
 
   fed(proc: Proc, input: Input): void {
     if (input.type === 'load_armed') this.#armed.add(proc)
-    if (input.type === 'abort') this.#mustStop(proc)
   }
 
   carried(proc: Proc, output: Output): void {
@@ -109,17 +106,5 @@ export class LoadRule implements Watcher {
       violated('common start', `${peer} starts ${(at - Math.max(...earlier)).toFixed(0)} ms after a majority`)
     }
     this.#starts.set(key, starts.set(name, at))
-  }
-
-  #mustStop(proc: Proc): void {
-    const plan = this.#checker.planOf(proc)
-    if (plan === null) return
-
-    const { pause } = proc
-    this.#cluster.after(barrierLimits.stopAloneMs + SLACK_MS, () => {
-      const hasRun = proc.state === 'up' && proc.pause === pause
-      if (hasRun && this.#checker.planOf(proc) === plan)
-        violated('anyone can stop', `${proc.member.peer} goes on after an abort`)
-    })
   }
 }

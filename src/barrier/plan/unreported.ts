@@ -1,0 +1,92 @@
+/** When a plan ends early, each member has reported, has stopped, or is unknown. An end that nobody has confirmed is unknown. */
+
+import type { PlanStatus } from '../interface.ts'
+import { isNamed } from '../invariants.ts'
+import { hasEnded } from '../leadership/ended.ts'
+import { stageAt } from '../membership.ts'
+import type { Exclusion, Unreported } from '../protocol/decisions.ts'
+import { finalsOf, workKey } from '../protocol/editions.ts'
+import type { Member } from '../protocol/plans.ts'
+import type { CoreState, LeaderState, PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
+import { workLeftMs } from './lease.ts'
+import { heldReports } from './reports.ts'
+
+/** Returns the members that haven't reported: their final report is missing, or they may go on alone after it (`best_effort`). */
+export function unreportedMembers(state: CoreState, plan: PlanState): Member[] {
+  const sequence = plan.openSequence
+  const readies = plan.reports.get(sequence)
+  const finals = new Set(finalsOf(heldReports(plan, sequence), sequence).map(workKey))
+  const mayGoOn = stageAt(plan, sequence)?.barrier.policy === 'best_effort'
+  return plan.members.filter((member) => {
+    const hasReport = readies?.has(member.peer) === true || finals.has(workKey({ ...member, sequence }))
+    return !hasReport || (mayGoOn && !hasStopped(state, plan, member))
+  })
+}
+
+/** Leader: returns what its abort says of the processes that haven't reported. */
+export function unreportedAtAbort(step: Step, plan: PlanState, lead: LeaderState): Unreported[] {
+  const { state } = step
+  if (plan.openSequence === 0) return []
+
+  const members = unreportedMembers(state, plan).map((member) => {
+    const end = endOf(state, plan, member)
+    // A member that is behind or alone does other work than that of the open stage.
+    const forMs = end.state === 'stopped' || hasBestEffort(plan) ? null : workLeftMs(step, plan, lead, member.peer)
+    return forMs === null ? end : { ...end, forMs }
+  })
+  return [...members, ...excludedAtWork(state, plan)]
+}
+
+/** Returns the part of `plan_finished` that says who may still be working; empty unless the plan has ended early. */
+export function unreportedNote(
+  state: CoreState,
+  plan: PlanState,
+  status: PlanStatus,
+): { readonly unreported?: readonly Unreported[] | undefined } {
+  if (status !== 'aborted' && status !== 'quorum_lost') return {}
+  const last = plan.log.at(-1)
+  if (last?.kind === 'abort') return { unreported: last.unreported }
+
+  // Without a decision, a member that was ready may go on with the next stage.
+  const others = plan.members.filter(({ peer }) => peer !== state.self.peer)
+  return { unreported: [...others.map((member) => endOf(state, plan, member)), ...excludedAtWork(state, plan)] }
+}
+
+function endOf(state: CoreState, plan: PlanState, member: Member): Unreported {
+  return { peer: member.peer, name: member.name, state: hasStopped(state, plan, member) ? 'stopped' : 'unknown' }
+}
+
+/** Tells whether the member is known to do no more work in this plan. */
+function hasStopped(state: CoreState, plan: PlanState, member: Member): boolean {
+  if (member.peer === state.self.peer) return plan.isStopped && !plan.running
+  const hasLeftPlan = plan.gone.has(member.peer) && !hasBestEffort(plan)
+  return plan.stopped.has(member.peer) || hasLeftPlan || hasEnded(state, member)
+}
+
+/** Tells whether a barrier up to the open one lets a member go on alone. */
+function hasBestEffort({ spec, openSequence }: PlanState): boolean {
+  return spec.stages.slice(0, openSequence).some(({ barrier }) => barrier.policy === 'best_effort')
+}
+
+/** Returns the processes that `best_effort` has excluded without proof of their end. They may have gone on alone. */
+function excludedAtWork(state: CoreState, { log, members }: PlanState): Unreported[] {
+  const dropped = log.flatMap((decision, slot) => {
+    if (decision.kind !== 'release' || decision.policy !== 'best_effort') return []
+    const ended = new Set(decision.excluded.flatMap((one) => (one.hasEnded || hasSaidGoodbye(one) ? one.peer : [])))
+    const before = log[slot - 1]?.members ?? []
+    return before.filter((one) => !isNamed(decision.members, one) && !ended.has(one.peer))
+  })
+  const atWork = dropped.filter((one) => !isNamed(members, one) && !hasEnded(state, one))
+  return [...new Map(atWork.map(({ peer, name }) => [peer, name]))].map(([peer, name]) => ({
+    peer,
+    name,
+    state: 'unknown',
+    wasExcluded: true,
+  }))
+}
+
+/** A member that has only left the plan is `isSilent`. Decisions only say that if the drivers keep editions, as they do `heardForMs`. */
+function hasSaidGoodbye({ reason, heardForMs, isSilent }: Exclusion): boolean {
+  return reason === 'left' && heardForMs !== undefined && isSilent !== true
+}
