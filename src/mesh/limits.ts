@@ -70,15 +70,18 @@ export const limits = {
   refusedBytesPerRefusal: 128 * 1024,
   refusalsForgivenPerSecond: 0.1,
   banMs: 60_000,
-  /** Looks until a new peer must have said hello, and until more of an unfinished frame must have come. */
+  /** Looks until a new peer must have said hello, and until a short frame must be complete. */
   helloLooks: 3,
   frameLooks: 4,
   /** What a look counts for a peer on this host, which may lack CPU time. */
   nearLookShare: 1 / 8,
   /** Bytes of all peers' unfinished frames together. */
   unfinishedBytesMax: 64 * 1024 * 1024,
-  /** An unfinished frame may take one more look per this many missing bytes. */
+  /** An unfinished frame may take one more look per this many of its bytes. */
   frameBytesPerLook: 128 * 1024,
+  /** The progress of an unfinished frame is reported at this interval, until this many in a row have broken off. */
+  slowFrameMs: 500,
+  brokenFramesMax: 3,
   connectionsPerPeer: 8,
   streamsPerConnection: 64,
   clientStreamsPerConnection: 8,

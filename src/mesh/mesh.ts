@@ -132,6 +132,7 @@ class RunningMesh implements Mesh {
       onHearsay: (peer) => this.#finder.lookFor(peer),
       onBadLine: (peer, dropouts) => this.#onBadLine(peer, dropouts),
       onUnreachable: (peer) => this.#driver?.feed({ type: 'unreachable', peer }),
+      onPath: (news) => this.#driver?.feed(news),
       onEvidence: ({ peerId, incarnation }, evidence) => this.noteEvidence({ peer: peerId, incarnation }, evidence),
       onUnreached: (address, why, name) => {
         // A client needs only one peer, and often has no route to the others.

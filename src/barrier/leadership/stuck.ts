@@ -63,9 +63,8 @@ export function watchProgress(step: Step, known: PeerState, ping: Ping | null): 
 
   const before = plan.overdue.get(peer)
   const need = ping === null ? (before ?? { message: 'ping', slot: 0 }) : needOf(plan, lead, peer, ping)
-  if (need?.message === 'decision' && ping?.receivedMs !== undefined) {
-    lead.movedAt = Math.max(lead.movedAt, now - ping.receivedMs)
-  }
+  // Even a spare copy for another member may be ahead in the leader's queue.
+  if (ping?.receivedMs !== undefined) lead.movedAt = Math.max(lead.movedAt, now - ping.receivedMs)
 
   const limitMs = stuckMs(state, plan)
   const isSame = before?.message === need?.message && before?.slot === need?.slot

@@ -59,7 +59,7 @@ import { giveUpIfBlocked } from './blocked.ts'
 import { changesSoFar, headOf, nextChange } from './changes.ts'
 import { awaitsEditions, ofLost, wantedEditions } from './collecting.ts'
 import { bind } from './course.ts'
-import { awaitsSilent, awaitsSilentOf } from './lease.ts'
+import { awaitsSilent, awaitsSilentOf, workLeftMs } from './lease.ts'
 import { startIfAllArmed } from './load-start.ts'
 import { makeUpBefore, stageToJudge } from './make-up.ts'
 import { packHeartbeat } from './packed-heartbeat.ts'
@@ -312,7 +312,7 @@ function abort(
     excluded: lead.aborting.excluded,
     reports: fittingReports(plan, heldReports(plan, plan.openSequence)),
     at: step.now,
-    unreported: unreportedAtAbort(step, plan, lead),
+    unreported: unreportedAtAbort(step.state, plan, (peer) => workLeftMs(step, plan, lead, peer)),
     ...silencesSoFar(step, plan, lead.aborting.excluded),
   }
 }

@@ -6,10 +6,8 @@ import { hasEnded } from '../leadership/ended.ts'
 import { stageAt } from '../membership.ts'
 import type { Exclusion, Unreported } from '../protocol/decisions.ts'
 import { finalsOf, workKey } from '../protocol/editions.ts'
-import type { Member } from '../protocol/plans.ts'
-import type { CoreState, LeaderState, PlanState } from '../state.ts'
-import type { Step } from '../step.ts'
-import { workLeftMs } from './lease.ts'
+import type { Member, PeerId } from '../protocol/plans.ts'
+import type { CoreState, PlanState } from '../state.ts'
 import { heldReports } from './reports.ts'
 
 /** Returns the members that haven't reported: their final report is missing, or they may go on alone after it (`best_effort`). */
@@ -24,15 +22,18 @@ export function unreportedMembers(state: CoreState, plan: PlanState): Member[] {
   })
 }
 
-/** Leader: returns what its abort says of the processes that haven't reported. */
-export function unreportedAtAbort(step: Step, plan: PlanState, lead: LeaderState): Unreported[] {
-  const { state } = step
+/** Leader: returns what its abort says of the processes that haven't reported. `workLeftMs` is as in lease.ts. */
+export function unreportedAtAbort(
+  state: CoreState,
+  plan: PlanState,
+  workLeftMs: (peer: PeerId) => number | null,
+): Unreported[] {
   if (plan.openSequence === 0) return []
 
   const members = unreportedMembers(state, plan).map((member) => {
     const end = endOf(state, plan, member)
     // A member that is behind or alone does other work than that of the open stage.
-    const forMs = end.state === 'stopped' || hasBestEffort(plan) ? null : workLeftMs(step, plan, lead, member.peer)
+    const forMs = end.state === 'stopped' || hasBestEffort(plan) ? null : workLeftMs(member.peer)
     return forMs === null ? end : { ...end, forMs }
   })
   return [...members, ...excludedAtWork(state, plan)]

@@ -197,7 +197,7 @@ export interface AbortDecision extends DecisionBase {
   readonly reason: string
   readonly excluded: readonly Exclusion[]
   readonly reports: readonly StageReport[]
-  /** When it was proposed, in the clock of `ballot.peer`, ms. Missing in a group, and in older result folders. */
+  /** When it was proposed, in the clock of `ballot.peer`, ms. Missing in older result folders. */
   readonly at?: number | undefined
   /** All other members have reported. Missing in the decisions of older result folders. */
   readonly unreported?: readonly Unreported[] | undefined

@@ -18,6 +18,8 @@ export interface InboundEvents {
   /** `at`: when it arrived, on this process's clock; `bytes`: its length. */
   onDocument(document: unknown, at: number, bytes: number): void
   onBytes(): void
+  /** All that has come by `at` is read, except `held` bytes of an unfinished frame. */
+  onRead?(held: number, at: number): void
   /** It runs on this host, where it may lack CPU time. */
   isNear(): boolean
   /** It is in this peer's group. Each of its meetings waits for this peer, which slows it down, so its rate isn't limited. */
@@ -75,7 +77,7 @@ export class Inbound {
       if (this.#looks < limits.helloLooks) return
       this.#refuse('hello', 'a hello at once', missing === 0 ? 'silence' : 'an unfinished one')
     } else {
-      if (this.#looks < limits.frameLooks + missing / limits.frameBytesPerLook) return
+      if (this.#looks < limits.frameLooks + (this.held + missing) / limits.frameBytesPerLook) return
       this.#refuse('frame', 'frames that end', `a frame that lacks ${missing} bytes`)
     }
     this.abort('unfinished frame')
@@ -101,6 +103,7 @@ export class Inbound {
         this.#onBody(body, at)
         if (this.#ended) return
       }
+      this.#events.onRead?.(this.held, at)
       if (this.held > carefreeBytes && this.#events.heldByAll() > limits.unfinishedBytesMax) {
         this.#refuse('frame', `unfinished frames of at most ${limits.unfinishedBytesMax} bytes by all peers`, 'more')
         this.abort('too many unfinished frames')

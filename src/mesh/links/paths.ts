@@ -12,6 +12,7 @@ import { limits } from '../limits.ts'
 import { type Echo, echoToken, tryEcho } from '../transport/echo.ts'
 import type { PathTrial } from '../types.ts'
 import type { PeerRecord } from './peer-records.ts'
+import type { PeersEvents } from './peers-types.ts'
 
 export interface PathsParts {
   readonly book: AddressBook
@@ -24,7 +25,9 @@ export interface PathsParts {
 export interface PathsActs {
   /** Moves the messages for the peer to that connection. */
   link(record: PeerRecord, connection: Connection): Promise<void>
+  sayAlive(record: PeerRecord): void
   onUnreached(record: PeerRecord, address: string, why: Unreached): void
+  readonly onPath: PeersEvents['onPath']
 }
 
 /** Tests the addresses of peers on other hosts with a large message, and moves each link to the best address that passes. */
@@ -43,14 +46,33 @@ export class Paths {
     this.#closing.abort()
   }
 
-  /** Tries the path of a connection with a large message, unless the result is known. Never rejects. */
+  /**
+   * Reports that a slow message of the peer makes progress. It also tells the peer, whose questions wait behind that message: without an
+   * answer, the peer would replace the connection, and lose the message.
+   */
+  onRead(record: PeerRecord, stream: object, held: number, at: number): void {
+    if (stream !== record.inbound || !record.path.slowFrames.grows(stream, held, at)) return
+    this.#acts.sayAlive(record)
+    this.#acts.onPath?.({ type: 'receiving', peer: record.peer })
+  }
+
+  /**
+   * Tries the path of a new connection or link with a large message, and reports the result. It repeats an older trial that has passed,
+   * because the link may have been renewed for the loss of large packets. Never rejects.
+   */
   async check(record: PeerRecord, { direction, remoteAddr }: Connection): Promise<void> {
     const remote = remoteAddr.toString()
     if (record.near || isLoopback(remote)) return
 
     const address = direction === 'outbound' ? remote : record.addrs.find((one) => ipOf(one) === ipOf(remote))
     if (address === undefined) return
-    if ((await this.#echo(record, address)) === LARGE_PACKETS_LOST) await this.find(record)
+    const isOld = now() - record.path.triedAt > limits.echoMs
+    if (isOld && !this.#parts.book.losesLargePackets(address)) record.path.echoes.delete(withoutPeer(address))
+
+    const echo = await this.#echo(record, address)
+    if (echo !== 'passed' && echo !== LARGE_PACKETS_LOST) return
+    this.#acts.onPath?.({ type: 'path_tried', peer: record.peer, largePackets: echo === 'passed' ? echo : 'lost' })
+    if (echo !== 'passed') await this.find(record)
   }
 
   /** Looks for an address of the peer that carries large messages. Never rejects. */
@@ -166,6 +188,7 @@ export class Paths {
 
   async #echoAnew(record: PeerRecord, address: string): Promise<Echo> {
     const { book, secret } = this.#parts
+    record.path.triedAt = now()
     const echo = await tryEcho(address, echoToken(secret, record.peer), this.#closing.signal)
     if (echo === 'passed') book.triedLargePackets(address, 'passed')
     else if (echo !== LARGE_PACKETS_LOST) record.path.echoes.delete(address)

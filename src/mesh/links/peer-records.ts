@@ -8,6 +8,7 @@ import { Guard } from './guard.ts'
 import type { Inbound } from './inbound.ts'
 import type { Link } from './link.ts'
 import { Answers } from './renewal.ts'
+import { SlowFrames } from './slow-frames.ts'
 import { type Tended, Tending } from './upkeep.ts'
 
 /** What `Paths` remembers about a peer. */
@@ -18,6 +19,9 @@ interface PathState {
   replaced: Set<Connection>
   moving: Promise<void> | undefined
   looks: number
+  /** When the last trial began. */
+  triedAt: number
+  readonly slowFrames: SlowFrames
 }
 
 /**
@@ -94,7 +98,14 @@ export class PeerRecord implements Tended {
   }
 
   get path(): PathState {
-    this.#path ??= { echoes: new Map(), replaced: new Set(), moving: undefined, looks: 0 }
+    this.#path ??= {
+      echoes: new Map(),
+      replaced: new Set(),
+      moving: undefined,
+      looks: 0,
+      triedAt: 0,
+      slowFrames: new SlowFrames(),
+    }
     return this.#path
   }
 }

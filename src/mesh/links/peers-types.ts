@@ -1,6 +1,6 @@
 /** What `Peers` needs, and what it reports. */
 
-import type { Evidence } from '../../barrier/mod.ts'
+import type { Evidence, Input } from '../../barrier/mod.ts'
 import type { AddressBook } from '../discovery/address-book.ts'
 import type { Unreached } from '../discovery/dial-errors.ts'
 import type { Identity } from '../messages/wire.ts'
@@ -15,6 +15,8 @@ export interface PeersEvents {
   /** A frame from a peer that is up, not checked yet. `at`: when it arrived, on this process's clock. */
   onFrame(peer: PeerInfo, document: unknown, at: number, bytes: number): void
   onUnreachable(peer: string): void
+  /** More of a slow message has come from the peer, or the path of its link was tried with large packets. */
+  onPath?(news: Extract<Input, { type: 'receiving' | 'path_tried' }>): void
   /** The host of a lost peer refuses connections, or its successor has said hello. */
   onEvidence?(peer: PeerInfo, evidence: Evidence): void
   /** The network keeps this peer from using an address. `name`: of the peer there, if it is known. */

@@ -87,15 +87,16 @@ export class Peers {
       onUnreachable: (peer) => events.onUnreachable(peer),
       onUnreached,
     })
+    const sayAlive = (record: PeerRecord): void => this.#tell(record, alive)
     this.#paths = new Paths(
       { book, dialer: this.#dialer, secret, isAgent: self.role === 'agent' },
-      { link: (record, connection) => this.#move(record, connection), onUnreached },
+      { link: (record, connection) => this.#move(record, connection), sayAlive, onUnreached, onPath: events.onPath },
     )
     this.#upkeep = new Upkeep<PeerRecord>({
       peers: () => this.#records.tended().filter(({ present }) => !present),
       maySleep: (record) => this.#sharesCrowdedHost(record),
       goesFirst: (record) => this.#dialer.goesFirst(record),
-      sayAlive: (record) => this.#tell(record, alive),
+      sayAlive,
       renew: (record) => this.#renewal.onAsked(record),
       reach: (record) => this.#reach(record),
       hangUp: (record, why) => this.#dialer.hangUp(record, why),
@@ -435,6 +436,7 @@ export class Peers {
         record.tending.heard = true
         record.answers.heard()
       },
+      onRead: (held, at) => this.#paths.onRead(record, inbound, held, at),
       isNear: () => record.near,
       isFellow: () => this.fellows.has(record.peer),
       heldByAll: () => [...this.#inbounds].reduce((sum, { held }) => sum + held, 0),

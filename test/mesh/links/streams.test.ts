@@ -250,3 +250,22 @@ function fakeNode(connections: () => object[]) {
   // biome-ignore lint/suspicious/noExplicitAny: what is used of a node
   return { node: node as any as Node, connect }
 }
+
+it('a large frame may take as long as its size allows, also when little of it is missing', () => {
+  const stream = new FakeStream()
+  const told: string[] = []
+  const inbound = new Inbound(stream.asStream, new Guard(), {
+    ...deaf,
+    onHello: () => limits.frameBytesMax,
+    onDocument: () => told.push('document'),
+    onRefused: (reason) => told.push(reason),
+    onEnd: () => told.push('end'),
+  })
+  stream.hears(encodeFrame(hello))
+  const frame = encodeFrame({ type: 'posts', texts: ['.'.repeat(20 * limits.frameBytesPerLook)] })
+  for (let at = 0; at < frame.length; at += limits.frameBytesPerLook) {
+    stream.hears(frame.subarray(at, at + limits.frameBytesPerLook))
+    inbound.look()
+  }
+  expect(told).toEqual(['document'])
+})
