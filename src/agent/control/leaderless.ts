@@ -6,11 +6,11 @@ import { type Leaderless, someOf } from '../../barrier/mod.ts'
 export const LEADERLESS_AFTER_MS = 2000
 
 /**
- * Describes a peer that has no leader: which members it waits for and why, for how long, and what happens then. The text goes after the
+ * Describes a peer that has no leader: which members it waits for and why, and what happens then. The text goes after the
  * peer's name.
  */
 export function describeLeaderless(leaderless: Leaderless): string {
-  const { members, missing, unheard = [], sinceMs, givesUpInMs, next } = leaderless
+  const { members, missing, givesUpInMs, next } = leaderless
   const who = someOf(missing.map(({ name, reason }) => `${name} (${reason})`))
   const what =
     2 * (members - missing.length) > members
@@ -18,7 +18,6 @@ export function describeLeaderless(leaderless: Leaderless): string {
       : `no majority: ${members - missing.length} of ${members} members can be reached, waiting for ${who}`
 
   const parts = [what]
-  if (unheard.length > 0) parts.push(`no answer from ${someOf(unheard)} for ${Math.floor(sinceMs / 1000)} s`)
   if (givesUpInMs !== null) {
     parts.push(`${next === 'unilateral' ? 'continues alone' : 'stops'} in ${Math.ceil(givesUpInMs / 1000)} s`)
   }

@@ -134,11 +134,11 @@ export function withDecision(view: PlanView, decision: Decision, unilateral: boo
     state: 'working',
     progress: null,
   }))
-  for (const { peer, name, reason, hasEnded, silentMs } of excluded) {
+  for (const { peer, name, reason, ...loss } of excluded) {
     known.delete(name)
     if (members.has(name)) continue
     const isLost = reason === 'dead' || reason === 'left' || reason === 'unreachable'
-    agents.push({ peer, name, state: isLost ? 'dead' : 'excluded', progress: null, ...lossIn({ hasEnded, silentMs }) })
+    agents.push({ peer, name, state: isLost ? 'dead' : 'excluded', progress: null, ...lossIn(loss) })
   }
   for (const agent of known.values()) {
     if (!members.has(agent.name)) agents.push({ ...agent, state: agent.state === 'dead' ? 'dead' : 'excluded' })
@@ -194,8 +194,8 @@ function withBlame(view: PlanView, { excluded }: Extract<Decision, { kind: 'abor
   }
 }
 
-function lossIn({ hasEnded, silentMs }: Loss): Loss {
-  return { ...(hasEnded && { hasEnded }), ...(silentMs !== undefined && { silentMs }) }
+function lossIn({ hasEnded, silentMs, path }: Loss): Loss {
+  return { ...(hasEnded && { hasEnded }), ...(silentMs !== undefined && { silentMs }), ...(path && { path }) }
 }
 
 /**

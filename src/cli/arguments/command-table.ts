@@ -342,7 +342,7 @@ const abort = command({
   notes: [
     'If no plan is running, abort cancels a plan that is waiting for agents.',
     "If this machine started the run with --hosts, --slurm or --kubernetes, abort only needs --run-id. On another machine, also repeat the run's --hosts, --slurm or --kubernetes. If no run has the given ID, abort lists the runs that it found.",
-    'Exit codes: 0 if the plan was stopped, or nothing was running; 1 if the agents could not agree to abort, so only reachable agents have stopped; 4 if no agent was found.',
+    'Exit codes: 0 if the plan was stopped, or nothing was running; 1 if the agents could not agree to abort, so only reachable agents have stopped, or if an agent has not confirmed the abort and may still be working; 4 if no agent was found.',
   ],
 })
 

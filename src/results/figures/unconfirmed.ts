@@ -24,10 +24,7 @@ export function mayStillWorkIn(record: PlanRecord, stopped: readonly string[]): 
 }
 
 /** Under `best_effort`, an agent that misses the abort goes on alone with the later stages. Under the other policies, no stage follows. */
-function afterDecision(
-  stage: StageRecord,
-  { unreported = [], at }: AbortDecision & { readonly at?: number | undefined },
-): MayStillWork {
+function afterDecision(stage: StageRecord, { unreported = [], at }: AbortDecision): MayStillWork {
   const goesOn = ({ wasExcluded }: Unreported): boolean => wasExcluded === true || stage.policy === 'best_effort'
   const finished = new Set(lastReportsIn(stage).flatMap(({ agent, result }) => (result.soFar ? [] : agent)))
   const loadEndsAt = plannedEndOf(stage)

@@ -70,7 +70,17 @@ export const decisionLineSchema = z.object({
   members: z.array(name),
   excluded: z.array(z.object({ name, reason: schemas.exclusionReason, lostAt: time, backAt: time, dueAt: time })),
   /** If a member was lost, one for each of `excluded`: how long it was heard in the load, and what is known about its end. */
-  losses: z.array(z.object({ heardForMs: time, isSilent: mark, hasEnded: mark, silentMs: time })).optional(),
+  losses: z
+    .array(
+      z.object({
+        heardForMs: time,
+        isSilent: mark,
+        hasEnded: mark,
+        silentMs: time,
+        path: schemas.pathFault.optional(),
+      }),
+    )
+    .optional(),
   /** From format 10 on: when members didn't answer for over 5 s, in the leader's clock. */
   silences: z.array(z.object({ name, from: z.number(), until: z.number() })).optional(),
   /** A witness didn't answer in time, so a later decision may add work of lost processes. */
@@ -393,11 +403,12 @@ export function returnedAt(decision: Decision | null): { returned?: string[] } {
 
 function lossesIn(decision: Decision): Pick<DecisionLine, 'losses'> {
   const excluded = decision.kind === 'start' ? [] : decision.excluded
-  const losses = excluded.map(({ heardForMs, isSilent, hasEnded, silentMs }) => ({
+  const losses = excluded.map(({ heardForMs, isSilent, hasEnded, silentMs, path }) => ({
     heardForMs,
     isSilent,
     hasEnded,
     silentMs,
+    path,
   }))
   return losses.some((loss) => Object.values(loss).some((value) => value !== undefined)) ? { losses } : {}
 }
@@ -407,10 +418,7 @@ function silencesIn(decision: Decision): Pick<DecisionLine, 'silences'> {
   return silences === undefined ? {} : { silences: silences.map(({ name, from, until }) => ({ name, from, until })) }
 }
 
-function unreportedIn({
-  unreported,
-  at,
-}: AbortDecision & { readonly at?: number | undefined }): Pick<DecisionLine, 'unreported' | 'at'> {
+function unreportedIn({ unreported, at }: AbortDecision): Pick<DecisionLine, 'unreported' | 'at'> {
   if (unreported === undefined) return {}
   return { unreported: unreported.map(({ peer: _, ...one }) => one), ...(at !== undefined && { at }) }
 }
