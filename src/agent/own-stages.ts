@@ -5,16 +5,18 @@ import { NOT_BEGUN, now } from '../io/mod.ts'
 import type { Mesh, MeshEvent } from '../mesh/mod.ts'
 import { keptSamplesName, SampleFile } from '../results/folder/kept-samples.ts'
 import { holdsSyncs, type Journal, type Outage, type Recorder, stepLoadOf } from '../results/mod.ts'
-import { type ReportContent, reportShare, type ToldReport, toldReport } from '../results/reports/stage-report.ts'
+import { type ReportContent, reportForDecision, type ToldReport } from '../results/reports/stage-report.ts'
 import { sumOf } from '../results/reports/stage-result.ts'
 import { atMost } from '../shared/system/at-most.ts'
 import { receiptOf } from '../work/inventory/effects.ts'
+import { type AgentCause, causeOf, withCauses } from '../work/results/causes.ts'
 import type { Edition } from '../work/results/editions.ts'
 import type { ToldSample } from '../work/results/so-far.ts'
 import type { ToldAction } from '../work/timed-command.ts'
 import type { StageProgress, StageResult } from '../work/types.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
 import type { EditionExchange } from './editions/edition-exchange.ts'
+import { takeLogLoss } from './log.ts'
 import { continuedReport } from './make-up.ts'
 import type { BeforeReady, Observer } from './observer.ts'
 import { Outages } from './outages.ts'
@@ -195,8 +197,9 @@ export class OwnStages {
     const start = await waitForStageStart(stage)
 
     const reportOf = await this.#reporter(sequence, start)
-    const result = await runFrom(start, stage, {
-      onSample: keepsSamples && makeUp === undefined ? this.#sampleKeeper(sequence) : undefined,
+    const file = keepsSamples && makeUp === undefined ? this.#sampleFile(sequence) : undefined
+    const measured = await runFrom(start, stage, {
+      onSample: file && ((sample) => this.#keepSample(file, sample)),
       onStarted: (at) => {
         this.#loadEndsAt = plannedSeconds === null ? null : at + 1000 * plannedSeconds
         if (makeUp === undefined) this.#logStarted(sequence, at, start.offsetMs)
@@ -209,18 +212,21 @@ export class OwnStages {
           makeUp?.pass,
         ),
     })
+    const result = withCauses(measured, unwrittenFiles(file))
     const load = this.#runtime.mayEndAfter(sequence) ? stepLoadOf(result) : undefined
     return amend({ ...reportOf(result, this.#outages.take()), load, receipt: receiptOf(result) })
   }
 
-  /** The returned function appends a sample to this process's file of the stage. The load doesn't wait for that. */
-  #sampleKeeper(sequence: number): (sample: ToldSample) => void {
+  /** Returns the file in which this process keeps every sample of a stage. */
+  #sampleFile(sequence: number): SampleFile {
     const { mesh, recorder } = this.#options
     const name = keptSamplesName(sequence, mesh.peerId)
-    const file = new SampleFile(async () => (await recorder.results?.folder.logFile(this.#runtime.agent, name)) ?? null)
-    return (sample) => {
-      if (file.add(sample)) recorder.write('the rows of perf_log.interval', () => file.flush())
-    }
+    return new SampleFile(async () => (await recorder.results?.folder.logFile(this.#runtime.agent, name)) ?? null)
+  }
+
+  /** Appends a sample to its file. The load doesn't wait for that. */
+  #keepSample(file: SampleFile, sample: ToldSample): void {
+    if (file.add(sample)) this.#options.recorder.write('the rows of perf_log.interval', () => file.flush())
   }
 
   /** Returns a function that makes a report from a result, by adding what the engine doesn't know. */
@@ -280,7 +286,7 @@ export class OwnStages {
   #publishFinal({ sequence, members, makeUp }: RunStage, content: ReportContent, signal: AbortSignal): ToldReport {
     const { mesh, exchange } = this.#options
     this.#reported = content
-    const told = toldReport(content, reportShare(this.#start.spec, members.length))
+    const told = reportForDecision(content, this.#start.spec, members.length)
     const { result, payload } = told
     if (!hasBegun(result)) return told
 
@@ -387,4 +393,13 @@ export class OwnStages {
   #stageName(sequence: number): string {
     return this.#start.spec.stages[sequence - 1]?.name ?? `stage ${sequence}`
   }
+}
+
+/** Returns the warnings about this agent's rows and its log, if a full disk or another fault has kept lines out of them. */
+function unwrittenFiles(samples: SampleFile | undefined): (AgentCause | null)[] {
+  const [ofRows, ofLog] = [samples?.loss ?? null, takeLogLoss()]
+  return [
+    ofRows === null ? null : causeOf('ROWS_NOT_KEPT', { reason: ofRows }),
+    ofLog === null ? null : causeOf('LOG_NOT_WRITTEN', { reason: ofLog }),
+  ]
 }

@@ -55,9 +55,11 @@ export function roundedEdition(result: StageResult, bits: number): StageResult {
   return { ...withCoarseHistograms(result, bits), soFar: { ...soFar, roundedShare } }
 }
 
-/** Operations, endpoints, steps of curves and kinds of stages all call their histograms by the same name. */
+/** Operations, endpoints, steps of curves and kinds of stages all call their histograms by the same name. Those of samples aren't text, and stay. */
 function withCoarseHistograms<Data>(data: Data, bits: number): Data {
-  return JSON.parse(JSON.stringify(data, (key, value) => (key === 'histogram' ? coarsenHistogram(value, bits) : value)))
+  const coarser = (key: string, value: unknown): unknown =>
+    key === 'histogram' && typeof value === 'string' ? coarsenHistogram(value, bits) : value
+  return JSON.parse(JSON.stringify(data, coarser))
 }
 
 /** All operations of a kind count in the size bucket that has most of them. */

@@ -12,6 +12,7 @@ import type { Yielder } from '../../shared/system/yielding.ts'
 import { type Receipt, receiptSchema } from '../../work/inventory/effects.ts'
 import { failResult, plainResult } from '../../work/results/result.ts'
 import { checkResult, decodeResult, decodeResultWith, encodeResult } from '../../work/results/result-codec.ts'
+import { samplesThatFit } from '../../work/results/sample-cells.ts'
 import { commandNewsSchema, type ToldAction } from '../../work/timed-command.ts'
 import type { StageResult } from '../../work/types.ts'
 import { type Witnessed, witnessedSchema } from './format-5-schema.ts'
@@ -105,6 +106,12 @@ export function reportShare({ stages }: Pick<PlanSpec, 'stages'>, members: numbe
   const mayBeLate = stages.some(({ barrier }) => barrier.policy === 'best_effort')
   const usable = barrierLimits.reportsCharsMax * (mayBeLate ? 0.5 : 0.9)
   return Math.min(barrierLimits.payloadCharsMax, Math.floor(usable / members))
+}
+
+/** Encodes a report for a decision of this many members: its rows over time are joined until they fit, and it keeps to its `reportShare`. */
+export function reportForDecision(report: ReportContent, spec: Pick<PlanSpec, 'stages'>, members: number): ToldReport {
+  const perf = samplesThatFit(report.result.perf, members)
+  return toldReport({ ...report, result: { ...report.result, perf } }, reportShare(spec, members))
 }
 
 /**

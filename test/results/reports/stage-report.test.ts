@@ -10,10 +10,12 @@ import {
   decodeReport,
   encodeReport,
   type ReportContent,
+  reportForDecision,
   reportShare,
   toldReport,
 } from '../../../src/results/reports/stage-report.ts'
 import { type Ledger, MARKS_MAX, timesMax } from '../../../src/work/kinds/integrity/data.ts'
+import { PERF_CHARS_ALL_MAX } from '../../../src/work/limits.ts'
 import { BUCKET_LABELS } from '../../../src/work/objects/sizes.ts'
 import { diagnosedWith } from '../../../src/work/results/causes.ts'
 import {
@@ -24,11 +26,12 @@ import {
   totalOf,
 } from '../../../src/work/results/histogram.ts'
 import type { PerfSample } from '../../../src/work/results/measuring.ts'
-import { samplesMax } from '../../../src/work/results/measuring.ts'
+import { samplesMax, sumOfSamples } from '../../../src/work/results/measuring.ts'
 import type { OpStats } from '../../../src/work/results/result-schema.ts'
 import { summarize } from '../../../src/work/results/stats.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { Prng } from '../../sim/prng.ts'
+import { History } from '../histories.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 import { madeUpRun } from '../samples.ts'
 
@@ -129,6 +132,19 @@ it.each([
       expect(rounded[key]).toBeLessThanOrEqual(exact[key] * (1 + percent / 100))
     }
   }
+})
+
+it('eight loads of one of 1,000 agents get longer rows, also in a report whose latencies are rounded', () => {
+  const loads = Array.from({ length: 8 }, (_, at) => ({ name: `load ${at}`, latencyMs: 2 ** at, opsPerSecond: 1e5 }))
+  const perf = [...new History({ seed: 1, agents: 1, seconds: samplesMax(1000), shape: 'bursty', loads }).samplesOf(0)]
+  const report = reportOfHours({ perf })
+  const { payload } = reportForDecision(report, { stages: [] }, 1000)
+
+  const { result } = decodeReport(payload)
+  const withoutRows = encodeReport({ ...report, result: { ...result, perf: [] } })
+  expect(payload.length - withoutRows.length).toBeLessThan(PERF_CHARS_ALL_MAX / 1000)
+  expect([result.status, result.diagnostics?.[0]?.code]).toEqual(['ok', 'LATENCIES_ROUNDED'])
+  expect(sumOfSamples(result.perf).histogram).toEqual(sumOfSamples(perf).histogram)
 })
 
 it('the same report of one of 50 agents is sent as it is', () => {

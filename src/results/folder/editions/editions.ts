@@ -14,7 +14,7 @@ import {
 } from '../../../barrier/mod.ts'
 import { withSamples } from '../../../work/results/editions.ts'
 import { samplesMax } from '../../../work/results/measuring.ts'
-import { decodeReport, ifReadable, reportShare, toldReport } from '../../reports/stage-report.ts'
+import { decodeReport, ifReadable, reportForDecision } from '../../reports/stage-report.ts'
 import { SampleLog, sampleNewsSchema } from './sample-log.ts'
 
 /** Agents publish at the same moments. Listeners hear of a change this much later, so that one write has the editions of all, ms. */
@@ -157,7 +157,7 @@ export function wholeReport({ report, samples }: HeldEdition, { spec, members }:
   if (samples === null || content === undefined) return report
 
   const result = withSamples(content.result, samples.all(), samplesMax(members.length))
-  return { ...report, payload: toldReport({ ...content, result }, reportShare(spec, members.length)).payload }
+  return { ...report, payload: reportForDecision({ ...content, result }, spec, members.length).payload }
 }
 
 /**
