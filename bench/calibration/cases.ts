@@ -17,6 +17,7 @@ import {
   unqueued,
   withPause,
 } from './loads.ts'
+import { rowsOverTime } from './over-time.ts'
 import type { Case, Load, Route } from './run.ts'
 
 const BUCKET: Route = { on: 'bucket' }
@@ -202,4 +203,14 @@ const searches = [
   ),
 ]
 
-export const CASES: readonly Case[] = [withoutRate, atEqualGaps, atRandomGaps, otherKinds, pauses, searches].flat(2)
+const overTime = [on([AGENTS], rowsOverTime('rows over time, two loads'))]
+
+export const CASES: readonly Case[] = [
+  withoutRate,
+  atEqualGaps,
+  atRandomGaps,
+  otherKinds,
+  pauses,
+  searches,
+  overTime,
+].flat(2)

@@ -8,6 +8,9 @@ import path from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 import type { RunSummary, StageSummary } from '../../src/criteria/mod.ts'
+import { collectBatches } from '../../src/results/folder/reader.ts'
+import { stageRowsIn } from '../../src/results/folder/stage-rows.ts'
+import type { PerfRow } from '../../src/results/tables/perf-log.ts'
 import type { Comparison, Outcome } from './comparison.ts'
 import { BUCKET_ENVIRONMENT, startBucket } from './storage/bucket.ts'
 import { mountFolder } from './storage/folder.ts'
@@ -29,6 +32,8 @@ export interface Observed {
   readonly summary: RunSummary
   /** The first iteration of the stage. */
   readonly stage: StageSummary
+  /** The rows over time of all agents together. */
+  readonly rows: readonly PerfRow[]
 }
 
 export interface Load {
@@ -36,6 +41,8 @@ export interface Load {
   readonly storage: Behavior
   /** The only stage of the plan. */
   readonly stage: Readonly<Record<string, unknown>>
+  /** Further keys at the top of the plan. */
+  readonly settings?: Readonly<Record<string, unknown>>
   /** The lines of the log that a replay repeats. */
   readonly replayed?: readonly string[]
   /** Throws if the storage didn't get the load that the case is about. */
@@ -94,7 +101,11 @@ async function observe(
 
   const replay = load.replayed && { log: path.join(folder, 'replayed.log'), target }
   if (replay !== undefined) await writeFile(replay.log, `${load.replayed?.join('\n')}\n`)
-  const plan = { target, stages: [{ name: 'load', threads: route.threads, ...load.stage, ...replay }] }
+  const plan = {
+    target,
+    ...load.settings,
+    stages: [{ name: 'load', threads: route.threads, ...load.stage, ...replay }],
+  }
   await writeFile(path.join(folder, 'plan.yaml'), JSON.stringify(plan))
 
   const results = await mkdtemp(path.join(out ?? folder, 'results-'))
@@ -123,8 +134,10 @@ async function observe(
   const [stage] = summary.stages
   if (stage === undefined) throw new Error('The results have no stage')
 
-  checkRoute(route, { log, summary, stage }, await callerMaps)
-  return { log, summary, stage }
+  const batches = await collectBatches(stageRowsIn(path.join(results, path.dirname(file)), summary, 'total'))
+  const observed = { log, summary, stage, rows: batches.map(({ row }) => row) }
+  checkRoute(route, observed, await callerMaps)
+  return observed
 }
 
 async function offer(
