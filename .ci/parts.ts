@@ -59,6 +59,8 @@ export const GATE_SUITES = {
     'io/native/schedule.long',
     'e2e/report-page',
     'io/stores/real-stores.long',
+    // Hosts with public addresses find each other.
+    'hosts/meeting',
     // Lost agents, Ctrl-C and failing storage.
     'e2e/kill',
     'e2e/partial-results',

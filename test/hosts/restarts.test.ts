@@ -50,3 +50,23 @@ test(
   },
   2 * WAIT_MS,
 )
+
+test(
+  'a node that restarts while the host of its --join is down is found by the others',
+  async () => {
+    await using network = HostNetwork.create({ hosts: 3, family: 'public ipv4' })
+    await using cluster = await Cluster.create()
+    const [h1, h2, h3] = [network.host(0), network.host(1), network.host(2)]
+    const joined = [`${h1.address}:${PORT}`]
+    for (const host of network.hosts) start(cluster, host, joined)
+    await cluster.met(undefined, WAIT_MS)
+
+    await cluster.kill(h1.name)
+    await cluster.kill(h3.name, 'SIGTERM')
+    start(cluster, h3, joined)
+    const meetings = () => cluster.of('peer.joined', h2.name).filter(({ name }) => name === h3.name)
+    await cluster.until('h2 has met both processes of h3', () => meetings().length === 2, WAIT_MS)
+    expect(cluster.of('message.rejected').filter(({ reason }) => reason === 'handshake')).toEqual([])
+  },
+  2 * WAIT_MS,
+)

@@ -15,6 +15,8 @@ export class NoAnswerError extends Error {
 
 /** The connection is open, and the handshake hasn't ended: the other side is very busy, suspended or another program. */
 export const NO_HANDSHAKE = 'no handshake'
+/** The other side has closed the connection during the handshake, as a peer with another secret does. */
+export const HANDSHAKE_ENDED = 'the other side ended the handshake'
 
 export type UnreachedKind =
   /** The host answered: nothing listens on that port. */
@@ -61,7 +63,7 @@ const kinds: readonly { readonly kind: UnreachedKind; readonly pattern: RegExp; 
   {
     kind: 'handshake',
     pattern: /InvalidCryptoExchange|EncryptionFailed|ECONNRESET|closed|reset|unexpected end/i,
-    words: 'the other side ended the handshake',
+    words: HANDSHAKE_ENDED,
   },
 ]
 

@@ -2,7 +2,7 @@
 
 import { barrierLimits, type Decision, type PlanRef, rosterOf } from '../../barrier/mod.ts'
 import { endpointOf, withoutPeer } from '../discovery/addresses.ts'
-import { NO_HANDSHAKE } from '../discovery/dial-errors.ts'
+import { HANDSHAKE_ENDED, NO_HANDSHAKE } from '../discovery/dial-errors.ts'
 import { createMesh } from '../mesh.ts'
 import type { Mesh, MeshEvent } from '../types.ts'
 import { meetingOf, payloadOf } from './data.ts'
@@ -173,11 +173,10 @@ class Membership implements Group {
     return new GroupError(code, `The group can't continue: ${reason}`)
   }
 
-  #noteFailure({ reason, problem, from, expected, got }: Extract<MeshEvent, { type: 'refused' }>): void {
+  #noteFailure({ reason, from, expected, got }: Extract<MeshEvent, { type: 'refused' }>): void {
     if (this.#next !== undefined || this.#failures.size >= FAILURES_MAX) return
-    if (reason === 'handshake' || problem === 'handshake') {
-      this.#failures.set(from, `The handshake with ${from} failed: check that all members have the same secret`)
-    } else if (reason === 'hello') this.#failures.set(from, `A peer was refused: expected ${expected}, got ${got}`)
+    if (reason === 'handshake') this.#failures.set(from, secretAdvice(from))
+    else if (reason === 'hello') this.#failures.set(from, `A peer was refused: expected ${expected}, got ${got}`)
   }
 
   whyWaiting(waitedMs: number): string {
@@ -192,12 +191,16 @@ class Membership implements Group {
   }
 
   #networkProblems(): string[] {
-    const unreached = (this.#mesh.unreached?.() ?? []).filter(({ address }) => !this.#failures.has(address))
+    const unreached = this.#mesh.unreached?.() ?? []
     const problems = unreached
       .slice(0, FAILURES_MAX)
-      .map(({ address, reason }) => `From ${this.name}, ${withoutPeer(address)} can't be reached: ${reason}`)
+      .map(({ address, reason }) =>
+        reason === HANDSHAKE_ENDED
+          ? secretAdvice(address)
+          : `From ${this.name}, ${withoutPeer(address)} can't be reached: ${reason}`,
+      )
     // If a handshake has begun, a process listens there, and its port is open.
-    if (unreached.some(({ reason }) => reason !== NO_HANDSHAKE)) {
+    if (unreached.some(({ reason }) => reason !== NO_HANDSHAKE && reason !== HANDSHAKE_ENDED)) {
       problems.push('Start the process there, or set the port that it listens on to one that the firewall admits')
     }
     const { listenLater } = this.#settings.mesh
@@ -209,4 +212,8 @@ class Membership implements Group {
     }
     return problems
   }
+}
+
+function secretAdvice(other: string): string {
+  return `The handshake with ${other} failed: check that all members have the same secret`
 }
