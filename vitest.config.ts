@@ -31,7 +31,7 @@ const compute = [
 ]
 /** These judge rates, pauses or the moment of a start in real time, so no build, browser or crowd of peers runs beside them. */
 const timed = [
-  'test/e2e/{arming,failover,in-step,load-curves,lost-work,operator,prometheus,rolling,stalls,steady}.test.ts',
+  'test/e2e/{arming,failover,in-step,load-curves,lost-work,operator,prometheus,rolling,stalls,steady,windows}.test.ts',
   'test/lines/*.long.test.ts',
   'test/fio-judge/requests.long.test.ts',
   'test/hosts/{last-barrier,load-curve,netns}.test.ts',
