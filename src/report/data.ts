@@ -1,7 +1,7 @@
 /** Turns the results of a plan, finished or running, into what a report shows. Pure. */
 
 import { someOf } from '../barrier/mod.ts'
-import { describeCause, LATENCY_METRICS, metricOf, PERCENTILE_METRICS, rowOf } from '../criteria/mod.ts'
+import { LATENCY_METRICS, metricOf, PERCENTILE_METRICS, rowOf, trendInWords } from '../criteria/mod.ts'
 import { medianRate } from '../results/checks/hosts/rates.ts'
 import { withLoads } from '../results/folder/plan-outline.ts'
 import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
@@ -127,11 +127,10 @@ function stageOf(stage: StageSummary, moments: Moments, isMeasured: boolean): Re
   })
   const rateChanges = stage.causes
     .filter(({ code }) => rowOf(code)?.shown === 'with_figures')
-    .map((cause) => ({
-      from: Number(cause.values.from),
-      until: Number(cause.values.until),
-      text: `the rate ${describeCause(cause)}`,
-    }))
+    .map((cause) => {
+      const { subject, change } = trendInWords(cause)
+      return { from: Number(cause.values.from), until: Number(cause.values.until), text: `${subject} ${change}` }
+    })
   return {
     ...stage,
     ...(rateChanges.length > 0 && { rateChanges }),

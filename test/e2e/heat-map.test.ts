@@ -41,7 +41,7 @@ describe.skipIf(!hasChromium)(
       expect(charts).toHaveLength(4)
       for (const text of charts) {
         expect(text).toContain('4 KiB gets at depth 4 from 3 agents')
-        expect(text).toContain('the rate fell from 600 to 150 ops/s after 30m')
+        expect(text).toMatch(/the rate fell from 600 to 150 ops\/s at \d\d:\d\d UTC/)
       }
     })
 

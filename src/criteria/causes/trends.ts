@@ -1,6 +1,7 @@
 /** The sentences about a rate or a latency that doesn't hold. Pure. */
 
 import { formatDate, formatSeconds, formatValue, withoutZeros } from '../../shared/format.ts'
+import type { Cause } from './cause.ts'
 
 /**
  * The change began at second `from` of the load, and ended at second `until`. Only a late change has `startAt`, the Unix time of second 0
@@ -22,6 +23,24 @@ export function describeLatencyChange(values: Trend & { percent: number; beforeU
   const latency = (us: number): string => withoutZeros(formatValue(us, 'us'))
   const word = afterUs < beforeUs ? 'fell' : 'rose'
   return describeTrend(`p${percent} ${word} from ${latency(beforeUs)} to ${latency(afterUs)}`, values)
+}
+
+/**
+ * Returns the two halves of a whole sentence about a cause RATE_CHANGED or LATENCY_CHANGED, for a place where no figure stands beside it:
+ * "the rate" and "fell from 39 to 8 ops/s after 12 s".
+ */
+export function trendInWords({ values: { load, ...values } }: Pick<Cause, 'values'>): TrendWords {
+  const figure = values.percent === undefined ? 'rate' : `p${values.percent}`
+  const sentence = figure === 'rate' ? describeRateChange(values as never) : describeLatencyChange(values as never)
+  return {
+    subject: `the ${figure}${load === undefined ? '' : ` (${load})`}`,
+    change: sentence.replace(`${figure} `, ''),
+  }
+}
+
+export interface TrendWords {
+  readonly subject: string
+  readonly change: string
 }
 
 function describeTrend(change: string, trend: Trend): string {

@@ -152,7 +152,7 @@ function profileSizes(runs: readonly MeasuredRun[]): string[] {
   ]
 }
 
-/** One sentence for each row, about its newest run with a rate that didn't hold. */
+/** One sentence for each row, about its newest run with a rate or a latency that didn't hold. */
 function changedRates(steps: readonly MatchedStep[], names: RunNames): string[] {
   return steps.flatMap(({ title, inRuns }) => {
     const changed = [...inRuns].filter(([, own]) => own.entry === null && own.rateChanges.length > 0)
@@ -160,7 +160,9 @@ function changedRates(steps: readonly MatchedStep[], names: RunNames): string[] 
     if (run === undefined) return []
 
     const others = changed.length > 1 ? `, and it changed in ${plural(changed.length - 1, 'other run')}` : ''
-    return `${names.get(run)?.full}: the rate of ${title} ${own?.rateChanges.at(-1)}${others}. Its figures are the mean of such rates`
+    // A rate that changes takes the latency with it.
+    const trend = own?.rateChanges.findLast(({ subject }) => subject.startsWith('the rate')) ?? own?.rateChanges.at(-1)
+    return `${names.get(run)?.full}: ${trend?.subject} of ${title} ${trend?.change}${others}. Its figures blend both levels`
   })
 }
 

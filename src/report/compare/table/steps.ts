@@ -3,7 +3,6 @@
 import {
   type AnswerPoint,
   countsWaiting,
-  describeCause,
   FINDINGS,
   type Figures,
   headlineOf,
@@ -14,6 +13,8 @@ import {
   readingsOf,
   rowOf,
   type StageSummary,
+  type TrendWords,
+  trendInWords,
 } from '../../../criteria/mod.ts'
 import { isBelowRate } from '../../../results/figures/step-load.ts'
 import { joinReadings, type PerfRow } from '../../../results/mod.ts'
@@ -52,8 +53,8 @@ export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps'
   readonly isOfLine: boolean
   /** It has a fixed rate, and no iteration fell behind that. */
   readonly hasReachedRate: boolean
-  /** What each iteration says whose rate didn't hold. */
-  readonly rateChanges: readonly string[]
+  /** What each iteration says whose rate or latency didn't hold. */
+  readonly rateChanges: readonly TrendWords[]
   readonly marks: Marks
   /** The named entry, or the section of a fio job. */
   readonly entry: string | null
@@ -144,9 +145,7 @@ function stepsOfPoint(
     jobsFrom,
     isOfLine: outline.name === 'load',
     hasReachedRate: load.io_rate !== undefined && isWhole && !isBelowRate(causes),
-    rateChanges: causes
-      .filter(({ code }) => rowOf(code)?.shown === 'with_figures')
-      .map((cause) => describeCause(cause)),
+    rateChanges: causes.filter(({ code }) => rowOf(code)?.shown === 'with_figures').map(trendInWords),
     marks: marksOf(point),
     entry: null,
     concurrency: concurrencyOf(results),
