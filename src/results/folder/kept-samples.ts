@@ -37,7 +37,7 @@ export class SampleFile {
   #hasFailed = false
   #loss: string | null = null
 
-  /** `file` gives its path; null if no results are written. */
+  /** `file` gives its path; null if the agent has no result folder. */
   constructor(file: () => Promise<string | null>) {
     this.#file = file
   }
@@ -68,7 +68,8 @@ export class SampleFile {
     try {
       this.#path ??= this.#file()
       const file = await this.#path
-      if (file !== null) await appendFile(file, head + text)
+      if (file === null) this.#loss ??= 'the result folder could not be created'
+      else await appendFile(file, head + text)
     } catch (error) {
       this.#loss ??= describeReason(error instanceof ResultsError ? (error.cause ?? error) : error)
       if (this.#hasFailed) return
