@@ -10,7 +10,7 @@ import type { Served } from './storage/service.ts'
 import { compareCounts, percentile, tookMs } from './truth.ts'
 
 /** A tenth of the answers is slow, so each row has fast ones for its p50, and slow ones for its p99. Gets are two thirds of the total. */
-const STORAGE = { ms: 300, putMs: 500, tail: { every: 10, ms: 1500 }, objects: { count: 32, bytes: 4096 } }
+const STORAGE = { ms: 1200, putMs: 2000, tail: { every: 10, ms: 4000 }, objects: { count: 32, bytes: 4096 } }
 const LOADS = ['get', 'put'] as const
 
 export function rowsOverTime(name: string): Load {
@@ -21,8 +21,8 @@ export function rowsOverTime(name: string): Load {
   return {
     name,
     storage: STORAGE,
-    stage: { type: 'execute', duration: 16, concurrency: 32, workload },
-    settings: { perf_log: { interval: '4s' } },
+    stage: { type: 'execute', duration: 32, concurrency: 64, workload },
+    settings: { perf_log: { interval: '8s' } },
     compare: ({ log, stage, rows }) => [
       ...compareCounts(log, stage),
       ...LOADS.map((load) => compareCount(load, log, rows)),

@@ -88,6 +88,26 @@ it.each(['json', 'pretty'])('a peer reports once that it cannot write its %s log
   expect(code).toBe('0')
 })
 
+it('the results say if an agent has no room for its rows and its log, and the run still passes', async () => {
+  const plan =
+    'target: null://x/\nduration: 3s\nio_rate: 100\nperf_log: { interval: 100ms }\nworkload: [{ op: put, path: a/, size: 1 }]\n'
+  await writeFile(path.join(cluster.folder, 'rows.yaml'), plan)
+  const run = ['--run-id', `${cluster.runId}-rows`, '--no-mdns']
+  const node = [process.execPath, launcher, 'node', ...run, '--once', '--allow', 'null://', '--out', 'full-rows']
+  // 2 KiB per file hold about ten rows.
+  const peer = throughShell(['bash', '-c', 'ulimit -f 2; exec "$@"', 'bash', ...node], '>/dev/full')
+  const { code, text } = await throughShell(
+    [process.execPath, launcher, 'submit', 'rows.yaml', ...run, '--wait', '30'],
+    '',
+  )
+  await peer
+
+  const words = text.replace(/\s+/g, ' ')
+  expect(words).toMatch(/Some rows of perf_log.interval could not be written: [^.]*EFBIG/)
+  expect(words).toMatch(/log lacks lines, because it could not be written: no space left on the device/)
+  expect(code, text).toBe('0')
+})
+
 it('results are shown even if no file can be written', async () => {
   const run = [process.execPath, launcher, 'run', 'plan.yaml', '--agents', '1', '--out', 'tiny']
   // 1 KiB per file is enough for the plan and little else.
