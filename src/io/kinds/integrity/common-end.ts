@@ -27,7 +27,15 @@ export async function missedMsOf(
 ): Promise<number> {
   if (hasMissedStart !== true && unheardMs < MISSED_MS) return 0
 
-  await handover.askAgain(context, signal)
+  // One ledger of the running load is enough. A silent agent would hold up the asking for seconds, and the load would lose that time too.
+  const heard = Promise.withResolvers<void>()
+  const look = (): void => {
+    if (Number.isFinite(heardLoadAfterMs(channel, context.sequence))) heard.resolve()
+  }
+  const stopListening = channel.listen(ledgerTopic, look)
+  look()
+  await Promise.race([heard.promise, handover.askAgain(context, signal)]).finally(stopListening)
+
   const missedMs = now() - startAt - heardLoadAfterMs(channel, context.sequence)
   return missedMs < MISSED_MS ? 0 : missedMs
 }
