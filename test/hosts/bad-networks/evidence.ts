@@ -47,6 +47,8 @@ const PAUSE_EDGE_MS = 250
 const UNNOTICED_MS = 3000
 /** The leader announces a start about this long ahead, so an outage that ends earlier hasn't hidden it. */
 const LEAD_MS = 1000
+/** An integrity load waits this long for an agent whose cold writes hang. */
+const FOLLOW_MS = 2500
 /** After an outage, a connection works again within this time. */
 const RECONNECT_MS = 5000
 
@@ -98,6 +100,11 @@ function observe(story: Story, played: Played, stage: Stage, agent: string): Obs
   return { story, played, stage, agent, load, requests, starved: starvationOf(agent, played.readings) }
 }
 
+/** Between two hosts. One to the bucket takes half of it. */
+function roundTripMsOf({ cables }: Story): number {
+  return 4 * Math.max(...cables.map(({ delayMs }) => delayMs))
+}
+
 function firstStartOf({ agents }: Stage): number {
   return Math.min(...agents.map(({ startedAt }) => startedAt))
 }
@@ -140,8 +147,8 @@ function saturated({ load, played }: Observed): string | null {
 }
 
 /**
- * Counts the operations that the agent has lost for a reason that the test has seen. Those that it never sent count as far as it had no
- * free lane or no CPU. Those that it sent count if their answers were overdue at the end, or if it had no CPU to take them.
+ * Counts the operations that the agent has lost for a reason that the test has seen. Those that it didn't send in time count as far as it
+ * had no free lane or no CPU. The others count if their answers were overdue at the end, or if it had no CPU to take them.
  */
 function missedRate(observed: Observed, values: Doubt['values'], judgedMs: number): string | null {
   const { story, stage, agent, load, requests, starved } = observed
@@ -151,18 +158,24 @@ function missedRate(observed: Observed, values: Doubt['values'], judgedMs: numbe
   const planned = { from: load.from + lateByMs, until: load.from + LOAD_MS }
   const opsIn = (ms: number): number => (OPS_PER_SECOND * ms) / 1000
 
-  const unsent = Math.max(0, opsIn(lengthOf(planned)) - requests.filter(({ from }) => from < planned.until).length)
+  // A later request can't be answered before the end.
+  const sendBy = planned.until - roundTripMsOf(story) / 2
+  const inTime = requests.filter(({ from }) => from < sendBy)
   const heldMs = coveredMs(delaysOf(observed, requests), planned, LANES) + coveredMs(starved, planned)
+  const unsent = Math.min(Math.max(0, opsIn(sendBy - planned.from) - inTime.length), opsIn(heldMs))
 
-  const fastestMs = Math.min(...requests.map(lengthOf))
-  const overdue = requests.filter(({ from, until }) => from + fastestMs < planned.until && planned.until < until)
-  const unanswered = delaysOf(observed, overdue).filter((delay) => lengthOf(delay) > 0).length
-  const unseen = opsIn(coveredMs(starved, { from: planned.until - 1000, until: planned.until }))
+  const open = inTime.filter(({ until }) => until > planned.until)
+  const overdue = delaysOf(observed, open).filter((delay) => lengthOf(delay) > 0).length
+
+  // An agent that sends a request has a CPU, so it has also taken the answers before that.
+  const lastSentAt = Math.max(planned.from, ...requests.flatMap(({ from }) => (from < planned.until ? from : [])))
+  const answers = requests.filter(({ until }) => lastSentAt < until && until <= planned.until).length
+  const untaken = coveredMs(starved, { from: lastSentAt, until: planned.until }) > 0 ? answers : 0
 
   // A rate of 18.4 is shown as 18. Paceline reports nothing less than 5 % below the plan.
   const missingShare = Math.max(0.05, 1 - (Number(values.reached) + 0.5) / Number(values.planned))
   const missing = missingShare * opsIn(Math.min(judgedMs, lengthOf(planned)))
-  return unlessEnough(Math.min(unsent, opsIn(heldMs)) + unanswered + unseen, missing, 'operations held up')
+  return unlessEnough(unsent + overdue + untaken, missing, 'operations held up')
 }
 
 /** Returns an objection unless one of the requests was held up for this long, by the storage's path or by starvation just then. */
@@ -209,18 +222,23 @@ function endedLate(observed: Observed, values: Doubt['values']): string | null {
 }
 
 /**
- * Returns the times in which an agent may not have learned of a start, or may not have been able to act on it. The agent needs the leader,
- * but no other agent.
+ * Returns the times in which an agent may not have learned of a start, or may not have been able to act on it. The agent needs the leader until
+ * another one is elected, and no other agent.
  */
 function startDelaysOf({ played, stage, agent, starved }: Observed, startAt: number): Span[] {
   const { cuts, repeats, readings, elections, starts } = played
   const agreedAt = Math.min(startAt, ...starts.flatMap((start) => (start.stage === stage.name ? start.at : [])))
-  const leader = elections.findLast(({ at }) => at < startAt)?.leader ?? ''
+  const leader = elections.findLast(({ at }) => at < agreedAt)?.leader ?? ''
+  const successorAt =
+    elections.find((one) => one.at > agreedAt && one.leader !== leader)?.at ?? Number.POSITIVE_INFINITY
 
   const outages = cuts
     .filter(({ host }) => host === agent || host === leader)
     .filter(({ from, until }) => agreedAt - UNNOTICED_MS < from && from < startAt && agreedAt - LEAD_MS < until)
-    .map(({ from, until }) => ({ from, until: until + RECONNECT_MS }))
+    .map(({ host, from, until }) => {
+      const backAt = until + RECONNECT_MS
+      return { from, until: host === agent ? backAt : Math.min(backAt, successorAt + LEAD_MS) }
+    })
 
   // An outage makes TCP repeat its segments too, but only the rule above may excuse that.
   const losses = repeats.filter((repeat) => {
@@ -229,21 +247,36 @@ function startDelaysOf({ played, stage, agent, starved }: Observed, startAt: num
     return path.includes(agent) && !isOfOutage
   })
 
-  // Each agent of an integrity stage first writes its cold objects, and then tells the others.
-  const isWritingCold = ({ from }: Span): boolean => stage.type === 'integrity' && from < startAt
-  const cold = Object.values(played.requests).flat().filter(isWritingCold)
-
+  const cold = stage.type === 'integrity' ? coldWritesOf(played, agreedAt, startAt) : []
   return [...outages, ...losses, ...cold, ...starved, ...starvationOf(leader, readings)]
+}
+
+/**
+ * Returns the times in which an integrity load waits for the cold writes of any agent. An agent whose cold write hangs counts its load from
+ * that write on, and the others follow later.
+ */
+function coldWritesOf({ requests }: Played, agreedAt: number, startAt: number): Span[] {
+  return Object.values(requests)
+    .flat()
+    .flatMap((request) => {
+      const { from, until } = request
+      if (from < agreedAt || from > startAt + PAUSE_EDGE_MS) return []
+      if (lengthOf(request) >= EXPLAINED_SHARE * PAUSE_MS) return { from, until: until + FOLLOW_MS }
+      return from < startAt ? request : []
+    })
 }
 
 /** Returns an objection unless the agent was kept from a start for this long. The news takes up to a round trip without any fault. */
 function keptFromStart(observed: Observed, ms: number): string | null {
   const { story, stage } = observed
   const startAt = firstStartOf(stage)
-  const roundTripMs = 4 * Math.max(...story.cables.map(({ delayMs }) => delayMs))
   const queuedMs = sum(story.cables.slice(0, 2), ({ narrow }) => narrow?.queueMs ?? 0)
   const keptMs = coveredMs(startDelaysOf(observed, startAt), { from: startAt, until: startAt + ms })
-  return unlessEnough(keptMs + roundTripMs + queuedMs, ms, 'ms of outages, lost packets and starvation at the start')
+  return unlessEnough(
+    keptMs + roundTripMsOf(story) + queuedMs,
+    ms,
+    'ms of outages, lost packets and starvation at the start',
+  )
 }
 
 function missedStart(observed: Observed, values: Doubt['values']): string | null {

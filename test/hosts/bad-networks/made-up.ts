@@ -25,6 +25,8 @@ export interface Truth {
   /** In this time, no CPU was idle. */
   readonly busy?: Span
   readonly cut?: Cut
+  /** When h3 became the leader. */
+  readonly successorAt?: number
   readonly repeat?: Repeat
 }
 
@@ -64,7 +66,7 @@ function readingsOf({ starved, busy }: Truth): Reading[] {
 
 /** Returns the record of a run in which this has happened, and about which Paceline has these doubts. */
 export function madeUp(truth: Truth, doubts: readonly Omit<Doubt, 'stage'>[], verdict?: string): Played {
-  const { late, cut, repeat } = truth
+  const { late, cut, repeat, successorAt } = truth
   const requests = Object.fromEntries(AGENTS.map((name) => [name, requestsOf(name, truth).map(onClock)]))
   const agents = AGENTS.map((name) => {
     const lateMs = late?.agent === name ? late.ms : 0
@@ -96,7 +98,10 @@ export function madeUp(truth: Truth, doubts: readonly Omit<Doubt, 'stage'>[], ve
     readings: readingsOf(truth),
     requests,
     repeats: repeat === undefined ? [] : [onClock(repeat)],
-    elections: [{ at: START_AT - 9000, leader: 'h1' }],
+    elections: [
+      { at: START_AT - 9000, leader: 'h1' },
+      ...(successorAt === undefined ? [] : [{ at: START_AT + successorAt, leader: 'h3' }]),
+    ],
     starts: [{ at: START_AT, stage: STAGE }],
     screen: '',
     timeline: '',
