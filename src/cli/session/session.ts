@@ -64,7 +64,7 @@ import { explainRefusal } from './missing-agents.ts'
 import { ResumeCheck } from './resume/checking.ts'
 import { QUIT_BY_HAND, type SessionEnd } from './session-end.ts'
 import type { StopSignals } from './signals.ts'
-import { spaceWarningOf } from './space-warning.ts'
+import { checksSpaceOfRate, spaceWarningOf } from './space-warning.ts'
 import { describeAwaitedStop, stillAtWork, TELL_AWAITED_MS } from './unconfirmed.ts'
 
 export { QUIT_BY_HAND, type SessionEnd }
@@ -90,7 +90,7 @@ export interface SessionOptions {
   /** The submission of a plan that was submitted before, and is only followed; null: submit this one. */
   readonly attachedTo: string | null
   readonly detach: boolean
-  /** Parent of the result folder. Unused with `detach`. */
+  /** Parent of the result folder. With `detach`, only a plan that ends before the command returns gets one. */
   readonly out: string
   /** Show no progress: the caller prints one document at the end. */
   readonly quiet: boolean
@@ -140,6 +140,8 @@ class Session {
   readonly #peers = new FollowedPeers()
   readonly #commands: TimedCommands
   #decisions: Decided[] = []
+  /** The decisions that have come while `detach` waits for the validation. */
+  readonly #unrecorded: Decided[] = []
   readonly #resumeCheck: ResumeCheck
   readonly #submission: string
   /** No stage will start any more. */
@@ -186,6 +188,7 @@ class Session {
       ...(isPatient ? { patienceMs: longestRunMs(plan) } : {}),
       neverGivesUp: onHeard !== undefined,
       detach,
+      staysForFirstStage: detach && checksSpaceOfRate(plan, agents),
       abortPlan: abort.signal,
       watchCommands: (tell) => this.#commands.watch(tell),
       isUnwanted: () => hasEnded,
@@ -279,7 +282,7 @@ class Session {
         }
         return
       case 'decision':
-        return this.#takeDecision(document, now)
+        return this.#options.detach ? this.#takeBeforeDetaching(document, now) : this.#takeDecision(document, now)
       case 'members':
         return this.#show(withMembers(this.#view, document))
       case 'other_release':
@@ -319,6 +322,13 @@ class Session {
     this.#commands.progressed(sequence, progress)
     this.#recorder.hold.progressed(sequence, progress, this.#options.plan.stages[sequence - 1]?.warmupSeconds)
     this.#show(withProgress(this.#view, peer, sequence, progress))
+  }
+
+  /** Passes on the validation's warning, and writes no results, unless the plan is aborted before the command returns. */
+  #takeBeforeDetaching(decided: Decided, now: number): void {
+    this.#unrecorded.push(decided)
+    if (decided.decision.kind !== 'abort') this.#tell(spaceWarningOf(this.#options.plan, decided.decision))
+    else for (const one of this.#unrecorded) this.#takeDecision(one, now)
   }
 
   #takeDecision(decided: Decided, now: number): void {
