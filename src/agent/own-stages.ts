@@ -23,6 +23,7 @@ import { Outages } from './outages.ts'
 import { ownAbout } from './own-about.ts'
 import type { OwnKills } from './own-kills.ts'
 import { passBarrier } from './passing.ts'
+import { ProgressReports } from './progress-reports.ts'
 import { runFrom } from './stage-run.ts'
 import { hasBegun, hasSatOut, type Start, waitForStageStart } from './stage-start.ts'
 import { SubmitterCommands } from './submitter-commands.ts'
@@ -63,6 +64,7 @@ export class OwnStages {
   readonly #outages = new Outages(now)
   /** The last progress of the running stage. */
   #progress: StageProgress = NOT_BEGUN
+  readonly #reports: ProgressReports
   #running: { readonly sequence: number; readonly cancel: AbortController; readonly done: Promise<void> } | null = null
   /** When the duration of the running stage ends, by the own clock. Null if it has none, or its load hasn't begun. */
   #loadEndsAt: number | null = null
@@ -77,6 +79,7 @@ export class OwnStages {
     this.#options = options
     this.#runtime = runtime
     this.#start = runtime.start
+    this.#reports = new ProgressReports(runtime.start.plan.uid, runtime.start.members.length)
     this.commands = new SubmitterCommands(runtime.channelEnd.channel, runtime.agent)
   }
 
@@ -380,9 +383,9 @@ export class OwnStages {
   }
 
   /** Remembers the stage's progress, and passes it to the observers. */
-  #tell(sequence: number, { latencies, ...progress }: StageProgress): void {
-    this.#progress = { ...progress, latencies }
-    this.#options.observers.progress({ uid: this.#start.plan.uid, sequence, progress, latencies })
+  #tell(sequence: number, progress: StageProgress): void {
+    this.#progress = progress
+    this.#options.observers.progress(this.#reports.next(sequence, progress))
   }
 
   async #armAhead(sequence: number, members: readonly Member[]): Promise<void> {

@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import nodeModule from 'node:module'
 
 const IMPORT = /^import (\{[^}]*\}) from ['"](\.[\w./-]+)\.[jt]s['"];?$/gm
-const EXPORT = /^export (?=(?:const|function) (\w+))/gm
+const EXPORT = /^export (?=(?:const|function|class) (\w+))/gm
 const PAGE = new URL('./page/', import.meta.url)
 
 /** Defined by scripts/bundle.js. */

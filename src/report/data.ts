@@ -5,7 +5,7 @@ import { LATENCY_METRICS, metricOf, PERCENTILE_METRICS, rowOf, trendInWords } fr
 import { medianRate } from '../results/checks/hosts/rates.ts'
 import { withLoads } from '../results/folder/plan-outline.ts'
 import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
-import { formatDate, listed, plural } from '../shared/format.ts'
+import { formatDate, formatSeconds, listed, plural, withoutZeros } from '../shared/format.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
 import { focusOf } from './focus.ts'
 import { overviewInMarkdown } from './markdown.ts'
@@ -149,7 +149,6 @@ function lastMoment(stages: readonly ReportStage[], agents: readonly ReportAgent
 }
 
 function notesOf(clock: Moments, series: readonly StageSeries[], histograms: number): string[] {
-  const step = series[0]?.step
   const notes = [
     `All times use ${clock.reference}'s clock; the other hosts' clock offsets are corrected.`,
     "Rates are based on the slowest agent's run time, with its absences. Time spent waiting at barriers isn't counted.",
@@ -158,9 +157,14 @@ function notesOf(clock: Moments, series: readonly StageSeries[], histograms: num
   if (clock.unknown.length > 0) {
     notes.push(`Clock offset unknown for ${someOf(clock.unknown)}: their times are uncorrected.`)
   }
-  if (step !== undefined) {
-    const interval = step === 1 ? 'second' : `${Number(step.toFixed(1))} s`
-    notes.push(`Charts show one point per ${interval}: average rate, worst percentile.`)
+  if (series.length > 0) {
+    const step = series.reduce((longest, one) => Math.max(longest, one.step), 0)
+    const interval = step === 1 ? 'second' : withoutZeros(formatSeconds(step))
+    const percentiles = series.some(({ hasUpperLimits }) => hasUpperLimits)
+      ? 'upper limits of the percentiles'
+      : 'the percentiles of its operations'
+    const some = series.some((one) => one.step < step) ? ', or less in some stages' : ''
+    notes.push(`Charts show one point per ${interval}${some}: the average rate, and ${percentiles}.`)
   }
   if (clock.observed.some(({ work }) => work !== undefined)) {
     notes.push('Charts also show the work of lost processes, as far as it was heard. No total or limit contains it.')

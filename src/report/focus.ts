@@ -1,9 +1,8 @@
-/** Chooses the stages whose course over time answers what the plan asks: those that broke a limit, and those with a pause. Pure. */
+/** Chooses the stages whose course over time answers what the plan asks: those that broke a limit. Pure. */
 
 import {
   type Answer,
   type Check,
-  interruptionsOf,
   isCurve,
   metricOf,
   type RunSummary,
@@ -21,20 +20,13 @@ const MEASURES: Readonly<Record<string, Focus['measure']>> = {
   p99: 'p99Us',
 }
 
-/**
- * Chooses the charts over time that come first on the page. Each measured stage gives up to two: the iteration that is furthest beyond a
- * broken limit, and the one with the longest pause, or else with a command during its load. Those with limits come first.
- */
+/** Chooses the charts over time that come first on the page: for each measured stage, the iteration that is furthest beyond a broken limit. */
 export function focusOf({ answers, stages, checks }: RunSummary): Focus[] {
-  const all = answers.flatMap((answer) => {
+  return answers.flatMap((answer) => {
     const results = stages.filter(({ sequence }) => answer.sequences.includes(sequence))
     const broken = checks.filter(({ stage, result }) => stage === answer.name && result === 'broken')
-    return [...broken.flatMap((check) => limitIn(answer, results, check)).slice(0, 1), ...pauseIn(results)]
+    return broken.flatMap((check) => limitIn(answer, results, check)).slice(0, 1)
   })
-  const once = [...Map.groupBy(all, ({ sequence, measure }) => `${sequence} ${measure}`).values()].flatMap((same) =>
-    same.slice(0, 1),
-  )
-  return once.sort((a, b) => Number(a.limit === undefined) - Number(b.limit === undefined))
 }
 
 /** The iteration that is furthest beyond the limit. The log has all operations together, so a limit for one of several has no chart. */
@@ -54,15 +46,4 @@ function limitIn({ points }: Answer, results: readonly StageSummary[], { name, l
     .sort((a, b) => excess(b) - excess(a))
     .slice(0, 1)
     .map(({ sequence }) => ({ sequence, measure, limit: { y: limit, label } }))
-}
-
-/** The iteration with the longest pause or outage, or else the first with a command. */
-function pauseIn(results: readonly StageSummary[]): Focus[] {
-  const longest = (stage: StageSummary): number =>
-    interruptionsOf(stage).reduce((most, { ms }) => Math.max(most, ms), 0)
-  return results
-    .filter((stage) => stage.actions.length > 0 || longest(stage) > 0)
-    .sort((a, b) => longest(b) - longest(a))
-    .slice(0, 1)
-    .map(({ sequence }) => ({ sequence, measure: 'opsPerSecond' }))
 }

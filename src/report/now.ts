@@ -1,5 +1,6 @@
 /** What the live page receives about once a second, between two reports. Data only. */
 
+import type { ShownEvents } from './shown.ts'
 import type { Mark, OpenStage, Span, StageSeries } from './types.ts'
 
 export interface RunNow {
@@ -43,12 +44,18 @@ export interface PlanNow {
   readonly slow?: readonly { readonly name: string; readonly percent: number }[]
   readonly open: OpenStage
   readonly lanes: readonly LaneNow[]
-  /** With many agents, the same as `total`. */
+  /** With many agents, its only line is that of all together. */
   readonly series: StageSeries | null
-  /** One line for all agents together, with the latencies of the worst. */
+  /** The same with one line for all agents together, and without histograms. */
   readonly total?: StageSeries | null
-  /** Up to this time, the running stage only has its average rate, because it was joined late. */
+  /** Up to this time, some agents only have their average rate, because they weren't heard, and their samples haven't arrived. */
   readonly averagedUntil?: number
+  /** How many agents those are. */
+  readonly averagedAgents?: number
+  /** Of the whole plan so far. */
+  readonly events?: ShownEvents
+  /** Sentences about a rate or a latency that hasn't held in this stage. */
+  readonly trends?: readonly string[]
 }
 
 /** What the running stage adds to an agent's lane. */

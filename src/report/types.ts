@@ -109,7 +109,7 @@ export interface Mark {
 }
 
 export interface ReportStage extends Readonly<Omit<StageSummary, 'agents'>> {
-  /** The changes of the rate that the run has reported, in seconds after the start of the load. Missing if there are none. */
+  /** The changes of the rate or the latency that the run has reported, in seconds after the start of the load. Missing if there are none. */
   readonly rateChanges?: readonly { readonly from: number; readonly until: number; readonly text: string }[]
   /** From the agreed start to the release of its barrier. */
   readonly from: number

@@ -2,11 +2,13 @@
 
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { histogramOf } from '../../src/work/results/fine-histogram.ts'
 import { type MadeUpFeed, madeUpFeed } from '../agent/live/made-up-feed.ts'
 import { expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 
 const MARKUP = '<img src=x>&amp;'
 const RATE = 2000
+const LATENCIES = histogramOf([8e5, 8e5, 3e6])
 const PAST_SECONDS = 30
 /** A small laptop. */
 const SCREEN = { width: 1280, height: 720 }
@@ -24,7 +26,7 @@ function keepReporting(feed: MadeUpFeed, names: readonly string[], { slow, lost,
     seconds += 1
     for (const name of names.filter((one) => one !== silent && !lost.includes(one))) {
       const rate = name === slow ? 0.4 * RATE : RATE
-      const latencies = { p50Ns: 8e5, p99Ns: 3e6, maxNs: seconds === 20 ? 5e8 : 9e6 }
+      const latencies = { p50Ns: 8e5, p99Ns: 3e6, maxNs: seconds === 20 ? 5e8 : 9e6, histogram: LATENCIES }
       feed.report(name, { seconds, ops: seconds * rate, opsPerSecond: rate, bytesPerSecond: 4096 * rate, ...latencies })
     }
   }
@@ -64,7 +66,7 @@ describe.skipIf(!hasChromium)('the first screen', { timeout: 300_000 }, () => {
     const figures = await page.locator('.figures.now').textContent()
     expect(figures).toMatch(/Elapsed\d.*since .*\d\d:\d\d \S+Remaining(7h 5\dm|8h 00m)until .*\d\d:\d\d \S+$/)
     expect(await page.locator('main > *').first().getAttribute('id')).toBe('now')
-    expect(await page.locator('.live-charts h3').allTextContents()).toEqual(['IOPS', 'Latency of the worst agent'])
+    expect(await page.locator('.run-charts h3').allTextContents()).toEqual(['IOPS', 'Latency'])
     expect(await page.locator('img').count()).toBe(0)
     return page
   }
@@ -74,7 +76,7 @@ describe.skipIf(!hasChromium)('the first screen', { timeout: 300_000 }, () => {
 
     expect(await page.locator('.agent-now.is-slow .name').allTextContents()).toEqual([MARKUP])
     expect(await page.locator('.agent-now.is-dead .name').allTextContents()).toEqual(['h3'])
-    await expectOnFirstScreen(page, ['.figures.now', '.live-charts canvas', '.agent-now'])
+    await expectOnFirstScreen(page, ['.figures.now', '.run-charts canvas', '.agent-now'])
     for (const screen of SCREENS) await expectFitAndAccessible(page, 'first-screen-3', screen)
   })
 
@@ -89,7 +91,7 @@ describe.skipIf(!hasChromium)('the first screen', { timeout: 300_000 }, () => {
       '?node88silent for 12 s',
       expect.stringMatching(/^▼<img src=x>&amp;slow, -60\s%$/),
     ])
-    await expectOnFirstScreen(page, ['.figures.now', '.live-charts canvas', '.host-grid .cell', '.troubled li'])
+    await expectOnFirstScreen(page, ['.figures.now', '.run-charts canvas', '.host-grid .cell', '.troubled li'])
 
     await page.locator('.host-grid .cell').nth(4).click()
     await page.locator('.agent-now', { hasText: /node5.*2,000 IOPS/ }).waitFor()

@@ -4,7 +4,7 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type AgentView, newPlanView, type PlanView } from '../../src/agent/control/progress.ts'
 import { planNow } from '../../src/agent/live/live-report.ts'
-import { StageSamples } from '../../src/agent/live/live-samples.ts'
+import { LiveStage } from '../../src/agent/live/live-stage.ts'
 import { ResultsSoFar } from '../../src/cli/mod.ts'
 import { renderBlock } from '../../src/cli/terminal/live-lines.ts'
 import { plainChanges, plainStart, plainStatus } from '../../src/cli/terminal/plain-lines.ts'
@@ -126,7 +126,16 @@ describe.skipIf(!hasChromium)('in a browser', { timeout: 300_000 }, () => {
     const now: RunNow = {
       ...{ run: 'many', node: 'host-2', version: '0.1.0', leader: 'host-1', term: 1 },
       peers: NAMES.map((name) => ({ name, runtime: 'node 26', version: '0.1.0', connected: !LOST.includes(name) })),
-      plan: planNow({ view, changedAt: new Map(), samples: new StageSamples() }, report, 30_000),
+      plan: planNow(
+        {
+          view,
+          changedAt: new Map(),
+          stage: new LiveStage(view.sequence, NAMES),
+          summary: () => folder.summary,
+        },
+        report,
+        30_000,
+      ),
     }
     const events = Object.entries({ report, now }).map(
       ([kind, data]) => `event: ${kind}\ndata: ${JSON.stringify(data)}\n\n`,

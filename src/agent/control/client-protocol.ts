@@ -41,6 +41,8 @@ const requestSchema = z.discriminatedUnion('type', [
   /** Follow the plan of a submission, or the current one (null). */
   z.object({ type: z.literal('follow'), submission: z.string().max(128).nullable(), after: sequence }),
   z.object({ type: z.literal('status') }),
+  /** The node answers with the `editions` that it holds of this agent's processes in a stage, each with all its samples. */
+  z.object({ type: z.literal('editions'), uid: name, sequence, name }),
   /** The node tries the port of each of these peers with a large message, and answers with `paths`. */
   z.object({
     type: z.literal('try_paths'),
@@ -129,6 +131,9 @@ const bins = z.object({
 /** Of all operations of an agent's process in the running stage, after the warm-up. */
 export const latenciesSchema = z.array(bins).max(OPS_MAX).readonly()
 
+/** The text of a fine histogram: the latencies of all operations since the agent's last report. */
+export const recentHistogramSchema = z.string().max(8192)
+
 const failedAddresses = z.array(z.object({ address: z.string(), reason: z.string() }))
 
 const peerInfo = z.object({
@@ -189,6 +194,7 @@ const documentSchema = z.discriminatedUnion('type', [
     sequence,
     progress: progressSchema,
     latencies: latenciesSchema.optional(),
+    histogram: recentHistogramSchema.optional(),
   }),
   /** A state on the channel. It travels as `{ type: 'packed', packed }`; see shared/system/differences.ts. */
   z.object({ type: z.literal('post'), post: postSchema }),

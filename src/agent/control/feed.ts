@@ -6,12 +6,19 @@
 import { z } from 'zod'
 import { type Leaderless, mayReturnAs, type PlanRef, type StartDecision, type Unreported } from '../../barrier/mod.ts'
 import { type ClientChannel, type MeshEvent, now } from '../../mesh/mod.ts'
-import { EditionCursor, type Editions, OBSERVATIONS_MAX } from '../../results/mod.ts'
+import { EditionCursor, type Editions, OBSERVATIONS_MAX, type ToldEdition } from '../../results/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { type Packed, Packer } from '../../shared/system/differences.ts'
 import type { Post } from '../../work/channel/topic.ts'
 import { stateKeyOf, topicOf } from '../../work/kinds/topics.ts'
-import { ALIVE_INTERVAL_MS, enqueue, latenciesSchema, type NodeDocument, progressSchema } from './client-protocol.ts'
+import {
+  ALIVE_INTERVAL_MS,
+  enqueue,
+  latenciesSchema,
+  type NodeDocument,
+  progressSchema,
+  recentHistogramSchema,
+} from './client-protocol.ts'
 import { isDecided } from './follow.ts'
 import { LEADERLESS_AFTER_MS } from './leaderless.ts'
 import { observationOf } from './observations.ts'
@@ -57,6 +64,7 @@ export const agentProgressSchema = z.object({
   sequence: z.number().int(),
   progress: progressSchema,
   latencies: latenciesSchema.optional(),
+  histogram: recentHistogramSchema.optional(),
 })
 export type AgentProgress = z.infer<typeof agentProgressSchema>
 
@@ -170,10 +178,10 @@ export class PlanFeed {
   }
 
   /** Records the progress of any agent, including this one, and sends it to the followers. */
-  onProgress(peer: string, { uid, sequence, progress, latencies }: AgentProgress): void {
-    this.#progress.set(peer, { uid, sequence, progress })
+  onProgress(peer: string, { uid, ...report }: AgentProgress): void {
+    this.#progress.set(peer, { uid, sequence: report.sequence, progress: report.progress })
     for (const follower of this.#followers) {
-      if (follower.plan.uid === uid) follower.push({ type: 'progress', peer, sequence, progress, latencies })
+      if (follower.plan.uid === uid) follower.push({ type: 'progress', peer, ...report })
     }
   }
 
@@ -189,6 +197,13 @@ export class PlanFeed {
     editions.listen(() => {
       for (const follower of this.#followers) if (follower.plan.uid === plan.uid) follower.offer(editions)
     })
+  }
+
+  /** Returns the editions that this node holds of an agent's last processes in a stage, each with all its samples. */
+  editionsOf({ uid, sequence, name }: { uid: string; sequence: number; name: string }): ToldEdition[] {
+    const all = this.#held?.plan.uid === uid ? this.#held.editions.all() : []
+    const own = all.filter(({ report }) => report.sequence === sequence && report.name === name)
+    return own.slice(-EDITIONS_MAX).map((held) => new EditionCursor().tell(held))
   }
 
   /** Sends all decisions after sequence `after`, then everything new, until the plan ends or the client disconnects. */

@@ -114,6 +114,8 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
       return await refuse(channel, 'BAD_REQUEST', 'only a client that follows a plan can tell about its commands')
     case 'try_paths':
       return await sendLast(channel, { type: 'paths', trials: (await options.mesh.tryPaths?.(request.peers)) ?? [] })
+    case 'editions':
+      return await sendLast(channel, { type: 'editions', editions: options.feed.editionsOf(request) })
     case 'status':
       return await sendLast(channel, { type: 'status', status: peerStatus(options) })
   }

@@ -2,10 +2,22 @@
 
 import { now as clock } from '../../mesh/mod.ts'
 import { reportOf } from '../../report/deprecated.ts'
-import type { LaneNow, OpenAgent, PlanNow, ReportData, RunNow, Span, Trouble } from '../../report/mod.ts'
+import {
+  type LaneNow,
+  type OpenAgent,
+  type PlanNow,
+  type ReportData,
+  type RunNow,
+  type Span,
+  type StageSeries,
+  shownEvents,
+  type Trouble,
+} from '../../report/mod.ts'
 import { compareNames } from '../../shared/names.ts'
 import { type AgentView, doneShare, timeShare, totalsOf } from '../control/progress.ts'
 import type { Documents } from './hub.ts'
+import { ALL } from './live-samples.ts'
+import type { MissedEditions } from './missed-editions.ts'
 import type { Standpoint } from './standpoint.ts'
 import { troublesOf } from './trouble.ts'
 import type { RunWatch, WatchedPlan } from './watch.ts'
@@ -20,8 +32,12 @@ export interface LiveOptions {
 /**
  * Returns the functions that make the two documents of the live page: `report` has the results so far, and `now` the state of the peers and
  * the running stage. `report` is null before the first plan. `now` is null while it doesn't match the latest report.
+ * `missed` fetches the past; null if there is nobody to ask.
  */
-export function liveDocuments({ standpoint, watch, runId: run, version }: LiveOptions): Documents<'report' | 'now'> {
+export function liveDocuments(
+  { standpoint, watch, runId: run, version }: LiveOptions,
+  missed: MissedEditions | null,
+): Documents<'report' | 'now'> {
   // Kept until its data change, because merging all histograms takes time.
   let report: ReportData | null = null
   let revision = 0
@@ -40,6 +56,10 @@ export function liveDocuments({ standpoint, watch, runId: run, version }: LiveOp
         .map(({ name, runtime, version, connected }) => ({ name, runtime, version, connected }))
         .sort((a, b) => compareNames(a.name, b.name))
       const running = watch.shown === watch.plan ? watch.plan : null
+      if (running?.view.end === null) {
+        running.stage.readFrom(running.editions)
+        missed?.fetch(running)
+      }
       const plan = running && report && planNow(running, report, clock())
       const { term } = standpoint.state()
       return { run, node: standpoint.source(), version, peers, leader: standpoint.leader(), term, plan }
@@ -52,23 +72,35 @@ export function liveDocuments({ standpoint, watch, runId: run, version }: LiveOp
  * runs.
  */
 export function planNow(
-  { view, changedAt, samples }: Pick<WatchedPlan, 'view' | 'changedAt' | 'samples'>,
-  report: Pick<ReportData, 'plan' | 'stages'>,
+  watched: Pick<WatchedPlan, 'view' | 'changedAt' | 'stage' | 'summary'>,
+  report: Pick<ReportData, 'plan' | 'stages' | 'origin'>,
   now: number,
 ): PlanNow | null {
+  const { view, changedAt, stage: live } = watched
   const { sequence, agents, openedAt } = view
   const stage = view.stages[sequence - 1]
   if (view.end !== null || stage === undefined) return null
-  const from = report.stages.at(-1)?.to ?? 0
+
+  // A listing or an arming may come before the load. After `--attach`, only an edition says when that began.
+  const loadAt = view.loadAt ?? openedAt
+  const toldFrom = live.startedAt === null ? 0 : (live.startedAt - (loadAt - openedAt) - report.origin) / 1000
+  const from = Math.max(toldFrom, report.stages.at(-1)?.to ?? 0)
   const seconds = (at: number) => from + Math.max(0, at - openedAt) / 1000
   const whole = { sequence, from, to: seconds(now), text: stage.name }
   const { silence, pause, underWay, bytesPerSecond, p99NsMax, bytes: _, failures: __, ...totals } = totalsOf(view, now)
-  const { slow, byName } = troublesOf(view, stage, samples, now)
+  const { slow, byName } = troublesOf(view, stage, live.samples, now)
   const byTime = timeShare(view, now)
-  const awaited = agents.filter((agent) => isAwaited(agent, byName.get(agent.name))).map(({ name }) => name)
-  // A listing or an arming may come before the load.
-  const loadFrom = seconds(view.loadAt ?? openedAt)
-  const total = samples.total(sequence, loadFrom, awaited)
+
+  const { series, events, trends, missing } = live.course({
+    planned: stage,
+    agents,
+    awaited: agents.filter((agent) => isAwaited(agent, byName.get(agent.name))).map(({ name }) => name),
+    from: seconds(loadAt),
+    startAt: report.origin + 1000 * seconds(loadAt),
+    seconds: (now - loadAt) / 1000,
+  })
+  const { events: earlier = [], eventsLeftOut: leftOut = 0 } = watched.summary()
+  const stageNames = new Map(view.stages.map(({ name }, at) => [at + 1, name]))
 
   return {
     plan: report.plan,
@@ -78,10 +110,19 @@ export function planNow(
     slow,
     open: { sequence, ...stage, from, agents: agents.map((agent) => openAgent(agent, byTime, byName.get(agent.name))) },
     lanes: agents.map((agent) => laneOf(agent, whole, seconds(changedAt.get(agent.peer) ?? openedAt))),
-    series: samples.series(sequence, loadFrom) ?? total,
-    total,
-    ...(samples.averagedUntil > 0 && { averagedUntil: loadFrom + samples.averagedUntil }),
+    series,
+    total: series && totalOf(series),
+    ...(missing.size > 0 && {
+      averagedUntil: seconds(loadAt) + Math.max(...missing.values()),
+      averagedAgents: missing.size,
+    }),
+    events: shownEvents([...earlier, ...events], { leftOut, agents: agents.length, stageNames }),
+    trends,
   }
+}
+
+function totalOf({ total: { histograms: _, ...line }, ...series }: StageSeries): StageSeries {
+  return { ...series, agents: [{ ...line, name: ALL }], total: line }
 }
 
 /** Its next report will add to the total. */

@@ -15,7 +15,7 @@ export interface NodePagesOptions extends Omit<PagesOptions, 'standpoint' | 'scr
   readonly status: () => PeerStatus
 }
 
-export interface NodePages extends Pick<RunWatch, 'outline' | 'undelivered'> {
+export interface NodePages extends Pick<RunWatch, 'outline' | 'editions' | 'undelivered'> {
   /** Progress of this node itself; the mesh's events have that of the others. */
   progress(progress: AgentProgress): void
   /** Resolves after `lingerMs`, and once no live page has been open for a moment. */
@@ -28,7 +28,7 @@ export interface NodePages extends Pick<RunWatch, 'outline' | 'undelivered'> {
  * the mesh, before the first event.
  */
 export function openNodePages(server: HttpServer, { mesh, status, ...options }: NodePagesOptions): NodePages {
-  const pages = new Pages(server, { ...options, standpoint: standpointOf(mesh, status) })
+  const pages = new Pages(server, { ...options, mesh, standpoint: standpointOf(mesh, status) })
   mesh.onEvent((event) => {
     if (event.type === 'rejected' || event.type === 'refused') pages.metrics.rejected(event.reason)
     if (event.type === 'agent_progress') {
@@ -46,6 +46,7 @@ export function openNodePages(server: HttpServer, { mesh, status, ...options }: 
   return {
     progress: (progress) => pages.progress(mesh.peerId, mesh.name, progress),
     outline: (plan, outline) => pages.watch.outline(plan, outline),
+    editions: (plan, editions) => pages.watch.editions(plan, editions),
     undelivered: (plan, reports) => pages.watch.undelivered(plan, reports),
     unread: (lingerMs) => sleep(lingerMs).then(() => pages.unread()),
     close: () => pages.close(),

@@ -2,10 +2,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { renderPage, reportPage } from '../../report/mod.ts'
+import type { AskedMesh } from '../control/ask-peers.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import { EventHub } from './hub.ts'
 import { liveDocuments } from './live-report.ts'
+import { MissedEditions } from './missed-editions.ts'
 import { Metrics, type Scope, type Wanted } from './prometheus.ts'
 import { type Answer, type HttpServer, plainTextAnswer, type Route } from './server.ts'
 import type { Standpoint } from './standpoint.ts'
@@ -13,6 +15,8 @@ import { RunWatch, type ShownPlan } from './watch.ts'
 
 export interface PagesOptions {
   readonly standpoint: Standpoint
+  /** For asking agents about the past. Null if the plan is over. */
+  readonly mesh: AskedMesh | null
   readonly runId: string
   readonly version: string
   /** Whose work /metrics contains, unless the request says it. */
@@ -36,17 +40,19 @@ export class Pages {
   readonly watch: RunWatch
   readonly metrics: Metrics
   readonly #hub: EventHub<'report' | 'now'>
+  readonly #missed: MissedEditions | null
   readonly #clock: NodeJS.Timeout
 
   constructor(
     server: HttpServer,
-    { standpoint, runId, version, agents, scrape = (read) => read(), onDefect }: PagesOptions,
+    { standpoint, mesh, runId, version, agents, scrape = (read) => read(), onDefect }: PagesOptions,
   ) {
     const renew = (): void => this.#hub.changed('report', 'now')
     this.watch = new RunWatch(runId, () => setTimeout(renew, REPORT_AFTER_MS).unref())
     const live = { standpoint, watch: this.watch, runId, version }
     this.metrics = new Metrics(live)
-    this.#hub = new EventHub(liveDocuments(live), onDefect, TICK_MS)
+    this.#missed = mesh && new MissedEditions(mesh, onDefect)
+    this.#hub = new EventHub(liveDocuments(live, this.#missed), onDefect, TICK_MS)
     this.#clock = setInterval(() => this.#hub.changed('now'), NOW_MS).unref()
 
     const metrics: Route = ({ headers, url }) =>
@@ -91,6 +97,7 @@ export class Pages {
     clearInterval(this.#clock)
     this.#hub.changed('report', 'now')
     this.#hub.close()
+    this.#missed?.close()
   }
 }
 

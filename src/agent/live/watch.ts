@@ -3,11 +3,12 @@
 import type { PlanRef, StageReport, StartDecision } from '../../barrier/mod.ts'
 import { NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import { now } from '../../mesh/mod.ts'
-import { type Decided, inWholeRun, type ResultFolder, ResultsSoFar } from '../../results/mod.ts'
+import { type Decided, Editions, inWholeRun, type ResultFolder, ResultsSoFar } from '../../results/mod.ts'
+import { histogramInText } from '../../work/results/fine-histogram.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import * as views from '../control/progress.ts'
-import { StageSamples } from './live-samples.ts'
+import { LiveStage } from './live-stage.ts'
 
 /** A plan that runs, or one that is only known by its result folder. */
 export interface ShownPlan {
@@ -27,6 +28,7 @@ export class RunWatch {
   /** Increases whenever there is something new for the report. */
   revision = 0
   #concluded: ShownPlan | null = null
+  #held: { readonly uid: string; readonly editions: Editions } | null = null
   readonly #runId: string
   readonly #onChange: () => void
 
@@ -46,8 +48,10 @@ export class RunWatch {
    */
   take(document: NodeDocument): void {
     const at = now()
-    if (document.type === 'decision' && document.decision.kind === 'start')
+    if (document.type === 'decision' && document.decision.kind === 'start') {
       this.plan = new WatchedPlan(this.#runId, document.decision, at)
+      if (this.#held?.uid === this.plan.uid) this.plan.editions = this.#held.editions
+    }
 
     if (this.plan?.take(document, at) === true) this.#changed()
   }
@@ -63,6 +67,12 @@ export class RunWatch {
     if (this.plan?.uid !== uid || outline.stages.length === 0) return
     this.plan.describe(outline)
     this.#changed()
+  }
+
+  /** Makes a plan read a node's own store of editions; a command gets them as documents. It may come before the start of its plan. */
+  editions({ uid }: PlanRef, editions: Editions): void {
+    this.#held = { uid, editions }
+    if (this.plan?.uid === uid) this.plan.editions = editions
   }
 
   /** Adds the reports of a finished plan that no decision contained. */
@@ -90,7 +100,13 @@ export class RunWatch {
 export class WatchedPlan implements ShownPlan {
   readonly uid: string
   view: views.PlanView
-  samples = new StageSamples()
+  stage = new LiveStage(0, [])
+  /** The editions that have come as documents. */
+  readonly #told = new Editions()
+  /** The editions that arrive without being asked for: those, or the store of a node. */
+  editions = this.#told
+  /** The names of the agents at the start, in the order that chooses their witnesses. */
+  readonly roster: readonly string[]
   /** When agents finished the running stage, own clock, ms. */
   readonly changedAt = new Map<string, number>()
   /** Decoding reports takes time, so they are only added when somebody asks for the results. */
@@ -104,6 +120,7 @@ export class WatchedPlan implements ShownPlan {
 
   constructor(runId: string, start: StartDecision, now: number) {
     this.uid = start.plan.uid
+    this.roster = start.members.map(({ name }) => name)
     const named = start.spec.stages.map(({ name }) => ({ name, type: '', expectedSeconds: null }))
     this.view = views.newPlanView(runId, named, now)
     this.#record = new ResultsSoFar(runId, start, NO_OUTLINE)
@@ -142,11 +159,11 @@ export class WatchedPlan implements ShownPlan {
     return { status: 'running' as const, reason: '', ...this.view.end, unilateral: this.view.unilateral }
   }
 
-  progress(peer: string, { sequence, progress, latencies }: AgentProgress, now: number): void {
+  progress(peer: string, { sequence, progress, latencies, histogram = '' }: AgentProgress, now: number): void {
     this.view = views.withProgress(this.view, peer, sequence, progress, now)
     const name = this.#names.get(peer)
-    const loadSeconds = (now - (this.view.loadAt ?? this.view.openedAt)) / 1000
-    if (name !== undefined) this.samples.add(name, { ...progress, latencies }, { peer, loadSeconds })
+    if (name === undefined) return
+    this.stage.hear(peer, name, { ...progress, latencies, histogram: histogramInText(histogram) ?? undefined })
   }
 
   /** Updates the plan with a document, and returns true if that changes the report. */
@@ -171,6 +188,9 @@ export class WatchedPlan implements ShownPlan {
         if (document.digest.plan.uid === this.uid) this.view = views.withDigest(this.view, document.digest)
         this.#noteStates(now)
         return false
+      case 'editions':
+        for (const edition of document.editions) this.#told.add(edition)
+        return false
       case 'leader':
         this.view = views.withLeader(this.view, document.name)
         return false
@@ -187,12 +207,17 @@ export class WatchedPlan implements ShownPlan {
       for (const one of inWholeRun(results.start, decided)) results.add(one.decision, one.unilateral, one.waitedMs)
     })
     this.view = views.withDecision(this.view, decided.decision, decided.unilateral, now)
-    this.samples = new StageSamples(this.view.agents.length)
+    this.stage = new LiveStage(
+      this.view.sequence,
+      decided.decision.members.map(({ name }) => name),
+    )
+    this.#told.settle(decided.decision)
     this.changedAt.clear()
     for (const { peer, name } of decided.decision.members) this.#names.set(peer, name)
   }
 
   #noteStates(now: number): void {
+    this.stage.happenings.noteSilent(this.view.agents, now - (this.view.loadAt ?? this.view.openedAt))
     for (const { peer, state } of this.view.agents) {
       if (state === 'working') this.changedAt.delete(peer)
       else if (!this.changedAt.has(peer)) this.changedAt.set(peer, now)

@@ -1,6 +1,6 @@
-/** The top of the page, and the first sheet of its print: the verdict, its reasons, a line for each stage, and what was tested. */
+/** The top of the page, and the first sheet of its print: the verdict, a line for each stage, the reasons, and what was tested. */
 
-import { formatCount, formatDate, formatSeconds, plural } from '../../shared/format.ts'
+import { formatDate, formatSeconds, plural } from '../../shared/format.ts'
 import type { Headline, Overview, ShownCheck, Tested } from '../shown.ts'
 import type { ReportData } from '../types.ts'
 import { type Child, h, list, section } from './dom.ts'
@@ -9,8 +9,7 @@ import { copyButton } from './share.ts'
 import { toned } from './table.ts'
 import { firstOf, folded } from './view.ts'
 
-/** Further checks are folded, and further stages are shown on request. */
-const CHECKS_SHOWN = 10
+/** Further stages are shown on request. */
 const HEADLINES_SHOWN = 24
 
 /** Draws the head of a report: the verdict, the title, what was tested and when, and the button that copies the summary. */
@@ -20,10 +19,15 @@ export function headSection(data: ReportData): HTMLElement {
   const parts = tested.map((part) => h('span', {}, part))
   return h(
     'header',
-    { class: 'head' },
-    h('div', { class: 'title' }, verdictOf(overview.verdict), copyButton('Copy summary', markdown)),
-    h('h1', {}, overview.title, which),
-    h('p', { class: 'facts' }, h('span', { class: 'tested' }, parts), facts(data)),
+    { class: 'head of-run' },
+    verdictOf(overview.verdict),
+    h(
+      'div',
+      { class: 'run' },
+      h('h1', {}, overview.title, which),
+      h('p', { class: 'facts' }, h('span', { class: 'tested' }, parts), facts(data)),
+    ),
+    copyButton('Copy summary', markdown),
     data.line !== undefined && h('p', { class: 'typed' }, h('code', {}, data.line)),
   )
 }
@@ -58,20 +62,20 @@ function losses({ agents }: ReportData): HTMLElement[] {
   })
 }
 
-/** Draws the checks, the weightiest first, and then the headline of each stage. Nothing if there are neither. */
-export function answerSection({ overview: { checks, headlines } }: ReportData): Child {
-  const all = checks.toReversed().map(checkItem)
-  const more = all.slice(CHECKS_SHOWN)
+/** Draws the headline of each stage, and then the reasons for the verdict, the weightiest first. Nothing if there are neither. */
+export function answerSection({ overview: { checks, reasons, headlines } }: ReportData): Child {
   const [shown, button] = firstOf('headlines', headlines, HEADLINES_SHOWN, plural(headlines.length, 'stage'))
+  const hasMore = reasons.some(({ isRest }) => isRest) || checks.length > reasons.length
+  const all = (): Child => h('ul', { class: 'checks' }, checks.toReversed().map(checkItem))
   return (
     checks.length + headlines.length > 0 &&
     h(
       'section',
-      { id: 'answer', 'aria-label': 'Checks and headlines' },
-      all.length > 0 && h('ul', { class: 'checks' }, all.slice(0, CHECKS_SHOWN)),
-      more.length > 0 && folded('checks', `${formatCount(more.length)} more`, () => h('ul', { class: 'checks' }, more)),
+      { id: 'answer', 'aria-label': 'Figures and checks' },
       list('headlines', shown.map(headlineItem)),
       button,
+      reasons.length > 0 && h('ul', { class: 'checks reasons' }, reasons.map(checkItem)),
+      hasMore && folded('checks', `All ${plural(checks.length, 'check')}`, all),
     )
   )
 }

@@ -28,7 +28,8 @@ function withNow(data: ReportData, state: RunNow | null): ReportData {
     return { ...agent, spans: [...agent.spans, ...lane.spans], marks: [...agent.marks, ...lane.marks] }
   })
   const series = plan.series === null ? data.series : [...data.series, plan.series]
-  return { ...data, agents, series, seconds: Math.max(data.seconds, plan.seconds), open: plan.open }
+  const overview = { ...data.overview, events: plan.events ?? data.overview.events }
+  return { ...data, overview, agents, series, seconds: Math.max(data.seconds, plan.seconds), open: plan.open }
 }
 
 /** The report of many agents and stages may take long to draw. The page then skips updates, and still answers its reader. */
@@ -69,6 +70,7 @@ function follow(): void {
 
 show(() => {
   const { report, now } = latest
-  return reportPage(report && withNow(report, now), nowSection(now, report, connection))
+  const data = report && withNow(report, now)
+  return reportPage(data, nowSection(now, data, connection))
 })
 follow()

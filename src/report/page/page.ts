@@ -6,9 +6,12 @@ import { topBar } from './charts/bar.ts'
 import { curveChart } from './charts/curve-chart.ts'
 import { distributionSection } from './charts/distribution.ts'
 import { focusChart, overTimeSection } from './charts/over-time.ts'
+import { runCharts } from './charts/run-charts.ts'
+import { isMeasured } from './charts/series-lines.ts'
 import { sweepCharts } from './charts/sweep-chart.ts'
 import { diagnosisSection } from './diagnosis.ts'
 import { type Child, h } from './dom.ts'
+import { eventsPart } from './events.ts'
 import { answerSection, headSection, recordSection, warningsSection } from './head.ts'
 import { hostsSection } from './hosts.ts'
 import { planSection } from './plan.ts'
@@ -17,6 +20,7 @@ import { stagesSection } from './stages.ts'
 import { themeButton } from './theme.ts'
 import { timelineSection } from './timeline.ts'
 import { firstOf } from './view.ts'
+import { zoomBar, zoomOf } from './zoom.ts'
 
 const LINKS: Readonly<Record<string, string>> = {
   hosts: 'By agent',
@@ -43,13 +47,16 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
   // Before the charts, which need the colours of its theme.
   const theme = themeButton()
   const hosts = overview.diagnosis === undefined && hostsSection(data)
+  // The section of the live page has the course of a running plan.
+  const isRunning = data.status === 'running' && now !== null
+  const course = !isRunning && courseSection(data)
+  const charts = chartsSection(data)
   const first = [
     // While the plan runs, it has no verdict to begin with.
-    data.status === 'running' && now !== null ? [now, headSection(data)] : [headSection(data), now],
+    isRunning ? [now, headSection(data)] : [headSection(data), now],
     diagnosisSection(overview),
     answerSection(data),
-    hasSlowHosts && hosts,
-    chartsSection(data),
+    isEventful(data) ? [course, hasSlowHosts && hosts, charts] : [hasSlowHosts && hosts, charts, course],
   ]
   const results = [warningsSection(data), recordSection(data), stagesSection(data), iterationsSection(overview)]
   const details = [overTimeSection, distributionSection, timelineSection, agentsSection, planSection]
@@ -62,10 +69,23 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
     details.map((section) => section(data)),
   )
   const links = [...main.children].map(({ id }) => id in LINKS && h('li', {}, h('a', { href: `#${id}` }, LINKS[id])))
-  return [topBar(h('nav', { 'aria-label': 'Sections' }, h('ul', {}, links)), theme), main]
+  return [topBar(h('nav', { 'aria-label': 'Sections' }, h('ul', {}, links)), theme), main, zoomBar(data)]
 }
 
-/** The charts that answer what the plan asks: broken limits and pauses over time, then sweeps and repeats. */
+/** Tells whether the course of the run says more than the charts of its answers: it had events or trends, and isn't a sweep. */
+function isEventful({ overview, stages, sweeps }: ReportData): boolean {
+  return sweeps.length === 0 && (overview.events.count > 0 || stages.some(({ rateChanges }) => rateChanges))
+}
+
+/** Draws the rate and the latency of the measured stages over time, and the run's events. Nothing if there are neither. */
+function courseSection(data: ReportData): Child {
+  // The reader may have zoomed to an event of a prepare.
+  const stages = data.series.filter((stage) => isMeasured(stage, data) || zoomOf(data) !== null)
+  const content = [stages.length > 0 && runCharts(data, stages), eventsPart(data)]
+  return content.some(Boolean) && h('section', { id: 'course', 'aria-label': 'Course of the run' }, content)
+}
+
+/** The charts that answer what the plan asks: broken limits over time, then sweeps and repeats. */
 function chartsSection(data: ReportData): Child {
   // A saved picture of one run has no groups that would say what was tested.
   const [sweeps, phases] = sweepCharts(data.sweeps, sourceOf(data))

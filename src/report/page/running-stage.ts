@@ -9,13 +9,16 @@ import {
   formatShort,
   formatThroughput,
   listed,
+  plural,
   withoutZeros,
 } from '../../shared/format.ts'
 import type { PlanNow, RunNow } from '../now.ts'
 import type { ReportData } from '../types.ts'
 import { agentsNow } from './agents-now.ts'
-import { liveCharts } from './charts/live-charts.ts'
-import { type Child, h, percent, withUnit } from './dom.ts'
+import { runCharts } from './charts/run-charts.ts'
+import { dayAndTime, dayOf, timeOfDay } from './clock.ts'
+import { type Child, h, list, muted, percent, withUnit } from './dom.ts'
+import { eventsPart } from './events.ts'
 import { peersNow } from './peers-now.ts'
 
 const ENDS = {
@@ -36,8 +39,8 @@ const CONNECTIONS = {
 }
 
 /**
- * Draws the first screen of the live page: the state of the connection, the progress and rates of the running stage, its charts and its
- * agents.
+ * Draws the first screen of the live page: the state of the connection, the progress and rates of the running stage, its charts, its
+ * agents and the events so far. `report` must have the running stage.
  */
 export function nowSection(now: RunNow | null, report: ReportData | null, connection: Connection): HTMLElement {
   const hasEnded = now?.plan === null && report !== null && report.status !== 'running'
@@ -62,10 +65,27 @@ export function nowSection(now: RunNow | null, report: ReportData | null, connec
       canSave && h('a', { href: 'report.html', download: 'report.html', class: 'save-report' }, 'Save report'),
     ),
     h('div', {}, report && plan && progressOf(plan, report)),
-    report && liveCharts(report, plan),
+    h('div', {}, report?.status === 'running' && courseOf(report, plan)),
     plan && agentsNow(plan),
+    report?.status === 'running' && eventsPart(report),
     hasPeers && peersNow(now),
   )
+}
+
+/** Draws the charts of the whole plan so far, how the running stage has changed, and which part of its past is missing. */
+function courseOf(report: ReportData, plan: PlanNow | null): Child {
+  if (report.series.length === 0) return plan && muted('The charts begin with the first second of load.')
+
+  const { trends = [], averagedUntil, averagedAgents = 0 } = plan ?? {}
+  const whose = `The past of ${plural(averagedAgents, 'agent')} hasn't arrived`
+  return [
+    list('trends', trends),
+    runCharts(report, report.series),
+    averagedUntil !== undefined &&
+      muted(
+        `${whose}. Up to ${dayAndTime(report.origin, averagedUntil)} UTC, the charts have at best the average rate for that part, and trends are unknown.`,
+      ),
+  ]
 }
 
 function sentence({ plan, leader, node }: RunNow, report: ReportData | null): string {
@@ -138,9 +158,8 @@ function timeOf(seconds: number): string {
   return withoutZeros(formatSeconds(Math.round(seconds)))
 }
 
-/** In the reader's time zone, which a server's log may not share. With the day, unless that is today. */
+/** In UTC, like the charts. With the day, unless that is today. */
 function clockTimeOf(ms: number): string {
-  const date = new Date(ms)
-  const day = date.toDateString() === new Date().toDateString() ? {} : ({ month: 'short', day: 'numeric' } as const)
-  return date.toLocaleString('en-GB', { ...day, hour: '2-digit', minute: '2-digit', timeZoneName: 'short' })
+  const day = dayOf(ms, 0) === dayOf(Date.now(), 0) ? '' : `${dayOf(ms, 0)} `
+  return `${day}${timeOfDay(ms, 0).slice(0, 5)} UTC`
 }

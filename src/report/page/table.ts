@@ -44,21 +44,37 @@ export function detailsTable<R>(title: string, all: readonly R[], details: reado
 
 /** Draws a finished table with its CSV button. It shows `most` rows, and the rest on request. Nothing without rows. */
 export function resultsTable(table: Table, most = ROWS_SHOWN): Child {
-  const heads = table.columns.map(({ title, isText }) =>
-    title === '' ? h('td') : h('th', { scope: 'col', class: !isText && 'number' }, title),
-  )
-  return drawn(table, heads, most, 'results')
+  return drawn(table, plainHeads(table), most, 'results')
 }
 
-function drawn({ title, columns, rows }: Table, heads: readonly Child[], most: number, kind: string): Child {
+/** Draws all rows of a finished table. A click on one calls `onRow` with its index. Its first cell is a button with the tooltip `hint`. */
+export function actionTable(table: Table, hint: string, onRow: (row: number) => void): Child {
+  return drawn(table, plainHeads(table), table.rows.length, 'tall actions', { hint, onRow })
+}
+
+function plainHeads({ columns }: Table): Child[] {
+  return columns.map(({ title, isText }) =>
+    title === '' ? h('td') : h('th', { scope: 'col', class: !isText && 'number' }, title),
+  )
+}
+
+function drawn(
+  { title, columns, rows }: Table,
+  heads: readonly Child[],
+  most: number,
+  kind: string,
+  action?: { readonly hint: string; onRow(row: number): void },
+): Child {
   if (rows.length === 0) return null
   const [shown, more] = firstOf(title, rows, most, plural(rows.length, 'row'))
-  const body = shown.map(({ cells, isPart = false }) => {
+  const body = shown.map(({ cells, isPart = false }, row) => {
     const all = cells.map((one, at) => {
       const align = columns[at]?.isText ? one.text.length > LONG && 'long' : 'number'
-      return h('td', { class: align }, toned(one))
+      // The click of the button reaches its row. The keyboard needs it.
+      const content = action && at === 0 ? h('button', { type: 'button', title: action.hint }, toned(one)) : toned(one)
+      return h('td', { class: align }, content)
     })
-    return h('tr', { class: isPart && 'part' }, all)
+    return h('tr', { class: isPart && 'part', onclick: action ? () => action.onRow(row) : null }, all)
   })
   const csv = csvButton(title, () => [
     columns.map(({ title: head, unit }) => (unit === undefined || unit === head ? head : `${head} (${unit})`)),

@@ -1,21 +1,16 @@
 /** The timeline: when each agent ran and waited, who led, when barriers were released. */
 
-import {
-  formatAxisTime,
-  formatMilliseconds,
-  formatMoment,
-  formatSeconds,
-  plural,
-  withoutZeros,
-} from '../../shared/format.ts'
+import { formatMilliseconds, formatMoment, formatSeconds, plural } from '../../shared/format.ts'
 import { skewText } from '../../shared/start-skew.ts'
 import type { LeaderPeriod, Mark, ReportAgent, ReportData, ReportStage, Span } from '../types.ts'
 import { pictureButton } from './charts/picture.ts'
 import { hasShortStages, type Scale, timeScale } from './charts/scale.ts'
+import { axisTitle, dayAndTime, describePeriod } from './clock.ts'
 import { type Child, h, percent, section } from './dom.ts'
 import { slowHosts } from './hosts.ts'
 import { cell, detailsTable } from './table.ts'
 import { buttons, firstOf, folded } from './view.ts'
+import { zoomOf } from './zoom.ts'
 
 const MARKS: Record<Mark['kind'], readonly [string, string]> = {
   lost: ['✕', 'lost'],
@@ -59,24 +54,26 @@ export function timelineSection(data: ReportData): HTMLElement {
   const [names, more] = firstOf('lanes', byInterest(data), LANES_SHOWN, plural(data.agents.length, 'agent'))
   const agents = data.agents.filter(({ name }) => names.includes(name))
   const events = () =>
-    data.events.map(({ at, weight, text }) => h('li', { class: weight }, h('b', {}, formatMoment(at)), text))
+    data.events.map(({ at, weight, text }) => h('li', { class: weight }, h('b', {}, dayAndTime(data.origin, at)), text))
+  const zoom = zoomOf(data)
+  const shown = zoom ?? { from: 0, to: data.seconds }
   return section(
     'timeline',
     'Timeline',
-    h('div', { class: 'controls' }, control),
+    h('div', { class: 'controls' }, zoom === null && control),
     h(
       'div',
       { class: 'pictured' },
-      picture({ ...data, agents }, timeScale(data, scale === 'widened')),
+      picture({ ...data, agents }, timeScale(data, scale === 'widened', zoom)),
       h(
         'div',
         { class: 'chart-head' },
-        h('ul', { class: 'legend', 'aria-hidden': 'true' }, keysOf(data)),
+        h('ul', { class: 'legend', 'aria-hidden': 'true' }, keysOf(data), h('li', {}, axisTitle(data.origin, shown))),
         pictureButton('Timeline'),
       ),
     ),
     more,
-    folded('events', 'Event log', () => h('ol', { class: 'events' }, events())),
+    folded('events', 'Log of stages, agents and leaders', () => h('ol', { class: 'events' }, events())),
     folded('times', 'Run and wait times by agent', () => timesTable(data)),
   )
 }
@@ -109,6 +106,7 @@ function picture(data: ReportData, scale: Scale): HTMLElement {
   let last = -1
   const lines = stages.flatMap((stage) => {
     const place = scale.position(stage.to)
+    if (!scale.has(stage.to)) return []
     if (place - last < RELEASE_MIN && stage.outcome !== 'aborted') return []
     last = place
     return [h('i', { class: `release ${stage.outcome}`, style: at(scale, stage.to) })]
@@ -120,7 +118,7 @@ function picture(data: ReportData, scale: Scale): HTMLElement {
     row(
       'Leader',
       'leader-row',
-      leaders.map((period) => leaderBar(period, data, scale)),
+      leaders.map((period) => scale.has(period.from, period.to ?? data.seconds) && leaderBar(period, data, scale)),
     ),
     h(
       'div',
@@ -139,15 +137,10 @@ function picture(data: ReportData, scale: Scale): HTMLElement {
       '',
       'axis',
       scale.ticks.map((tick) =>
-        h('span', { class: edge(scale.position(tick)), style: at(scale, tick) }, tickText(tick, scale)),
+        h('span', { class: edge(scale.position(tick.at)), style: at(scale, tick.at) }, tick.text),
       ),
     ),
   )
-}
-
-/** Without enlarged stages, ticks are whole seconds, minutes or hours. */
-function tickText(tick: number, { isTrue }: Scale): string {
-  return isTrue ? formatAxisTime(tick) : withoutZeros(formatMoment(tick))
 }
 
 function row(name: string, kind: string, content: Child[]): HTMLElement {
@@ -172,23 +165,26 @@ function stageHead(stage: ReportStage, scale: Scale, track: number): HTMLElement
 }
 
 function openHead({ open, seconds: until }: ReportData, scale: Scale): HTMLElement | null {
-  if (open === null) return null
+  if (open === null || !scale.has(open.from, until)) return null
   const title = `Stage ${open.sequence} (${open.name}): running`
   return h('span', { class: 'stage-head', title, style: between(scale, open.from, until) }, open.name)
 }
 
 function leaderBar(period: LeaderPeriod, data: ReportData, scale: Scale): HTMLElement {
   const { name, term, from, to, seen } = period
-  const title = `Leader ${name} (term ${term}) since ${formatMoment(from)}${seen ? '' : ' or earlier'}`
+  const title = `Leader ${name} (term ${term}) since ${dayAndTime(data.origin, from)} UTC${seen ? '' : ' or earlier'}`
   const style = between(scale, from, to ?? data.seconds)
   return h('span', { class: `leader-bar ${from > 0 ? 'changed' : ''}`, title, style }, h('span', {}, name))
 }
 
 function laneOf(agent: ReportAgent, data: ReportData, scale: Scale): HTMLElement[] {
-  const spans = joined(agent.spans, scale).map(({ kind, from, to, text }) =>
+  const spans = joined(
+    agent.spans.filter(({ from, to }) => scale.has(from, to)),
+    scale,
+  ).map(({ kind, from, to, text }) =>
     h('i', {
       class: `span ${kind}`,
-      title: `${text} (${formatMoment(from)} to ${formatMoment(to)})`,
+      title: `${text} (${describePeriod(data.origin, { from, to })})`,
       style: between(scale, from, to),
     }),
   )
@@ -197,9 +193,15 @@ function laneOf(agent: ReportAgent, data: ReportData, scale: Scale): HTMLElement
     .map(({ from, to, term }) =>
       h('i', { class: 'leads', title: `leader (term ${term})`, style: between(scale, from, to ?? data.seconds) }),
     )
-  const marks = agent.marks.map(({ kind, at: when, text }) =>
-    h('i', { class: `mark ${kind}`, title: `${text} (${formatMoment(when)})`, style: at(scale, when) }, MARKS[kind][0]),
-  )
+  const marks = agent.marks
+    .filter((mark) => scale.has(mark.at))
+    .map(({ kind, at: when, text }) =>
+      h(
+        'i',
+        { class: `mark ${kind}`, title: `${text} (${dayAndTime(data.origin, when)} UTC)`, style: at(scale, when) },
+        MARKS[kind][0],
+      ),
+    )
   return [...spans, ...leads, ...marks]
 }
 
@@ -220,7 +222,7 @@ function spreadOf(
   { from, to, startSpreadMs, startSpreadErrorMs, name }: ReportStage,
   scale: Scale,
 ): HTMLElement | null {
-  if (startSpreadMs === null) return null
+  if (startSpreadMs === null || !scale.has(from, to)) return null
   const text = skewText(startSpreadMs, startSpreadErrorMs, formatMilliseconds)
   const title = `All agents started ${name} within ${text}`
   return h('span', { class: 'spread', title, style: between(scale, from, to) }, h('span', {}, text))

@@ -3,10 +3,15 @@
 import { describe, expect, it } from 'vitest'
 import { doneShare, newPlanView, timeShare, totalsOf, withProgress } from '../../../src/agent/control/progress.ts'
 import { StageSamples } from '../../../src/agent/live/live-samples.ts'
-import { BIN_BOUNDS_NS } from '../../../src/work/results/latency-bins.ts'
+import { ProgressReports } from '../../../src/agent/progress-reports.ts'
+import { sum } from '../../../src/shared/numbers.ts'
+import { histogramInText, histogramOf } from '../../../src/work/results/fine-histogram.ts'
+import type { StageProgress } from '../../../src/work/types.ts'
+import { History } from '../../results/histories.ts'
 
 const OPS = 5000
-const progress = (seconds: number, ops: number) => ({
+const ONE_MS = histogramOf(Array(100).fill(1e6))
+const progress = (seconds: number, ops: number): StageProgress => ({
   seconds,
   ops,
   bytes: ops * 4096,
@@ -14,18 +19,23 @@ const progress = (seconds: number, ops: number) => ({
   opsPerSecond: 0,
   bytesPerSecond: 0,
   p99Ns: 1_000_000,
+  maxNs: 1_000_000,
+  histogram: ONE_MS,
   done: null,
 })
+
+const seriesOf = (samples: StageSamples, awaited: readonly string[] = []) =>
+  samples.series(1, 0, samples.until(awaited))
 
 describe('a load of 5,000 operations a second', () => {
   it.each([5, 100, 3600, 43_200])('is a flat line after %i s', (length) => {
     const samples = new StageSamples()
     for (let second = 1; second <= length; second += 1) samples.add('a', progress(second, second * OPS))
-    const series = samples.series(1, 0)
+    const series = seriesOf(samples)
     const rates = series?.agents[0]?.opsPerSecond ?? []
-    expect(rates.length).toBeLessThanOrEqual(120)
+    expect(rates.length).toBeLessThanOrEqual(600)
     expect([Math.round(Math.min(...rates)), Math.round(Math.max(...rates))]).toEqual([OPS, OPS])
-    expect(series?.agents[0]?.p99Us).toEqual(rates.map(() => 1000))
+    expect(series?.agents[0]?.p99Us).toEqual(rates.map(() => expect.closeTo(1000, -1)))
     expect(series?.to).toBe(length)
   })
 
@@ -34,48 +44,45 @@ describe('a load of 5,000 operations a second', () => {
     const paused = (second: number) => Math.min(600, Math.max(0, second - 20_000))
     for (let second = 1; second <= 43_200; second += 1)
       samples.add('a', progress(second, (second - paused(second)) * OPS))
-    const { agents = [], step = 0, to = 0 } = samples.series(1, 0) ?? {}
-    const rates = agents[0]?.opsPerSecond ?? []
-    expect(Math.min(...rates)).toBeLessThan(OPS * 0.1)
-    const total = rates.reduce((sum, rate, at) => sum + rate * (Math.min(to, (at + 1) * step) - at * step), 0)
-    expect(total).toBeCloseTo((43_200 - 600) * OPS, 0)
+
+    const rows = samples.total(43_200)
+    expect(Math.min(...rows.map(({ ops }) => ops))).toBe(0)
+    expect(sum(rows, ({ ops }) => ops)).toBeCloseTo((43_200 - 600) * OPS, 0)
   })
 })
 
 describe('the total of 1,000 agents', () => {
   const names = Array.from({ length: 1000 }, (_, at) => `h${at}`)
 
-  it('has no dip at its end while some reports are on their way, and keeps one stall of one agent', () => {
+  it('has no dip at its end while some reports are on their way, and the percentiles of all operations', () => {
     const samples = new StageSamples(names.length)
+    const stalled = { maxNs: 5e8, histogram: histogramOf(Array(100).fill(5e8)) }
     for (let second = 1; second <= 6; second += 1) {
       for (const name of second === 6 ? names.slice(0, 300) : names) {
-        const maxNs = name === 'h7' && second === 3 ? 5e8 : 2e6
-        samples.add(name, { ...progress(second + 0.002, (second + 0.002) * OPS), maxNs })
+        const latencies = name === 'h7' && second === 3 && stalled
+        samples.add(name, { ...progress(second + 0.002, (second + 0.002) * OPS), ...latencies })
       }
     }
 
-    const [line] = samples.total(1, 0, names)?.agents ?? []
-    expect(line?.opsPerSecond.map(Math.round)).toEqual(Array(5).fill(1000 * OPS))
-    expect(line?.maxUs).toEqual([2000, 2000, 500_000, 2000, 2000])
-    expect(samples.series(1, 0)).toBeNull()
+    const { total, agents = [] } = seriesOf(samples, names) ?? {}
+    expect(total?.opsPerSecond.map(Math.round)).toEqual(Array(5).fill(1000 * OPS))
+    expect(total?.maxUs).toEqual([1000, 1000, 500_000, 1000, 1000])
+    expect(total?.p99Us).toEqual(Array(5).fill(expect.closeTo(1000, -1)))
+    expect(agents).toHaveLength(1)
   })
 
   it('shows a stall between two reports, which come every four seconds', () => {
     const samples = new StageSamples(names.length)
-    const slow = BIN_BOUNDS_NS.findIndex((bound) => bound > 5e8)
-    for (const second of [4, 8, 12]) {
-      const counts = Array.from({ length: slow + 1 }, (_, bin) =>
-        bin === 0 ? second : Number(bin === slow && second >= 8),
-      )
-      samples.add('h1', {
-        ...progress(second, second * OPS),
-        maxNs: 2e6,
-        latencies: [{ op: 'get', totalNs: 1, first: 0, counts }],
-      })
+    const reports = new ProgressReports('plan', names.length)
+    for (let second = 1; second <= 12; second++) {
+      const slow = second === 6 && { maxNs: 5e8, histogram: histogramOf(Array(100).fill(5e8)) }
+      const sent = reports.next(1, { ...progress(second, second * OPS), ...slow })
+      const histogram = histogramInText(sent.histogram ?? '') ?? undefined
+      if (second % 4 === 0) samples.add('h1', { ...sent.progress, histogram })
     }
 
-    const [line] = samples.total(1, 0, [])?.agents ?? []
-    expect(line?.maxUs?.map((us) => Math.round((us ?? 0) / 1000))).toEqual([2, 2, 2, 2, 403, 403, 403, 403, 2, 2, 2, 2])
+    const ms = seriesOf(samples)?.total.p99Us.map((us) => Math.round((us ?? 0) / 1000))
+    expect(ms).toEqual([1, 1, 1, 1, 495, 495, 495, 495, 1, 1, 1, 1])
   })
 
   it('counts the rate of an agent until two of its reports are overdue', () => {
@@ -84,15 +91,57 @@ describe('the total of 1,000 agents', () => {
     const view = { ...newPlanView('run', [], 0), sequence: 1, agents }
     expect([5000, 11_000].map((now) => totalsOf(view, now).opsPerSecond)).toEqual([1000, 0])
   })
+})
 
-  it('has the average, and no latency, for the time before a command attached', () => {
-    const samples = new StageSamples(names.length)
-    samples.add('h1', progress(100, 100 * OPS))
+describe('a time in which nobody listened', () => {
+  const history = new History({ seed: 1, agents: 1, seconds: 200, plants: [{ kind: 'stall', from: 120, until: 130 }] })
+  const rows = [...history.samplesOf(0)]
+  const opsUntil = (second: number): number => sum(rows.slice(0, second), ({ ops }) => ops)
+  const edition = (second: number) => ({
+    ...{ peer: 'a', agent: 'a', second, samples: () => rows.slice(0, second) },
+    counts: { ops: opsUntil(second), bytes: 4096 * opsUntil(second), errors: 0 },
+  })
+  const hear = (samples: StageSamples, from: number, until: number): void => {
+    for (const { second, histogram, maxNs } of rows.slice(from, until))
+      samples.add('a', { ...progress(second, opsUntil(second)), histogram, maxNs })
+  }
+  const expectAllRows = (samples: StageSamples): void => {
+    const known = samples.total(samples.until([]))
+    expect(known.map(({ ops }) => Math.round(ops))).toEqual(rows.map(({ ops }) => ops))
+    expect(known.map(({ histogram }) => histogram)).toEqual(rows.map(({ histogram }) => histogram))
+    expect(samples.gaps().size).toBe(0)
+  }
 
-    const [line] = samples.total(1, 0, [])?.agents ?? []
-    expect(new Set(line?.opsPerSecond.map(Math.round))).toEqual(new Set([OPS]))
-    expect(line?.p99Us).toEqual([...Array(96).fill(null), ...Array(4).fill(1000)])
-    expect(samples.averagedUntil).toBe(100)
+  it('has the average and no latency, until an edition reaches its end', () => {
+    const samples = new StageSamples()
+    hear(samples, 0, 100)
+    hear(samples, 179, 200)
+    samples.fill(edition(150))
+
+    const { opsPerSecond = [], p99Us = [] } = seriesOf(samples)?.total ?? {}
+    expect([
+      new Set(opsPerSecond.slice(100, 180).map((rate) => rate.toFixed(1))).size,
+      [...new Set(p99Us.slice(100, 180))],
+    ]).toEqual([1, [null]])
+    expect([...samples.gaps()]).toEqual([['a', 180]])
+
+    samples.fill(edition(200))
+    expectAllRows(samples)
+  })
+
+  it('counts once if the edition comes before the reports, and they repeat some of it', () => {
+    const samples = new StageSamples()
+    samples.fill(edition(180))
+    hear(samples, 178, 200)
+    samples.fill(edition(200))
+    expectAllRows(samples)
+  })
+
+  it('has the last work of an agent that was lost in it', () => {
+    const samples = new StageSamples()
+    hear(samples, 0, 100)
+    samples.fill(edition(200))
+    expectAllRows(samples)
   })
 })
 

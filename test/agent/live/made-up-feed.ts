@@ -1,11 +1,13 @@
 /** The pages of a command, fed with the documents of a made-up run: a prepare, and then reads for eight hours. */
 
 import { onTestFinished } from 'vitest'
+import type { AskedMesh } from '../../../src/agent/control/ask-peers.ts'
 import type { NodeDocument } from '../../../src/agent/control/client-protocol.ts'
 import { CommandPages, type CounterStore, startHttp } from '../../../src/agent/live/mod.ts'
 import type { ReadinessDigest } from '../../../src/barrier/mod.ts'
 import type { PeerInfo } from '../../../src/mesh/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
+import { histogramText } from '../../../src/work/results/fine-histogram.ts'
 import type { StageProgress } from '../../../src/work/types.ts'
 import { madeUpRun } from '../../results/samples.ts'
 
@@ -20,6 +22,7 @@ stages:
 export interface FeedOptions {
   readonly store?: CounterStore
   readonly isAttached?: boolean
+  readonly mesh?: AskedMesh
 }
 
 export interface MadeUpFeed {
@@ -35,12 +38,11 @@ export interface MadeUpFeed {
   scraped(sample: string): Promise<number>
 }
 
-export async function madeUpFeed(names: readonly string[], options: FeedOptions = {}): Promise<MadeUpFeed> {
-  const [leader = ''] = names
-  const fill = { name: 'fill', leader, term: 1, works: Object.fromEntries(names.map((name) => [name, { seconds: 5 }])) }
-  const stages = [fill, { ...fill, name: 'read', works: {} }]
-  const { start, decisions } = madeUpRun({ agents: names, stages, yaml: YAML })
-
+/** Serves the pages of a command until the test ends. A defect in them fails the test. */
+export async function openPages(
+  names: readonly string[],
+  options: FeedOptions = {},
+): Promise<{ url: string; pages: CommandPages }> {
   const server = await startHttp({ host: '127.0.0.1', port: 0, tokenFile: null })
   const defects: unknown[] = []
   const pages = new CommandPages(server, {
@@ -53,27 +55,45 @@ export async function madeUpFeed(names: readonly string[], options: FeedOptions 
     if (defects.length > 0) throw defects[0]
   })
 
+  return { url: server.url, pages }
+}
+
+export async function madeUpFeed(names: readonly string[], options: FeedOptions = {}): Promise<MadeUpFeed> {
+  const [leader = ''] = names
+  const fill = { name: 'fill', leader, term: 1, works: Object.fromEntries(names.map((name) => [name, { seconds: 5 }])) }
+  const stages = [fill, { ...fill, name: 'read', works: {} }]
+  const { start, decisions } = madeUpRun({ agents: names, stages, yaml: YAML })
+
+  const { url, pages } = await openPages(names, options)
   const take = (document: NodeDocument): void => pages.take(document, { name: leader } as PeerInfo)
   return {
-    url: server.url,
+    url,
     pages,
     take,
     begin() {
       for (const decision of decisions.slice(0, 2)) take({ type: 'decision', decision, unilateral: false, waitedMs: 1 })
       pages.outline(start.plan, parsePlan(YAML, 'plan.yaml').outline)
     },
-    report(name, given, meanNs = 1e6) {
+    report(name, { histogram, ...given }, meanNs = 1e6) {
       const { ops } = given
       const figures = { bytes: 4096 * ops, errors: 0, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, done: null }
       const latencies = [{ op: 'get', totalNs: ops * meanNs, first: 20, counts: [ops] }]
-      take({ type: 'progress', peer: `peer-${name}`, sequence: 2, progress: { ...figures, ...given }, latencies })
+      const progress = { ...figures, ...given }
+      take({
+        type: 'progress',
+        peer: `peer-${name}`,
+        sequence: 2,
+        progress,
+        latencies,
+        histogram: histogramText(histogram),
+      })
     },
     digest(digest) {
       const none = { ready: [], failed: [], waiting: [], dead: [] }
       take({ type: 'digest', digest: { plan: start.plan, sequence: 2, digestSequence: 1, ...none, ...digest } })
     },
     async scraped(sample) {
-      const lines = (await (await fetch(`${server.url}/metrics`)).text()).split('\n')
+      const lines = (await (await fetch(`${url}/metrics`)).text()).split('\n')
       return Number(lines.find((line) => line.startsWith(`${sample} `))?.slice(sample.length))
     },
   }

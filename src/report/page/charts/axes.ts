@@ -2,7 +2,7 @@
 
 import { formatAxisTime, formatValue, withoutZeros } from '../../../shared/format.ts'
 import type { Chart, ChartX } from '../../shown.ts'
-import { TIME_STEPS } from './scale.ts'
+import { TIME_STEPS } from '../clock.ts'
 
 type Unit = Chart['y']['unit']
 type Mark = readonly [value: number, text: string]

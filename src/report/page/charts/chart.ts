@@ -1,15 +1,16 @@
 /** A line chart. Mouse and keyboard can hide its lines and read its points. */
 
 import type UPlot from 'uplot'
-import { formatAxisTime, withoutZeros } from '../../../shared/format.ts'
+import { withoutZeros } from '../../../shared/format.ts'
 import type { Chart } from '../../shown.ts'
-import { fill, h, isolateRightToLeft } from '../dom.ts'
+import type { Period, TimeTick } from '../clock.ts'
+import { fill, h } from '../dom.ts'
 import { colour, dashOf, lineName, swatch } from '../theme.ts'
 import { keepAcrossRedraws, paperWidth } from '../view.ts'
+import { drawClipped, drawLandmarks, drawLimit, drawShades, type Landmark, SHADES, type Shade } from './chart-marks.ts'
 import { type Clipping, clippingOf, HEADROOM } from './clipping.ts'
 import { type Cells, drawCells, keyOfCells, rangeOfCells, readCells } from './heat-cells.ts'
 import { pictureButton } from './picture.ts'
-import { TIME_STEPS } from './scale.ts'
 
 /**
  * `values` are drawn; `shown`, if given, are the numbers at the cursor (stacked lines are drawn above their own value).
@@ -20,15 +21,6 @@ export interface ChartLine {
   readonly shown?: readonly (number | null)[]
   readonly index: number
   readonly filled?: boolean
-}
-
-/**
- * A vertical line with a text at the position `at` of the x axis: the start of a stage, or if it is `strong`, an event such as a command.
- */
-export interface Landmark {
-  readonly at: number
-  readonly text: string
-  readonly strong: boolean
 }
 
 /**
@@ -45,8 +37,8 @@ export interface ChartSpec extends Pick<Chart, 'limit'> {
   readonly formatTick: (y: number) => string
   readonly ticks?: readonly number[]
   readonly logarithmic?: boolean
-  readonly stepped?: boolean
-  readonly isTime?: boolean
+  /** Makes it a chart over time, whose values last until the next x. */
+  readonly time?: TimeAxis
   /** The total of the lines at each of `xs`. It is shown at the cursor, above their values. */
   readonly total?: readonly (number | null)[]
   readonly landmarks?: readonly Landmark[]
@@ -61,42 +53,41 @@ export interface ChartSpec extends Pick<Chart, 'limit'> {
   readonly setsScale?: readonly boolean[]
 }
 
+interface TimeAxis {
+  /** Returns about `most` marks for this period. */
+  ticks(period: Period, most: number): readonly TimeTick[]
+  /** Is called when the reader zooms; null for the whole run. The chart only changes when it gets its next spec. */
+  zoom(period: Period | null): void
+}
+
 /** The document loads the library before this script. */
 declare const uPlot: typeof UPlot
-
-/** A time in which the storage didn't work as usual. */
-export interface Shade {
-  readonly kind: keyof typeof SHADES
-  readonly from: number
-  readonly to: number
-  /** For the legend. Default: that of its kind. */
-  readonly text?: string
-}
-
-/** chart.css has the same colours, for the legend. */
-const SHADES = {
-  pause: { text: 'the storage paused', colour: 'warning', opacity: 0.25 },
-  outage: { text: "some objects couldn't be used", colour: 'warning', opacity: 0.12 },
-  recovery: { text: 'from a command until the load was back', colour: 'accent', opacity: 0.08 },
-  change: { text: 'the rate changed', colour: 'leads', opacity: 0.12 },
-  errors: { text: 'operations failed', colour: 'bad', opacity: 0.08 },
-}
-/** Of the bar that marks a time of errors, CSS pixels. */
-const ERROR_BAR = 5
-/** Of the arrow above a part that is cut off, CSS pixels. */
-const ARROW_HEIGHT = 8
 
 const HEIGHT = 280
 /** Room for the longest text on the x axis, CSS pixels. */
 const TICK_WIDTH = 76
-/** Between two lines where stages begin, CSS pixels. */
-const LANDMARK_GAP = 6
+/** The same for a time with milliseconds, which a chart of a few seconds has. */
+const FINE_TICK_WIDTH = 104
+/** A shorter drag is a click, CSS pixels. */
+const DRAG_MIN = 4
+/** By the keys that move the cursor: by how many points. */
+const CURSOR_KEYS: Readonly<Record<string, number>> = {
+  ArrowLeft: -1,
+  ArrowRight: 1,
+  PageUp: -10,
+  PageDown: 10,
+  Home: -Infinity,
+  End: Infinity,
+}
+/** By the keys that zoom: how much of the shown time remains. */
+const ZOOM_KEYS: Readonly<Record<string, number>> = { '+': 0.5, '=': 0.5, '-': 2 }
 /** Lines that are read at the cursor; of more, the highest. */
 const READ_MAX = 10
+const EVENTS_READ_MAX = 3
 
 /**
- * Draws an interactive line chart with uPlot. `label` must be unique on the page: by it, the chart keeps its zoom and its hidden lines when
- * the page is drawn again.
+ * Draws an interactive line chart with uPlot. `label` must be unique on the page: by it, the chart keeps its hidden lines when the
+ * page is drawn again.
  */
 export function lineChart(label: string, spec: ChartSpec): HTMLElement {
   return keepAcrossRedraws(
@@ -113,16 +104,13 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
   const title = h('h3')
   const load = h('p', { class: 'load' })
   const hint = `hint-${label.replaceAll(' ', '-')}`
+  const keys = h('span', { id: hint, class: 'unseen' })
   const frame = h(
     'div',
     { class: 'frame', tabindex: 0, role: 'group', 'aria-label': label, 'aria-describedby': hint, onkeydown: onKey },
     plot,
     readout,
-    h(
-      'span',
-      { id: hint, class: 'unseen' },
-      'Use the arrow keys to read the chart. A table with the same numbers follows.',
-    ),
+    keys,
   )
   const png = pictureButton(label, () => spec?.title ?? label)
   const element = h(
@@ -139,8 +127,8 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
 
   function onKey(event: Event): void {
     if (!(event instanceof KeyboardEvent) || chart === null || spec === null) return
-    const step = { ArrowLeft: -1, ArrowRight: 1, PageUp: -10, PageDown: 10 }[event.key]
-    if (step === undefined) return
+    const step = CURSOR_KEYS[event.key]
+    if (step === undefined) return zoomByKey(event, spec, chart.cursor.idx)
     event.preventDefault()
     const last = spec.xs.length - 1
     const next = Math.min(last, Math.max(0, (chart.cursor.idx ?? (step > 0 ? -1 : last + 1)) + step))
@@ -151,7 +139,9 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
     chart?.destroy()
     chart = null
     if (spec === null || spec.lines.length === 0) return
-    chart = new uPlot(optionsOf(spec, paperWidth() ?? (plot.clientWidth || 600), hidden, read), dataOf(spec), plot)
+    const first = spec
+    const options = optionsOf(() => spec ?? first, paperWidth() ?? (plot.clientWidth || 600), hidden, read)
+    chart = new uPlot(options, dataOf(spec), plot)
     drawLegend(spec)
   }
 
@@ -168,9 +158,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
           line.label,
         ),
       ),
-      [...new Map(current.shades?.map(({ kind, text = SHADES[kind].text }) => [text, kind]))].map(([text, kind]) =>
-        h('span', {}, h('i', { class: `shade ${kind}` }), text),
-      ),
+      keysOfShades(current).map(([text, kind]) => h('span', {}, h('i', { class: `shade ${kind}` }), text)),
       current.limit && h('span', {}, h('i', { class: 'shade limit' }), current.limit.label),
       clipping && h('span', {}, `▲ cut off: stages that aren't measured reach ${current.formatY(clipping.peak)}`),
     )
@@ -195,6 +183,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
     })
     const shown = values.length <= READ_MAX ? values : [...values].sort((a, b) => b.value - a.value).slice(0, READ_MAX)
     const total = current.total?.[at]
+    const events = eventsAt(current, at)
     fill(
       readout,
       h('b', {}, current.formatX(x)),
@@ -204,12 +193,13 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
       ),
       values.length > shown.length && h('span', {}, `and ${values.length - shown.length} more`),
       current.cells && readCells(current.cells, at),
+      events.map((text) => h('span', {}, text)),
     )
     const cursor = chart.bbox.left / devicePixelRatio + (chart.cursor.left ?? 0)
     const isRight = cursor < plot.clientWidth / 2
     readout.style.left = isRight ? `${cursor + 14}px` : 'auto'
     readout.style.right = isRight ? 'auto' : `${plot.clientWidth - cursor + 14}px`
-    readout.hidden = values.length === 0
+    readout.hidden = values.length + events.length === 0
   }
 
   new ResizeObserver(() => {
@@ -221,10 +211,13 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
   return {
     element,
     update(fresh: ChartSpec) {
-      const now = { shape: shapeOf(fresh, clippingIn(fresh, hidden)), data: JSON.stringify(dataOf(fresh)) }
+      const data = JSON.stringify([dataOf(fresh), fresh.landmarks, fresh.shades])
+      const now = { shape: shapeOf(fresh, clippingIn(fresh, hidden)), data }
       spec = fresh
       title.textContent = fresh.title
       fill(load, fresh.load)
+      const zooming = fresh.time === undefined ? '' : ' Plus and minus zoom, and Escape shows the whole run.'
+      keys.textContent = `Use the arrow keys to read the chart.${zooming} A table with the same numbers follows.`
       if (now.shape !== drawn.shape) draw()
       // Setting the same data again would undo the reader's zoom.
       else if (now.data !== drawn.data) chart?.setData(dataOf(fresh))
@@ -234,20 +227,43 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
   }
 }
 
-function shapeOf(
-  { lines, logarithmic, ticks, landmarks, shades, title, cells }: ChartSpec,
-  clipping: Clipping | null,
-): string {
+/** Zooms a chart over time if the key asks for that: around the point with the index `cursor`, or else around the middle. */
+function zoomByKey(event: KeyboardEvent, { time, xs }: ChartSpec, cursor: number | null | undefined): void {
+  // With these keys, the browser zooms the page.
+  if (time === undefined || event.ctrlKey || event.metaKey) return
+  if (event.key === 'Escape') return time.zoom(null)
+  const share = ZOOM_KEYS[event.key]
+  if (share === undefined) return
+
+  event.preventDefault()
+  const [from = 0, to = 0] = [xs[0], xs.at(-1)]
+  const middle = xs[cursor ?? -1] ?? (from + to) / 2
+  time.zoom({ from: middle - share * (middle - from), to: middle + share * (to - middle) })
+}
+
+/** Returns the texts of the first few events in the interval that begins at the point with this index. */
+function eventsAt({ xs, shades = [] }: ChartSpec, at: number): string[] {
+  const [from = 0, to = from] = [xs[at], xs[at + 1]]
+  return shades.flatMap((shade) => (shade.from < to && shade.to >= from && shade.event) || []).slice(0, EVENTS_READ_MAX)
+}
+
+function keysOfShades({ shades }: ChartSpec): [text: string, kind: Shade['kind']][] {
+  return [...new Map(shades?.map(({ kind, text = SHADES[kind].text }) => [text, kind]))]
+}
+
+/** Returns a text that changes if the chart must be made again, and not only be given new values. */
+function shapeOf(spec: ChartSpec, clipping: Clipping | null): string {
+  const { lines, logarithmic, ticks, title, titleX, cells } = spec
   // The colour stands for the theme.
   return JSON.stringify([
     lines.map(({ label }) => label),
     logarithmic,
     ticks,
-    landmarks,
-    shades,
+    keysOfShades(spec),
     clipping,
     title,
-    cells?.columns.length,
+    titleX,
+    cells && [cells.columns.length, spec.xs[0]],
     colour('text'),
     paperWidth(),
   ])
@@ -264,13 +280,16 @@ function dataOf({ xs, lines }: ChartSpec): UPlot.AlignedData {
   return [[...xs], ...lines.map(({ values }) => [...values])]
 }
 
+/** `newest` returns the spec of the last update. Only its values, marks and callbacks may differ from those at this call. */
 function optionsOf(
-  spec: ChartSpec,
+  newest: () => ChartSpec,
   width: number,
   hidden: ReadonlySet<string>,
   read: (at: number | null | undefined) => void,
 ): UPlot.Options {
-  const paths = spec.stepped === true ? uPlot.paths.stepped?.({ align: 1 }) : undefined
+  const spec = newest()
+  const isTime = spec.time !== undefined
+  const paths = isTime ? uPlot.paths.stepped?.({ align: 1 }) : undefined
   const { cells } = spec
   const limit = spec.limit?.y
   const range = spec.logarithmic === true ? decades : fromZero
@@ -287,9 +306,9 @@ function optionsOf(
     // Half of the last mark's text is to the right of the axis.
     padding: [null, 36, null, null],
     legend: { show: false },
-    cursor: { drag: { x: true, y: false }, points: { size: 6 } },
+    cursor: { drag: { x: true, y: false, setScale: !isTime }, points: { size: 6 } },
     scales: { x: { time: false }, y: { distr: spec.logarithmic === true ? 3 : 1, range: around } },
-    axes: axesOf(spec),
+    axes: axesOf(newest),
     series: [
       {},
       ...spec.lines.map((line) => ({
@@ -306,15 +325,27 @@ function optionsOf(
     ],
     hooks: {
       setCursor: [(chart) => read(chart.cursor.left !== undefined && chart.cursor.left < 0 ? null : chart.cursor.idx)],
+      setSelect: [(chart) => zoomToSelection(chart, newest())],
+      ready: [({ over }) => over.addEventListener('dblclick', () => newest().time?.zoom(null))],
       draw: [
-        (chart) => cells && drawCells(chart, spec.xs, cells),
-        (chart) => drawShades(chart, spec.shades ?? []),
-        (chart) => drawLandmarks(chart, spec.landmarks ?? []),
+        (chart) => cells && drawCells(chart, newest().xs, newest().cells ?? cells),
+        (chart) => drawShades(chart, newest().shades ?? []),
+        (chart) => drawLandmarks(chart, newest().landmarks ?? []),
         (chart) => drawLimit(chart, limit),
         (chart) => drawClipped(chart, clipping?.parts ?? []),
       ],
     },
   }
+}
+
+function zoomToSelection(chart: UPlot, { time }: ChartSpec): void {
+  const { left, width } = chart.select
+  if (time === undefined) return
+
+  const period = { from: chart.posToVal(left, 'x'), to: chart.posToVal(left + width, 'x') }
+  chart.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false)
+  // The zoom may replace this chart, which is still handling the mouse.
+  if (width >= DRAG_MIN) setTimeout(() => time.zoom(period))
 }
 
 function fromZero(_: number, highest: number): [number, number] {
@@ -327,7 +358,8 @@ function decades(lowest: number, highest: number): [number, number] {
   return [10 ** Math.floor(low - 0.01), 10 ** Math.ceil(high + 0.01)]
 }
 
-function axesOf({ formatX, formatTick, ticks, titleX, titleY, logarithmic, isTime }: ChartSpec): UPlot.Axis[] {
+function axesOf(newest: () => ChartSpec): UPlot.Axis[] {
+  const { formatX, formatTick, ticks, titleX, titleY, logarithmic, time } = newest()
   const common = {
     stroke: colour('muted'),
     grid: { stroke: colour('grid'), width: 1 },
@@ -341,9 +373,11 @@ function axesOf({ formatX, formatTick, ticks, titleX, titleY, logarithmic, isTim
       label: titleX,
       labelSize: 20,
       size: 28,
-      values: (_, splits) =>
-        splits.map((value) => (value === null ? '' : isTime ? formatAxisTime(value) : withoutZeros(formatX(value)))),
-      ...(isTime === true ? { incrs: TIME_STEPS, space: TICK_WIDTH } : {}),
+      values: (_, splits) => splits.map((value) => (value === null ? '' : withoutZeros(formatX(value)))),
+      ...(time && {
+        splits: (chart) => timeTicksOf(chart, newest()).map(({ at }) => at),
+        values: (chart) => timeTicksOf(chart, newest()).map(({ text }) => text),
+      }),
       ...(ticks === undefined ? {} : { splits: () => [...ticks], filter: (chart, splits) => thinned(chart, splits) }),
     },
     {
@@ -357,6 +391,13 @@ function axesOf({ formatX, formatTick, ticks, titleX, titleY, logarithmic, isTim
       }),
     },
   ]
+}
+
+function timeTicksOf({ width }: UPlot, { time, xs }: ChartSpec): readonly TimeTick[] {
+  const [from = 0, to = 0] = [xs[0], xs.at(-1)]
+  // The y axis and the padding take about the room of two marks.
+  const most = width / TICK_WIDTH - 2
+  return time?.ticks({ from, to }, to - from < most ? width / FINE_TICK_WIDTH - 1.5 : most) ?? []
 }
 
 /** Every nth mark, so that their texts don't overlap. */
@@ -373,91 +414,6 @@ function roundValues(low: number, high: number): number[] {
     values.push(...factors.map((factor) => factor * 10 ** power))
   }
   return values.filter((value) => value >= low && value <= high)
-}
-
-function drawShades(chart: UPlot, shades: readonly Shade[]): void {
-  const { ctx, bbox } = chart
-  ctx.save()
-  for (const { kind, from, to } of shades) {
-    const left = Math.max(bbox.left, chart.valToPos(from, 'x', true))
-    const right = Math.min(bbox.left + bbox.width, chart.valToPos(to, 'x', true))
-    if (right < left) continue
-    const width = Math.max(devicePixelRatio, right - left)
-    ctx.fillStyle = colour(SHADES[kind].colour)
-    ctx.globalAlpha = SHADES[kind].opacity
-    ctx.fillRect(left, bbox.top, width, bbox.height)
-    ctx.globalAlpha = 1
-    const bar = ERROR_BAR * devicePixelRatio
-    if (kind === 'errors') ctx.fillRect(left, bbox.top + bbox.height - bar, width, bar)
-  }
-  ctx.restore()
-}
-
-/** A row of arrows above each part that is cut off. */
-function drawClipped(chart: UPlot, parts: Clipping['parts']): void {
-  const { ctx, bbox } = chart
-  const size = ARROW_HEIGHT * devicePixelRatio
-  const base = bbox.top - devicePixelRatio
-  ctx.save()
-  ctx.fillStyle = colour('text')
-
-  let x = bbox.left
-  for (const { from, to } of parts) {
-    const right = Math.min(bbox.left + bbox.width, chart.valToPos(to, 'x', true))
-    for (x = Math.max(x, chart.valToPos(from, 'x', true)); x <= right; x += 2 * size) {
-      ctx.beginPath()
-      ctx.moveTo(x - size / 2, base)
-      ctx.lineTo(x, base - size)
-      ctx.lineTo(x + size / 2, base)
-      ctx.fill()
-    }
-  }
-  ctx.restore()
-}
-
-function drawLimit(chart: UPlot, limit: number | undefined): void {
-  if (limit === undefined) return
-  const { ctx, bbox } = chart
-  ctx.save()
-  ctx.strokeStyle = colour('bad')
-  ctx.lineWidth = 1.5 * devicePixelRatio
-  ctx.setLineDash([6 * devicePixelRatio, 4 * devicePixelRatio])
-  ctx.beginPath()
-  ctx.moveTo(bbox.left, chart.valToPos(limit, 'y', true))
-  ctx.lineTo(bbox.left + bbox.width, chart.valToPos(limit, 'y', true))
-  ctx.stroke()
-  ctx.restore()
-}
-
-function drawLandmarks(chart: UPlot, landmarks: readonly Landmark[]): void {
-  const { ctx, bbox } = chart
-  const unit = devicePixelRatio
-  ctx.save()
-  ctx.font = `${12 * unit}px system-ui, sans-serif`
-  ctx.textAlign = 'left'
-  ctx.textBaseline = 'top'
-  let free = 0
-  for (const [index, { at, text, strong }] of landmarks.entries()) {
-    const x = chart.valToPos(at, 'x', true)
-    if (x < bbox.left - 1 || x > bbox.left + bbox.width) continue
-    const next = landmarks.slice(index + 1).find((one) => one.strong === strong)
-    // Of many short stages, only some have a line.
-    if (!strong && x < free) continue
-    if (!strong) free = x + LANDMARK_GAP * unit
-    ctx.strokeStyle = colour(strong ? 'warning' : 'line')
-    ctx.fillStyle = colour(strong ? 'warning' : 'muted')
-    ctx.setLineDash(strong ? [5 * unit, 3 * unit] : [])
-    ctx.lineWidth = unit
-    ctx.beginPath()
-    ctx.moveTo(x, bbox.top)
-    ctx.lineTo(x, bbox.top + bbox.height)
-    ctx.stroke()
-    // Leaders and commands are written in a row below the stages. A text that would overlap the next one is omitted.
-    const end = next === undefined ? bbox.left + bbox.width : chart.valToPos(next.at, 'x', true)
-    if (x + ctx.measureText(text).width + 8 * unit > end) continue
-    ctx.fillText(isolateRightToLeft(text), x + 4 * unit, bbox.top + 2 * unit + (strong ? 14 * unit : 0))
-  }
-  ctx.restore()
 }
 
 /** Opaque, because stacked areas are drawn over each other. */

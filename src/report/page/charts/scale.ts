@@ -1,20 +1,16 @@
 /** The scale of the timeline. Pure. */
 
 import type { ReportData } from '../../types.ts'
+import { type Period, type TimeTick, timeOfDay, timeTicks } from '../clock.ts'
 
 export interface Scale {
   readonly position: (seconds: number) => number
-  readonly ticks: readonly number[]
-  readonly isTrue: boolean
+  /** Tells whether a moment, or some of the time from it until `to`, is on the scale. */
+  readonly has: (from: number, to?: number) => boolean
+  readonly ticks: readonly TimeTick[]
 }
 
-/** Steps of time axes, seconds: people think in minutes and hours. */
-export const TIME_STEPS = [
-  ...[0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30],
-  ...[1, 2, 5, 10, 15, 30].map((minutes) => minutes * 60),
-  ...[1, 2, 3, 6, 12, 24, 48, 96, 192].map((hours) => hours * 3600),
-]
-
+const TICKS_MAX = 8
 /** With more stages than this, there is no room to enlarge some. */
 const ENLARGED_MAX = 40
 /** Minimum share of the width of an enlarged stage; less if there are many stages. */
@@ -22,11 +18,19 @@ const SHARE_MIN = 0.08
 
 /**
  * Returns the scale of the timeline, which converts seconds to positions from 0 to 1. `widened` enlarges short stages: each stage then has
- * its own scale, and the ticks are where stages begin.
+ * its own scale, and the ticks are where stages begin. A `zoom` is always to scale.
  */
-export function timeScale(data: ReportData, widened: boolean): Scale {
+export function timeScale(data: ReportData, widened: boolean, zoom: Period | null = null): Scale {
   const end = Math.max(data.seconds, 1e-3)
-  if (!widened) return { position: (seconds) => clamp(seconds / end), ticks: niceTicks(end), isTrue: true }
+  if (!widened || zoom !== null) {
+    const shown = zoom ?? { from: 0, to: end }
+    return {
+      position: (seconds) => clamp((seconds - shown.from) / (shown.to - shown.from)),
+      has: (from, to = from) => zoom === null || (from <= zoom.to && to >= zoom.from),
+      ticks: timeTicks(data.origin, shown, TICKS_MAX),
+    }
+  }
+
   const borders = [...new Set([0, ...data.stages.map(({ to }) => to), end])].sort((a, b) => a - b)
   const lengths = borders.slice(1).map((border, at) => border - (borders[at] ?? 0))
   const least = end * Math.min(SHARE_MIN, 0.5 / Math.max(1, lengths.length))
@@ -43,10 +47,13 @@ export function timeScale(data: ReportData, widened: boolean): Scale {
     return clamp((starts[at] ?? 1) + Math.max(0, inside) * ((widths[at] ?? 0) / total))
   }
   // Texts need some room.
-  const ticks = borders.filter(
-    (border, at) => at === 0 || position(border) - position(borders[at - 1] ?? 0) >= SHARE_MIN / 2,
-  )
-  return { position, ticks, isTrue: false }
+  const ticks: TimeTick[] = []
+  for (const at of borders) {
+    const last = ticks.at(-1)
+    const hasRoom = last === undefined || position(at) - position(last.at) >= 1 / TICKS_MAX
+    if (hasRoom) ticks.push({ at, text: timeOfDay(data.origin, at, end / TICKS_MAX) })
+  }
+  return { position, has: () => true, ticks }
 }
 
 /**
@@ -59,9 +66,4 @@ export function hasShortStages({ stages, seconds }: ReportData): boolean {
 
 function clamp(share: number): number {
   return Math.min(1, Math.max(0, share))
-}
-
-function niceTicks(end: number): number[] {
-  const step = TIME_STEPS.find((choice) => choice >= end / 8) ?? end / 8
-  return Array.from({ length: Math.floor(end / step) + 1 }, (_, at) => at * step)
 }

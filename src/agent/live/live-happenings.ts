@@ -1,0 +1,172 @@
+/**
+ * What has happened in the running stage, each with its own times: stalls, errors, commands, and lost or silent agents. An edition has
+ * exact times. What came after the last edition of a process is known from its progress reports, to a second. No clock.
+ */
+
+import { type Happening, happeningsOf } from '../../results/mod.ts'
+import type { AgentStage } from '../../results/reports/plan-record.ts'
+import { knownSpanOf } from '../../results/reports/processes.ts'
+import { seenBy } from '../../results/timeline/seen.ts'
+import type { Action } from '../../work/timed-command.ts'
+import type { StageProgress } from '../../work/types.ts'
+import { type AgentView, reportSecondsOf } from '../control/progress.ts'
+import type { TimedWork } from './live-rows.ts'
+
+/** Of what the reports of all agents show, the longest are kept. Each agent has its share, but at least the second number. */
+const HEARD_MAX = 20_000
+const HEARD_OF_AGENT_MIN = 20
+/** A decision records silences from this length on, ms. */
+const SILENCE_MS_MIN = 5000
+
+interface Process {
+  readonly agent: string
+  /** It is known to have worked between these times of the load. */
+  fromMs: number
+  untilMs: number
+  heard: Happening[]
+  /** From its last edition, which knows the time up to `toldMs`. */
+  told: readonly Happening[]
+  toldMs: number
+}
+
+/** Collects the happenings of one stage from progress reports, editions and the leader's digests. */
+export class StageHappenings {
+  /** By peer ID. */
+  readonly #processes = new Map<string, Process>()
+  /** By agent, in order of time. */
+  readonly #silences = new Map<string, Happening[]>()
+  readonly #reportMs: number
+  readonly #heardMax: number
+
+  constructor(agents: number) {
+    this.#reportMs = 1000 * reportSecondsOf(agents)
+    this.#heardMax = Math.max(HEARD_OF_AGENT_MIN, HEARD_MAX / Math.max(1, agents))
+  }
+
+  /** Notes the stall and the errors of a progress report. `work`: since the report before it, if that was heard. */
+  hear(peer: string, agent: string, { seconds, waiting }: StageProgress, work: TimedWork | null): void {
+    if (seconds === 0) return
+    const nowMs = 1000 * seconds
+    const process = this.#processOf(peer, agent, Math.max(0, nowMs - this.#reportMs))
+    process.untilMs = Math.max(process.untilMs, nowMs)
+
+    const agents = [agent]
+    if (waiting !== undefined) {
+      const fromMs = Math.max(0, nowMs - waiting.pausedMs)
+      this.#extend(
+        process.heard,
+        { kind: 'pause', agents, op: waiting.kinds[0] ?? null, fromMs, ms: nowMs - fromMs },
+        0,
+      )
+    }
+    if (work !== null && work.errors > 0) {
+      const fromMs = 1000 * work.from
+      const errors = { kind: 'errors', agents, fromMs, ms: nowMs - fromMs, failed: work.errors } as const
+      this.#extend(process.heard, errors, 2 * this.#reportMs)
+    }
+  }
+
+  /** Takes the happenings of an edition in place of all that was known about its process until then. */
+  read(edition: AgentStage): void {
+    const { process: peer, agent, result, commands = [] } = edition
+    const { fromMs, untilMs } = knownSpanOf(result)
+    const process = this.#processOf(peer, agent, fromMs)
+    if (untilMs < process.toldMs) return
+
+    const load = { agents: [edition], plannedMs: Number.POSITIVE_INFINITY, commandsAt: [], canTimeOut: false }
+    process.told = [
+      ...happeningsOf(seenBy(edition, load)),
+      ...(result.actions ?? []).map((action) => commandOf(action, [agent])),
+      ...commands.map((action) => commandOf(action, [])),
+    ]
+    process.toldMs = untilMs
+    process.fromMs = fromMs
+    process.untilMs = Math.max(process.untilMs, untilMs)
+    process.heard = process.heard.filter((one) => endOf(one) > untilMs)
+  }
+
+  /** Notes which agents don't answer the leader. `nowMs`: how long the load has run. */
+  noteSilent(agents: readonly AgentView[], nowMs: number): void {
+    for (const { name, state, silentMs = 0 } of agents) {
+      if (state !== 'working' || silentMs < SILENCE_MS_MIN) continue
+      const silences = this.#silences.get(name) ?? []
+      this.#silences.set(name, silences)
+      const fromMs = Math.max(0, nowMs - silentMs)
+      this.#extend(silences, { kind: 'silence', agents: [name], fromMs, ms: nowMs - fromMs }, 0)
+    }
+  }
+
+  /** Returns all that is known. `nowMs`: how long the load has run. */
+  all(agents: readonly AgentView[], nowMs: number): Happening[] {
+    const byAgent = Map.groupBy(this.#processes.values(), ({ agent }) => agent)
+    return agents.flatMap(({ name, state, silentMs }) => {
+      const processes = (byAgent.get(name) ?? []).sort((a, b) => a.fromMs - b.fromMs)
+      const silences = (this.#silences.get(name) ?? []).map((one, at, { length }) => ({
+        ...one,
+        isOpen: at === length - 1 && silentMs !== undefined && endOf(one) > nowMs - silentMs,
+      }))
+      return [
+        ...processes.flatMap((one) => this.#seenBy(one, state === 'working' && one === processes.at(-1))),
+        ...silences,
+        ...lossesOf(name, processes, state === 'dead' ? nowMs : null),
+      ]
+    })
+  }
+
+  /** An edition and the reports after it may both know of one stall. Their parts overlap, so they become one event. */
+  #seenBy({ heard, told, toldMs, untilMs }: Process, isWorking: boolean): Happening[] {
+    const later = heard.flatMap((one): Happening[] => {
+      const fromMs = one.kind === 'pause' ? one.fromMs : Math.max(one.fromMs, toldMs)
+      const ms = endOf(one) - fromMs
+      const failed = one.failed === undefined ? {} : { failed: Math.round((one.failed * ms) / one.ms) }
+      return endOf(one) > toldMs ? [{ ...one, ...failed, fromMs, ms, isOpen: isWorking && endOf(one) >= untilMs }] : []
+    })
+    const isCurrent = isWorking && untilMs - toldMs < 2 * this.#reportMs
+    return [...told.map((one) => ({ ...one, isOpen: one.isOpen === true && isCurrent })), ...later]
+  }
+
+  #processOf(peer: string, agent: string, fromMs: number): Process {
+    const process = this.#processes.get(peer) ?? { agent, fromMs, untilMs: 0, heard: [], told: [], toldMs: 0 }
+    this.#processes.set(peer, process)
+    return process
+  }
+
+  /** Appends a happening, or joins it with the last of its kind if that ended at most `slackMs` before it. */
+  #extend(list: Happening[], next: Happening, slackMs: number): void {
+    const at = list.findLastIndex(({ kind }) => kind === next.kind)
+    const last = list[at]
+    if (last !== undefined && next.fromMs <= endOf(last) + slackMs) {
+      const failed = next.failed === undefined ? {} : { failed: next.failed + (last.failed ?? 0) }
+      list[at] = { ...last, ...failed, ms: Math.max(last.ms, endOf(next) - last.fromMs) }
+      return
+    }
+
+    if (list.length >= this.#heardMax) {
+      const shortestMs = Math.min(...list.map(({ ms }) => ms))
+      list.splice(
+        list.findIndex(({ ms }) => ms === shortestMs),
+        1,
+      )
+    }
+    list.push(next)
+  }
+}
+
+/** `agents`: where it ran; none for the submitter. */
+function commandOf({ name, atMs, ms }: Action, agents: readonly string[]): Happening {
+  return { kind: 'command', name, agents, fromMs: atMs, ms }
+}
+
+function endOf({ fromMs, ms }: Happening): number {
+  return fromMs + ms
+}
+
+/** Returns the times between the processes of an agent. `lostUntilMs`: now, if the last one is lost too. */
+function lossesOf(agent: string, processes: readonly Process[], lostUntilMs: number | null): Happening[] {
+  return processes.flatMap(({ untilMs: fromMs }, at) => {
+    const successor = processes[at + 1]
+    const untilMs = successor?.fromMs ?? lostUntilMs
+    if (untilMs === null) return []
+    return { kind: 'loss', agents: [agent], fromMs, ms: Math.max(0, untilMs - fromMs), isOpen: successor === undefined }
+  })
+}

@@ -1,0 +1,48 @@
+/** What an agent tells other peers about its running stage. Pure. */
+
+import { histogramText, sumOfHistograms } from '../work/results/fine-histogram.ts'
+import type { StageProgress } from '../work/types.ts'
+import type { AgentProgress } from './control/feed.ts'
+import { reportSecondsOf } from './control/progress.ts'
+
+/**
+ * Turns the engine's progress of each second into reports for other peers. With more than 256 agents, the mesh only sends some of these,
+ * such as every fourth with 1,000. So each report has the histogram and the maximum of all seconds since the one that was sent before it.
+ */
+export class ProgressReports {
+  readonly #uid: string
+  readonly #seconds: number
+  #sequence = 0
+  #recent: Pick<StageProgress, 'histogram' | 'maxNs'>[] = []
+
+  constructor(uid: string, agents: number) {
+    this.#uid = uid
+    this.#seconds = Math.ceil(reportSecondsOf(agents))
+  }
+
+  next(sequence: number, { latencies, histogram, ...progress }: StageProgress): AgentProgress {
+    const earlier = sequence === this.#sequence ? this.#recent : []
+    this.#sequence = sequence
+    this.#recent = [...earlier, { histogram, maxNs: progress.maxNs }].slice(-this.#seconds)
+
+    const all = sumOfHistograms(this.#recent.map((one) => one.histogram))
+    const report = { uid: this.#uid, sequence, progress: shortened(progress), latencies }
+    if (all === undefined) return report
+
+    const maxNs = Math.max(...this.#recent.map((one) => one.maxNs ?? 0))
+    return { ...report, progress: { ...report.progress, maxNs }, histogram: histogramText(all) }
+  }
+}
+
+/** Drops the digits that mean nothing. A report may go to every other agent each second, and each agent has a budget for its traffic. */
+function shortened({ seconds, opsPerSecond, bytesPerSecond, done, ...progress }: StageProgress): StageProgress {
+  const short = (value: number): number => Number(value.toPrecision(6))
+  return {
+    ...progress,
+    // A report of 0 s says that the load hasn't begun.
+    seconds: Math.ceil(1000 * seconds) / 1000,
+    opsPerSecond: short(opsPerSecond),
+    bytesPerSecond: short(bytesPerSecond),
+    done: done && short(done),
+  }
+}

@@ -1,0 +1,92 @@
+/** The intervals of a stage's series: where they are, and what all operations in some of them add up to. Pure. */
+
+import { HistogramSum, histogramInText, percentileOf } from '../../../work/results/fine-histogram.ts'
+import type { AgentSeries, LoadSeries, StageSeries } from '../../types.ts'
+import type { Period } from '../clock.ts'
+
+export type Measure = Exclude<keyof AgentSeries, 'name'>
+
+/** What a load did in a period. A latency is null if it is unknown, or if no operation succeeded. */
+export interface PeriodFigures {
+  readonly opsPerSecond: number
+  readonly mibPerSecond: number
+  readonly errors: number
+  readonly p50Us: number | null
+  readonly p99Us: number | null
+  readonly maxUs: number | null
+}
+
+/** Times differ by less than this if only rounding sets them apart, seconds. */
+const ROUNDING = 1e-4
+
+/** Returns where each interval of a stage begins, and where the last one ends. */
+function boundsOf({ from, to, step, total }: StageSeries): number[] {
+  return [...total.opsPerSecond.map((_, at) => from + at * step), to]
+}
+
+/** Returns the x values of a stage's lines: the bounds of its intervals, and a point right after them, which ends the line. */
+export function edgesOf(stage: StageSeries): number[] {
+  return [...boundsOf(stage), stage.to + 1e-6]
+}
+
+/** Returns the values of a line at the edges of these stages. `valuesIn` gives those of a stage's intervals, if the line is in it. */
+export function valuesAtEdges(
+  stages: readonly StageSeries[],
+  valuesIn: (stage: StageSeries) => readonly (number | null)[] | undefined,
+): (number | null)[] {
+  return stages.flatMap((stage) => {
+    const values = valuesIn(stage)
+    return values === undefined ? edgesOf(stage).map(() => null) : [...values, values.at(-1) ?? null, null]
+  })
+}
+
+/** Returns the stages that have some time in a period. */
+export function stagesIn(stages: readonly StageSeries[], { from, to }: Period): StageSeries[] {
+  return stages.filter((stage) => stage.from < to - ROUNDING && stage.to > from + ROUNDING)
+}
+
+/** Widens a period to whole intervals. An end that lies in no stage stays. */
+export function widened(period: Period, stages: readonly StageSeries[]): Period {
+  const touched = stagesIn(stages, period)
+  const [first, last] = [touched[0], touched.at(-1)]
+  return {
+    from: (first && boundsOf(first).findLast((bound) => bound <= period.from + ROUNDING)) ?? period.from,
+    to: (last && boundsOf(last).find((bound) => bound >= period.to - ROUNDING)) ?? period.to,
+  }
+}
+
+/**
+ * Adds up the intervals of one line of `stage` that a period touches. Percentiles come from the sum of their histograms. Old results have
+ * none, and give the highest percentile of any interval, which is an upper limit.
+ */
+export function figuresIn(stage: StageSeries, line: LoadSeries, { from, to }: Period): PeriodFigures {
+  const bounds = boundsOf(stage)
+  const histograms = new HistogramSum()
+  const sums = { seconds: 0, ops: 0, mib: 0, errors: 0 }
+  const highest = { p50Us: 0, p99Us: 0, maxUs: 0 }
+
+  for (const [at, opsPerSecond] of line.opsPerSecond.entries()) {
+    const [begin = 0, end = 0] = [bounds[at], bounds[at + 1]]
+    if (begin >= to - ROUNDING || end <= from + ROUNDING) continue
+
+    sums.seconds += end - begin
+    sums.ops += opsPerSecond * (end - begin)
+    sums.mib += (line.mibPerSecond[at] ?? 0) * (end - begin)
+    sums.errors += line.errors[at] ?? 0
+    histograms.add(histogramInText(line.histograms?.[at] ?? '') ?? undefined)
+    for (const key of ['p50Us', 'p99Us', 'maxUs'] as const) highest[key] = Math.max(highest[key], line[key]?.[at] ?? 0)
+  }
+
+  const { histogram } = histograms
+  const maxNs = 1000 * highest.maxUs || undefined
+  const percentileUs = (percent: number, upperLimitUs: number): number | null =>
+    histogram === undefined ? upperLimitUs || null : percentileOf(histogram, percent, maxNs) / 1000
+  return {
+    opsPerSecond: sums.ops / sums.seconds,
+    mibPerSecond: sums.mib / sums.seconds,
+    errors: Math.round(sums.errors),
+    p50Us: percentileUs(50, highest.p50Us),
+    p99Us: percentileUs(99, highest.p99Us),
+    maxUs: highest.maxUs || null,
+  }
+}

@@ -1,0 +1,74 @@
+/** The two charts on the first screen of a report and of the live page: the rate and the latency of all agents together. */
+
+import { formatMicroseconds, formatRate, formatShort, formatThroughput } from '../../../shared/format.ts'
+import { sum } from '../../../shared/numbers.ts'
+import type { ReportData, StageSeries } from '../../types.ts'
+import { type Child, h, muted } from '../dom.ts'
+import type { ChartLine } from './chart.ts'
+import type { Measure } from './intervals.ts'
+import { frameOf, isMeasured, loadLines, measuredEdges, totalLine } from './series-lines.ts'
+import { type TimeSpec, timeChart } from './time-chart.ts'
+
+/** CSS pixels. The charts share the first screen with the events, or with a thousand hosts. */
+const HEIGHT = 180
+/** From this mean size of an operation on, throughput says more than IOPS, as in a stage's headline. */
+const LARGE_MIB = 1 / 8
+
+/** Draws the rate and the latency of these stages side by side. A stage with several loads has a line for each. */
+export function runCharts(data: ReportData, stages: readonly StageSeries[]): Child {
+  const { shades = [], ...marks } = frameOf(stages, { ...data, leaders: [] })
+  // The sentences about trends stand above these charts, so their legends need only a word.
+  const frame = { ...marks, shades: shades.map(({ text: _, ...shade }) => shade), height: HEIGHT }
+  const rate = { ...frame, ...rateLines(data, stages), formatTick: formatShort, setsScale: measuredEdges(stages, data) }
+  const latency = {
+    ...frame,
+    ...latencyLines(stages),
+    formatY: formatMicroseconds,
+    formatTick: formatMicroseconds,
+    logarithmic: true,
+  }
+  return [
+    h(
+      'div',
+      { class: 'run-charts' },
+      timeChart('Rate of the run', data, rate),
+      timeChart('Latency of the run', data, latency),
+    ),
+    upperLimitsNote(stages),
+  ]
+}
+
+/** Draws the note that old results have no true percentiles over time. Nothing for other results. */
+export function upperLimitsNote(stages: readonly StageSeries[]): Child {
+  return (
+    stages.some(({ hasUpperLimits }) => hasUpperLimits) &&
+    muted(
+      'An older release measured this run. Its percentiles over time are upper limits: the highest of any agent and row.',
+    )
+  )
+}
+
+function rateLines(data: ReportData, stages: readonly StageSeries[]): Pick<TimeSpec, 'title' | 'lines' | 'formatY'> {
+  const latest = stages.findLast((stage) => isMeasured(stage, data)) ?? stages.at(-1)
+  const isLarge = sum(latest?.total.mibPerSecond ?? []) > LARGE_MIB * sum(latest?.total.opsPerSecond ?? [])
+  const linesOf = (measure: Measure): ChartLine[] => [
+    totalLine(stages, measure, 'all agents'),
+    ...loadLines(stages, measure),
+  ]
+
+  return isLarge
+    ? { title: 'Throughput (MiB/s)', formatY: formatThroughput, lines: linesOf('mibPerSecond') }
+    : { title: 'IOPS', formatY: formatRate, lines: linesOf('opsPerSecond') }
+}
+
+function latencyLines(stages: readonly StageSeries[]): Pick<TimeSpec, 'title' | 'lines'> {
+  const loads = loadLines(stages, 'p99Us')
+  if (loads.length > 0) return { title: 'p99 latency', lines: [totalLine(stages, 'p99Us', 'all agents'), ...loads] }
+
+  // Later lines are drawn over earlier ones. Results up to format 9 have no maximum.
+  const highest = stages.some(({ total }) => total.maxUs) ? [totalLine(stages, 'maxUs', 'max', 1)] : []
+  return {
+    title: 'Latency',
+    lines: [...highest, totalLine(stages, 'p99Us', 'p99'), totalLine(stages, 'p50Us', 'p50', 2)],
+  }
+}

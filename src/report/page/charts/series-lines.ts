@@ -1,0 +1,113 @@
+/** Turns the series of some stages into the lines of a chart over time, and into what all such charts have: marks and an x axis. */
+
+import { listed } from '../../../shared/format.ts'
+import type { EventMark } from '../../shown.ts'
+import type { ReportData, StageSeries } from '../../types.ts'
+import { stageName } from '../stages.ts'
+import { compare } from '../table.ts'
+import type { ChartLine } from './chart.ts'
+import type { Landmark, Shade } from './chart-marks.ts'
+import { edgesOf, type Measure, valuesAtEdges } from './intervals.ts'
+import type { TimeSpec } from './time-chart.ts'
+
+/** A stage has at most eight loads of their own, and one for all others. Several stages may have more names than a chart can tell apart. */
+const LOADS_MAX = 9
+
+/** An event has the shade of the first of its kinds in this table. */
+const EVENT_SHADES: Readonly<Record<EventMark['kinds'][number], Shade['kind']>> = {
+  pause: 'pause',
+  outage: 'outage',
+  errors: 'errors',
+  throttling: 'errors',
+  loss: 'absence',
+  silence: 'absence',
+  dip: 'slow',
+  slow: 'slow',
+  command: 'command',
+}
+
+/** The running stage counts too, because the reader is watching it. */
+export function isMeasured({ sequence }: StageSeries, { stages }: ReportData): boolean {
+  return stages.find((stage) => stage.sequence === sequence)?.isMeasured !== false
+}
+
+/** Tells for each edge of these stages whether it belongs to a measured one. */
+export function measuredEdges(stages: readonly StageSeries[], data: ReportData): boolean[] {
+  return stages.flatMap((stage) => new Array<boolean>(edgesOf(stage).length).fill(isMeasured(stage, data)))
+}
+
+/** Returns the line of all agents and loads together. `index` chooses its colour. */
+export function totalLine(stages: readonly StageSeries[], measure: Measure, label: string, index = 0): ChartLine {
+  return { label, index, values: valuesAtEdges(stages, ({ total }) => total[measure]) }
+}
+
+/** Returns a line for each load of the stages that have several. The first colour is left to the total. */
+export function loadLines(stages: readonly StageSeries[], measure: Measure): ChartLine[] {
+  const names = new Set(stages.flatMap(({ loads = [] }) => loads.map(({ name }) => name)))
+  return [...names].slice(0, LOADS_MAX).map((label, at) => ({
+    label,
+    index: at + 1,
+    values: valuesAtEdges(stages, ({ loads }) => loads?.find(({ name }) => name === label)?.[measure]),
+  }))
+}
+
+/** Returns a line for each agent. */
+export function agentLines(stages: readonly StageSeries[], measure: Measure): ChartLine[] {
+  const byName = new Map(stages.map((stage) => [stage, new Map(stage.agents.map((agent) => [agent.name, agent]))]))
+  return agentsIn(stages).map((label, index) => ({
+    label,
+    index,
+    values: valuesAtEdges(stages, (stage) => byName.get(stage)?.get(label)?.[measure]),
+  }))
+}
+
+/** Returns the names of the agents that have a line in these stages, in order. */
+export function agentsIn(stages: readonly StageSeries[]): string[] {
+  return [...new Set(stages.flatMap(({ agents }) => agents.map(({ name }) => name)))].sort(compare)
+}
+
+/** Returns the x values of a chart of these stages, the words for their load, and the marks of their starts, events and trends. */
+export function frameOf(
+  stages: readonly StageSeries[],
+  data: ReportData,
+): Pick<TimeSpec, 'load' | 'xs' | 'landmarks' | 'shades'> {
+  const events = data.overview.events.marks.filter(({ sequence }) =>
+    stages.some((stage) => stage.sequence === sequence),
+  )
+  const starts = stages.map(({ sequence, from }) => ({ at: from, text: stageName(data, sequence), strong: false }))
+  const changes = stages.flatMap((stage) => changesOf(stage, data))
+  const landmarks = [
+    ...changes.map(({ from }) => ({ at: from, text: 'trend', strong: true })),
+    ...stages.flatMap((stage) => commandsOf(stage, data)),
+    ...(stages.length < 2 ? [] : starts),
+    ...data.leaders.slice(1).map(({ from, name }) => ({ at: from, text: `leader: ${name}`, strong: true })),
+  ]
+
+  return {
+    load: describeChartedLoads(stages, data),
+    xs: stages.flatMap(edgesOf),
+    landmarks: landmarks.sort((a, b) => a.at - b.at),
+    shades: [...changes, ...events.map((event) => shadeOf(event, data.origin))],
+  }
+}
+
+/** Stages whose load has no words, such as a prepare, are named instead. */
+function describeChartedLoads(stages: readonly StageSeries[], data: ReportData): string {
+  const loads = stages.flatMap(({ sequence }) => data.loads[sequence] || [])
+  return listed([...new Set(loads.length > 0 ? loads : stages.map(({ sequence }) => stageName(data, sequence)))])
+}
+
+function commandsOf({ sequence, from }: StageSeries, { stages }: ReportData): Landmark[] {
+  const actions = stages.find((stage) => stage.sequence === sequence)?.actions ?? []
+  return actions.map(({ name, atMs }) => ({ at: from + atMs / 1000, text: name, strong: true }))
+}
+
+function changesOf({ sequence, from: start }: StageSeries, { stages }: ReportData): Shade[] {
+  const changes = stages.find((stage) => stage.sequence === sequence)?.rateChanges ?? []
+  return changes.map(({ from, until, text }) => ({ kind: 'change', from: start + from, to: start + until, text }))
+}
+
+function shadeOf({ at, ms, kinds, text }: EventMark, origin: number): Shade {
+  const [, kind = 'slow'] = Object.entries(EVENT_SHADES).find(([name]) => kinds.some((own) => own === name)) ?? []
+  return { kind, from: (at - origin) / 1000, to: (at + ms - origin) / 1000, event: text }
+}
