@@ -159,6 +159,12 @@ export class HostNetwork implements AsyncDisposable {
     for (const host of this.hosts) batch(host, ['link set eth0 mtu 9000 gso_max_segs 1'])
   }
 
+  /** Drops the IP packets of over `bytes` from and to this host without a word, until `heal`. */
+  limitPackets(host: Host, bytes: number): void {
+    const large = `meta length > ${bytes} drop`
+    nft(host, `add rule ${TABLE} cuts iifname != "lo" ${large}; add rule ${TABLE} leaving oifname != "lo" ${large}`)
+  }
+
   /** A firewall that rejects connections to this port, as firewalld does, until `heal`. */
   reject(host: Host, port: number): void {
     nft(host, `add rule ${TABLE} cuts iifname != "lo" tcp dport ${port} reject with icmpx admin-prohibited`)

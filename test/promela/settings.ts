@@ -75,6 +75,13 @@ const silence: Setting = {
   hasLongPaths: true,
 }
 
+const stuck: Setting = {
+  name: 'the wait for the stuck messages of 2 members',
+  file: 'stuck.pml',
+  defines: {},
+  hasLongPaths: true,
+}
+
 export const settings: readonly Setting[] = [
   barriers,
   start,
@@ -85,6 +92,7 @@ export const settings: readonly Setting[] = [
   returning,
   cutOff,
   silence,
+  stuck,
 ]
 
 /** Three bits per state: the table is full, and the search ends, after about 55 million states. */
@@ -151,6 +159,9 @@ export const lies: readonly Lie[] = [
   { name: "heartbeats lack a silent member's signs of life", define: 'LIE_SIGNS_NOT_TOLD', setting: silence },
   { name: 'a silent member is blamed for a time without a leader', define: 'LIE_OUTAGE_COUNTS', setting: silence },
   { name: 'each new leader waits anew for a silent member', define: 'LIE_COUNT_RESTARTS', setting: silence },
+  { name: 'each ping restarts the wait for a stuck message', define: 'LIE_PING_EXTENDS', setting: stuck },
+  { name: 'a message counts as stuck while others move', define: 'LIE_QUEUE_COUNTS', setting: stuck },
+  { name: 'a pause counts as the time of a stuck message', define: 'LIE_PAUSE_COUNTS', setting: stuck },
 ]
 
 export const longLies: readonly Lie[] = [

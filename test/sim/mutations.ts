@@ -1,12 +1,14 @@
 /** All mutations. */
 
 import type { Mutation } from './mutation.ts'
+import { liesOfAborts } from './mutations/lies-of-aborts.ts'
 import { liesOfAgreement } from './mutations/lies-of-agreement.ts'
 import { liesOfEditions } from './mutations/lies-of-editions.ts'
 import { liesOfGroups } from './mutations/lies-of-groups.ts'
 import { liesOfLeases } from './mutations/lies-of-leases.ts'
 import { liesOfLiveness } from './mutations/lies-of-liveness.ts'
 import { liesOfLongWork } from './mutations/lies-of-long-work.ts'
+import { liesOfPaths } from './mutations/lies-of-paths.ts'
 import { liesOfPlans } from './mutations/lies-of-plans.ts'
 import { liesOfReturns } from './mutations/lies-of-returns.ts'
 import { liesOfSilence } from './mutations/lies-of-silence.ts'
@@ -23,4 +25,6 @@ export const mutations: readonly Mutation[] = [
   ...liesOfLeases,
   ...liesOfEditions,
   ...liesOfSilence,
+  ...liesOfAborts,
+  ...liesOfPaths,
 ]

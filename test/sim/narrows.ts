@@ -4,14 +4,14 @@ import { charsOf } from './bandwidth.ts'
 
 /** Elections and pings are smaller; plans, reports and releases of the histories in paths.ts are larger. */
 const LARGE_CHARS = 4000
-/** A link drops what would make its queue longer than this. As in the mesh, it has room for one of the largest releases. */
-const QUEUE_CHARS_MAX = 900_000
 
 /** Large messages take turns on it, also those of different paths. */
 export interface Line {
   readonly charsPerMs: number
   /** Small messages pass the large ones that wait. Otherwise each path keeps its order, as a stream does. */
   readonly isOvertaken: boolean
+  /** It drops what would make the queue of a path longer than this. The mesh has room for one of the largest releases. */
+  readonly charsMax: number
   freeAt: number
 }
 
@@ -43,6 +43,10 @@ export class Narrows {
     return this.#lossy.has(`${from}>${to}`)
   }
 
+  repair(): void {
+    this.#lossy.clear()
+  }
+
   slowDown(from: string, to: string, line: Line): void {
     this.#lines.set(`${from}>${to}`, line)
   }
@@ -65,7 +69,7 @@ export class Narrows {
     if (line === undefined) return atOnce
     const chars = charsOf(message)
     if (chars <= LARGE_CHARS) return line.isOvertaken ? atOnce : { from: busyUntil, until: busyUntil }
-    if ((busyUntil - now) * line.charsPerMs + chars > QUEUE_CHARS_MAX) return null
+    if ((busyUntil - now) * line.charsPerMs + chars > line.charsMax) return null
     const start = Math.max(now, line.freeAt)
     line.freeAt = start + chars / line.charsPerMs
     this.#busyUntil.set(path, line.freeAt)

@@ -131,7 +131,7 @@ class PathHistory {
       ...(ways === 'out' || this.#fault === 'mute host' ? [] : [[host, victim.host] as [string, string]]),
     ])
     // A report takes 10 or 40 s. Each path is a stream of its own, but the leader's large messages may wait in one queue.
-    const line = { charsPerMs: prng.pick([2.5, 10]), isOvertaken: false, freeAt: 0 }
+    const line = { charsPerMs: prng.pick([2.5, 10]), isOvertaken: false, charsMax: 900_000, freeAt: 0 }
     const queue = victim === leader && prng.chance(0.5) ? { ...line, isOvertaken: true } : null
     const lineFrom = (host: string): Line => (host === victim.host ? queue : null) ?? { ...line }
     cluster.narrows.stallMs = prng.pick([0, 1800])

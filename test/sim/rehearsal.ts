@@ -32,6 +32,8 @@ export interface RehearsalOptions {
   readonly chars?: number
   readonly charsPerMs?: number
   readonly messageMs?: number
+  /** The test uses `cluster.narrows`, so members that are in contact may still be lost. */
+  readonly hasFaultyPaths?: boolean
   readonly armMs?: (host: string) => number
   /** See StageRun. */
   readonly loadArmMs?: (host: string) => number
@@ -47,7 +49,7 @@ export class Rehearsal {
 
   /** `stageMs` is the duration of a stage, which may depend on the host. */
   constructor(options: RehearsalOptions) {
-    const { count, seed = 1, stageMs = () => 100, chars = 0, charsPerMs, armMs } = options
+    const { count, seed = 1, stageMs = () => 100, chars = 0, charsPerMs, armMs, hasFaultyPaths = false } = options
     this.cluster = new Cluster({
       prng: new Prng(seed),
       hosts: Array.from({ length: count }, (_, index) => hostName(index)),
@@ -66,10 +68,16 @@ export class Rehearsal {
       ...(armMs === undefined ? {} : { armMs: ({ host }) => armMs(host) }),
     })
     const { cluster } = this
-    this.checker = new Checker({ now: () => cluster.now, calm: false, clocksJump: false })
+    this.checker = new Checker({
+      now: () => cluster.now,
+      calm: false,
+      clocksJump: false,
+      losesLarge: () => hasFaultyPaths,
+    })
     this.#steady = new SteadyRule(cluster, this.checker)
     // With limited bandwidth a leader may be unable to send, so it doesn't count as healthy.
-    if (charsPerMs === undefined) cluster.watchers.push(this.#steady, new MembershipRule(cluster, this.checker))
+    if (charsPerMs === undefined && !hasFaultyPaths)
+      cluster.watchers.push(this.#steady, new MembershipRule(cluster, this.checker))
     cluster.watchers.push(new LoadRule(cluster, this.checker, { clocksJump: false, isPrompt: true }))
     cluster.watchers.push(new AbortRule(cluster, this.checker, false))
     cluster.watchers.push(this.checker, new IncarnationRule(), new PromiseRule(), {
