@@ -11,6 +11,7 @@ import { focusOf } from './focus.ts'
 import { overviewInMarkdown } from './markdown.ts'
 import { barrierWaitMs, overviewOf } from './overview.ts'
 import { whatWasTested } from './record/tested.ts'
+import type { Overview } from './shown.ts'
 import { shownSweeps } from './study/chart-figures.ts'
 import { loadsInWords, sweepsOfRun } from './study/sweeps.ts'
 import { agentsOf } from './timeline/agent-rows.ts'
@@ -72,7 +73,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     status: summary.status,
     reason: summary.reason,
     unilateral: summary.unilateral,
-    overview,
+    overview: withMarksOnOneClock(overview, moments),
     markdown: `${overviewInMarkdown(overview, about)}\nPlan SHA-256: ${summary.hash}\n`,
     origin: moments.origin,
     seconds,
@@ -99,6 +100,15 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     ...(summary.resumed !== undefined && { resumes: summary.resumed.length }),
     notes: [...notes, ...overview.facts.map((line) => `${line}.`)],
   }
+}
+
+/** An event has the time of the leader that began its stage. The charts have that of the first leader. */
+function withMarksOnOneClock(overview: Overview, { origin, decided }: Moments): Overview {
+  const marks = overview.events.marks.map((mark) => ({
+    ...mark,
+    at: origin + 1000 * decided(mark.sequence - 1, mark.at),
+  }))
+  return { ...overview, events: { ...overview.events, marks } }
 }
 
 function latencyColumnOf(metric: string): ReportData['latencies'][number] {
