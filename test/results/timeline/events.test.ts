@@ -189,6 +189,16 @@ describe('a dip', () => {
     expect(trendsSoFar({ startAt: 0, rows: rowsOf(countsOf([180, 200], [64, 120], [180, 40])) })).toEqual([])
   })
 
+  it('is its own event, also if the load never recovers from a command before it', () => {
+    const action = { name: 'rebuild', atMs: 20_000, ms: 5, exitCode: 0, reason: '' }
+    const counts = countsOf([180, 25], [64, 10], [180, 20], [30, 4], [180, 10], [90, 40])
+    const run = runOf(loadOf(counts, { actions: [action] }), 'during: [{ at: 20s, name: rebuild, command: x, on: a }]')
+
+    expect(run.stages[0]?.recoveries).toMatchObject([{ isOpen: true }])
+    expect(timesOf(run.events)).toEqual(['command 20+0.005', 'dip 25+10', 'dip 55+4'])
+    expect(run.stages[0]?.actions[0]?.dip).toMatchObject({ fromMs: 25_000, opsPerSecond: 64 })
+  })
+
   it('changes no verdict, and is not looked for in a set-up', () => {
     const work = loadOf(countsOf([100, 20], [20, 5], [100, 20]))
     const [run, steady] = [runOf(work), runOf(loadOf(countsOf([100, 45])))]

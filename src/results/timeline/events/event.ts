@@ -26,9 +26,9 @@ export function eventOf(group: Group, tallies: KeptTallies, beforeMs: number, it
   const period = periodOf(group)
   const fromMs = Math.round(period.from.ms)
   const told = group.filter((one) => !repeatsOthers(one, group))
-  const agents = [...new Set(told.flatMap((one) => one.agents))].sort(compareNames)
+  const agents = [...new Set([...told, ...group.filter(isStall)].flatMap((one) => one.agents))].sort(compareNames)
   const commands = told.flatMap(({ name }) => name ?? [])
-  const stalls = told.filter(isStall)
+  const stalls = group.filter(isStall)
 
   return {
     sequence: iteration.sequence,
@@ -53,17 +53,16 @@ export function eventOf(group: Group, tallies: KeptTallies, beforeMs: number, it
   }
 }
 
-/** A stall lowers the rate too, and a dip is a slow load. They only get their own word if they reach further. */
+/** Operations hang in a pause too, and any stall lowers the rate. So an outage and a dip only get their own word if they reach further. */
 function repeatsOthers(one: Happening, group: Group): boolean {
-  if (one.kind !== 'dip' && one.kind !== 'slow') return false
+  if (one.kind !== 'dip' && one.kind !== 'outage') return false
 
-  const slackMs = (one.rowMs ?? 0) + GAP_MS
-  const [first, ...others] = group.filter((other) => isStall(other) || (one.kind === 'slow' && other.kind === 'dip'))
+  const [first, ...others] = group.filter((other) => isStall(other) && other.kind !== one.kind)
   if (first === undefined) return false
 
   const { from, until } = periodOf([first, ...others])
-  // A slow load counts from its command, however late that acts.
-  return (one.kind === 'slow' || one.fromMs >= from.ms - slackMs) && endOf(one) <= until.ms + slackMs
+  const slackMs = (one.rowMs ?? 0) + GAP_MS
+  return one.fromMs >= from.ms - slackMs && endOf(one) <= until.ms + slackMs
 }
 
 function totalOf(group: readonly Happening[], key: 'failed' | 'throttled'): Pick<RunEvent, 'failed' | 'throttled'> {
@@ -86,24 +85,39 @@ function isStandstill(stalls: readonly Happening[], { from, until }: Period, { w
 type CommandDip = NonNullable<StageSummary['actions'][number]['dip']>
 
 /**
- * Returns, for each command of a group after which the load got slower, its name and the time and load of that dip. It is the longest dip
- * that began before the next command. Without a dip, it is the time until the load had recovered, or else a stall.
+ * Returns the dip of each command after which the load got slower, by the command's name. It is in the command's own event, or else in the
+ * first event before the load had recovered, because a command may act late. `slow`: the times until those recoveries.
  */
-export function dipsAfterCommands(group: Group, tallies: KeptTallies): [string, CommandDip][] {
-  const commands = group.filter(({ kind }) => kind === 'command')
+export function dipsAfterCommands(
+  groups: readonly Group[],
+  slow: readonly Happening[],
+  tallies: KeptTallies,
+): Map<string, CommandDip> {
+  const starts = groups.flat().flatMap(({ kind, fromMs }) => (kind === 'command' ? fromMs : []))
+  const dips = new Map<string, CommandDip>()
 
-  return commands.flatMap(({ name = '', fromMs }): [string, CommandDip][] => {
-    const nextMs = Math.min(...commands.map((one) => one.fromMs).filter((ms) => ms > fromMs))
-    const own = group.filter((one) => {
-      const latestStartMs = one.fromMs + Math.max(GAP_MS, one.kind === 'dip' ? (one.rowMs ?? 0) : 0)
-      return latestStartMs > fromMs && latestStartMs <= nextMs
-    })
-    const ofKind = (kind: Happening['kind']) => longestOf(own.filter((one) => one.kind === kind))
-    const dip = ofKind('dip') ?? ofKind('slow') ?? ofKind('pause')
-    const load = dip && tallies.surelyWithin(periodOf([dip]))
-    if (dip === undefined || !load) return []
+  for (const [at, group] of groups.entries()) {
+    for (const { name = '', fromMs } of group.filter(({ kind }) => kind === 'command')) {
+      const nextMs = Math.min(...starts.filter((ms) => ms > fromMs))
+      const recoveredMs = Math.max(0, ...slow.filter((one) => one.fromMs === fromMs).map(endOf))
+      const later = groups.slice(at + 1).filter(([first]) => first.fromMs < recoveredMs)
+      const dip = [group, ...later].map((one) => dipIn(one, fromMs, nextMs)).find((one) => one !== undefined)
+      const load = dip && tallies.surelyWithin(periodOf([dip]))
+      if (dip === undefined || !load) continue
 
-    const { opsPerSecond, p99Us } = load
-    return [[name, { fromMs: Math.round(dip.fromMs), ms: Math.round(dip.ms), opsPerSecond, p99Us }]]
+      const { opsPerSecond, p99Us } = load
+      dips.set(name, { fromMs: Math.round(dip.fromMs), ms: Math.round(dip.ms), opsPerSecond, p99Us })
+    }
+  }
+  return dips
+}
+
+/** Returns the longest dip of a group that began between two commands. Without a dip, it is a slow load or a pause. */
+function dipIn(group: Group, commandMs: number, nextMs: number): Happening | undefined {
+  const own = group.filter(({ kind, fromMs, rowMs = 0 }) => {
+    const latestStartMs = fromMs + Math.max(GAP_MS, kind === 'dip' ? rowMs : 0)
+    return latestStartMs > commandMs && latestStartMs <= nextMs
   })
+  const ofKind = (kind: Happening['kind']) => longestOf(own.filter((one) => one.kind === kind))
+  return ofKind('dip') ?? ofKind('slow') ?? ofKind('pause')
 }

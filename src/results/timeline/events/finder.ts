@@ -5,7 +5,7 @@ import { sum } from '../../../shared/numbers.ts'
 import { overlapMs } from '../../../work/results/spans.ts'
 import { type Dip, DipFinder } from './dips.ts'
 import { dipsAfterCommands, eventOf, type Iteration } from './event.ts'
-import { GAP_MS, type Group, groupsOf, type Happening, longestIn, periodOf, reachOf } from './happenings.ts'
+import { GAP_MS, type Group, groupsOf, type Happening, isStall, longestIn, periodOf, reachOf } from './happenings.ts'
 import { type EventRow, emptyTally, KeptTallies, RecentTallies, type Tally, tallyAfter, toKeep } from './tallies.ts'
 
 /** An iteration keeps this many events, the longest. */
@@ -44,6 +44,8 @@ export interface FoundEvents {
 export class EventFinder {
   readonly #options: FinderOptions
   readonly #happenings: Happening[]
+  /** The times from commands until the load had recovered. */
+  readonly #slow: readonly Happening[]
   readonly #scales = SCALES.map((rows) => ({ rows, finder: new DipFinder(EVENTS_MAX), isExplained: false }))
   readonly #recent = new RecentTallies()
   readonly #kept = new Map<number, Tally>()
@@ -62,13 +64,16 @@ export class EventFinder {
 
   constructor(options: FinderOptions) {
     this.#options = options
-    const groups = this.#longestOf(groupsOf(options.known))
+    // Whether these count depends on the dips, so they are joined with the others later.
+    const { slow = [], others = [] } = Object.groupBy(options.known, ({ kind }) => (kind === 'slow' ? kind : 'others'))
+    const groups = this.#longestOf(groupsOf(others))
+    this.#slow = slow
     this.#happenings = groups.flat()
     this.#readsErrors = options.known.every(({ failed }) => failed === undefined)
 
     // A pause may have 1,000 happenings, one for each agent. Only the edges of their group need tallies.
     const ofCommands = groups.filter((group) => group.some(({ kind }) => kind === 'command')).flat()
-    const periods = [...groups, ...ofCommands.map((one): Group => [one])].map(periodOf)
+    const periods = [...groups, ...[...ofCommands, ...slow].map((one): Group => [one])].map(periodOf)
     const edges = periods.flatMap(({ from, until }) => [
       from.ms,
       from.ms + from.blurMs,
@@ -100,7 +105,10 @@ export class EventFinder {
       ...[this.#recent.back(0) ?? []].flat(),
     ])
 
-    const groups = this.#longestOf(groupsOf([...this.#happenings, ...dips]))
+    // A recovery lasts until the last bad row, also across calm minutes. Dips and stalls in it tell better what happened when.
+    const sharper = [...dips, ...this.#happenings.filter(isStall)]
+    const slow = this.#slow.filter((one) => sharper.every((other) => overlapMs(one, other) === 0))
+    const groups = this.#longestOf(groupsOf([...this.#happenings, ...dips, ...slow]))
     let calmFromMs = 0
     const events = groups.map((group) => {
       const { from, until } = periodOf(group)
@@ -111,7 +119,7 @@ export class EventFinder {
       )
       return eventOf(group, tallies, beforeMs, this.#options)
     })
-    return { events, leftOut: this.#leftOut, dips: new Map(groups.flatMap((one) => dipsAfterCommands(one, tallies))) }
+    return { events, leftOut: this.#leftOut, dips: dipsAfterCommands(groups, this.#slow, tallies) }
   }
 
   /** Returns the longest groups, and counts the others. The user has asked for the commands, so they always stay. */

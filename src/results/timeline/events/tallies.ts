@@ -85,9 +85,10 @@ export class RecentTallies {
 
   /** Returns the tally at which the time begins that stands for the load before the last row. */
   get before(): Tally | undefined {
-    const startMs = this.back(1)?.atMs ?? 0
-    const earlier = this.#all.slice(0, -1 - BEFORE.rowsMin)
-    return earlier.findLast(({ atMs }) => atMs <= startMs - BEFORE.ms + JITTER_MS) ?? this.#all[0]
+    const untilMs = (this.back(1)?.atMs ?? 0) - BEFORE.ms + JITTER_MS
+    let at = Math.max(0, this.#all.length - 2 - BEFORE.rowsMin)
+    while (at > 0 && (this.#all[at] as Tally).atMs > untilMs) at--
+    return this.#all[at]
   }
 }
 
