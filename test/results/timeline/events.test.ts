@@ -226,6 +226,17 @@ describe('what agents report', () => {
     expect(run.events?.[0]?.throttled).toBe(8)
   })
 
+  it('tells a lost agent once, and takes the lower rate after a loss for no dip', () => {
+    const excluded = [{ name: 'b', reason: 'dead' as const, lostAt: STARTED_AT + 30_000 }]
+    const lost = [['b', { ...loadOf(countsOf([100, 30])), soFar: { at: STARTED_AT + 30_000 } }] as const]
+    const work = loadOf(countsOf([100, 36]))
+    const yaml = planOf('name: get, type: execute, duration: 36s, barrier: { type: best_effort }')
+    const run = summaryOf(yaml, [work], { agents: ['a', 'b'], last: { works: { a: work }, lost, excluded } })
+
+    expect(run.events).toMatchObject([{ kinds: ['loss'], fromMs: 30_000, isOpen: true, agents: ['b'] }])
+    expect([run.events?.[0]?.before?.opsPerSecond, run.events?.[0]?.during?.opsPerSecond]).toEqual([200, 100])
+  })
+
   it('counts the pauses that an agent had no room for', () => {
     const detector = new PauseDetector(0, 100)
     let succeeded = 0

@@ -1,9 +1,8 @@
 /** Finds the events of each iteration from its timeline and its rows, and makes the list of the run. Pure. */
 
-import { type Disturbance, endOf, type RunEvent, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
+import type { Disturbance, RunEvent, RunSummary, StageSummary } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { absencesOf } from '../../figures/absences.ts'
-import { areBusyAnswers } from '../../figures/busy.ts'
 import { evenLoadsIn, hasEvenLoad } from '../../figures/rates/even-loads.ts'
 import { figuredAgents, figuredProcesses, type PlanRecord, type StageRecord } from '../../reports/plan-record.ts'
 import { totalOf } from '../../tables/perf-log.ts'
@@ -12,13 +11,8 @@ import { absencesIn } from '../absent.ts'
 import { lagOf, seenIn } from '../seen.ts'
 import { plannedOf, timedStage } from '../timeline.ts'
 import { EventFinder, type FoundEvents } from './finder.ts'
-import { type Happening, happeningsOf } from './happenings.ts'
-
-/** Rare errors are one disturbance, however far apart they are. As events, they are only one if they are at most this far apart, ms. */
-const CALM_MS_MAX = 60_000
-
-/** Throttled requests that are at most this far apart are one event, ms. */
-const THROTTLING_GAP_MS = 5000
+import type { Happening } from './happenings.ts'
+import { CALM_MS_MAX, happeningsWith, throttlingOf } from './of-process.ts'
 
 /** The first format of result folders that has events. */
 const FIRST_FORMAT = 11
@@ -63,7 +57,9 @@ export function eventsIn(record: PlanRecord): Pick<RunSummary, 'events' | 'event
 
   const found = record.stages.map((stage) => eventsOf(stage, record))
   const leftOut = sum(found, (one) => one.leftOut) + sum(record.stages, droppedByAgents)
-  return { events: found.flatMap(({ events }) => events), ...(leftOut > 0 && { eventsLeftOut: leftOut }) }
+  // An agent that is late may still work while the next iteration runs.
+  const events = found.flatMap((one) => one.events).sort((a, b) => a.at - b.at)
+  return { events, ...(leftOut > 0 && { eventsLeftOut: leftOut }) }
 }
 
 /** All agents may have dropped the same pauses, so the highest count is all that is sure. */
@@ -116,11 +112,12 @@ function finderOf(stage: StageRecord, record: PlanRecord): EventFinder {
 
   const outlined = record.outline.stages.find(({ iterations }) => iterations.some((one) => one === planned))
   const isEven = outlined?.metrics.length !== 0 && hasEvenLoad(stage, summary, outlined?.type ?? '', planned)
+  const throttling = figuredProcesses(stage).flatMap((one) => throttlingOf(one, lagOf(one, startAt)))
   return new EventFinder({
     sequence: stage.sequence,
     startAt,
     workers: { count: summary.counted.length + summary.partial.length, ops: summary.ops.map(({ op }) => op) },
-    known: [...happeningsIn(summary, disturbances, startAt), ...throttlingIn(stage, startAt)],
+    known: [...happeningsIn(summary, disturbances, startAt), ...throttling],
     evenTimes: isEven ? evenLoadsIn(stage, planned) : [],
     agentsOfRows: figuredAgents(stage).flatMap(({ agent, result }) => (result.perf.length > 0 ? agent : [])),
   })
@@ -148,17 +145,15 @@ function happeningsIn(stage: StageSummary, disturbances: readonly Disturbance[],
     ({ kind, agents }) => kind !== 'absence' || agents.some((name) => lost.includes(name)),
   )
 
-  const isThrottled = stage.failures.length > 0 && areBusyAnswers(stage.failures)
   const sampleMs = stage.recoveries?.find((one) => one.sampleMs !== undefined)?.sampleMs
-  const disturbed = happeningsOf(told, sampleMs).map(
-    (one): Happening => (one.kind === 'errors' && isThrottled ? { ...one, kind: 'throttling' } : one),
-  )
 
   // A command that never ran has no length and no exit code.
   const commands = stage.actions
     .filter(({ ms, exitCode }) => ms > 0 || exitCode !== null)
     .map(({ name, atMs, ms }): Happening => ({ kind: 'command', name, fromMs: atMs, ms, agents: [] }))
-  const silences = [...stage.outages, ...(stage.silences ?? [])].map(
+  // An agent that was cut off at the last barrier reports that now. It has no cause if the iteration before has told it as a silence.
+  const cutOff = stage.causes.flatMap(({ code, agents }) => (code === 'AGENT_CUT_OFF' ? agents : []))
+  const silences = [...stage.outages.filter(({ agent }) => cutOff.includes(agent)), ...(stage.silences ?? [])].map(
     ({ agent, from, until }): Happening => ({
       kind: 'silence',
       fromMs: from - startAt,
@@ -166,25 +161,5 @@ function happeningsIn(stage: StageSummary, disturbances: readonly Disturbance[],
       agents: [agent],
     }),
   )
-  return [...disturbed, ...commands, ...silences]
-}
-
-/** Returns the times in which requests got a "busy" answer and were retried. */
-function throttlingIn(stage: StageRecord, startAt: number): Happening[] {
-  return figuredProcesses(stage).flatMap((process) => {
-    const lagMs = lagOf(process, startAt)
-    const own: Happening[] = []
-    for (const { fromMs, ms, count } of process.result.throttling ?? []) {
-      const goesOn = own.slice(-1).some((last) => lagMs + fromMs - endOf(last) <= THROTTLING_GAP_MS)
-      const begun = (goesOn && own.pop()) || { fromMs: lagMs + fromMs, throttled: 0 }
-      own.push({
-        kind: 'throttling',
-        fromMs: begun.fromMs,
-        ms: lagMs + fromMs + ms - begun.fromMs,
-        agents: [process.agent],
-        throttled: (begun.throttled ?? 0) + count,
-      })
-    }
-    return own
-  })
+  return [...happeningsWith(told, stage.failures, sampleMs), ...commands, ...silences]
 }
