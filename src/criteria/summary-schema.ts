@@ -119,7 +119,9 @@ export const summarySchema = z.object({
     .array(eventSchema)
     .optional()
     .describe('the [events](#events) of the run, earliest first; from format 11 on'),
-  eventsLeftOut: number.optional().describe('how many more events there were than [could be kept](events.md#limits)'),
+  eventsLeftOut: number
+    .optional()
+    .describe('how many more events there were than [could be kept](run-events.md#limits)'),
   stages: z.array(stageSchema).describe('the results of each [iteration](glossary.md)'),
   notReached: names.default([]).describe('stages that never started'),
   leaders: z
