@@ -4,11 +4,9 @@ import type { CoreStatus, PeerId, Unreported } from '../../barrier/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { type AskedMesh, askPeers, type PeerRow } from './ask-peers.ts'
-import type { NodeDocument } from './client-protocol.ts'
 import { isDecided } from './follow.ts'
 import { AgentStopper, hasStoppedAlone, type StopAnswer, stopPatienceMs } from './stop-agents.ts'
 
-type Finished = Extract<NodeDocument, { type: 'finished' }>
 type StillWorking = Pick<Unreported, 'name' | 'forMs' | 'wasExcluded'>
 
 interface Unconfirmed {
@@ -82,6 +80,8 @@ class MemberAbort {
   #running: CoreStatus | null = null
   /** The members that the leader last waited for. Null if no leader was heard. */
   #awaited: readonly PeerId[] | null = null
+  /** The members that may still be working, by all answers so far. Null before the first answer. */
+  #stillWorking: ReadonlySet<PeerId> | null = null
   /** The peers that have told their status. */
   readonly #heard = new Set<PeerId>()
 
@@ -104,15 +104,18 @@ class MemberAbort {
       // A start that is only proposed would be tried again while its submission is waiting.
       const waiting = rows.filter(({ status }) => status !== null && status.core.submissions.length > 0)
       for (const row of [...waiting, ...members]) {
-        if ((await this.#askRow(row))?.type === 'withdrawn') return { kind: 'withdrawn' }
+        if ((await this.#ask(row.peerId, addrsOf(row)))?.type === 'withdrawn') return { kind: 'withdrawn' }
       }
       return this.#outcome(rows)
     }
 
-    // A member that was too busy for its status may still answer. So may one whose plan has ended in the meantime.
-    const ofPlan = new Set(this.#running.members.map(({ peer }) => peer))
-    const others = rows.filter(({ peerId, gone }) => ofPlan.has(peerId) && !gone)
-    const answers = Promise.all([...members, ...others].map((row) => this.#askRow(row)))
+    // Members that are starved of CPU time tell no status, and the others take them for gone. They may still wake up and decide.
+    const addresses = new Map(rows.map((row) => [row.peerId, addrsOf(row)]))
+    const unheard = this.#running.members.filter(({ peer }) => !this.#heard.has(peer) && !this.#hasStopped(peer))
+    const answers = Promise.all([
+      ...members.map((row) => this.#ask(row.peerId, addrsOf(row))),
+      ...unheard.map(({ peer }) => this.#ask(peer, addresses.get(peer) ?? [])),
+    ])
     await Promise.race([answers, this.#decided.promise])
     await atMost(OTHERS_MS, answers)
     return this.#outcome(rows)
@@ -129,23 +132,26 @@ class MemberAbort {
     this.#stopper.close()
   }
 
-  /** The plan may have ended on a peer that hasn't told its status. If the request names the plan, that peer says how. */
-  #askRow({ peerId, address, status }: PeerRow): Promise<StopAnswer> {
-    return this.#ask(peerId, address === '' ? [] : [address], status === null ? this.#running?.plan?.uid : undefined)
-  }
-
-  async #ask(peerId: PeerId, addrs: readonly string[], uid?: string): Promise<StopAnswer> {
+  async #ask(peerId: PeerId, addrs: readonly string[]): Promise<StopAnswer> {
+    const isHeard = this.#heard.has(peerId)
+    // The plan may have ended on a peer that hasn't told its status. If the request names the plan, that peer says how.
+    const uid = isHeard ? undefined : this.#running?.plan?.uid
     const answer = await this.#stopper.ask(
       { peerId, addrs },
       {
         request: { type: 'abort', reason: this.#reason, ...(uid !== undefined && { uid }) },
         patienceMs: stopPatienceMs(this.#running?.members.length ?? 1, this.#mesh.crowdedMs?.()),
+        mayAnswer: () => !isHeard && !this.#hasStopped(peerId),
         onDocument: (document) => {
           if (document.type === 'digest') this.#awaited = document.digest.waiting
         },
       },
     )
     this.#answers.set(peerId, answer)
+    if (answer?.type === 'finished' && answer.stillWorking !== undefined) {
+      const peers = answer.stillWorking.map(({ peer }) => peer)
+      this.#stillWorking = new Set(peers.filter((peer) => this.#stillWorking?.has(peer) ?? true))
+    }
     if (answer?.type === 'finished' && isDecided(answer)) this.#decided.resolve()
     return answer
   }
@@ -162,20 +168,19 @@ class MemberAbort {
     }
 
     const { plan, status, reason } = end
-    const stillWorking = this.#stillWorking(end, ends, rows)
+    const idle = new Set(rows.flatMap(({ peerId, status }) => (status?.core.plan === null ? peerId : [])))
+    const stillWorking = (end.stillWorking ?? []).filter(({ peer }) => !idle.has(peer) && !this.#hasStopped(peer))
     if (hasStoppedAlone(end))
       return { kind: 'stopped', plan: plan.number, mayGoOn: stillWorking.map(({ name }) => name) }
     return { kind: 'ended', plan: plan.number, status, reason, ...unconfirmedOf(stillWorking) }
   }
 
-  /** Returns the members that `end` lists as still working, unless their own answer or that of another member says otherwise. */
-  #stillWorking(end: Finished, ends: readonly Finished[], rows: readonly PeerRow[]): Unreported[] {
-    const idle = new Set(rows.flatMap(({ peerId, status }) => (status?.core.plan === null ? peerId : [])))
-    const lists = ends.flatMap(({ stillWorking }) =>
-      stillWorking ? new Set(stillWorking.map(({ peer }) => peer)) : [],
-    )
-    const hasStopped = (peer: PeerId): boolean =>
-      idle.has(peer) || Boolean(this.#answers.get(peer)) || lists.some((list) => !list.has(peer))
-    return (end.stillWorking ?? []).filter(({ peer }) => !hasStopped(peer))
+  /** Whether the member's own answer or that of another one says that it has stopped. */
+  #hasStopped(peer: PeerId): boolean {
+    return Boolean(this.#answers.get(peer)) || this.#stillWorking?.has(peer) === false
   }
+}
+
+function addrsOf({ address }: PeerRow): string[] {
+  return address === '' ? [] : [address]
 }

@@ -198,7 +198,9 @@ class PlanFollower {
       const onDocument = (document: NodeDocument): void => {
         if (document.type === 'editions') this.#passOn(document, peer)
       }
-      const answer = await stopper.ask(peer, { request, patienceMs: this.#stopPatienceMs(), onDocument })
+      const mayAnswer = (): boolean =>
+        this.#peers.mayStillWork(peer.name) && this.#mayBeAlive().some(({ peerId }) => peerId === peer.peerId)
+      const answer = await stopper.ask(peer, { request, patienceMs: this.#stopPatienceMs(), mayAnswer, onDocument })
       if (answer === null) this.#peers.of(peer.peerId).hasMissedAbort = true
       if (answer?.type === 'no_plan') this.#peers.of(peer.peerId).isStranger = true
       if (answer?.type !== 'finished' || !hasStoppedAlone(answer)) return

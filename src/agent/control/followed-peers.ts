@@ -78,17 +78,21 @@ export class FollowedPeers {
   /** A member has stopped if any agent knows that. */
   #narrow(stillWorking: readonly Unreported[]): void {
     const names = stillWorking.map(({ name }) => name)
-    this.#stillWorking = new Set(names.filter((name) => this.#stillWorking?.has(name) ?? true))
+    this.#stillWorking = new Set(names.filter((name) => this.mayStillWork(name)))
   }
 
   forgetCuts(): void {
     for (const one of this.#peers.values()) one.seemsCutOff = false
   }
 
+  /** False if an agent's answer to an abort says that this member has stopped. */
+  mayStillWork(name: string): boolean {
+    return this.#stillWorking?.has(name) ?? true
+  }
+
   /** The names of the members that are known to have stopped after an abort. */
   stopped(): string[] {
-    const hasStopped = ({ peer, name }: Member): boolean =>
-      this.of(peer).hasGivenUp || this.#stillWorking?.has(name) === false
+    const hasStopped = ({ peer, name }: Member): boolean => this.of(peer).hasGivenUp || !this.mayStillWork(name)
     return this.#members.filter(hasStopped).map(({ name }) => name)
   }
 

@@ -1,5 +1,6 @@
 /** Takes an abort to each agent. Without a majority there is no decision, and only the agents that hear it themselves stop. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { abortWaitMs, type PeerId } from '../../barrier/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
 import { type AskedMesh, askPeer } from './ask-peers.ts'
@@ -18,6 +19,8 @@ export const STOPPED_ALONE = 'no majority agreed on the abort, so the agents in 
 
 /** An agent answers after its plan has ended, so a command waits this much longer than the agent may need. */
 const ANSWER_MS = 2000
+/** The pause before an agent that couldn't be reached is tried again. */
+const RETRY_AFTER_MS = 500
 
 /** Returns how long a command waits for an agent that it has asked to abort, ms. That is longer than the leader waits for the members. */
 export function stopPatienceMs(members: number, crowdedMs = 0): number {
@@ -27,6 +30,8 @@ export function stopPatienceMs(members: number, crowdedMs = 0): number {
 export interface StopOrder {
   readonly request: Extract<ClientRequest, { type: 'abort' }>
   readonly patienceMs: number
+  /** If the agent can't be reached, it is tried again while this is true. A starved process may miss a handshake, and answer the next. */
+  readonly mayAnswer?: () => boolean
   /** Gets what the agent sends before its answer, such as its last work. */
   readonly onDocument?: (document: NodeDocument) => void
 }
@@ -55,7 +60,7 @@ export class AgentStopper {
 
   async #ask(
     peer: Pick<PeerInfo, 'peerId' | 'addrs'>,
-    { request, patienceMs, onDocument }: StopOrder,
+    { request, patienceMs, mayAnswer, onDocument }: StopOrder,
   ): Promise<StopAnswer> {
     const late = new AbortController()
     const timer = setTimeout(() => late.abort(), patienceMs)
@@ -66,7 +71,13 @@ export class AgentStopper {
       return answer
     }
 
-    const answer = await askPeer(this.#mesh, peer, request, signal, read).catch(() => null)
+    const askOnce = (): Promise<StopAnswer> => askPeer(this.#mesh, peer, request, signal, read).catch(() => null)
+    let answer = await askOnce()
+    while (answer === null && mayAnswer?.() === true) {
+      await sleep(RETRY_AFTER_MS, undefined, { signal }).catch(() => {})
+      if (signal.aborted) break
+      answer = await askOnce()
+    }
     clearTimeout(timer)
     return answer
   }

@@ -62,3 +62,37 @@ it('reports no running plan if it ended before the abort arrived', async () => {
 it('a peer that closes the stream without an answer has not aborted the plan', async () => {
   expect(await abort({ type: 'aborting', plan: PLAN })).toEqual({ kind: 'unknown', silent: [] })
 })
+
+const B = { peer: 'peer-b', name: 'b', incarnation: '1' }
+const DECIDED = { type: 'finished', plan: PLAN, status: 'aborted', reason: 'enough', unilateral: false } as const
+const B_UNKNOWN = [{ peer: 'peer-b', name: 'b', state: 'unknown' }] as const
+
+/** A plan of a and b. The first `failures` connections to b fail. */
+async function abortTwo(ofA: NodeDocument, ofB: NodeDocument, failures: number) {
+  const status = { ...AT_WORK, core: { ...AT_WORK.core, members: [MEMBER, B] } }
+  const scripts: Record<string, NodeDocument[]> = { 'peer-a': [{ type: 'status', status }, ofA], 'peer-b': [ofB] }
+  let failed = 0
+  const openClient = async (peer: string): Promise<ClientChannel> => {
+    if (peer === 'peer-b' && failed++ < failures) throw new Error('no handshake')
+    async function* documents(): AsyncGenerator<unknown> {
+      yield scripts[peer]?.shift()
+    }
+    return { peer, send: async () => {}, documents: documents(), close: async () => {} }
+  }
+  return await askMembers({ peerId: 'client', peers: () => [INFO], openClient }, 'enough')
+}
+
+it('goes on asking a member that was starved, after the one in reach has stopped alone', async () => {
+  const alone = { ...DECIDED, unilateral: true, stillWorking: B_UNKNOWN }
+  expect(await abortTwo(alone, { ...DECIDED, stillWorking: [] }, 1)).toEqual({
+    kind: 'ended',
+    plan: 1,
+    status: 'aborted',
+    reason: 'enough',
+  })
+})
+
+it("takes a member's own answer as the confirmation that the decision lacks", async () => {
+  const decided = { ...DECIDED, stillWorking: B_UNKNOWN }
+  expect(await abortTwo(decided, { ...DECIDED, unilateral: true }, 0)).not.toHaveProperty('mayStillWork')
+})
