@@ -104,8 +104,8 @@ export class OwnStages {
 
   /** Returns the members that may still be working when the plan has ended like this. */
   stillWorking(end: Extract<Output, { type: 'plan_finished' }>): Unreported[] {
-    const policy = this.#start.spec.stages[(this.#running?.sequence ?? 0) - 1]?.barrier.policy
-    return stillWorking(end, policy, this.#loadEndsAt === null ? null : Math.max(0, this.#loadEndsAt - now()))
+    const policies = this.#start.spec.stages.slice(0, this.#running?.sequence).map(({ barrier }) => barrier.policy)
+    return stillWorking(end, policies, this.#loadEndsAt === null ? null : Math.max(0, this.#loadEndsAt - now()))
   }
 
   async ended(): Promise<void> {

@@ -6,15 +6,16 @@ type PlanFinished = Extract<Output, { type: 'plan_finished' }>
 
 /**
  * Returns the members that may still be working after a plan has ended here. Under `all_or_nothing`, the core doesn't know when a load
- * ends, so these get `loadLeftMs`: the rest of the stage's duration, or null if it has none.
+ * ends, so these get `loadLeftMs`: the rest of the stage's duration, or null if it has none. `policies`: of the barriers up to
+ * the open one.
  */
 export function stillWorking(
   { status, unilateral, unreported = [] }: Pick<PlanFinished, 'status' | 'unilateral' | 'unreported'>,
-  policy: Policy | undefined,
+  policies: readonly Policy[],
   loadLeftMs: number | null,
 ): Unreported[] {
-  // Without a decision, or under `best_effort`, more stages may follow.
-  const isLastLoad = status === 'aborted' && !unilateral && policy === 'all_or_nothing' && loadLeftMs !== null
+  // Without a decision, more stages may follow. After `best_effort`, a member may be at other work on its own.
+  const isLastLoad = status === 'aborted' && !unilateral && !policies.includes('best_effort') && loadLeftMs !== null
 
   return unreported
     .filter(({ state }) => state === 'unknown')

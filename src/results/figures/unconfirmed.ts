@@ -18,16 +18,17 @@ export function mayStillWorkIn(record: PlanRecord, stopped: readonly string[]): 
   const decision = stage?.decision?.kind === 'abort' ? stage.decision : null
   if (decision === null ? record.format < FIRST_FORMAT : decision.unreported === undefined) return {}
 
-  const all = stage === undefined || decision === null ? withoutDecision(record) : afterDecision(stage, decision)
+  const all =
+    stage === undefined || decision === null ? withoutDecision(record) : afterDecision(record, stage, decision)
   const known = new Set([...stopped, ...cancelledIn(record.stages.at(-1))])
   return { mayStillWork: all.filter(({ agent }) => !known.has(agent)) }
 }
 
 /** Under `best_effort`, an agent that misses the abort goes on alone with the later stages. Under the other policies, no stage follows. */
-function afterDecision(stage: StageRecord, { unreported = [], at }: AbortDecision): MayStillWork {
+function afterDecision(record: PlanRecord, stage: StageRecord, { unreported = [], at }: AbortDecision): MayStillWork {
   const goesOn = ({ wasExcluded }: Unreported): boolean => wasExcluded === true || stage.policy === 'best_effort'
   const finished = new Set(lastReportsIn(stage).flatMap(({ agent, result }) => (result.soFar ? [] : agent)))
-  const loadEndsAt = plannedEndOf(stage)
+  const loadEndsAt = plannedEndOf(record, stage)
 
   return unreported.flatMap((one) => {
     const { name: agent, state, forMs } = one
@@ -42,15 +43,19 @@ function afterDecision(stage: StageRecord, { unreported = [], at }: AbortDecisio
 }
 
 /** The members that this peer hasn't heard may be a majority, and go on with the whole plan. */
-function withoutDecision({ lines, stages }: PlanRecord): MayStillWork {
+function withoutDecision(record: PlanRecord): MayStillWork {
+  const { lines, stages } = record
   const stage = stages.find(({ decision }) => decision === null)
   // Under `all_or_nothing`, no barrier is released without the work that an agent has cancelled.
   const isLastStage = stage?.policy === 'all_or_nothing' && cancelledIn(stage).length > 0
-  const until = isLastStage ? plannedEndOf(stage) : null
+  const until = isLastStage ? plannedEndOf(record, stage) : null
 
   // An agent that goes on alone lists only itself in its decisions.
   const members = lines.findLast(({ unilateral }) => unilateral !== true)?.members ?? []
-  return members.map((agent) => ({ agent, until }))
+  const fallenSilent = stages
+    .filter(({ policy }) => policy === 'best_effort')
+    .flatMap(({ decision }) => decision?.excluded.flatMap(({ name, isSilent }) => (isSilent ? name : [])) ?? [])
+  return [...new Set([...members, ...fallenSilent])].map((agent) => ({ agent, until }))
 }
 
 /** The newest report of each agent's last process. */
@@ -66,8 +71,13 @@ function cancelledIn(stage: StageRecord | undefined): string[] {
   )
 }
 
-/** When the stage's duration ends, in the leader's clock. Null if it has none, or if no report shows that its load has begun. */
-function plannedEndOf({ plannedSeconds, reports }: StageRecord): number | null {
+/**
+ * When the stage's duration ends, in the leader's clock. Null if it has none, or if no report shows that its load has begun. Also null
+ * after a barrier with `best_effort`, because an agent may be behind, or at other work on its own.
+ */
+function plannedEndOf({ stages }: PlanRecord, { plannedSeconds, reports }: StageRecord): number | null {
+  if (stages.some(({ policy }) => policy === 'best_effort')) return null
+
   const begun = reports.filter(({ result }) => result.seconds > 0 || result.warmup.ops > 0)
   if (plannedSeconds === null || begun.length === 0) return null
   return Math.ceil(
