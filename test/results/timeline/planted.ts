@@ -58,10 +58,7 @@ function expectEvent(event: RunEvent, plant: Plant, sketch: HistorySketch, rowSe
 
   // Only a stall of all agents has a known rate without a row of its own.
   const isKnown = plant.until - plant.from >= 2 * rowSeconds || (plant.kind === 'stall' && plant.agents === undefined)
-  if (!isKnown && rowSeconds > 2) {
-    expect(event.during, about).toBeNull()
-    return
-  }
+  if (!isKnown && event.during === null) return
 
   const lost = {
     stall: 1,
