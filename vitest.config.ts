@@ -24,7 +24,7 @@ const alone = [
 const compute = [
   'test/{barrier,fuzz,sim,verdicts}/**/*.long.test.ts',
   'test/io/kinds/{consistency,integrity}/{faults,histories}.long.test.ts',
-  'test/{agent,report,results}/**/{bottlenecks,clusters,formats,less-evidence,many-rows,step-watch,noise,known-truth,rate-change}.long.test.ts',
+  'test/{agent,report,results}/**/{bottlenecks,clusters,formats,events,less-evidence,many-rows,step-watch,noise,known-truth,rate-change}.long.test.ts',
   'test/lines/studies.long.test.ts',
   'test/released/results/summaries.long.test.ts',
   'test/e2e/{installs,documented-scripts}.test.ts',
