@@ -44,7 +44,8 @@ export async function untilLoad({ meter, load, others, isHeldBack, signal }: Bef
     const ageMs = now() - meter.startedAt
     const awakeMs = now() - awakeAt
     if (Math.min(ageMs, awakeMs) > PAUSE_MS_MIN + RESTART_MS && load.isWritingCold) break
-    const isReady = !load.isWritingCold && (writing.length === 0 || Math.min(now() - heard.at, awakeMs) > SILENT_MS)
+    const areOthersReady = writing.length === 0 || others().some(hasBegunLoad)
+    const isReady = !load.isWritingCold && (areOthersReady || Math.min(now() - heard.at, awakeMs) > SILENT_MS)
     const isGoing = isWaiting || !load.isWritingCold || (load.cold > cold && meter.waitingMs < PAUSE_MS_MIN)
     if (isReady || (isGoing && ageMs > RESTART_MS)) meter.restart()
     if (isReady) break
@@ -56,7 +57,20 @@ export async function untilLoad({ meter, load, others, isHeldBack, signal }: Bef
   meter.isReporting = true
 }
 
-function isWritingCold({ lanes, coldFrom = 0, isFinal }: Ledger): boolean {
+function isWritingCold(ledger: Ledger): boolean {
+  const { lanes, coldFrom = 0, isFinal } = ledger
   const hasBegun = isFinal || lanes.slice(0, coldFrom).some(({ steps }) => steps > 0)
-  return !hasBegun && lanes.slice(coldFrom).some(({ steps, slots }) => steps < slots)
+  return !hasBegun && lacksCold(ledger)
+}
+
+function lacksCold({ lanes, coldFrom = 0 }: Ledger): boolean {
+  return lanes.slice(coldFrom).some(({ steps, slots }) => steps < slots)
+}
+
+/**
+ * Tells whether another agent has written its cold objects and begun its load. This agent then follows, even if it hasn't heard from a
+ * third one: after an outage, one path may work seconds before another.
+ */
+function hasBegunLoad(ledger: Ledger | undefined): boolean {
+  return ledger?.loadAfterMs !== undefined && !lacksCold(ledger)
 }

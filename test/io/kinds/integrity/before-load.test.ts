@@ -1,6 +1,8 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { untilLoad } from '../../../../src/io/kinds/integrity/before-load.ts'
 import { now } from '../../../../src/io/system/clock.ts'
+import type { Ledger } from '../../../../src/work/kinds/integrity/data.ts'
+import { ledgerOf } from './sample-ledger.ts'
 
 let stalledMs = 0
 
@@ -14,8 +16,8 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-/** An agent that has begun its cold writes. `others`: how many agents it hasn't heard of. */
-function begin(others = 0, isHeldBack = () => false) {
+/** An agent that has begun its cold writes. `others`: how many agents it hasn't heard of, beside those in `heard`. */
+function begin(others = 0, isHeldBack = () => false, heard: readonly Ledger[] = []) {
   const restart = (): void => {
     meter.startedAt = now()
   }
@@ -24,7 +26,7 @@ function begin(others = 0, isHeldBack = () => false) {
   void untilLoad({
     meter,
     load,
-    others: () => Array(others).fill(undefined),
+    others: () => [...Array(others).fill(undefined), ...heard],
     isHeldBack,
     signal: new AbortController().signal,
   })
@@ -55,4 +57,16 @@ it('takes a stall of the agent neither for a pause of the storage, nor for the s
   expect(meter.isReporting).toBe(false)
   await vi.advanceTimersByTimeAsync(600)
   expect(meter.isReporting).toBe(true)
+})
+
+it.each([
+  ['follows an agent that has begun its load', { steps: 4, loadAfterMs: 400 }, true],
+  ['does not follow an agent that still waits', { steps: 4 }, false],
+  ['does not follow an agent that has begun because its cold writes hang', { steps: 1, loadAfterMs: 400 }, false],
+])('while a third agent is silent, it %s', async (_, { steps, ...begun }, isFollowing) => {
+  const lanes = [{ steps, slots: 4 }] as unknown as Ledger['lanes']
+  const { meter, load } = begin(1, () => false, [{ ...ledgerOf('b', 1), ...begun, lanes }])
+  Object.assign(load, { cold: 10, isWritingCold: false })
+  await vi.advanceTimersByTimeAsync(100)
+  expect(meter.isReporting).toBe(isFollowing)
 })
