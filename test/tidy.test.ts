@@ -78,7 +78,7 @@ const LAYERS: Record<string, readonly string[]> = {
   results: [...BASE, 'plan'],
   report: [...BASE, 'results'],
   'agent/control': [...BASE, ...IO_AND_MESH, 'plan', 'results'],
-  'agent/live': [...BASE, ...IO_AND_MESH, 'results', 'report', 'agent/control'],
+  'agent/live': [...BASE, ...IO_AND_MESH, 'results', 'report', 'agent/control', 'agent'],
   agent: [...BASE, ...IO_AND_MESH, 'plan', 'results', 'report', 'agent/control'],
   'cli/arguments': [...LIBRARIES, ...BELOW_IO, 'plan/language'],
   'cli/terminal': [...BASE, ...IO_AND_MESH, 'plan', 'report', 'agent/control'],

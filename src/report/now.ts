@@ -40,6 +40,8 @@ export interface PlanNow {
       readonly untimed: readonly string[]
     } | null
   }
+  /** Of all operations in the agents' last reports. Missing if none succeeded. */
+  readonly latency?: { readonly p50Us: number; readonly p99Us: number }
   /** Running agents that are far below the median, the slowest first. */
   readonly slow?: readonly { readonly name: string; readonly percent: number }[]
   readonly open: OpenStage

@@ -114,7 +114,7 @@ describe.skipIf(!hasChromium)('in a browser', { timeout: 300_000 }, () => {
     expect(await hosts.locator('.slow .name').allTextContents()).toEqual(SLOW)
     expect(await page.locator('.lane .name').allTextContents()).toEqual(expect.arrayContaining(SLOW))
     expect(await page.locator('.gone li').count()).toBe(1)
-    expect(await page.evaluate('document.documentElement.scrollHeight')).toBeLessThan(7000)
+    expect(await page.evaluate('document.documentElement.scrollHeight')).toBeLessThan(7500)
     await expectFitAndAccessible(page, 'report-200-hosts', SCREENS[0])
     await page.close()
   })

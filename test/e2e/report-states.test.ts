@@ -282,14 +282,13 @@ describe.skipIf(!hasChromium)('a report', () => {
     expect(await page.locator('*').count()).toBeLessThan(10_000)
     await page.getByRole('button', { name: 'Show all 1,000 rows' }).click()
     expect(await page.locator('.results tbody tr').count()).toBe(1000)
-    // Nobody understands 50:00, so a run of 54 minutes has marks in minutes.
     expect(await page.locator('.axis span').allTextContents()).toEqual([
-      '0',
-      '10 min',
-      '20 min',
-      '30 min',
-      '40 min',
-      '50 min',
+      '08:00',
+      '08:10',
+      '08:20',
+      '08:30',
+      '08:40',
+      '08:50',
     ])
     await page.close()
   })

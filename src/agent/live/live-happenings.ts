@@ -3,10 +3,9 @@
  * exact times. What came after the last edition of a process is known from its progress reports, to a second. No clock.
  */
 
-import { type Happening, happeningsOf } from '../../results/mod.ts'
+import { type Happening, happeningsOfProcess } from '../../results/mod.ts'
 import type { AgentStage } from '../../results/reports/plan-record.ts'
 import { knownSpanOf } from '../../results/reports/processes.ts'
-import { seenBy } from '../../results/timeline/seen.ts'
 import type { Action } from '../../work/timed-command.ts'
 import type { StageProgress } from '../../work/types.ts'
 import { type AgentView, reportSecondsOf } from '../control/progress.ts'
@@ -73,9 +72,8 @@ export class StageHappenings {
     const process = this.#processOf(peer, agent, fromMs)
     if (untilMs < process.toldMs) return
 
-    const load = { agents: [edition], plannedMs: Number.POSITIVE_INFINITY, commandsAt: [], canTimeOut: false }
     process.told = [
-      ...happeningsOf(seenBy(edition, load)),
+      ...happeningsOfProcess(edition),
       ...(result.actions ?? []).map((action) => commandOf(action, [agent])),
       ...commands.map((action) => commandOf(action, [])),
     ]

@@ -14,6 +14,7 @@ import {
   type Trouble,
 } from '../../report/mod.ts'
 import { compareNames } from '../../shared/names.ts'
+import { percentileOf } from '../../work/results/fine-histogram.ts'
 import { type AgentView, doneShare, timeShare, totalsOf } from '../control/progress.ts'
 import type { Documents } from './hub.ts'
 import { ALL } from './live-samples.ts'
@@ -90,11 +91,14 @@ export function planNow(
   const { silence, pause, underWay, bytesPerSecond, p99NsMax, bytes: _, failures: __, ...totals } = totalsOf(view, now)
   const { slow, byName } = troublesOf(view, stage, live.samples, now)
   const byTime = timeShare(view, now)
+  const awaited = agents.filter((agent) => isAwaited(agent, byName.get(agent.name))).map(({ name }) => name)
+  const known = live.samples.counts()
+  const latencies = live.samples.lastLatencies(awaited)
 
   const { series, events, trends, missing } = live.course({
     planned: stage,
     agents,
-    awaited: agents.filter((agent) => isAwaited(agent, byName.get(agent.name))).map(({ name }) => name),
+    awaited,
     from: seconds(loadAt),
     startAt: report.origin + 1000 * seconds(loadAt),
     seconds: (now - loadAt) / 1000,
@@ -106,7 +110,16 @@ export function planNow(
     plan: report.plan,
     seconds: whole.to,
     notice: [silence || pause, ...underWay].filter((part) => part !== '').join(', '),
-    totals: { ...totals, mibPerSecond: bytesPerSecond / 2 ** 20, p99Us: p99NsMax / 1000 },
+    totals: {
+      ...totals,
+      ops: Math.max(totals.ops, known.ops),
+      errors: Math.max(totals.errors, known.errors),
+      mibPerSecond: bytesPerSecond / 2 ** 20,
+      p99Us: p99NsMax / 1000,
+    },
+    ...(latencies && {
+      latency: { p50Us: percentileOf(latencies, 50) / 1000, p99Us: percentileOf(latencies, 99) / 1000 },
+    }),
     slow,
     open: { sequence, ...stage, from, agents: agents.map((agent) => openAgent(agent, byTime, byName.get(agent.name))) },
     lanes: agents.map((agent) => laneOf(agent, whole, seconds(changedAt.get(agent.peer) ?? openedAt))),

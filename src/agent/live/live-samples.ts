@@ -5,6 +5,7 @@
 
 import { type StageSeries, stageSeries } from '../../report/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { type FineHistogram, sumOfHistograms } from '../../work/results/fine-histogram.ts'
 import type { PerfSample } from '../../work/results/measuring.ts'
 import type { StageProgress } from '../../work/types.ts'
 import { reportSecondsOf } from '../control/progress.ts'
@@ -141,6 +142,17 @@ export class StageSamples {
       gaps.map(({ second }) => [agent, second] as const),
     )
     return new Map(ends.sort(([, a], [, b]) => a - b))
+  }
+
+  /** Returns the totals of all processes, also of those that were lost before anybody listened. */
+  counts(): Counts {
+    const processes = [...this.#processes.values()]
+    return countsBy((key) => sum(processes, ({ counts }) => counts[key]))
+  }
+
+  /** Returns the latencies in the last reports of these agents together. */
+  lastLatencies(agents: readonly string[]): FineHistogram | undefined {
+    return sumOfHistograms(agents.map((agent) => this.#heard.get(agent)?.last.histogram))
   }
 
   /** Returns the second of the load up to which an agent's work is known. */

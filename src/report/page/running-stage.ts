@@ -100,9 +100,9 @@ function sentence({ plan, leader, node }: RunNow, report: ReportData | null): st
   return `Plan ${report.plan} ${report.status === 'completed' ? 'is complete' : 'has ended'}. The results are below.`
 }
 
-function progressOf({ seconds, notice, totals, open }: PlanNow, { origin }: ReportData): Child {
+function progressOf({ seconds, notice, totals, latency, open }: PlanNow, { origin }: ReportData): Child {
   if (totals === undefined) return null
-  const { done, p99Us, errors } = totals
+  const { done, errors } = totals
   // More than seven digits don't fit.
   const total = (value: number) => (value < 1e7 ? formatCount(value) : formatShort(value))
   const working = open.agents.filter(({ state }) => state === 'working')
@@ -113,7 +113,9 @@ function progressOf({ seconds, notice, totals, open }: PlanNow, { origin }: Repo
   const figures = [
     figure('IOPS', isUnknown ? '–' : formatRate(totals.opsPerSecond), `${total(totals.ops)} in this stage`),
     figure('Throughput', isUnknown || !hasBytes ? '–' : formatThroughput(totals.mibPerSecond)),
-    figure('Highest p99', p99Us === 0 ? '–' : formatMicroseconds(p99Us)),
+    latency === undefined
+      ? figure('p99', '–')
+      : figure('p99', formatMicroseconds(latency.p99Us), `p50 ${formatMicroseconds(latency.p50Us)}`),
     figure('Errors', total(errors), '', errors > 0),
     figure('Elapsed', timeOf(seconds), `since ${clockTimeOf(origin)}`),
     remaining(totals),

@@ -68,6 +68,9 @@ const HEIGHT = 280
 const TICK_WIDTH = 76
 /** The same for a time with milliseconds, which a chart of a few seconds has. */
 const FINE_TICK_WIDTH = 104
+/** Room for a text on the y axis, and what the x axis and the padding take of a chart's height, CSS pixels. */
+const Y_TICK_HEIGHT = 19
+const X_AXIS_HEIGHT = 65
 /** A shorter drag is a click, CSS pixels. */
 const DRAG_MIN = 4
 /** By the keys that move the cursor: by how many points. */
@@ -384,9 +387,10 @@ function axesOf(newest: () => ChartSpec): UPlot.Axis[] {
       ...common,
       ...(titleY !== undefined && { label: titleY, labelSize: 20 }),
       size: 70,
+      space: Y_TICK_HEIGHT,
       values: (_, splits) => splits.map((value) => (value === null ? '' : withoutZeros(formatTick(value)))),
       ...(logarithmic === true && {
-        splits: (_, __, low, high) => roundValues(low, high),
+        splits: ({ height }, _, low, high) => roundValues(low, high, (height - X_AXIS_HEIGHT) / Y_TICK_HEIGHT),
         filter: (_, splits) => splits,
       }),
     },
@@ -406,9 +410,9 @@ function thinned({ width }: UPlot, splits: readonly number[]): (number | null)[]
   return splits.map((value, at) => (at % each === 0 ? value : null))
 }
 
-/** The marks of a logarithmic axis: powers of ten, and on a short axis also twice and five times those. */
-function roundValues(low: number, high: number): number[] {
-  const factors = high / low <= 2000 ? [1, 2, 5] : [1]
+/** The marks of a logarithmic axis: powers of ten, and also twice and five times those if that makes at most `most`. */
+function roundValues(low: number, high: number, most: number): number[] {
+  const factors = 3 * Math.log10(high / low) <= most + 0.5 ? [1, 2, 5] : [1]
   const values: number[] = []
   for (let power = Math.floor(Math.log10(low)); 10 ** power <= high; power++) {
     values.push(...factors.map((factor) => factor * 10 ** power))
