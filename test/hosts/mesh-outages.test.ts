@@ -209,7 +209,7 @@ test.each([
     expect((await command.ended).code).toBe(word === 'abort' ? 1 : 130)
     const said = `${command.stdout} ${command.stderr}`.replace(/\s+/g, ' ')
     expect(said).toContain('stopped by themselves')
-    expect(said.includes('h2 may go on')).toBe(fate === 'cut off')
+    expect(/h2 (may go on|didn't confirm the abort)/.test(said)).toBe(fate === 'cut off')
 
     const run = await lab.summary()
     expect(run).toMatchObject({ status: 'aborted', verdict: 'unfinished' })
