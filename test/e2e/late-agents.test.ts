@@ -14,7 +14,11 @@ const CROWD_MS = 240_000
 
 function planOf(stage: string): string {
   const distributed = { agent_ready_timeout: '2m' }
-  return JSON.stringify({ target: 's3://bucket/', distributed, stages: [putStage(stage, '10m')] })
+  return JSON.stringify({
+    target: 's3://bucket/',
+    distributed,
+    stages: [{ ...putStage(stage, '10m'), io_rate: { iops: 5, distribution: 'fixed' } }],
+  })
 }
 
 async function startNodes(cluster: Cluster, names: readonly string[]): Promise<CountingBucket> {
@@ -29,7 +33,7 @@ async function startLoad(cluster: Cluster, bucket: CountingBucket, stage: string
   const names = cluster.living()
   const submit = await cluster.submit(planOf(stage), ['--agents', String(names.length), '--wait', '60'])
   const leastPuts = () => Math.min(...names.map((name) => bucket.served(stage)[name] ?? 0))
-  await expect.poll(leastPuts, { timeout: CROWD_MS, interval: 250 }).toBeGreaterThan(50)
+  await expect.poll(leastPuts, { timeout: CROWD_MS, interval: 250 }).toBeGreaterThan(15)
   return submit
 }
 

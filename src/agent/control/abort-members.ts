@@ -62,7 +62,9 @@ export async function askMembers(
   const abort = new MemberAbort(mesh, reason)
   const outcome = abort.run()
   try {
-    const awaited = (await atMost(TELL_AFTER_MS, outcome)) === 'late' ? abort.awaited() : []
+    // Busy peers may need longer than this to say who the members are.
+    let awaited: string[] = []
+    while (awaited.length === 0 && (await atMost(TELL_AFTER_MS, outcome)) === 'late') awaited = abort.awaited()
     if (awaited.length > 0) onWaiting(awaited)
     return await outcome
   } finally {

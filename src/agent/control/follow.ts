@@ -236,7 +236,7 @@ class PlanFollower {
     if (silentMs < TELL_SILENCE_AFTER_MS) this.#isSilenceTold = false
     else if (silent.length > 0 && !this.#isSilenceTold) {
       this.#isSilenceTold = true
-      this.#options.onSilent(silent)
+      this.#options.onSilent(this.#triedAmong(silent))
     }
     if (isEndless) return true
     const patienceMs = this.#accepted ? (this.#options.patienceMs ?? SILENT_MAX_MS) : SILENT_MAX_MS
@@ -248,6 +248,14 @@ class PlanFollower {
 
   #stopPatienceMs(): number {
     return stopPatienceMs(this.#members.length, this.#crowdedMs())
+  }
+
+  /** Returns those of these agents that have failed to answer. The others haven't been asked yet, unless none of them can be. */
+  #triedAmong(names: readonly string[]): readonly string[] {
+    const untried = this.#candidates().filter(({ peerId }) => this.#peers.of(peerId).retryAt === 0)
+    const unasked = new Set(untried.map(({ name }) => name))
+    const tried = names.filter((name) => !unasked.has(name))
+    return tried.length === 0 ? names : tried
   }
 
   /** Agents that may know of the plan, and aren't known to have ended. */

@@ -297,6 +297,12 @@ describe('no peer answers', () => {
     expect(silent).toEqual([['a', 'b']])
   })
 
+  it('only names the silent peers that it has asked', async () => {
+    const rest = [decided(0), decided(1), decided(2), decided(3), finished('completed', false)]
+    const { silent } = await followFast({ a: ['silence'], b: ['silence'], c: ['silence'], d: rest })
+    expect(silent).toEqual([['a', 'b']])
+  })
+
   it('asks all peers in turn, so that two silent ones do not hide a third', async () => {
     const peers = () => ['b', 'c', 'a'].map(infoOf)
     let isBack = false
