@@ -403,7 +403,7 @@ export class AgentRuntime {
     return prepared?.plan.stages[sequence - 1]?.waitsUntilArmed === true && this.reasonToSkip(sequence) === undefined
   }
 
-  /** Whether the stage's load begins some time after its start, as after the cold writes of an integrity stage. */
+  /** Whether the stage's load begins some time after its start, such as after writes that aren't measured. */
   async isDelayed(sequence: number): Promise<boolean> {
     const prepared = await this.#prepared.catch(() => null)
     return prepared?.plan.stages[sequence - 1]?.isDelayed === true

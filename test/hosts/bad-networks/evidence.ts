@@ -222,22 +222,29 @@ function endedLate(observed: Observed, values: Doubt['values']): string | null {
 }
 
 /**
- * Returns the times in which an agent may not have learned of a start, or may not have been able to act on it. The agent needs the leader until
- * another one is elected, and no other agent.
+ * Returns the times in which an agent may not have learned of a start, or may not have been able to act on it. The agent needs the
+ * leader, and no other agent.
  */
 function startDelaysOf({ played, stage, agent, starved }: Observed, startAt: number): Span[] {
   const { cuts, repeats, readings, elections, starts } = played
   const agreedAt = Math.min(startAt, ...starts.flatMap((start) => (start.stage === stage.name ? start.at : [])))
   const leader = elections.findLast(({ at }) => at < agreedAt)?.leader ?? ''
-  const successorAt =
-    elections.find((one) => one.at > agreedAt && one.leader !== leader)?.at ?? Number.POSITIVE_INFINITY
+
+  // A new leader can pass the start on, unless only the old one knew it.
+  const isKnown = stage.agents.some(
+    (one) => one.name !== leader && one.startedAt + (one.lateByMs ?? 0) < startAt + LEAD_MS,
+  )
+  const successor = isKnown ? elections.find((one) => one.at > agreedAt && one.leader !== leader) : undefined
 
   const outages = cuts
     .filter(({ host }) => host === agent || host === leader)
     .filter(({ from, until }) => agreedAt - UNNOTICED_MS < from && from < startAt && agreedAt - LEAD_MS < until)
     .map(({ host, from, until }) => {
       const backAt = until + RECONNECT_MS
-      return { from, until: host === agent ? backAt : Math.min(backAt, successorAt + LEAD_MS) }
+      return {
+        from,
+        until: host === agent || successor === undefined ? backAt : Math.min(backAt, successor.at + LEAD_MS),
+      }
     })
 
   // An outage makes TCP repeat its segments too, but only the rule above may excuse that.
@@ -282,9 +289,7 @@ function keptFromStart(observed: Observed, ms: number): string | null {
 function missedStart(observed: Observed, values: Doubt['values']): string | null {
   const ms = 1000 * Number(values.seconds)
   const early = observed.requests.filter(({ from }) => from < observed.load.from + EXPLAINED_SHARE * ms)
-  // An integrity stage first makes its folder, which needs no start.
-  const allowed = observed.stage.type === 'integrity' ? 1 : 0
-  return early.length > allowed ? `sent ${early.length} requests before then` : keptFromStart(observed, ms)
+  return early.length > 0 ? `sent ${early.length} requests before then` : keptFromStart(observed, ms)
 }
 
 /** It is about the agent that started last. */

@@ -1,12 +1,12 @@
 /** The judge of generated networks accepts a doubt with its cause, and finds one without. */
 
 import { describe, expect, it } from 'vitest'
-import { CODES_WITH_RULES, type Doubt } from './evidence.ts'
-import { faultsOf, mustPass } from './judge.ts'
-import { madeUp, STAGE, type Truth } from './made-up.ts'
-import { repeatsIn, requestsIn, type Segment } from './packets.ts'
-import { type Story, storyOf } from './story.ts'
-import { tally } from './tally.ts'
+import { CODES_WITH_RULES, type Doubt } from '../hosts/bad-networks/evidence.ts'
+import { faultsOf, mustPass } from '../hosts/bad-networks/judge.ts'
+import { madeUp, STAGE, type Truth } from '../hosts/bad-networks/made-up.ts'
+import { repeatsIn, requestsIn, type Segment } from '../hosts/bad-networks/packets.ts'
+import { type Story, storyOf } from '../hosts/bad-networks/story.ts'
+import { tally } from '../hosts/bad-networks/tally.ts'
 
 const STORIES = Array.from({ length: 50 }, (_, at) => ({ ...storyOf(at + 1), pacedStages: [STAGE] }))
 const HARMLESS: Story = { ...storyOf(1), pacedStages: [STAGE] }
