@@ -75,7 +75,8 @@ describe('the terminal', () => {
 
   it('needs about five lines for each stage, and ends with the slow agents', () => {
     const text = renderTable(folder.summary)
-    expect(text.split('\n').length).toBeLessThan(5 * STAGES + 2)
+    // The events take at most six more.
+    expect(text.split('\n').length).toBeLessThan(5 * STAGES + 2 + 6)
     expect(text.split('\n').slice(-13).join('\n')).toContain(
       `slower than the median agent; the worst first: ${SLOW.join(', ')}`,
     )

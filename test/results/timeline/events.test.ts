@@ -10,6 +10,7 @@ import { EVENTS_MAX, EventFinder } from '../../../src/results/timeline/events/fi
 import { sum } from '../../../src/shared/numbers.ts'
 import { type Failing, FailureLog } from '../../../src/work/results/failing.ts'
 import { histogramOf } from '../../../src/work/results/fine-histogram.ts'
+import { tailOfHistogram } from '../../../src/work/results/measuring.ts'
 import { PauseDetector } from '../../../src/work/results/pauses.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { sampleOf } from '../figures/generated-loads.ts'
@@ -106,6 +107,26 @@ describe('a made-up history', () => {
   })
 })
 
+it('a latency that rises as an agent is lost gets its sentence, and one that falls then gets none', () => {
+  const trendsWith = (laterMs: number): string[] => {
+    const workOf = (seconds: number): Work => {
+      const perf = countsOf([100, seconds]).map((ops, second) => {
+        const { first = 0 } = histogramOf([MS * (second < 30 ? 20 : laterMs)]) ?? {}
+        return { ...sampleOf(second + 1, ops), ...tailOfHistogram({ first, counts: [ops] }, 1000 * MS) }
+      })
+      return loadOf(countsOf([100, seconds]), { perf })
+    }
+    const excluded = [{ name: 'b', reason: 'dead' as const, lostAt: STARTED_AT + 30_000 }]
+    const lost = [['b', { ...workOf(30), soFar: { at: STARTED_AT + 30_000 } }] as const]
+    const last = { works: { a: workOf(60) }, lost, excluded }
+    const yaml = planOf('name: get, type: execute, duration: 60s, barrier: { type: best_effort }')
+    return trendsOf(summaryOf(yaml, [workOf(60)], { agents: ['a', 'b'], last }))
+  }
+
+  expect(trendsWith(60)).toEqual([expect.stringMatching(/^p50 rose from 20 ms to \d\d ms after 30 s$/)])
+  expect(trendsWith(5)).toEqual([])
+})
+
 describe('happenings', () => {
   it('are one event if they overlap, with the exact times of the stall', () => {
     const known = [
@@ -199,12 +220,23 @@ describe('a dip', () => {
     expect(run.stages[0]?.actions[0]?.dip).toMatchObject({ fromMs: 25_000, opsPerSecond: 64 })
   })
 
-  it('changes no verdict, and is not looked for in a set-up', () => {
+  it('changes no verdict, and is not looked for in a set-up, a checkpoint or a load with its own pace', () => {
     const work = loadOf(countsOf([100, 20], [20, 5], [100, 20]))
     const [run, steady] = [runOf(work), runOf(loadOf(countsOf([100, 45])))]
 
     expect([timesOf(run.events), run.verdict, run.disturbances]).toEqual([['dip 20+5'], steady.verdict, []])
     expect(runOf(work, 'setup: true').events).toEqual([])
+
+    const counted = (keys: string, more: Partial<StageResult> = {}) => {
+      const result = { ...work.result, firstLaneDoneSeconds: 45, ...more }
+      const { events, stages } = summaryOf(planOf(`name: own, ${keys}`), [{ ...work, result }])
+      expect(stages[0]?.ops).toHaveLength(1)
+      return timesOf(events)
+    }
+    const checkpoint = { op: 'put', ranks: 1, slowest: { rank: 0, seconds: 45 } } as const
+    expect(counted('type: execute, duration: 45s')).toEqual(['dip 20+5'])
+    expect(counted('type: replay, log: /logs/ops.tsv')).toEqual([])
+    expect(counted('type: checkpoint, size: 4KiB, ranks: 1', { checkpoint })).toEqual([])
   })
 })
 

@@ -64,15 +64,42 @@ export function trendsIn(
   const stalledSeconds = Math.max(0, ...stalls.map((own) => sum(own, ({ values }) => Number(values.seconds))))
   const commands = (planned?.actions ?? []).map(({ atMs }) => atMs / 1000)
 
-  const causes = evenLoadsIn(stage, planned).flatMap((load) =>
-    seriesIn(sampledIn(load)).flatMap((series) => {
-      const hasLargeOps = series.name === undefined ? isLarge([facts]) : movesMuch(series)
-      return causesIn(series, hasLargeOps, { ...load, commands, stalledSeconds })
-    }),
+  const periods = evenLoadsIn(stage, planned).map((load) => ({
+    agents: load.processes.length,
+    given: { ...load, commands, stalledSeconds },
+    loads: seriesIn(sampledIn(load)),
+  }))
+  const within = periods.flatMap(({ loads, given }) =>
+    loads.flatMap((series) =>
+      causesIn(series, series.name === undefined ? isLarge([facts]) : movesMuch(series), given),
+    ),
   )
+  const causes = [...within, ...risesAcross(periods)]
   return [...Map.groupBy(causes, ({ code, values }) => `${code} ${values.load}`).values()].flatMap((own) =>
     own.slice(0, 1),
   )
+}
+
+/** A time in which the same agents worked. */
+interface Period {
+  readonly agents: number
+  readonly given: Circumstances
+  readonly loads: readonly Series[]
+}
+
+/**
+ * Returns the causes for latencies that rose while agents came or went. Each period by itself may only have a part of such a rise. Fewer
+ * agents ask for less, so only periods with more agents than the first one are left out: those would explain it.
+ */
+function risesAcross(periods: readonly Period[]): Cause[] {
+  const [first, ...later] = periods.filter(({ agents }) => agents <= (periods[0]?.agents ?? 0))
+  if (first === undefined || later.length === 0) return []
+
+  return first.loads.flatMap((series) => {
+    const more = later.flatMap(({ loads }) => loads.find(({ name }) => name === series.name)?.intervals ?? [])
+    const whole = { ...series, intervals: [...series.intervals, ...more] }
+    return named([firstLatencyCause(whole, { ...first.given, followsLoss: true })], series)
+  })
 }
 
 export interface RowsSoFar {
@@ -101,13 +128,19 @@ function movesMuch({ intervals }: Series): boolean {
 }
 
 function causesIn(series: Series, hasLargeOps: boolean, given: Circumstances): Cause[] {
-  const rate = rateCause(series, hasLargeOps ? 'bytes' : 'ops', given)
-  const latency = PERCENTILES.values()
+  return named([rateCause(series, hasLargeOps ? 'bytes' : 'ops', given), firstLatencyCause(series, given)], series)
+}
+
+/** Returns the causes that were found, with the name of their load. */
+function named(causes: readonly (Cause | undefined)[], { name }: Series): Cause[] {
+  const load = name === undefined ? {} : { load: name }
+  return causes.flatMap((cause) => (cause ? { ...cause, values: { ...cause.values, ...load } } : []))
+}
+
+function firstLatencyCause(series: Series, given: Circumstances): Cause | undefined {
+  return PERCENTILES.values()
     .map((percentile) => latencyCause(series, percentile, given))
     .find((cause) => cause !== undefined)
-
-  const load = series.name === undefined ? {} : { load: series.name }
-  return [rate, latency].flatMap((cause) => (cause ? { ...cause, values: { ...cause.values, ...load } } : []))
 }
 
 function rateCause(series: Series, measure: 'ops' | 'bytes', given: Circumstances): Cause | undefined {

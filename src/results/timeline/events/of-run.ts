@@ -1,6 +1,6 @@
 /** Finds the events of each iteration from its timeline and its rows, and makes the list of the run. Pure. */
 
-import type { Disturbance, RunEvent, RunSummary, StageSummary } from '../../../criteria/mod.ts'
+import { type Disturbance, FINDINGS, type RunEvent, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { absencesOf } from '../../figures/absences.ts'
 import { evenLoadsIn, hasEvenLoad } from '../../figures/rates/even-loads.ts'
@@ -111,7 +111,8 @@ function finderOf(stage: StageRecord, record: PlanRecord): EventFinder {
   const disturbances = [...withErrorsApart(summary, stage), ...absencesIn(summary, away)]
 
   const outlined = record.outline.stages.find(({ iterations }) => iterations.some((one) => one === planned))
-  const isEven = outlined?.metrics.length !== 0 && hasEvenLoad(stage, summary, outlined?.type ?? '', planned)
+  const hasSteadyRows = outlined?.metrics.length !== 0 && !FINDINGS.some((kind) => kind.endsAtOnce?.(summary))
+  const isEven = hasSteadyRows && hasEvenLoad(stage, summary, outlined?.type ?? '', planned)
   const throttling = figuredProcesses(stage).flatMap((one) => throttlingOf(one, lagOf(one, startAt)))
   return new EventFinder({
     sequence: stage.sequence,
