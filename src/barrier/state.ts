@@ -40,6 +40,7 @@ export interface PeerState {
   backAt: number
   /** When its last answer to a query came, which shows that messages also reach it. */
   answeredAt: number
+  /** When its last ping came. */
   pingedAt: number
   /** Since when it has left this candidate's pre-votes unanswered; null if it was heard after the last one. */
   unansweredSince: number | null
@@ -569,7 +570,7 @@ export function newPeer(member: Member, now: number): PeerState {
     silentSince: now,
     backAt: now,
     answeredAt: Number.NEGATIVE_INFINITY,
-    pingedAt: now,
+    pingedAt: Number.NEGATIVE_INFINITY,
     unansweredSince: null,
     isHeardByOthers: false,
     largePackets: null,

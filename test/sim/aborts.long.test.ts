@@ -125,6 +125,16 @@ it.each([0, 20])(
   },
 )
 
+it('a collecting leader keeps its place, and the agent that was asked stays, while most are away for 10 s', () => {
+  const story = new Story({ count: 7 })
+  for (const proc of story.followers.slice(1)) story.cutOff(proc)
+  story.ask(story.first)
+  story.wait(10_000)
+  expect([story.world.leader().host, story.endOf(story.first)]).toEqual([story.leader.host, undefined])
+  story.world.cluster.heal()
+  expect(finalsIn(story.abort())).toBe(7)
+})
+
 it('an abort waits 15 s for an agent that falls silent just then, and calls it unknown', () => {
   const story = new Story({ count: 5 })
   story.cutOff(story.last)
@@ -174,6 +184,16 @@ it('an abort names an agent that best_effort has excluded earlier, unless its pr
   story.world.until(30_000, () => story.first.stage?.sequence === 2)
   story.ask(story.first)
   expect(story.abort().unreported).toMatchObject([{ name: story.last.host, state: 'unknown', wasExcluded: true }])
+})
+
+it('an abort does not name an excluded agent that has come back as an idle node', () => {
+  const story = new Story({ count: 5, policy: 'best_effort', stageMs: () => 20_000 })
+  story.world.separate([story.last], story.world.others(story.last), 'drop', 60_000)
+  story.world.until(30_000, () => story.first.stage?.sequence === 2)
+  story.world.cluster.heal()
+  story.wait(10_000)
+  story.ask(story.first)
+  expect(story.abort().unreported).toEqual([])
 })
 
 it('the question for the editions of 100 agents names none of them, and gets them all', () => {

@@ -57,6 +57,8 @@ export class Checker implements Watcher {
     this.tally.count(proc, output)
     switch (output.type) {
       case 'send':
+        // A later leader may carry this abort out.
+        if (output.message.type === 'stop') this.#agreement.abortAsked(output.message.reason)
         if ('stopped' in output.message) this.books.ofPeer(proc).isStopped = true
         this.#agreement.said(proc, output.message)
         this.#arming.said(proc, output.message)

@@ -21,9 +21,9 @@ function running(count: number, chars = 10_000, { policy = 'all_or_nothing', isL
   const leader = show.start({ ...spec, stages: spec.stages.map((stage) => ({ ...stage, isLeased })) })
   const followers = show.others(leader)
   const since = show.cluster.now
-  const endOf = ({ host }: Proc) => {
+  const endOf = ({ host }: Proc, withinMs = 150_000) => {
     const find = () => show.seen.find((one) => one.host === host && one.output.type === 'plan_finished')
-    show.until(3_600_000, () => find() !== undefined)
+    show.until(withinMs, () => find() !== undefined)
     return { ...find()?.output, seconds: Math.round(((find()?.at ?? 0) - since - STAGE_MS) / 1000) }
   }
   return { show, leader, followers, last: followers.at(-1) as Proc, endOf }
@@ -90,7 +90,10 @@ it('releases of 28 MB on a link that needs five minutes for each lose nobody', (
   for (const { host } of show.others(last)) {
     show.cluster.narrows.slowDown(host, last.host, { charsPerMs: 90, isOvertaken: false, freeAt: 0, charsMax: 36e6 })
   }
-  expect([endOf(leader), endOf(last)]).toMatchObject([{ status: 'completed' }, { status: 'completed' }])
+  expect([endOf(leader, 3_600_000), endOf(last, 3_600_000)]).toMatchObject([
+    { status: 'completed' },
+    { status: 'completed' },
+  ])
   expect(endOf(leader).seconds).toBeGreaterThan(300)
 })
 

@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { runHistory } from './fuzz.ts'
+import { runPathHistory } from './paths.ts'
 
 /** Each seed, and the bug that it found. */
 const found: readonly (readonly [number, string])[] = [
@@ -55,6 +56,14 @@ it('seed 1800148 with editions: a leader may yield after the last release', () =
 
 it('seed 88 with silences: a member that fell silent during the start gets the wait of the first barrier', () => {
   expect(runHistory(88, { editions: true, silences: true }).simulatedMs).toBeGreaterThan(0)
+})
+
+it.each([
+  [51, 'copies of a report kept a barrier open for ever'],
+  [95, 'a member that was receiving a slow release had lost its leader, and counted as silent'],
+  [124, "a proposal waited in the leader's queue behind spare copies"],
+])('seed %i with a faulty path: %s', (seed) => {
+  expect(runPathHistory(seed).simulatedMs).toBeGreaterThan(0)
 })
 
 it('a seed always gives the same history', () => {

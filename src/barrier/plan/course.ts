@@ -479,7 +479,7 @@ export function finish(step: Step, status: PlanStatus, reason: string, isCutOff 
   if (shown) {
     const reports = heldReports(plan, Math.max(plan.openSequence, plan.position))
     const { ref, unilateral } = plan
-    const others = unreportedNote(state, plan, status)
+    const others = unreportedNote(step, plan, status)
     step.emit({ type: 'plan_finished', plan: ref, status, reason, unilateral, reports, ...others })
   } else step.emit({ type: 'plan_withdrawn', plan: plan.ref })
   if (shown && plan.group !== null) finishSeeking(step)

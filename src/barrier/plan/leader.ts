@@ -312,7 +312,7 @@ function abort(
     excluded: lead.aborting.excluded,
     reports: fittingReports(plan, heldReports(plan, plan.openSequence)),
     at: step.now,
-    unreported: unreportedAtAbort(step.state, plan, (peer) => workLeftMs(step, plan, lead, peer)),
+    unreported: unreportedAtAbort(step, plan, (peer) => workLeftMs(step, plan, lead, peer)),
     ...silencesSoFar(step, plan, lead.aborting.excluded),
   }
 }

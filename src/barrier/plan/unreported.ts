@@ -3,11 +3,12 @@
 import type { PlanStatus } from '../interface.ts'
 import { isNamed } from '../invariants.ts'
 import { hasEnded } from '../leadership/ended.ts'
-import { stageAt } from '../membership.ts'
+import { samePlan, silenceMs, stageAt } from '../membership.ts'
 import type { Exclusion, Unreported } from '../protocol/decisions.ts'
 import { finalsOf, workKey } from '../protocol/editions.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import type { CoreState, PlanState } from '../state.ts'
+import type { Step } from '../step.ts'
 import { heldReports } from './reports.ts'
 
 /** Returns the members that haven't reported: their final report is missing, or they may go on alone after it (`best_effort`). */
@@ -24,10 +25,11 @@ export function unreportedMembers(state: CoreState, plan: PlanState): Member[] {
 
 /** Leader: returns what its abort says of the processes that haven't reported. `workLeftMs` is as in lease.ts. */
 export function unreportedAtAbort(
-  state: CoreState,
+  step: Step,
   plan: PlanState,
   workLeftMs: (peer: PeerId) => number | null,
 ): Unreported[] {
+  const { state } = step
   if (plan.openSequence === 0) return []
 
   const members = unreportedMembers(state, plan).map((member) => {
@@ -36,22 +38,23 @@ export function unreportedAtAbort(
     const forMs = end.state === 'stopped' || hasBestEffort(plan) ? null : workLeftMs(member.peer)
     return forMs === null ? end : { ...end, forMs }
   })
-  return [...members, ...excludedAtWork(state, plan)]
+  return [...members, ...excludedAtWork(step, plan)]
 }
 
 /** Returns the part of `plan_finished` that says who may still be working; empty unless the plan has ended early. */
 export function unreportedNote(
-  state: CoreState,
+  step: Step,
   plan: PlanState,
   status: PlanStatus,
 ): { readonly unreported?: readonly Unreported[] | undefined } {
+  const { state } = step
   if (status !== 'aborted' && status !== 'quorum_lost') return {}
   const last = plan.log.at(-1)
   if (last?.kind === 'abort') return { unreported: last.unreported }
 
   // Without a decision, a member that was ready may go on with the next stage.
   const others = plan.members.filter(({ peer }) => peer !== state.self.peer)
-  return { unreported: [...others.map((member) => endOf(state, plan, member)), ...excludedAtWork(state, plan)] }
+  return { unreported: [...others.map((member) => endOf(state, plan, member)), ...excludedAtWork(step, plan)] }
 }
 
 function endOf(state: CoreState, plan: PlanState, member: Member): Unreported {
@@ -71,14 +74,19 @@ function hasBestEffort({ spec, openSequence }: PlanState): boolean {
 }
 
 /** Returns the processes that `best_effort` has excluded without proof of their end. They may have gone on alone. */
-function excludedAtWork(state: CoreState, { log, members }: PlanState): Unreported[] {
+function excludedAtWork({ state, now }: Step, { ref, log, members }: PlanState): Unreported[] {
+  // A node that has learned of its exclusion follows this leader as an idle peer.
+  const isIdle = ({ peer }: Member): boolean => {
+    const known = state.peers.get(peer)
+    return known !== undefined && now - known.pingedAt < silenceMs(state) && !samePlan(known.plan, ref)
+  }
   const dropped = log.flatMap((decision, slot) => {
     if (decision.kind !== 'release' || decision.policy !== 'best_effort') return []
     const ended = new Set(decision.excluded.flatMap((one) => (one.hasEnded || hasSaidGoodbye(one) ? one.peer : [])))
     const before = log[slot - 1]?.members ?? []
     return before.filter((one) => !isNamed(decision.members, one) && !ended.has(one.peer))
   })
-  const atWork = dropped.filter((one) => !isNamed(members, one) && !hasEnded(state, one))
+  const atWork = dropped.filter((one) => !isNamed(members, one) && !hasEnded(state, one) && !isIdle(one))
   return [...new Map(atWork.map(({ peer, name }) => [peer, name]))].map(([peer, name]) => ({
     peer,
     name,

@@ -18,7 +18,7 @@ export const liesOfAborts: readonly Mutation[] = [
   {
     name: 'abort: the leader waits for reports without a limit',
     edits: [edit('plan/aborting.ts', 'abortPaced(state, limits.stopMs)', '1e9')],
-    withEditions: true,
+    test: { file, name: 'waits 15 s' },
   },
   {
     name: 'abort: the leader waits for agents that were already silent',
@@ -38,7 +38,7 @@ export const liesOfAborts: readonly Mutation[] = [
   {
     name: 'abort: the leader steps down for the silence of starved agents',
     edits: [edit('plan/aborting.ts', 'if (lead.deafSince !== null) lead', 'if (false) lead')],
-    test: { file, name: 'the agents stay for it' },
+    test: { file, name: 'keeps its place' },
   },
   {
     name: 'abort: the time in which an agent is starved counts as its wait',

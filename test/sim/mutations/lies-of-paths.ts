@@ -13,7 +13,13 @@ export const liesOfPaths: readonly Mutation[] = [
   },
   {
     name: 'paths: a barrier waits for ever for a member that lacks a release',
-    edits: [edit(stuck, "if (slot < plan.openSlot) return { message: 'decision', slot }", '')],
+    edits: [
+      edit(
+        stuck,
+        "if (slot < plan.openSlot) return { message: 'decision', slot }",
+        'if (slot < plan.openSlot) return null',
+      ),
+    ],
     withPaths: true,
   },
   {

@@ -6,7 +6,7 @@
 import type { BarrierSpec, Decision, Exclusion, Member, Output } from '../../../src/barrier/mod.ts'
 import { barrierLimits, showDecision } from '../../../src/barrier/mod.ts'
 import { majority, sameBallot } from '../ballots.ts'
-import { isSame, newlyExcluded, readyKey, slotOf, votersAt } from '../books.ts'
+import { isSame, keyOf, newlyExcluded, readyKey, slotOf, votersAt } from '../books.ts'
 import type { Checker } from '../checker.ts'
 import type { Cluster } from '../cluster.ts'
 import { violated } from '../failure.ts'
@@ -18,12 +18,20 @@ const RECONNECT_MS = 2200
 /** Timers and clocks may be off by this much, ms. */
 const SLACK_MS = 100
 
+interface Barrier {
+  readonly plan: PlanRef
+  readonly sequence: number
+  readonly slot: number
+}
+
 export class MembershipRule implements Watcher {
   readonly #cluster: Cluster
   readonly #checker: Checker
   readonly #electedAt = new Map<Proc, number>()
   /** A proposal may be sent again much later. */
   readonly #checked = new WeakSet<Decision>()
+  /** An abort keeps its first reason, so it is judged by when its leader began to collect: what would have been wrong to say then. */
+  readonly #aborts = new Map<Proc, { readonly key: string; readonly faults: ReadonlyMap<string, string | null> }>()
 
   constructor(cluster: Cluster, checker: Checker) {
     this.#cluster = cluster
@@ -38,32 +46,58 @@ export class MembershipRule implements Watcher {
     if (output.type === 'leader_elected' && output.ballot.peer === proc.member.peer) {
       this.#electedAt.set(proc, this.#cluster.now)
     }
+    if (output.type === 'send' && output.message.type === 'stop') this.#noteAbort(proc, output.message)
     if (output.type !== 'send' || output.message.type !== 'propose') return
     const { ballot, decision } = output.message
     if (decision.kind === 'start' || !sameBallot(ballot, decision.ballot) || this.#checked.has(decision)) return
     this.#checked.add(decision)
     const book = this.#checker.books.ofPlan(decision.plan.uid)
-    for (const exclusion of newlyExcluded(book, decision)) this.#check(proc, decision, exclusion)
+    const barrier = { plan: decision.plan, sequence: decision.sequence, slot: slotOf(decision) }
+    const abort = this.#aborts.get(proc)
+    const earlier = abort?.key === keyOf(barrier.slot, ballot) + book.uid ? abort.faults : null
+    for (const one of newlyExcluded(book, decision)) {
+      const fault = earlier === null ? this.#faultOf(proc, barrier, one) : earlier.get(`${one.peer} ${one.reason}`)
+      if (fault != null) violated('nobody alive is lost', `${showDecision(decision)} calls ${one.peer} ${fault}`)
+    }
   }
 
-  #check(leader: Proc, decision: Decision, { peer, reason }: Exclusion): void {
-    const book = this.#checker.books.plans.get(decision.plan.uid)
-    const members = (book && votersAt(book, slotOf(decision))) ?? []
+  #noteAbort(leader: Proc, { ballot, plan, sequence }: Extract<Message, { type: 'stop' }>): void {
+    const { slots: slot } = this.#checker.books.ofPeer(leader)
+    const key = keyOf(slot, ballot) + plan.uid
+    if (this.#aborts.get(leader)?.key === key) return
+
+    const faults = new Map<string, string | null>()
+    for (const { peer } of votersAt(this.#checker.books.ofPlan(plan.uid), slot) ?? []) {
+      for (const reason of ['dead', 'straggler'] as const) {
+        faults.set(`${peer} ${reason}`, this.#faultOf(leader, { plan, sequence, slot }, { peer, reason }))
+      }
+    }
+    this.#aborts.set(leader, { key, faults })
+  }
+
+  /** Returns what is wrong with that exclusion, if the leader makes it now; null if nothing is. */
+  #faultOf(
+    leader: Proc,
+    { plan, sequence, slot }: Barrier,
+    { peer, reason }: Pick<Exclusion, 'peer' | 'reason'>,
+  ): string | null {
+    const book = this.#checker.books.plans.get(plan.uid)
+    const members = (book && votersAt(book, slot)) ?? []
     const member = members.find((one) => one.peer === peer)
     const other = this.#cluster.procs.findLast((one) => one.member.peer === peer)
-    const barrier = book?.stages[decision.sequence - 1]?.barrier
-    if (book === undefined || member === undefined || other === undefined || barrier === undefined) return
+    const barrier = book?.stages[sequence - 1]?.barrier
+    if (book === undefined || member === undefined || other === undefined || barrier === undefined) return null
     const takesPart =
       this.#checker.planOf(other) === book.uid && !book.gaveUp.has(other) && !this.#checker.isAlone(other)
-    if (other.state !== 'up' || !isSame(other.member, member) || !takesPart) return
+    if (other.state !== 'up' || !isSame(other.member, member) || !takesPart) return null
     if (reason === 'dead' && !this.#mayBeLost(leader, other, barrier, members)) {
-      violated('nobody alive is lost', `${showDecision(decision)} calls ${peer} dead${this.#since(leader, other)}`)
+      return `dead${this.#since(leader, other)}`
     }
-    const readyAt = book.readies.get(readyKey(decision.sequence, peer))?.at
+    const readyAt = book.readies.get(readyKey(sequence, peer))?.at
     const reportMs = RECONNECT_MS + 2 * barrier.heartbeatIntervalMs
-    if (reason !== 'straggler' || readyAt === undefined || this.#cluster.now - readyAt < reportMs) return
-    if (this.#absences(leader, other).some(({ to }) => to === null || this.#cluster.now - to < reportMs)) return
-    violated('nobody alive is lost', `${showDecision(decision)} calls ${peer} late, which was ready in time`)
+    if (reason !== 'straggler' || readyAt === undefined || this.#cluster.now - readyAt < reportMs) return null
+    if (this.#absences(leader, other).some(({ to }) => to === null || this.#cluster.now - to < reportMs)) return null
+    return 'late, which was ready in time'
   }
 
   /** It has been away for longer than the policy allows, or has not had time to connect again since. */

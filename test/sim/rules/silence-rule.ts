@@ -10,6 +10,8 @@ import type { Proc, Watcher } from '../proc.ts'
 
 /** Clocks differ in speed. */
 const SLACK = 0.99
+/** The longest wait of an abort, and a little more. */
+const ABORT_MS = 16_000
 
 export class SilenceRule implements Watcher {
   readonly #cluster: Cluster
@@ -55,7 +57,7 @@ export class SilenceRule implements Watcher {
     // An abort that waits for the others' work keeps its first reason, although the member may be back by then.
     const heardAt = this.#heardAt.get(leader)?.get(peer) ?? Number.NEGATIVE_INFINITY
     const unheardMs =
-      decision.kind === 'abort' && this.#cluster.now - heardAt < 2000 ? silentMs : this.#cluster.now - heardAt
+      decision.kind === 'abort' && this.#cluster.now - heardAt < ABORT_MS ? silentMs : this.#cluster.now - heardAt
     if (Math.min(silentMs, unheardMs) < SLACK * barrier.lostAfterMs) {
       violated('nobody alive is lost', `${showDecision(decision)} gives up on ${peer} after ${unheardMs.toFixed(0)} ms`)
     }
