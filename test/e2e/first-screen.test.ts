@@ -65,6 +65,7 @@ describe.skipIf(!hasChromium)('the first screen', { timeout: 300_000 }, () => {
     await page.locator('.figures.now', { hasText: `IOPS${iops}` }).waitFor()
     const figures = await page.locator('.figures.now').textContent()
     expect(figures).toMatch(/Elapsed\d.*since .*\d\d:\d\d \S+Remaining(7h 5\dm|8h 00m)until .*\d\d:\d\d \S+$/)
+    expect(figures).toMatch(/p99[23]\.\d\d msp50 8\d\d µs/)
     expect(await page.locator('main > *').first().getAttribute('id')).toBe('now')
     expect(await page.locator('.run-charts h3').allTextContents()).toEqual(['IOPS', 'Latency'])
     expect(await page.locator('img').count()).toBe(0)

@@ -38,7 +38,7 @@ it('of three agents comes with the editions, and nobody is asked', async () => {
   expectTruth(plan, history)
   expect(eventsIn(plan, history.run().start.startAt)).toEqual([
     ['pause', 100, 12],
-    ['errors', 200, 5],
+    ['throttling', 200, 5],
   ])
   expect(plan.trends).toEqual([expect.stringMatching(/p50 rose from 2\d.* to [56]\d/)])
   expect(asked).toEqual([])
@@ -50,6 +50,7 @@ it('of many agents is fetched from each, and from a witness for one that is lost
   const plan = await planNow(({ averagedUntil }) => averagedUntil === undefined)
 
   expectTruth(plan, history)
+  expect(plan.totals?.ops).toBe(history.truth(0, 250).ops)
   expect(plan.events?.marks.map(({ kinds }) => kinds[0])).toEqual(['pause', 'loss'])
   expect(asked.toSorted()).toEqual([['host-8', 'host-5'], ...history.names.slice(5).map((name) => [name, name])].sort())
 })
