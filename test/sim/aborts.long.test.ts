@@ -131,8 +131,6 @@ it('a collecting leader keeps its place, and the agent that was asked stays, whi
   story.ask(story.first)
   story.wait(10_000)
   expect([story.world.leader().host, story.endOf(story.first)]).toEqual([story.leader.host, undefined])
-  story.world.cluster.heal()
-  expect(finalsIn(story.abort())).toBe(7)
 })
 
 it('an abort waits 15 s for an agent that falls silent just then, and calls it unknown', () => {

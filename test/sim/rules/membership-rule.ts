@@ -3,7 +3,7 @@
  * member. The rule knows when hosts really could reach each other, and compares that with what leaders say.
  */
 
-import type { BarrierSpec, Decision, Exclusion, Member, Output } from '../../../src/barrier/mod.ts'
+import type { BarrierSpec, Decision, Exclusion, Member, Message, Output, PlanRef } from '../../../src/barrier/mod.ts'
 import { barrierLimits, showDecision } from '../../../src/barrier/mod.ts'
 import { majority, sameBallot } from '../ballots.ts'
 import { isSame, keyOf, newlyExcluded, readyKey, slotOf, votersAt } from '../books.ts'
