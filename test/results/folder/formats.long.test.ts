@@ -6,6 +6,7 @@
  * Format 5: a fault that heals, with its disturbances, its window and the causes of its checks.
  * Format 6: an agent that is restarted, and one that is lost. Format 7: reads after deletes.
  * Format 8: a label, and the settings of a mount. Format 9: jobs. Format 10: a silence and a kill.
+ * Format 11: two loads over time, and an event.
  * Each plan.yaml has the command that made it.
  */
 
@@ -151,7 +152,7 @@ it.each([
 })
 
 const OF_FORMAT_4 = ['4/checks', '4/failover', '4/consistency', '4/curve']
-const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost', '7/deletes', '8/label', '9/jobs', '10/chaos']
+const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost', '7/deletes', '8/label', '9/jobs', '10/chaos', '11/loads']
 const ALL = ['1/quickstart', '1/majority', '2/mixed', '3/answers', ...WITH_CHECKS]
 
 it.each(ALL)('the checks of the sample %s get causes, and no sentence decides anything', async (name) => {
@@ -201,6 +202,24 @@ it('the sample of format 10 keeps its silence, its kill and the error of its clo
   const { perf, latencyRows = [] } = await readResults(path.join(folder, '10/chaos'))
   expect(perf.filter(({ ops }) => ops > 0).every(({ maxUs = 0, p99Us }) => maxUs >= p99Us)).toBe(true)
   expect(latencyRows.filter(({ sequence, bins }) => sequence === 3 && bins !== undefined)).toHaveLength(3)
+})
+
+it('the sample of format 11 keeps its loads, its histograms and its event when it is rebuilt', async () => {
+  const dir = path.join(folder, '11/loads')
+  const { perf } = await readResults(dir)
+  await rm(path.join(dir, 'summary.json'))
+  expect(await rebuildResults(dir)).toMatchObject({ format: 11, events: [{ commands: ['look'] }] })
+
+  const results = await readResults(dir)
+  expect(results.perf).toEqual(perf)
+  const mixed = reportOf(results, { madeBy: 'a test' }).series.find(({ sequence }) => sequence === 2)
+  expect(mixed?.loads?.map(({ name }) => name)).toEqual(['reader', 'writer'])
+  expect(mixed?.hasUpperLimits).toBeUndefined()
+})
+
+it('the charts of an older sample say that their percentiles are upper limits', async () => {
+  const { series } = reportOf(await readResults(path.join(folder, '10/chaos')), { madeBy: 'a test' })
+  expect(series.find(({ sequence }) => sequence === 3)).toMatchObject({ hasUpperLimits: true })
 })
 
 it('the samples of all formats are in one comparison', async () => {
