@@ -6,8 +6,8 @@ import type { Member, PeerId } from '../../barrier/mod.ts'
 const ALL_WITNESS_MAX = 12
 const WITNESSES = 3
 
-/** An agent may send 100 KB a second. With 12 agents, progress and heartbeats take up to 16 KB of that. */
-const BYTES_PER_SECOND = 84_000
+/** An agent may send 100 KB a second. With 12 agents, progress and heartbeats take up to 20 KB of that. */
+const BYTES_PER_SECOND = 80_000
 /** The key and one sample, which travel with each copy. */
 const HEAD_BYTES = 700
 

@@ -18,6 +18,8 @@ const PAUSE_MS = 100
 const ANSWER_TIMEOUT_MS = 10_000
 /** An agent is asked again after this time, if it still has a gap or nobody has answered for it. */
 const AGAIN_MS = 60_000
+/** An edition that comes by itself fills a gap within this time. They stop coming if the command follows another agent. */
+const HELD_MS = 5000
 
 /** Asks agents for the editions that a running stage lacks, a few at a time, and gives them to that stage. */
 export class MissedEditions {
@@ -26,6 +28,8 @@ export class MissedEditions {
   readonly #closing = new AbortController()
   /** By `keyOf`: when it may be asked again, own clock. Never, for one that has stopped and whose last edition has come. */
   readonly #dueAt = new WeakMap<LiveStage, Map<string, number>>()
+  /** By name: since when an agent has a gap although its editions have come by themselves, own clock. */
+  #heldSince = new Map<string, number>()
   #isAsking = false
 
   constructor(mesh: AskedMesh, onDefect: (error: unknown) => void) {
@@ -40,7 +44,7 @@ export class MissedEditions {
 
     const dueAt = this.#dueAt.get(stage) ?? new Map<string, number>()
     this.#dueAt.set(stage, dueAt)
-    const wanted = lacking(plan).filter((agent) => (dueAt.get(keyOf(agent)) ?? 0) <= performance.now())
+    const wanted = this.#lacking(plan).filter((agent) => (dueAt.get(keyOf(agent)) ?? 0) <= performance.now())
 
     const askOneByOne = async (): Promise<void> => {
       for (let agent = wanted.shift(); agent !== undefined; agent = wanted.shift()) {
@@ -62,6 +66,21 @@ export class MissedEditions {
 
   close(): void {
     this.#closing.abort()
+  }
+
+  /** Returns the agents that have a gap, or may have stopped while nobody listened, unless their editions come by themselves. */
+  #lacking({ view, stage, editions }: WatchedPlan): AgentView[] {
+    const now = performance.now()
+    const gaps = stage.samples.gaps()
+    const isHeld = ({ peer }: AgentView): boolean => editions.get({ sequence: stage.sequence, peer }) !== undefined
+    const waiting = view.agents.filter((agent) => isHeld(agent) && gaps.has(agent.name))
+    this.#heldSince = new Map(waiting.map(({ name }) => [name, this.#heldSince.get(name) ?? now]))
+
+    return view.agents.filter((agent) => {
+      const { name, state } = agent
+      if (isHeld(agent)) return now - (this.#heldSince.get(name) ?? now) > HELD_MS
+      return stage.members.has(name) && (gaps.has(name) || state !== 'working')
+    })
   }
 
   /** Returns the editions of all processes of an agent, from the first peer that has any. Empty if none answers. */
@@ -90,13 +109,4 @@ export class MissedEditions {
 /** A lost agent may come back, and is then asked anew. */
 function keyOf({ peer, state }: AgentView): string {
   return `${peer} ${state}`
-}
-
-/** Returns the agents whose editions don't arrive by themselves, and that have a gap, or may have stopped while nobody listened. */
-function lacking({ view, stage, editions }: WatchedPlan): AgentView[] {
-  const gaps = stage.samples.gaps()
-  return view.agents.filter(({ name, peer, state }) => {
-    const isHeld = editions.get({ sequence: stage.sequence, peer }) !== undefined
-    return !isHeld && stage.members.has(name) && (gaps.has(name) || state !== 'working')
-  })
 }

@@ -2,6 +2,7 @@
 
 import type { AskedMesh } from '../../../src/agent/control/ask-peers.ts'
 import type { ClientRequest, NodeDocument } from '../../../src/agent/control/client-protocol.ts'
+import type { Decision, StageReport } from '../../../src/barrier/mod.ts'
 import type { PeerInfo } from '../../../src/mesh/mod.ts'
 import type { PlanNow } from '../../../src/report/mod.ts'
 import { outlineOfPlan } from '../../../src/results/folder/reader.ts'
@@ -13,6 +14,8 @@ import { openPages } from './made-up-feed.ts'
 export interface Attaching {
   /** The followed agent passes on the editions of this many agents. Default: of all. */
   readonly held?: number
+  /** The editions that an agent passed on come from this history instead. The command has followed another agent since. */
+  readonly earlier?: History
   /** They don't answer, and don't report. */
   readonly lost?: readonly string[]
   /** They report, but the command can't reach them or their witnesses. */
@@ -29,10 +32,10 @@ export interface Attached {
 
 export async function attachTo(
   history: History,
-  { held, lost = [], unreachable = [] }: Attaching = {},
+  { held, earlier, lost = [], unreachable = [] }: Attaching = {},
 ): Promise<Attached> {
   const { start, decisions } = history.run()
-  const editions = decisions.flatMap((decision) => (decision.kind === 'start' ? [] : decision.reports))
+  const editions = reportsIn(decisions)
   const asked: [string, string][] = []
   const peers = start.members.map(
     ({ peer, name }) => ({ peerId: peer, name, role: 'agent', addrs: [] as string[] }) as unknown as PeerInfo,
@@ -55,7 +58,7 @@ export async function attachTo(
 
   take({ type: 'decision', decision: start, unilateral: false, waitedMs: 0 })
   pages.outline(start.plan, await outlineOfPlan(start.spec.yaml, history.names))
-  take({ type: 'editions', editions: editions.slice(0, held) })
+  take({ type: 'editions', editions: (earlier ? reportsIn(earlier.run().decisions) : editions).slice(0, held) })
   for (const { peer, name, payload } of editions) {
     const { stats, seconds } = decodeReport(payload).result
     const { ops, bytes, errors } = sumOf(stats)
@@ -70,6 +73,10 @@ export async function attachTo(
   })
 
   return { url, asked, planNow: (isWanted) => firstPlanNow(url, isWanted) }
+}
+
+function reportsIn(decisions: readonly Decision[]): StageReport[] {
+  return decisions.flatMap((decision) => (decision.kind === 'start' ? [] : decision.reports))
 }
 
 async function firstPlanNow(url: string, isWanted: (plan: PlanNow) => boolean): Promise<PlanNow> {

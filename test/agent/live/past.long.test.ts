@@ -55,6 +55,14 @@ it('of many agents is fetched from each, and from a witness for one that is lost
   expect(asked.toSorted()).toEqual([['host-8', 'host-5'], ...history.names.slice(5).map((name) => [name, name])].sort())
 })
 
+it('is fetched too if the editions of an agent have stopped coming', async () => {
+  const sketch = { seed: 4, agents: 13, opsPerSecond: 10 }
+  const history = new History({ ...sketch, seconds: 250 })
+  const { planNow } = await attachTo(history, { held: 4, earlier: new History({ ...sketch, seconds: 100 }) })
+
+  expectTruth(await planNow(({ averagedUntil }) => averagedUntil === undefined), history)
+})
+
 it('of an agent that is out of reach stays an average, and the page says so', async () => {
   const history = new History({
     seed: 3,
