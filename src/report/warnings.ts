@@ -2,7 +2,7 @@
 
 import { someOf } from '../barrier/mod.ts'
 import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../criteria/mod.ts'
-import { listed, plural } from '../shared/format.ts'
+import { formatCount, listed, plural } from '../shared/format.ts'
 import type { CauseValues } from '../work/results/cause-row.ts'
 import { blameOnlyCulprits } from './causes/culprits.ts'
 import { type Mention, mentionsOfIterations, sortAndShorten } from './causes/mentions.ts'
@@ -94,7 +94,9 @@ export function mergedSentence(told: Topic['told'], all: readonly string[]): Sen
 
   const { text, advice } = sentenceOf({ ...first, agents, values: { ...first.values, ...ranges } }, who)
   const worst = rule !== undefined && agents.length > NAMED_MAX ? `; the worst first: ${someOf(agentsOf(ranked))}` : ''
-  return { text: text + worst, advice }
+  // "All 16 agents" only keeps its capital at the start of a sentence.
+  const inSentence = who.startsWith('All ') ? text.replace(` ${who}`, ` a${who.slice(1)}`) : text
+  return { text: inSentence + worst, advice }
 }
 
 /** "a: Only 9 of 20 ops/s were reached; likewise b, c". */
@@ -160,7 +162,7 @@ export function stageNames(mentions: readonly Mention[], { stages, answers, resu
 /** "a, b", "All 16 agents", "15 of 16 agents (all but g)". */
 function describeAgents(who: readonly string[], all: readonly string[]): string {
   if (who.length <= NAMED_MAX) return who.join(', ')
-  if (who.length === all.length) return `All ${all.length} agents`
+  if (who.length === all.length) return `All ${formatCount(all.length)} agents`
   const others = all.filter((name) => !who.includes(name))
   return `${who.length} of ${all.length} agents${others.length === 1 ? ` (all but ${others.join()})` : ''}`
 }

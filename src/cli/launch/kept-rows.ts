@@ -3,6 +3,7 @@
 import { writeReport } from '../../report/mod.ts'
 import { keptSamplesIn } from '../../results/folder/kept-samples.ts'
 import { rebuildResults } from '../../results/mod.ts'
+import { plural } from '../../shared/format.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { say } from '../terminal/say.ts'
@@ -24,7 +25,12 @@ export async function useKeptRows({ end, quit }: Leaving): Promise<void> {
   if ((await atMost(0, quitting)) !== 'late') return say(`${again} adds every row of perf_log.interval to the logs`)
 
   const written = rebuildResults(dir)
-    .then((summary) => writeReport(dir, summary))
+    .then(async (summary) => {
+      await writeReport(dir, summary)
+      // The last screen has counted the events of the joined rows.
+      const more = (summary.events?.length ?? 0) - (end?.summary?.events?.length ?? 0)
+      if (more > 0) say(`The rows of perf_log.interval show ${plural(more, 'more event')}. The report lists them`)
+    })
     .catch((error: unknown) => {
       say(`warning: the logs lack rows of perf_log.interval (${describeFailure(error).message}). ${again} adds them`)
     })

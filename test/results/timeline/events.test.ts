@@ -195,6 +195,14 @@ describe('a dip', () => {
     expect(eventsIn(countsOf([180, 60], [64, 5]))).toMatchObject([{ kinds: ['dip'], isOpen: true }])
   })
 
+  it('is found after the rate has risen, and after a command also among lows that come all the time', () => {
+    const rough = Array.from({ length: 8 }, () => countsOf([40, 4], [20, 1])).flat()
+    const counts = [...countsOf([40, 8], [10, 8]), ...rough]
+
+    expect(timesOf(eventsIn(countsOf([150, 20], [180, 48], [64, 12], [180, 20])))).toEqual(['dip 68+12'])
+    expect(timesOf(eventsIn(counts, [at('slow', 8, 48, { rowMs: 1000, isOpen: true })]))).toEqual(['dip 8+8'])
+  })
+
   it('is not the return to normal after a fixed rate has caught up', () => {
     expect(eventsIn(countsOf([100, 900], [200, 120], [100, 60]))).toEqual([])
   })

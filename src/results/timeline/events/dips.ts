@@ -20,6 +20,8 @@ const BYTES_SHARE = 0.9
 const UNENDED_SHARE = 0.25
 /** A rate may fall this many times without coming back, and dips are still found at its new level. */
 const LEVELS_MAX = 8
+/** A dip follows a command if it begins within a row and this time of it, ms. */
+const COMMAND_MS = 3000
 /** An agent is only named as a slow one if it would have done this many operations in the dip. */
 const AGENT_OPS_MIN = 20
 
@@ -75,13 +77,16 @@ export interface EvenLoad {
 export class DipFinder {
   leftOut = 0
   readonly #most: number
+  readonly #slowFromMs: readonly number[]
   readonly #noise = new Noise()
   #found: Dip[] = []
   #recent = new RecentTallies()
   #watch: Watch | undefined
 
-  constructor(most: number) {
+  /** `slowFromMs`: the starts of the commands after which the load is known to have got slower. */
+  constructor(most: number, slowFromMs: readonly number[]) {
     this.#most = most
+    this.#slowFromMs = slowFromMs
   }
 
   /** Begins a time with another load, which has its own level. `start`: the tally before its first row. */
@@ -124,7 +129,10 @@ export class DipFinder {
 
   #prune(): void {
     const { depthNeeded } = this.#noise
-    const deep = this.#found.filter(({ depth }) => depth > depthNeeded)
+    // Chance has only one try to begin a dip just as a command does, so that one needn't stand out from all the noise.
+    const followsCommand = ({ fromMs, rowMs }: Dip): boolean =>
+      this.#slowFromMs.some((ms) => Math.abs(fromMs - ms) <= rowMs + COMMAND_MS)
+    const deep = this.#found.filter((dip) => dip.depth > depthNeeded || followsCommand(dip))
     this.#found = longestIn(deep, this.#most, ({ ms }) => ms)
     this.leftOut += deep.length - this.#found.length
   }
@@ -139,6 +147,8 @@ class Watch {
   readonly #level = new Level()
   #fall: Fall | undefined
   #startMs: number | undefined
+  /** The rows since the last dip. The first two means of three rows still have a part of it. */
+  #rowsSinceDip = Number.POSITIVE_INFINITY
 
   /** `levels`: how many lower levels it may follow. */
   constructor(load: EvenLoad, noise: Noise, onDip: (dip: Dip) => void, levels: number) {
@@ -193,7 +203,8 @@ class Watch {
 
   #addCalm(row: Row): void {
     const { rate } = this.#level
-    if (rate > 0 && !row.isExplained) this.#noise.addCalm(depthOf(row.rateOfThree, rate))
+    const isClear = ++this.#rowsSinceDip >= ROWS_MIN && !row.isExplained
+    if (rate > 0 && isClear) this.#noise.addCalm(depthOf(row.rateOfThree, rate))
     this.#level.add(row.rate)
   }
 
@@ -223,6 +234,7 @@ class Watch {
     if (fall.back.push(row) < needed) return
 
     this.#fall = undefined
+    this.#rowsSinceDip = 0
     this.#report(fall, false)
     // These rows may still be low, and begin a shallower dip.
     for (const one of fall.back) this.add(one)

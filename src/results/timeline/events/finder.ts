@@ -46,7 +46,7 @@ export class EventFinder {
   readonly #happenings: Happening[]
   /** The times from commands until the load had recovered. */
   readonly #slow: readonly Happening[]
-  readonly #scales = SCALES.map((rows) => ({ rows, finder: new DipFinder(EVENTS_MAX), isExplained: false }))
+  readonly #scales: { readonly rows: number; readonly finder: DipFinder; isExplained: boolean }[]
   readonly #recent = new RecentTallies()
   readonly #kept = new Map<number, Tally>()
   /** By the start of a happening: when the time begins that stands for the load before it. */
@@ -68,6 +68,8 @@ export class EventFinder {
     const { slow = [], others = [] } = Object.groupBy(options.known, ({ kind }) => (kind === 'slow' ? kind : 'others'))
     const groups = this.#longestOf(groupsOf(others))
     this.#slow = slow
+    const slowFromMs = slow.map(({ fromMs }) => fromMs)
+    this.#scales = SCALES.map((rows) => ({ rows, finder: new DipFinder(EVENTS_MAX, slowFromMs), isExplained: false }))
     this.#happenings = groups.flat()
     this.#readsErrors = options.known.every(({ failed }) => failed === undefined)
 

@@ -10,8 +10,16 @@ const STEPS = 600
 const DEVIATIONS = 6.5
 /** Few rows say little about the noise, so a dip needs this many more deviations, divided by their number. */
 const DEVIATIONS_OF_FEW = 60
-/** The standard deviation of normal noise is this many times the median distance from its middle. */
-const DEVIATION_PER_MEDIAN = 1.48
+/**
+ * In normal noise, this share of the rows is less than one standard deviation below the level. Rows above it don't count as noise: the
+ * level lags behind a rate that rises.
+ */
+const ONE_DEVIATION_SHARE = 0.84
+/**
+ * That is a little too low for a rate that wanders, and from this many rows on, chance would find it out. Then the median distance to
+ * either side counts too. A standard deviation is 1.48 times that.
+ */
+const BOTH_SIDES = { rows: 500, factor: 1.48 }
 /** Lows are a habit of the storage if they come at least 6 times, and once in 150 rows. */
 const HABIT = { times: 6, rows: 150 }
 /** Longer lows are a habit if four of them fill a fifth of the time. */
@@ -27,12 +35,24 @@ export function depthOf(rate: number, level: number): number {
 }
 
 function stepOf(depth: number): number {
-  return Math.min(STEPS, Math.round(Math.abs(depth) / DEPTH_STEP))
+  return Math.min(STEPS, Math.round(Math.max(0, depth) / DEPTH_STEP))
+}
+
+/** Returns the depth that this many of the counted rows don't exceed. */
+function depthAt(counts: readonly number[], rows: number): number {
+  let seen = 0
+  const step = counts.findIndex((count) => {
+    seen += count
+    return seen >= rows
+  })
+  return step * DEPTH_STEP
 }
 
 /** Collects the variation of a rate in constant memory. */
 export class Noise {
-  /** By depth: how often three rows outside a dip were that far from their level. */
+  /** By depth: how often three rows outside a dip were that far below their level. */
+  readonly #depths = new Array<number>(STEPS + 1).fill(0)
+  /** The same for both sides of the level. */
   readonly #distances = new Array<number>(STEPS + 1).fill(0)
   #calmRows = 0
   /** By the depth of its lowest row: how many lows had each number of rows. */
@@ -59,8 +79,9 @@ export class Noise {
 
   /** Takes the depth of the mean of three rows outside a dip. */
   addCalm(depth: number): void {
-    const step = stepOf(depth)
-    this.#distances[step] = (this.#distances[step] ?? 0) + 1
+    const [below, away] = [stepOf(depth), stepOf(Math.abs(depth))]
+    this.#depths[below] = (this.#depths[below] ?? 0) + 1
+    this.#distances[away] = (this.#distances[away] ?? 0) + 1
     this.#calmRows++
   }
 
@@ -71,12 +92,10 @@ export class Noise {
   }
 
   #deviation(): number {
-    let seen = 0
-    const median = this.#distances.findIndex((count) => {
-      seen += count
-      return 2 * seen >= this.#calmRows
-    })
-    return DEVIATION_PER_MEDIAN * DEPTH_STEP * median
+    const below = depthAt(this.#depths, ONE_DEVIATION_SHARE * this.#calmRows)
+    if (this.#calmRows < BOTH_SIDES.rows) return below
+
+    return Math.max(below, BOTH_SIDES.factor * depthAt(this.#distances, this.#calmRows / 2))
   }
 
   /** The greatest depth that lows reach all the time. 0 if there is none. */
