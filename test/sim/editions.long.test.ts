@@ -416,6 +416,7 @@ it('a stopped stage is never released, also if the leader dies after it has stop
   const story = new Story({ policy: 'best_effort' }, 5000)
   story.wait(11_000)
   story.world.cut([story.z], [story.first])
+  story.world.cut([story.first], [story.w, story.x, story.y])
   story.world.cluster.abort(story.first, 'by hand')
   story.wait(200)
   story.kill(story.first)

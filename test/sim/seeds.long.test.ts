@@ -58,6 +58,10 @@ it('seed 88 with silences: a member that fell silent during the start gets the w
   expect(runHistory(88, { editions: true, silences: true }).simulatedMs).toBeGreaterThan(0)
 })
 
+it('seed 1157 with silences: a leader proposes a large abort while no member is connected', () => {
+  expect(runHistory(1157, { editions: true, silences: true }).simulatedMs).toBeGreaterThan(0)
+})
+
 it.each([
   [51, 'copies of a report kept a barrier open for ever'],
   [95, 'a member that was receiving a slow release had lost its leader, and counted as silent'],

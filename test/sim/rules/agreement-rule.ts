@@ -100,6 +100,8 @@ export class AgreementRule {
   /** A reminder proposes the value of an earlier ballot, so it must have been proposed there. */
   #reminded(proc: Proc, { ballot, plan, sequence, origin }: Extract<Message, { type: 'remind' }>): void {
     const decision = this.#books.ofPlan(plan.uid).proposals.get(keyOf(sequence, origin))?.decision
+    // A large proposal isn't sent while no member is connected. Nobody can accept it before they have asked for it.
+    if (decision === undefined && showBallot(origin) === showBallot(ballot)) return
     if (decision === undefined)
       violated('one value a ballot', `${proc.member.peer} proposes what nobody proposed at ${showBallot(origin)}`)
     this.#proposed(proc, ballot, decision)
