@@ -30,14 +30,33 @@ interface AgentRows {
   readonly rows: readonly SeriesRow[]
 }
 
+/** The characters that all histograms of a page may have, so that it stays below 5 MB. A week of nine loads would have 7 million. */
+const HISTOGRAM_CHARS_MAX = 2_000_000
+
 /** Returns the rates and latencies over time for each stage that has samples, in few enough intervals for one page. */
 export function seriesOf(
   stages: readonly ReportStage[],
   samples: readonly Samples[],
   observed: readonly Observation[] = [],
 ): StageSeries[] {
+  const series = seriesWithin(pointsOfEach(new Set(samples.map(({ agent }) => agent)).size), stages, samples, observed)
+  const lines = series.flatMap(({ total, loads = [] }) => [total, ...loads])
+  const chars = sum(lines, ({ histograms = [] }) => sum(histograms, ({ length }) => length))
+  if (chars <= HISTOGRAM_CHARS_MAX) return series
+
+  // The histograms of longer intervals are a little wider.
+  const intervals = sum(series, ({ total }) => total.opsPerSecond.length)
+  return seriesWithin((0.8 * intervals * HISTOGRAM_CHARS_MAX) / chars, stages, samples, observed)
+}
+
+/** Works like `seriesOf`, with about `most` intervals in all stages together. */
+function seriesWithin(
+  most: number,
+  stages: readonly ReportStage[],
+  samples: readonly Samples[],
+  observed: readonly Observation[],
+): StageSeries[] {
   const seconds = sum(stages, ({ from, agents }) => Math.max(from, ...agents.map(({ to }) => to)) - from)
-  const most = pointsOfEach(new Set(samples.map(({ agent }) => agent)).size)
   return stages.flatMap(({ sequence, from: released, agents }) => {
     const startOf = (agent: string) => Math.max(released, agents.find(({ name }) => name === agent)?.from ?? released)
     const own = samples.filter((one) => one.sequence === sequence)
