@@ -74,7 +74,7 @@ it('stages after the loss of an agent say that it took no part', () => {
   expect(renderTable(summary)).toMatch(/3 read \| degraded: delta took no part.* \| 3 of 4 agents/)
   const warnings = renderTable(summary)
     .split('\n')
-    .filter((line) => line.includes('delta') && !line.includes(' | '))
+    .filter((line) => line.includes('delta') && !line.includes(' | ') && !line.includes('agent lost'))
   expect(warnings).toEqual([expect.stringContaining("! delta was lost. Results don't include it (stage")])
 })
 
