@@ -190,6 +190,10 @@ export class Paths {
     const { book, secret } = this.#parts
     record.path.triedAt = now()
     const echo = await tryEcho(address, echoToken(secret, record.peer), this.#closing.signal)
+    // Otherwise a later outage of this peer would still be blamed on the MTU.
+    if (echo === 'passed' && book.losesLargePackets(address)) {
+      this.#acts.onPath?.({ type: 'path_tried', peer: record.peer, largePackets: echo })
+    }
     if (echo === 'passed') book.triedLargePackets(address, 'passed')
     else if (echo !== LARGE_PACKETS_LOST) record.path.echoes.delete(address)
 

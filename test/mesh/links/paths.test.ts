@@ -1,0 +1,25 @@
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import { expect, it } from 'vitest'
+import { AddressBook } from '../../../src/mesh/discovery/address-book.ts'
+import type { Dialer } from '../../../src/mesh/discovery/dialer.ts'
+import { Paths } from '../../../src/mesh/links/paths.ts'
+import { PeerRecord } from '../../../src/mesh/links/peer-records.ts'
+
+it('reports that a path carries large packets again, so that a later outage is not blamed on the MTU', async () => {
+  await using server = createServer((socket) => socket.on('error', () => {}).pipe(socket))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const address = `/ip4/127.0.0.1/tcp/${(server.address() as AddressInfo).port}`
+
+  const book = new AddressBook()
+  book.triedLargePackets(address, 'lost')
+  const dialer = { targets: () => [address], hangUp: () => {}, dialSoon: () => {} } as unknown as Dialer
+  const news: unknown[] = []
+  const paths = new Paths(
+    { book, dialer, secret: null, isAgent: true },
+    { link: async () => {}, sayAlive: () => {}, onUnreached: () => {}, onPath: (one) => news.push(one) },
+  )
+
+  await paths.find(new PeerRecord('peer'))
+  expect(news).toEqual([{ type: 'path_tried', peer: 'peer', largePackets: 'passed' }])
+})
