@@ -137,6 +137,14 @@ it('a pause explains a missed rate, unless it is too short for that', () => {
   ])
 })
 
+it("the wait for a lease explains a backlog of its size, which isn't the storage's fault", () => {
+  const backlog = (seconds: number) =>
+    warningsWith(told(causeOf('WAITED_FOR_LEASE', { seconds }), causeOf('WAITED_FOR_LANES', { percent: 54, ms: 7200 })))
+
+  expect(backlog(14)).toEqual([expect.stringContaining('lease'), expect.stringContaining('waited for 14 s')])
+  expect(backlog(1)).toContainEqual(expect.stringContaining('Raise concurrency'))
+})
+
 it('the pause of one agent does not explain the rate of another', () => {
   const pauses = [{ op: 'get', fromMs: 17_000, ms: 2000 }]
   expect(warningsWith({ pauses }, { pauses: [], ...lagged(88, 100, 2000) })).toContainEqual(

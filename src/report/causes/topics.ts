@@ -79,8 +79,9 @@ export function lowersVerdict(mention: Mention): boolean {
 const BACKLOG_FACTOR = 3
 
 /** A pause of 2 s in a stage of 20 s explains that 30 % of the operations waited or are missing. If 60 % do, there is another reason. */
-function isAsSlowAsPauses({ values }: Mention, { causes, seconds }: StageSummary): boolean {
-  const pauses = causes.filter(({ disturbances }) => disturbances !== undefined)
+function isAsSlowAsPauses({ code, values }: Mention, { causes, seconds }: StageSummary): boolean {
+  const explainedBy = rowOf(code)?.explainedBy ?? []
+  const pauses = causes.filter((cause) => cause.disturbances !== undefined || explainedBy.includes(cause.code))
   const pausedShare = sum(pauses, (pause) => Number(pause.values.seconds ?? 0)) / seconds
 
   const { percent = 0, reached, planned } = values

@@ -8,6 +8,8 @@ import { SETUP_CAUSES } from './setup-causes.ts'
 
 const missing = { severity: 'warning', effect: 'degraded', checks: ['complete'], result: 'broken' } as const
 const afterPause = { explainedBy: ['PAUSED', 'OUTAGE'] } as const
+/** At a fixed rate, operations also pile up while an agent waits for its lease. */
+const afterStandstill = { explainedBy: [...afterPause.explainedBy, 'WAITED_FOR_LEASE'] } as const
 const belowRate = { ...missing, ...afterPause, checks: ['rate_reached'], result: 'broken', tells: 'slow' } as const
 const leftOver = { ...missing, checks: ['cleaned_up'], result: 'broken' } as const
 const limit = { severity: 'limit' } as const
@@ -48,7 +50,7 @@ export const IO_CAUSES = {
     advice: MORE_LANES,
   },
   WAITED_FOR_LANES: {
-    ...afterPause,
+    ...afterStandstill,
     merge: { worstBy: 'ms' },
     severity: 'warning',
     tells: 'slow',
