@@ -2,6 +2,7 @@
 
 import { writeSync } from 'node:fs'
 import { pino } from 'pino'
+import { shortAddress } from '../mesh/host-port.ts'
 import { now } from '../mesh/mod.ts'
 import { formatBytes, formatCount, formatSeconds } from '../shared/format.ts'
 import { describeReason } from '../shared/io-errors.ts'
@@ -92,7 +93,7 @@ const WARNINGS: ReadonlySet<LogEventName> = new Set([
 ])
 
 /** One line of text. Pure. */
-function describeEvent(event: LogEvent): string {
+export function describeEvent(event: LogEvent): string {
   switch (event.event) {
     case 'node.listening':
       return `listening on ${event.addrs.join(' ')}${event.http === undefined ? '' : `; live view at ${event.http}`}`
@@ -129,12 +130,27 @@ function describeEvent(event: LogEvent): string {
     case 'barrier.aborted':
       return `plan ${event.plan} aborted at barrier ${event.sequence}: ${event.reason}`
     case 'message.rejected':
-      return `rejected a message from ${event.from}: ${event.reason} (expected ${event.expected}, got ${event.got})`
+      return describeRejected(event)
     case 'run.finished':
       return `plan ${event.plan} ${event.status}${event.unilateral ? ' (alone, without a quorum)' : ''}${
         event.reason === '' ? '' : `: ${event.reason}`
       }${event.results === '' ? '' : `; results in ${event.results}`}`
   }
+}
+
+/** `join` and `handshake` are about connections, and not about messages. */
+function describeRejected({ reason, from, expected, got }: Extract<LogEvent, { event: 'message.rejected' }>): string {
+  if (reason === 'join') {
+    const advice = got.endsWith('ended the handshake')
+      ? '. Check the port, and that all nodes have the same --secret-file'
+      : ''
+    return `cannot join ${shortAddress(from)} yet (${got})${advice}`
+  }
+  if (reason === 'handshake') {
+    const host = from.replace(/^\/ip[46]\//, '')
+    return `refused ${host}, because the secrets differ or one side has none. Give all nodes the same --secret-file`
+  }
+  return `rejected a message from ${from}: ${reason} (expected ${expected}, got ${got})`
 }
 
 function describeFinished(event: Extract<LogEvent, { event: 'stage.finished' }>): string {

@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest'
+import { describeEvent } from '../../src/agent/log.ts'
+import { HANDSHAKE_ENDED } from '../../src/mesh/discovery/dial-errors.ts'
+
+const rejected = (reason: string, from: string, got: string): string =>
+  describeEvent({ event: 'message.rejected', reason, from, expected: 'a peer of this run', got })
+
+it('a failed --join is told as that, and not as a rejected message', () => {
+  expect(rejected('join', '/ip4/10.0.0.1/tcp/4001', 'connection refused')).toBe(
+    'cannot join 10.0.0.1:4001 yet (connection refused)',
+  )
+})
+
+it('both sides of a wrong secret name the flag', () => {
+  expect(rejected('join', '/ip4/10.0.0.1/tcp/4001', HANDSHAKE_ENDED)).toMatch(/^cannot join .*same --secret-file/)
+  expect(rejected('handshake', '/ip4/10.0.0.2', 'a peer with another secret')).toBe(
+    'refused 10.0.0.2, because the secrets differ or one side has none. Give all nodes the same --secret-file',
+  )
+})
