@@ -5,7 +5,7 @@ import path from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { readmeArguments } from '../docs/readme.ts'
 import { expectScaling, SCALING_WORDS } from '../lines/scaling.ts'
-import { endsWith, hasStarted, Lab, noLab, planOn, UP_MS, WAIT } from './lab.ts'
+import { endsWith, hasStarted, Lab, noLab, planOn, signalToAgent, UP_MS, WAIT, WORK_ADDED } from './lab.ts'
 
 const LIMITS = 'containers: [{ resources: { limits: { memory: 512Mi } } }]'
 const FITTING = ['--image', 'localhost/busybox:lab', '--pod-template', 'pod.yaml']
@@ -95,6 +95,19 @@ describe.skipIf(noLab !== null)('Kubernetes', { timeout: 240_000 }, () => {
     await lab.interrupt()
     await endsWith(started, 130)
     expect(lab.summary().status).toBe('aborted')
+  })
+
+  it('adds the work of an agent that was frozen during Ctrl-C', async () => {
+    const data = path.join(shared, 'late')
+    const flags = ['--claim', 'data', '--agents', '3', '--run-id', 'late']
+    const started = run(planOn('file:///mnt/bench/late/', '1h'), ...FITTING, ...flags)
+    const signalPod = (signal: string) => kubectl('exec', 'paceline-late-3', '--', ...signalToAgent(signal))
+    await lab.interruptWithout(started, data, signalPod)
+
+    await endsWith(started, 130)
+    expect(started.stdout).toContain(`The work of paceline-late-3 ${WORK_ADDED}`)
+    expect(started.stderr).not.toContain('may still be working')
+    lab.expectAllPuts(data)
   })
 
   it("replaces each pod in turn; the new one has the old one's volume, and audits it", async () => {

@@ -28,6 +28,17 @@ distributed:
 `
 }
 
+export const WORK_ADDED = 'missed the end of the plan, and was added'
+
+/** Returns a command that sends a signal to the agent of the node or pod in which it runs. Each has its own process numbers. */
+export function signalToAgent(signal: string): string[] {
+  return ['sh', '-c', `kill -${signal} $(grep -ls -e "--stop-on-e[o]f" /proc/[0-9]*/cmdline | cut -d / -f 3)`]
+}
+
+function filesIn(folder: string): number {
+  return readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile()).length
+}
+
 export class Lab {
   /** Not in the temp folder of the user, which each host may replace with its own. */
   readonly folder = mkdtempSync('/tmp/pl-lab-')
@@ -102,12 +113,34 @@ export class Lab {
     await this.do('run', 'sh', '-c', 'kill -INT "$(cat pid)"')
   }
 
+  /** Presses Ctrl-C while one agent is frozen, and lets that agent go on once the others have decided. `data`: the folder of the puts. */
+  async interruptWithout(run: Program, data: string, signalAgent: (signal: string) => Promise<unknown>): Promise<void> {
+    await hasStarted(run)
+    await vi.waitFor(() => expect(filesIn(data)).toBeGreaterThan(300), WAIT)
+
+    await signalAgent('STOP')
+    try {
+      await this.interrupt()
+      const decisions = () => readFileSync(path.join(this.results(), 'decisions.jsonl'), 'utf8')
+      await vi.waitFor(() => expect(decisions(), run.stderr).toContain('"kind":"abort"'), WAIT)
+    } finally {
+      await signalAgent('CONT')
+    }
+  }
+
+  /** The results of an aborted plan count each file in `data` once, and know that all agents have stopped. */
+  expectAllPuts(data: string): void {
+    const { status, stages, mayStillWork } = this.summary()
+    expect([status, mayStillWork, stages.at(-1)?.ops[0]?.count]).toEqual(['aborted', [], filesIn(data)])
+  }
+
   /** The summary of the only result folder. */
   summary(): {
     status: string
     agents: string[]
     stages: { counted: string[]; ops: { count: number }[] }[]
     checks?: object[]
+    mayStillWork?: object[]
   } {
     return JSON.parse(readFileSync(path.join(this.results(), 'summary.json'), 'utf8'))
   }

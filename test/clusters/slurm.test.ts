@@ -1,11 +1,11 @@
 /** `paceline run --slurm` and `srun paceline run` on a real Slurm with three nodes. */
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import { readmeArguments } from '../docs/readme.ts'
 import { expectScaling, SCALING_WORDS } from '../lines/scaling.ts'
-import { endsWith, hasStarted, Lab, noLab, planOn, UP_MS, WAIT } from './lab.ts'
+import { endsWith, hasStarted, Lab, noLab, planOn, signalToAgent, UP_MS, WAIT, WORK_ADDED } from './lab.ts'
 
 const NODES = ['node1', 'node2', 'node3']
 const plan = (duration: string, policy?: string) => planOn('null://x/', duration, policy)
@@ -28,6 +28,8 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
       expect(readFileSync(path.join(lab.results(), 'agents', name, 'events.jsonl'), 'utf8')).toContain('run.finished')
     }
   }
+
+  const signalNode3 = (signal: string) => lab.do('on', '3', ...signalToAgent(signal))
 
   /** The agents may use all CPUs of their nodes, although the cluster binds tasks. */
   const expectAllCpus = async () => {
@@ -155,6 +157,17 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     expect(cancelled.stderr).not.toContain('reaches its time limit')
   })
 
+  it('adds the work of an agent that was frozen during Ctrl-C', async () => {
+    const data = mkdtempSync(path.join(lab.folder, 'data-'))
+    const started = run(planOn(`file://${data}/`, '1h'), 'plan.yaml', '--slurm')
+    await lab.interruptWithout(started, data, signalNode3)
+
+    await endsWith(started, 130)
+    expect(started.stdout).toContain(`The work of node3 ${WORK_ADDED}`)
+    expect(started.stderr).not.toContain('may still be working')
+    lab.expectAllPuts(data)
+  })
+
   it('names a run whose ID was forgotten, and stops it without its key', async () => {
     await endsWith(run(plan('1h'), 'plan.yaml', '--slurm', '--nodes', '2', '--detach', '--run-id', 'Lost_1'), 0)
     await lab.stopForgotten('Lost_1', ['--slurm'])
@@ -210,6 +223,23 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     await endsWith(started, 0)
     expect(lab.summary()).toMatchObject({ status: 'completed', agents: NODES })
     expectLogs(NODES)
+  })
+
+  it('keeps the work of an agent that was frozen during Ctrl-C under srun, for the command that it prints', async () => {
+    const data = mkdtempSync(path.join(lab.folder, 'data-'))
+    // Without this flag, srun only passes Ctrl-C on as SIGKILL.
+    const srun = ['srun', '--nodes=3', '--disable-status', lab.executable, 'run', 'plan.yaml']
+    const started = lab.start(planOn(`file://${data}/`, '1h'), srun)
+    await lab.interruptWithout(started, data, signalNode3)
+
+    await endsWith(started, 130)
+    const advice = `The work of node3 missed the end of the plan. "paceline report ${lab.results()}" adds it`
+    expect(started.stderr).toContain(advice)
+    expect(started.stderr).not.toMatch(/work of node[12]|stay on its node/)
+    expectLogs(NODES)
+
+    expect(await lab.do('run', lab.executable, 'report', lab.results())).toContain(`The work of node3 ${WORK_ADDED}`)
+    lab.expectAllPuts(data)
   })
 
   it('lets another task write the results if the first node loses power', async () => {
