@@ -172,6 +172,7 @@ class PlanFollower {
         continue
       }
       const known = this.#peers.of(asked.peerId)
+      known.hasEnd = false
       if (source === null) known.seemsCutOff = true
       const end = source === null ? null : await this.#listenUnlessOverruled(source)
       if (end === null && this.#decidedEnd !== null) return this.#decidedEnd
@@ -203,6 +204,7 @@ class PlanFollower {
       const answer = await stopper.ask(peer, { request, patienceMs: this.#stopPatienceMs(), mayAnswer, onDocument })
       if (answer === null) this.#peers.of(peer.peerId).hasMissedAbort = true
       if (answer?.type === 'no_plan') this.#peers.of(peer.peerId).isStranger = true
+      if (answer?.type === 'finished' && isDecided(answer)) this.#peers.of(peer.peerId).hasEnd = true
       if (answer?.type !== 'finished' || !hasStoppedAlone(answer)) return
 
       // Its process may end before it is asked again.
@@ -303,6 +305,9 @@ class PlanFollower {
   /** Returns the peer to ask next. Null if no retry is due, or if it is time to follow the member that continued alone. */
   #pickPeer(): PeerInfo | null {
     const candidates = this.#candidates()
+    // Each silent peer that is asked before this one would delay the end by seconds.
+    const withEnd = candidates.find(({ peerId }) => this.#peers.of(peerId).hasEnd)
+    if (withEnd !== undefined) return withEnd
     const untried = candidates.find(({ peerId }) => this.#peers.of(peerId).retryAt === 0)
     if (untried !== undefined) return untried
     if (this.#kept !== null && performance.now() - this.#kept.since >= ALONE_AFTER_MS) return null

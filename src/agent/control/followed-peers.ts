@@ -13,6 +13,8 @@ class FollowedPeer {
   /** True if the peer's last answer was that it doesn't know the plan. */
   isStranger = false
   hasMissedAbort = false
+  /** True if the peer has answered the abort with the group's decision, and hasn't been asked for the documents since. */
+  hasEnd = false
   /** When to ask it again, by `performance.now()`. 0 if it has never failed. */
   retryAt = 0
   /**

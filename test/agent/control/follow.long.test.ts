@@ -73,18 +73,28 @@ async function follow(
   taken: string[]
   progress: number
   silent: (readonly string[])[]
+  /** The peers that were asked for the plan's documents, in order. */
+  followed: string[]
   seconds: number
 }> {
   const startedAt = performance.now()
   const silent: (readonly string[])[] = []
   const taken: string[] = []
+  const followed: string[] = []
   let progress = 0
+  const openClient = async (peerId: string): Promise<ClientChannel> => {
+    const name = peerId.replace('peer-', '')
+    const send = async (request: unknown): Promise<void> => {
+      if (typeof request === 'object' && request !== null && 'after' in request) followed.push(name)
+    }
+    return { ...channelOf(peerId, script[name] ?? [], startedAt), send }
+  }
   const end = await followPlan({
     mesh: {
       peerId: 'client',
       peers: () => Object.keys(script).map((name) => ({ ...infoOf(name), connected: !away.has(name) })),
       onEvent: () => () => {},
-      openClient: (peerId) => Promise.resolve(channelOf(peerId, script[peerId.replace('peer-', '')] ?? [], startedAt)),
+      openClient,
     },
     plan: { yaml: 'stages: made up', agents: null, submission: 'made-up-submission' },
     detach: false,
@@ -100,7 +110,7 @@ async function follow(
     onWaiting: (name) => taken.push(`waits for ${name}`),
     ...more,
   })
-  return { end, taken, progress, silent, seconds: (performance.now() - startedAt) / 1000 }
+  return { end, taken, progress, silent, followed, seconds: (performance.now() - startedAt) / 1000 }
 }
 
 function show({ sequence, leader }: Decision, unilateral: boolean): string {
@@ -163,6 +173,17 @@ it('follows the group if the followed peer continues alone', async () => {
   })
   expect(taken).toEqual(['0 by a', '1 by a', '2 by a', '3 by a'])
   expect(end).toMatchObject({ kind: 'finished', status: 'completed', unilateral: false })
+})
+
+it('passes over silent peers for one that has answered the abort with its decision', async () => {
+  const abort = new AbortController()
+  const { end, followed } = await follow(
+    { a: [decided(0), 'silence'], b: ['silence'], c: [finished('aborted', false)] },
+    new Set(),
+    { abortPlan: abort.signal, onDocument: () => abort.abort('by hand') },
+  )
+  expect(end).toMatchObject({ kind: 'finished', status: 'aborted', unilateral: false })
+  expect(followed).toEqual(['a', 'c'])
 })
 
 it('follows the side that has a leader after a split', async () => {
