@@ -1,6 +1,6 @@
 /** `paceline load` over SSH with a host that misses an abort, or is lost. */
 
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { type RunSummary, readSummary } from '../../src/results/mod.ts'
@@ -68,6 +68,24 @@ describe.skipIf(whyNoSsh() !== null)('over SSH', { timeout: 900_000 }, () => {
     expect(attached.text).toContain('The work of h3 missed the end of the plan, and was added')
     const { stages, mayStillWork } = await summary()
     expect([stages.at(-1)?.ops[0]?.count, mayStillWork]).toEqual([files(), []])
+  })
+
+  it('abort --hosts fails, and names a host that is cut off, also if an earlier run with its ID has left files', async () => {
+    await using set = await SshHosts.create(3)
+    const { load } = await startLoad(set, '--duration 10m --no-cleanup')
+    const [, runId = ''] = /Run (\S+) has accepted/.exec(load.text()) ?? []
+    // The agent h3 of that run has ended. It was on another host.
+    const earlier = path.join(set.homeOf(set.net.host(0)), `.cache/paceline/runs/${runId}@20200101T000000Z@h3`)
+    mkdirSync(earlier)
+    writeFileSync(path.join(earlier, 'pid'), '1\nh1\n')
+    set.net.isolate(set.net.host(2))
+
+    const { code, text } = await set.start([buildExecutable()], ['abort', '--run-id', runId, '--hosts', 'h1,h2,h3'])
+      .ended
+    expect(text).toContain(`run ${runId}: plan 1 aborted: aborted by hand`)
+    expect(text).toMatch(/h3 didn't confirm the abort, and may still be working until .* UTC/)
+    expect(code, text).toBe(1)
+    await load.ended
   })
 
   it('a run on two hosts survives the loss of one with the setting that it advises', { tags: 'soak' }, async () => {

@@ -111,6 +111,11 @@ export async function abortRun(launcher: Launcher, runId: string, reason: string
   }
 
   const unasked = launcher.site.kind === 'ssh' ? otherHostsOf(own).filter((one) => !targets.includes(one)) : []
-  stopped.push(...own.flatMap(({ isAlive, at }) => (isAlive ? [] : at.name)))
+  // An earlier run with this ID may have left the folders of agents with the same names.
+  const lastStart = own
+    .map(({ startedAt }) => startedAt)
+    .sort()
+    .at(-1)
+  stopped.push(...own.flatMap(({ isAlive, startedAt, at }) => (!isAlive && startedAt === lastStart ? at.name : [])))
   return { events, stopped, mayGoOn: [...new Set([...unstopped, ...silent, ...unasked])] }
 }
