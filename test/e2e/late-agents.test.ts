@@ -5,12 +5,13 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { type RunSummary, readSummary } from '../../src/results/mod.ts'
-import { Cluster, type Program } from './cluster.ts'
+import { Cluster, hasDeno, type Program, type Runtime } from './cluster.ts'
 import { CountingBucket, counted, putStage } from './counted-puts.ts'
 
 /** An abort cancels the puts in flight, which the bucket may have got. An agent has two lanes. */
 const IN_FLIGHT_MAX = 2
 const CROWD_MS = 240_000
+const RUNTIMES: readonly Runtime[] = hasDeno ? ['node', 'deno'] : ['node']
 
 function planOf(stage: string): string {
   const distributed = { agent_ready_timeout: '2m' }
@@ -21,9 +22,13 @@ function planOf(stage: string): string {
   })
 }
 
-async function startNodes(cluster: Cluster, names: readonly string[]): Promise<CountingBucket> {
+async function startNodes(
+  cluster: Cluster,
+  names: readonly string[],
+  runtime: Runtime = 'node',
+): Promise<CountingBucket> {
   const bucket = await CountingBucket.start(cluster)
-  for (const name of names) cluster.start(name, bucket.access(name))
+  for (const name of names) cluster.start(name, { ...bucket.access(name), runtime })
   await cluster.until('all listen', () => cluster.of('node.listening').length >= names.length, CROWD_MS)
   return bucket
 }
@@ -82,9 +87,9 @@ it('paceline abort and Ctrl-C keep the work of 20 agents, of which 17 get no CPU
   }
 })
 
-it('an agent that misses an abort is named with the end of its load, and report --join adds its work', async () => {
+it.each(RUNTIMES)('an agent on %s that misses an abort is named, and report --join adds its work', async (runtime) => {
   await using cluster = await Cluster.create()
-  const bucket = await startNodes(cluster, ['a', 'b', 'c'])
+  const bucket = await startNodes(cluster, ['a', 'b', 'c'], runtime)
   const startedAt = Date.now()
   const submit = await startLoad(cluster, bucket, 'load')
   const [late = ''] = cluster.living().filter((name) => name !== cluster.leader())
