@@ -52,6 +52,7 @@ export {
   wholeReport,
 } from './folder/editions/editions.ts'
 export { LateWork, reportsToJoin } from './folder/editions/join.ts'
+export { FILE_LIST, readFileList } from './folder/file-list.ts'
 export { agentFolder, checkWritable, makeFolder, newFolder, writeWhole } from './folder/files/atomic-files.ts'
 export { untilDiskIsQuiet } from './folder/files/quiet-disk.ts'
 export { hasHeir, markOwner, OWN_FILES, type Owner, ownersIn, takeOverFormer, wasTakenOver } from './folder/former.ts'

@@ -113,7 +113,7 @@ export class Lab {
     await this.do('run', 'sh', '-c', 'kill -INT "$(cat pid)"')
   }
 
-  /** Presses Ctrl-C while one agent is frozen, and lets that agent go on once the others have decided. `data`: the folder of the puts. */
+  /** Presses Ctrl-C while an agent is frozen, and lets it go on once the command has written its results. `data`: the folder of the puts. */
   async interruptWithout(run: Program, data: string, signalAgent: (signal: string) => Promise<unknown>): Promise<void> {
     await hasStarted(run)
     await vi.waitFor(() => expect(filesIn(data)).toBeGreaterThan(300), WAIT)
@@ -121,8 +121,7 @@ export class Lab {
     await signalAgent('STOP')
     try {
       await this.interrupt()
-      const decisions = () => readFileSync(path.join(this.results(), 'decisions.jsonl'), 'utf8')
-      await vi.waitFor(() => expect(decisions(), run.stderr).toContain('"kind":"abort"'), WAIT)
+      await vi.waitFor(() => expect(this.summary().status, run.stderr).toBe('aborted'), WAIT)
     } finally {
       await signalAgent('CONT')
     }

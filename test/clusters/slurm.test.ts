@@ -29,6 +29,16 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     }
   }
 
+  /** With `--disable-status`, srun passes one Ctrl-C on to its tasks. */
+  const putUnderSrun = (data: string) =>
+    lab.start(planOn(`file://${data}/`, '1h'), [
+      'srun',
+      '--nodes=3',
+      '--disable-status',
+      lab.executable,
+      'run',
+      'plan.yaml',
+    ])
   const signalNode3 = (signal: string) => lab.do('on', '3', ...signalToAgent(signal))
 
   /** The agents may use all CPUs of their nodes, although the cluster binds tasks. */
@@ -227,9 +237,7 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
 
   it('keeps the work of an agent that was frozen during Ctrl-C under srun, for the command that it prints', async () => {
     const data = mkdtempSync(path.join(lab.folder, 'data-'))
-    // Without this flag, srun only passes Ctrl-C on as SIGKILL.
-    const srun = ['srun', '--nodes=3', '--disable-status', lab.executable, 'run', 'plan.yaml']
-    const started = lab.start(planOn(`file://${data}/`, '1h'), srun)
+    const started = putUnderSrun(data)
     await lab.interruptWithout(started, data, signalNode3)
 
     await endsWith(started, 130)
@@ -239,6 +247,22 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     expectLogs(NODES)
 
     expect(await lab.do('run', lab.executable, 'report', lab.results())).toContain(`The work of node3 ${WORK_ADDED}`)
+    lab.expectAllPuts(data)
+  })
+
+  it('keeps the work of a frozen majority after Ctrl-C under srun', { tags: ['soak'] }, async () => {
+    const data = mkdtempSync(path.join(lab.folder, 'data-'))
+    const started = putUnderSrun(data)
+    // The tasks freeze too. When they wake up, their agents decide an abort that the first task has never seen.
+    const everything = '$(grep -lsa -e "--stop-on-e[o]f" -e "plan.y[a]ml" /proc/[0-9]*/cmdline | cut -d / -f 3)'
+    await lab.interruptWithout(started, data, (signal) =>
+      Promise.all(['2', '3'].map((node) => lab.do('on', node, 'sh', '-c', `kill -${signal} ${everything}`))),
+    )
+
+    await endsWith(started, 130)
+    expect(started.stderr).toContain("node2, node3 didn't confirm the abort")
+    for (const node of ['node2', 'node3']) expect(started.stderr).toContain(`The work of ${node} missed the end`)
+    await lab.do('run', lab.executable, 'report', lab.results())
     lab.expectAllPuts(data)
   })
 

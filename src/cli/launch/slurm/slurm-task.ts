@@ -1,13 +1,14 @@
 /** `srun paceline run`: the task on each node starts one peer. The first task submits the plan and writes the results. */
 
-import { cp, readFile, rm } from 'node:fs/promises'
+import { cp, readdir, readFile, rm } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDecided } from '../../../agent/control/follow.ts'
+import { stopPatienceMs } from '../../../agent/control/stop-agents.ts'
 import { abortWaitMs } from '../../../barrier/mod.ts'
 import { hasRejoin, timeNeeded, withAgents } from '../../../plan/mod.ts'
-import { LateWork, newFolder, readDecisions } from '../../../results/mod.ts'
+import { FILE_LIST, LateWork, newFolder, readDecisions, readFileList } from '../../../results/mod.ts'
 import { inputError, PacelineError } from '../../../shared/errors.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import type { Options } from '../../arguments/command-table.ts'
@@ -36,6 +37,8 @@ import { endOfOtherTask, TASK_FAILED } from './task-exit.ts'
 /** A shared home may take a minute to show a new file on another node. */
 const KEY_WAIT_MS = 90_000
 const POLL_MS = 100
+/** All tasks may be listing the result folder at once. */
+const RESULTS_POLL_MS = 500
 
 /**
  * Does the part of one srun task in `srun paceline run`: starts this node's peer, and returns the task's exit code. The first task also
@@ -151,11 +154,19 @@ async function takePart(
       tell({ ...end, results: { dir } }, runId, command)
     }
     const { status, unilateral } = end.summary ?? end
+    const hasLogs = dir !== null && (await keepLogs(peers, [task.name], { ...end, results: { dir } }))
+
+    // Without a sign of an end, the others may go on without this agent for hours.
+    const isAborted = typeof failure === 'string' || status === 'aborted' || (await hasAbort(dir))
+    const waitMs = isAborted && status !== 'completed' ? stopPatienceMs(task.all.length) : 0
+    const isComplete = dir !== null && (await untilComplete(dir, waitMs, signals.second))
+
     const own = await agreedIn(folder).catch(() => 0)
     const first = dir === null ? 0 : await agreedIn(dir).catch(() => 0)
     const { exit, keeps } = endOfOtherTask({ status, unilateral, own, first })
-    if (dir !== null && mayHaveLateWork(end, task.name)) await copyLateWork(folder, dir, task.name)
-    if (dir !== null) isNeeded = !(await keepLogs(peers, [task.name], { ...end, results: { dir } })) || keeps
+    const isLate = status !== 'completed' && (first < own || mayHaveLateWork(end, task.name))
+    if (isLate && isComplete && dir !== null) await copyLateWork(folder, dir, task.name)
+    isNeeded = !hasLogs || keeps || (isLate && isAborted && !isComplete)
     return { exit: isWriter ? end.exit : exit, isFirstLost: remaining[0] !== task.all[0] }
   } finally {
     if (isNeeded) say(`The results and the log of ${task.name} stay on its node, in ${peers.scratch}`)
@@ -165,15 +176,31 @@ async function takePart(
 
 /** Whether this task's agent has ended without a decision that has its final report. */
 function mayHaveLateWork({ status, summary, unilateral }: SessionEnd, agent: string): boolean {
-  if (status === 'completed' || summary === null) return false
-  return !isDecided({ status, unilateral }) || lackingFinalReport(summary).includes(agent)
+  return !isDecided({ status, unilateral }) || summary === null || lackingFinalReport(summary).includes(agent)
 }
 
-/** The first task may have ended by now, or may still write the results, so this one doesn't make them again. */
+async function hasAbort(dir: string | null): Promise<boolean> {
+  const decisions = dir === null ? [] : await readDecisions(dir).catch(() => [])
+  return decisions.at(-1)?.kind === 'abort'
+}
+
+/** Waits until the first task has completed its result folder. Returns false if it hasn't after `waitMs`, or if `quit` comes first. */
+async function untilComplete(dir: string, waitMs: number, quit: Promise<unknown>): Promise<boolean> {
+  const giveUpAt = performance.now() + waitMs
+  // It lists the folder, because a shared home may remember for a minute that a name was missing.
+  while (!(await readdir(dir)).includes(FILE_LIST)) {
+    if (performance.now() >= giveUpAt || (await atMost(RESULTS_POLL_MS, quit)) !== 'late') return false
+  }
+  return true
+}
+
+/**
+ * Copies the agent's newest reports from its `folder` into the first task's `dir`, if the totals there lack them. That task must have
+ * completed `dir`, or it might overwrite the copies. Several tasks may be late, so none makes the results again.
+ */
 async function copyLateWork(folder: string, dir: string, agent: string): Promise<void> {
-  // After any other end, this task keeps its own files, or the others have gone on without its agent.
-  const decisions = await readDecisions(dir).catch(() => [])
-  if (decisions.at(-1)?.kind !== 'abort') return
+  // The figures of a released stage never change.
+  if ((await readFileList(dir)).end.status === 'completed') return
 
   const lateWork = await LateWork.of(dir)
   if (await lateWork.copyFrom(folder, agent)) {
