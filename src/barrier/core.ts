@@ -77,7 +77,7 @@ import {
   sendReady,
   tickMember,
 } from './plan/member.ts'
-import { extendAbort, stopIfUndecided, wantStop } from './plan/stopping-alone.ts'
+import { extendAbort, noteStoppedAlone, stopIfUndecided, stoppedAloneNote, wantStop } from './plan/stopping-alone.ts'
 import {
   onSubmit,
   onSubmitReply,
@@ -359,6 +359,7 @@ function dispatch(step: Step, known: PeerState, message: Message): void {
     case 'answer':
       return
     case 'leave':
+      noteStoppedAlone(step, from, message)
       return onLeave(step, known)
     case 'farewell':
       return onFarewell(step, from, message)
@@ -506,7 +507,7 @@ function leaveInOrder(step: Step): void {
   sendReady(step)
   step.sendEach(
     connected.map(({ member }) => member.peer),
-    { type: 'leave' },
+    { type: 'leave', ...stoppedAloneNote(state) },
   )
   if (lead !== null) {
     if (next !== undefined) step.send(next, { type: 'handover', ballot: lead.ballot })

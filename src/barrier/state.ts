@@ -293,6 +293,8 @@ export interface ArchivedPlan {
   mayReturn: boolean
   /** Only if this peer has left because its messages were stuck. */
   readonly path: PathFault | undefined
+  /** Only if this peer has stopped alone: the reason of the abort that it was asked for. */
+  readonly stopped: string | undefined
 }
 
 /** The newest decision, if this peer made it or it ends a plan. */

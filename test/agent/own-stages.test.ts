@@ -12,7 +12,11 @@ it.each([
   ['all_or_nothing', 'a prepare', 'cut off', false],
 ])('under %s, an agent in %s that is %s loses its lease: %s', (policy, work, end, hasLapsed) => {
   const lease = new Lease()
-  const start = { plan: { uid: 'u' }, spec: { stages: [{ isMadeUp: work === 'a prepare', barrier: { policy } }] } }
+  const start = {
+    plan: { uid: 'u' },
+    members: [],
+    spec: { stages: [{ isMadeUp: work === 'a prepare', barrier: { policy } }] },
+  }
   const runtime = { lease, start, agent: 'a', channelEnd: { channel: { listen: () => {} } } }
   const stages = new OwnStages({ runtime } as unknown as OwnStagesOptions)
 

@@ -208,3 +208,20 @@ it('the question for the editions of 100 agents names none of them, and gets the
   expect(questions).toHaveLength(99)
   expect(Math.max(...questions.map(charsOf))).toBeLessThan(300)
 })
+
+it.each([
+  ['all_or_nothing', 'stays'],
+  ['majority', 'stays'],
+  ['majority', 'exits'],
+] as const)('under %s, the others abort for the reason of an agent that has stopped alone and %s', (policy, then) => {
+  const story = new Story({ count: 3, policy })
+  story.starve([story.leader, story.last], 12_000)
+  // The agent has lost its leader by then, so it passes the request on to nobody.
+  story.wait(7000)
+  story.ask(story.first)
+  story.wait(3500)
+  expect(story.endOf(story.first)).toMatchObject({ unilateral: true })
+  if (then === 'exits') story.world.cluster.leave(story.first)
+
+  expect(story.abort()).toMatchObject({ reason: 'by hand', excluded: [] })
+})

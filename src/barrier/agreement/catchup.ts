@@ -96,7 +96,7 @@ export function refuse(step: Step, to: PeerId, ballot: Ballot, plan: PlanRef, re
   if (!refusedPlans.includes(plan.uid)) refusedPlans.push(plan.uid)
   if (refusedPlans.length > limits.refusedPlansMax) refusedPlans.shift()
   const leftAt = leftPlan(step.state, plan)?.decisions.length
-  const path = step.state.archive.find(({ ref }) => samePlan(ref, plan))?.path
-  const how = { ...(leftAt && { leftAt }), ...(path && { path }) }
+  const { path, stopped } = step.state.archive.find(({ ref }) => samePlan(ref, plan)) ?? {}
+  const how = { ...(leftAt && { leftAt }), ...(path && { path }), ...(stopped !== undefined && { stopped }) }
   step.send(to, { type: 'refuse', ballot, plan, reason, accepted, busyWith, planMax, ...how })
 }

@@ -261,6 +261,8 @@ export function onRefuse(step: Step, known: PeerState, message: Of<'refuse'>): v
   if (hasReturned && message.busyWith === null && sendWelcome(step, plan, from)) return
   state.planMax = Math.max(state.planMax, message.planMax)
   plan.gone.add(from)
+  // The request to abort may not have reached this peer. The member's absence would then pass for a fault.
+  if (message.stopped !== undefined) plan.abortReason ??= message.stopped
   if (message.path !== undefined) plan.pathFaults.set(from, message.path)
   if (plan.openSlot > 0) return
   if (!message.accepted) plan.refusals.set(from, message.reason)

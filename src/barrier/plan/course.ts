@@ -498,7 +498,9 @@ function archive({ state }: Step, plan: PlanState, status: PlanStatus, isCutOff:
   // After this peer has stopped alone, the others may still run the plan.
   const known = status === 'aborted' && plan.unilateral ? 'quorum_lost' : status
   const path = plan.pathFaults.get(state.self.peer)
-  state.archive.push({ ref, submission: spec.submission, roster, decisions: log, status: known, mayReturn, path })
+  const stopped = status === 'aborted' && plan.unilateral ? plan.wantedStop?.reason : undefined
+  const { submission } = spec
+  state.archive.push({ ref, submission, roster, decisions: log, status: known, mayReturn, path, stopped })
   const began = (one: { readonly decisions: readonly Decision[] }) => one.decisions[0]?.kind === 'start'
   const alike = state.archive.filter((one) => began(one) === began(plan))
   if (alike.length > limits.archivedPlansMax) state.archive = state.archive.filter((one) => one !== alike[0])

@@ -5,12 +5,16 @@
 
 import { scheduleElection, stepDown } from '../leadership/following.ts'
 import { limits } from '../limits.ts'
-import { openPlan } from '../membership.ts'
+import { isMember, openPlan, samePlan } from '../membership.ts'
 import { abortPaced } from '../pace.ts'
-import type { PlanState } from '../state.ts'
+import type { Message } from '../protocol/messages.ts'
+import type { PeerId } from '../protocol/plans.ts'
+import type { CoreState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { stopAloneMs, stopStage } from './aborting.ts'
 import { finish } from './course.ts'
+
+type Leave = Extract<Message, { type: 'leave' }>
 
 /**
  * Stops the load of this peer, which a person or a program has asked to abort, and notes that it stops alone if no decision comes. Don't
@@ -37,6 +41,19 @@ export function stopIfUndecided(step: Step): void {
   resign(step)
   plan.unilateral = true
   finish(step, 'aborted', plan.wantedStop.reason)
+}
+
+/** Returns the part of a LEAVE that says why this peer has stopped alone in its last plan; empty if it hasn't. */
+export function stoppedAloneNote({ archive }: CoreState): Pick<Leave, 'stopped'> {
+  const last = archive.at(-1)
+  return last?.stopped === undefined ? {} : { stopped: { plan: last.ref, reason: last.stopped } }
+}
+
+/** Takes the LEAVE of a member that has stopped alone as its request to abort, so that its absence doesn't pass for a fault. */
+export function noteStoppedAlone({ state }: Step, from: PeerId, { stopped }: Leave): void {
+  const plan = openPlan(state)
+  if (plan === null || stopped === undefined || !samePlan(plan.ref, stopped.plan)) return
+  if (isMember(state, plan.members, from)) plan.abortReason ??= stopped.reason
 }
 
 /** Gives up the lead and any campaign, because this peer is about to leave its plan without a decision. */

@@ -236,6 +236,8 @@ export type Message =
       readonly leftAt?: number | undefined
       /** Only if it has left the plan because its messages were stuck while it led. */
       readonly path?: PathFault | undefined
+      /** Only if it has stopped alone: the reason of the abort that it was asked for. */
+      readonly stopped?: string | undefined
       /** The plan that the sender is running; null when idle. */
       readonly busyWith: PlanRef | null
       readonly planMax: number
@@ -305,7 +307,8 @@ export type Message =
   | { readonly type: 'deposited'; readonly plan: PlanRef; readonly sequence: number }
   | { readonly type: 'query'; readonly nonce: number }
   | { readonly type: 'answer'; readonly nonce: number; readonly plan: PlanRef | null }
-  | { readonly type: 'leave' }
+  /** `stopped`: the sender has left its last plan alone, because it was asked to abort it for that reason. */
+  | { readonly type: 'leave'; readonly stopped?: { readonly plan: PlanRef; readonly reason: string } | undefined }
   /** The sender made the decision of `sequence`, and is about to leave. The receiver replies if it needs nothing more. */
   | { readonly type: 'farewell'; readonly plan: PlanRef; readonly sequence: number }
   | { readonly type: 'farewell_reply'; readonly plan: PlanRef; readonly sequence: number }

@@ -261,7 +261,7 @@ const electionMessages = [
   }),
   z.strictObject({ type: z.literal('reject'), ballot, promised: ballot }),
   z.strictObject({ type: z.literal('handover'), ballot }),
-  z.strictObject({ type: z.literal('leave') }),
+  z.strictObject({ type: z.literal('leave'), stopped: z.strictObject({ plan, reason: text }).optional() }),
 ] as const
 
 const consensusMessages = [
@@ -278,6 +278,7 @@ const consensusMessages = [
     accepted: z.boolean(),
     leftAt: sequence.optional(),
     path: pathFault.optional(),
+    stopped: text.optional(),
     busyWith: plan.nullable(),
     planMax: count,
   }),
