@@ -2,11 +2,11 @@
 
 import { z } from 'zod'
 import type { Decision, Member, PeerId, ReleaseDecision, StageReport, StartDecision } from '../../barrier/mod.ts'
-import { samplesToTell } from '../../results/folder/editions/sample-log.ts'
 import { EDITION_BITS, EditionCursor, Editions, roundedEdition, toldEditionSchema } from '../../results/mod.ts'
 import { encodeReport, type ReportContent, toldReport } from '../../results/reports/stage-report.ts'
 import type { ToldSample } from '../../work/results/so-far.ts'
 import type { StageResult } from '../../work/types.ts'
+import { SamplePacer } from './sample-pacer.ts'
 import { editionBytesMax, witnessesOf } from './witnesses.ts'
 
 /** Most barriers are released sooner, and their decision brings the final report to everybody, ms. */
@@ -14,7 +14,7 @@ const FINAL_AFTER_MS = 250
 /** A post has at most 1 MiB. */
 const FINAL_BYTES_MAX = 900_000
 
-/** The samples of an edition come on top of its share of the traffic, with at most this part of it. */
+/** The samples of an edition come on top of its share of the traffic, with at most this part of it on average. */
 const SAMPLES_SHARE = 1 / 8
 
 const messageSchema = z.object({
@@ -47,6 +47,8 @@ export class EditionExchange {
   #lost: ReadonlySet<PeerId> = new Set()
   /** Of the running stage. `bits`: how far its histograms are rounded. They only grow, so a finer form isn't tried again. */
   #own = { sequence: 0, pass: 0, serial: 0, samples: 0, bits: 0, hasToldAll: false }
+  /** Of the running stage, or of its running pass. */
+  #pacer: SamplePacer | undefined
 
   constructor(options: ExchangeOptions) {
     this.#options = options
@@ -64,17 +66,19 @@ export class EditionExchange {
    * brought. `pass`: that of a make-up.
    */
   publish(sequence: number, report: ReportContent, recent: readonly ToldSample[], pass = 0): void {
+    if (sequence !== this.#own.sequence || pass !== this.#own.pass) this.#pacer = undefined
     if (sequence !== this.#own.sequence)
       this.#own = { sequence, pass, serial: 0, samples: 0, bits: 0, hasToldAll: false }
     if (pass !== this.#own.pass) this.#own = { ...this.#own, pass, samples: 0 }
     const own = this.#own
     own.serial += 1
-    const lines = samplesToTell(recent, SAMPLES_SHARE * editionBytesMax(this.#roster.length))
+    this.#pacer ??= new SamplePacer(SAMPLES_SHARE * editionBytesMax(this.#roster.length))
+    const { result, lines } = this.#pacer.next(report.result, recent)
     own.samples += lines.length
 
     const key = { ...this.#options.self, sequence, ...(pass > 0 && { pass }) }
     const samples = { count: own.samples, recent: lines }
-    const payload = this.#encode(report)
+    const payload = this.#encode({ ...report, result })
     this.editions.add({ ...key, serial: own.serial, status: report.result.status, payload, samples })
     const held = this.editions.get(key)
     if (held === undefined) return

@@ -9,7 +9,7 @@ import { orElse } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { PERF_SAMPLES_MAX } from '../../../work/limits.ts'
 import { toldSampleSchema } from '../../../work/results/editions.ts'
-import { joinSamplePairs, joinSamples } from '../../../work/results/measuring.ts'
+import { joinSamples } from '../../../work/results/measuring.ts'
 import { sampleInLine, sampleLine } from '../../../work/results/sample-cells.ts'
 import type { ToldSample } from '../../../work/results/so-far.ts'
 
@@ -21,30 +21,12 @@ const BLOCK_BYTES_MAX = LINE_CHARS_MAX * BLOCK_SAMPLES
 /** All samples must fit into one post. Beyond this many characters, older ones are joined in pairs. */
 const LOG_CHARS_MAX = 800_000
 
-/** Longer samples aren't joined: many of those only come at once after a process has stood still. */
-const JOINED_SECONDS_MAX = 0.75
-
 const lineSchema = z
   .string()
   .refine((line) => line.length <= LINE_CHARS_MAX && sampleInLine(line, ',') !== null, 'is not a sample')
-/** Lines from `samplesToTell`. Files up to format 9 have objects. */
+/** Lines from `sampleLine`. Files up to format 9 have objects. */
 const samplesSchema = z.array(lineSchema.or(toldSampleSchema)).max(PERF_SAMPLES_MAX).readonly()
 type Samples = z.infer<typeof samplesSchema>
-
-/**
- * Encodes the new samples of a running stage as lines for other peers. While these exceed `charsMax` characters, it joins the samples in
- * pairs, but only those of a short interval, so the lines may still be too long. `recent`: samples without gaps between them.
- */
-export function samplesToTell(recent: readonly ToldSample[], charsMax: number): string[] {
-  const lines = recent.map((one) => sampleLine(one, ','))
-  const seconds = (recent.at(-1)?.sample.second ?? 0) - (recent[0]?.from ?? 0)
-  if (lines.join().length <= charsMax || seconds >= JOINED_SECONDS_MAX * recent.length) return lines
-
-  const fewer = joinSamplePairs(recent.map(({ sample }) => sample))
-  if (fewer.length === recent.length) return lines
-  const joined = fewer.map((sample, at) => ({ from: fewer[at - 1]?.second ?? recent[0]?.from ?? 0, sample }))
-  return samplesToTell(joined, charsMax)
-}
 
 export const sampleNewsSchema = z.object({
   /** How many samples the process has told, up to the last of `recent`. */
