@@ -3,7 +3,7 @@
 import type { ClientChannel } from '../../mesh/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { Unpacker } from '../../shared/system/differences.ts'
-import { enqueue, type NodeDocument, parseNodeDocument } from './client-protocol.ts'
+import { documentsInSeveral, enqueue, type NodeDocument, parseNodeDocument } from './client-protocol.ts'
 
 /** Reads documents as they arrive and keeps them until they are needed, but only the newest progress of each agent. */
 export class Backlog {
@@ -59,7 +59,7 @@ export class Backlog {
 function partsOf(raw: unknown, unpacker: Unpacker): unknown[] {
   if (typeof raw !== 'object' || raw === null) return [raw]
   if ('packed' in raw) return [raw.packed].flat().map((one) => unpacker.unpack(one))
-  return 'several' in raw ? [raw.several].flat() : [raw]
+  return 'several' in raw && typeof raw.several === 'string' ? documentsInSeveral(raw.several) : [raw]
 }
 
 /** Yields the documents of a channel, and throws if none arrives for `limitMs()`: the other side may be stopped or cut off. */

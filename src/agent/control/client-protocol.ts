@@ -3,6 +3,7 @@
  * request; the node answers with documents until it closes the stream.
  */
 
+import { deflateSync, inflateSync } from 'node:zlib'
 import { z } from 'zod'
 import { barrierLimits, type CoreStatus, schemas } from '../../barrier/mod.ts'
 import type { PathTrial, PeerInfo } from '../../mesh/mod.ts'
@@ -187,7 +188,7 @@ const documentSchema = z.discriminatedUnion('type', [
   /** A process with the name of an agent can't come back, because it has this version. */
   z.object({ type: z.literal('other_release'), name, version: name }),
   z.object({ type: z.literal('digest'), digest: schemas.digest }),
-  /** Those that follow each other may travel as `{ type: 'several', several }`. */
+  /** Those that follow each other may travel as one document: see `severalOf`. */
   z.object({
     type: z.literal('progress'),
     peer: z.string(),
@@ -257,4 +258,20 @@ function placeOfOlder(queue: readonly NodeDocument[], document: NodeDocument): n
  */
 export function parseNodeDocument(document: unknown): NodeDocument | null {
   return documentSchema.safeParse(document).data ?? null
+}
+
+/** Reports of progress in one document. */
+export const SEVERAL_MAX = 256
+/** Each report has less than 32 KB. */
+const SEVERAL_BYTES_MAX = SEVERAL_MAX * 32 * 1024
+
+/** Makes one document of several. It is compressed, because the progress of hundreds of agents is most of a followed agent's traffic. */
+export function severalOf(documents: readonly NodeDocument[]): { readonly type: 'several'; readonly several: string } {
+  return { type: 'several', several: deflateSync(JSON.stringify(documents), { level: 1 }).toString('base64') }
+}
+
+/** Returns the documents in the text of `severalOf`, without checking them. Throws if it is damaged. */
+export function documentsInSeveral(text: string): unknown[] {
+  const json = inflateSync(Buffer.from(text, 'base64'), { maxOutputLength: SEVERAL_BYTES_MAX }).toString()
+  return [JSON.parse(json)].flat()
 }

@@ -18,6 +18,8 @@ import {
   type NodeDocument,
   progressSchema,
   recentHistogramSchema,
+  SEVERAL_MAX,
+  severalOf,
 } from './client-protocol.ts'
 import { isDecided } from './follow.ts'
 import { LEADERLESS_AFTER_MS } from './leaderless.ts'
@@ -309,11 +311,9 @@ const SAME_DIGESTS = 10
 const PACKED_MAX = 16
 /** Editions in one document. Each has 5 MiB at most. */
 const EDITIONS_MAX = 6
-/** In a plan with more agents, progress waits for that of others, because each write costs more CPU time than its content. */
-const UNGATHERED_MAX = 32
+/** In a plan with more agents, progress waits for that of others: one write of many reports takes less CPU time, and fewer bytes. */
+const UNGATHERED_MAX = 8
 const GATHER_MS = 100
-/** Reports of progress in one document. Each has 20 KB at most. */
-const SEVERAL_MAX = 256
 
 /**
  * One client's queue: decisions always arrive, in order; a slow client misses progress. It leaves out what tells the client nothing
@@ -419,7 +419,7 @@ class Follower {
   #take(): unknown {
     if (this.#gathers && this.#queue[0]?.type === 'progress') {
       const end = this.#queue.findIndex(({ type }, at) => type !== 'progress' || at === SEVERAL_MAX)
-      return { type: 'several', several: this.#queue.splice(0, end === -1 ? this.#queue.length : end) }
+      return severalOf(this.#queue.splice(0, end === -1 ? this.#queue.length : end))
     }
 
     const packed: Packed[] = []

@@ -1,13 +1,17 @@
 /** What a node sends to clients that follow a plan. */
 
+import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { Backlog } from '../../../src/agent/control/backlog.ts'
 import { ALIVE_INTERVAL_MS, type NodeDocument } from '../../../src/agent/control/client-protocol.ts'
 import { PlanFeed } from '../../../src/agent/control/feed.ts'
+import { ProgressReports } from '../../../src/agent/progress-reports.ts'
 import type { Leaderless } from '../../../src/barrier/mod.ts'
 import type { ClientChannel, MeshEvent } from '../../../src/mesh/mod.ts'
+import type { PerfSample } from '../../../src/work/results/measuring.ts'
 import { ledgerOf } from '../../io/kinds/integrity/sample-ledger.ts'
+import { History } from '../../results/histories.ts'
 import { madeUpRun } from '../../results/samples.ts'
 
 beforeEach(() => void vi.useFakeTimers())
@@ -89,6 +93,35 @@ it('a client gets the newest progress of each of 1,000 agents, in a few document
   expect(sent).toHaveLength(4)
   const backlog = new Backlog(Readable.from(sent))
   for (const peer of agents) expect(await backlog.next()).toEqual({ type: 'progress', peer, ...reportOf(2) })
+})
+
+it('the progress of 200 agents with wide histograms takes less than 100 KB a second', async () => {
+  const history = new History({ seed: 1, agents: 200, seconds: 1, shape: 'bursty', opsPerSecond: 2000 })
+  const members = history.names.map((name) => {
+    return { ...start.members[0], peer: createHash('sha256').update(name).digest('base64'), name }
+  }) as typeof start.members
+  const feed = new PlanFeed('a', () => null)
+  let bytes = 0
+  const send = async (document: unknown): Promise<void> => {
+    bytes += JSON.stringify(document).length
+  }
+  const channel: ClientChannel = { peer: 'client', send, documents: (async function* () {})(), close: async () => {} }
+  const kept = { plan, decisions: [], observed: [], clients: new Set<string>(), finished: null }
+  feed.follow(channel, { ...kept, start: { ...start, members } }, -1)
+
+  for (const [at, { peer }] of members.entries()) {
+    const [sample] = history.samplesOf(at)
+    const { ops, p50Ns, p99Ns, maxNs, histogram, bins = { first: 0, counts: [] } } = sample as PerfSample
+    const latencies = [{ op: 'get' as const, totalNs: p50Ns * ops, ...bins }]
+    const counts = { seconds: 1, ops, bytes: 4096 * ops, errors: 0, opsPerSecond: ops, bytesPerSecond: 4096 * ops }
+    const progress = { ...counts, done: 0.5, p50Ns, p99Ns, maxNs, histogram, latencies }
+    feed.onProgress(peer, new ProgressReports(plan.uid, members.length).next(1, progress))
+    await vi.advanceTimersByTimeAsync(1000 / members.length)
+  }
+  await vi.advanceTimersByTimeAsync(100)
+
+  // The agent's editions and heartbeats need the rest.
+  expect(bytes).toBeLessThan(60_000)
 })
 
 it('a node does not wait forever for a submitter', async () => {
