@@ -46,14 +46,29 @@ function loadsOf(work: ExecuteWork, agents: readonly string[]): Load[] {
 /** Lane groups with the same identity are one load. Each of several targets has a `lane_group`, and the same entries apart from its place. */
 function identityOf(positions: readonly number[], work: ExecuteWork): string {
   const entries = entriesAt(positions, work)
-  if (entries.some(({ laneGroup }) => laneGroup === undefined)) return positions.join()
-  return JSON.stringify(entries.map(withoutTarget))
+  return entries.every(hasOwnTarget) ? JSON.stringify(entries.map(withoutTarget)) : positions.join()
 }
 
-/** The last folder of a path stays: gets of `small/*` and of `large/*` are different loads, although their entries are equal otherwise. */
+/** An entry whose path isn't a full URI works on the plan's target. */
+function hasOwnTarget({ laneGroup, uris, pattern = uris[0] }: WorkloadOp): boolean {
+  return laneGroup !== undefined && pattern === uris[0]
+}
+
+/**
+ * A lane group with a slash in its name is named after its target, as by `paceline load`. Of other paths, the last folder stays: gets of
+ * `s3://b/small/*` and of `s3://b/large/*` are different loads, although their entries are equal otherwise.
+ */
 function withoutTarget(entry: WorkloadOp): object {
   const { uris, pattern, name, laneGroup, sharers, device, leadsToDevice, ...load } = entry
-  return { ...load, folder: isOnRawDevice(entry) ? '' : uris[0]?.split('/').slice(-2) }
+  const isTarget = isOnRawDevice(entry) || laneGroup?.includes('/')
+  return isTarget ? load : { ...load, path: fromLastFolder(uris[0] ?? '') }
+}
+
+/** Returns the end of a URI, from the last folder before its wildcards. */
+function fromLastFolder(uri: string): string[] {
+  const parts = uri.split('/')
+  const wildcardAt = parts.findIndex((part) => /[*?]/.test(part))
+  return parts.slice(wildcardAt === -1 ? -2 : wildcardAt - 1)
 }
 
 /** Returns different names for the first LOADS_MAX loads. */

@@ -481,9 +481,9 @@ function deviceIn({ name, own }: Place): Keys {
   return name === null ? {} : { path: own }
 }
 
-/** Gives each of several targets its own lanes and rows. */
+/** Gives each of several targets its own lanes and rows. Lane groups that are named like a path count as one load on several targets. */
 function lanesIn({ name }: Place): Keys {
-  return name === null ? {} : { name, lane_group: name }
+  return name === null ? {} : { name, lane_group: name.includes('/') ? name : `./${name}` }
 }
 
 function multiplied(rate: number | string, factor: number): number | string {
