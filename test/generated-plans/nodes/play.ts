@@ -3,11 +3,15 @@
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
 import type { Plan } from '../../../src/plan/mod.ts'
-import { type RunSummary, readSummary, type StageSummary } from '../../../src/results/mod.ts'
+import { unpackJournal } from '../../../src/results/folder/journal.ts'
+import { collectBatches } from '../../../src/results/folder/reader.ts'
+import { stageRowsIn } from '../../../src/results/folder/stage-rows.ts'
+import { type PerfRow, type RunSummary, readSummary, type StageSummary } from '../../../src/results/mod.ts'
 import { putNames } from '../../../src/work/objects/collections.ts'
+import { countOf, type FineHistogram } from '../../../src/work/results/fine-histogram.ts'
 import { World } from '../../mesh/helpers.ts'
 import { agentsOf, type Case, isBucket, yamlOf } from '../case.ts'
-import type { AgentCounts, Evidence, Run } from '../oracle/evidence.ts'
+import type { AgentCounts, Evidence, Row, Run } from '../oracle/evidence.ts'
 import type { StoredObject } from '../storage.ts'
 import { iterationsOf, validate } from '../validate.ts'
 import { startBucketSite } from './bucket-site.ts'
@@ -46,7 +50,10 @@ async function run(given: Case, plan: Plan, site: Site, world: World, tamper?: T
 
   const results = await new Cluster({ given, plan, site, world, runId, onIteration }).run()
   const survivor = results.findLast(({ agent }) => agent !== given.loss?.agent)
-  const summary = await readSummary(survivor?.folder ?? '')
+  const folder = survivor?.folder ?? ''
+  // An agent's folder only has a journal, and no log of rows.
+  const summary = (await unpackJournal(folder)) ?? (await readSummary(folder))
+  const rows = await collectBatches(stageRowsIn(folder, summary, 'agents'))
 
   const iterations = iterationsOf(plan).flatMap((iteration) => {
     const before = states.get(iteration.sequence)
@@ -57,6 +64,7 @@ async function run(given: Case, plan: Plan, site: Site, world: World, tamper?: T
       before,
       members: stage?.members ?? agentsOf(given),
       reported: stage?.agents.map(countsOf) ?? [],
+      rows: rows.filter(({ sequence }) => sequence === iteration.sequence).map(({ row }) => rowOf(row)),
     }
   })
   const log = site.readLog(
@@ -81,6 +89,12 @@ function countsOf({ name, status, reason, ops, warmup, errors }: StageSummary['a
   const texts = status === 'ok' || reason.includes('cancelled') ? [] : [reason]
   if (failed > 0) texts.push(`${failed} operations failed: ${JSON.stringify(errors[0])}`)
   return { agent: name, ops, warmUpOps: warmup?.ops ?? 0, errors: texts }
+}
+
+function rowOf({ agent, second, ops, bytes, errors, histogram, loads }: PerfRow): Row {
+  const latenciesIn = (one?: FineHistogram): number => (one === undefined ? 0 : countOf(one))
+  const counted = loads?.map((load) => ({ ...load, latencies: latenciesIn(load.histogram) }))
+  return { agent, second, ops, bytes, errors, latencies: latenciesIn(histogram), loads: counted }
 }
 
 function endOf({ status, reason, verdict, checks }: RunSummary): Pick<Run, 'abort' | 'verdict' | 'causes'> {

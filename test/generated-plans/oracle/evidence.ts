@@ -11,6 +11,22 @@ export interface AgentCounts {
   readonly errors?: readonly string[]
 }
 
+export interface RowCounts {
+  readonly ops: number
+  readonly bytes: number
+  readonly errors: number
+  /** How many its histogram counts. */
+  readonly latencies: number
+}
+
+/** A row over time of one agent. */
+export interface Row extends RowCounts {
+  readonly agent: string
+  readonly second: number
+  /** Only if the stage has several loads. */
+  readonly loads?: readonly (RowCounts & { readonly name: string })[] | undefined
+}
+
 export interface Iteration {
   readonly sequence: number
   /** The name of its stage in the plan. */
@@ -27,6 +43,8 @@ export interface Iteration {
   /** The state of the storage when it began. */
   readonly before: readonly StoredObject[]
   readonly reported: readonly AgentCounts[]
+  /** Missing if the driver has no rows. */
+  readonly rows?: readonly Row[]
 }
 
 export interface Run {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { agentsOf, type Case, type Stage } from '../case.ts'
 import { CLEANUP, caseOf, epochOf, PREPARE, tasksOf } from '../samples.ts'
 import { keyOf, type LoggedOp, MemoryStorage, objectsBefore, type Request } from '../storage.ts'
-import type { Evidence, Run } from './evidence.ts'
+import type { Evidence, Row, Run } from './evidence.ts'
 import { judge } from './judge.ts'
 
 /** `fault`: what the storage or the report gets wrong about this request. */
@@ -88,6 +88,23 @@ describe('a plan that prepares, deletes two objects, reads the others and cleans
     ['the verdict is doubtful', { verdict: 'doubtful', causes: [{ check: 'verified', code: 'NOTHING_VERIFIED' }] }],
   ])('has the finding at its end: %s', (kind, planted) => {
     expect(kindsIn(given, { ...rightRun, ...planted })).toEqual([kind])
+  })
+
+  const loadOf = (name: string, ops: number, latencies = ops) => ({ name, ops, bytes: 10 * ops, errors: 0, latencies })
+  it.each<[string[], Partial<Row>]>([
+    [[], { loads: [loadOf('a', 1), loadOf('b', 2)] }],
+    [['the rows differ from the results'], { ops: 2, latencies: 2 }],
+    [['the histograms of rows miss their operations'], { latencies: 2 }],
+    [['the histograms of rows miss their operations'], { loads: [loadOf('a', 1, 2), loadOf('b', 2, 1)] }],
+    [['the loads do not add up to their row'], { loads: [loadOf('a', 1), loadOf('b', 1)] }],
+  ])('has these findings in its rows: %j', (kinds, planted) => {
+    const row = { second: 1, ops: 3, bytes: 30, errors: 0, latencies: 3 }
+    const rows = [
+      { ...row, agent: 'agent-1', ...planted },
+      { ...row, agent: 'agent-2' },
+    ]
+    const iterations = rightRun.iterations.map((one, at) => (at === 2 ? { ...one, rows } : one))
+    expect(kindsIn(given, { ...rightRun, iterations })).toEqual(kinds)
   })
 })
 

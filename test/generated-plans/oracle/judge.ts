@@ -5,6 +5,7 @@ import { isBookkeeping } from '../names.ts'
 import { keyOf } from '../storage.ts'
 import { type Evidence, type Finding, findingFor, type Refusal, type Run } from './evidence.ts'
 import { judgeAmounts, judgeRequests } from './load-rules.ts'
+import { judgeRows } from './row-rules.ts'
 import { Scene } from './scene.ts'
 import {
   judgeChanges,
@@ -48,7 +49,7 @@ function judgeIteration(scene: Scene, isAborted: boolean): Finding[] {
   const survivors = iteration.reported.filter(({ agent }) => !hasLoss || agent !== given.loss?.agent)
   const errors = survivors.flatMap((one) => one.errors ?? [])
 
-  const findings = judgeForeignObjects(scene)
+  const findings = [...judgeForeignObjects(scene), ...judgeRows(scene)]
   if (stage.workload !== undefined) findings.push(...judgeRequests(scene))
   findings.push(...findingFor('errors on healthy storage', errors))
   if (hasLoss && !isAborted && stage.type === 'cleanup') findings.push(...judgeCleanupWithLoss(scene))
