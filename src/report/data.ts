@@ -23,6 +23,7 @@ import { type Moments, momentsOf } from './timeline/moments.ts'
 import { seriesOf } from './timeline/series.ts'
 import { samplesOf } from './timeline/stage-samples.ts'
 import type { ReportAgent, ReportData, ReportStage, StageSeries } from './types.ts'
+import { describeUnconfirmed } from './unconfirmed.ts'
 
 export interface ReportOptions {
   /** Version of this program. */
@@ -54,6 +55,8 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
   const versions = [...new Set(summary.machines.map(({ version }) => version))].join(', ') || madeBy
   const named = summary.outline.name === '' ? [] : [`${summary.run} plan ${summary.plan}`]
   const about = [...named, ...tested, formatDate(moments.origin), `Paceline ${versions}`].join(' · ')
+  // Nobody knows when the page is read, so it has the sentences that were true at the end of the run.
+  const unconfirmed = describeUnconfirmed(summary.mayStillWork ?? [], moments.origin + 1000 * seconds)
   const thinned = withFewerAgents(stages)
   const notes = notesOf(moments, series, latencies.length)
   if (thinned !== null)
@@ -97,6 +100,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     curves,
     latencies: LATENCY_METRICS.map(latencyColumnOf),
     yaml: plan,
+    ...(unconfirmed.length > 0 && { unconfirmed }),
     ...(summary.resumed !== undefined && { resumes: summary.resumed.length }),
     notes: [...notes, ...overview.facts.map((line) => `${line}.`)],
   }

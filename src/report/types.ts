@@ -63,6 +63,8 @@ export interface ReportData extends Readonly<Summary> {
   readonly files: readonly string[]
   /** How often the run was resumed. Missing if it wasn't. */
   readonly resumes?: number
+  /** Sentences about the agents that may still be working after an abort. Missing if there are none. */
+  readonly unconfirmed?: readonly string[]
   /** How the numbers were calculated: clocks, resolution, limits. */
   readonly notes: readonly string[]
 }

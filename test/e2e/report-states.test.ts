@@ -200,6 +200,18 @@ describe.skipIf(!hasChromium)('a report', () => {
     await page.close()
   })
 
+  it('names the agents that may still be working after an abort on its first screen', async () => {
+    const run = await abortedRun()
+    const mayStillWork = [{ agent: 'b', until: Date.UTC(2030, 0, 1, 12) }]
+    const page = await open({ ...run, summary: { ...run.summary, mayStillWork } })
+
+    expect(await page.locator('.unconfirmed').textContent()).toBe(
+      "b didn't confirm the abort, and may still be working until 2030-01-01 12:00:00 UTC.",
+    )
+    expect(await bottomOf(page, '.unconfirmed')).toBeLessThan(await bottomOf(page, '#answer'))
+    await page.close()
+  })
+
   it('can be copied as Markdown, and saved as CSV and PNG', async () => {
     const page = await open(await cleanRun())
     await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])

@@ -8,6 +8,7 @@ import type { Plan } from '../../plan/mod.ts'
 import {
   checkLines,
   describeEnd,
+  describeUnconfirmed,
   overviewOf,
   renderOverview,
   renderPhases,
@@ -20,7 +21,6 @@ import { chaosOf, describeChaos } from './kill.ts'
 import { describeLeftovers, type Started } from './leftovers.ts'
 import { describeResuming } from './resume/offer.ts'
 import type { SessionEnd, SessionOptions } from './session.ts'
-import { describeUnconfirmed } from './unconfirmed.ts'
 
 /** A plan that a command starts. */
 export interface Launch extends Pick<SessionOptions, 'noted'> {

@@ -29,6 +29,7 @@ export function headSection(data: ReportData): HTMLElement {
     ),
     copyButton('Copy summary', markdown),
     data.line !== undefined && h('p', { class: 'typed' }, h('code', {}, data.line)),
+    data.unconfirmed?.map((text) => h('p', { class: 'unconfirmed' }, h('strong', { class: 'warning' }, text))),
   )
 }
 
