@@ -163,7 +163,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
       ),
       keysOfShades(current).map(([text, kind]) => h('span', {}, h('i', { class: `shade ${kind}` }), text)),
       current.limit && h('span', {}, h('i', { class: 'shade limit' }), current.limit.label),
-      clipping && h('span', {}, `▲ cut off: stages that aren't measured reach ${current.formatY(clipping.peak)}`),
+      clipping && h('span', {}, `▲ up to ${current.formatY(clipping.peak)}`),
     )
   }
 
@@ -272,11 +272,12 @@ function shapeOf(spec: ChartSpec, clipping: Clipping | null): string {
   ])
 }
 
-function clippingIn({ xs, lines, setsScale }: ChartSpec, hidden: ReadonlySet<string>): Clipping | null {
+function clippingIn({ xs, lines, setsScale, shades = [] }: ChartSpec, hidden: ReadonlySet<string>): Clipping | null {
   if (setsScale === undefined) return null
 
   const shown = lines.filter(({ label }) => !hidden.has(label)).map(({ values }) => values)
-  return clippingOf(xs, shown, setsScale)
+  const stalls = shades.filter(({ kind }) => kind === 'pause' || kind === 'outage' || kind === 'slow')
+  return clippingOf(xs, shown, setsScale, stalls)
 }
 
 function dataOf({ xs, lines }: ChartSpec): UPlot.AlignedData {
