@@ -43,7 +43,11 @@ export function threadsOf({ steps, place, plan }: Scene, own?: number): Pick<Exe
 export function lanesText(work: LaneWork): string {
   const { threads } = work
   const hasGroups = 'ops' in work && work.ops.some((op) => (op.credentials ?? op.laneGroup) !== undefined)
-  const lanes = hasGroups ? `up to ${plural(mostLanes(work), 'lane')}` : plural(work.concurrency, 'lane')
+  // Entries with a rate of their own have their own lanes too.
+  const lanes =
+    hasGroups || mostLanes(work) !== work.concurrency
+      ? `up to ${plural(mostLanes(work), 'lane')}`
+      : plural(work.concurrency, 'lane')
   const shared =
     threads === undefined || !mayRequest(work) ? '' : ` on ${plural(Math.min(threads, mostLanes(work)), 'thread')}`
   return `${lanes}${shared} per agent`
