@@ -112,7 +112,8 @@ export function firstReasons(checks: readonly ShownCheck[]): ShownCheck[] {
   const rest = [weightiest, ...others]
   const names = [...new Set(rest.flatMap((one) => (one.result === 'held' ? [] : one.names)))]
   const count = formatCount(rest.length)
-  const about = names.length === 0 ? '' : `, about ${listed(names)}`
+  const quoted = names.map((name) => `"${name}"`)
+  const about = names.length === 0 ? '' : `, from the ${names.length > 1 ? 'checks' : 'check'} ${listed(quoted)}`
   const text = rest.every(({ result }) => result === 'held')
     ? `${count} more checks held`
     : `${count} more findings${about}`

@@ -92,16 +92,20 @@ export function mergedSentence(told: Topic['told'], all: readonly string[]): Sen
   // Nobody can read "9 to 10 of 19 to 20 ops/s", so one cause stands for all.
   if (Object.keys(ranges).length > 1) return exampleOf(ranked[0] ?? first, told, all)
 
-  const { text, advice } = sentenceOf({ ...first, agents, values: { ...first.values, ...ranges } }, who)
+  const { text, advice } = sentenceAbout({ ...first, agents, values: { ...first.values, ...ranges } }, who)
   const worst = rule !== undefined && agents.length > NAMED_MAX ? `; the worst first: ${someOf(agentsOf(ranked))}` : ''
-  // "All 16 agents" only keeps its capital at the start of a sentence.
-  const inSentence = who.startsWith('All ') ? text.replace(` ${who}`, ` a${who.slice(1)}`) : text
-  return { text: inSentence + worst, advice }
+  return { text: text + worst, advice }
+}
+
+/** Returns the sentence of a cause, with `who` for its agents. "All 16 agents" only keeps its capital at the start. */
+function sentenceAbout(cause: Mention, who: string): Sentence {
+  const { text, advice } = sentenceOf(cause, who)
+  return { text: who.startsWith('All ') ? text.replace(` ${who}`, ` a${who.slice(1)}`) : text, advice }
 }
 
 /** "a: Only 9 of 20 ops/s were reached; likewise b, c". */
 function exampleOf(example: Mention, told: readonly Mention[], all: readonly string[]): Sentence {
-  const { text, advice } = sentenceOf(example, describeAgents(example.agents, all))
+  const { text, advice } = sentenceAbout(example, describeAgents(example.agents, all))
 
   const others = agentsOf(told).filter((name) => !example.agents.includes(name))
   const rest = others.length === 0 ? plural(told.length - 1, 'more time') : someOf(others)
@@ -164,5 +168,5 @@ function describeAgents(who: readonly string[], all: readonly string[]): string 
   if (who.length <= NAMED_MAX) return who.join(', ')
   if (who.length === all.length) return `All ${formatCount(all.length)} agents`
   const others = all.filter((name) => !who.includes(name))
-  return `${who.length} of ${all.length} agents${others.length === 1 ? ` (all but ${others.join()})` : ''}`
+  return `${formatCount(who.length)} of ${formatCount(all.length)} agents${others.length === 1 ? ` (all but ${others.join()})` : ''}`
 }

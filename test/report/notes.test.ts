@@ -12,6 +12,17 @@ const agents = Array.from({ length: 16 }, (_, at) => `agent-${at + 1}`)
 const told = (...found: readonly AgentCause[]) => withCauses({ warnings: [], limits: [] }, found)
 const READ = 'name: read, type: execute'
 
+it('"all agents" has no capital within a sentence, also if one of several pauses stands for the others', () => {
+  const pauses = [
+    { op: 'get', fromMs: 10_000, ms: 40_000 },
+    { op: 'get', fromMs: 70_000, ms: 8000 },
+  ]
+  const summary = summaryOf(planOf(READ), [agents.map(() => gets(1000, 100, { pauses }))], { agents })
+  const texts = warningsOf(summary).map(({ text }) => text)
+
+  expect(texts).toContainEqual(expect.stringContaining('No get succeeded on all 16 agents for 40 s'))
+})
+
 it('a warning names its agents once, with the range of their numbers', () => {
   const stalled = agents.map((_, at) => gets(10, 1, at === 15 ? {} : told(causeOf('STALLED', { seconds: 2 + at / 2 }))))
   const summary = summaryOf(

@@ -101,6 +101,8 @@ interface Oldest {
 interface Wait extends Pause {
   /** Until the last reading with it. */
   readonly surelyMs: number
+  /** It began while another operation hung, so both belong to one event. */
+  readonly continues: boolean
 }
 
 /**
@@ -177,13 +179,13 @@ export class PauseDetector {
   }
 
   /**
-   * Counts the pauses and the hanging operations that the lists have no room for. An operation hangs in each pause too, so only the hangs
-   * beyond the number of pauses count. `largest`: as in `outages`.
+   * Counts the pauses and the times with hanging operations that the lists have no room for. An operation hangs in each pause too, so only
+   * the times beyond the number of pauses count. `largest`: as in `outages`.
    */
   leftOut(largest: (op: string) => number): number {
     const watches = [...this.#ops.values()]
     const pauses = sum(watches, (watch) => watch.dropped.pauses + watch.pauses(this.#clock).length)
-    const hangs = sum(watches, (watch) => watch.dropped.hangs + watch.hangs(this.#clock, largest(watch.last.op)).length)
+    const hangs = sum(watches, (watch) => watch.dropped.hangs + watch.hungTimes(this.#clock, largest(watch.last.op)))
     return Math.max(0, pauses - PAUSES_MAX) + Math.max(0, hangs - pauses - PAUSES_MAX)
   }
 
@@ -232,6 +234,10 @@ function awakeMs(span: Span, stills: readonly Span[]): number {
   return stills.reduce((ms, still) => ms - overlapMs(still, span), span.ms)
 }
 
+function hungTimesIn(waits: readonly Wait[], limitMs: number): number {
+  return waits.filter(({ surelyMs, continues }) => surelyMs > limitMs && !continues).length
+}
+
 interface Moment {
   readonly at: number
   readonly atMs: number
@@ -248,6 +254,8 @@ class OpWatch {
   #candidates: Candidate[] = []
   #oldest: Oldest | null = null
   #waits: Wait[] = []
+  /** When the last hang ended, from the start of the stage. */
+  #hungUntilMs = Number.NEGATIVE_INFINITY
   readonly #usual = new UsualTime()
   #movedAt = 0
 
@@ -282,7 +290,9 @@ class OpWatch {
 
     const ms = this.oldestMs(clock)
     if (this.#oldest !== null && (ms > PAUSE_MS_MIN || this.#usual.isUnusual(ms))) {
-      this.#waits.push({ op, fromMs: this.#oldest.fromMs, ms, surelyMs: ms - stepMs })
+      const { fromMs } = this.#oldest
+      this.#waits.push({ op, fromMs, ms, surelyMs: ms - stepMs, continues: fromMs < this.#hungUntilMs })
+      if (ms - stepMs > this.limitMs(0)) this.#hungUntilMs = atMs
       if (this.#waits.length > 2 * PAUSES_MAX) this.#dropShortWaits()
     }
 
@@ -301,12 +311,21 @@ class OpWatch {
     if (this.#oldest === null) return this.#waits
 
     const ms = this.oldestMs(clock)
-    return [...this.#waits, { op: this.last.op, fromMs: this.#oldest.fromMs, ms, surelyMs: ms, isOpen: true }]
+    const { fromMs } = this.#oldest
+    const continues = fromMs < this.#hungUntilMs
+    return [...this.#waits, { op: this.last.op, fromMs, ms, surelyMs: ms, continues, isOpen: true }]
   }
 
   hangs(clock: number, bytes: number): Outage[] {
     const limitMs = this.limitMs(bytes)
-    return this.waits(clock).flatMap(({ surelyMs, ...wait }) => (surelyMs > limitMs ? { ...wait, hasHung: true } : []))
+    return this.waits(clock).flatMap(({ surelyMs, continues: _, ...wait }) =>
+      surelyMs > limitMs ? { ...wait, hasHung: true } : [],
+    )
+  }
+
+  /** Counts the times in which operations hung. Behind a long queue, hundreds of them hang in one such time. */
+  hungTimes(clock: number, bytes: number): number {
+    return hungTimesIn(this.waits(clock), this.limitMs(bytes))
   }
 
   #wait(hasFailed: boolean, { at, atMs, clock, stepMs }: Moment): void {
@@ -364,7 +383,7 @@ class OpWatch {
   }
 
   #dropShortWaits(): void {
-    const count = (): number => this.#waits.filter(({ surelyMs }) => surelyMs > this.limitMs(0)).length
+    const count = (): number => hungTimesIn(this.#waits, this.limitMs(0))
     const before = count()
     this.#waits = longest(this.#waits)
     this.dropped.hangs += before - count()

@@ -277,6 +277,21 @@ describe('what agents report', () => {
     expect([run.events?.[0]?.before?.opsPerSecond, run.events?.[0]?.during?.opsPerSecond]).toEqual([200, 100])
   })
 
+  it.each([
+    { times: 1, seconds: 60, leftOut: 0 },
+    { times: 250, seconds: 3, leftOut: 50 },
+  ])('counts $times queues in which every operation hangs as that many events', ({ times, seconds, leftOut }) => {
+    const detector = new PauseDetector(0, 100)
+    const [calmMs, periodMs] = [10_000, 10_000 + 1000 * seconds]
+    for (let at = 100; at < times * periodMs + calmMs; at += 100) {
+      const queuedMs = Math.max(0, (at % periodMs) - calmMs)
+      const oldestAt = at - Math.min(1400, 20 + 0.75 * queuedMs)
+      detector.read(at, [{ op: 'get', succeeded: at, failed: 0, bytes: 0, waiting: 4, oldestAt }])
+    }
+
+    expect(detector.leftOut(() => 0)).toBe(leftOut)
+  })
+
   it('counts the pauses that an agent had no room for', () => {
     const detector = new PauseDetector(0, 100)
     let succeeded = 0
@@ -322,6 +337,13 @@ describe('the reasons for the verdict', () => {
     expect(reasons.slice(4)).toMatchObject([
       { isRest: true, text: expect.stringContaining(`${checks.length - 4} more`) },
     ])
+  })
+
+  it('name the checks whose findings have no line', () => {
+    const limits = 'ops_above: 1000, p50_below: 1us, p90_below: 1us, p99_below: 1us, max_below: 1us, pause_below: 3s'
+    const { reasons } = overviewOf(runOf(loadOf(countsOf([100, 60]), { pauses }), `expect: { ${limits} }`))
+
+    expect(reasons.at(-1)?.text).toMatch(/^\d more findings, from the checks "[^"]+", "/)
   })
 
   it('come with events in a summary of an older release too, whose rates are unknown', () => {
