@@ -66,6 +66,7 @@ export const GATE_SUITES = {
     'e2e/partial-results',
     'e2e/failed-operations',
     'io/engine/running/late-start.long',
+    'results/folder/editions/sample-log.long',
     // Long listings, and the judges of generated plans.
     'io/engine/plan/kept-listings.long',
     'generated-plans/nodes/planted-faults.long',
