@@ -201,6 +201,27 @@ it('the release carries the edition of a witness that stood still during the cha
   expect(story.carried(story.z).toSorted()).toEqual([3, 'final'])
 })
 
+it('a change carries the newest edition of a member that is lost while the leader collects', () => {
+  const story = new Story({ barrier: { rejoinMs: 60_000 }, stageMs: 30_000 })
+  const { cluster } = story.world
+  story.wait(1500)
+  story.kill(story.z)
+  story.listeners = [story.w]
+  story.wait(3000)
+  cluster.boot(story.z.host, true)
+
+  // `w` has the newest edition of `y`, and answers the first question before `y` is lost.
+  story.stallWitness(800)
+  story.wait(100)
+  story.kill(story.y)
+  const [book] = story.world.checker.books.plans.values()
+  story.world.until(5000, () => book?.slots.has(2) === true)
+
+  const change = book?.slots.get(2)?.decision as Exclude<Decision, { kind: 'start' }>
+  const ofY = change.reports.filter(({ peer }) => peer === story.y.member.peer)
+  expect(ofY.map(({ serial }) => serial)).toEqual([3])
+})
+
 it('a member that was ready keeps its last edition if the leader dies after it', () => {
   const story = new Story({ barrier: { rejoinMs: 20_000 } }, 5000)
   story.wait(11_000)

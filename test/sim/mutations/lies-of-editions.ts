@@ -33,7 +33,7 @@ export const liesOfEditions: readonly Mutation[] = [
   {
     name: 'editions: nobody is asked about a member that is lost later',
     edits: [edit('plan/collecting.ts', ' && keys.every((key) => before.keys.has(key))', '')],
-    withEditions: true,
+    test: { file, name: 'lost while the leader collects' },
   },
   {
     name: 'editions: one is carried beside the final report',
