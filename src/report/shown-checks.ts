@@ -91,13 +91,16 @@ function withStallsTogether(topics: ReadonlyMap<string, Topic>): [Topic, ...Topi
   return [...lines.values()].map((own) => own.sort((a, b) => secondsOf(b) - secondsOf(a)) as [Topic, ...Topic[]])
 }
 
-/** Counts the pauses and outages that the longest one stands for. Empty if there are none. */
+/**
+ * Points to the pauses and outages that a line doesn't tell. Empty if there are none. It doesn't count them, because the list of events
+ * joins those that overlap, and would seem to contradict that number.
+ */
 function describeShorter(shorter: readonly Topic[]): string {
   const all = shorter.flatMap(({ told }) => told)
   if (all.length === 0) return ''
 
   const open = all.some(({ values }) => values.isOpen) ? ', and nobody saw one of them end' : ''
-  return `. That was the longest of ${formatCount(all.length + 1)} pauses and outages${open}`
+  return `. The list of events has the other pauses and outages${open}`
 }
 
 /**

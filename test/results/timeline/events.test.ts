@@ -89,7 +89,7 @@ describe('a made-up history', () => {
       /The 3 longest of 5 events\n.*time \(UTC\).*\n.* 7\.5 s +pause +all .*\n.* 6 s +throttling.*\n.* (19|20) s +dip +host-2 /,
     )
     expect(text.match(/No get succeeded.*/g)).toEqual([
-      expect.stringMatching(/ for 7\.5 s.*That was the longest of 2 pauses and outages$/),
+      expect.stringMatching(/ for 7\.5 s.*The list of events has the other pauses and outages$/),
     ])
   })
 
@@ -324,7 +324,7 @@ describe('the reasons for the verdict', () => {
     const { checks, remarks, events } = overviewOf(runOf(loadOf(countsOf([100, 60]), { pauses })))
 
     expect([...checks.map(({ text }) => text), ...remarks].filter((text) => /pause|succeeded/.test(text))).toEqual([
-      expect.stringMatching(/for 4 s, from second 40 .*That was the longest of 7 pauses and outages$/),
+      expect.stringMatching(/for 4 s, from second 40 .*The list of events has the other pauses and outages$/),
     ])
     expect(events.table.rows).toHaveLength(7)
   })
