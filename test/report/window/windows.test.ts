@@ -202,7 +202,7 @@ describe('a window with lost agents', () => {
 })
 
 describe('the folders of older formats', () => {
-  const formats = path.join(import.meta.dirname, '../../released/formats')
+  const formats = path.join(import.meta.dirname ?? 'test/report/window', '../../released/formats')
   const summaries = readdirSync(formats, { recursive: true, encoding: 'utf8' }).filter((name) =>
     /^([1-9]|10)\/[^/]+\/summary\.json$/.test(name),
   )

@@ -133,7 +133,7 @@ function causesIn(series: Series, hasLargeOps: boolean, given: Circumstances): C
 
 /** Returns the causes that were found, with the name of their load. */
 function named(causes: readonly (Cause | undefined)[], { name }: Series): Cause[] {
-  const load = name === undefined ? {} : { load: name }
+  const load: Cause['values'] = name === undefined ? {} : { load: name }
   return causes.flatMap((cause) => (cause ? { ...cause, values: { ...cause.values, ...load } } : []))
 }
 
