@@ -192,7 +192,6 @@ it.each([
   '--rw=randtrim',
   '--rw=read:4k',
   '--filesize=4k-1m',
-  '--bs=4k,8k',
   '--fsync=32',
   '--rate_iops=,100',
   '--name=second',

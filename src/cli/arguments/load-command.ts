@@ -76,10 +76,10 @@ const options = {
   blockSize: sweepable(
     'SIZE,...',
     blockSizes,
-    'size of each read, write or range (default: 4KiB if random, else 1MiB); for a put or get of a file, the size of each system call',
+    'size of each read, write or range (default: 4KiB if random, else 1MiB); for a put or get of a file, the size of each system call. 4k:70,64k:30 mixes sizes by their share of the operations, and read=4k,write=64k by direction',
     {
       group: 'Usual flags',
-      otherNames: ['--bs', '--blocksize', '--block', '--block_size', '-b'],
+      otherNames: ['--bs', '--bssplit', '--blocksize', '--block', '--block_size', '-b'],
       decides: 'measurement',
       planKeys: [{ key: 'block_size' }],
       sweep: { rank: 2, prefix: 'bs' },

@@ -15,6 +15,7 @@ import {
 } from '../../shared/quantities.ts'
 import { DEPTH_MAX } from '../../work/limits.ts'
 import { OPS, type OpName } from '../../work/operations.ts'
+import { type BlockSize, blockBytesIn, blockSizeText, isMixText, parseBlockMix } from './block-sizes.ts'
 import { AGENTS_MAX } from './common-flags.ts'
 import { count, path, printedAs, url } from './flags.ts'
 
@@ -99,11 +100,22 @@ export const sizes = listOf(
   (text) => within(parseSizeOfFlag(text), 0, 2 ** 50),
   shortSizeText,
 )
-export const blockSizes = listOf(
-  'a size from 1 byte to 1g, such as 4k',
-  (text) => within(parseSizeOfFlag(text), 1, 2 ** 30),
-  shortSizeText,
+
+const plainBlockSizes = listOf('a size from 1 byte to 1g, such as 4k', blockBytesIn)
+/** A list of sizes, or one mix. */
+export const blockSizes = printedAs(
+  path.transform((text, context): readonly BlockSize[] => {
+    if (isMixText(text)) {
+      const mix = parseBlockMix(text)
+      return 'fault' in mix ? refuse(context, mix.fault) : [mix.size]
+    }
+
+    const list = plainBlockSizes.safeParse(text)
+    return list.data ?? refuse(context, list.error?.issues[0]?.message ?? 'is wrong')
+  }),
+  (sizes) => sizes.map(blockSizeText).join(','),
 )
+
 const countsUpTo = (most: number) => listOf(`a number from 1 to ${most}`, (text) => within(parseCount(text), 1, most))
 export const concurrencies = countsUpTo(65_536)
 /** Only files and devices have jobs. */

@@ -6,6 +6,7 @@ import { objectSize } from '../../../plan/language/schema-sizes.ts'
 import { YamlText } from '../../../plan/language/yaml.ts'
 import { OPERATIONS, type OpName } from '../../../work/operations.ts'
 import type { SizeSpec } from '../../../work/types.ts'
+import type { Direction } from '../../arguments/block-sizes.ts'
 import type { FlagSpec, Options } from '../../arguments/command-table.ts'
 import { type ListFlag, load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
@@ -34,6 +35,13 @@ export interface Place {
   readonly own: string
   /** Starts the paths in the data set. */
   readonly kept: string
+}
+
+/** Why a line can't do what it says. */
+export interface Fault {
+  readonly why: string
+  /** The change that removes it. */
+  readonly cure: Partial<LoadLine>
 }
 
 export const USUAL_DEPTH = 16
@@ -123,6 +131,8 @@ export const isOnBlocks = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].isOnB
 export const readsData = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].group === 'get'
 export const writesData = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].group === 'put'
 export const movesData = (op: LoadOp): boolean => readsData(op) || writesData(op)
+export const directionOf = (op: LoadOp): Direction => (writesData(op) ? 'write' : 'read')
+export const isRandom = (op: LoadOp): boolean => op.startsWith('rand')
 export const changesNothing = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].does === 'read'
 /** Tells whether the operation removes an object or a folder, which another operation must have made. */
 export const removes = (op: LoadOp): boolean => OPERATIONS[plainOp(op)].maker !== undefined

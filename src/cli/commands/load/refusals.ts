@@ -5,19 +5,21 @@ import { storageOfOp } from '../../../plan/language/schema-storage.ts'
 import { usageError } from '../../../shared/errors.ts'
 import { formatBytes, formatCount, plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
-import { shortSizeText } from '../../../shared/quantities.ts'
 import { localPath, supports } from '../../../shared/schemes.ts'
 import { isRemote } from '../../../shared/uri.ts'
 import { fileLanesLimit } from '../../../work/lanes/file-lanes-limit.ts'
 import { listsNames, type OpName } from '../../../work/operations.ts'
+import { bytesIn } from '../../arguments/block-sizes.ts'
 import { flagName } from '../../arguments/flags.ts'
 import { load } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
+import { ofBlockMix, ofBlocks, PAGE_BYTES } from './block-faults.ts'
 import { LOAD_FLAGS, lineToDeleteData } from './data-set.ts'
 import {
   changesNothing,
   combinationsOf,
   concurrenciesOf,
+  type Fault,
   hasOnlyBlocks,
   isGiven,
   isOnBlocks,
@@ -57,16 +59,9 @@ export interface Room {
   readonly hasDataSet?: boolean
 }
 
-interface Fault {
-  readonly why: string
-  /** The change that removes it. */
-  readonly cure: Partial<LoadLine>
-}
-
 /** Only its first fault counts. It may rely on the rules before it. */
 type Rule = (line: LoadLine, site: Site, room: Room) => Iterable<Fault>
 
-const PAGE_BYTES = 4096
 const MIB = 2 ** 20
 /** A cure may bring the next fault to light. */
 const CURES_MAX = 40
@@ -83,6 +78,7 @@ const RULES: readonly Rule[] = [
   ofDepth,
   ofDevice,
   ofIdleFlags,
+  ofBlockMix,
   ofBlocks,
   ofSupply,
   ofSpace,
@@ -374,7 +370,7 @@ function* ofDevice(line: LoadLine, { kind }: Site, room: Room): Iterable<Fault> 
   }
 
   for (const flag of ['size', 'blockSize'] as const) {
-    if (room.bytes == null || Math.max(...(line[flag] ?? [])) <= room.bytes) continue
+    if (room.bytes == null || Math.max(...bytesIn(line[flag])) <= room.bytes) continue
     yield {
       why: `--${flagName(flag)} is larger than the ${formatBytes(room.bytes)} of ${targets.length > 1 ? 'the smallest device' : target}`,
       cure: { [flag]: null },
@@ -411,7 +407,7 @@ function* ofIdleFlags(line: LoadLine, site: Site): Iterable<Fault> {
   if (blockSize !== null && kind === 'objects' && !ops.some(isOnBlocks)) {
     const why =
       'On object storage, --block-size is for the ranges of read and randread. Objects have --size, and parts --set part_size=SIZE'
-    yield { why, cure: { blockSize: null, size: size ?? blockSize } }
+    yield { why, cure: { blockSize: null, size: size ?? [...new Set(bytesIn(blockSize))] } }
   }
   if (blockSize !== null && !ops.some(movesData)) {
     yield { why: '--block-size has no effect: no phase moves data', cure: { blockSize: null } }
@@ -430,27 +426,6 @@ function* ofIdleFlags(line: LoadLine, site: Site): Iterable<Fault> {
   }
   if (size !== null && !ops.includes('put') && !stages.some(({ keys }) => 'ensure_objects' in keys)) {
     yield { why: '--size has no effect: folders have no size', cure: { size: null } }
-  }
-}
-
-function* ofBlocks(
-  { phases, size, blockSize, target }: LoadLine,
-  { kind }: Site,
-  { sectorBytes = 512 }: Room,
-): Iterable<Fault> {
-  const odd = blockSize?.find((bytes) => bytes % sectorBytes !== 0)
-  if (blockSize !== null && odd !== undefined && (kind === 'device' || target.startsWith('direct:'))) {
-    const rounded = blockSize.map((bytes) => (bytes === odd ? PAGE_BYTES * Math.ceil(bytes / PAGE_BYTES) : bytes))
-    const why = `Direct I/O needs a --block-size that is a multiple of ${sectorBytes} bytes, not ${formatCount(odd)}`
-    yield { why, cure: { blockSize: [...new Set(rounded)] } }
-  }
-  if (size === null || !opsIn(...phases).some(isOnBlocks)) return
-
-  const largest = Math.max(...(blockSize ?? [1]))
-  if (size.includes(0)) yield { why: 'With --size 0, there is no block to read or write', cure: { size: null } }
-  if (Math.min(...size) < largest) {
-    const why = `--block-size ${shortSizeText(largest)} is larger than --size ${shortSizeText(Math.min(...size))}`
-    yield { why, cure: { size: [...new Set(size.map((bytes) => Math.max(bytes, largest)))] } }
   }
 }
 

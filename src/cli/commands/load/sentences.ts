@@ -11,6 +11,8 @@ import { isFull, isUnsupported } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { printable } from '../../../shared/width.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
+import { simplest, sizesFor } from '../../arguments/block-sizes.ts'
+import type { LoadOp } from '../../arguments/load-values.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
 import type { SessionEnd } from '../../session/session.ts'
@@ -20,6 +22,7 @@ import {
   changesNothing,
   concurrenciesOf,
   isOnBlocks,
+  isRandom,
   type LoadLine,
   lineText,
   makes,
@@ -296,10 +299,19 @@ function readingAgain(line: LoadLine, targets: Targets, folder: string): LoadLin
     backAfter: null,
     size: null,
     count: null,
-    blockSize: isOnBlocks(read) ? line.blockSize : null,
+    blockSize: isOnBlocks(read) ? blockSizesToReread(line, read) : null,
     ...(!isOnBlocks(read) && { jobs: null, depth: null, concurrency: concurrenciesOf(line) }),
     sync: false,
     label: null,
     set: line.set.filter((word) => needed.includes(word.split(/[.=]/)[0] ?? '')),
   }
+}
+
+/** A line that only reads takes no sizes for writes, and a sequential read no weights. */
+function blockSizesToReread({ blockSize }: LoadLine, read: LoadOp): LoadLine['blockSize'] {
+  const sizes = (blockSize ?? []).flatMap((size) => {
+    const shares = sizesFor(size, 'read').map(({ direction, ...share }) => share)
+    return shares.length === 0 || (shares.length > 1 && !isRandom(read)) ? [] : [simplest(shares)]
+  })
+  return sizes.length === 0 ? null : sizes
 }

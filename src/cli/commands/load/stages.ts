@@ -5,15 +5,18 @@ import { sum } from '../../../shared/numbers.ts'
 import { durationText, parseByteRate, shortSizeText } from '../../../shared/quantities.ts'
 import { meanBytes } from '../../../work/objects/amounts.ts'
 import { listsNames } from '../../../work/operations.ts'
+import { type BlockShare, blockSizeText, sizesFor } from '../../arguments/block-sizes.ts'
 import type { ListFlag } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { deviceFill, type Keys } from '../own-plan.ts'
 import { keptFolderOf } from './data-set.ts'
 import {
   concurrenciesOf,
+  directionOf,
   hasOnlyBlocks,
   hasSkew,
   isOnBlocks,
+  isRandom,
   type LoadLine,
   listsOf,
   makes,
@@ -228,11 +231,11 @@ class StageWriter {
     if (!once || duration !== null || op === undefined || plainOp(op) !== 'write') return false
 
     // On a device, reads of the same blocks leave out the same end.
-    if (this.#site.kind === 'device' && blockSize !== null) return true
+    if (this.#site.kind === 'device' && typeof blockSize?.[0] === 'number') return true
 
     const set = sizeSet(this.#line)
     if (set !== undefined && set.kind !== 'fixed') return false
-    return (set?.bytes ?? size?.[0] ?? MIB) % this.#blockBytes(op) === 0
+    return this.#blocksOf(op).every(({ bytes }) => (set?.bytes ?? size?.[0] ?? MIB) % bytes === 0)
   }
 
   #fillDevice(): void {
@@ -277,15 +280,16 @@ class StageWriter {
     const named = this.#named(phase.length > 1 ? 'mixed' : ops.join(), phaseText(phase))
     const stocks = ops.map((op) => this.#stockOf(op, ops))
     const workload = this.#site.places.flatMap((place) =>
-      phase.map(({ op, weight }, at) => ({
-        ...this.#entry(op, ops, place, stocks[at] ?? NO_STOCK),
-        ...(phase.length > 1 && { weight }),
-      })),
+      phase.flatMap(({ op, weight }, at) =>
+        this.#entries(op, ops, place, stocks[at] ?? NO_STOCK, phase.length > 1 ? weight : null),
+      ),
     )
     const used = stocks.find((stock) => stock === this.#objects)
     const overwritesFiles = line.existing && this.#site.kind === 'files' && ops.some(writesData)
 
-    const lists = listsOf(line).filter((flag) => flag !== 'blockSize' || ops.some((op) => this.#hasBlocks(op)))
+    const lists = listsOf(line).filter(
+      (flag) => flag !== 'blockSize' || ops.some((op) => this.#blocksOf(op).length > 0),
+    )
     const { working } = this.#pass
     const steps = {
       ...Object.fromEntries(lists.map((flag) => [STEP_KEYS[flag], this.#valuesOf(flag)])),
@@ -361,8 +365,23 @@ class StageWriter {
     return { io_rate: { iops: rate, distribution: 'fixed' } }
   }
 
+  /** One entry, or one for each size of a mix. `weight`: that of the operation, or null if it is alone in its phase. */
+  #entries(op: LoadOp, beside: readonly LoadOp[], place: Place, stock: Stock, weight: number | null): Keys[] {
+    const blocks = this.#blocksOf(op)
+    if (blocks.length < 2) {
+      return [{ ...this.#entry(op, beside, place, stock, blocks[0]?.bytes), ...(weight !== null && { weight }) }]
+    }
+
+    const factor = weight === null ? 1 : weight / sum(blocks, (block) => block.weight)
+    return blocks.map((block) => ({
+      ...this.#entry(op, beside, place, stock, block.bytes),
+      name: [place.name, op, shortSizeText(block.bytes)].filter((word) => word !== null).join(' '),
+      weight: Number((factor * block.weight).toPrecision(6)),
+    }))
+  }
+
   /** `beside`: all operations of its phase. */
-  #entry(op: LoadOp, beside: readonly LoadOp[], place: Place, stock: Stock): Keys {
+  #entry(op: LoadOp, beside: readonly LoadOp[], place: Place, stock: Stock, blockBytes: number | undefined): Keys {
     const { sync } = this.#line
     const isOnDevice = this.#site.kind === 'device'
     // Results would have one row for read and randread.
@@ -374,7 +393,7 @@ class StageWriter {
       op: isOnBlocks(op) ? plainOp(op) : op,
       ...(isOnDevice ? deviceIn(place) : { path: pathIn(place, stock) + this.#wildcardsOf(op, place) }),
       ...((op === 'put' || isOnDevice) && this.#size()),
-      ...(this.#hasBlocks(op) && { block_size: shortSizeText(this.#blockBytes(op)) }),
+      ...(blockBytes !== undefined && { block_size: shortSizeText(blockBytes) }),
       ...(isOnBlocks(op) && { pattern: patternOf(op) }),
       // A put syncs at the end of its file anyway.
       ...(sync && writesData(op) && { sync: op === 'put' || sync }),
@@ -401,14 +420,14 @@ class StageWriter {
     return valueSet(this.#line, 'path') ?? (listsNames(op) ? '' : '**')
   }
 
-  #hasBlocks(op: LoadOp): boolean {
-    const hasCalls = (op === 'put' || op === 'get') && this.#site.kind === 'files'
-    return isOnBlocks(op) || (hasCalls && this.#line.blockSize !== null)
-  }
-
-  #blockBytes(op: LoadOp): number {
+  /** The sizes of the operation's blocks, or of the system calls of a put or a get. Empty if it has neither. */
+  #blocksOf(op: LoadOp): readonly BlockShare[] {
     const { blockSize, size } = this.#line
-    return blockSize?.[0] ?? Math.min(USUAL_BLOCK_BYTES[patternOf(op)], ...(size ?? []))
+    const given = blockSize?.[0] === undefined ? [] : sizesFor(blockSize[0], directionOf(op))
+    if (!isOnBlocks(op)) return (op === 'put' || op === 'get') && this.#site.kind === 'files' ? given : []
+
+    const usual = Math.min(USUAL_BLOCK_BYTES[patternOf(op)], ...(size ?? []))
+    return given.length > 0 ? given : [{ bytes: usual, weight: 1 }]
   }
 
   /** Nothing if steps set it. */
@@ -419,7 +438,7 @@ class StageWriter {
 
   #valuesOf(flag: ListFlag): readonly (string | number)[] {
     if (flag === 'ioRate') return this.#line.ioRate?.map((rate) => multiplied(rate, this.#site.places.length)) ?? []
-    return (flag === 'size' || flag === 'blockSize' ? this.#line[flag]?.map(shortSizeText) : this.#line[flag]) ?? []
+    return (flag === 'size' || flag === 'blockSize' ? this.#line[flag]?.map(blockSizeText) : this.#line[flag]) ?? []
   }
 
   get #countOfAgent(): number {
@@ -494,5 +513,5 @@ function multiplied(rate: number | string, factor: number): number | string {
 }
 
 function patternOf(op: LoadOp): 'random' | 'sequential' {
-  return op.startsWith('rand') ? 'random' : 'sequential'
+  return isRandom(op) ? 'random' : 'sequential'
 }

@@ -4,6 +4,7 @@ import type { Amount } from '../../../plan/kinds/kind.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { durationText, sizeText } from '../../../shared/quantities.ts'
 import { listsNames } from '../../../work/operations.ts'
+import { bytesIn } from '../../arguments/block-sizes.ts'
 import type { ListFlag } from '../../arguments/load-command.ts'
 import type { LoadOp, Phase } from '../../arguments/load-values.ts'
 import { rejoinFor } from '../../session/kill-flags.ts'
@@ -146,7 +147,7 @@ export function withDefaults(line: LoadLine, site: Site): LoadLine {
   const bytesOfAgent = (size: readonly number[], count: number): number =>
     storedBy(stagesOfPasses({ ...line, size, count }, site)).bytes / site.agents
 
-  const least = Math.max(4096, ...(line.blockSize ?? []))
+  const least = Math.max(4096, ...bytesIn(line.blockSize))
   if (hasFileForEachJob(line, site)) {
     return { ...line, size: line.size ?? [Math.max(least, GIB)], count: filesOfJobs(line, site) }
   }

@@ -3,10 +3,9 @@
 import { type PacelineError, usageError } from '../../../../shared/errors.ts'
 import { printable } from '../../../../shared/width.ts'
 import { msIn as fioMs, numberIn as fioNumber } from '../../../../work/kinds/fio/values.ts'
+import type { Direction } from '../../../arguments/block-sizes.ts'
 import { hintOnTypo, OFF_VALUES } from './options.ts'
 import type { FioOption } from './words.ts'
-
-export type Direction = 'read' | 'write'
 
 /**
  * Returns the usage error that says that no `paceline load` line can stand for a fio job. `what`: the options for which we have no flags,
@@ -93,17 +92,18 @@ export class FioJob {
 
   number(name: string): number | undefined {
     const text = this.text(name)
-    return text === undefined ? undefined : this.#numberIn(text, name)
+    return text === undefined ? undefined : this.numberIn(text, name)
   }
 
-  /**
-   * Returns the option's number for reads or for writes. "4k" is for both directions, "4k,8k" for reads and writes, and ",8k" only for
-   * writes.
-   */
-  numberFor(name: string, direction: Direction): number | undefined {
+  /** Returns the option's value for reads or for writes. "4k" is for both directions, "4k,8k" for reads and writes, and ",8k" only for writes. */
+  textFor(name: string, direction: Direction): string | undefined {
     const [ofReads = '', ofWrites = ofReads] = (this.text(name) ?? '').split(',')
-    const text = direction === 'read' ? ofReads : ofWrites
-    return text === '' ? undefined : this.#numberIn(text, name)
+    return (direction === 'read' ? ofReads : ofWrites) || undefined
+  }
+
+  numberFor(name: string, direction: Direction): number | undefined {
+    const text = this.textFor(name, direction)
+    return text === undefined ? undefined : this.numberIn(text, name)
   }
 
   /** Returns the option's time in milliseconds. Undefined if it is missing or 0, which means no limit. */
@@ -114,7 +114,8 @@ export class FioJob {
     return Math.ceil(ms) || undefined
   }
 
-  #numberIn(text: string, name: string): number {
+  /** Reads a number in the value of the option `name`. */
+  numberIn(text: string, name: string): number {
     if (/\w[-:*+]\d/.test(text)) throw noLineFor(this.typed(name))
 
     const number = fioNumber(text, this.text('kb_base'))

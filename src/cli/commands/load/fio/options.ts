@@ -7,7 +7,7 @@ const namesIn = (text: string): string[] => text.trim().split(/\s+/)
 /** Options that change the line. */
 const TRANSLATED = namesIn(`
   name directory filename nrfiles size filesize offset offset_increment kb_base
-  rw rwmixread rwmixwrite bs numjobs iodepth ioengine direct buffered invalidate zero_buffers readonly
+  rw rwmixread rwmixwrite bs bssplit numjobs iodepth ioengine direct buffered invalidate zero_buffers readonly
   runtime time_based ramp_time loops rate rate_iops rate_process fsync fdatasync sync end_fsync fsync_on_close
   fallocate overwrite create_on_open norandommap random_generator`)
 

@@ -1,6 +1,8 @@
 /** Which requests a fio job sends: their directions, pattern and size. Pure. */
 
-import { type Direction, type FioJob, noLineFor } from './job.ts'
+import { type BlockSize, bytesIn, type Direction, sizesFor } from '../../../arguments/block-sizes.ts'
+import { blockSizeOf } from './block-sizes.ts'
+import { type FioJob, noLineFor } from './job.ts'
 
 export interface Requests {
   /** One direction, or the two of a mix. */
@@ -9,7 +11,11 @@ export interface Requests {
   readonly writes: boolean
   readonly isRandom: boolean
   readonly isDirect: boolean
+  readonly blockSize: BlockSize
+  /** Of the largest block. */
   readonly blockBytes: number
+  /** Reads or writes have several sizes. */
+  readonly hasWeights: boolean
   /** fio runs for its `runtime`, however many passes that takes. */
   readonly isTimed: boolean
   /** A pass of fio uses each block once. */
@@ -23,7 +29,6 @@ export interface Translated {
   readonly notes: readonly string[]
 }
 
-const USUAL_BLOCK_BYTES = 4096
 /** The most passes of a line. */
 export const REPEAT_MAX = 100
 
@@ -43,20 +48,22 @@ export function requestsOf(job: FioJob): Requests {
   const shares = both.filter(({ percent }) => percent > 0)
   if (ofReads < 100 && job.isOn('readonly')) throw job.wrong('readonly', `forbids the writes of ${job.typed('rw')}`)
 
-  const sizes = new Set(shares.map(({ direction }) => job.numberFor('bs', direction) ?? USUAL_BLOCK_BYTES))
-  const [blockBytes = 0] = sizes
-  if (sizes.size > 1) throw noLineFor(`two block sizes: ${job.typed('bs')}`)
-  if (blockBytes === 0) throw job.wrong('bs', 'must be at least 1')
+  const isRandom = random !== undefined
+  const directions = shares.map(({ direction }) => direction)
+  const blockSize = blockSizeOf(job, directions)
+  const hasWeights = directions.some((direction) => sizesFor(blockSize, direction).length > 1)
+  if (hasWeights && !isRandom) throw noLineFor(`sequential requests of several sizes: ${job.typed('bssplit')}`)
 
   const isDirect = job.last('direct', 'buffered')?.name === 'buffered' ? !job.isOn('buffered') : job.isOn('direct')
-  const isRandom = random !== undefined
   return {
     shares,
     reads: ofReads > 0,
     writes: ofReads < 100,
     isRandom,
     isDirect,
-    blockBytes,
+    blockSize,
+    blockBytes: Math.max(...bytesIn([blockSize])),
+    hasWeights,
     // fio ignores time_based without a runtime. Some manuals use countless loops in its place.
     isTimed: (job.isOn('time_based') || job.count('loops') > REPEAT_MAX) && job.ms('runtime') !== undefined,
     // The generator lfsr needs no map for that.

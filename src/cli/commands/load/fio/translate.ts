@@ -4,7 +4,9 @@ import { formatCount } from '../../../../shared/format.ts'
 import { sum } from '../../../../shared/numbers.ts'
 import { durationText, shortSizeText } from '../../../../shared/quantities.ts'
 import { fileLanesLimit } from '../../../../work/lanes/file-lanes-limit.ts'
+import { blockSizeText, bytesIn } from '../../../arguments/block-sizes.ts'
 import { USUAL_DURATION_MS } from '../stages.ts'
+import { meanBytesOf } from './block-sizes.ts'
 import { type FioJob, LONG_UNIT, noLineFor } from './job.ts'
 import { hasOwnBlocks, layoutOf } from './layout.ts'
 import { newFilesOf, notesOnRace, writesNewFiles } from './new-files.ts'
@@ -76,26 +78,43 @@ function notesOnUnits(job: FioJob): Translated {
 }
 
 function phaseOf(job: FioJob, requests: Requests): Translated {
-  const { shares, isRandom } = requests
+  const { shares, isRandom, blockSize } = requests
   const ops = shares.map(({ direction }) => (isRandom ? `rand${direction}` : direction))
   if (ops.length === 1) return { words: ops, notes: [] }
 
-  const rates = ratesOf(job, requests)
+  // Our shares are those of the operations.
+  const rates = ratesOf(job, requests)?.map((rate, at) =>
+    job.last('rate') ? rate / meanBytesOf(blockSize, shares[at]?.direction ?? 'read') : rate,
+  )
   const percents = rates?.map((rate) => Math.max(0.001, Number(((100 * rate) / sum(rates)).toFixed(3))))
   const phase = shares.map(({ percent }, at) => `${ops[at]}:${percents?.[at] ?? percent}`).join(',')
   const note =
     "fio limits reads and writes separately, so their rates set the shares. If the storage can't keep up, fio's shares differ."
-  return { words: [phase], notes: rates === null ? [] : [note] }
+  return { words: [phase], notes: rates === undefined ? [] : [note] }
 }
 
-function blocksOf(job: FioJob, { kind }: FioPlace, { blockBytes, isDirect, writes }: Requests): Translated {
-  if ((isDirect || kind === 'device') && blockBytes % SECTOR_BYTES !== 0) {
-    const why = `is ${formatCount(blockBytes)} bytes, but direct I/O needs a multiple of ${SECTOR_BYTES}, such as 4k`
-    throw job.wrong('bs', why)
+function blocksOf(job: FioJob, { kind }: FioPlace, requests: Requests): Translated {
+  const { blockSize, isDirect, writes } = requests
+  const odd = bytesIn([blockSize]).find((bytes) => bytes % SECTOR_BYTES !== 0)
+  if ((isDirect || kind === 'device') && odd !== undefined) {
+    const why = `${formatCount(odd)} bytes, but direct I/O needs a multiple of ${SECTOR_BYTES}, such as 4k`
+    throw job.last('bssplit') ? job.wrong('bssplit', `has a size of ${why}`) : job.wrong('bs', `is ${why}`)
   }
 
   const zeros = writes && job.isOn('zero_buffers') ? ['--set', 'fill=zero'] : []
-  return { words: ['--block-size', shortSizeText(blockBytes), ...zeros], notes: writes ? notesOnContents(job) : [] }
+  return {
+    words: ['--block-size', blockSizeText(blockSize), ...zeros],
+    notes: [...notesOnWeights(job, requests), ...(writes ? notesOnContents(job) : [])],
+  }
+}
+
+function notesOnWeights(job: FioJob, { hasWeights }: Requests): string[] {
+  if (!hasWeights) return []
+
+  const aligned = 'fio aligns all requests to its smallest block size. Each of ours is aligned to its own size.'
+  const shortened =
+    'Without --norandommap, fio shortens a request that would reach a block it has used, so its large requests get rare during a pass. Ours keep their shares.'
+  return job.isOn('norandommap') || job.text('random_generator') === 'lfsr' ? [aligned] : [aligned, shortened]
 }
 
 /** fio fills its buffers once, and by default changes a few bytes before each write, unless they are zeros. */
@@ -175,14 +194,14 @@ function endOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
   return { words, notes }
 }
 
-/** A mix of ours has no single pass. */
-function needsDuration({ isTimed, reads, writes }: Requests): boolean {
-  return isTimed || (reads && writes)
+/** A mix of ours, of operations or of sizes, has no single pass. */
+function needsDuration({ isTimed, reads, writes, hasWeights }: Requests): boolean {
+  return isTimed || (reads && writes) || hasWeights
 }
 
 /** Whether random requests use each block once before they repeat any. Our single pass does, and so does a job with a `shift`. */
 function orderOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
-  const { isRandom, coversBlocks, reads, writes } = requests
+  const { isRandom, coversBlocks, reads, writes, hasWeights } = requests
   if (!isRandom) return NOTHING
   if (!needsDuration(requests)) {
     const note =
@@ -191,8 +210,8 @@ function orderOf(job: FioJob, place: FioPlace, requests: Requests): Translated {
   }
   if (!coversBlocks) return NOTHING
 
-  // The reads of a mix would follow its writes, in the same order.
-  if (hasOwnBlocks(job, place) && !(reads && writes)) return { words: ['--set', 'shift=0'], notes: [] }
+  // The entries of a mix would follow each other, in the same order.
+  if (hasOwnBlocks(job, place) && !(reads && writes) && !hasWeights) return { words: ['--set', 'shift=0'], notes: [] }
   const note = 'fio uses each block once before it repeats any. Our choices are independent, as with --norandommap.'
   return { words: [], notes: [note] }
 }
