@@ -29,6 +29,8 @@ export interface Judgment {
   /** Those that no note below the printed line explains. */
   readonly differences: readonly Difference[]
   readonly explained: readonly Difference[]
+  /** What the storage saw of fio, and of Paceline. */
+  readonly sides: readonly [Measured, Measured]
   /** Both lines, their main figures, and the differences. */
   readonly text: string
 }
@@ -110,7 +112,7 @@ async function judgeAll(
       ...explained.map(({ text }) => `noted: ${text}`),
       ...differences.map(({ text }) => `! ${text}`),
     ]
-    return { differences, explained, text: lines.join('\n') }
+    return { differences, explained, sides, text: lines.join('\n') }
   })
 }
 

@@ -106,6 +106,34 @@ describe.skipIf(whyNoJudge() !== null)('the judge', () => {
     })
   })
 
+  describe('with several block sizes', () => {
+    const storage = storageOn('fuse')
+    // Over 10,000 requests keep chance well below two points.
+    const job = `${JOB} --size=16m --numjobs=2 --iodepth=64 --time_based --runtime=6 --norandommap`
+    const ours = 'load TARGET randread:70,randwrite:30 --size 16m --jobs 2 --depth 64 --duration 6s'
+
+    it.each<Trial>([
+      { line: `${job} --rw=randread --bssplit=4k/70:64k/30` },
+      { line: `${job} --rw=randwrite --overwrite=1 --bssplit=4k/20:8k/:32k/30:16k`, deniesRing: true },
+      { line: `${job} --rw=randrw --rwmixread=70 --bs=4k,64k` },
+      { line: `${job} --rw=rw --bs=16k,4k` },
+      { line: `${job} --rw=randrw --bssplit=4k/50:8k/10,32k/100` },
+      {
+        line: `${job} --rw=randrw --rwmixread=70 --bssplit=4k/70:64k/30`,
+        ours: `${ours} --block-size 4k:70,64k:30 --verify`,
+      },
+    ])("the shares of $line are within two points of fio's", async (trial) => {
+      const { sides, text } = await judge(storage(), trial)
+      const [fio, own] = sides
+
+      expect(Object.keys(own.shares).sort(), text).toEqual(Object.keys(fio.shares).sort())
+      for (const [kind, share] of Object.entries(fio.shares)) {
+        expect(Math.abs((own.shares[kind] ?? 0) - share), `${kind}\n${text}`).toBeLessThan(0.02)
+      }
+      expect(own.directShare).toBe(1)
+    })
+  })
+
   describe('with a wrong line', () => {
     const storage = storageOn('fuse')
     const line = `${JOB} --rw=randwrite --size=512k --iodepth=4`

@@ -24,6 +24,8 @@ export interface Traits {
   /** The most common size, and its share. */
   readonly blockBytes: number
   readonly blockShare: number
+  /** The share of each direction and size, such as "read 4096". */
+  readonly shares: Readonly<Record<string, number>>
   readonly readShare: number
   readonly directShare: number
   /** The share of the transfers that begin where a recent one has ended. */
@@ -76,6 +78,9 @@ export function traitsOf(passes: readonly (readonly Request[])[], jobs: number):
     busiestShare: shareOf(files[0] ?? []),
     blockBytes: usual[0]?.bytes ?? 0,
     blockShare: shareOf(usual),
+    shares: Object.fromEntries(
+      [...Map.groupBy(transfers, ({ call, bytes }) => `${call} ${bytes}`)].map(([kind, some]) => [kind, shareOf(some)]),
+    ),
     readShare: shareOf(transfers.filter(({ call }) => call === 'read')),
     directShare: shareOf(transfers.filter(({ isDirect }) => isDirect)),
     inOrderShare: sum(groupsOf(transfers, 'call').map((some) => countInOrder(some, recent))) / transfers.length,

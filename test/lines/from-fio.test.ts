@@ -38,6 +38,32 @@ const DEVICE = '--name=t --filename=/dev/none --direct=1 --ioengine=libaio'
 const DRIVES = `${DEVICE} --filename=/dev/no1:/dev/no2:/dev/no3`
 
 it.each([
+  ['--rw=randread --bssplit=4k/70:64k/30 --bs=8k', 'randread', '4KiB:70,64KiB:30'],
+  ['--rw=randread --bssplit=4k/50:64k/:8k/:16k', 'randread', '4KiB:52,64KiB:16,8KiB:16,16KiB:16'],
+  ['--rw=randread --bssplit=4k/30:64k/30:8k/10', 'randread', '4KiB:30,64KiB:60,8KiB:10'],
+  ['--rw=randread --bssplit=4k/50:6k/50', 'randread', '4KiB'],
+  ['--rw=read --bssplit=4k/100:64k/0', 'read', '4KiB'],
+  ['--rw=randwrite --bssplit=4k/50:8k/50,64k/100', 'randwrite', '64KiB'],
+  ['--rw=randrw --bssplit=4k/1:8k/99', 'randread:50,randwrite:50', '4KiB:1,8KiB:99'],
+  ['--rw=randrw --bssplit=,8k/50:16k/50', 'randread:50,randwrite:50', 'read=4KiB,write=8KiB:50,write=16KiB:50'],
+  ['--rw=rw --rwmixread=70 --bs=4k,64k', 'read:70,write:30', 'read=4KiB,write=64KiB'],
+  ['--rw=randrw --bs=4k,64k --rate=12m,64m', 'randread:75,randwrite:25', 'read=4KiB,write=64KiB'],
+])("fio's %s is %s with the sizes %s", async (flags, phase, sizes) => {
+  const line = lineIn(await answerTo(`${DIRECT} ${flags}`))
+  expect(line).toContain(`/mnt/x ${phase} --size 1GiB --block-size ${sizes} --jobs`)
+  await expectAccepted(line)
+})
+
+it.each([
+  ['--bssplit=4k/50:64k/60', 'add up to more than 100'],
+  ['--bssplit=4k/x', 'sizes with whole percentages'],
+  ['--bssplit=1000/50:4k/50', 'has a size of 1,000 bytes'],
+  ['--bssplit=4k/70:64k/30', 'Without --norandommap, fio shortens'],
+])('the answer to %s says "%s"', async (flag, words) => {
+  expect(await answerTo(`${DIRECT} --rw=randread ${flag}`)).toContain(words)
+})
+
+it.each([
   [JOB, 'file:///mnt/x read --size 1GiB --block-size 4KiB --jobs 1 --depth 1 --once'],
   [
     `sudo fio --name=w --directory=/mnt/x --numjobs=16 --size=10G --time_based --runtime=5m --ramp_time=2s --ioengine=libaio --direct=1

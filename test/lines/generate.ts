@@ -114,7 +114,13 @@ const ALL_OPS =
 const ANY_FLAGS = [
   ['--size 0', '--size 8k', '--size 10KB', '--size 4k,64k'],
   ['--count 1', '--count 7', '--count 200'],
-  ['--block-size 4k', '--block-size 1000', '--block-size 512,16k'],
+  [
+    '--block-size 4k',
+    '--block-size 1000',
+    '--block-size 512,16k',
+    '--block-size 4k:3,512:1',
+    '--block-size read=4k,write=8k',
+  ],
   ['--concurrency 2', '--concurrency 1,4'],
   ['--io-rate 200', '--io-rate 100,300', '--io-rate 2MiB/s'],
   ['--duration 500ms'],

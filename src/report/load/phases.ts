@@ -20,7 +20,7 @@ import {
   textLines,
   warningLines,
 } from '../terminal-text.ts'
-import { noteOnEnds, notesOnSlower, type TargetFigures, targetsIn } from './targets.ts'
+import { blockSizesIn, noteOnEnds, notesOnSlower, type TargetFigures, targetsIn } from './targets.ts'
 
 const RATES = ['ops', 'throughput']
 const LATENCIES = ['mean', 'p50', 'p99', 'p999']
@@ -101,7 +101,7 @@ export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => re
   })
 }
 
-/** A mix has its total first, and then each operation. The targets follow, if the line has several. */
+/** A mix has its total first, and then each operation and block size. The targets follow, if the line has several. */
 function rowsOf(part: ChartedPart, point: LoadedPoint, varying: readonly string[]): PhaseRow[] {
   const { metrics, results, phase } = point
   const alone = { ...part, points: [point], chosen: { ...point, steps: [] }, headline: speedOf(point), statement: '' }
@@ -125,7 +125,7 @@ function rowsOf(part: ChartedPart, point: LoadedPoint, varying: readonly string[
   const rows = [
     total,
     ...(ops.length < 2 ? [] : ops).map((op) => ({ name: `  ${op}`, load: '', figure: figureOf(op) })),
-    ...targets.map(rowOfTarget),
+    ...[...blockSizesIn(results), ...targets].map(rowOfTarget),
   ]
 
   const all = [

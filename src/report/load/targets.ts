@@ -1,9 +1,10 @@
-/** The figures of each target of a line with several, and which of them are clearly slower. Pure. */
+/** The figures of each target and block size of a line with several, and which targets are clearly slower. Pure. */
 
 import { metricOf, type StageSummary } from '../../criteria/mod.ts'
 import { formatMeasured } from '../../shared/format.ts'
 import { compareNames } from '../../shared/names.ts'
 import { meanOfAll, medianOf, sum } from '../../shared/numbers.ts'
+import { parseSize } from '../../shared/quantities.ts'
 import { countsInTotals } from '../../work/operations.ts'
 import type { TonedText } from '../shown.ts'
 
@@ -15,8 +16,9 @@ const LATENCY_FACTOR_MAX = 2
 const OPS_MIN = 30
 /** Up to this factor, the rates of the targets add up to their total. */
 const SUM_FACTOR_MAX = 1.1
-/** If a mix has both kinds of an operation, each is an entry of its own: "/dev/sdb randread". */
-const OP_IN_NAME = / ((rand)?(read|write)|(multi_)?delete)$/
+/** If a mix has both kinds of an operation or several sizes, each is an entry of its own: "/dev/sdb randread", "/dev/sdb randread 4KiB". */
+const OP_IN_NAME = / ((rand)?(read|write)( \d+\w*B)?|(multi_)?delete)$/
+const SIZE_IN_NAME = /(?<=^| )(rand(?:read|write)) (\d+\w*B)$/
 
 type Figures = StageSummary['ops'][number]
 
@@ -33,12 +35,28 @@ export interface TargetFigures {
  * of that load.
  */
 export function targetsIn(results: readonly StageSummary[]): TargetFigures[] {
-  const ofRuns = results.map(({ jobs }) => Map.groupBy(jobs, ({ name }) => name.replace(OP_IN_NAME, '')))
-  const names = [...new Set(ofRuns.flatMap((byTarget) => [...byTarget.keys()]))].sort(compareNames)
+  return entriesBy(results, (name) => name.replace(OP_IN_NAME, '')).sort((a, b) => compareNames(a.name, b.name))
+}
+
+/** Returns the figures of each size of a weighted `--block-size`, over all targets: reads first, and small blocks first. */
+export function blockSizesIn(results: readonly StageSummary[]): TargetFigures[] {
+  const partsOf = ({ name }: TargetFigures): { op: string; bytes: number } => {
+    const [, op = '', size = ''] = SIZE_IN_NAME.exec(name) ?? []
+    return { op, bytes: parseSize(size) ?? 0 }
+  }
+  return entriesBy(results, (name) => SIZE_IN_NAME.exec(name)?.[0]).sort(
+    (a, b) => partsOf(a).op.localeCompare(partsOf(b).op) || partsOf(a).bytes - partsOf(b).bytes,
+  )
+}
+
+/** Joins the named entries for whose names `rowOf` returns the same row, and leaves out those without one. */
+function entriesBy(results: readonly StageSummary[], rowOf: (name: string) => string | undefined): TargetFigures[] {
+  const ofRuns = results.map(({ jobs }) => Map.groupBy(jobs, ({ name }) => rowOf(name)))
+  const names = [...new Set(ofRuns.flatMap((byRow) => [...byRow.keys()]))].filter((name) => name !== undefined)
 
   return names.map((name) => {
-    const runs = ofRuns.map((byTarget) =>
-      (byTarget.get(name) ?? []).flatMap(({ ops }) => ops).filter(({ op }) => countsInTotals(op)),
+    const runs = ofRuns.map((byRow) =>
+      (byRow.get(name) ?? []).flatMap(({ ops }) => ops).filter(({ op }) => countsInTotals(op)),
     )
     return {
       name,

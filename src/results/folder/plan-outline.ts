@@ -14,13 +14,17 @@ export function outlineIn(yaml: string, members: readonly { readonly name: strin
 
 /**
  * Returns a summary from before format 9 with `load` and `sweep` added to its outline, which comparisons and charts need. The loads come
- * from the plan in `yaml`, and stay unknown if that can't be read. A newer summary is returned as it is.
+ * from the plan in `yaml`, and stay unknown if that can't be read. So do the loads of formats 9 and 10 if a stage mixes block sizes,
+ * because they lack its shares. Any other summary is returned as it is.
  */
 export function withLoads(summary: RunSummary, yaml: string): RunSummary {
   const { format, outline, agents } = summary
-  if (format >= 9) return summary
+  const mixesSizes = outline.stages.some(({ iterations }) =>
+    iterations.some(({ load }) => load?.block_size?.includes(' + ')),
+  )
+  if (format >= (mixesSizes ? 11 : 9)) return summary
 
-  const isOfLine = yaml.startsWith('# Made by "paceline load"')
+  const isOfLine = format < 9 && yaml.startsWith('# Made by "paceline load"')
   const members = agents.map((name) => ({ name }))
   const today = outlineIn(yaml, members).stages.flatMap(({ iterations }) => iterations)
   const stages = outline.stages.map((stage) => ({

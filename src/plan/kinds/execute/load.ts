@@ -32,6 +32,7 @@ export function loadOfWorkload(work: ExecuteWork, earlierPuts: EarlierPuts): Loa
     op: mixText(ops),
     ...requestsOf(work.store ?? {}),
     ...joinedLoads(entries),
+    block_shares: blockSharesText(ops),
     concurrency: work.concurrency,
     jobs: jobsOf(work, ops),
     targets: targets > 1 && targets,
@@ -62,12 +63,30 @@ export function rateOf(rate: RateSpec): Load {
 function mixText(ops: readonly WorkloadOp[]): string {
   const order = Object.keys(OPERATIONS)
   const sorted = ops.toSorted((a, b) => order.indexOf(a.op) - order.indexOf(b.op) || opText(a).localeCompare(opText(b)))
-  const byName = Map.groupBy(sorted, opText)
-  if (byName.size === 1) return [...byName.keys()].join()
+  const names = [...new Set(sorted.map(opText))]
+  return names.length === 1 ? names.join() : sharesText(sorted, opText)
+}
 
+/**
+ * Says which share of the block operations has each size: "4KiB:70,64KiB:30", or "read=4KiB:70,write=64KiB:30" with reads and writes. Null if
+ * they have one size. `block_size` only lists the sizes.
+ */
+function blockSharesText(ops: readonly WorkloadOp[]): string | null {
+  const onBlocks = ops.filter(({ blockBytes }) => blockBytes !== undefined)
+  if (new Set(onBlocks.map(({ blockBytes }) => blockBytes)).size < 2) return null
+
+  const hasDirections = new Set(onBlocks.map(({ op }) => op)).size > 1
+  const sorted = onBlocks.toSorted((a, b) => a.op.localeCompare(b.op) || (a.blockBytes ?? 0) - (b.blockBytes ?? 0))
+  return sharesText(sorted, ({ op, blockBytes = 0 }) => (hasDirections ? `${op}=` : '') + sizeText(blockBytes))
+}
+
+/** "a:70,b:30": each name with the percentage of the weights that its entries have. */
+function sharesText(ops: readonly WorkloadOp[], nameOf: (op: WorkloadOp) => string): string {
   const total = sum(ops, ({ weight }) => weight)
   const percentOf = (own: readonly WorkloadOp[]): number => (100 * sum(own, ({ weight }) => weight)) / total
-  return [...byName].map(([name, own]) => `${name}:${Number(percentOf(own).toPrecision(4))}`).join(',')
+  return [...Map.groupBy(ops, nameOf)]
+    .map(([name, own]) => `${name}:${Number(percentOf(own).toPrecision(4))}`)
+    .join(',')
 }
 
 function opText({ op, order = 'random', batch }: WorkloadOp): string {
