@@ -11,7 +11,7 @@ async function measuredIn(line: string) {
 
 async function loadOf(line: string) {
   const { stages } = describedOutline(await planOf(line), [{ name: 'agent-1' }])
-  return stages.flatMap(({ iterations }) => iterations.flatMap(({ load }) => load ?? []))[0]
+  return stages.flatMap(({ iterations }) => iterations).find(({ load }) => load)?.load
 }
 
 it('the weights of sizes and of operations multiply, and all entries share their lanes', async () => {
