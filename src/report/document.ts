@@ -10,7 +10,18 @@ import { gzipSync } from 'node:zlib'
 import { bundle, pageFile } from './bundle.ts'
 
 /** In this order: later ones override earlier ones. */
-const STYLES = ['base', 'figures', 'results', 'diagnosis', 'timeline', 'chart', 'course', 'narrow', 'print'] as const
+const STYLES = [
+  'base',
+  'figures',
+  'results',
+  'diagnosis',
+  'timeline',
+  'chart',
+  'course',
+  'machines',
+  'narrow',
+  'print',
+] as const
 
 export interface PageOptions {
   /** Shown until the page has its data. */

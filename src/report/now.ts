@@ -1,6 +1,7 @@
 /** What the live page receives about once a second, between two reports. Data only. */
 
 import type { ShownEvents } from './shown.ts'
+import type { MachinesOverTime } from './timeline/machine-types.ts'
 import type { Mark, OpenStage, Span, StageSeries } from './types.ts'
 
 export interface RunNow {
@@ -50,6 +51,8 @@ export interface PlanNow {
   readonly series: StageSeries | null
   /** The same with one line for all agents together, and without histograms. */
   readonly total?: StageSeries | null
+  /** The clients and the servers in the intervals of `series`, and the servers' gaps in the whole plan so far. */
+  readonly machines?: MachinesOverTime
   /** Up to this time, some agents only have their average rate, because they weren't heard, and their samples haven't arrived. */
   readonly averagedUntil?: number
   /** How many agents those are. */

@@ -29,7 +29,11 @@ function withNow(data: ReportData, state: RunNow | null): ReportData {
   })
   const series = plan.series === null ? data.series : [...data.series, plan.series]
   const overview = { ...data.overview, events: plan.events ?? data.overview.events }
-  return { ...data, overview, agents, series, seconds: Math.max(data.seconds, plan.seconds), open: plan.open }
+  const machines = plan.machines && {
+    machines: { ...plan.machines, stages: [...(data.machines?.stages ?? []), ...plan.machines.stages] },
+  }
+  const seconds = Math.max(data.seconds, plan.seconds)
+  return { ...data, overview, agents, series, ...machines, seconds, open: plan.open }
 }
 
 /** The report of many agents and stages may take long to draw. The page then skips updates, and still answers its reader. */

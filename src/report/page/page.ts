@@ -14,6 +14,7 @@ import { type Child, h } from './dom.ts'
 import { eventsPart } from './events.ts'
 import { answerSection, headSection, recordSection, warningsSection } from './head.ts'
 import { hostsSection } from './hosts.ts'
+import { machinesSection } from './machines.ts'
 import { planSection } from './plan.ts'
 import { iterationsSection } from './results.ts'
 import { stagesSection } from './stages.ts'
@@ -23,6 +24,7 @@ import { firstOf } from './view.ts'
 import { zoomBar, zoomOf } from './zoom.ts'
 
 const LINKS: Readonly<Record<string, string>> = {
+  machines: 'Machines',
   hosts: 'By agent',
   results: 'Results',
   'over-time': 'Over time',
@@ -51,12 +53,16 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
   const isRunning = data.status === 'running' && now !== null
   const course = !isRunning && courseSection(data)
   const charts = chartsSection(data)
+  const machines = machinesSection(data)
+  // A reader who has named servers wants to see them. The clients alone are a detail.
+  const leadsWithMachines = !isRunning && data.machines?.stages.some(({ servers }) => servers) === true
   const first = [
     // While the plan runs, it has no verdict to begin with.
-    isRunning ? [now, headSection(data)] : [headSection(data), now],
+    isRunning ? [now, machines, headSection(data)] : [headSection(data), now],
     diagnosisSection(overview),
     answerSection(data),
     isEventful(data) ? [course, hasSlowHosts && hosts, charts] : [hasSlowHosts && hosts, charts, course],
+    leadsWithMachines && machines,
   ]
   const results = [warningsSection(data), recordSection(data), stagesSection(data), iterationsSection(overview)]
   const details = [overTimeSection, distributionSection, timelineSection, agentsSection, planSection]
@@ -66,6 +72,7 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
     first,
     results,
     !hasSlowHosts && hosts,
+    !isRunning && !leadsWithMachines && machines,
     details.map((section) => section(data)),
   )
   const links = [...main.children].map(({ id }) => id in LINKS && h('li', {}, h('a', { href: `#${id}` }, LINKS[id])))

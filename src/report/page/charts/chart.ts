@@ -19,6 +19,8 @@ export interface ChartLine {
   readonly label: string
   readonly values: readonly (number | null)[]
   readonly shown?: readonly (number | null)[]
+  /** What the cursor reads in place of the label, at the points that have more to say. */
+  readonly names?: readonly (string | null)[]
   readonly index: number
   readonly filled?: boolean
 }
@@ -51,6 +53,17 @@ export interface ChartSpec extends Pick<Chart, 'limit'> {
   readonly cells?: Cells
   /** For each of `xs`, whether its values must fit. Default: all must. */
   readonly setsScale?: readonly boolean[]
+  /** The y axis reaches at least this value. */
+  readonly top?: number
+  /** Makes it a small part of a larger picture, which has the button and tells the date. `height` is then that of the plot alone. */
+  readonly panel?: Panel
+}
+
+interface Panel {
+  /** All panels of the picture with this name share their cursor. */
+  readonly picture: string
+  /** Its x axis has texts. The panels above it use them too. */
+  readonly hasTimes: boolean
 }
 
 interface TimeAxis {
@@ -71,6 +84,8 @@ const FINE_TICK_WIDTH = 104
 /** Room for a text on the y axis, and what the x axis and the padding take of a chart's height, CSS pixels. */
 const Y_TICK_HEIGHT = 19
 const X_AXIS_HEIGHT = 65
+/** The height of a panel's x axis with texts and without, and the room above its plot, CSS pixels. */
+const PANEL = { axis: 26, bareAxis: 8, above: 8 }
 /** A shorter drag is a click, CSS pixels. */
 const DRAG_MIN = 4
 /** By the keys that move the cursor: by how many points. */
@@ -84,6 +99,7 @@ const CURSOR_KEYS: Readonly<Record<string, number>> = {
 }
 /** By the keys that zoom: how much of the shown time remains. */
 const ZOOM_KEYS: Readonly<Record<string, number>> = { '+': 0.5, '=': 0.5, '-': 2 }
+const CURSOR_EVENTS = ['mousemove', 'mouseleave']
 /** Lines that are read at the cursor; of more, the highest. */
 const READ_MAX = 10
 const EVENTS_READ_MAX = 3
@@ -95,12 +111,12 @@ const EVENTS_READ_MAX = 3
 export function lineChart(label: string, spec: ChartSpec): HTMLElement {
   return keepAcrossRedraws(
     label,
-    () => newChart(label),
+    () => newChart(label, spec.panel !== undefined),
     (chart) => chart.update(spec),
   )
 }
 
-function newChart(label: string): { readonly element: HTMLElement; update(spec: ChartSpec): void } {
+function newChart(label: string, isPanel: boolean): { readonly element: HTMLElement; update(spec: ChartSpec): void } {
   const plot = h('div', { class: 'plot' })
   const legend = h('div', { class: 'legend lines', role: 'group', 'aria-label': `${label}: lines` })
   const readout = h('output', { class: 'readout', 'aria-live': 'polite', hidden: true })
@@ -115,10 +131,10 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
     readout,
     keys,
   )
-  const png = pictureButton(label, () => spec?.title ?? label)
+  const png = !isPanel && pictureButton(label, () => spec?.title ?? label)
   const element = h(
     'div',
-    { class: 'chart pictured' },
+    { class: isPanel ? 'panel' : 'chart pictured' },
     h('div', { class: 'chart-head' }, title, png),
     load,
     frame,
@@ -176,7 +192,9 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
   function read(at: number | null | undefined): void {
     const current = spec
     const x = at === null || at === undefined ? undefined : current?.xs[at]
-    if (current === null || chart === null || x === undefined || at === null || at === undefined) {
+    // The other panels of a picture only show the cursor's line.
+    const isRead = !isPanel || frame.matches(':hover, :focus-visible')
+    if (!isRead || current === null || chart === null || x === undefined || at === null || at === undefined) {
       readout.hidden = true
       return
     }
@@ -192,7 +210,7 @@ function newChart(label: string): { readonly element: HTMLElement; update(spec: 
       h('b', {}, current.formatX(x)),
       typeof total === 'number' && values.length > 1 && h('span', {}, 'Total ', h('b', {}, current.formatY(total))),
       shown.map(({ line, value }) =>
-        h('span', {}, swatch(line.index), `${line.label} `, h('b', {}, current.formatY(value))),
+        h('span', {}, swatch(line.index), `${line.names?.[at] ?? line.label} `, h('b', {}, current.formatY(value))),
       ),
       values.length > shown.length && h('span', {}, `and ${values.length - shown.length} more`),
       current.cells && readCells(current.cells, at),
@@ -266,6 +284,8 @@ function shapeOf(spec: ChartSpec, clipping: Clipping | null): string {
     clipping,
     title,
     titleX,
+    spec.height,
+    spec.panel,
     cells && [cells.columns.length, spec.xs[0]],
     colour('text'),
     paperWidth(),
@@ -294,23 +314,31 @@ function optionsOf(
   const spec = newest()
   const isTime = spec.time !== undefined
   const paths = isTime ? uPlot.paths.stepped?.({ align: 1 }) : undefined
-  const { cells } = spec
+  const { cells, panel } = spec
   const limit = spec.limit?.y
   const range = spec.logarithmic === true ? decades : fromZero
   const clipping = clippingIn(spec, hidden)
   const around: UPlot.Range.Function = (_, low, high) => {
     if (cells !== undefined) return rangeOfCells(cells)
     const highest = Math.min(high ?? 1, clipping?.highest ?? Number.POSITIVE_INFINITY)
-    return range(Math.min(low ?? 1, limit ?? low ?? 1), Math.max(highest, limit ?? 0))
+    return range(Math.min(low ?? 1, limit ?? low ?? 1), Math.max(highest, limit ?? 0, spec.top ?? 0))
   }
 
   return {
     width,
-    height: spec.height ?? HEIGHT,
+    height: (spec.height ?? HEIGHT) + (panel === undefined ? 0 : PANEL.above + axisHeightOf(panel)),
     // Half of the last mark's text is to the right of the axis.
-    padding: [null, 36, null, null],
+    padding: panel === undefined ? [null, 36, null, null] : [PANEL.above, 26, 0, null],
     legend: { show: false },
-    cursor: { drag: { x: true, y: false, setScale: !isTime }, points: { size: 6 } },
+    cursor: {
+      drag: { x: true, y: false, setScale: !isTime },
+      points: { size: 6 },
+      // A drag zooms all charts anyway, so only moves are passed on.
+      ...(panel && {
+        y: false,
+        sync: { key: panel.picture, filters: { pub: (type) => CURSOR_EVENTS.includes(type) } },
+      }),
+    },
     scales: { x: { time: false }, y: { distr: spec.logarithmic === true ? 3 : 1, range: around } },
     axes: axesOf(newest),
     series: [
@@ -342,6 +370,10 @@ function optionsOf(
   }
 }
 
+function axisHeightOf({ hasTimes }: Panel): number {
+  return hasTimes ? PANEL.axis : PANEL.bareAxis
+}
+
 function zoomToSelection(chart: UPlot, { time }: ChartSpec): void {
   const { left, width } = chart.select
   if (time === undefined) return
@@ -363,7 +395,8 @@ function decades(lowest: number, highest: number): [number, number] {
 }
 
 function axesOf(newest: () => ChartSpec): UPlot.Axis[] {
-  const { formatX, formatTick, ticks, titleX, titleY, logarithmic, time } = newest()
+  const { formatX, formatTick, ticks, titleX, titleY, logarithmic, time, panel, height: plotHeight = HEIGHT } = newest()
+  const yTicksMax = (panel === undefined ? plotHeight - X_AXIS_HEIGHT : plotHeight) / Y_TICK_HEIGHT
   const common = {
     stroke: colour('muted'),
     grid: { stroke: colour('grid'), width: 1 },
@@ -374,13 +407,11 @@ function axesOf(newest: () => ChartSpec): UPlot.Axis[] {
   return [
     {
       ...common,
-      label: titleX,
-      labelSize: 20,
-      size: 28,
+      ...(panel === undefined ? { label: titleX, labelSize: 20, size: 28 } : { size: axisHeightOf(panel) }),
       values: (_, splits) => splits.map((value) => (value === null ? '' : withoutZeros(formatX(value)))),
       ...(time && {
         splits: (chart) => timeTicksOf(chart, newest()).map(({ at }) => at),
-        values: (chart) => timeTicksOf(chart, newest()).map(({ text }) => text),
+        values: (chart) => timeTicksOf(chart, newest()).map(({ text }) => (panel?.hasTimes === false ? '' : text)),
       }),
       ...(ticks === undefined ? {} : { splits: () => [...ticks], filter: (chart, splits) => thinned(chart, splits) }),
     },
@@ -391,7 +422,7 @@ function axesOf(newest: () => ChartSpec): UPlot.Axis[] {
       space: Y_TICK_HEIGHT,
       values: (_, splits) => splits.map((value) => (value === null ? '' : withoutZeros(formatTick(value)))),
       ...(logarithmic === true && {
-        splits: ({ height }, _, low, high) => roundValues(low, high, (height - X_AXIS_HEIGHT) / Y_TICK_HEIGHT),
+        splits: (_, __, low, high) => roundValues(low, high, yTicksMax),
         filter: (_, splits) => splits,
       }),
     },
@@ -411,14 +442,15 @@ function thinned({ width }: UPlot, splits: readonly number[]): (number | null)[]
   return splits.map((value, at) => (at % each === 0 ? value : null))
 }
 
-/** The marks of a logarithmic axis: powers of ten, and also twice and five times those if that makes at most `most`. */
+/** The marks of a logarithmic axis: powers of ten, with twice and five times those, or only some, so that about `most` remain. */
 function roundValues(low: number, high: number, most: number): number[] {
   const factors = 3 * Math.log10(high / low) <= most + 0.5 ? [1, 2, 5] : [1]
   const values: number[] = []
   for (let power = Math.floor(Math.log10(low)); 10 ** power <= high; power++) {
     values.push(...factors.map((factor) => factor * 10 ** power))
   }
-  return values.filter((value) => value >= low && value <= high)
+  const each = Math.ceil(Math.log10(high / low) / (most + 0.5))
+  return values.filter((value, at) => value >= low && value <= high && at % each === 0)
 }
 
 /** Opaque, because stacked areas are drawn over each other. */

@@ -30,10 +30,10 @@ export function edgesOf(stage: StageSeries): number[] {
 }
 
 /** Returns the values of a line at the edges of these stages. `valuesIn` gives those of a stage's intervals, if the line is in it. */
-export function valuesAtEdges(
+export function valuesAtEdges<Value = number>(
   stages: readonly StageSeries[],
-  valuesIn: (stage: StageSeries) => readonly (number | null)[] | undefined,
-): (number | null)[] {
+  valuesIn: (stage: StageSeries) => readonly (Value | null)[] | undefined,
+): (Value | null)[] {
   return stages.flatMap((stage) => {
     const values = valuesIn(stage)
     return values === undefined ? edgesOf(stage).map(() => null) : [...values, values.at(-1) ?? null, null]

@@ -16,6 +16,20 @@ const LARGE_MIB = 1 / 8
 
 /** Draws the rate and the latency of these stages side by side. A stage with several loads has a line for each. */
 export function runCharts(data: ReportData, stages: readonly StageSeries[]): Child {
+  const { rate, latency } = runSpecs(data, stages)
+  return [
+    h(
+      'div',
+      { class: 'run-charts' },
+      timeChart('Rate of the run', data, rate),
+      timeChart('Latency of the run', data, latency),
+    ),
+    upperLimitsNote(stages),
+  ]
+}
+
+/** Returns what the charts of the rate and of the latency of these stages show. */
+export function runSpecs(data: ReportData, stages: readonly StageSeries[]): Record<'rate' | 'latency', TimeSpec> {
   const { shades = [], ...marks } = frameOf(stages, { ...data, leaders: [] })
   // The sentences about trends stand above these charts, so their legends need only a word.
   const frame = { ...marks, shades: shades.map(({ text: _, ...shade }) => shade), height: HEIGHT }
@@ -27,15 +41,7 @@ export function runCharts(data: ReportData, stages: readonly StageSeries[]): Chi
     formatTick: formatMicroseconds,
     logarithmic: true,
   }
-  return [
-    h(
-      'div',
-      { class: 'run-charts' },
-      timeChart('Rate of the run', data, rate),
-      timeChart('Latency of the run', data, latency),
-    ),
-    upperLimitsNote(stages),
-  ]
+  return { rate, latency }
 }
 
 /** Draws the note that old results have no true percentiles over time. Nothing for other results. */

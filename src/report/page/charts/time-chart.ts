@@ -58,6 +58,7 @@ function cutTo(spec: TimeSpec, { from, to }: Period): TimeSpec {
       ...line,
       values: cut(line.values, null),
       ...(line.shown && { shown: cut(line.shown, null) }),
+      ...(line.names && { names: cut(line.names, null) }),
     })),
     ...(total && { total: cut(total, null) }),
     ...(setsScale && { setsScale: cut(setsScale, false) }),

@@ -1,0 +1,227 @@
+/** The section "Machines": the load, and below it what the clients and the servers did, as one picture with one time axis. */
+
+import {
+  formatMicroseconds,
+  formatSeconds,
+  formatShare,
+  formatShort,
+  formatThroughput,
+  listed,
+  plural,
+} from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
+import type { MachineFigure, MachinesOverTime, ServerGap, SideSeries } from '../timeline/machine-types.ts'
+import type { ReportData, StageSeries } from '../types.ts'
+import type { Shade } from './charts/chart-marks.ts'
+import { type ChartedFigure, highestLine, highestPoints, machineLines, peakOf } from './charts/machine-lines.ts'
+import { pictureButton } from './charts/picture.ts'
+import { runSpecs } from './charts/run-charts.ts'
+import { frameOf, isMeasured } from './charts/series-lines.ts'
+import { type TimeSpec, timeChart } from './charts/time-chart.ts'
+import { dayAndTime, describePeriod, type Period } from './clock.ts'
+import { type Child, h, list } from './dom.ts'
+import { cell, compare, detailsTable } from './table.ts'
+import { folded, paperWidth } from './view.ts'
+import { zoomOf } from './zoom.ts'
+
+type Side = 'clients' | 'servers'
+
+interface FigureRow {
+  readonly title: string
+  readonly format: (value: number) => string
+  /** The axis reaches at least this value, so that a small share looks small. */
+  readonly top?: number
+  /** If it is 0 all the time, a sentence with these words takes the place of its chart. */
+  readonly none?: string
+}
+
+/** In the order of the charts. */
+const FIGURES: Readonly<Record<MachineFigure, FigureRow>> = {
+  cpu: { title: 'CPU', format: formatShare, top: 1 },
+  core: { title: 'busiest core', format: formatShare },
+  link: { title: 'link', format: formatShare, top: 1 },
+  network: { title: 'network', format: formatThroughput, none: 'network traffic' },
+  retransmits: { title: 'TCP retransmits', format: formatShare, top: 0.01, none: 'TCP retransmits' },
+  diskRead: { title: 'disk reads', format: formatThroughput },
+  diskWritten: { title: 'disk writes', format: formatThroughput },
+  nfsRoundTrip: { title: 'NFS round trip', format: formatMicroseconds },
+  diskTime: { title: 'disk latency', format: formatMicroseconds },
+}
+const SIDES: Readonly<Record<Side, string>> = { clients: 'Clients', servers: 'Servers' }
+
+/** One figure of one side. */
+interface Panel extends ChartedFigure, FigureRow {
+  readonly side: Side
+  readonly figure: MachineFigure
+}
+
+const TITLE = 'The load and the machines'
+/** The heights of all plots together, and the limits for one, CSS pixels. With its titles, the picture then has about a slide's shape. */
+const PLOTS_HEIGHT = 450
+const PLOT_HEIGHT = { least: 76, most: 150 }
+/** From this width of the window on, the picture has two columns. machines.css has the same number. */
+const TWO_COLUMNS_WIDTH = 860
+/** The colour of the busiest core, as a number for `lineName`: grey, since the first four belong to machines. */
+const CORE_COLOUR = 6
+/** The picture has this many notes about servers, and the table below it has the others too. */
+const GAPS_SHOWN = 3
+
+/** Draws the section. Nothing if the run has no counters of machines, like those of older releases. */
+export function machinesSection(data: ReportData): Child {
+  const { machines } = data
+  const zoom = zoomOf(data)
+  // The reader may have zoomed to an event of a prepare.
+  const measured = data.series.filter((stage) => isMeasured(stage, data) || zoom !== null)
+  const stages = measured.length > 0 ? measured : data.series
+  if (machines === undefined || stages.length === 0) return null
+
+  const panels = panelsOf(machines, stages, zoom)
+  if (panels.length === 0 && machines.gaps.length === 0) return null
+
+  const period = zoom ?? { from: stages[0]?.from ?? 0, to: stages.at(-1)?.to ?? 0 }
+  const gaps = machines.gaps.filter(({ from, to }) => from <= period.to && to >= period.from)
+  const about = [frameOf(stages, data).load, countsOf(machines), describePeriod(data.origin, period)]
+  return h(
+    'section',
+    { id: 'machines', 'aria-labelledby': 'machines-title' },
+    h(
+      'div',
+      { class: 'chart pictured' },
+      h('div', { class: 'chart-head' }, h('h2', { id: 'machines-title' }, TITLE), pictureButton(TITLE)),
+      h('p', { class: 'load' }, about.filter(Boolean).join(' · ')),
+      h('div', { class: 'panels' }, charts(data, { machines, stages, panels, gaps })),
+      list('server-gaps', gapLines(gaps, data.origin)),
+      h('p', { class: 'caption' }, captionOf(panels).join(' ')),
+    ),
+    folded('machines', 'Show as table', () => [figuresTable(panels, data.origin), gapsTable(machines, data.origin)]),
+  )
+}
+
+/** Returns a panel for each figure and side that has a value in these stages. */
+function panelsOf(machines: MachinesOverTime, stages: readonly StageSeries[], zoom: Period | null): Panel[] {
+  const bySequence = new Map(machines.stages.map((stage) => [stage.sequence, stage]))
+  return (Object.keys(FIGURES) as MachineFigure[]).flatMap((figure) =>
+    (Object.keys(SIDES) as Side[]).flatMap((side) => {
+      const seriesIn: Panel['seriesIn'] = ({ sequence }) => bySequence.get(sequence)?.[side]?.figures[figure]
+      return stages.some(seriesIn) ? { ...FIGURES[figure], side, figure, stages, zoom, seriesIn } : []
+    }),
+  )
+}
+
+function isNone(panel: Panel): boolean {
+  return panel.none !== undefined && peakOf(highestPoints({ ...panel, zoom: null }))?.value === 0
+}
+
+interface Picture {
+  readonly machines: MachinesOverTime
+  readonly stages: readonly StageSeries[]
+  readonly panels: readonly Panel[]
+  readonly gaps: readonly ServerGap[]
+}
+
+function charts(data: ReportData, { machines, stages, panels, gaps }: Picture): Child {
+  const { rate, latency } = runSpecs(data, stages)
+  // Only the charts of the load have the names of the stages, and explain the shades of its events.
+  const frame = { xs: rate.xs, landmarks: rate.landmarks?.map((one) => ({ ...one, text: '' })) ?? [] }
+  const shades = gaps.map(({ from, to, text }): Shade => ({ kind: 'unread', from, to, event: text }))
+
+  const ofMachines = panels
+    .filter((panel) => panel.figure !== 'core' && !isNone(panel))
+    .map((panel): TimeSpec => {
+      const { side, figure, title, format, top } = panel
+      const core = panels.find((one) => figure === 'cpu' && one.figure === 'core' && one.side === side)
+      const isAlone = sidesOf(machines, side).every(({ count }) => count === 1)
+      // As in the chart of the load, so that the reader can compare their marks.
+      const isThroughput = format === formatThroughput
+      const cores = core === undefined ? [] : [highestLine(core, core.title, CORE_COLOUR)]
+      return {
+        ...frame,
+        title: `${SIDES[side]}: ${title}${isThroughput ? ' (MiB/s)' : ''}`,
+        lines: [
+          ...cores.map((line) => (isAlone ? { ...line, label: FIGURES.core.title } : line)),
+          ...machineLines(panel, namesOf(machines, side)),
+        ],
+        formatY: format,
+        formatTick: (value) => (value === 0 ? '0' : (isThroughput ? formatShort : format)(value)),
+        ...(top !== undefined && { top }),
+        ...(side === 'servers' && { shades }),
+      }
+    })
+
+  const all = [rate, latency].map((spec) => ({ ...spec, title: `Load: ${spec.title}` })).concat(ofMachines)
+  const columns = (paperWidth() ?? innerWidth) < TWO_COLUMNS_WIDTH ? 1 : 2
+  const height = Math.max(PLOT_HEIGHT.least, Math.min(PLOT_HEIGHT.most, PLOTS_HEIGHT / Math.ceil(all.length / 2)))
+  return all.map((spec, at) => {
+    const panel = { picture: TITLE, hasTimes: columns === 1 || at >= all.length - columns }
+    return timeChart(spec.title, data, { ...spec, height: Math.round(height), panel })
+  })
+}
+
+function sidesOf({ stages }: MachinesOverTime, side: Side): SideSeries[] {
+  return stages.flatMap((stage) => stage[side] ?? [])
+}
+
+/** Returns the machines of a side that have their own lines, in order. */
+function namesOf(machines: MachinesOverTime, side: Side): string[] {
+  const figures = sidesOf(machines, side).flatMap((one) => Object.values(one.figures))
+  return [...new Set(figures.flatMap(({ each = [] }) => each.map(({ name }) => name)))].sort(compare)
+}
+
+/** "3 clients and 1 server" */
+function countsOf(machines: MachinesOverTime): string {
+  const counts = (Object.keys(SIDES) as Side[]).flatMap((side) => {
+    const count = Math.max(0, ...sidesOf(machines, side).map((one) => one.count))
+    return count === 0 ? [] : plural(count, side.slice(0, -1))
+  })
+  return counts.join(' and ')
+}
+
+function gapLines(gaps: readonly ServerGap[], origin: number): Child[] {
+  const lines = gaps
+    .slice(0, GAPS_SHOWN)
+    .map(({ from, text }) => [h('i', { class: 'shade unread' }), `${dayAndTime(origin, from)} UTC: ${text}`])
+  return gaps.length > GAPS_SHOWN ? [...lines, `and ${plural(gaps.length - GAPS_SHOWN, 'more note')}`] : lines
+}
+
+/** Returns the sentences below the picture: what was 0 all the time, and what the charts mean. */
+function captionOf(panels: readonly Panel[]): string[] {
+  const drawn = new Set(panels.filter((panel) => !isNone(panel)).map(({ figure }) => figure))
+  const nones = [...Map.groupBy(panels.filter(isNone), ({ none }) => none)].map(
+    ([none, own]) => `The ${listed(own.map(({ side }) => side))} had no ${none}.`,
+  )
+  const named = panels.some(({ side }) => side === 'servers') ? ', and only the servers that were named' : ''
+  return [
+    ...nones,
+    drawn.has('link') && 'Link is the share of its speed, in the busier direction.',
+    drawn.has('network') && "Network is the busier direction of a link whose speed isn't known.",
+    drawn.has('diskTime') && "Disk latency is the mean time of an operation on a machine's slowest disk.",
+    `The counters include other programs' work${named}.`,
+  ].filter((sentence) => sentence !== false)
+}
+
+function figuresTable(panels: readonly Panel[], origin: number): Child {
+  const rows = panels.flatMap((panel) => {
+    const points = highestPoints(panel)
+    const peak = peakOf(points)
+    const meanOf = (key: 'median' | 'value'): number =>
+      sum(points, (point) => point.seconds * point[key]) / sum(points, ({ seconds }) => seconds)
+    return peak === undefined ? [] : { ...panel, peak, median: meanOf('median'), highest: meanOf('value') }
+  })
+  return detailsTable('The machines over time', rows, [
+    ['Figure', ({ side, title }) => `${SIDES[side]}: ${title}`],
+    ['Median machine, mean', ({ median, format }) => format(median)],
+    ['Highest machine, mean', ({ highest, format }) => format(highest)],
+    ['Peak', ({ peak, format }) => format(peak.value)],
+    ['Peak on', ({ peak }) => peak.name],
+    ['Peak at (UTC)', ({ peak }) => dayAndTime(origin, peak.at)],
+  ])
+}
+
+function gapsTable({ gaps, gapsLeftOut }: MachinesOverTime, origin: number): Child {
+  const title = `Notes about the servers${gapsLeftOut === 0 ? '' : `, without ${plural(gapsLeftOut, 'shorter one')}`}`
+  return detailsTable(title, gaps, [
+    ['Time (UTC)', ({ from }) => dayAndTime(origin, from)],
+    ['Length', ({ from, to }) => cell(to - from, formatSeconds), { unit: 's' }],
+    ['Note', ({ text }) => text],
+  ])
+}
