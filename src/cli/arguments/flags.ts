@@ -18,6 +18,7 @@ import { kindOf, localPath, SCHEMES, shortUri } from '../../shared/schemes.ts'
 export const GROUP_TITLES = [
   'Usual flags',
   'More about the load',
+  'Around the load',
   'Parts of the plan',
   'Traces',
   'What plans may do',
