@@ -27,7 +27,7 @@ const compute = [
   'test/{agent,report,results}/**/{bottlenecks,clusters,formats,events,less-evidence,many-rows,step-watch,noise,known-truth,rate-change}.long.test.ts',
   'test/lines/studies.long.test.ts',
   'test/released/results/summaries.long.test.ts',
-  'test/e2e/{installs,documented-scripts}.test.ts',
+  'test/e2e/{installs,documented-scripts,site}.test.ts',
 ]
 /** These judge rates, pauses or the moment of a start in real time, so no build, browser or crowd of peers runs beside them. */
 const timed = [

@@ -1,11 +1,12 @@
 /**
  * npm run docs: writes what comes from the code: the parts of the manual between `<!-- made from: NAME -->` and
- * `<!-- end -->`, and the JSON Schema of plans. A test compares them.
+ * `<!-- end -->`, the tables of contents of long pages, and the JSON Schema of plans. A test compares them.
  */
 
 import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { commandsTable } from './sections/commands.ts'
+import { guideIndex, referenceIndex, withContents } from './sections/contents.ts'
 import { eventsTable } from './sections/events.ts'
 import { metricsTable } from './sections/metrics.ts'
 import { ignoredKeys, planJsonSchema, planReference } from './sections/plan.ts'
@@ -23,6 +24,8 @@ const sections: Readonly<Record<string, () => string>> = {
   stageMetrics: stageMetricsTable,
   checks: checksTable,
   causes: causesTable,
+  guideIndex,
+  referenceIndex,
 }
 
 export interface Page {
@@ -50,7 +53,7 @@ function markdownPage(name: string): Page {
     if (make === undefined) throw new Error(`${name}: nothing makes the part "${section}"`)
     return `${head}\n${make()}\n${tail}`
   })
-  return { file, text, wanted }
+  return { file, text, wanted: withContents(wanted) }
 }
 
 if (process.argv[1] === import.meta.filename) {

@@ -3,47 +3,15 @@
 import { existsSync, globSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
+import { anchorOf, headingsIn, type Link, linksIn } from '../../docs/sections/markdown.ts'
 import { pages, read, root } from './pages.ts'
 
 const filesLike = (...patterns: string[]): string[] => globSync(patterns, { cwd: root }).sort()
 const markdown = filesLike('*.md', '{.ci,bench,bin,docs,examples,scripts,src,test}/**/*.md')
 const exists = (file: string): boolean => existsSync(path.join(root, file))
 
-/** A comment in a code block isn't a heading, and brackets there aren't links. */
-const proseOf = (page: string): string => read(page).replace(/^ *```[\s\S]*?^ *```$/gm, '')
-
-/** As GitHub makes it from a heading. */
-function anchorOf(heading: string): string {
-  const text = heading.replace(/\]\([^)]*\)/g, '').toLowerCase()
-  return text.replace(/[^\p{L}\p{N}_ -]/gu, '').replaceAll(' ', '-')
-}
-
-/** GitHub numbers headings that repeat. */
-function anchorsOf(page: string): string[] {
-  const all = [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) => anchorOf(heading))
-  return all.map((anchor, at) => {
-    const before = all.slice(0, at).filter((other) => other === anchor).length
-    return before === 0 ? anchor : `${anchor}-${before}`
-  })
-}
-
-interface Link {
-  /** Relative to the repository. */
-  readonly file: string
-  readonly anchor: string | undefined
-}
-
-/** Relative links and pictures, inline or as definitions. */
-function linksOf(page: string): Link[] {
-  const prose = proseOf(page).replace(/`[^`\n]*`/g, '')
-  const targets = [...prose.matchAll(/(?:\]\(|^\[[^\]]+\]: +)([^)\s]+)/gm)].map(([, target = '']) => target)
-  return targets
-    .filter((target) => !/^[a-z]+:/.test(target))
-    .map((target) => {
-      const [file = '', anchor] = target.split('#')
-      return { file: file === '' ? page : path.join(path.dirname(page), decodeURIComponent(file)), anchor }
-    })
-}
+const anchorsOf = (page: string): string[] => headingsIn(read(page)).map(({ anchor }) => anchor)
+const linksOf = (page: string): Link[] => linksIn(page, read(page))
 
 /** `plan.md`, `plan.md#repeats` or `"Repeats" in plan.md`. A name without a folder is a page of the reference, or one at the top. */
 function pagesNamedIn(source: string): Link[] {
@@ -74,6 +42,11 @@ it('the README leads to every page', () => {
     for (const { file } of linksOf(page)) if (markdown.includes(file)) reached.add(file)
   }
   expect([...pages, ...filesLike('*.md', '{bench,src}/**/*.md')].filter((page) => !reached.has(page))).toEqual([])
+})
+
+it('the index lists every page of the manual', () => {
+  const listed = linksOf('docs/README.md').map(({ file }) => file)
+  expect(pages.filter((page) => !page.endsWith('README.md') && !listed.includes(page))).toEqual([])
 })
 
 it('the manual stands by itself, with at most a dozen links into the sources', () => {
