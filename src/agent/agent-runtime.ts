@@ -19,11 +19,12 @@ import {
   Lease,
   now,
   type ReleasedStage,
+  runAtOnce,
   untilAnswering,
   withCommands,
 } from '../io/mod.ts'
 import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/mod.ts'
-import type { PlanObjects } from '../plan/types.ts'
+import type { PlannedCommand, PlanObjects } from '../plan/types.ts'
 import { attemptsBefore, beginsAttempt, firstSequenceOf, inWholeRun, noteOf, pastOf } from '../results/mod.ts'
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
 import { orElse } from '../shared/io-errors.ts'
@@ -32,6 +33,7 @@ import { uriFault } from '../shared/uri.ts'
 import type { Attempt } from '../work/attempts.ts'
 import type { Interruption } from '../work/inventory/interruption.ts'
 import { patienceOf } from '../work/progress.ts'
+import type { Action } from '../work/timed-command.ts'
 import type {
   AgentEngine,
   ArmedStage,
@@ -162,7 +164,7 @@ export class AgentRuntime {
     const past = this.firstSequence > 1 ? inWholeRun(start, { decision: start, unilateral: false, waitedMs: 0 }) : []
     for (const { decision } of past) this.#note(decision)
 
-    if (this.#missed === null) this.arm(1, start.members)
+    if (this.#missed === null) void this.armAhead(1, start.members)
     else this.#prepared.catch(() => {})
   }
 
@@ -203,7 +205,7 @@ export class AgentRuntime {
       }),
       released: (sequence) => this.#released(own, sequence),
       surroundings: {
-        commandsIn: own.stages.flatMap(({ during = [] }, at) => (during.length > 0 ? at + 1 : [])),
+        commandsIn: own.stages.flatMap(({ position }) => (isFollowedByCommand(own, position) ? position : [])),
         targets: [...new Set(this.start.members.flatMap(({ name }) => own.targetsFor(name)))],
       },
       opLog,
@@ -223,7 +225,8 @@ export class AgentRuntime {
     if (this.isReturned || this.firstSequence > 1 || plan.stages.some(({ validates }) => validates)) return []
 
     // A command may change links and files, so nothing is known about the stages after it.
-    const command = plan.stages.find(({ isCommand, during = [] }) => isCommand === true || during.length > 0)
+    if (plan.stages[0]?.before !== undefined) return []
+    const command = plan.stages.find(({ isCommand, position }) => isCommand || isFollowedByCommand(plan, position))
     const later = plan.stages.slice(1, command?.position).filter(({ spec }) => !spec.optional)
     return later.map(({ position }) => this.#partIn(plan, position, this.start.members))
   }
@@ -286,7 +289,7 @@ export class AgentRuntime {
    */
   async ready(openSequence = 0): Promise<void> {
     if (this.isReturned) await Promise.allSettled([this.#rehearse(Math.max(this.firstSequence, openSequence))])
-    else await Promise.allSettled([this.isResumed ? this.#prepared : this.arm(1, this.start.members)])
+    else await Promise.allSettled([this.isResumed ? this.#prepared : this.armAhead(1, this.start.members)])
   }
 
   /**
@@ -295,7 +298,7 @@ export class AgentRuntime {
    */
   async #rehearse(sequence: number): Promise<void> {
     const { plan, engine } = await this.#prepared
-    if (sequence > plan.stages.length) return
+    if (sequence > plan.stages.length || plan.stages[sequence - 1]?.before !== undefined) return
     const { work, context } = this.#partIn(plan, sequence, this.start.members)
     await engine.arm(work, context)
   }
@@ -437,7 +440,41 @@ export class AgentRuntime {
   }
 
   /**
-   * Starts the lanes for a stage ahead of time. Errors are reported when the stage runs. A step of a search has to wait for its rate.
+   * Returns the commands of `before` that a released stage waits for. It has none if it is left out, or can't run in any case. In a resumed
+   * plan, they wait until the storage is restored.
+   */
+  async commandsBefore(sequence: number, members: readonly Member[]): Promise<readonly PlannedCommand[]> {
+    const prepared = await this.#prepared.catch(() => null)
+    const commands = prepared?.plan.stages[sequence - 1]?.before
+    if (commands === undefined) return []
+
+    this.#steps.noteMembers(sequence, members.length)
+    const [restoring] = await Promise.allSettled([this.#resumed])
+    return restoring.status === 'fulfilled' && this.reasonToSkip(sequence) === undefined ? commands : []
+  }
+
+  /** Runs one of this agent's commands of `before`, if this node allows that, and returns its outcome. */
+  async runBefore(
+    { on: _, ...command }: PlannedCommand,
+    { sequence, members }: RunStage,
+    signal: AbortSignal,
+  ): Promise<Action> {
+    const { plan, containment } = await this.#prepared
+    const { context } = this.#partIn(plan, sequence, members, this.#incarnationsAt.get(sequence))
+    return await runAtOnce(command, { context, containment, signal })
+  }
+
+  /**
+   * Arms a stage that isn't released yet. Arming uses the storage, so a stage with commands of `before` is only armed after those. Never
+   * rejects: the stage reports its errors when it runs.
+   */
+  async armAhead(sequence: number, members: readonly Member[]): Promise<void> {
+    const prepared = await this.#prepared.catch(() => null)
+    if (prepared?.plan.stages[sequence - 1]?.before === undefined) await this.arm(sequence, members).catch(() => {})
+  }
+
+  /**
+   * Starts the lanes for a stage. Errors are reported when the stage runs. A step of a search has to wait for its rate.
    * `lateByMs`: for the stage in which this process is admitted, how long it will have run at this process's start.
    */
   arm(sequence: number, members: readonly Member[], lateByMs?: number): Promise<ArmedStage> {
@@ -578,6 +615,11 @@ export class AgentRuntime {
     const prepared = await this.#prepared.catch(() => null)
     await prepared?.engine.close()
   }
+}
+
+/** Tells whether a command runs between the start of an iteration and the arming of the next one. It may change anything on the storage. */
+function isFollowedByCommand({ stages }: Plan, sequence: number): boolean {
+  return (stages[sequence - 1]?.during ?? []).length > 0 || stages[sequence]?.before !== undefined
 }
 
 /**

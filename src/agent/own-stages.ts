@@ -6,7 +6,7 @@ import type { Mesh, MeshEvent } from '../mesh/mod.ts'
 import { keptSamplesName, SampleFile } from '../results/folder/kept-samples.ts'
 import { holdsSyncs, type Journal, type Outage, type Recorder, stepLoadOf } from '../results/mod.ts'
 import { type ReportContent, reportForDecision, type ToldReport } from '../results/reports/stage-report.ts'
-import { sumOf } from '../results/reports/stage-result.ts'
+import { failedStage, sumOf } from '../results/reports/stage-result.ts'
 import { atMost } from '../shared/system/at-most.ts'
 import { receiptOf } from '../work/inventory/effects.ts'
 import { type AgentCause, causeOf, withCauses } from '../work/results/causes.ts'
@@ -15,7 +15,9 @@ import type { ToldSample } from '../work/results/so-far.ts'
 import type { ToldAction } from '../work/timed-command.ts'
 import type { StageProgress, StageResult } from '../work/types.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
+import { BeforeCommands } from './before-commands.ts'
 import type { EditionExchange } from './editions/edition-exchange.ts'
+import { HeardCommands } from './heard-commands.ts'
 import { takeLogLoss } from './log.ts'
 import { continuedReport } from './make-up.ts'
 import type { BeforeReady, Observer } from './observer.ts'
@@ -25,8 +27,7 @@ import type { OwnKills } from './own-kills.ts'
 import { passBarrier } from './passing.ts'
 import { ProgressReports } from './progress-reports.ts'
 import { runFrom } from './stage-run.ts'
-import { hasBegun, hasSatOut, type Start, waitForStageStart } from './stage-start.ts'
-import { SubmitterCommands } from './submitter-commands.ts'
+import { hasBegun, hasSatOut, type ReleasedStage, type Start, waitForStageStart } from './stage-start.ts'
 import { stillWorking } from './unreported.ts'
 
 export interface OwnStagesOptions {
@@ -57,7 +58,7 @@ const STOP_MS = 1000
  * the barrier that it is ready.
  */
 export class OwnStages {
-  readonly commands: SubmitterCommands
+  readonly commands: HeardCommands
   readonly #options: OwnStagesOptions
   readonly #runtime: AgentRuntime
   readonly #start: StartDecision
@@ -80,7 +81,7 @@ export class OwnStages {
     this.#runtime = runtime
     this.#start = runtime.start
     this.#reports = new ProgressReports(runtime.start.plan.uid, runtime.start.members.length)
-    this.commands = new SubmitterCommands(runtime.channelEnd.channel, runtime.agent)
+    this.commands = new HeardCommands(runtime.channelEnd.channel, runtime.agent)
   }
 
   /** Begins a released stage, and returns at once. `ended` waits for it. */
@@ -197,9 +198,11 @@ export class OwnStages {
     const stage = { event, runtime: this.#runtime, mesh, signal, onProgress }
     const keepsSamples = await this.#runtime.keepsSamples()
     const plannedSeconds = await this.#runtime.plannedSeconds(sequence)
-    const start = await waitForStageStart(stage)
+    const { start, fault } = await this.#untilStart(stage)
 
     const reportOf = await this.#reporter(sequence, start)
+    if (fault !== null) return reportOf(failedStage(fault, now()), this.#outages.take())
+
     const file = keepsSamples && makeUp === undefined ? this.#sampleFile(sequence) : undefined
     const measured = await runFrom(start, stage, {
       onSample: file && ((sample) => this.#keepSample(file, sample)),
@@ -218,6 +221,17 @@ export class OwnStages {
     const result = withCauses(measured, unwrittenFiles(file))
     const load = this.#runtime.mayEndAfter(sequence) ? stepLoadOf(result) : undefined
     return amend({ ...reportOf(result, this.#outages.take()), load, receipt: receiptOf(result) })
+  }
+
+  /** Waits for the commands of `before`, and then for the start. With a `fault`, the stage is neither armed nor run. */
+  async #untilStart(stage: ReleasedStage): Promise<{ start: Start; fault: Error | null }> {
+    const before = new BeforeCommands(stage, this.commands)
+    try {
+      const fault = await before.pass()
+      return { start: fault === null ? await waitForStageStart(stage) : stage.event, fault }
+    } finally {
+      before.close()
+    }
   }
 
   /** Returns the file in which this process keeps every sample of a stage. */
@@ -240,7 +254,7 @@ export class OwnStages {
     const { mesh } = this.#options
     // The core assumes 0 if it has no measurement. Only on the leader is that exact.
     const isOffsetUnknown = offsetMs === 0 && mesh.status().clock?.offsetMs !== 0
-    const hasCommands = (await this.#runtime.submitterCommands(sequence)).length > 0
+    const names = await this.#runtime.submitterCommands(sequence)
     const kills = await this.#options.kills.asked()
 
     return (result, outages) => {
@@ -256,7 +270,7 @@ export class OwnStages {
         ioRate: this.#runtime.searchedRate(sequence),
         outages: outages.length > 0 ? outages : undefined,
         kills,
-        commands: hasCommands && skipped === undefined ? this.commands.known(sequence) : undefined,
+        commands: names.length > 0 && skipped === undefined ? this.commands.known(sequence, names) : undefined,
       }
     }
   }
@@ -379,7 +393,7 @@ export class OwnStages {
         onWaiting: () => this.#tell(sequence, over),
       })
     }
-    return this.commands.known(sequence)
+    return this.commands.known(sequence, names)
   }
 
   /** Remembers the stage's progress, and passes it to the observers. */
@@ -390,7 +404,7 @@ export class OwnStages {
 
   async #armAhead(sequence: number, members: readonly Member[]): Promise<void> {
     if (sequence > this.#start.spec.stages.length) return
-    await atMost(ARM_AHEAD_MS, this.#runtime.arm(sequence, members)).catch(() => {})
+    await atMost(ARM_AHEAD_MS, this.#runtime.armAhead(sequence, members))
   }
 
   #stageName(sequence: number): string {

@@ -31,7 +31,7 @@ export async function passBarrier({
 
     // The stage itself reports why it can't be armed.
     const isLast = sequence + 1 === runtime.firstSequence
-    if (isLast) await unlessAborted(signal, runtime.arm(sequence + 1, members)).catch(() => {})
+    if (isLast) await unlessAborted(signal, runtime.armAhead(sequence + 1, members)).catch(() => {})
     mesh.ready(plan, sequence, 'ok', '')
   } catch (error) {
     const report = { result: failedStage(error, now()), offsetMs: 0, about: ownAbout() }

@@ -150,9 +150,9 @@ export type Output =
       readonly members: readonly Member[]
       /**
        * Only for a peer that is admitted during the stage. `byMs`: for how long the stage has run at `startAt`. `mayWork`: false if
-       * the stage began without its name, or the member with that name has reported.
+       * the stage began without its name, or the member with that name has reported. `hasLoadBegun`: its load has a common start.
        */
-      readonly late?: { readonly byMs: number; readonly mayWork: boolean }
+      readonly late?: { readonly byMs: number; readonly mayWork: boolean; readonly hasLoadBegun?: boolean }
       /** Only for a helper, which has been ready at `sequence` before. `lost`: the names of `members` whose shares are to be done. */
       readonly makeUp?: MakeUp & { readonly lost: readonly string[] }
     }

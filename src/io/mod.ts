@@ -12,7 +12,7 @@
 
 export { createEngine as createAgentEngine } from './create-engine.ts'
 export { Channel } from './engine/channel/channel.ts'
-export { LoadStart, NOT_BEGUN, runAction, withCommands } from './engine/commands/during.ts'
+export { LoadStart, NOT_BEGUN, runAction, runAtOnce, withCommands } from './engine/commands/during.ts'
 export { checkOwnFile } from './engine/listings/own-files.ts'
 export type { ReleasedStage } from './engine/plan/inventory-keeper.ts'
 export { beforeLoad, withAmendedEditions, withEditions } from './engine/running/editor.ts'

@@ -16,7 +16,7 @@ import { type Amount, type Effects, isStored, kinds, placesText, type Shares, ty
 import { nowhere } from './language/storage.ts'
 import { memoryBoundsOf } from './memory.ts'
 import { requestSettingsOf } from './requests.ts'
-import { describeCommand } from './stages/during.ts'
+import { describeCommands } from './stages/commands.ts'
 import { curveName, SEARCH_GAP } from './stages/iterations.ts'
 import { describeResumedPlan, stagesLeft } from './stages/left.ts'
 import type { Plan, PlanStage } from './types.ts'
@@ -256,7 +256,7 @@ function runOf({ part, steps, repeat }: IterationOutline, all: readonly Iteratio
 
 /** Everything that the stages write, delete and run. `shares`: for each iteration. */
 function effectsOf(plan: Plan, shares: readonly Shares[]): string[] {
-  const { stages, cleanupRun, resumesAt = 1 } = plan
+  const { stages, cleanupRun } = plan
   const left = stagesLeft(plan)
   const lastCleanup = stages.findLast(({ cleans }) => cleans)?.position ?? 0
   const measured = plan.outline.stages.filter(({ metrics }) => metrics.length > 0)
@@ -272,9 +272,12 @@ function effectsOf(plan: Plan, shares: readonly Shares[]): string[] {
     const writes = (effects.writes ?? []).map((one) => ({ ...one, places: one.places.filter(isStored) }))
     return { ...effects, isCleaned, writes: writes.filter(({ places }) => places.length > 0) }
   })
-  const commands = stages
-    .slice(resumesAt - 1)
-    .flatMap(({ name, during = [] }) => during.map((one) => describeCommand(name, one)))
+  const commands = left.flatMap(({ name, iterations }) =>
+    describeCommands(
+      name,
+      iterations.flatMap(({ sequence }) => stages[sequence - 1] ?? []),
+    ),
+  )
   const searches = left.flatMap(({ name, iterations }) => {
     const first = stages[(iterations[0]?.sequence ?? 0) - 1]
     return first === undefined ? [] : searchText(name, first)

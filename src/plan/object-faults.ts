@@ -68,7 +68,7 @@ function* faultsOf(
   let mayHaveAnything = false
   let hasMarkers = false
   for (const { planned, effects } of iterations) {
-    const { position, name, agents: working = members.length, turn, during = [], stopWhen } = planned
+    const { position, name, agents: working = members.length, turn, before = [], during = [], stopWhen } = planned
     const { prepares, loads } = effects
     if (loads !== undefined && isTooLarge(loads)) return
 
@@ -81,6 +81,11 @@ function* faultsOf(
       targets: plan.targetsFor(agent),
       ...(turn && { turnOf: turn }),
     })
+
+    if (before.length > 0) {
+      inventory = afterStage(inventory, { isUnknown: true }, idealOutcome({ isUnknown: true }, crew))
+      mayHaveAnything = true
+    }
 
     const ofStage = prepares === undefined ? loads && renameFault(loads) : prepareFault(inventory, prepares)
     if (ofStage != null) {

@@ -39,6 +39,8 @@ export interface PlanStage {
   readonly validates?: boolean
   /** Its work is a command of the user. */
   readonly isCommand?: true
+  /** They run in order after the barrier before it, and before it is armed. Missing if there are none. */
+  readonly before?: readonly PlannedCommand[]
   readonly during?: readonly PlannedCommand[]
   /** Its load begins later than the stage, so commands wait until an agent reports progress. */
   readonly isDelayed?: boolean

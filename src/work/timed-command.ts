@@ -1,14 +1,14 @@
-/** The commands of `during`, which any stage can have, and what became of each. */
+/** The commands of `before` and `during`, which any stage can have, and what became of each. */
 
 import { z } from 'zod'
 
-/** Commands in one stage. */
+/** Commands under one key of a stage. */
 export const ACTIONS_MAX = 100
 
-/** A command of `during`. */
+/** A command of `before` or `during`. */
 export interface TimedCommand {
   readonly name: string
-  /** From the start of the stage. */
+  /** From the start of the stage; 0 for a command of `before`. */
   readonly atMs: number
   readonly command: string
   readonly args: readonly string[]
@@ -28,13 +28,13 @@ export const actionSchema = z.object({
 })
 export type Action = z.infer<typeof actionSchema>
 
-/** A command of the submitter that has begun, or never will. Until it has ended, only its name and `atMs` are known. */
+/** A command that has begun, or never will. Until it has ended, only its name and `atMs` are known. */
 export const toldActionSchema = actionSchema.extend({ hasEnded: z.boolean() })
 export type ToldAction = z.infer<typeof toldActionSchema>
 
-/** All that the submitter knows about its commands in one stage. */
+/** All that the submitter or an agent knows about its own commands in one stage. */
 export const commandNewsSchema = z.object({
   sequence: z.number().int().min(1),
-  actions: z.array(toldActionSchema).max(ACTIONS_MAX),
+  actions: z.array(toldActionSchema).max(2 * ACTIONS_MAX),
 })
 export type CommandNews = z.infer<typeof commandNewsSchema>

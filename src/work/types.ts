@@ -498,6 +498,8 @@ export interface StageProgress {
   readonly listed?: number | undefined
   /** Bytes that operations have moved which haven't ended yet. They aren't in `bytes`. Missing if there are none. */
   readonly unfinishedBytes?: number | undefined
+  /** The name of the command of `before` that the agent runs, or waits for. */
+  readonly command?: string | undefined
   /** The agent waits for the others to finish their arming. */
   readonly isArmed?: boolean | undefined
   /** Why operations failed so far: the reason that most lanes met. Empty if none failed. */

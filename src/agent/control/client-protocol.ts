@@ -113,6 +113,7 @@ export const progressSchema = z.object({
   done: z.number().nullable(),
   listed: z.number().optional(),
   unfinishedBytes: z.number().optional(),
+  command: z.string().max(256).optional(),
   isArmed: z.boolean().optional(),
   failure: z.string().max(1000).optional(),
   waiting: waitingSchema.optional(),

@@ -340,7 +340,12 @@ export function totalsOf(view: PlanView, now: number): Totals {
     failures: describeErrors(view, ops, errors),
     silence: describeSilence(view, now),
     pause: describePause(view, now) || describeStandstill(view),
-    underWay: [...describeListings(view), ...describeArming(view), ...describeUnfinished(view, bytesPerSecond)],
+    underWay: [
+      ...describeCommand(view),
+      ...describeListings(view),
+      ...describeArming(view),
+      ...describeUnfinished(view, bytesPerSecond),
+    ],
     done: isOpenEnded ? null : doneOf(view, now),
     secondsLeft: left,
     planLeft:
@@ -392,6 +397,12 @@ function secondsLeft({ agents }: PlanView, expected: number | null, elapsed: num
   if (expected === null) return slowest
   // The last operations may take any time.
   return elapsed >= expected ? null : Math.min(expected - elapsed, slowest ?? expected)
+}
+
+/** Names the command of `before` that the agents wait for. */
+function describeCommand({ agents }: PlanView): string[] {
+  const name = agents.find(({ state, progress }) => state === 'working' && progress?.command)?.progress?.command
+  return name === undefined ? [] : [`running ${printable(name)}`]
 }
 
 function describeListings({ agents }: PlanView): string[] {
@@ -460,7 +471,7 @@ function describeErrors({ agents }: PlanView, ops: number, errors: number): stri
 }
 
 function describeSilence({ agents, loadAt }: PlanView, now: number): string {
-  if (loadAt === null) return 'preparing the load'
+  if (loadAt === null) return agents.some(({ progress }) => progress?.command) ? '' : 'preparing the load'
 
   const working = agents.filter(({ state, heardAt }) => state === 'working' && heardAt !== undefined)
   const ms = now - Math.max(...working.flatMap(({ heardAt }) => heardAt ?? []))

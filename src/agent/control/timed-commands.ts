@@ -1,9 +1,9 @@
-/** Runs the commands of `during` that name no agent, in the process that submitted the plan, and tells the agents what became of them. */
+/** Runs the commands of `before` and `during` that name no agent, in the process that submitted the plan, and tells the agents the outcomes. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits, type Decision } from '../../barrier/mod.ts'
 import { SUBMITTER } from '../../criteria/mod.ts'
-import { LoadStart, now, runAction, userEnvironment } from '../../io/mod.ts'
+import { LoadStart, now, runAction, runAtOnce, userEnvironment } from '../../io/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { CommandNews, ToldAction } from '../../work/timed-command.ts'
 import type { StageProgress } from '../../work/types.ts'
@@ -19,9 +19,9 @@ const CATCH_UP_MS = 2000
 /** A timer with a longer time fires at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1
 
-/** Tells whether the plan has commands under `during` that name no agent, so that the submitter runs them. */
+/** Tells whether the plan has commands under `before` or `during` that name no agent, so that the submitter runs them. */
 export function hasOwnCommands({ stages }: Plan): boolean {
-  return stages.some(({ during = [] }) => during.some(({ on }) => on === null))
+  return stages.some(({ before = [], during = [] }) => [...before, ...during].some(({ on }) => on === null))
 }
 
 interface CommandsOfStage {
@@ -32,7 +32,9 @@ interface CommandsOfStage {
   plannedEnd: number | null
   /** The same, from what agents have said. Late news would put it too late, so the earliest counts. */
   reportedEnd: number | null
-  /** By name. `begunAt`: by the engine's clock, ms; null if the command never ran. */
+  /** Starts each command of `before` that no agent has asked for yet, by its name. */
+  readonly unasked: Map<string, () => Promise<void>>
+  /** By name. `begunAt`: by the engine's clock, ms; null if the command never ran, or is one of `before`. */
   readonly told: Map<string, { readonly action: ToldAction; readonly begunAt: number | null }>
 }
 
@@ -43,6 +45,7 @@ function newStage(sequence: number, startAt: number): CommandsOfStage {
     ended: new AbortController(),
     plannedEnd: null,
     reportedEnd: null,
+    unasked: new Map(),
     told: new Map(),
   }
 }
@@ -59,8 +62,8 @@ function timingNow({ start, ended }: CommandsOfStage): { start: LoadStart; ended
 }
 
 /**
- * Runs the submitter's commands of `during` at their times in each stage, and reports their outcomes to its watchers, which tell the
- * agents.
+ * Runs the submitter's commands: those of `before` when an agent waits for them, and those of `during` at their times in each stage. It
+ * reports their outcomes to its watchers, which tell the agents.
  */
 export class TimedCommands {
   readonly #plan: Plan
@@ -69,6 +72,8 @@ export class TimedCommands {
   readonly #watchers = new Set<(news: CommandNews) => void>()
   readonly #cancel = new AbortController()
   readonly #actions: Promise<void>[] = []
+  /** Settles when the last command of `before` has ended. One that the agents have given up must not last into a later step. */
+  #lastBefore: Promise<void> = Promise.resolve()
   #stage = newStage(0, 0)
   /** Only set during a stage with commands. */
   #repeating: NodeJS.Timeout | undefined
@@ -126,12 +131,18 @@ export class TimedCommands {
       signal: this.#cancel.signal,
       inherited: userEnvironment(),
     }
+    const note = (action: ToldAction, begunAt: number | null): void => {
+      stage.told.set(action.name, { action, begunAt })
+      this.#tell()
+    }
+
+    for (const { on, ...own } of planned.before ?? []) {
+      if (on !== null) continue
+      stage.unasked.set(own.name, async () => note({ ...(await runAtOnce(own, options)), hasEnded: true }, null))
+      this.#repeat()
+    }
     for (const { on, ...own } of planned.during ?? []) {
       if (on !== null) continue
-      const note = (action: ToldAction, begunAt: number | null): void => {
-        stage.told.set(action.name, { action, begunAt })
-        this.#tell()
-      }
       let begunAt: number | null = null
       const onBegun = (): void => {
         begunAt = now()
@@ -141,14 +152,42 @@ export class TimedCommands {
         runAction(own, { ...options, ...timingNow(stage), onBegun }),
       )
       this.#actions.push(done.then((action) => note({ ...action, hasEnded: true }, begunAt)))
-      this.#repeating ??= setInterval(() => this.#tell(), COMMAND_NEWS_MS).unref()
+      this.#repeat()
     }
     this.#tell()
   }
 
-  /** Corrects the start and the end of the running load by an agent's progress report. */
-  progressed(sequence: number, { seconds, isOver }: Pick<StageProgress, 'seconds' | 'isOver'>): void {
+  #repeat(): void {
+    this.#repeating ??= setInterval(() => this.#tell(), COMMAND_NEWS_MS).unref()
+  }
+
+  /** Starts a command of `before`, unless it was asked for already. */
+  #startBefore(name: string): void {
+    const stage = this.#stage
+    const run = stage.unasked.get(name)
+    if (run === undefined) return
+
+    stage.unasked.delete(name)
+    this.#lastBefore = this.#lastBefore.then(async () => {
+      if (await this.#isStillOpen(stage)) await run()
+    })
+    this.#actions.push(this.#lastBefore)
+  }
+
+  /** Finds out whether the agents are still in this iteration. After a sleep, their request may be old. */
+  async #isStillOpen({ sequence, ended: { signal } }: CommandsOfStage): Promise<boolean> {
+    while (!signal.aborted) {
+      if (this.#contact.isCurrent || (await this.#contact.confirm(sequence)) === 'yes') break
+      await sleep(CATCH_UP_MS, null, { signal }).catch(() => {})
+    }
+    return !signal.aborted
+  }
+
+  /** Takes an agent's progress report: starts the command that it waits for, and corrects the start and the end of the running load. */
+  progressed(sequence: number, progress: Pick<StageProgress, 'seconds' | 'isOver' | 'command'>): void {
+    const { seconds, isOver, command } = progress
     if (sequence !== this.#stage.sequence || isOver === true) return
+    if (command !== undefined) this.#startBefore(command)
     this.#stage.start.progressed(seconds)
 
     const end = seconds > 0 ? this.#endAfter(seconds * 1000) : null

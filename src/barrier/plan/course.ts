@@ -141,6 +141,7 @@ export function enterLate(step: Step, { start, releases }: Returning, entry: Rel
   const late = {
     byMs: startAt - plan.openedAt,
     mayWork: members.some(isOwn) && !finalsOf(keptReports(plan, sequence), sequence).some(isOwn),
+    ...(plan.loadAt !== null && { hasLoadBegun: true }),
   }
   const clock = clockOf(step, entry.ballot.peer) ?? EQUAL_CLOCK
   step.emit({ type: 'run_stage', plan: plan.ref, sequence, startAt, ...clock, members, late })

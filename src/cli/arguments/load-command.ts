@@ -39,6 +39,7 @@ import {
   objectCount,
   phase,
   rates,
+  shellText,
   sizes,
 } from './load-values.ts'
 
@@ -170,6 +171,16 @@ const options = {
     decides: 'measurement',
     planKeys: [{ key: 'repeat' }],
   }),
+  beforeEach: optional(
+    'TEXT',
+    shellText,
+    'run this shell command on this machine before each measured step and repeat, such as a script that drops caches on the servers. If it fails, the run ends',
+    {
+      decides: 'measurement',
+      excludes: [{ flag: 'detach', advice: 'This command runs it, so it has to stay' }],
+      planKeys: [{ key: 'before', isSettable: true }],
+    },
+  ),
   sync: toggleOr(
     'end',
     'sync after each file put and each block write; "--sync end" syncs only after the last write, within the measured time',

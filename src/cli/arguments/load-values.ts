@@ -145,3 +145,9 @@ export const endpoints = z.string().transform((text, context): readonly string[]
   const twice = names.find((one, at) => names.indexOf(one) < at)
   return twice === undefined ? names : refuse(context, `has ${twice} twice`)
 })
+
+/** A line for `sh -c`. It becomes one argument of a command in the plan. */
+export const shellText = z
+  .string()
+  .max(4096, 'is too long: put the commands into a script')
+  .refine((text) => text.trim() !== '', 'must be a command, such as ./drop-caches.sh')

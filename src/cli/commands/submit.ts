@@ -118,7 +118,8 @@ function checkDetach(plan: Plan, { detach }: Options<'submit'>): void {
   if (!detach || !hasOwnCommands(plan)) return
 
   const advice = 'leave out --detach, or name an agent for each with "on"'
-  throw usageError(`--detach: nobody would run the commands in "during": ${advice}`)
+  const key = plan.stages.some(({ before }) => before?.some(({ on }) => on === null)) ? 'before' : 'during'
+  throw usageError(`--detach: nobody would run the commands in "${key}": ${advice}`)
 }
 
 async function resumedTask(mesh: Mesh, unfinished: Unfinished, command: Options<'submit'>): Promise<Task> {

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { kinds, type StageType, stageTypes, timeoutSecs, turns, type WrittenRepeats } from '../kinds/mod.ts'
 import { count, duration, flag, name, oneOf, text, typeIn, wrongValueMessage } from '../language/schema-values.ts'
-import { during } from '../stages/during.ts'
+import { before, during } from '../stages/commands.ts'
 
 /** Defaults. */
 const builtIn = {
@@ -84,6 +84,7 @@ export const commonKeys = {
   barrier: ownBarrier.describe('Barrier settings of the stage. Default: those of the plan.'),
   optional: flag().prefault(false).describe('If the stage fails, continue and mark its results as degraded.'),
   timeout_secs: timeoutSecs,
+  before,
   during,
 }
 

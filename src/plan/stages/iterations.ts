@@ -150,7 +150,7 @@ export function readRepeats(
       )
       const advice = [
         ...(names.length === 0 ? [] : [`use ${names.slice(0, -1).join(', ')} or ${names.at(-1)}`]),
-        ...(setting.startsWith('env.') ? ['add commands that use the variable under during'] : []),
+        ...(setting.startsWith('env.') ? ['add commands that use the variable under during or before'] : []),
       ]
       source.problem(path, `has no effect on stages of type ${type}: ${advice.join(', or ')}`)
     } else if (setting === 'accelerators' && written.pace === undefined) {

@@ -30,10 +30,12 @@ export function describeResumedPlan(
   const first = resumesAt === undefined ? undefined : stages[resumesAt - 1]
   if (first === undefined) return []
 
-  const { position, name, during = [] } = first
+  const { position, name, before = [], during = [] } = first
   const { prepares, cleans } = effectsOf(shares[position - 1]?.[0]?.work ?? first.workFor(''))
   const doesRest = cleans !== undefined || prepares?.forceOverwrite === false
-  const how = doesRest ? 'does what is left' : `starts again${during.length === 0 ? '' : ', with its commands'}`
+  const how = doesRest
+    ? 'does what is left'
+    : `starts again${before.length + during.length === 0 ? '' : ', with its commands'}`
   const kept = position === 1 ? '' : ` It keeps the results of ${plural(position - 1, 'stage')}.`
 
   const commands = stages.slice(position - 1).flatMap((stage) => {

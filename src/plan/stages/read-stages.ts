@@ -16,17 +16,15 @@ import {
 import type { JobFiles } from '../language/job-files.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
-import type { PlannedCommand } from '../types.ts'
-import { readDuring } from './during.ts'
+import { readCommands, type StageCommands } from './commands.ts'
 import { type Repeats, readRepeats } from './iterations.ts'
 import { classifySteps } from './step-kinds.ts'
 
 /** What the user wrote as one stage. */
-export interface ParsedStage extends StageDraft, Pick<Reading, 'name' | 'path' | 'keys' | 'timeoutMs'> {
+export interface ParsedStage extends StageDraft, StageCommands, Pick<Reading, 'name' | 'path' | 'keys' | 'timeoutMs'> {
   readonly type: StageType
   readonly common: WrittenCommon & Pick<WrittenStage, 'sweep'>
   readonly repeats: Repeats
-  readonly during: readonly PlannedCommand[]
   /** The limits on the whole stage. */
   readonly expect: readonly MetricExpectation[]
   /** All limits, in the order of the plan. */
@@ -159,7 +157,7 @@ function readStage(
   const at: Reading = { ...around, ...own, varied: Object.keys(config.steps ?? {}) }
   const draft = kind.read({ ...config }, at)
   const steps = classifySteps(config, {
-    hasCommands: (common.during ?? []).length > 0,
+    hasCommands: [...(common.before ?? []), ...(common.during ?? [])].length > 0,
     takesVariables: kind.varies?.includes('env') === true,
     variables: draft.variables ?? [],
   })
@@ -172,7 +170,7 @@ function readStage(
     type,
     common,
     repeats,
-    during: readDuring(around.source, common.during, [...path, 'during'], lengthMs),
+    ...readCommands(around.source, common, path, lengthMs),
     ...readLimits(config, at),
   }
 }

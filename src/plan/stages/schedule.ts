@@ -13,7 +13,7 @@ import { type AgentPlace, Places } from '../language/places.ts'
 import { valueAt } from '../language/plain-values.ts'
 import type { PlanSource } from '../language/source.ts'
 import type { PrepareTemplate } from '../language/storage.ts'
-import type { PlanStage } from '../types.ts'
+import type { PlannedCommand, PlanStage } from '../types.ts'
 import { resolveBarrier } from './barriers.ts'
 import { countStageIterations, type Iteration, iterationsOf } from './iterations.ts'
 import { PreparedSets } from './prepared-sets.ts'
@@ -88,7 +88,8 @@ export class Schedule {
           this.#needs.get(place) ??
           this.#all.flatMap((one) => {
             const needs = kinds[one.stage.type].needs?.(this.#workOf(one, place), place)
-            const { during: timed, common } = one.stage
+            const { before, during, common } = one.stage
+            const timed = [...before, ...during]
             return needs === undefined && timed.length === 0 ? [] : { ...needs, optional: common.optional, timed }
           })
         this.#needs.set(place, all)
@@ -148,6 +149,7 @@ export class Schedule {
     return this.#all.map((one) => {
       const { stage, of, sequence, name, role } = one
       const barrier = barrierOf(one, written)
+      const before = commandsBefore(one)
       return {
         position: sequence,
         type: stage.type,
@@ -165,6 +167,7 @@ export class Schedule {
         dropsCache: role !== 'setup' && of.dropsCache === true,
         validates: stage.validates === true,
         ...(kinds[stage.type].isCommand && { isCommand: true }),
+        ...(before.length > 0 && { before, waitsUntilArmed: true }),
         during: commandsOf(one),
         ...(of.isDelayed && { isDelayed: true }),
         ...(role !== 'setup' && (kinds[stage.type].waitsUntilArmed || of.isDelayed) && { waitsUntilArmed: true }),
@@ -230,7 +233,7 @@ export class Schedule {
 function commandCharsOf(source: PlanSource, { agents }: PlanContext, stages: readonly ParsedStage[]): number {
   const ofAgent = Math.max(0, ...agents.map(({ env }) => JSON.stringify(env).length))
   return sum(stages, ({ type, keys, parts, repeats }) => {
-    const own = ['command', 'args', 'env', 'during'].map((key) => valueAt(source.value, [...keys, key]))
+    const own = ['command', 'args', 'env', 'before', 'during'].map((key) => valueAt(source.value, [...keys, key]))
     return countStageIterations(parts, repeats) * (JSON.stringify(own).length + (kinds[type].isCommand ? ofAgent : 0))
   })
 }
@@ -286,11 +289,26 @@ function secondsOf({ of, durationMs }: Scheduled): number | null {
   return durationMs === null ? null : (durationMs + (of.time?.warmupMs ?? 0)) / 1000
 }
 
-/** Commands run once in each step and each run of a stage: in its first part, and in the first of its rounds or epochs. */
+/** The commands of `during` run once in each step and each run of a stage: in its first part, and in the first of its rounds or epochs. */
 function commandsOf({ stage, of, role, repeat, steps }: Scheduled): ParsedStage['during'] {
   const isFirst = of === stage.parts[0] && (repeat === null || repeat.word === 'run' || repeat.number === 1)
   if (!isFirst || role === 'setup') return []
-  return stage.during.map((one) => ({ ...one, env: { ...one.env, ...variablesIn(bySetting(steps)) } }))
+  return withVariables(stage.during, steps)
+}
+
+/**
+ * The commands of `before` run for each step, run and epoch of a stage: an epoch is the repeat of a single pass. Rounds are one load that
+ * goes on until it is steady, so only the first has them. A later part works on what the first has left, unless only it is repeated.
+ */
+function commandsBefore({ stage, of, role, repeat, steps }: Scheduled): ParsedStage['before'] {
+  const isRepeat = repeat?.word === 'run' || repeat?.word === 'epoch'
+  const beginsPass = of === stage.parts[0] || (isRepeat && stage.repeats.rounds !== null)
+  const isDue = beginsPass && (isRepeat || (repeat?.number ?? 1) === 1)
+  return isDue && role !== 'setup' ? withVariables(stage.before, steps) : []
+}
+
+function withVariables(commands: readonly PlannedCommand[], steps: Iteration['steps']): PlannedCommand[] {
+  return commands.map((one) => ({ ...one, env: { ...one.env, ...variablesIn(bySetting(steps)) } }))
 }
 
 function bySetting(steps: Iteration['steps']): Record<string, string> {

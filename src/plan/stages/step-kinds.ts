@@ -11,7 +11,7 @@ export interface ClassifiedSteps {
 }
 
 interface Surroundings {
-  /** The stage has `during`. */
+  /** The stage has `before` or `during`. */
   readonly hasCommands: boolean
   /** A variable can change the load of this kind of stage. */
   readonly takesVariables: boolean

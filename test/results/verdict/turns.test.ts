@@ -32,7 +32,7 @@ it.each([`type: fio, job: "[j]\\nfilename=/tmp/x/\${HOST}\\nsize=1m", ${DURING}`
 )
 
 it.each([
-  [`type: integrity, ${STEPS}`, 'add commands that use the variable under during'],
+  [`type: integrity, ${STEPS}`, 'add commands that use the variable under during or before'],
   [`type: integrity, steps: { concurrency: [2] }, ${DURING}`, 'stages of this type have no load curves'],
   [`type: execute, ${STEPS}, ${DURING}, stop_when: { p99_above: 1s }`, 'must run for every value'],
 ])('refuses %s', (keys, message) => {

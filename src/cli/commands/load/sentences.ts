@@ -53,7 +53,9 @@ export function announcementOf(
   plan: Plan,
 ): string {
   const paced = pacedWritesOfLine(plan, site)
-  return [aboutPlaces(line, targets, site, stages, paced), ...aboutPacedWrites(line, site, paced)].join('\n')
+  const places = aboutPlaces(line, targets, site, stages, paced)
+  const command = line.beforeEach === null ? [] : [`Before each step, this runs here: ${printable(line.beforeEach)}`]
+  return [places, ...aboutPacedWrites(line, site, paced), ...command].join('\n')
 }
 
 /** In each target. */

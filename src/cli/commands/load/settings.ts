@@ -29,6 +29,7 @@ const STAGE_KEYS = [
   'expect',
   'until_steady',
   'pace',
+  'before',
   'during',
   'timeout_secs',
   'requirement',
@@ -150,6 +151,7 @@ function takes(entry: Keys, key: string): boolean {
  * writes, instead of the line's own announcement.
  */
 export function changesWrites({ set }: LoadLine): boolean {
-  const keys = /^\s*(stages|workload|steps|(min_|max_)?size|during|distributed|skip|offset|cleanup_run|left_behind)\b/
+  const keys =
+    /^\s*(stages|workload|steps|(min_|max_)?size|before|during|distributed|skip|offset|cleanup_run|left_behind)\b/
   return set.some((word) => keys.test(word))
 }

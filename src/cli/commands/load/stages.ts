@@ -306,6 +306,7 @@ class StageWriter {
         ...this.#rate(),
         ...(Object.keys(steps).length > 0 && { steps }),
         ...(dropsCache && { cache: 'drop' }),
+        ...(line.beforeEach !== null && { before: [{ command: 'sh', args: ['-c', line.beforeEach] }] }),
         ...(overwritesFiles && { only_own_files: true }),
         workload,
       },

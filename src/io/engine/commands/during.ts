@@ -1,4 +1,4 @@
-/** Runs the commands of `during`, each at its time. */
+/** Runs the commands of `during`, each at its time, and those of `before`. */
 
 import { withSoFar } from '../../../work/results/editions.ts'
 import type { Action, TimedCommand } from '../../../work/timed-command.ts'
@@ -102,6 +102,11 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
     exitCode: result.exitCode,
     reason: reason.slice(0, 1000),
   }
+}
+
+/** Runs a command of `before`, which has no time to wait for, and returns its outcome. */
+export function runAtOnce(command: TimedCommand, options: Omit<ActionOptions, 'start' | 'ended'>): Promise<Action> {
+  return runAction(command, { ...options, start: new LoadStart(now()), ended: options.signal })
 }
 
 /**

@@ -92,7 +92,7 @@ export class InventoryKeeper {
   /** Those that the inventory doesn't contain yet. */
   readonly #interruptions: Interruption<WorkInContext>[]
 
-  /** `commandsIn`: the sequences of the stages that have commands of `during`. */
+  /** `commandsIn`: the sequences of the stages that have commands of `during`, or that commands of `before` follow. */
   constructor(host: Host, options: InventoryOptions, commandsIn: readonly number[] = []) {
     this.#host = host
     this.#options = options

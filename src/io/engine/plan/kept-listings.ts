@@ -25,7 +25,7 @@ const TELL_MS = 200
 
 /** What happens in a plan beside the work of this agent. */
 export interface Surroundings {
-  /** Sequences of the stages during which any agent or the submitter runs a command. */
+  /** Sequences of the stages during which, or right after which, any agent or the submitter runs a command. */
   readonly commandsIn: readonly number[]
   /** Those of all agents. */
   readonly targets: readonly string[]

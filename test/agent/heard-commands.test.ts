@@ -1,20 +1,20 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
-import { SubmitterCommands } from '../../src/agent/submitter-commands.ts'
+import { HeardCommands } from '../../src/agent/heard-commands.ts'
 import { Channel } from '../../src/io/mod.ts'
 
 const HOUR_MS = 3_600_000
 const running = { name: 'fault', atMs: 5, ms: 0, exitCode: null, reason: '', hasEnded: false }
 const ended = { ...running, ms: 7, exitCode: 0, hasEnded: true }
 
-function waitOn(commands: SubmitterCommands, sequence: number, signal = new AbortController().signal) {
+function waitOn(commands: HeardCommands, sequence: number, signal = new AbortController().signal) {
   const [onWaiting, onEnd] = [vi.fn(), vi.fn()]
   const done = commands.untilEnded(sequence, ['fault'], { signal, onWaiting, crowdedMs: 0 }).then(onEnd)
   return { done, onWaiting, onEnd }
 }
 
 it('waits for the outcome, and keeps it if older news arrives later', async () => {
-  const commands = new SubmitterCommands(new Channel(), 'a', HOUR_MS)
+  const commands = new HeardCommands(new Channel(), 'a', HOUR_MS)
   commands.passOn({ sequence: 1, actions: [ended] })
   const { done, onWaiting, onEnd } = waitOn(commands, 2)
   commands.passOn({ sequence: 2, actions: [running] })
@@ -24,11 +24,11 @@ it('waits for the outcome, and keeps it if older news arrives later', async () =
   commands.passOn({ sequence: 2, actions: [ended] })
   commands.passOn({ sequence: 2, actions: [running] })
   await done
-  expect(commands.known(2)).toEqual([ended])
+  expect(commands.known(2, ['fault'])).toEqual([ended])
 })
 
 it('stops waiting if the stage is cancelled, or the plan has moved on', async () => {
-  const commands = new SubmitterCommands(new Channel(), 'a', HOUR_MS)
+  const commands = new HeardCommands(new Channel(), 'a', HOUR_MS)
   const cancel = new AbortController()
   const cancelled = waitOn(commands, 1, cancel.signal)
   cancel.abort()
@@ -36,11 +36,11 @@ it('stops waiting if the stage is cancelled, or the plan has moved on', async ()
   const late = waitOn(commands, 1)
   commands.passOn({ sequence: 2, actions: [ended] })
   await late.done
-  expect(commands.known(1)).toEqual([])
+  expect(commands.known(1, ['fault'])).toEqual([])
 })
 
 it('gives up a silent submitter, and does not wait for it in later stages', async () => {
-  const commands = new SubmitterCommands(new Channel(), 'a', 50)
+  const commands = new HeardCommands(new Channel(), 'a', 50)
   await waitOn(commands, 1).done
   commands.stageBegins()
   const { done, onWaiting } = waitOn(commands, 2)
