@@ -75,6 +75,9 @@ export {
   rewindResults,
 } from './folder/rebuild.ts'
 export { Recorder } from './folder/recorder.ts'
+export { type ServerBatch, serverBatchesIn } from './folder/servers/read-servers.ts'
+export { type ClockComparison, SERVERS_FILE, type ServerGap, type ServerRecord } from './folder/servers/records.ts'
+export { ServerFile } from './folder/servers/server-file.ts'
 export { ResultsSoFar } from './folder/so-far.ts'
 export { holdsSyncs } from './folder/sync-hold.ts'
 export type * from './folder/types.ts'
