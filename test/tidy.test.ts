@@ -113,6 +113,7 @@ const ORDERED_FOLDERS = {
     'reports',
     'figures',
     'tables',
+    'machines',
     'timeline',
     'checks',
     'diagnosis',

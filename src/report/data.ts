@@ -19,6 +19,7 @@ import { eventsOf } from './timeline/event-log.ts'
 import { withFewerAgents } from './timeline/fewer-agents.ts'
 import { heatMapOf } from './timeline/heat-map.ts'
 import { leadersOf } from './timeline/leaders.ts'
+import { machinesOverTime } from './timeline/machine-series.ts'
 import { type Moments, momentsOf } from './timeline/moments.ts'
 import { seriesOf } from './timeline/series.ts'
 import { samplesOf } from './timeline/stage-samples.ts'
@@ -48,6 +49,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
   const leaders = leadersOf(decisions, moments)
   const series = seriesOf(stages, samplesOf(summary.stages, perf), folder.observed)
   const heatMap = heatMapOf(folder.latencyRows ?? [], series)
+  const machines = folder.machines && machinesOverTime(folder.machines, series, moments.origin)
   const overview = overviewOf(summary, isLive)
   const loaded = withLoads(summary, plan)
   const seconds = lastMoment(stages, agents)
@@ -97,6 +99,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
     events: eventsOf(summary, { stages, agents, leaders }),
     series,
     ...(heatMap && { heatMap }),
+    ...(machines && { machines }),
     curves,
     latencies: LATENCY_METRICS.map(latencyColumnOf),
     yaml: plan,

@@ -32,6 +32,8 @@ export { recordInTerminal, recordPage, shownRecord } from './record/shown-record
 export type { AcceptanceRecord, RecordedRun } from './record/types.ts'
 export { shownChecks } from './shown-checks.ts'
 export { checkLines, renderOverview, renderTable, type TableOptions, textLines } from './terminal-text.ts'
+export { machinesOverTime } from './timeline/machine-series.ts'
+export type { MachinesOverTime } from './timeline/machine-types.ts'
 export { type SeriesRow, stageSeries } from './timeline/series.ts'
 export type * from './types.ts'
 export { describeUnconfirmed } from './unconfirmed.ts'

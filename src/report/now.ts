@@ -51,7 +51,7 @@ export interface PlanNow {
   readonly series: StageSeries | null
   /** The same with one line for all agents together, and without histograms. */
   readonly total?: StageSeries | null
-  /** The clients and the servers in the intervals of `series`, and the servers' gaps in the whole plan so far. */
+  /** The machines in the intervals of `series` and of the stage before it, and the servers' gaps in the whole plan so far. */
   readonly machines?: MachinesOverTime
   /** Up to this time, some agents only have their average rate, because they weren't heard, and their samples haven't arrived. */
   readonly averagedUntil?: number

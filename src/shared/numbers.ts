@@ -30,3 +30,14 @@ export function meanOfAll(
   if (known.length === 0 || known.length < values.length) return null
   return sum(known.map((value, at) => value * (weights[at] ?? 0))) / sum(weights)
 }
+
+/** Returns the position of the first item that passes a test, or the length. It bisects, so all later items must pass too. */
+export function firstIndexWhere<T>(items: readonly T[], passes: (item: T) => boolean): number {
+  let [low, high] = [0, items.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (passes(items[middle] as T)) high = middle
+    else low = middle + 1
+  }
+  return low
+}

@@ -9,6 +9,7 @@ import { ResultsSoFar } from '../../src/cli/mod.ts'
 import { renderBlock } from '../../src/cli/terminal/live-lines.ts'
 import { plainChanges, plainStart, plainStatus } from '../../src/cli/terminal/plain-lines.ts'
 import { type RunNow, renderPage, renderTable, reportOf, reportPage } from '../../src/report/mod.ts'
+import { MachineHistory } from '../../src/results/machines/history.ts'
 import type { ResultFolder } from '../../src/results/mod.ts'
 import { resultOfLoads } from '../results/loads.ts'
 import { madeUpRun, type StageSketch } from '../results/samples.ts'
@@ -133,6 +134,7 @@ describe.skipIf(!hasChromium)('in a browser', { timeout: 300_000 }, () => {
           changedAt: new Map(),
           stage: new LiveStage(view.sequence, NAMES),
           summary: () => folder.summary,
+          machines: new MachineHistory(),
         },
         report,
         30_000,

@@ -4,6 +4,7 @@ import { now as clock } from '../../mesh/mod.ts'
 import { reportOf } from '../../report/deprecated.ts'
 import {
   type LaneNow,
+  machinesOverTime,
   type OpenAgent,
   type PlanNow,
   type ReportData,
@@ -73,8 +74,8 @@ export function liveDocuments(
  * runs.
  */
 export function planNow(
-  watched: Pick<WatchedPlan, 'view' | 'changedAt' | 'stage' | 'summary'>,
-  report: Pick<ReportData, 'plan' | 'stages' | 'origin'>,
+  watched: Pick<WatchedPlan, 'view' | 'changedAt' | 'stage' | 'summary' | 'machines'>,
+  report: Pick<ReportData, 'plan' | 'stages' | 'origin' | 'series'>,
   now: number,
 ): PlanNow | null {
   const { view, changedAt, stage: live } = watched
@@ -95,13 +96,16 @@ export function planNow(
   const known = live.samples.counts()
   const latencies = live.samples.lastLatencies(awaited)
 
-  const { series, events, trends, missing } = live.course({
+  const { series, machines, events, trends, missing } = live.course({
     planned: stage,
     agents,
     awaited,
     from: seconds(loadAt),
     startAt: report.origin + 1000 * seconds(loadAt),
     seconds: (now - loadAt) / 1000,
+    // The last readings of the stage before may have come after its report was made.
+    machinesIn: (own) =>
+      machinesOverTime(watched.machines, [...report.series.slice(-1), ...(own ? [own] : [])], report.origin),
   })
   const { events: earlier = [], eventsLeftOut: leftOut = 0 } = watched.summary()
   const stageNames = new Map(view.stages.map(({ name }, at) => [at + 1, name]))
@@ -125,6 +129,7 @@ export function planNow(
     lanes: agents.map((agent) => laneOf(agent, whole, seconds(changedAt.get(agent.peer) ?? openedAt))),
     series,
     total: series && totalOf(series),
+    ...(machines && { machines }),
     ...(missing.size > 0 && {
       averagedUntil: seconds(loadAt) + Math.max(...missing.values()),
       averagedAgents: missing.size,

@@ -1,7 +1,7 @@
 /** The course of the running stage, for the live page: its lines, events and trends, also of the time in which nobody listened. */
 
 import { type Cause, FINDINGS, type KindValues, type RunEvent, trendInWords } from '../../criteria/mod.ts'
-import type { StageSeries } from '../../report/mod.ts'
+import type { MachinesOverTime, StageSeries } from '../../report/mod.ts'
 import type { HeldEdition } from '../../results/folder/editions/editions.ts'
 import { Editions, eventsSoFar, type Happening, type ToldEdition, trendsSoFar } from '../../results/mod.ts'
 import { knownSpanOf } from '../../results/reports/processes.ts'
@@ -23,6 +23,7 @@ const REST_MS_MAX = 4000
 
 export interface Course {
   readonly series: StageSeries | null
+  readonly machines: MachinesOverTime | undefined
   readonly events: readonly RunEvent[]
   readonly trends: readonly string[]
   /** The agents whose past is missing, each with the second up to which it may be. */
@@ -39,6 +40,8 @@ export interface StageNow {
   readonly startAt: number
   /** How long it has run. */
   readonly seconds: number
+  /** Returns what the machines did in the intervals of these lines. */
+  machinesIn(series: StageSeries | null): MachinesOverTime | undefined
 }
 
 /** Keeps what is known about one running stage, from its agents' progress reports and editions. */
@@ -95,7 +98,7 @@ export class LiveStage {
     return course
   }
 
-  #courseAt({ planned, agents, awaited, from, startAt, seconds }: StageNow): Course {
+  #courseAt({ planned, agents, awaited, from, startAt, seconds, machinesIn }: StageNow): Course {
     const { sequence, samples } = this
     const until = samples.until(awaited)
     const known = this.happenings.all(agents, 1000 * seconds)
@@ -123,8 +126,10 @@ export class LiveStage {
           )
         : []
 
+    const series = samples.series(sequence, from, until)
     return {
-      series: samples.series(sequence, from, until),
+      series,
+      machines: machinesIn(series),
       events: eventsSoFar({ sequence, startAt, rows, known, hasEvenLoad }),
       trends: trends.map(trendInWords).map(({ subject, change }) => `${planned.name}: ${subject} ${change}`),
       missing,

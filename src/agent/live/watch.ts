@@ -3,6 +3,7 @@
 import type { PlanRef, StageReport, StartDecision } from '../../barrier/mod.ts'
 import { NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import { now } from '../../mesh/mod.ts'
+import { MachineHistory } from '../../results/machines/history.ts'
 import { type Decided, Editions, inWholeRun, type ResultFolder, ResultsSoFar } from '../../results/mod.ts'
 import { histogramInText } from '../../work/results/fine-histogram.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
@@ -27,6 +28,8 @@ export class RunWatch {
   plan: WatchedPlan | null = null
   /** Increases whenever there is something new for the report. */
   revision = 0
+  /** What the clients and the servers have done in the plan. It may get rows before the plan starts. */
+  machines = new MachineHistory()
   #concluded: ShownPlan | null = null
   #held: { readonly uid: string; readonly editions: Editions } | null = null
   readonly #runId: string
@@ -49,7 +52,8 @@ export class RunWatch {
   take(document: NodeDocument): void {
     const at = now()
     if (document.type === 'decision' && document.decision.kind === 'start') {
-      this.plan = new WatchedPlan(this.#runId, document.decision, at)
+      if (this.plan !== null && this.plan.uid !== document.decision.plan.uid) this.machines = new MachineHistory()
+      this.plan = new WatchedPlan(this.#runId, document.decision, at, this.machines)
       if (this.#held?.uid === this.plan.uid) this.plan.editions = this.#held.editions
     }
 
@@ -99,6 +103,7 @@ export class RunWatch {
 /** Keeps one plan's progress, samples and results so far in memory, from the documents that a node or a command hears. */
 export class WatchedPlan implements ShownPlan {
   readonly uid: string
+  readonly machines: MachineHistory
   view: views.PlanView
   stage = new LiveStage(0, [])
   /** The editions that have come as documents. */
@@ -118,8 +123,9 @@ export class WatchedPlan implements ShownPlan {
   /** By peer ID: the name in this plan, which differs from the peer's own if another peer has the same. */
   readonly #names = new Map<string, string>()
 
-  constructor(runId: string, start: StartDecision, now: number) {
+  constructor(runId: string, start: StartDecision, now: number, machines: MachineHistory) {
     this.uid = start.plan.uid
+    this.machines = machines
     this.roster = start.members.map(({ name }) => name)
     const named = start.spec.stages.map(({ name }) => ({ name, type: '', expectedSeconds: null }))
     this.view = views.newPlanView(runId, named, now)
@@ -152,7 +158,7 @@ export class WatchedPlan implements ShownPlan {
   }
 
   folder(): ResultFolder {
-    return this.results().folder(this.#end())
+    return { ...this.results().folder(this.#end()), machines: this.machines }
   }
 
   #end() {
@@ -211,6 +217,7 @@ export class WatchedPlan implements ShownPlan {
       this.view.sequence,
       decided.decision.members.map(({ name }) => name),
     )
+    if (decided.decision.kind !== 'abort') this.machines.cutAt(decided.decision.startAt)
     this.#told.settle(decided.decision)
     this.changedAt.clear()
     for (const { peer, name } of decided.decision.members) this.#names.set(peer, name)

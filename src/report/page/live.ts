@@ -29,6 +29,7 @@ function withNow(data: ReportData, state: RunNow | null): ReportData {
   })
   const series = plan.series === null ? data.series : [...data.series, plan.series]
   const overview = { ...data.overview, events: plan.events ?? data.overview.events }
+  // If both have a stage, the page draws the later one.
   const machines = plan.machines && {
     machines: { ...plan.machines, stages: [...(data.machines?.stages ?? []), ...plan.machines.stages] },
   }

@@ -1,5 +1,6 @@
 /** The section "Machines": the load, and below it what the clients and the servers did, as one picture with one time axis. */
 
+import type { ChartedFigure } from '../../results/machines/charted.ts'
 import {
   formatMicroseconds,
   formatSeconds,
@@ -10,10 +11,10 @@ import {
   plural,
 } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
-import type { MachineFigure, MachinesOverTime, ServerGap, SideSeries } from '../timeline/machine-types.ts'
+import type { MachinesOverTime, ServerGap, Side } from '../timeline/machine-types.ts'
 import type { ReportData, StageSeries } from '../types.ts'
 import type { Shade } from './charts/chart-marks.ts'
-import { type ChartedFigure, highestLine, highestPoints, machineLines, peakOf } from './charts/machine-lines.ts'
+import { type FigureInStages, highestLine, highestPoints, machineLines, peakOf } from './charts/machine-lines.ts'
 import { pictureButton } from './charts/picture.ts'
 import { runSpecs } from './charts/run-charts.ts'
 import { frameOf, isMeasured } from './charts/series-lines.ts'
@@ -23,8 +24,6 @@ import { type Child, h, list } from './dom.ts'
 import { cell, compare, detailsTable } from './table.ts'
 import { folded, paperWidth } from './view.ts'
 import { zoomOf } from './zoom.ts'
-
-type Side = 'clients' | 'servers'
 
 interface FigureRow {
   readonly title: string
@@ -36,7 +35,7 @@ interface FigureRow {
 }
 
 /** In the order of the charts. */
-const FIGURES: Readonly<Record<MachineFigure, FigureRow>> = {
+const FIGURES: Readonly<Record<ChartedFigure, FigureRow>> = {
   cpu: { title: 'CPU', format: formatShare, top: 1 },
   core: { title: 'busiest core', format: formatShare },
   link: { title: 'link', format: formatShare, top: 1 },
@@ -50,9 +49,9 @@ const FIGURES: Readonly<Record<MachineFigure, FigureRow>> = {
 const SIDES: Readonly<Record<Side, string>> = { clients: 'Clients', servers: 'Servers' }
 
 /** One figure of one side. */
-interface Panel extends ChartedFigure, FigureRow {
+interface Panel extends FigureInStages, FigureRow {
   readonly side: Side
-  readonly figure: MachineFigure
+  readonly figure: ChartedFigure
 }
 
 const TITLE = 'The load and the machines'
@@ -65,6 +64,7 @@ const TWO_COLUMNS_WIDTH = 860
 const CORE_COLOUR = 6
 /** The picture has this many notes about servers, and the table below it has the others too. */
 const GAPS_SHOWN = 3
+const NAMES_IN_TABLE = 20
 
 /** Draws the section. Nothing if the run has no counters of machines, like those of older releases. */
 export function machinesSection(data: ReportData): Child {
@@ -100,9 +100,9 @@ export function machinesSection(data: ReportData): Child {
 /** Returns a panel for each figure and side that has a value in these stages. */
 function panelsOf(machines: MachinesOverTime, stages: readonly StageSeries[], zoom: Period | null): Panel[] {
   const bySequence = new Map(machines.stages.map((stage) => [stage.sequence, stage]))
-  return (Object.keys(FIGURES) as MachineFigure[]).flatMap((figure) =>
+  return (Object.keys(FIGURES) as ChartedFigure[]).flatMap((figure) =>
     (Object.keys(SIDES) as Side[]).flatMap((side) => {
-      const seriesIn: Panel['seriesIn'] = ({ sequence }) => bySequence.get(sequence)?.[side]?.figures[figure]
+      const seriesIn: Panel['seriesIn'] = ({ sequence }) => bySequence.get(sequence)?.[side][figure]
       return stages.some(seriesIn) ? { ...FIGURES[figure], side, figure, stages, zoom, seriesIn } : []
     }),
   )
@@ -123,14 +123,14 @@ function charts(data: ReportData, { machines, stages, panels, gaps }: Picture): 
   const { rate, latency } = runSpecs(data, stages)
   // Only the charts of the load have the names of the stages, and explain the shades of its events.
   const frame = { xs: rate.xs, landmarks: rate.landmarks?.map((one) => ({ ...one, text: '' })) ?? [] }
-  const shades = gaps.map(({ from, to, text }): Shade => ({ kind: 'unread', from, to, event: text }))
+  const shades = gaps.map((gap): Shade => ({ kind: 'unread', from: gap.from, to: gap.to, event: noteOn(gap) }))
 
   const ofMachines = panels
     .filter((panel) => panel.figure !== 'core' && !isNone(panel))
     .map((panel): TimeSpec => {
       const { side, figure, title, format, top } = panel
       const core = panels.find((one) => figure === 'cpu' && one.figure === 'core' && one.side === side)
-      const isAlone = sidesOf(machines, side).every(({ count }) => count === 1)
+      const isAlone = machines.counts[side] === 1
       // As in the chart of the load, so that the reader can compare their marks.
       const isThroughput = format === formatThroughput
       const cores = core === undefined ? [] : [highestLine(core, core.title, CORE_COLOUR)]
@@ -157,29 +157,29 @@ function charts(data: ReportData, { machines, stages, panels, gaps }: Picture): 
   })
 }
 
-function sidesOf({ stages }: MachinesOverTime, side: Side): SideSeries[] {
-  return stages.flatMap((stage) => stage[side] ?? [])
-}
-
 /** Returns the machines of a side that have their own lines, in order. */
 function namesOf(machines: MachinesOverTime, side: Side): string[] {
-  const figures = sidesOf(machines, side).flatMap((one) => Object.values(one.figures))
+  const figures = machines.stages.flatMap((stage) => Object.values(stage[side]))
   return [...new Set(figures.flatMap(({ each = [] }) => each.map(({ name }) => name)))].sort(compare)
 }
 
 /** "3 clients and 1 server" */
 function countsOf(machines: MachinesOverTime): string {
   const counts = (Object.keys(SIDES) as Side[]).flatMap((side) => {
-    const count = Math.max(0, ...sidesOf(machines, side).map((one) => one.count))
+    const count = machines.counts[side]
     return count === 0 ? [] : plural(count, side.slice(0, -1))
   })
   return counts.join(' and ')
 }
 
+function noteOn({ from, to, names, reason }: ServerGap): string {
+  return `no reading of ${listed(names)} for ${formatSeconds(to - from)}: ${reason}`
+}
+
 function gapLines(gaps: readonly ServerGap[], origin: number): Child[] {
   const lines = gaps
     .slice(0, GAPS_SHOWN)
-    .map(({ from, text }) => [h('i', { class: 'shade unread' }), `${dayAndTime(origin, from)} UTC: ${text}`])
+    .map((gap) => [h('i', { class: 'shade unread' }), `${dayAndTime(origin, gap.from)} UTC: ${noteOn(gap)}`])
   return gaps.length > GAPS_SHOWN ? [...lines, `and ${plural(gaps.length - GAPS_SHOWN, 'more note')}`] : lines
 }
 
@@ -222,6 +222,7 @@ function gapsTable({ gaps, gapsLeftOut }: MachinesOverTime, origin: number): Chi
   return detailsTable(title, gaps, [
     ['Time (UTC)', ({ from }) => dayAndTime(origin, from)],
     ['Length', ({ from, to }) => cell(to - from, formatSeconds), { unit: 's' }],
-    ['Note', ({ text }) => text],
+    ['Servers', ({ names }) => listed(names, NAMES_IN_TABLE)],
+    ['Reason', ({ reason }) => reason],
   ])
 }

@@ -55,7 +55,7 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
   const charts = chartsSection(data)
   const machines = machinesSection(data)
   // A reader who has named servers wants to see them. The clients alone are a detail.
-  const leadsWithMachines = !isRunning && data.machines?.stages.some(({ servers }) => servers) === true
+  const leadsWithMachines = !isRunning && (data.machines?.counts.servers ?? 0) > 0
   const first = [
     // While the plan runs, it has no verdict to begin with.
     isRunning ? [now, machines, headSection(data)] : [headSection(data), now],

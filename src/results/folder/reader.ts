@@ -7,6 +7,7 @@ import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
 import { FORMAT, type Outline, outlineSchema, type RunSummary, summarySchema } from '../../criteria/mod.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
+import type { MachineHistory } from '../machines/history.ts'
 import { type DecisionLine, decisionLineSchema } from '../reports/plan-record.ts'
 import { isLatencyLogNote, type Latency, parseLatencyLine } from '../tables/latency-log.ts'
 import {
@@ -38,6 +39,8 @@ export interface ResultFolder {
   readonly latencies: readonly Latency[]
   /** The latencies of all agents over time, joined into few enough rows for a page. None up to format 9. */
   readonly latencyRows?: readonly LatencyRow[]
+  /** What the clients and the servers did over time. Only a page needs it, so `readResults` leaves it out. */
+  readonly machines?: MachineHistory
   /** YAML as submitted. */
   readonly plan: string
 }

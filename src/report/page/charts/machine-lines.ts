@@ -7,7 +7,7 @@ import type { ChartLine } from './chart.ts'
 import { edgesOf, valuesAtEdges } from './intervals.ts'
 
 /** One figure in the stages of a chart. */
-export interface ChartedFigure {
+export interface FigureInStages {
   readonly stages: readonly StageSeries[]
   /** The time that the chart shows; null for all of it. */
   readonly zoom: Period | null
@@ -31,7 +31,7 @@ const HIGHEST_COLOUR = 1
 const NAME_LETTERS_MAX = 32
 
 /** Returns a line for each of a few machines, or else the median and the highest. `machines`: their names, which choose the colours. */
-export function machineLines(figure: ChartedFigure, machines: readonly string[]): ChartLine[] {
+export function machineLines(figure: FigureInStages, machines: readonly string[]): ChartLine[] {
   const { stages, seriesIn } = figure
   const all = stages.flatMap((stage) => seriesIn(stage) ?? [])
   if (all.some(({ each }) => each === undefined)) {
@@ -54,7 +54,7 @@ export function machineLines(figure: ChartedFigure, machines: readonly string[])
 }
 
 /** Returns the line of the highest value in each interval. Its label is `word`, followed by the machine that stands out. */
-export function highestLine(figure: ChartedFigure, word: string, index: number): ChartLine {
+export function highestLine(figure: FigureInStages, word: string, index: number): ChartLine {
   const { stages, seriesIn } = figure
   const names = valuesAtEdges(stages, (stage) => {
     const series = seriesIn(stage)
@@ -70,7 +70,7 @@ export function highestLine(figure: ChartedFigure, word: string, index: number):
 }
 
 /** Returns the highest value of each interval in the shown time that has one. */
-export function highestPoints({ stages, zoom, seriesIn }: ChartedFigure): HighestPoint[] {
+export function highestPoints({ stages, zoom, seriesIn }: FigureInStages): HighestPoint[] {
   return stages.flatMap((stage) => {
     const series = seriesIn(stage)
     const edges = edgesOf(stage)

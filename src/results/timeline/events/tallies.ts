@@ -4,6 +4,7 @@
  */
 
 import type { EventLoad } from '../../../criteria/mod.ts'
+import { firstIndexWhere } from '../../../shared/numbers.ts'
 import { addHistograms, type FineHistogram, percentileOf, trimmed } from '../../../work/results/fine-histogram.ts'
 import type { Period } from './happenings.ts'
 
@@ -128,14 +129,7 @@ export class KeptTallies {
   }
 
   #countBefore(ms: number): number {
-    let low = 0
-    let high = this.#all.length
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if ((this.#all[middle] as Tally).atMs < ms) low = middle + 1
-      else high = middle
-    }
-    return low
+    return firstIndexWhere(this.#all, ({ atMs }) => atMs >= ms)
   }
 }
 

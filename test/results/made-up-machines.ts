@@ -1,0 +1,99 @@
+/** Made-up clients and servers for a `History`. Their counters follow a load, with a little noise and with planted troubles. */
+
+import { MachineHistory } from '../../src/results/machines/history.ts'
+import type { MachineRow, MachineSample } from '../../src/work/machines/sample.ts'
+import { Prng } from '../sim/prng.ts'
+import { STARTED_AT } from './samples.ts'
+
+/** Times are seconds after the start of the stage. */
+export type MachinePlant = { readonly name: string; readonly from: number; readonly until: number } & (
+  | { readonly kind: 'full cpu' }
+  /** An operation takes 20 times as long on this disk. */
+  | { readonly kind: 'slow disk'; readonly disk: string }
+  | { readonly kind: 'unread'; readonly reason: string }
+)
+
+export interface MachinesSketch {
+  readonly clients: readonly string[]
+  readonly servers: readonly string[]
+  readonly seconds: number
+  /** Of the clients. Default: 1 s. */
+  readonly intervalSeconds?: number
+  /** Default: that of the clients. */
+  readonly serverIntervalSeconds?: number
+  readonly plants?: readonly MachinePlant[]
+  /** The share of the usual load at this second. Default: 1. */
+  loadAt?(second: number): number
+}
+
+/** What a machine does under the usual load, within `NOISE`. */
+export const USUAL = {
+  clients: { cpu: 0.22, link: 0.2 },
+  servers: { cpu: 0.4, link: 0.6, diskMs: 0.4 },
+}
+export const NOISE = 0.1
+const LINK_BYTES_PER_SECOND = 12.5e9
+const CORES = 32
+const DISKS = ['nvme0n1', 'nvme1n1', 'nvme2n1', 'nvme3n1']
+
+export function* rowsOfMachines(sketch: MachinesSketch, side: 'clients' | 'servers'): Generator<MachineRow> {
+  const prng = new Prng(side.length + sketch[side].length)
+  const seconds = (side === 'servers' ? sketch.serverIntervalSeconds : undefined) ?? sketch.intervalSeconds ?? 1
+  for (let from = 0; from < sketch.seconds; from += seconds) {
+    const middle = from + seconds / 2
+    const current = (sketch.plants ?? []).filter((plant) => plant.from <= middle && middle < plant.until)
+    const load = sketch.loadAt?.(middle) ?? 1
+    for (const name of sketch[side]) {
+      const plants = current.filter((plant) => plant.name === name)
+      if (plants.some(({ kind }) => kind === 'unread')) continue
+      const around = (usual: number): number => usual * (1 + NOISE * (prng.next() - prng.next()))
+      yield {
+        name,
+        endedAt: STARTED_AT + 1000 * (from + seconds),
+        sample: sampleOf({ side, seconds, load, plants, around }),
+      }
+    }
+  }
+}
+
+/** Returns the rows and the gaps of all machines, as a page gets them. */
+export function historyOfMachines(sketch: MachinesSketch, history = new MachineHistory()): MachineHistory {
+  for (const side of ['clients', 'servers'] as const) {
+    history[side].expect(sketch[side])
+    for (const row of rowsOfMachines(sketch, side)) history[side].add(row)
+  }
+  for (const plant of sketch.plants ?? []) {
+    if (plant.kind !== 'unread') continue
+    const { name, from, until, reason } = plant
+    history.addGap({ name, from: STARTED_AT + 1000 * from, until: STARTED_AT + 1000 * until, reason })
+  }
+  return history
+}
+
+interface Moment {
+  readonly side: 'clients' | 'servers'
+  readonly seconds: number
+  readonly load: number
+  readonly plants: readonly MachinePlant[]
+  around(usual: number): number
+}
+
+function sampleOf({ side, seconds, load, plants, around }: Moment): MachineSample {
+  const cpu = plants.some(({ kind }) => kind === 'full cpu') ? 1 : around(load * USUAL[side].cpu)
+  const bytes = around(load * USUAL[side].link) * LINK_BYTES_PER_SECOND * seconds
+  const [receivedBytes, sentBytes] = side === 'clients' ? [bytes, bytes / 100] : [bytes / 100, bytes]
+  const disks = DISKS.map((name) => {
+    const readBytes = bytes / DISKS.length
+    const reads = readBytes / 2 ** 17
+    const factor = plants.some((plant) => plant.kind === 'slow disk' && plant.disk === name) ? 20 : 1
+    const readMs = reads * around(factor * USUAL.servers.diskMs)
+    return { name, reads, readBytes, readMs, writes: 0, writtenBytes: 0, writeMs: 0 }
+  })
+  return {
+    seconds,
+    cpu: { cores: CORES, busySeconds: cpu * CORES * seconds, busiestCore: Math.min(1, around(1.5 * cpu)) },
+    links: [{ name: 'eth0', receivedBytes, sentBytes, speed: LINK_BYTES_PER_SECOND }],
+    tcp: { sent: Math.round(sentBytes / 9000), retransmitted: 0 },
+    ...(side === 'servers' && { disks }),
+  }
+}
