@@ -1,0 +1,93 @@
+/**
+ * Counts stacked devices once. A partition, a RAID, a volume, a bond, a VLAN, a bridge and a tunnel repeat the work of the devices below
+ * them, so only the lowest ones count. Those are also the ones that can be slow or full.
+ */
+
+import { speedIn } from './proc.ts'
+import type { MachineReading } from './reading.ts'
+import type { DiskSample, LinkSample } from './sample.ts'
+
+/** What /sys says about a machine's devices, by their names. */
+export interface DeviceFacts {
+  /** Partitions, and devices that consist of others. */
+  readonly stackedDisks: ReadonlySet<string>
+  /** Disks whose counters are switched off. */
+  readonly uncountedDisks: ReadonlySet<string>
+  /** Interfaces that send through others. */
+  readonly stackedLinks: ReadonlySet<string>
+  /** Bytes per second. */
+  readonly speeds: ReadonlyMap<string, number>
+}
+
+/** Commands for `sh` that print the text for `factsIn`. They need no root, and their exit status means nothing. */
+export const FACTS_SCRIPT = [
+  'grep -s . /dev/null /sys/class/net/*/speed /sys/class/block/*/partition /sys/class/block/*/queue/iostats',
+  'ls -d /sys/class/block/*/slaves/* /sys/class/net/*/lower_* 2> /dev/null',
+].join('\n')
+
+/** Parses what `FACTS_SCRIPT` prints. */
+export function factsIn(text: string): DeviceFacts {
+  const namesIn = (pattern: RegExp): Set<string> => new Set([...text.matchAll(pattern)].map(([, name = '']) => name))
+  const speeds = new Map<string, number>()
+  for (const [, name = '', megabits = ''] of text.matchAll(/^\/sys\/class\/net\/([^/\n]+)\/speed:(.*)$/gm)) {
+    const speed = speedIn(megabits)
+    if (speed !== undefined) speeds.set(name, speed)
+  }
+  return {
+    stackedDisks: namesIn(/^\/sys\/class\/block\/([^/\n]+)\/(?:partition:|slaves\/)/gm),
+    uncountedDisks: namesIn(/^\/sys\/class\/block\/([^/\n]+)\/queue\/iostats:0$/gm),
+    stackedLinks: namesIn(/^\/sys\/class\/net\/([^/\n]+)\/lower_/gm),
+    speeds,
+  }
+}
+
+const NO_FACTS = factsIn('')
+
+/**
+ * Returns a reading with only the disks and interfaces that count, and with the speeds of `facts`. The usual names of stacked devices are
+ * recognized without facts. If the counters of a disk are switched off, the disks are unknown: the others would pass for all.
+ */
+export function countedOnce(reading: MachineReading, facts: DeviceFacts = NO_FACTS): MachineReading {
+  const disks = lowestDisks(reading.disks ?? [], facts)
+  const links = lowestLinks(reading.links ?? [], facts).map((link) => {
+    const speed = facts.speeds.get(link.name)
+    return speed === undefined ? link : { ...link, speed }
+  })
+  return { ...reading, links, disks: disks.some(({ name }) => facts.uncountedDisks.has(name)) ? undefined : disks }
+}
+
+/** Devices that keep their data on other disks, in files or in memory, and drives for removable media. */
+const NOT_A_DISK =
+  /^(dm-|md|md_d|bcache|drbd|zd|loop|ram|zram|sr|fd)\d|^(md_|emcpower|VxVM|VxDMP)|^mmcblk\d+(boot|rpmb)/
+
+function lowestDisks(disks: readonly DiskSample[], { stackedDisks }: DeviceFacts): DiskSample[] {
+  const names = new Set(disks.map(({ name }) => name))
+  // With several paths to an NVMe namespace, `nvme0n1` repeats `nvme0c0n1` and `nvme0c1n1`, or counts nothing on older kernels.
+  const withPaths = new Set([...names].flatMap((name) => /^(nvme\d+)c\d+(n\d+)$/.exec(name)?.slice(1).join('') ?? []))
+  // A virtual machine may have `xvda1` without `xvda`.
+  const isPartition = (name: string): boolean => {
+    const [, numbered, lettered] = /^(?:(.*\d)p|(.*\D))\d+$/.exec(name) ?? []
+    return names.has(numbered ?? lettered ?? '')
+  }
+  return disks.filter(
+    ({ name }) => !(stackedDisks.has(name) || NOT_A_DISK.test(name) || withPaths.has(name) || isPartition(name)),
+  )
+}
+
+/** Bonds, bridges, VLANs and tunnels. */
+const STACKED_LINK =
+  /^(bond|team|br|virbr|vmbr|docker|cni|podman|lxcbr|lxdbr|vlan|macvlan|ipvlan|vxlan|tun|tunl|wg|sit|gre|gretap|erspan|ip6tnl|ip6gre|ifb|dummy|tailscale)\d|^(br-|ovs-|vxlan|genev|cilium_|kube-|ip6?_vti)|\.\d+$/
+/** The ends of cables to containers and virtual machines. They come and go, and their speeds are made up. */
+const GUEST_LINK = /^(veth|vnet|tap|macvtap|cali|lxc|fw(br|pr|ln))/
+const LOOPBACK = 'lo'
+
+/** A container may see nothing but its end of a cable, a VLAN or the loopback. Then that is its interface. */
+function lowestLinks(links: readonly LinkSample[], { stackedLinks }: DeviceFacts): readonly LinkSample[] {
+  const outward = links.filter(({ name }) => name !== LOOPBACK)
+  const lowest = outward.filter(({ name }) => !stackedLinks.has(name) && !STACKED_LINK.test(name))
+  const own = lowest.filter(({ name }) => !GUEST_LINK.test(name))
+  const used = outward.filter(({ receivedBytes, sentBytes }) => receivedBytes + sentBytes > 0)
+  return (
+    [own, lowest, used.slice(0, 1)].find(({ length }) => length > 0) ?? links.filter(({ name }) => name === LOOPBACK)
+  )
+}
