@@ -117,8 +117,6 @@ function writeConfig(): void {
     description: 'A distributed storage benchmark without a controller',
     markdown: { link: { checkDeadLinks: true, checkAnchors: true } },
     search: { codeBlocks: true },
-    // Not every web server finds a page without its ending.
-    route: { cleanUrls: false },
     llms: false,
     builderConfig: { output: { cleanDistPath: true } },
     themeConfig: { sidebar: { '/': sidebar }, nav: [{ text: 'Changelog', link: '/CHANGELOG' }] },

@@ -87,8 +87,10 @@ function usersOf(flag: Flag): string[] {
 }
 
 function rowOf({ name, value, help, env, required }: Flag): string[] {
+  // Markdown would turn an example of a URL into a link.
+  const text = help.replace(/'?\bhttps?:\/\/[^\s,;)]+/g, '`$&`')
   return [
     `\`--${name}${value === null ? '' : ` ${value}`}\``,
-    `${help}${env === undefined ? '' : ` (or \`${env}\`)`}${required ? '; required' : ''}`,
+    `${text}${env === undefined ? '' : ` (or \`${env}\`)`}${required ? '; required' : ''}`,
   ]
 }
