@@ -1,6 +1,6 @@
 /** The metrics of a node or a command for Prometheus. */
 
-import prom from 'prom-client'
+import prom from '@prometheus-io/client'
 import { z } from 'zod'
 import { now as clock, runtimeName } from '../../mesh/mod.ts'
 import type { DecisionLine, ResultFolder, RunSummary } from '../../results/mod.ts'
