@@ -1,4 +1,4 @@
-// Installs a Node and an npm from the registry into node_modules. Node 12.0 runs this file, so it has no `import`, `?.` or `??`.
+// Installs a Node and an npm from the registry. Node 12.0 runs this file, so it has no `import`, `?.` or `??`.
 const { execFileSync, spawnSync } = require('child_process')
 const { existsSync, mkdirSync, renameSync, symlinkSync, writeFileSync } = require('fs')
 const path = require('path')
@@ -35,17 +35,19 @@ function download(packages, folder, flags = []) {
   throw new Error(`Cannot get ${packages.join(' and ')} from the npm registry:\n${why}`)
 }
 
-/** Calls `install` with variables that select a new Node and npm. Then moves both into node_modules, which `npm ci` empties. */
-function withNewNode(install) {
-  process.stderr.write(`Installing Node ${config.localNode} into node_modules, because this machine's is too old ...\n`)
-  const work = path.join(root, '.local-node')
+/** Calls `install` with variables that select a new Node and npm. Then moves both to `place`; `npm ci` would have removed them from node_modules. */
+function withNewNode(install, place = LOCAL_HOME) {
+  const isInCheckout = place === LOCAL_HOME
+  const where = isInCheckout ? 'node_modules' : place
+  process.stderr.write(`Installing Node ${config.localNode} into ${where}, because this machine's is too old ...\n`)
+  const work = path.join(isInCheckout ? root : path.dirname(place), '.local-node')
   // A setup that was killed has left it.
   remove(work)
 
   try {
     const home = fetchNode(work)
     install(environmentOf(home))
-    renameSync(home, LOCAL_HOME)
+    renameSync(home, place)
   } finally {
     remove(work)
   }

@@ -1,13 +1,11 @@
 // Steps of npm around a package. npm runs `prepare` also for somebody who installs from a Git address or a folder.
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { makeDist } from './dist.js'
 import { root, run } from './runtime.cjs'
 import { speedUp } from './warm-up.js'
 
 const lock = path.join(root, 'package-lock.json')
-/** Users get the versions that were tested. npm leaves the lock file out of packages, but not a file of this name. */
-const shrinkwrap = path.join(root, 'npm-shrinkwrap.json')
 const manifest = path.join(root, 'package.json')
 const PREPARE = 'node scripts/package.js prepare'
 
@@ -22,13 +20,10 @@ const steps = {
   },
   prepack: async () => {
     await makeComplete()
-    writeFileSync(shrinkwrap, forUsers(readFileSync(lock, 'utf8')))
-    setPrepare(undefined)
+    // npm would warn users about a `prepare`.
+    setManifest({ prepare: undefined, dependencies: testedVersions() })
   },
-  postpack: () => {
-    setPrepare(PREPARE)
-    rmSync(shrinkwrap, { force: true })
-  },
+  postpack: () => setManifest({ prepare: PREPARE, dependencies: lockedPackages()[''].dependencies }),
 }
 
 /** Makes dist/, and first installs the compiler if it is missing. */
@@ -37,19 +32,35 @@ async function makeComplete() {
   await makeDist()
 }
 
-/** The package that users get has no `prepare`, because npm would warn them about it. It is the last script, so that it returns to its place. */
-function setPrepare(prepare) {
-  const { scripts, ...rest } = JSON.parse(readFileSync(manifest, 'utf8'))
-  writeFileSync(manifest, `${JSON.stringify({ ...rest, scripts: { ...scripts, prepare } }, null, 2)}\n`)
+/** Changes package.json. `prepare` is its last script, so that it returns to its place. */
+function setManifest({ prepare, dependencies }) {
+  const old = JSON.parse(readFileSync(manifest, 'utf8'))
+  const changed = { ...old, dependencies, scripts: { ...old.scripts, prepare } }
+  writeFileSync(manifest, `${JSON.stringify(changed, null, 2)}\n`)
 }
 
-/** Without what only developers need, and without the addresses that the packages came from. */
-function forUsers(text) {
-  const { packages, ...rest } = JSON.parse(text)
-  const kept = Object.entries(packages).flatMap(([name, { dev, resolved: _, devDependencies: __, ...entry }]) =>
-    dev === true ? [] : [[name, entry]],
-  )
-  return `${JSON.stringify({ ...rest, packages: Object.fromEntries(kept) }, null, 2)}\n`
+function lockedPackages() {
+  return JSON.parse(readFileSync(lock, 'utf8')).packages
+}
+
+/**
+ * Returns every package that Paceline needs at run time, direct or not, with its tested version. npm ignores the lock file and the
+ * shrinkwrap of a package that it installs, but it uses these versions wherever they fit. If the lock file has two versions of a package,
+ * the newer one is pinned, because only its line still gets releases.
+ */
+function testedVersions() {
+  const packages = lockedPackages()
+  const versions = new Map()
+  for (const [place, { dev, version }] of Object.entries(packages)) {
+    const name = place.split('node_modules/').at(-1)
+    // A project must keep its own version of Node's types.
+    const isOnlyTypes = name.startsWith('@types/') || name === 'undici-types'
+    if (place === '' || dev === true || isOnlyTypes) continue
+
+    const isNewer = version.localeCompare(versions.get(name) ?? '', 'en', { numeric: true }) > 0
+    if (isNewer) versions.set(name, version)
+  }
+  return { ...Object.fromEntries(versions), ...packages[''].dependencies }
 }
 
 await steps[process.argv[2]]()

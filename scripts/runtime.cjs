@@ -48,6 +48,9 @@ const NODE_MIN = [22, 18]
 const LOCAL_HOME = path.join(root, 'node_modules', 'node')
 const LOCAL_NODE = path.join(LOCAL_HOME, 'bin', process.platform === 'win32' ? 'node.exe' : 'node')
 
+/** Where the setup puts that Node for an installed package, whose own folder may belong to root. */
+const packageHome = () => path.join(cacheOfUser(), 'node')
+
 /** Our substitute for the library. Node 26 needs it, and minimal systems lack it. */
 const LIBATOMIC_FOLDER = path.join(root, 'scripts', 'libatomic', `${process.platform}-${process.arch}`)
 
@@ -63,14 +66,26 @@ function runsSources() {
   return process.versions.deno !== undefined || Boolean(process.features.typescript)
 }
 
-/** The Node to use: the current one if it is fit, else the one in node_modules; undefined if there is neither. */
+/** The Node to use: the current one if it is fit, else one that was installed for Paceline; undefined if there is neither. */
 function findNode() {
   // The current one may be in node_modules, and npm may just have removed it.
   const isUsable = isNewEnough(process.versions.node) && existsSync(process.execPath)
   if (isUsable && runsSources()) return process.execPath
   if (existsSync(LOCAL_NODE)) return realpathSync(LOCAL_NODE)
   // A bundle needs no TypeScript.
-  return isUsable ? process.execPath : findNodeBeside()
+  return isUsable ? process.execPath : findNodeBeside() || findNodeOfPackage()
+}
+
+/** The Node that the setup has installed for this package and this user. */
+function findNodeOfPackage() {
+  if (!isInstalled()) return undefined
+  try {
+    const node = path.join(packageHome(), 'bin', path.basename(LOCAL_NODE))
+    return existsSync(node) ? realpathSync(node) : undefined
+  } catch {
+    // The user has no cache folder. The setup says what to do about that.
+    return undefined
+  }
 }
 
 /** The npm package `node` in a project that has installed Paceline. */
@@ -148,6 +163,7 @@ module.exports = {
   LIBATOMIC_FOLDER,
   LOCAL_HOME,
   LOCAL_NODE,
+  packageHome,
   root,
   run,
   runsSources,

@@ -1,21 +1,39 @@
 // Prepares a checkout: gets a local Node if this machine's is unfit, and then installs the dependencies from the lock file.
-// Does nothing if everything is there. Node 12.0 runs this file, so it has no `import`, `?.` or `??`.
+// An installed package only gets the Node. Does nothing if everything is there.
+// Node 12.0 runs this file, so it has no `import`, `?.` or `??`.
 const { spawnSync } = require('child_process')
 const { existsSync, openSync, statSync } = require('fs')
 const path = require('path')
 const { linkLocalNode, QUIET, withNewNode } = require('./local-node.cjs')
-const { environmentFor, findNode, LOCAL_NODE, root, run, runsSources } = require('./runtime.cjs')
+const {
+  environmentFor,
+  findNode,
+  isInstalled,
+  LOCAL_NODE,
+  packageHome,
+  root,
+  run,
+  runsSources,
+} = require('./runtime.cjs')
+
+const isPackage = isInstalled() && !existsSync(path.join(root, 'package-lock.json'))
 
 try {
-  setUp()
+  waitForOtherSetups()
+  if (isPackage) setUpPackage()
+  else setUpCheckout()
 } catch (error) {
-  process.stderr.write(`The setup failed: ${error.message}\nFix that, and run "npm run setup" again.\n`)
+  const command = isPackage ? 'this command' : '"npm run setup"'
+  process.stderr.write(`The setup failed: ${error.message}\nFix that, and run ${command} again.\n`)
   process.exitCode = 1
 }
 
-function setUp() {
-  waitForOtherSetups()
+function setUpPackage() {
+  if (findNode() === undefined) withNewNode(() => {}, packageHome())
+  process.stderr.write('Paceline is ready.\n')
+}
 
+function setUpCheckout() {
   const needsLocalNode = !runsSources() || process.execPath === LOCAL_NODE
   if (!hasDependencies() || (needsLocalNode && !existsSync(LOCAL_NODE))) {
     // An old npm can't read the lock file. On an old Node, every npm leaves out the bundler's binary.

@@ -70,6 +70,21 @@ describe('programs of docs/reference/library.md', () => {
     expect(example.replace(/^(\/\/ .*\n)+/, '')).toBe(programs[0])
   })
 
+  it('get the versions of the lock file', () => {
+    const versionsIn = (folder: string) => {
+      const { packages } = JSON.parse(readFileSync(path.join(folder, 'package-lock.json'), 'utf8'))
+      return Object.entries<{ version: string }>(packages)
+        .map(([place, { version }]) => `${place.split('node_modules/').at(-1)}@${version}`)
+        .filter((name) => !/^(@undefined|paceline@|@types\/|undici-types@)/.test(name))
+    }
+    const [installed, tested] = [versionsIn(project), versionsIn(root)]
+    expect(installed.length).toBeGreaterThan(100)
+
+    // An older major version beside a pinned one is npm's choice.
+    const isPinned = (name: string) => tested.filter((one) => one.startsWith(name.replace(/[^@]*$/, ''))).length < 2
+    expect(installed.filter((name) => isPinned(name) && !tested.includes(name))).toEqual([])
+  })
+
   it('are correct in strict TypeScript', () => {
     const types = path.join(root, 'node_modules/@types')
     const tsc = [path.join(root, 'node_modules/typescript/bin/tsc'), '--strict', '--noEmit', '--module', 'nodenext']
@@ -165,7 +180,7 @@ it('the installed package runs plans on Node and works as a library', { timeout:
   }
   const node = path.join(modules, 'node')
   await rm(node, { force: true })
-  const advice = expect.stringContaining('Run "npm install node@26" in your project')
+  const advice = expect.stringContaining(`Run "node ${modules}/paceline/scripts/setup.cjs" once`)
   expect(onOldNode()).toEqual({ stdout: '', stderr: advice, status: 2 })
   await mkdir(path.join(node, 'bin'), { recursive: true })
   await writeFile(path.join(node, 'package.json'), JSON.stringify({ version: process.versions.node }))

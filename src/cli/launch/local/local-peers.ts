@@ -295,6 +295,9 @@ function ownProgram(
     ...storage,
     ...(secretFile === null ? [] : [secretFile]),
   ]
-  const main = place(import.meta.url.endsWith('.ts') ? '../../main.ts' : '../../main.js')
-  return [process.execPath, 'run', ...ownPermissions(folders), main]
+  // A package has no deno.json that tells Deno to use the dependencies that npm has installed.
+  const main = import.meta.url.endsWith('.ts')
+    ? [place('../../main.ts')]
+    : ['--node-modules-dir=manual', place('../../main.js')]
+  return [process.execPath, 'run', ...ownPermissions(folders), ...main]
 }
