@@ -1,6 +1,6 @@
 /** The section "Machines": the load, and below it what the clients and the servers did, as one picture with one time axis. */
 
-import type { ChartedFigure } from '../../results/machines/charted.ts'
+import type { MachineFigure } from '../../work/machines/figures.ts'
 import {
   formatMicroseconds,
   formatSeconds,
@@ -14,7 +14,7 @@ import { sum } from '../../shared/numbers.ts'
 import type { MachinesOverTime, ServerGap, Side } from '../timeline/machine-types.ts'
 import type { ReportData, StageSeries } from '../types.ts'
 import type { Shade } from './charts/chart-marks.ts'
-import { type FigureInStages, highestLine, highestPoints, machineLines, peakOf } from './charts/machine-lines.ts'
+import { type FigureInStages, coreLine, highestPoints, machineLines, peakOf } from './charts/machine-lines.ts'
 import { pictureButton } from './charts/picture.ts'
 import { runSpecs } from './charts/run-charts.ts'
 import { frameOf, isMeasured } from './charts/series-lines.ts'
@@ -30,19 +30,22 @@ interface FigureRow {
   readonly format: (value: number) => string
   /** The axis reaches at least this value, so that a small share looks small. */
   readonly top?: number
-  /** If it is 0 all the time, a sentence with these words takes the place of its chart. */
-  readonly none?: string
+  /** If it stays below this value, a few words below the picture take the place of its chart. */
+  readonly quietBelow?: number
 }
 
+/** A machine without any load moves about this much. */
+const QUIET_MIB_PER_SECOND = 0.1
+
 /** In the order of the charts. */
-const FIGURES: Readonly<Record<ChartedFigure, FigureRow>> = {
+const FIGURES: Readonly<Record<MachineFigure, FigureRow>> = {
   cpu: { title: 'CPU', format: formatShare, top: 1 },
   core: { title: 'busiest core', format: formatShare },
   link: { title: 'link', format: formatShare, top: 1 },
-  network: { title: 'network', format: formatThroughput, none: 'network traffic' },
-  retransmits: { title: 'TCP retransmits', format: formatShare, top: 0.01, none: 'TCP retransmits' },
-  diskRead: { title: 'disk reads', format: formatThroughput },
-  diskWritten: { title: 'disk writes', format: formatThroughput },
+  network: { title: 'network traffic', format: formatThroughput, quietBelow: QUIET_MIB_PER_SECOND },
+  retransmits: { title: 'TCP retransmits', format: formatShare, top: 0.01, quietBelow: 0.001 },
+  diskRead: { title: 'disk reads', format: formatThroughput, quietBelow: QUIET_MIB_PER_SECOND },
+  diskWritten: { title: 'disk writes', format: formatThroughput, quietBelow: QUIET_MIB_PER_SECOND },
   nfsRoundTrip: { title: 'NFS round trip', format: formatMicroseconds },
   diskTime: { title: 'disk latency', format: formatMicroseconds },
 }
@@ -51,20 +54,23 @@ const SIDES: Readonly<Record<Side, string>> = { clients: 'Clients', servers: 'Se
 /** One figure of one side. */
 interface Panel extends FigureInStages, FigureRow {
   readonly side: Side
-  readonly figure: ChartedFigure
+  readonly figure: MachineFigure
 }
 
 const TITLE = 'The load and the machines'
 /** The heights of all plots together, and the limits for one, CSS pixels. With its titles, the picture then has about a slide's shape. */
-const PLOTS_HEIGHT = 450
-const PLOT_HEIGHT = { least: 76, most: 150 }
+const PLOTS_HEIGHT = 380
+const PLOT_HEIGHT = { least: 76, most: 120 }
 /** From this width of the window on, the picture has two columns. machines.css has the same number. */
 const TWO_COLUMNS_WIDTH = 860
-/** The colour of the busiest core, as a number for `lineName`: grey, since the first four belong to machines. */
-const CORE_COLOUR = 6
 /** The picture has this many notes about servers, and the table below it has the others too. */
 const GAPS_SHOWN = 3
 const NAMES_IN_TABLE = 20
+
+/** Tells whether the picture takes the place of the load's own charts. A reader who has named servers wants to see them first. */
+export function leadsWithMachines({ machines, series }: ReportData): boolean {
+  return series.length > 0 && (machines?.counts.servers ?? 0) > 0
+}
 
 /** Draws the section. Nothing if the run has no counters of machines, like those of older releases. */
 export function machinesSection(data: ReportData): Child {
@@ -76,7 +82,7 @@ export function machinesSection(data: ReportData): Child {
   if (machines === undefined || stages.length === 0) return null
 
   const panels = panelsOf(machines, stages, zoom)
-  if (panels.length === 0 && machines.gaps.length === 0) return null
+  if (panels.length === 0 && !leadsWithMachines(data)) return null
 
   const period = zoom ?? { from: stages[0]?.from ?? 0, to: stages.at(-1)?.to ?? 0 }
   const gaps = machines.gaps.filter(({ from, to }) => from <= period.to && to >= period.from)
@@ -86,12 +92,12 @@ export function machinesSection(data: ReportData): Child {
     { id: 'machines', 'aria-labelledby': 'machines-title' },
     h(
       'div',
-      { class: 'chart pictured' },
+      { class: 'chart pictured machines' },
       h('div', { class: 'chart-head' }, h('h2', { id: 'machines-title' }, TITLE), pictureButton(TITLE)),
       h('p', { class: 'load' }, about.filter(Boolean).join(' · ')),
       h('div', { class: 'panels' }, charts(data, { machines, stages, panels, gaps })),
       list('server-gaps', gapLines(gaps, data.origin)),
-      h('p', { class: 'caption' }, captionOf(panels).join(' ')),
+      h('p', { class: 'caption' }, captionOf(machines, panels).join(' ')),
     ),
     folded('machines', 'Show as table', () => [figuresTable(panels, data.origin), gapsTable(machines, data.origin)]),
   )
@@ -100,7 +106,7 @@ export function machinesSection(data: ReportData): Child {
 /** Returns a panel for each figure and side that has a value in these stages. */
 function panelsOf(machines: MachinesOverTime, stages: readonly StageSeries[], zoom: Period | null): Panel[] {
   const bySequence = new Map(machines.stages.map((stage) => [stage.sequence, stage]))
-  return (Object.keys(FIGURES) as ChartedFigure[]).flatMap((figure) =>
+  return (Object.keys(FIGURES) as MachineFigure[]).flatMap((figure) =>
     (Object.keys(SIDES) as Side[]).flatMap((side) => {
       const seriesIn: Panel['seriesIn'] = ({ sequence }) => bySequence.get(sequence)?.[side][figure]
       return stages.some(seriesIn) ? { ...FIGURES[figure], side, figure, stages, zoom, seriesIn } : []
@@ -108,8 +114,13 @@ function panelsOf(machines: MachinesOverTime, stages: readonly StageSeries[], zo
   )
 }
 
-function isNone(panel: Panel): boolean {
-  return panel.none !== undefined && peakOf(highestPoints({ ...panel, zoom: null }))?.value === 0
+/** It looks at the whole run, so that the charts stay in their places when the reader zooms. */
+function isQuiet(panel: Panel): boolean {
+  return peakInRun(panel) < (panel.quietBelow ?? 0)
+}
+
+function peakInRun(panel: Panel): number {
+  return peakOf(highestPoints({ ...panel, zoom: null }))?.value ?? 0
 }
 
 interface Picture {
@@ -126,14 +137,14 @@ function charts(data: ReportData, { machines, stages, panels, gaps }: Picture): 
   const shades = gaps.map((gap): Shade => ({ kind: 'unread', from: gap.from, to: gap.to, event: noteOn(gap) }))
 
   const ofMachines = panels
-    .filter((panel) => panel.figure !== 'core' && !isNone(panel))
+    .filter((panel) => panel.figure !== 'core' && !isQuiet(panel))
     .map((panel): TimeSpec => {
       const { side, figure, title, format, top } = panel
       const core = panels.find((one) => figure === 'cpu' && one.figure === 'core' && one.side === side)
       const isAlone = machines.counts[side] === 1
       // As in the chart of the load, so that the reader can compare their marks.
       const isThroughput = format === formatThroughput
-      const cores = core === undefined ? [] : [highestLine(core, core.title, CORE_COLOUR)]
+      const cores = core === undefined ? [] : [coreLine(core, panel)]
       return {
         ...frame,
         title: `${SIDES[side]}: ${title}${isThroughput ? ' (MiB/s)' : ''}`,
@@ -151,8 +162,10 @@ function charts(data: ReportData, { machines, stages, panels, gaps }: Picture): 
   const all = [rate, latency].map((spec) => ({ ...spec, title: `Load: ${spec.title}` })).concat(ofMachines)
   const columns = (paperWidth() ?? innerWidth) < TWO_COLUMNS_WIDTH ? 1 : 2
   const height = Math.max(PLOT_HEIGHT.least, Math.min(PLOT_HEIGHT.most, PLOTS_HEIGHT / Math.ceil(all.length / 2)))
+  // If the last row has one chart, the row above it ends the other column.
+  const firstWithTimes = columns === 1 ? 0 : all.length - 2 - (all.length % 2)
   return all.map((spec, at) => {
-    const panel = { picture: TITLE, hasTimes: columns === 1 || at >= all.length - columns }
+    const panel = { picture: TITLE, hasTimes: at >= firstWithTimes }
     return timeChart(spec.title, data, { ...spec, height: Math.round(height), panel })
   })
 }
@@ -173,7 +186,7 @@ function countsOf(machines: MachinesOverTime): string {
 }
 
 function noteOn({ from, to, names, reason }: ServerGap): string {
-  return `no reading of ${listed(names)} for ${formatSeconds(to - from)}: ${reason}`
+  return `no readings of ${listed(names)} for ${formatSeconds(to - from)}: ${reason}`
 }
 
 function gapLines(gaps: readonly ServerGap[], origin: number): Child[] {
@@ -183,17 +196,22 @@ function gapLines(gaps: readonly ServerGap[], origin: number): Child[] {
   return gaps.length > GAPS_SHOWN ? [...lines, `and ${plural(gaps.length - GAPS_SHOWN, 'more note')}`] : lines
 }
 
-/** Returns the sentences below the picture: what was 0 all the time, and what the charts mean. */
-function captionOf(panels: readonly Panel[]): string[] {
-  const drawn = new Set(panels.filter((panel) => !isNone(panel)).map(({ figure }) => figure))
-  const nones = [...Map.groupBy(panels.filter(isNone), ({ none }) => none)].map(
-    ([none, own]) => `The ${listed(own.map(({ side }) => side))} had no ${none}.`,
-  )
-  const named = panels.some(({ side }) => side === 'servers') ? ', and only the servers that were named' : ''
+/** Returns the sentences below the picture: what has no chart, and what the charts mean. */
+function captionOf({ counts, damagedLines }: MachinesOverTime, panels: readonly Panel[]): string[] {
+  const drawn = new Set(panels.filter((panel) => !isQuiet(panel)).map(({ figure }) => figure))
+  const quiet = [...Map.groupBy(panels.filter(isQuiet), ({ figure }) => figure)].map(([figure, own]) => {
+    const { title, format, quietBelow = 0 } = FIGURES[figure]
+    const whose = own.map(({ side }) => `${side}'`).join(' and ')
+    return `the ${whose} ${title} (${own.some((panel) => peakInRun(panel) > 0) ? `under ${format(quietBelow)}` : 'none'})`
+  })
+  const unread = (Object.keys(SIDES) as Side[]).filter((side) => counts[side] > 0 && !panels.some((one) => one.side === side))
+  const named = counts.servers > 0 ? ', and only the servers that were named' : ''
   return [
-    ...nones,
+    ...unread.map((side) => `The ${side} have no readings in this time.`),
+    damagedLines > 0 && `The charts lack ${plural(damagedLines, 'damaged line')} of servers.jsonl.`,
+    quiet.length > 0 && `Too small to draw: ${quiet.join(', ')}.`,
     drawn.has('link') && 'Link is the share of its speed, in the busier direction.',
-    drawn.has('network') && "Network is the busier direction of a link whose speed isn't known.",
+    drawn.has('network') && "Network traffic is the busier direction of a link whose speed isn't known.",
     drawn.has('diskTime') && "Disk latency is the mean time of an operation on a machine's slowest disk.",
     `The counters include other programs' work${named}.`,
   ].filter((sentence) => sentence !== false)

@@ -14,7 +14,7 @@ import { type Child, h } from './dom.ts'
 import { eventsPart } from './events.ts'
 import { answerSection, headSection, recordSection, warningsSection } from './head.ts'
 import { hostsSection } from './hosts.ts'
-import { machinesSection } from './machines.ts'
+import { leadsWithMachines, machinesSection } from './machines.ts'
 import { planSection } from './plan.ts'
 import { iterationsSection } from './results.ts'
 import { stagesSection } from './stages.ts'
@@ -51,18 +51,14 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
   const hosts = overview.diagnosis === undefined && hostsSection(data)
   // The section of the live page has the course of a running plan.
   const isRunning = data.status === 'running' && now !== null
-  const course = !isRunning && courseSection(data)
+  const course = !isRunning && [leadsWithMachines(data) && machinesSection(data), courseSection(data)]
   const charts = chartsSection(data)
-  const machines = machinesSection(data)
-  // A reader who has named servers wants to see them. The clients alone are a detail.
-  const leadsWithMachines = !isRunning && (data.machines?.counts.servers ?? 0) > 0
   const first = [
     // While the plan runs, it has no verdict to begin with.
-    isRunning ? [now, machines, headSection(data)] : [headSection(data), now],
+    isRunning ? [now, headSection(data)] : [headSection(data), now],
     diagnosisSection(overview),
     answerSection(data),
     isEventful(data) ? [course, hasSlowHosts && hosts, charts] : [hasSlowHosts && hosts, charts, course],
-    leadsWithMachines && machines,
   ]
   const results = [warningsSection(data), recordSection(data), stagesSection(data), iterationsSection(overview)]
   const details = [overTimeSection, distributionSection, timelineSection, agentsSection, planSection]
@@ -72,7 +68,8 @@ export function reportPage(data: ReportData | null, now: Child = null): Child {
     first,
     results,
     !hasSlowHosts && hosts,
-    !isRunning && !leadsWithMachines && machines,
+    // The clients alone are a detail.
+    !leadsWithMachines(data) && machinesSection(data),
     details.map((section) => section(data)),
   )
   const links = [...main.children].map(({ id }) => id in LINKS && h('li', {}, h('a', { href: `#${id}` }, LINKS[id])))
@@ -88,7 +85,7 @@ function isEventful({ overview, stages, sweeps }: ReportData): boolean {
 function courseSection(data: ReportData): Child {
   // The reader may have zoomed to an event of a prepare.
   const stages = data.series.filter((stage) => isMeasured(stage, data) || zoomOf(data) !== null)
-  const content = [stages.length > 0 && runCharts(data, stages), eventsPart(data)]
+  const content = [stages.length > 0 && !leadsWithMachines(data) && runCharts(data, stages), eventsPart(data)]
   return content.some(Boolean) && h('section', { id: 'course', 'aria-label': 'Course of the run' }, content)
 }
 

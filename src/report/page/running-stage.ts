@@ -19,6 +19,7 @@ import { runCharts } from './charts/run-charts.ts'
 import { dayAndTime, dayOf, timeOfDay } from './clock.ts'
 import { type Child, h, list, muted, percent, withUnit } from './dom.ts'
 import { eventsPart } from './events.ts'
+import { leadsWithMachines, machinesSection } from './machines.ts'
 import { peersNow } from './peers-now.ts'
 
 const ENDS = {
@@ -80,7 +81,7 @@ function courseOf(report: ReportData, plan: PlanNow | null): Child {
   const whose = `The past of ${plural(averagedAgents, 'agent')} hasn't arrived`
   return [
     list('trends', trends),
-    runCharts(report, report.series),
+    leadsWithMachines(report) ? machinesSection(report) : runCharts(report, report.series),
     averagedUntil !== undefined &&
       muted(
         `${whose}. Up to ${dayAndTime(report.origin, averagedUntil)} UTC, the charts have at best the average rate for that part, and trends are unknown.`,

@@ -1,6 +1,6 @@
 /** Puts the figures of the clients and the servers into the intervals of the load's charts, with their median and their highest. Pure. */
 
-import type { ChartedFigure } from '../../results/machines/charted.ts'
+import type { MachineFigure } from '../../work/machines/figures.ts'
 import type { MachineHistory, ReadingGap } from '../../results/machines/history.ts'
 import { addMean, type JoinedRows, type MachineTracks } from '../../results/machines/tracks.ts'
 import { compareNames } from '../../shared/names.ts'
@@ -27,7 +27,7 @@ interface MachineLine {
   readonly name: string
   readonly values: Float32Array
   /** The disk or the interface of each value, if the figure is about one. */
-  readonly parts: (string | undefined)[]
+  readonly devices: (string | undefined)[]
 }
 
 /**
@@ -48,6 +48,7 @@ export function machinesOverTime(
     stages: stages.map(({ sequence }, at) => ({ sequence, clients: clients[at] ?? {}, servers: servers[at] ?? {} })),
     gaps: gapsOf(history.gaps, origin),
     gapsLeftOut: history.gapsLeftOut,
+    damagedLines: history.damagedLines,
   }
 }
 
@@ -91,7 +92,7 @@ function linesOf(
   name: string,
   rows: Iterable<JoinedRows>,
   columns: readonly Column[],
-): Map<ChartedFigure, MachineLine> {
+): Map<MachineFigure, MachineLine> {
   const sums = columns.map(({ from, until }): JoinedRows => ({ from, until, readMs: 0, figures: new Map() }))
   for (const row of rows) {
     for (let at = firstIndexWhere(sums, ({ until }) => until > row.from); at < sums.length; at++) {
@@ -104,14 +105,14 @@ function linesOf(
     }
   }
 
-  const lines = new Map<ChartedFigure, MachineLine>()
+  const lines = new Map<MachineFigure, MachineLine>()
   for (const [at, { from, until, readMs, figures }] of sums.entries()) {
     if (readMs < READ_SHARE_MIN * (until - from)) continue
-    for (const [figure, { value, part }] of figures) {
-      const line = lines.get(figure) ?? { name, values: new Float32Array(sums.length).fill(Number.NaN), parts: [] }
+    for (const [figure, { value, device }] of figures) {
+      const line = lines.get(figure) ?? { name, values: new Float32Array(sums.length).fill(Number.NaN), devices: [] }
       lines.set(figure, line)
       line.values[at] = value
-      if (part !== undefined) line.parts[at] = part
+      if (device !== undefined) line.devices[at] = device
     }
   }
   return lines
@@ -132,7 +133,7 @@ function figureSeriesOf(
     if (known.length === 0) return undefined
 
     const highest = known.reduce((one, other) => (valueIn(other) > valueIn(one) ? other : one))
-    const name = [highest.name, highest.parts[at]].filter(Boolean).join(' ')
+    const name = [highest.name, highest.devices[at]].filter(Boolean).join(' ')
     if (!names.has(name)) names.set(name, names.size)
     return { median: medianOf(known.map(valueIn)), highest: valueIn(highest), name: names.get(name) }
   })

@@ -1,6 +1,6 @@
 /** What the charts of the machines draw. Data only, so that the page's code can be checked against it. */
 
-import type { ChartedFigure } from '../../results/machines/charted.ts'
+import type { MachineFigure } from '../../work/machines/figures.ts'
 
 /** One value for each interval of the stage's `StageSeries`; null where nothing is known. */
 export type MachineValues = readonly (number | null)[]
@@ -18,7 +18,7 @@ export interface FigureSeries {
 }
 
 /** The figures that the clients or the servers have in one stage. */
-export type SideSeries = Readonly<Partial<Record<ChartedFigure, FigureSeries>>>
+export type SideSeries = Readonly<Partial<Record<MachineFigure, FigureSeries>>>
 
 export type Side = 'clients' | 'servers'
 
@@ -42,4 +42,6 @@ export interface MachinesOverTime {
   readonly gaps: readonly ServerGap[]
   /** How many more there were. */
   readonly gapsLeftOut: number
+  /** How many lines of the servers' file couldn't be read. */
+  readonly damagedLines: number
 }

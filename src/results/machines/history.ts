@@ -19,6 +19,8 @@ export class MachineHistory {
   readonly servers = new MachineTracks()
   /** How many short gaps were dropped. */
   gapsLeftOut = 0
+  /** How many lines of the servers' file couldn't be read. */
+  damagedLines = 0
   #earlierGaps: ReadingGap[] = []
   /** By server. It may still grow. */
   readonly #lastGaps = new Map<string, ReadingGap>()

@@ -2,7 +2,7 @@
 
 import { firstIndexWhere } from '../../shared/numbers.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
-import { type ChartedFigure, chartedFiguresOf, type FigureValue } from './charted.ts'
+import { type MachineFigure, figuresOf, type FigureValue } from '../../work/machines/figures.ts'
 
 /** The mean of a figure over some time. */
 export class FigureMean {
@@ -10,15 +10,15 @@ export class FigureMean {
   ms = 0
   value = 0
   /** The disk or the interface that accounts for most of the mean, if one does. */
-  part: string | undefined
-  /** By how much `part` outweighs the others: a majority vote, which needs no list of all parts. */
+  device: string | undefined
+  /** By how much `device` outweighs the others: a majority vote, which needs no list of all devices. */
   #lead = 0
 
-  add({ value, part }: FigureValue, ms: number): this {
+  add({ value, device }: FigureValue | FigureMean, ms: number): this {
     this.ms += ms
     this.value += ((value - this.value) * ms) / this.ms
-    this.#lead += (part === this.part ? value : -value) * ms
-    if (this.#lead <= 0) [this.#lead, this.part] = [-this.#lead, part]
+    this.#lead += (device === this.device ? value : -value) * ms
+    if (this.#lead <= 0) [this.#lead, this.device] = [-this.#lead, device]
     return this
   }
 }
@@ -29,7 +29,7 @@ export interface JoinedRows {
   until: number
   /** How much of that time has a reading. */
   readMs: number
-  readonly figures: Map<ChartedFigure, FigureMean>
+  readonly figures: Map<MachineFigure, FigureMean>
 }
 
 /** The most rows of one machine, and of all together. A page has at most 1,200 intervals. */
@@ -73,7 +73,7 @@ export class MachineTracks {
     if (!(ms > 0 && Number.isFinite(endedAt - ms))) return
 
     const row = this.#rowFor(this.#trackOf(name), { from: endedAt - ms, until: endedAt, readMs: ms })
-    for (const [figure, value] of chartedFiguresOf(sample)) addMean(row, figure, value, ms)
+    for (const [figure, value] of Object.entries(figuresOf(sample))) addMean(row, figure as MachineFigure, value, ms)
     while (this.#trackOf(name).size > this.rowsMax + this.#cuts.length) this.#halve()
   }
 
@@ -118,8 +118,8 @@ export class MachineTracks {
 /** Adds a value that has lasted for `ms` to the mean of its figure. */
 export function addMean(
   { figures }: Pick<JoinedRows, 'figures'>,
-  figure: ChartedFigure,
-  value: FigureValue,
+  figure: MachineFigure,
+  value: FigureValue | FigureMean,
   ms: number,
 ): void {
   const mean = figures.get(figure)
