@@ -11,6 +11,7 @@ import { comparisonInTerminal } from './compare/views/comparison-text.ts'
 import { shownComparison } from './compare/views/shown-comparison.ts'
 import { reportOf } from './data.ts'
 import { renderPage } from './document.ts'
+import { withMachines } from './machines/read.ts'
 import { renderTable } from './terminal-text.ts'
 
 /** Writes `report.html` from the other files of the folder. `rebuilt`: what `rebuildResults` returned. Throws ResultsError. */
@@ -20,7 +21,7 @@ export async function writeReport(dir: string, rebuilt?: RunSummary, progress?: 
     rebuilt?.damaged === undefined
       ? await readForReport(dir, undefined, { inspected: rebuilt, progress })
       : await readRemains(dir, rebuilt)
-  await writeWhole(path.join(dir, 'report.html'), reportPage(folder, files))
+  await writeWhole(path.join(dir, 'report.html'), reportPage(await withMachines(dir, folder), files))
 }
 
 /** Returns the report of a run as one self-contained HTML page. `files`: the names of the files beside the page, which it links to. */

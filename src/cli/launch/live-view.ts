@@ -5,7 +5,8 @@ import type { CommandPages, CounterStore, HttpServer } from '../../agent/live/mo
 import { splitHostPort } from '../../mesh/host-port.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import { describedOutline, type Plan } from '../../plan/mod.ts'
-import { type RunSummary, readForReport } from '../../results/mod.ts'
+import { withMachines } from '../../report/mod.ts'
+import { type ResultFolder, type RunSummary, readForReport } from '../../results/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { ownVersion } from '../../shared/system/version.ts'
@@ -47,6 +48,10 @@ export async function startLiveView(flags: Flags, run: Run): Promise<LiveView | 
   const server = await live.startHttp({ ...at, tokenFile: flags.httpTokenFile })
   const counters = run.isAttachable ? await CounterFile.read(run.runId) : null
   return new LiveView({ live, server, counters, runId: run.runId, lingerMs: flags.linger })
+}
+
+async function readForPage(dir: string): Promise<ResultFolder> {
+  return await withMachines(dir, await readForReport(dir))
 }
 
 interface Parts {
@@ -95,7 +100,7 @@ export class LiveView {
 
   /** Null if there is nothing to show. */
   async #showEnd({ results, isWhole }: SessionEnd, summary: RunSummary): Promise<CommandPages | null> {
-    const reading = results !== null && isWhole ? readForReport(results.dir) : Promise.resolve(null)
+    const reading = results !== null && isWhole ? readForPage(results.dir) : Promise.resolve(null)
     const folder = await reading.catch((error: unknown) => void this.#warn(error))
     const { status } = summary
 

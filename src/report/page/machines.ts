@@ -1,6 +1,5 @@
 /** The section "Machines": the load, and below it what the clients and the servers did, as one picture with one time axis. */
 
-import type { MachineFigure } from '../../work/machines/figures.ts'
 import {
   formatMicroseconds,
   formatSeconds,
@@ -11,10 +10,11 @@ import {
   plural,
 } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
+import type { MachineFigure } from '../../work/machines/figures.ts'
 import type { MachinesOverTime, ServerGap, Side } from '../timeline/machine-types.ts'
 import type { ReportData, StageSeries } from '../types.ts'
 import type { Shade } from './charts/chart-marks.ts'
-import { type FigureInStages, coreLine, highestPoints, machineLines, peakOf } from './charts/machine-lines.ts'
+import { coreLine, type FigureInStages, highestPoints, machineLines, peakOf } from './charts/machine-lines.ts'
 import { pictureButton } from './charts/picture.ts'
 import { runSpecs } from './charts/run-charts.ts'
 import { frameOf, isMeasured } from './charts/series-lines.ts'
@@ -204,7 +204,9 @@ function captionOf({ counts, damagedLines }: MachinesOverTime, panels: readonly 
     const whose = own.map(({ side }) => `${side}'`).join(' and ')
     return `the ${whose} ${title} (${own.some((panel) => peakInRun(panel) > 0) ? `under ${format(quietBelow)}` : 'none'})`
   })
-  const unread = (Object.keys(SIDES) as Side[]).filter((side) => counts[side] > 0 && !panels.some((one) => one.side === side))
+  const unread = (Object.keys(SIDES) as Side[]).filter(
+    (side) => counts[side] > 0 && !panels.some((one) => one.side === side),
+  )
   const named = counts.servers > 0 ? ', and only the servers that were named' : ''
   return [
     ...unread.map((side) => `The ${side} have no readings in this time.`),

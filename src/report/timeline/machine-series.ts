@@ -1,10 +1,10 @@
 /** Puts the figures of the clients and the servers into the intervals of the load's charts, with their median and their highest. Pure. */
 
-import type { MachineFigure } from '../../work/machines/figures.ts'
 import type { MachineHistory, ReadingGap } from '../../results/machines/history.ts'
 import { addMean, type JoinedRows, type MachineTracks } from '../../results/machines/tracks.ts'
 import { compareNames } from '../../shared/names.ts'
 import { firstIndexWhere, medianOf, sum } from '../../shared/numbers.ts'
+import type { MachineFigure } from '../../work/machines/figures.ts'
 import type { FigureSeries, MachinesOverTime, ServerGap, SideSeries } from './machine-types.ts'
 import type { StageSeries } from './series-types.ts'
 

@@ -29,11 +29,20 @@ type Agent = StageSummary['agents'][number]
 
 /** Returns when each iteration ran, on the clock of the first leader, as the page does. Throws PacelineError USAGE if none has run. */
 export function runTimesOf(summary: RunSummary, decisions: readonly DecisionLine[]): RunTimes {
+  const stages = timedStagesOf(summary, decisions)
+  if (stages.length === 0) throw usageError('--window: no stage of this run has results')
+
+  const measured = stages.filter(({ isMeasured }) => isMeasured)
+  return { ...spanOf(stages), stages, measured: spanOf(measured.length > 0 ? measured : stages) }
+}
+
+/** Returns the iterations that ran, with their times on the clock of the first leader. */
+export function timedStagesOf(summary: RunSummary, decisions: readonly DecisionLine[]): TimedStage[] {
   const moments = momentsOf({ summary, decisions, observed: [] })
   const measuring = summary.outline.stages.flatMap(({ metrics, iterations }) => (metrics.length > 0 ? iterations : []))
   const sequences = new Set(measuring.map(({ sequence }) => sequence))
 
-  const stages = summary.stages.flatMap((stage): TimedStage[] => {
+  return summary.stages.flatMap((stage): TimedStage[] => {
     const agents = withKnownClocks(stage.agents)
     const [first] = agents
     if (stage.skipped !== '') return []
@@ -54,10 +63,6 @@ export function runTimesOf(summary: RunSummary, decisions: readonly DecisionLine
     const end = Math.max(until, from + Math.round(1000 * stage.seconds))
     return [{ ...own, shiftMs, from, until: end }]
   })
-  if (stages.length === 0) throw usageError('--window: no stage of this run has results')
-
-  const measured = stages.filter(({ isMeasured }) => isMeasured)
-  return { ...spanOf(stages), stages, measured: spanOf(measured.length > 0 ? measured : stages) }
 }
 
 /** A clock that wasn't compared may be hours off. */

@@ -1,8 +1,8 @@
 /** The figures of many machines over time. Its memory is bounded, however long the run is. Pure. */
 
 import { firstIndexWhere } from '../../shared/numbers.ts'
+import { type FigureValue, figuresOf, type MachineFigure } from '../../work/machines/figures.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
-import { type MachineFigure, figuresOf, type FigureValue } from '../../work/machines/figures.ts'
 
 /** The mean of a figure over some time. */
 export class FigureMean {

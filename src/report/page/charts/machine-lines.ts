@@ -42,7 +42,10 @@ export function machineLines(figure: FigureInStages, machines: readonly string[]
   if (all.some(({ each }) => each === undefined)) {
     const median = valuesAtEdges(stages, (stage) => seriesIn(stage)?.median)
     // Later lines are drawn over earlier ones.
-    return [highestLine(figure, 'highest', HIGHEST_COLOUR, whoStandsOut(highestPoints(figure))), { label: 'median', index: MEDIAN_COLOUR, values: median }]
+    return [
+      highestLine(figure, 'highest', HIGHEST_COLOUR, whoStandsOut(highestPoints(figure))),
+      { label: 'median', index: MEDIAN_COLOUR, values: median },
+    ]
   }
 
   const highest = highestLine(figure, '', 0)
