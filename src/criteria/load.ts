@@ -11,6 +11,26 @@ const text = z.string().max(100_000)
 export const loadSchema = z.record(text, text)
 export type Load = Readonly<z.infer<typeof loadSchema>>
 
+/** What one agent can have in flight for one load, over all its targets. If agents differ, it is the most of any. */
+export const depthSchema = z.object({
+  /** Only in a stage with several loads: the name of this one, and those of its workload entries. */
+  load: text.optional(),
+  entries: z.array(text).optional(),
+  ops: z.number(),
+  /** More than `ops` if operations transfer several parts at once. */
+  requests: z.number(),
+})
+export type Depth = z.infer<typeof depthSchema>
+
+/** Merges the depths of several agents into one for each load. */
+export function joinedDepths(depths: readonly Depth[]): Depth[] {
+  return [...Map.groupBy(depths, ({ load }) => load).values()].map((own) => ({
+    ...own[0],
+    ops: Math.max(...own.map(({ ops }) => ops)),
+    requests: Math.max(...own.map(({ requests }) => requests)),
+  }))
+}
+
 /** Two of these give the third. */
 export const LANES = ['concurrency', 'jobs', 'depth']
 

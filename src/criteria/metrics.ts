@@ -226,11 +226,26 @@ export function readingsOf(
     [{ op: null, figures: together }, ...each].flatMap(({ op, figures }) => {
       const values = op === null ? reported.flatMap((own) => own[name] ?? []) : []
       const added = agents === undefined || values.length === 0 ? null : ADD[agents](values)
-      const hasOps = figures !== null && timedIn(figures) + figures.errors > 0
-      const value = (hasOps ? ofOp?.(figures) : null) ?? ofStage?.(stage, op) ?? added
+      const value = valueOfOp(ofOp, figures) ?? ofStage?.(stage, op) ?? added
       return value === null || !Number.isFinite(value) ? [] : [{ name, op, value, unit }]
     }),
   )
+}
+
+/** Computes the rates, latencies and errors of some operations, such as those of one load. `together`: all of them as one, if there are several. */
+export function readingsOfOps(ops: readonly Figures[], together: Figures | null): Reading[] {
+  const all = [{ op: null, figures: together }, ...ops.map((figures) => ({ op: figures.op, figures }))]
+  return Object.entries<Metric>(METRICS).flatMap(([name, { unit, ofOp }]) =>
+    all.flatMap(({ op, figures }) => {
+      const value = valueOfOp(ofOp, figures)
+      return value === null || !Number.isFinite(value) ? [] : [{ name, op, value, unit }]
+    }),
+  )
+}
+
+function valueOfOp(ofOp: Metric['ofOp'], figures: Figures | null): number | null {
+  const hasOps = figures !== null && timedIn(figures) + figures.errors > 0
+  return (hasOps ? ofOp?.(figures) : null) ?? null
 }
 
 /**

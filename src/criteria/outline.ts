@@ -1,7 +1,7 @@
 /** What results need to know about the stages of a plan. It is stored in the result folder, so that no reader parses the plan. */
 
 import { z } from 'zod'
-import { loadSchema } from './load.ts'
+import { depthSchema, loadSchema } from './load.ts'
 
 const text = z.string().max(100_000)
 const number = z.number()
@@ -77,6 +77,8 @@ const iterationSchema = z.object({
   dueObjects: z.array(z.object({ agents: z.array(text), objects: z.number() })).optional(),
   /** What the plan asks of each agent. Missing if it only sets up, if its kind doesn't say, and before format 9. */
   load: loadSchema.optional(),
+  /** One for each load. Missing if the `concurrency` of `load` says it all, and before format 11. */
+  depths: z.array(depthSchema).optional(),
 })
 
 const stageOutlineSchema = z.object({

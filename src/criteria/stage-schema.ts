@@ -73,6 +73,19 @@ const measured = {
   clockReadNs: number.optional().describe('time needed to read the clock, which each latency includes'),
   lanes: number.optional(),
   jobs: number.optional().describe("number of [jobs](jobs.md), like fio's `numjobs`; missing in a stage without jobs"),
+  loads: z
+    .array(
+      z.object({
+        name: text,
+        lanes: number,
+        jobs: number.optional(),
+        latencyFrom: z.enum(['start', 'intended_start']),
+      }),
+    )
+    .optional()
+    .describe(
+      '`lanes`, `jobs` and `latencyFrom` of each load of this agent; only in a stage with [several loads](results.md#several-loads)',
+    ),
   threads: z.enum(['own', 'shared']).optional().describe('whether lanes had their `own` threads or `shared` ones'),
   requestThreads: number.optional().describe('threads that sent the requests; only on object storage'),
   busyShare: number.optional().describe('fraction of the time that lanes spent in operations'),
@@ -340,6 +353,20 @@ export const firstFields = {
     .array(z.object({ name: text, seconds: number, ops: z.array(figuresSchema) }))
     .default([])
     .describe('results by named workload entry, or by section of a fio job'),
+  loads: z
+    .array(
+      z.object({
+        name: text,
+        seconds: number,
+        entries: names,
+        ops: z.array(figuresSchema),
+        metrics: z.array(readingSchema),
+      }),
+    )
+    .optional()
+    .describe(
+      'results by load, if the stage has [several](results.md#several-loads). `entries` are the names of its workload entries',
+    ),
   steady: z
     .object({ rounds: number, window: number, isSteady: z.boolean() })
     .nullable()

@@ -10,6 +10,7 @@ import { THREAD_BYTES } from '../work/limits.ts'
 import { cacheNote } from '../work/objects/amounts.ts'
 import { storeNeeds } from '../work/services.ts'
 import { type StoreOptions, signedBy } from '../work/store-options.ts'
+import { depthsIn } from './depths.ts'
 import { describeSteps } from './describe-steps.ts'
 import { EarlierPuts } from './kinds/earlier-puts.ts'
 import { type Amount, type Effects, isStored, kinds, placesText, type Shares, type StageType } from './kinds/mod.ts'
@@ -198,7 +199,10 @@ function outlineOfWork(
   iteration: PlanStage,
   members: readonly string[],
   earlierPuts: EarlierPuts,
-): Pick<IterationOutline, 'description' | 'descriptionOfAll' | 'otherWork' | 'onlyOps' | 'dueObjects' | 'load'> {
+): Pick<
+  IterationOutline,
+  'description' | 'descriptionOfAll' | 'otherWork' | 'onlyOps' | 'dueObjects' | 'load' | 'depths'
+> {
   const { type, turn, workFor } = iteration
   const describe = (shares: Shares): string =>
     shares[0] === undefined ? '' : kinds[type].describe(shares[0].work, shares)
@@ -213,6 +217,7 @@ function outlineOfWork(
 
   const loads =
     metrics.length === 0 ? [] : ofAll.flatMap<Load>(({ work }) => kinds[type].load?.(work, earlierPuts) ?? [])
+  const depths = metrics.length === 0 ? [] : depthsIn(type, ofAll, members, earlierPuts)
   for (const { work } of ofAll) if ('ops' in work) earlierPuts.add(work.ops)
   return {
     description,
@@ -221,6 +226,7 @@ function outlineOfWork(
     ...(onlyOps.length > 0 && { onlyOps }),
     ...(dueObjects.length > 0 && { dueObjects }),
     ...(loads.length > 0 && { load: joinedLoads(loads) }),
+    ...(depths.length > 0 && { depths }),
   }
 }
 

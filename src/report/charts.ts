@@ -1,7 +1,6 @@
 /** The chart of an answer: its rounds and runs. Pure. */
 
 import {
-  type AnswerPoint,
   type MetricExpectation,
   metricOf,
   type Reading,
@@ -11,6 +10,7 @@ import {
 } from '../criteria/mod.ts'
 import { formatShare } from '../shared/format.ts'
 import type { Chart, ChartPoint } from './shown.ts'
+import type { MeasuredPoint } from './study/loads-apart.ts'
 
 /** What a stage, or one part of it, measured. */
 export interface ChartedPart {
@@ -39,10 +39,9 @@ export interface ChartedPart {
   readonly judged?: Point
 }
 
-interface Point extends AnswerPoint {
-  /** The iterations in `sequences`, and those in `counted`. */
+interface Point extends MeasuredPoint {
+  /** The iterations in `sequences`. `results` has those in `counted`. */
   readonly all: readonly StageSummary[]
-  readonly results: readonly StageSummary[]
 }
 
 /** Fewer iterations have no shape. */

@@ -50,8 +50,8 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
   const series = seriesOf(stages, samplesOf(summary.stages, perf), folder.observed)
   const heatMap = heatMapOf(folder.latencyRows ?? [], series)
   const machines = folder.machines && machinesOverTime(folder.machines, series, moments.origin)
-  const overview = overviewOf(summary, isLive)
   const loaded = withLoads(summary, plan)
+  const overview = overviewOf(loaded, isLive)
   const seconds = lastMoment(stages, agents)
   const tested = testedOf(summary)
   const versions = [...new Set(summary.machines.map(({ version }) => version))].join(', ') || madeBy

@@ -18,21 +18,15 @@ import {
   VERDICTS,
 } from '../criteria/mod.ts'
 import { isWatchedInFull } from '../criteria/pause-sentence.ts'
-import {
-  formatBytes,
-  formatMeasured,
-  formatShare,
-  formatValue,
-  listed,
-  plural,
-  withoutZeros,
-} from '../shared/format.ts'
+import { formatMeasured, formatShare, formatValue, listed, plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { countsInTotals, listsNames } from '../work/operations.ts'
 import { topicsOf } from './causes/topics.ts'
 import type { ChartedPart } from './charts.ts'
 import { fastestAmong, isSize, limitsOfHeadline, shownKnee } from './leading-step.ts'
 import type { Figure, Headline, TonedText } from './shown.ts'
+import { describeSizeAndDepth } from './size-and-depth.ts'
+import { hasSeveralLoads, loadsApart } from './study/loads-apart.ts'
 import { mergedSentence } from './warnings.ts'
 
 /** People say IOPS for these operations, which use blocks of a file. */
@@ -64,7 +58,7 @@ export function partsWithLines(parts: readonly ChartedPart[]): ChartedPart[] {
  */
 export function headlinesOf(part: ChartedPart, notes: readonly TonedText[]): Headline[] {
   const { name, points, chosen, main, headline } = part
-  if (headline === undefined || !chosen.steps.some(isSize)) return [headlineLine(part, notes)]
+  if (headline === undefined || !chosen.steps.some(isSize)) return withLoadsApart(headlineLine(part, notes), part)
 
   const likeChosen = points.filter(
     ({ steps, results, repeat }) =>
@@ -79,14 +73,58 @@ export function headlinesOf(part: ChartedPart, notes: readonly TonedText[]): Hea
     return point === chosen ? point : (fastestAmong(ofSize, part) ?? point)
   })
   const otherSizes = sizes.filter((point) => point !== chosen)
-  return sizes.map((point) => {
+  return sizes.flatMap((point) => {
     const own = [name, ...point.steps.filter(isSize).map(({ value }) => value)].join('-')
-    if (point === chosen) return { ...headlineLine(part, notes, otherSizes), name: own, answers: name }
+    if (point === chosen)
+      return withLoadsApart({ ...headlineLine(part, notes, otherSizes), name: own, answers: name }, part)
 
     // Without points, it repeats none of the totals of the stage.
     const ofSize = { ...part, name: own, chosen: point, headline: headlineOf(point, main, limitsOfHeadline(part)) }
-    return { ...headlineLine({ ...ofSize, points: [] }, kneeLines(ofSize)), ...kneeBeside(ofSize) }
+    return withLoadsApart(
+      { ...headlineLine({ ...ofSize, points: [] }, kneeLines(ofSize)), ...kneeBeside(ofSize) },
+      ofSize,
+    )
   })
+}
+
+/**
+ * Replaces the line of a stage that has several loads by one for each load, because a blend of their figures is true of neither. The notes
+ * of the stage follow the last one. A figure that only the stage has, such as its longest pause, keeps a line of its own.
+ */
+function withLoadsApart(whole: Headline, part: ChartedPart): Headline[] {
+  const { chosen, headline } = part
+  const loads = loadsApart(chosen)
+  if (loads.length === 0) return [{ ...whole, notes: [...whole.notes, ...blendedLines(chosen)] }]
+
+  const { name: stage, answers = stage, notes, tone, lacksAgents, knee } = whole
+  const lines = loads.map(({ name, point }): Headline => {
+    // A curve whose steps all broke its limit has no answer, and so none of its loads has one.
+    const figures = figuresOf({ ...part, chosen: point, headline: headline && headlineOfLoad(part, point) })
+    const failures = failuresIn(point.results)
+    return { name: `${stage}: ${name}`, ...figures, ...(lacksAgents && { lacksAgents }), tone, notes: failures }
+  })
+
+  const failed = failuresIn(chosen.results)[0]?.text
+  const ofStage = { answers, notes: notes.filter(({ text }) => text !== failed) }
+  if (headline !== undefined && metricOf(headline.name)?.ofOp === undefined) {
+    return [...lines, { ...whole, ...ofStage, load: '', rate: '', p99: '' }]
+  }
+  return lines.map((line) =>
+    line === lines.at(-1)
+      ? { ...line, ...(knee && { knee }), answers, notes: [...line.notes, ...ofStage.notes] }
+      : line,
+  )
+}
+
+/** Chooses the figure of one load as if it had run alone. */
+export function headlineOfLoad(part: ChartedPart, point: ChartedPart['chosen']): Reading | undefined {
+  return headlineOf(point, part.main, limitsOfHeadline(part)) ?? speedOf(point)
+}
+
+/** Old results may lack the figures of each load. */
+function blendedLines(point: ChartedPart['chosen']): TonedText[] {
+  const isBlend = hasSeveralLoads(point) && point.results.some(({ ops }) => ops.length > 0)
+  return isBlend ? [{ text: `these figures blend ${point.depths?.length} different loads` }] : []
 }
 
 /** Names a step by its settings: "size 4KiB, concurrency 8". */
@@ -119,7 +157,7 @@ export function kneeLines(part: ChartedPart): TonedText[] {
   const other = otherKnee(part)
   if (other === undefined) return []
 
-  const p99 = readingIn(other.knee.metrics, 'p99')
+  const p99 = hasSeveralLoads(other.knee) ? undefined : readingIn(other.knee.metrics, 'p99')
   const latency = p99 === undefined ? '' : `, p99 ${formatMeasured(p99.value, p99.unit)}`
   return [{ text: `knee at ${stepsText(other.knee)} (${other.rate}${latency}): ${AFTER_KNEE}` }]
 }
@@ -134,23 +172,16 @@ export function headlineLine(
   apart: ChartedPart['points'] = [],
 ): Headline {
   const { name, headline, chosen, verdict } = part
-  const { metrics, results } = chosen
-  const isRate = headline?.name === 'ops' || headline?.name === 'throughput'
+  const { results } = chosen
   const hasSpeed = results.every(isMeasurement)
-  const p99 = hasSpeed ? readingIn(metrics, 'p99') : undefined
-  const speed = isRate || !hasSpeed ? undefined : speedOf(chosen)
-  const named = (reading: Reading): Figure => figureIn(reading, results)
   const isStated =
     part.statement !== '' && headline?.op === null && FINDINGS.some((kind) => kind.states?.(headline.name, results))
   const { fewest, all } = agentsIn(results)
   return {
     name,
-    load: hasSpeed ? describeSizeAndDepth(results) : '',
-    figure: headline === undefined ? null : named(headline),
+    ...figuresOf(part),
     ...(isStated && { isStated }),
     ...(fewest < all && { lacksAgents: true }),
-    rate: speed === undefined ? '' : named(speed).text,
-    p99: p99 === undefined ? '' : formatMeasured(p99.value, p99.unit),
     ...kneeBeside(part),
     tone: VERDICTS[verdict].tone,
     notes: [
@@ -161,6 +192,20 @@ export function headlineLine(
       ...(hasSpeed ? failuresIn(results) : []),
       ...whoseWork(results),
     ],
+  }
+}
+
+function figuresOf({ headline, chosen }: ChartedPart): Pick<Headline, 'load' | 'figure' | 'rate' | 'p99'> {
+  const { metrics, results } = chosen
+  const isRate = headline?.name === 'ops' || headline?.name === 'throughput'
+  const hasSpeed = results.every(isMeasurement)
+  const p99 = hasSpeed ? readingIn(metrics, 'p99') : undefined
+  const speed = isRate || !hasSpeed ? undefined : speedOf(chosen)
+  return {
+    load: hasSpeed ? describeSizeAndDepth(chosen) : '',
+    figure: headline === undefined ? null : figureIn(headline, results),
+    rate: speed === undefined ? '' : figureIn(speed, results).text,
+    p99: p99 === undefined ? '' : formatMeasured(p99.value, p99.unit),
   }
 }
 
@@ -184,31 +229,6 @@ export function valueText(reading: Omit<Reading, 'op'>, results: readonly StageS
   const isUnknown =
     reading.name === 'pause' && reading.value === 0 && results.some((one) => one.watchesPauses && !isWatchedInFull(one))
   return isUnknown ? 'unknown' : describeValue(reading)
-}
-
-/**
- * "4 KiB x 32": the mean size of the operations that move data, and how many each agent has in flight. "4 KiB x 8 x 4 jobs" has the
- * depth of each job.
- */
-function describeSizeAndDepth(results: readonly StageSummary[]): string {
-  const ops = results.flatMap((one) => one.ops).filter(({ op, bytes }) => countsInTotals(op) && bytes > 0)
-  const bytes = sum(ops, (one) => one.bytes) / sum(ops, (one) => one.count)
-  const isOneSize = Number.isInteger(bytes) && ops.every((one) => one.bytes === bytes * one.count)
-  const size = Number.isFinite(bytes) ? `${isOneSize ? '' : '~'}${withoutZeros(formatBytes(bytes))}` : ''
-  const agents = results.flatMap((one) => one.agents).filter(({ lanes = 0 }) => lanes > 0)
-  if (agents.length === 0) return size
-
-  const depths = agents.map(({ lanes = 0, jobs = 1 }) => lanes / jobs)
-  const jobs = agents.flatMap((agent) => agent.jobs ?? [])
-  const inJobs = jobs.length === 0 ? '' : ` x ${rangeOf(jobs)} ${Math.max(...jobs) === 1 ? 'job' : 'jobs'}`
-  return `${size} x ${rangeOf(depths)}${inJobs}`.trim()
-}
-
-/** "8", or "5-6" for the depths of 3 jobs with 16 lanes. */
-function rangeOf(values: readonly number[]): string {
-  const least = Math.floor(Math.min(...values))
-  const most = Math.ceil(Math.max(...values))
-  return least === most ? String(most) : `${least}-${most}`
 }
 
 /** Tells whether a cause is shown as a note below its stage's headline, instead of among the checks and warnings. */

@@ -21,9 +21,10 @@ import {
 import { formatPercent, formatSeconds, formatShare, plural } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
 import { type ChartedPart, chartOf } from './charts.ts'
-import { AFTER_KNEE, kneeLines, stepsText, valueText } from './headlines.ts'
+import { AFTER_KNEE, headlineOfLoad, kneeLines, stepsText, valueText } from './headlines.ts'
 import { shownKnee } from './leading-step.ts'
 import type { Figure, ShownAnswer, Table, TonedText } from './shown.ts'
+import { loadsApart } from './study/loads-apart.ts'
 import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
 
 /**
@@ -34,9 +35,9 @@ export function partsOf({ answers, stages, outline }: RunSummary): ChartedPart[]
   const bySequence = new Map(stages.map((stage) => [stage.sequence, stage]))
   const planned = new Map(
     outline.stages.flatMap((stage) =>
-      stage.iterations.map(({ sequence, description }) => [
+      stage.iterations.map(({ sequence, description, depths }) => [
         sequence,
-        { description, metrics: stage.metrics, expect: stage.expect },
+        { description, depths, metrics: stage.metrics, expect: stage.expect },
       ]),
     ),
   )
@@ -48,6 +49,7 @@ export function partsOf({ answers, stages, outline }: RunSummary): ChartedPart[]
         ...point,
         all: stagesOf(point.sequences),
         results: stagesOf(point.counted),
+        depths: planned.get(point.sequences[0] ?? 0)?.depths,
       }))
       const answering = points.filter(({ isChosen }) => isChosen)
       const first = answering[0] ?? points.at(-1)
@@ -316,11 +318,23 @@ function scalingLines({ scaling, steps }: AnswerPoint): TonedText[] {
   ]
 }
 
-function repeatLines({ points, chosen }: ChartedPart, headline: Reading | undefined): TonedText[] {
+function repeatLines(part: ChartedPart, headline: Reading | undefined): TonedText[] {
+  const { points, chosen } = part
   const lines: TonedText[] = []
   const { steady = null } = points.find((point) => point.steady !== null && isSameStep(point, chosen)) ?? {}
   if (steady !== null) lines.push(steadyLine(steady))
-  if (headline?.lowest === undefined || headline.highest === undefined) return lines
+
+  const loads = metricOf(headline?.name ?? '')?.ofOp === undefined ? [] : loadsApart(chosen)
+  if (loads.length === 0) return [...lines, ...rangeLines(chosen, headline)]
+  const ranges = loads.flatMap(({ name, point }) =>
+    rangeLines(point, headlineOfLoad(part, point)).map(({ text }) => ({ text: `${name}: ${text}` })),
+  )
+  return [...lines, ...ranges]
+}
+
+/** "median of 3 runs, from 90 to 110 ops/s". Nothing for a single run. */
+function rangeLines(chosen: AnswerPoint, headline: Reading | undefined): TonedText[] {
+  if (headline?.lowest === undefined || headline.highest === undefined) return []
   const { lowest, highest, unit, name, value } = headline
   // Older formats have the median of `max` and `errors`.
   const { takesWorst, better } = metricOf(name) ?? {}
@@ -328,10 +342,7 @@ function repeatLines({ points, chosen }: ChartedPart, headline: Reading | undefi
   const last = chosen.counted.length < chosen.sequences.length && chosen.steady !== null ? 'the last ' : ''
   const [from, to] = [lowest, highest].map((one) => describeValue({ name, value: one, unit }))
   const range = `${from} to ${to}${unit === 'ops/s' ? ' ops/s' : ''}`
-  return [
-    ...lines,
-    { text: `${which} of ${last}${plural(chosen.counted.length, chosen.repeat ?? 'run')}, from ${range}` },
-  ]
+  return [{ text: `${which} of ${last}${plural(chosen.counted.length, chosen.repeat ?? 'run')}, from ${range}` }]
 }
 
 function isSameStep(a: AnswerPoint, b: AnswerPoint): boolean {

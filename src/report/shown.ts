@@ -91,10 +91,10 @@ export interface Badge {
   readonly tone: Tone | 'running'
 }
 
-/** The one line of a measured stage, or of one of its parts. */
+/** The one line of a measured stage, or of one of its parts or loads. */
 export interface Headline {
   readonly name: string
-  /** The name of its stage, if this line has the stage's answer under the name of a size. */
+  /** The name of its stage, if this line has the stage's answer under the name of a size or a load. */
   readonly answers?: string
   /** Block size and depth of one agent: "4 KiB x 32". "~" marks a mean size. Empty if unknown. */
   readonly load: string

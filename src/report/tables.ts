@@ -153,16 +153,25 @@ function sourcesOf(of: Measurement): Source[] {
 }
 
 /**
- * Returns the rows for the sections of a fio job, and for workload entries with a name. Of several iterations, `max` is the highest, and
+ * Returns the rows for the sections of a fio job, for workload entries with a name, and for loads with other entries. Of several iterations, `max` is the highest, and
  * the rest the median.
  */
 function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'counts' | 'value'>[] {
-  const all = stages.flatMap(({ jobs, ops }) =>
+  const countOf = (ops: readonly Figures[]): number => sum(ops, ({ count }) => count)
+  const all = stages.flatMap(({ jobs, loads = [], ops }) => {
     // A part that did all the work would repeat the rows above.
-    jobs.length === 1 && sum(jobs[0]?.ops.map(({ count }) => count) ?? []) === sum(ops.map(({ count }) => count))
-      ? []
-      : jobs.flatMap(({ name, ops: own }) => own.map((figures) => ({ ...figures, op: `${name}: ${figures.op}` }))),
-  )
+    const named = jobs.length === 1 && countOf(jobs[0]?.ops ?? []) === countOf(ops) ? [] : jobs
+    const ofEntries = (entries: readonly string[]): number =>
+      sum(jobs, (job) => (entries.includes(job.name) ? countOf(job.ops) : 0))
+    const others = loads.filter(
+      (load) =>
+        !jobs.some(({ name }) => name === load.name) &&
+        (load.entries.length === 0 || ofEntries(load.entries) < countOf(load.ops)),
+    )
+    return [...named, ...others].flatMap(({ name, ops: own }) =>
+      own.map((figures) => ({ ...figures, op: `${name}: ${figures.op}` })),
+    )
+  })
   return [...Map.groupBy(all, ({ op }) => op)].map(([op, counts]) => ({
     op,
     counts,

@@ -39,6 +39,8 @@ export interface ServiceTraits extends Traits {
   readonly credentials: string
   /** The smallest `part_size` that any of the service's interfaces accepts, bytes. */
   readonly partBytesMin: number
+  /** The largest object that is uploaded in one request, bytes. Default: that of S3. */
+  readonly putBytesMax?: number
   /** The most names on a page of a listing. */
   readonly pageSizeMax: number
   /** The largest object that one request copies in the cloud itself, bytes. */
@@ -51,6 +53,8 @@ const absolute = (path: string, scheme: string): string | null =>
   path.startsWith('/') ? null : `the path must be absolute (${scheme}:///${path.replace(/^\.?\/*/, '')})`
 
 const withBucket = (path: string): string | null => (path.replace(/^\/+/, '') === '' ? 'the bucket is missing' : null)
+
+export const AZURE_PUT_BYTES_MAX = 256 * 2 ** 20
 
 export const SERVICES = {
   s3: {
@@ -88,6 +92,7 @@ export const SERVICES = {
     endpointVariable: 'AZURE_STORAGE_ENDPOINT',
     credentials: 'AZURE_STORAGE_CONNECTION_STRING, AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or Entra ID',
     partBytesMin: 1,
+    putBytesMax: AZURE_PUT_BYTES_MAX,
     pageSizeMax: 5000,
     caveats: {},
   },

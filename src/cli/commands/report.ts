@@ -1,9 +1,11 @@
 /** `paceline report`: rebuilds the report of a result folder and prints its tables or windows, lists or compares runs, or joins them. */
 
+import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { besideVerdict, type Damage, VERDICTS } from '../../criteria/mod.ts'
 import { isDiagnosed, overviewOf, renderPhases, renderTable, writeReport } from '../../report/mod.ts'
 import { copyKeptSamples } from '../../results/folder/kept-samples.ts'
+import { withLoads } from '../../results/folder/plan-outline.ts'
 import { describeDamage, type RunSummary, rebuildResults, reportsToJoin, tornEditionFiles } from '../../results/mod.ts'
 import { PacelineError, usageError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
@@ -43,10 +45,10 @@ export async function runReport(command: Options<'report'>, words: readonly stri
       ? `report: ${printable(page)}`
       : verdictLine(summary.verdict, besideVerdict(summary, page), look.color)
     const { line } = summary
+    // A damaged folder may lack its plan. Rows then have the lanes that the agents have reported.
+    const shown = withLoads(summary, await readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => ''))
     const table =
-      line === undefined
-        ? [renderTable(summary, look)]
-        : [printable(line), renderPhases(summary, overviewOf(summary), look)]
+      line === undefined ? [renderTable(shown, look)] : [printable(line), renderPhases(shown, overviewOf(shown), look)]
     process.stdout.write(`${[...table, last].join('\n\n')}\n`)
   }
   return summary.damaged === undefined ? 0 : VERDICTS.unfinished.exit

@@ -1,9 +1,17 @@
 /** What every kind of stage provides. The table of kinds is in table.ts; EXTENDING.md shows how to add one. */
 
 import type { z } from 'zod'
-import type { Load, MetricName, StageSummary } from '../../criteria/mod.ts'
+import type { Depth, Load, MetricName, StageSummary } from '../../criteria/mod.ts'
 import type { LeftBehind } from '../../work/kinds/table.ts'
-import type { DeviceRegion, ExecuteWork, FioWork, ObjectSet, StageWork, TreeSpec } from '../../work/types.ts'
+import type {
+  DeviceRegion,
+  ExecuteWork,
+  FioWork,
+  ObjectSet,
+  StageContext,
+  StageWork,
+  TreeSpec,
+} from '../../work/types.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import type { AgentPlace, PlacesContext } from '../language/places.ts'
 import type { Path } from '../language/schema-walk.ts'
@@ -49,6 +57,8 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
    * Default: nothing.
    */
   load?(work: Work, earlierPuts: EarlierPuts): Load
+  /** What this agent can have in flight for each load. Default: as many requests as its `concurrency`. */
+  depths?(work: Work, context: Pick<StageContext, 'agent' | 'agents'>, earlierPuts: EarlierPuts): Depth[]
   /** What a validation stage checks for one iteration, besides the folders of the stage's `ops`. */
   needs?(work: Work, place: AgentPlace): Needs
   /**

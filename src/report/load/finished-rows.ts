@@ -54,7 +54,8 @@ function plannedParts({ stages }: Outline, phase: string): string[] {
   const iterations = stages.filter(({ name, sweep = name }) => sweep === phase).flatMap((stage) => stage.iterations)
   const planned = iterations.map(({ load, steps }): Loaded => {
     const values = Object.fromEntries(steps.map(({ setting, value }) => [setting, value]))
-    return { phase, load: { ...load, ...values }, isLoadKnown: true, jobsFrom: 'lanes' }
+    const own = { ...load, ...values }
+    return { phase, load: own, inFlight: own, isLoadKnown: true, jobsFrom: 'lanes' }
   })
   return varyingParts([planned])
 }

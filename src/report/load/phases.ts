@@ -8,7 +8,9 @@ import type { ChartedPart } from '../charts.ts'
 import { countWorkers, headlineLine } from '../headlines.ts'
 import type { Column, Overview, TonedText } from '../shown.ts'
 import { notesOf, partsOf } from '../shown-answers.ts'
+import { describeSizeAndDepth } from '../size-and-depth.ts'
 import { partInWords } from '../study/load-words.ts'
+import { loadsApart } from '../study/loads-apart.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { inOrder, varyingParts } from '../study/varying.ts'
 import {
@@ -101,11 +103,23 @@ export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => re
   })
 }
 
-/** A mix has its total first, and then each operation and block size. The targets follow, if the line has several. */
+/** Different loads have rows of their own, and no total. The notes of the measurement follow its last row. */
 function rowsOf(part: ChartedPart, point: LoadedPoint, varying: readonly string[]): PhaseRow[] {
-  const { metrics, results, phase } = point
   const alone = { ...part, points: [point], chosen: { ...point, steps: [] }, headline: speedOf(point), statement: '' }
-  const { load, notes } = headlineLine(alone, notesOf(alone))
+  const { notes } = headlineLine(alone, notesOf(alone))
+
+  const loads = loadsApart(point)
+  const rows =
+    loads.length === 0
+      ? rowsOfLoad(point, varying)
+      : loads.flatMap((load) => rowsOfLoad(load.point, varying, load.name))
+  return rows.map((row) => (row === rows.at(-1) ? { ...row, notes: [...row.notes, ...notes] } : row))
+}
+
+/** A mix has its total first, and then each operation and block size. The targets follow, if the line has several. */
+function rowsOfLoad(point: LoadedPoint, varying: readonly string[], name?: string): PhaseRow[] {
+  const { metrics, results, phase } = point
+  const load = describeSizeAndDepth(point)
 
   const words = varying.toReversed().flatMap((key) => {
     const value = point.load[key]
@@ -118,7 +132,11 @@ function rowsOf(part: ChartedPart, point: LoadedPoint, varying: readonly string[
     const reading = readingIn(metrics, metric, op)
     return reading === undefined ? '-' : formatMeasured(reading.value, reading.unit)
   }
-  const total = { name: [phase, ...words].join(' '), load, figure: figureOf(null) }
+  const total = {
+    name: [phase, ...words].join(' ') + (name === undefined ? '' : `: ${printable(name)}`),
+    load,
+    figure: figureOf(null),
+  }
 
   const ops = [...new Set(results.flatMap((stage) => stage.ops.map(({ op }) => op)))]
   const targets = point.load.targets === undefined ? [] : targetsIn(results)
@@ -131,7 +149,6 @@ function rowsOf(part: ChartedPart, point: LoadedPoint, varying: readonly string[
   const all = [
     ...notesOnSlower(targets, point.load.io_rate !== undefined),
     ...noteOnEnds(targets, readingIn(metrics, 'ops', null)?.value ?? 0),
-    ...notes,
   ]
   return rows.map((row) => ({ ...row, notes: row === rows.at(-1) ? all : [] }))
 }

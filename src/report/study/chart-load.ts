@@ -4,7 +4,7 @@ import { LANES } from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { partInWords, wholeLoadInWords } from './load-words.ts'
 import type { Loaded } from './points.ts'
-import { commonLoad } from './varying.ts'
+import { asInFlight, commonLoad } from './varying.ts'
 
 const GROUPS_NAMED_MAX = 6
 
@@ -17,10 +17,11 @@ export function loadOfChart(
   measurements: readonly (Loaded & { readonly group: string })[],
   axes: readonly string[] = [],
 ): string {
-  const common = commonLoad(measurements)
+  const all = measurements.map(asInFlight)
+  const common = commonLoad(all)
   const shown = axes.some((part) => LANES.includes(part)) ? [...axes, ...LANES] : axes
 
-  const ofGroups = [...Map.groupBy(measurements, ({ group }) => group)].flatMap(([group, own]) => {
+  const ofGroups = [...Map.groupBy(all, ({ group }) => group)].flatMap(([group, own]) => {
     const load = commonLoad(own)
     const differing = Object.keys(load).filter((part) => !(part in common) && !shown.includes(part))
     // With jobs, `depth` says the same as `concurrency`.

@@ -8,6 +8,7 @@ const TITLES: Readonly<Record<string, string>> = {
   block_size: 'block size',
   concurrency: 'queue depth',
   depth: 'depth of each job',
+  requests: 'requests in flight',
   io_rate: 'fixed rate of each agent',
   'io_rate.distribution': 'gaps',
 }
@@ -23,8 +24,14 @@ const OPS_IN_WORDS: Readonly<Record<string, string>> = {
   multi_delete: 'batched deletes',
 }
 
+const MISSING_IN_WORDS: Readonly<Record<string, string>> = {
+  io_rate: 'no fixed rate',
+  targets: '1 target',
+  requests: 'one request for each operation',
+}
+
 /** The phrase of a load says these in words of its own. */
-const IN_PHRASE = ['op', 'size', 'block_size', 'concurrency', 'jobs', 'depth', 'io_rate', 'agents']
+const IN_PHRASE = ['op', 'size', 'block_size', 'concurrency', 'jobs', 'depth', 'requests', 'io_rate', 'agents']
 
 /** Returns the title of a part of the load, for an axis or a row of settings: "queue depth" for `concurrency`. */
 export function titleOfPart(part: string): string {
@@ -43,12 +50,13 @@ export function valueText(part: string, value: string | undefined): string {
 
 /** Says a part of the load with its value, for a legend or a sentence: "4 KiB", "depth 8", "2 agents", "sync=end". */
 export function partInWords(part: string, value: string | undefined): string {
-  if (value === undefined) return part === 'io_rate' ? 'no fixed rate' : `without ${part}`
+  if (value === undefined) return MISSING_IN_WORDS[part] ?? `without ${part}`
   if (part === 'op' || part === 'size' || part === 'io_rate') return valueText(part, value)
   if (part === 'block_size') return `${valueText(part, value)} blocks`
   if (part === 'concurrency' || part === 'depth') return `depth ${value}`
 
-  const isCounted = ['jobs', 'agents', 'targets', 'threads', 'accelerators'].includes(part) && /^\d+$/.test(value)
+  const isCounted =
+    ['jobs', 'agents', 'targets', 'requests', 'threads', 'accelerators'].includes(part) && /^\d+$/.test(value)
   if (isCounted) return plural(Number(value), part.slice(0, -1))
   return value === 'true' ? part : `${part}=${value}`
 }
@@ -76,6 +84,7 @@ export function loadInBrief(load: Load, name: string, varying: readonly string[]
     ...(isOnBlocks && size !== undefined && needed('size') ? [`on ${valueText('size', size)}`] : []),
     ...(!isOnBlocks && block !== undefined && needed('block_size') ? [`in ${partInWords('block_size', block)}`] : []),
     ...(at.length === 0 ? [] : [`at ${at.join(' and ')}`]),
+    ...(showsLanes && load.requests !== undefined ? [`(${partInWords('requests', load.requests)})`] : []),
     ...(agents !== undefined && needed('agents') ? [`from ${partInWords('agents', agents)}`] : []),
     ...(others.length === 0 ? [] : [`with ${others.map((part) => partInWords(part, load[part])).join(', ')}`]),
   ].join(' ')
@@ -89,8 +98,8 @@ export function wholeLoadInWords(load: Load, name: string): string {
   return loadInBrief(load, name, parts)
 }
 
-/** "depth 8", or "depth 8 in 4 jobs". Nothing if they are unknown. */
-function lanesInWords({ concurrency, jobs, depth }: Load, varying: readonly string[]): string[] {
+/** "depth 8", or "depth 8 in 4 jobs". Several targets have their total. Nothing if they are unknown. */
+function lanesInWords({ concurrency, jobs, depth, targets }: Load, varying: readonly string[]): string[] {
   if (jobs === undefined || (jobs === '1' && !varying.includes('jobs'))) {
     if (concurrency !== undefined) return [`depth ${concurrency}`]
     return depth === undefined ? [] : [`depth ${depth} in each job`]
@@ -98,5 +107,6 @@ function lanesInWords({ concurrency, jobs, depth }: Load, varying: readonly stri
 
   const inJobs = partInWords('jobs', jobs)
   if (depth === undefined) return [inJobs]
-  return /^\d+$/.test(depth) ? [`depth ${depth} in ${inJobs}`] : [`a total depth of ${concurrency} in ${inJobs}`]
+  const isOfEachJob = /^\d+$/.test(depth) && (targets === undefined || concurrency === undefined)
+  return isOfEachJob ? [`depth ${depth} in ${inJobs}`] : [`a total depth of ${concurrency} in ${inJobs}`]
 }

@@ -4,6 +4,7 @@ import {
   type Answer,
   type AnswerPoint,
   countsWaiting,
+  type Depth,
   LANES,
   type Load,
   loadFrom,
@@ -13,6 +14,7 @@ import {
   withoutParts,
 } from '../../criteria/mod.ts'
 import { joinReadings } from '../../results/mod.ts'
+import { sum } from '../../shared/numbers.ts'
 import { shortSizeText } from '../../shared/quantities.ts'
 
 /** What it takes to sort a measurement into the rows of a study. */
@@ -21,6 +23,11 @@ export interface Loaded {
   readonly phase: string
   /** With `agents`, and with the number of jobs that really ran. */
   readonly load: Load
+  /**
+   * The same with the `concurrency` and `jobs` that one agent has over all targets, and with `requests` if operations have parts. People read
+   * this one, and runs are matched by it. `load` has the values of the plan's keys, for the names and fields that programs read.
+   */
+  readonly inFlight: Load
   /** False if the plan is unknown, or if its kind of stage doesn't say. Then a missing part is unknown, and not the default. */
   readonly isLoadKnown: boolean
   /** `plan`: it has a number of jobs. `auto`: it has `jobs: auto`. `lanes`: it has none. */
@@ -34,6 +41,7 @@ export interface LoadedPoint extends AnswerPoint, Loaded {
   /** The iterations in `sequences`, and those in `counted`. */
   readonly all: readonly StageSummary[]
   readonly results: readonly StageSummary[]
+  readonly depths: readonly Depth[] | undefined
 }
 
 /**
@@ -46,34 +54,69 @@ export function loadedPoints(summary: RunSummary): LoadedPoint[] {
     sequences.flatMap((one) => bySequence.get(one) ?? [])
   const answered = new Map(answers.flatMap((answer) => answer.sequences.map((sequence) => [sequence, answer])))
   const planned = new Map(
-    outline.stages.flatMap((stage) => stage.iterations.map(({ sequence, load }) => [sequence, { stage, load }])),
+    outline.stages.flatMap((stage) =>
+      stage.iterations.map(({ sequence, load, depths }) => [sequence, { stage, load, depths }]),
+    ),
   )
 
   const points = stages.flatMap((result) => {
     const answer = answered.get(result.sequence) ?? null
     if (answer !== null && answer.sequences[0] !== result.sequence) return []
 
-    const own = (answer?.points ?? pointsOfSetUp(result)).map((point): LoadedPoint => {
-      const { stage, load } = planned.get(point.sequences[0] ?? 0) ?? {}
+    const ofStage = (answer?.points ?? pointsOfSetUp(result)).map((point): LoadedPoint => {
+      const { stage, load, depths } = planned.get(point.sequences[0] ?? 0) ?? {}
       const all = resultsOf(point.sequences)
       const isSwept = stage?.sweep !== undefined && point.part.startsWith(stage.name)
 
+      const own = answer === null ? {} : loadOfPoint(point, load ?? {}, all, summary.agents.length)
       return {
         ...point,
         phase: isSwept ? stage.sweep + point.part.slice(stage.name.length) : point.part,
-        load: answer === null ? {} : loadOfPoint(point, load ?? {}, all, summary.agents.length),
+        load: own,
+        inFlight: own,
         isLoadKnown: answer !== null && load !== undefined,
         jobsFrom: load?.jobs === 'auto' ? 'auto' : Number(load?.jobs) > 0 ? 'plan' : 'lanes',
         answer,
         stage,
         all,
         results: resultsOf(point.counted),
+        depths,
       }
     })
-    return [...Map.groupBy(own, ({ part }) => part).values()].flatMap(withoutFollowers)
+    return [...Map.groupBy(ofStage, ({ part }) => part).values()].flatMap(withoutFollowers)
   })
   const inOrder = points.toSorted((a, b) => (a.sequences[0] ?? 0) - (b.sequences[0] ?? 0))
-  return withRepeatsJoined(inOrder, summary.format)
+  return withInFlight(withRepeatsJoined(inOrder, summary.format))
+}
+
+/** If the limits of entries give several steps of a phase the same depth, its steps keep the plan's values, so that each has its row. */
+function withInFlight(points: readonly LoadedPoint[]): LoadedPoint[] {
+  const all = points.map((point) => ({ ...point, inFlight: loadInFlight(point.load, point.depths) }))
+  const phases = [...Map.groupBy(all, ({ phase }) => phase)]
+  const merged = phases
+    .filter(
+      ([, own]) =>
+        new Set(own.map(({ inFlight }) => keyOf(inFlight))).size < new Set(own.map(({ load }) => keyOf(load))).size,
+    )
+    .map(([phase]) => phase)
+  return all.map((point) => (merged.includes(point.phase) ? { ...point, inFlight: point.load } : point))
+}
+
+/** Returns a load with what one agent can have in flight for these `depths` together. Without them, the load says that already. */
+export function loadInFlight(load: Load, depths: readonly Depth[] = []): Load {
+  if (depths.length === 0 || load.concurrency === undefined) return load
+
+  const ops = sum(depths, (one) => one.ops)
+  const requests = sum(depths, (one) => one.requests)
+  const jobs =
+    load.jobs === undefined ? undefined : Math.max(1, Math.round((Number(load.jobs) * ops) / Number(load.concurrency)))
+  return loadFrom({
+    ...load,
+    concurrency: ops,
+    jobs,
+    depth: jobs && Number((ops / jobs).toPrecision(6)),
+    requests: requests > ops && requests,
+  })
 }
 
 function pointsOfSetUp({ sequence, name, metrics, outcome }: StageSummary): AnswerPoint[] {

@@ -7,7 +7,7 @@ import { loadOfChart } from './chart-load.ts'
 import { partInWords, titleOfPart, valueText, wholeLoadInWords } from './load-words.ts'
 import { keyOf, type Loaded, type LoadedPoint, loadedPoints } from './points.ts'
 import type { Sweep, SweepPoint } from './types.ts'
-import { amountOf, inOrder, valuesOf, varyingParts } from './varying.ts'
+import { amountOf, asInFlight, inOrder, valuesOf, varyingParts } from './varying.ts'
 
 /** What a chart says about a point besides its figures. */
 export interface Marks extends Pick<SweepPoint, 'mark' | 'tone'>, Pick<Sweep, 'limitUs' | 'isSearch'> {
@@ -50,8 +50,8 @@ export function isPreconditioning({ answer, part, steps, repeat }: LoadedPoint):
 /** Returns the whole load of each iteration in words, by its sequence. The name of its phase stands in if the plan doesn't say. */
 export function loadsInWords(summary: RunSummary): Map<number, string> {
   return new Map(
-    loadedPoints(summary).flatMap(({ sequences, load, phase }) =>
-      sequences.map((sequence) => [sequence, wholeLoadInWords(load, phase)]),
+    loadedPoints(summary).flatMap(({ sequences, inFlight, phase }) =>
+      sequences.map((sequence) => [sequence, wholeLoadInWords(inFlight, phase)]),
     ),
   )
 }
@@ -117,7 +117,7 @@ export function sweepsOf(measurements: readonly Swept[], typicalOf: (values: rea
   })
 
   return [...swept, ...ofStages]
-    .map(({ phase, own, parts }) => sweepOf(phase, own, parts, typicalOf))
+    .map(({ phase, own, parts }) => sweepOf(phase, own.map(asInFlight), parts, typicalOf))
     .filter(({ axes }) => axes.some(({ values }) => values.length > 1))
 }
 

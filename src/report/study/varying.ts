@@ -20,6 +20,11 @@ export function varyingParts(groups: readonly (readonly Loaded[])[], stepped: re
   return parts.sort((a, b) => axisRank(a) - axisRank(b) || a.localeCompare(b))
 }
 
+/** Returns a measurement as people read it: its `load` is what one agent can have in flight, over all targets. */
+export function asInFlight<T extends Loaded>(measurement: T): T {
+  return { ...measurement, load: measurement.inFlight }
+}
+
 /** Tells whether a measurement's value for this part of the load is known, if only as the default. */
 export function knows({ load, isLoadKnown }: Loaded, part: string): boolean {
   return isLoadKnown || part in load

@@ -19,13 +19,17 @@ export function mergeIgnoringBucket(stats: readonly OpStats[]): OpStats | undefi
   const [first] = stats
   if (first === undefined) return undefined
   const { op, bucket, bucketIndex } = first
-  return mergeStats([stats.map(({ job: _, ...one }) => ({ ...one, op, bucket, bucketIndex }))])[0]
+  return mergeStats([stats.map((one) => ({ ...unnamed(one), op, bucket, bucketIndex }))])[0]
 }
 
-/** Adds up the statistics of all jobs (named parts of a stage), and returns one entry for each operation and size bucket, without `job`. */
+function unnamed({ job: _job, load: _load, ...stats }: OpStats): OpStats {
+  return stats
+}
+
+/** Adds up the statistics of all jobs (named parts of a stage) and loads, and returns one entry for each operation and size bucket. */
 export function withoutJobs(stats: readonly OpStats[]): readonly OpStats[] {
-  if (stats.every(({ job }) => job === undefined)) return stats
-  return mergeStats([stats.map(({ job: _, ...rest }) => rest)])
+  if (stats.every(({ job, load }) => job === undefined && load === undefined)) return stats
+  return mergeStats([stats.map(unnamed)])
 }
 
 export interface JobStats {

@@ -1,6 +1,6 @@
 /** The figures of one iteration: its results, the agents that they include, and what is missing. Pure. */
 
-import { type Figures, joinFindings, readingsOf, rowOf, type StageSummary } from '../../criteria/mod.ts'
+import { type Figures, joinFindings, readingsOf, readingsOfOps, rowOf, type StageSummary } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { countsInTotals } from '../../work/operations.ts'
 import type { CauseRow } from '../../work/results/cause-row.ts'
@@ -56,6 +56,23 @@ function togetherOf(stats: readonly OpStats[], seconds: number): Figures | null 
   const ops = byOp(stats).filter(({ op }) => countsInTotals(op))
   const all = ops.length < 2 ? undefined : mergeIgnoringBucket(ops)
   return all === undefined ? null : { op: '', ...summaryOfOp(all, seconds) }
+}
+
+/**
+ * Returns the field `loads`: the figures of each load, in the order in which the agents name them. It is missing in a stage with one load. A
+ * load that has lanes but no operations is listed too.
+ */
+function loadsIn(stage: StageRecord): Pick<StageSummary, 'loads'> {
+  const names = figuredAgents(stage).flatMap(({ result }) => (result.measuring.loads ?? []).map(({ name }) => name))
+  const loads = [...new Set(names)].map((name) => {
+    const isOwn = ({ load }: OpStats): boolean => load === name
+    const stats = mergedStats(stage).filter(isOwn)
+    const seconds = stageSeconds(stage, isOwn)
+    const ops = figuresByOp(stats, seconds)
+    const entries = [...new Set(stats.flatMap(({ job }) => job ?? []))].sort()
+    return { name, seconds, entries, ops, metrics: readingsOfOps(ops, togetherOf(stats, seconds)) }
+  })
+  return loads.length === 0 ? {} : { loads }
 }
 
 /** Makes the summary of one iteration from its reports and its decision: whose work counts, the figures, the causes and the outcome. */
@@ -137,9 +154,10 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     actions: actionsOf(telling),
     ...joinFindings(telling),
     jobs: jobsIn(mergedStats(stage)).map(({ name, stats }) => {
-      const own = stageSeconds(stage, name)
+      const own = stageSeconds(stage, ({ job }) => job === name)
       return { name, seconds: own, ops: figuresByOp(stats, own) }
     }),
+    ...loadsIn(stage),
     agents: agents.map((agent) => ({
       ...agentOf(agent, decision?.kind === 'release' ? decision.startAt : null),
       ...(!stage.isBeforeEditions && spansOf(agent)),
@@ -272,9 +290,10 @@ function agentOf(
 /** Returns the fields of an agent's row that say how it measured, and what it had done when its first and its last lane ended. */
 function measuredOf(result: StageResult): Partial<StageSummary['agents'][number]> {
   const { ops, bytes } = sumOf(result.stats)
-  const { firstDone, ...measuring } = result.measuring
+  const { firstDone, loads, ...measuring } = result.measuring
   return {
     ...measuring,
+    ...(loads && { loads: [...loads] }),
     firstDone: { seconds: result.firstLaneDoneSeconds, ...firstDone },
     lastDone: { seconds: result.lastLaneDoneSeconds, ops, bytes },
   }

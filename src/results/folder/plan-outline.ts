@@ -1,6 +1,6 @@
 /**
- * Gets from a folder's plan what older formats lack: formats 1 and 2 have no outline, and formats up to 8 no loads. This is the only file
- * of results that loads the parser of plans, so mod.ts leaves it out.
+ * Gets from a folder's plan what older formats lack: formats 1 and 2 have no outline, formats up to 8 no loads, and those up to 10 no depths.
+ * This is the only file of results that loads the parser of plans, so mod.ts leaves it out.
  */
 
 import { NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
@@ -13,17 +13,18 @@ export function outlineIn(yaml: string, members: readonly { readonly name: strin
 }
 
 /**
- * Returns a summary from before format 9 with `load` and `sweep` added to its outline, which comparisons and charts need. The loads come
- * from the plan in `yaml`, and stay unknown if that can't be read. So do the loads of formats 9 and 10 if a stage mixes block sizes,
- * because they lack its shares. Any other summary is returned as it is.
+ * Returns a summary from before format 11 with `load`, `depths` and `sweep` in its outline, which rows, comparisons and charts need. They come
+ * from the plan in `yaml`, and stay unknown if that can't be read. Formats 9 and 10 keep their own loads, unless a stage mixes block
+ * sizes, because they lack its shares. Any other summary is returned as it is.
  */
 export function withLoads(summary: RunSummary, yaml: string): RunSummary {
   const { format, outline, agents } = summary
+  if (format >= 11) return summary
+
   const mixesSizes = outline.stages.some(({ iterations }) =>
     iterations.some(({ load }) => load?.block_size?.includes(' + ')),
   )
-  if (format >= (mixesSizes ? 11 : 9)) return summary
-
+  const keepsLoads = format >= 9 && !mixesSizes
   const isOfLine = format < 9 && yaml.startsWith('# Made by "paceline load"')
   const members = agents.map((name) => ({ name }))
   const today = outlineIn(yaml, members).stages.flatMap(({ iterations }) => iterations)
@@ -32,8 +33,9 @@ export function withLoads(summary: RunSummary, yaml: string): RunSummary {
     // `paceline load` called the stages of a sweep "put-4KiB-x8-run2", and no others had a dash.
     ...(isOfLine && stage.name.includes('-') && { sweep: stage.name.replace(/-.*/, '') }),
     iterations: stage.iterations.map((one) => {
-      const { name, load } = today[one.sequence - 1] ?? {}
-      return name === one.name && load !== undefined ? { ...one, load } : one
+      const { name, load, depths } = today[one.sequence - 1] ?? {}
+      if (name !== one.name || load === undefined) return one
+      return { ...one, ...(!keepsLoads && { load }), ...(depths && { depths }) }
     }),
   }))
   return { ...summary, outline: { ...outline, stages } }

@@ -64,7 +64,7 @@ function withCoarseHistograms<Data>(data: Data, bits: number): Data {
 
 /** All operations of a kind count in the size bucket that has most of them. */
 function withoutSizes(result: StageResult): StageResult {
-  const kinds = Map.groupBy(result.stats, ({ op, job }) => `${op} ${job}`)
+  const kinds = Map.groupBy(result.stats, ({ op, job, load }) => JSON.stringify([op, job, load]))
   if (kinds.size === result.stats.length) return result
 
   const lists = [...kinds.values()].map((own) => {

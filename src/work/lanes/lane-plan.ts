@@ -9,6 +9,7 @@ import { isOnRawDevice } from '../objects/raw-devices.ts'
 import { BUCKETS, bucketOf, largestOf, smallestOf } from '../objects/sizes.ts'
 import { movesData, OPERATIONS } from '../operations.ts'
 import { isFixedRate } from '../rates.ts'
+import { LOADS_MAX } from '../results/load-samples.ts'
 import type { CleanupWork, ExecuteWork, PrepareWork, RateSpec, StageWork, WorkloadOp } from '../types.ts'
 
 /** Tells whether lanes do a stage's work: it is a prepare, a workload or a cleanup. */
@@ -151,13 +152,17 @@ export function isPaced(work: LaneWork): boolean {
 
 /**
  * Returns how many separate statistics a lane may need: one for each size bucket that each op can reach. Ops with the same kind and name
- * share theirs.
+ * share theirs, unless they have different lanes: then they may be in different loads.
  */
 export function slotsFor(work: LaneWork): number {
   // Puts of all sizes, and one operation that moves no data.
   if (!isWorkload(work)) return 1 + BUCKETS
   const rows = Map.groupBy(work.ops, ({ op, name }) => `${op} ${name}`)
-  return sum([...rows.values()], (entries) => Math.max(...entries.map((entry) => bucketsOf(entry, work))))
+  return sum([...rows.values()], (entries) => {
+    const { apart = [], mixed = [] } = Object.groupBy(entries, ({ rate }) => (rate === undefined ? 'mixed' : 'apart'))
+    const loads = Math.min(LOADS_MAX + 1, apart.length + bySharedLanes(mixed).length)
+    return loads * Math.max(...entries.map((entry) => bucketsOf(entry, work)))
+  })
 }
 
 function bucketsOf({ op, blockBytes }: WorkloadOp, work: ExecuteWork): number {

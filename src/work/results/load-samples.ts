@@ -83,7 +83,7 @@ export function latenciesInCells(histogramCell: string, loadsCell: string): RowL
 }
 
 /** A later release may keep more loads apart. */
-const LOADS_READ_MAX = 64
+export const LOADS_READ_MAX = 64
 
 function loadInText(text: string): LoadSample | null {
   const words = text.split(' ', 7)

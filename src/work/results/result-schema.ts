@@ -16,6 +16,7 @@ import {
   roomSchema,
   tlsSchema,
 } from './evidence.ts'
+import { LOAD_NAME_CHARS_MAX, LOADS_READ_MAX } from './load-samples.ts'
 import { isPerfSample, type PerfSample } from './measuring.ts'
 import { classOfOldText } from './old-errors.ts'
 import { amount, count, type Data, histogram, share, text } from './result-values.ts'
@@ -36,6 +37,8 @@ const opStats = times.extend({
   op: z.enum(MEASURED_OPS),
   /** Section of a fio job, or the name of a workload entry. */
   job: text(1000).exactOptional(),
+  /** Only in a stage with several loads, and from format 11. */
+  load: text(LOAD_NAME_CHARS_MAX).exactOptional(),
   /** Label as sai3-bench prints it: "zero", "1B-8KiB", "8KiB-64KiB", ... */
   bucket: text(32),
   bucketIndex: count,
@@ -49,18 +52,25 @@ const opStats = times.extend({
   /** Exact, if they are known better than from the histogram. */
   minNs: amount.exactOptional(),
   maxNs: amount.exactOptional(),
-  /** Measured time of this job, if it differs from the stage's. */
+  /** Measured time of this job or load, if it differs from the stage's. */
   seconds: amount.exactOptional(),
 })
 
+/** With a fixed rate, latencies count from the intended start, so that they include waiting for slow operations before. */
+const latencyFrom = z.enum(['start', 'intended_start'])
+
 const measuring = z.object({
-  /** With a fixed rate, latencies count from the intended start, so that they include waiting for slow operations before. */
-  latencyFrom: z.enum(['start', 'intended_start']),
+  latencyFrom,
   /** Time to read the clock, ns: included in every latency. 0 if nothing was measured. */
   clockReadNs: amount,
   lanes: count,
   /** Only in a stage with jobs, and from format 9. */
   jobs: count.exactOptional(),
+  /** What each load of this agent has of them. Only in a stage with several loads, and from format 11. */
+  loads: z
+    .array(z.object({ name: text(LOAD_NAME_CHARS_MAX), lanes: count, jobs: count.exactOptional(), latencyFrom }))
+    .max(LOADS_READ_MAX)
+    .exactOptional(),
   /** Whether each lane had its own thread, or several shared one: on S3, and in a ring. Missing in format 1. */
   threads: z.enum(['own', 'shared']).exactOptional(),
   /** Threads that sent the requests. Only on object storage. */

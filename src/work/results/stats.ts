@@ -6,11 +6,14 @@ import type { EndpointTotals, FirstByte, OpStats, Times } from '../types.ts'
 import { addHistogram, type Counts, encodeHistogram, readPercentiles, scratchCounts } from './histogram.ts'
 
 /**
- * Adds up statistics of the same op, size bucket and `job`, so that percentiles cover all latencies. Sorted by op, then bucket. Throws
+ * Adds up statistics of the same op, size bucket, `job` and `load`, so that percentiles cover all latencies. Sorted by op, then bucket. Throws
  * IoError BAD_RESULT for a damaged histogram.
  */
 export function mergeStats(lists: readonly (readonly OpStats[])[]): OpStats[] {
-  const groups = Map.groupBy(lists.flat(), ({ op, bucketIndex, job = '' }) => `${op} ${bucketIndex} ${job}`)
+  const groups = Map.groupBy(
+    lists.flat(),
+    ({ op, bucketIndex, job = '', load = '' }) => `${op} ${bucketIndex} ${load.length} ${load}${job}`,
+  )
   return [...groups.values()].map(mergeGroup).sort(byOpAndBucket)
 }
 

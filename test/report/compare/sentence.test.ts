@@ -18,6 +18,7 @@ function ofLine(run: MeasuredRun, format: number, jobs: string): MeasuredRun {
     isOfLine: true,
     jobsFrom: 'auto' as const,
     load: { ...step.load, jobs },
+    inFlight: { ...step.inFlight, jobs },
     counting: { ...step.counting, format },
   }))
   return { ...run, steps }

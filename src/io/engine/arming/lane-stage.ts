@@ -154,10 +154,10 @@ export class LaneStage {
     }
     const lanes = lanesOf(work, this.context, possible, jobs?.perGroup)
     const slots = slotsFor(work)
-    const rows = rowsOf('ops' in work ? work : {})
+    const loadNames = loadNamesOf(work, this.context)
+    const rows = rowsOf('ops' in work ? work : {}, loadNames)
     const host = { cpus: usableCpus(), memoryBytes: usableMemory(), addressBytes: addressBytesMax() }
     const threads = await pool.take(threadsFor(work, lanes.length, this.context, host))
-    const loadNames = loadNamesOf(work, this.context)
     const loads = [...new Set(loadNames.values())]
     const loadOfEntry = Object.fromEntries([...loadNames].map(([position, name]) => [position, loads.indexOf(name)]))
     const counts = threads.map(() => newCounts(slots, rows.length, Math.max(1, loads.length)))

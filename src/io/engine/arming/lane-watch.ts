@@ -32,6 +32,7 @@ import {
   warmupOf,
   withWaiting,
 } from '../meters/gauge.ts'
+import { lanesOfLoads } from '../meters/load-lanes.ts'
 import { StageMeter } from '../meters/meter.ts'
 import { FactsOfThreads } from '../meters/thread-facts.ts'
 import { measureTraffic } from '../meters/traffic.ts'
@@ -342,7 +343,7 @@ export class LaneWatch {
     const byCount = rows.toSorted((a, b) => b.count - a.count)
     const countsFromDue = isPaced(job.work)
 
-    return boards.flatMap(({ head }, lane) => {
+    return boards.flatMap(({ head, loads, load: position }, lane) => {
       const [since = 0, until = 0] = [head[HEAD.BUSY_SINCE], head[HEAD.ENDED_AT]]
       const from = countsFromDue ? Math.min(since, head[HEAD.BUSY_DUE] || since) : since
       const ms = until - Math.max(from, startAt + this.#load.warmupMs)
@@ -350,12 +351,22 @@ export class LaneWatch {
 
       const op = OPS[head[HEAD.BUSY_OP] ?? -1] ?? this.#usualOp
       const names = assignments[lane]?.ops.flatMap((at) => (entries[at]?.op === op ? [entries[at].name] : [])) ?? []
-      return { op, ms, row: byCount.find((row) => row.op === op && (names.length === 0 || names.includes(row.job))) }
+      const load = loads[position]
+      const ofLoad = byCount.filter((row) => row.op === op && row.load === load)
+      return { op, ms, load, row: ofLoad.find((row) => names.length === 0 || names.includes(row.job)) }
     })
   }
 
-  /** The measured time of a named row's lane groups; null if it has none. In an epoch, a fast drive ends long before a slow one. */
-  #secondsOfRow({ op, job: name }: OpStats, boards: readonly Board[]): number | null {
+  /**
+   * The measured time of a named row's lane groups; null if it has none. In an epoch, a fast drive ends long before a slow one. A row without
+   * a name has the time of its load.
+   */
+  #secondsOfRow({ op, job: name, load }: OpStats, boards: readonly Board[]): number | null {
+    if (name === undefined) {
+      const ofLoad = boards.filter((board) => board.loads[board.load] === load)
+      return measuredSeconds(ofLoad, this.#load.durationMs)
+    }
+
     const { assignments, job } = this.#launched
     const entries = 'ops' in job.work ? job.work.ops : []
     const isOfRow = entries.map((entry) => entry.op === op && entry.name === name)
@@ -381,7 +392,9 @@ export class LaneWatch {
     const seconds = measuredSeconds(boards, this.#load.durationMs)
     const all = withWaiting(counted, waiting)
     const stats = withUnsent(all, unsentOf(this.#launched, endedAt)).map((one) =>
-      one.job === undefined ? one : { ...one, seconds: this.#secondsOfRow(one, boards) ?? seconds },
+      one.job === undefined && one.load === undefined
+        ? one
+        : { ...one, seconds: this.#secondsOfRow(one, boards) ?? seconds },
     )
     const sum = (position: number): number => headSum(boards, position)
     return {
@@ -403,6 +416,7 @@ export class LaneWatch {
         ...(hasJobs(this.#launched.job.work) && {
           jobs: this.#launched.assignments.filter(({ inJob }) => inJob.lane === 0).length,
         }),
+        ...lanesOfLoads(this.#launched),
         clockReadNs: clockReadNs(),
         stalledMs: 0,
         ...laneUsageOf(boards, seconds),

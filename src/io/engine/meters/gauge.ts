@@ -194,8 +194,12 @@ export function slotsUsed(boards: readonly Board[]): number {
  */
 export function collectStats(boards: readonly Board[], bits = 0): OpStats[] {
   const stats: OpStats[] = []
-  for (const [row, { op, name }] of (boards[0]?.rows ?? []).entries()) {
-    const named = { op: OPS[op] ?? 'get', ...(name === undefined ? {} : { job: name }) }
+  for (const [row, { op, name, load }] of (boards[0]?.rows ?? []).entries()) {
+    const named = {
+      op: OPS[op] ?? 'get',
+      ...(name !== undefined && { job: name }),
+      ...(load !== undefined && { load }),
+    }
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
       const collected = collectOne(boards, row * BUCKETS + bucket)
       if (collected === null) continue
@@ -214,6 +218,8 @@ export interface Waiting {
   readonly ms: number
   /** The row of the results that it counts in, if the caller has chosen one. */
   readonly row?: OpStats | undefined
+  /** Only in a stage with several loads. */
+  readonly load?: string | undefined
 }
 
 /** Returns, for each kind of operation, how many are unanswered and the age of the oldest. */
@@ -228,20 +234,23 @@ export function inFlightOf(waiting: readonly Waiting[]): NonNullable<SoFar['inFl
  * row joins the row of its kind of operation if there is just one, and otherwise the first size bucket, because its size is unknown.
  */
 export function withWaiting(stats: readonly OpStats[], waiting: readonly Waiting[]): OpStats[] {
-  const added = [...Map.groupBy(waiting, ({ op, row }) => row ?? op).values()].map((all): OpStats => {
-    const { op, row: chosen } = all[0] as Waiting
-    const [first, second] = stats.filter((one) => one.op === op)
-    const only = second === undefined ? first : undefined
-    const row = chosen ?? only ?? { op, bucket: BUCKET_LABELS[0] ?? '', bucketIndex: 0 }
-    const totalNs = Math.round(all.reduce((sum, { ms }) => sum + ms * 1e6, 0))
-    const histogram = encodeHistogram(
-      countsOf(
-        all.map(({ ms }) => [ms * 1e6, 1]),
-        scratchCounts(),
-      ),
-    )
-    return { ...row, count: 0, bytes: 0, errors: 0, unanswered: all.length, totalNs, histogram }
-  })
+  const added = [...Map.groupBy(waiting, ({ op, row, load }) => row ?? `${op} ${load}`).values()].map(
+    (all): OpStats => {
+      const { op, row: chosen, load } = all[0] as Waiting
+      const [first, second] = stats.filter((one) => one.op === op && one.load === load)
+      const only = second === undefined ? first : undefined
+      const row = chosen ??
+        only ?? { op, ...(load !== undefined && { load }), bucket: BUCKET_LABELS[0] ?? '', bucketIndex: 0 }
+      const totalNs = Math.round(all.reduce((sum, { ms }) => sum + ms * 1e6, 0))
+      const histogram = encodeHistogram(
+        countsOf(
+          all.map(({ ms }) => [ms * 1e6, 1]),
+          scratchCounts(),
+        ),
+      )
+      return { ...row, count: 0, bytes: 0, errors: 0, unanswered: all.length, totalNs, histogram }
+    },
+  )
   return mergeStats([stats, added])
 }
 

@@ -26,6 +26,8 @@ export interface Unsent {
   readonly entry: Omit<WeightedOp, 'weight'>
   readonly due: readonly Due[]
   readonly untilMs: number
+  /** Only in a stage with several loads. */
+  readonly load?: string | undefined
 }
 
 /**
@@ -57,11 +59,9 @@ export function unsentOf(lanes: Lanes, at: number): Unsent[] {
     const left = lefts.get(allowance) ?? workLeft(lanes, assignment)
     const due = new Schedule(schedule).backlog(untilMs, left)
     lefts.set(allowance, left - countOf(due))
-    return dealOut(
-      due,
-      ops.flatMap((position) => work.ops[position] ?? []),
-      untilMs,
-    )
+    const entries = ops.flatMap((position) => work.ops[position] ?? [])
+    const load = assignment.loads?.[assignment.load ?? 0]
+    return dealOut(due, entries, untilMs).map((unsent) => ({ ...unsent, load }))
   })
 }
 
@@ -129,13 +129,16 @@ function unsentOfLog({ log, own }: ReplayPart, taken: number, speed: number, unt
  * are unknown, so they join the size bucket in which their entry has most operations.
  */
 export function withUnsent(stats: readonly OpStats[], unsent: readonly Unsent[]): OpStats[] {
-  const added = unsent.flatMap(({ entry, due, untilMs }): OpStats[] => {
+  const added = unsent.flatMap(({ entry, due, untilMs, load }): OpStats[] => {
     if (due.length === 0) return []
     const { op, name, batch = 1 } = entry
-    const [usual] = stats.filter((one) => one.op === op && one.job === name).sort((a, b) => timedIn(b) - timedIn(a))
+    const [usual] = stats
+      .filter((one) => one.op === op && one.job === name && one.load === load)
+      .sort((a, b) => timedIn(b) - timedIn(a))
     const row = usual ?? {
       op,
       ...(name !== undefined && { job: name }),
+      ...(load !== undefined && { load }),
       bucket: BUCKET_LABELS[0] ?? '',
       bucketIndex: 0,
     }

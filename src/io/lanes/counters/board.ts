@@ -15,14 +15,23 @@ export const GROUP_OF: readonly number[] = OPS.map((op) => GROUPS.indexOf(OPERAT
 export interface ResultRow {
   readonly op: number
   readonly name?: string | undefined
+  /** Only in a stage with several loads. */
+  readonly load?: string | undefined
 }
 
 const PLAIN_ROWS: readonly ResultRow[] = OPS.map((_, op) => ({ op }))
 
-/** Returns the rows in which a stage counts its results: one for each of OPS, then one for each named entry of a workload. */
-export function rowsOf({ ops = [] }: { readonly ops?: readonly WorkloadOp[] }): readonly ResultRow[] {
-  const named = ops.flatMap(({ op, name }) => (name === undefined ? [] : { op: OPS.indexOf(op), name }))
-  return [...PLAIN_ROWS, ...new Map(named.map((row) => [`${row.op} ${row.name}`, row])).values()]
+/**
+ * Returns the rows in which a stage counts its results: one for each of OPS, then one for each entry of a workload that has a name or is in
+ * one of several loads. `loadNames`: the load of each entry, by its position.
+ */
+export function rowsOf(
+  { ops = [] }: { readonly ops?: readonly WorkloadOp[] },
+  loadNames: ReadonlyMap<number, string>,
+): readonly ResultRow[] {
+  const all = ops.map(({ op, name }, position) => ({ op: OPS.indexOf(op), name, load: loadNames.get(position) }))
+  const own = all.filter(({ name, load }) => name !== undefined || load !== undefined)
+  return [...PLAIN_ROWS, ...new Map(own.map((row) => [JSON.stringify(row), row])).values()]
 }
 
 /** Positions in `warm`, which has one row per group. */

@@ -5,6 +5,7 @@ import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
 import { leavesTrail } from '../../../work/inventory/blocks/trails.ts'
 import type { Expected, ListedPart, PreparedPart, Source } from '../../../work/inventory/sources.ts'
 import { hasBlocksAsItems, hasStretches, isOwnOp, laneGroups, needsRequests } from '../../../work/lanes/lane-plan.ts'
+import { loadNamesOf } from '../../../work/lanes/stage-loads.ts'
 import { blockOf } from '../../../work/objects/amounts.ts'
 import { agentFolder, collectionOf } from '../../../work/objects/collections.ts'
 import { pathsOf, patternsOf } from '../../../work/objects/glob.ts'
@@ -51,7 +52,8 @@ const isSpread = ({ naming }: Group): boolean => naming.kind === 'listed' && nam
  * Returns this agent's load for a workload: one entry for each op, with its objects and their order. Ops of other agents get empty entries.
  */
 export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
-  const rows = rowsOf(work)
+  const loadNames = loadNamesOf(work, job.context)
+  const rows = rowsOf(work, loadNames)
   const groups = laneGroups(work, job.context)
   const lanesFor = (position: number): number =>
     Math.min(job.lanes, groups.find(({ ops }) => ops.includes(position))?.lanes ?? 0)
@@ -66,7 +68,7 @@ export function describeWorkload(job: Given, work: ExecuteWork): LoadEntry[] {
       // Strings that came in a message are compared character by character, this constant isn't.
       name: OPS[op] ?? spec.op,
       op,
-      row: rows.findIndex((row) => row.op === op && row.name === spec.name),
+      row: rows.findIndex((row) => row.op === op && row.name === spec.name && row.load === loadNames.get(position)),
       step: spec.op === 'read' ? 'get' : (OPS[op] ?? spec.op),
       spec,
       position,

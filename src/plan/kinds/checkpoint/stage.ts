@@ -4,12 +4,14 @@ import { loadFrom } from '../../../criteria/mod.ts'
 import { formatGibibytes, plural } from '../../../shared/format.ts'
 import { shortSizeText } from '../../../shared/quantities.ts'
 import type { CheckpointSpec } from '../../../work/kinds/checkpoint/data.ts'
+import { urisOf } from '../../../work/lanes/lane-plan.ts'
 import { limitsOfUnmeasuredWork, onlySilence } from '../../../work/progress.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import type { Place } from '../../language/places.ts'
 import { lanesMax } from '../../language/schema-storage.ts'
 import { count, duration, oneOf, path, size } from '../../language/schema-values.ts'
 import { expandOps, type OpTemplate } from '../../language/storage.ts'
+import { depthsOfUploads } from '../execute/depths.ts'
 import { expectOf, threads, workloadOps } from '../keys.ts'
 import { type Scene, type StagePart, stageKind } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
@@ -95,6 +97,8 @@ export const checkpoint = stageKind({
   },
   load: ({ checkpoint, concurrency }) =>
     loadFrom({ size: checkpoint && shortSizeText(checkpoint.bytes), ranks: checkpoint?.ranks, concurrency }),
+  depths: (work) =>
+    work.checkpoint?.stagesAgo === null ? depthsOfUploads(work, urisOf(work), work.checkpoint.bytes) : [],
   needs({ checkpoint, sharing, ops }, { members }) {
     if (checkpoint?.stagesAgo !== null) return {}
     const ranks = checkpoint.ranks ?? members.count

@@ -18,6 +18,7 @@ import { length, uncounted, untilSteady } from '../keys.ts'
 import { type Reading, type Scene, type StagePart, stageKind, type Written } from '../kind.ts'
 import { secondsOfLoad } from '../slow-storage.ts'
 import { placeOfStage } from '../work.ts'
+import { depthsOfWorkload } from './depths.ts'
 import { loadOfWorkload } from './load.ts'
 import { spaceOfWorkload } from './paced-writes.ts'
 import { opsOfAllSteps } from './sizes.ts'
@@ -96,6 +97,7 @@ export const execute = stageKind({
   describe: (work, shares) =>
     work.pace === undefined ? describeLoad(work, shares) : describePace(work.pace, work.concurrency, shares),
   load: loadOfWorkload,
+  depths: depthsOfWorkload,
   needs: spaceOfWorkload,
   estimate: secondsOfLoad,
   effects: loadEffects,

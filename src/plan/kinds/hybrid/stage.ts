@@ -5,6 +5,7 @@ import type { ExecuteWork } from '../../../work/types.ts'
 import { objectsMax } from '../../language/schema-storage.ts'
 import { count } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'
+import { depthsOfWorkload } from '../execute/depths.ts'
 import { loadOfWorkload } from '../execute/load.ts'
 import { spaceOfWorkload } from '../execute/paced-writes.ts'
 import { opsOfAllSteps } from '../execute/sizes.ts'
@@ -78,6 +79,7 @@ export const hybrid = stageKind({
   },
   describe: describeLoad,
   load: loadOfWorkload,
+  depths: depthsOfWorkload,
   needs: spaceOfWorkload,
   estimate: secondsOfLoad,
   effects: loadEffects,

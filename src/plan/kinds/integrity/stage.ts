@@ -11,6 +11,7 @@ import { isFixedRate, opsPerSecondAt } from '../../../work/rates.ts'
 import { checkUploads, requestKeys } from '../../language/object-storage.ts'
 import { ioRate } from '../../language/schema-storage.ts'
 import { count, duration, flag, size } from '../../language/schema-values.ts'
+import { depthsOfUploads } from '../execute/depths.ts'
 import { expectOf, length, repeat, turns } from '../keys.ts'
 import { type Reading, type Scene, type StagePart, stageKind, type Written } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
@@ -95,6 +96,7 @@ export const integrity = stageKind({
       io_rate: throughput === undefined ? opsPerSecond : `${throughput.amount}${throughput.unit}`,
       sync: syncs,
     }),
+  depths: (work) => (work.phase === 'load' ? depthsOfUploads(work, work.bases, work.size) : []),
   describe({ phase, objects, size, opsPerSecond, patienceMs, limitMs }) {
     const wait =
       limitMs === undefined ? `waits up to ${patienceMs / 1000} s for the storage` : `takes up to ${limitMs / 1000} s`

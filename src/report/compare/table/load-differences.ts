@@ -4,7 +4,7 @@ import { withoutParts } from '../../../criteria/mod.ts'
 import { listed } from '../../../shared/format.ts'
 import { partInWords, titleOfPart, valueText } from '../../study/load-words.ts'
 import { keyOf } from '../../study/points.ts'
-import { knows } from '../../study/varying.ts'
+import { asInFlight, knows } from '../../study/varying.ts'
 import type { MatchedStep } from './matching.ts'
 import type { RunGroup } from './phases.ts'
 import type { MeasuredStep } from './steps.ts'
@@ -36,7 +36,13 @@ const GAPS = 'io_rate.distribution'
 export function loadDifferencesOf(steps: readonly MatchedStep[], groups: readonly RunGroup[]): LoadDifferences {
   const measured = steps.filter(({ newest }) => newest.main.length > 0 && newest.entry === null)
   const found = measured.flatMap(({ inRuns }) => {
-    const sides = groups.map(({ runs }) => runs.flatMap((run) => inRuns.get(run) ?? []).at(-1))
+    const sides = groups.map(({ runs }) =>
+      runs
+        .flatMap((run) => inRuns.get(run) ?? [])
+        .slice(-1)
+        .map(asInFlight)
+        .at(0),
+    )
     return partsThatDiffer(sides.filter((side) => side !== undefined)).map((part) => ({ part, sides }))
   })
 
@@ -69,7 +75,9 @@ function partsThatDiffer(sides: readonly MeasuredStep[]): string[] {
 
   const hasOwnJobs = sides.some(({ jobsFrom, load }) => jobsFrom === 'plan' && load.jobs !== '1')
   if (!parts.includes('concurrency')) return parts.filter((part) => part !== 'depth')
-  return parts.filter((part) => (hasOwnJobs ? part !== 'concurrency' : part !== 'jobs' && part !== 'depth'))
+  // On more targets, the jobs are more without anybody asking for that.
+  const saysJobs = hasOwnJobs && !parts.includes('targets')
+  return parts.filter((part) => (saysJobs ? part !== 'concurrency' : part !== 'jobs' && part !== 'depth'))
 }
 
 /** Null unless a default of the newer sides explains that this part differs. */

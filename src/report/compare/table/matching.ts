@@ -4,7 +4,7 @@ import { LANES, type Load, metricOf, readingIn, withoutParts } from '../../../cr
 import { loadInBrief, partInWords } from '../../study/load-words.ts'
 import { keyOf } from '../../study/points.ts'
 import { speedOfSweep, steppedIn } from '../../study/sweeps.ts'
-import { commonLoad, inOrder, varyingParts } from '../../study/varying.ts'
+import { asInFlight, commonLoad, inOrder, varyingParts } from '../../study/varying.ts'
 import { commonNames, type PlacedStep, phasesOf, type RunGroup } from './phases.ts'
 import type { MeasuredRun } from './runs.ts'
 import type { MeasuredStep, Measurement } from './steps.ts'
@@ -63,10 +63,11 @@ function rowsOf(phase: string, all: readonly PlacedStep[]): MatchedStep[] {
   const varying = varyingParts([...groups.values()], steppedIn(compared))
   const speed = speedOfSweep(compared, varying)
 
-  const rows = Map.groupBy(inOrder(compared, varying), ({ load, suffix, entry }) =>
+  const rows = Map.groupBy(inOrderOfDepths(compared, varying), ({ load, step: { suffix, entry } }) =>
     JSON.stringify([keyOf(load, varying), suffix, entry]),
   )
-  return [...rows.values()].flatMap((own) => {
+  return [...rows.values()].flatMap((placed) => {
+    const own = placed.map(({ step }) => step)
     const steps = varying.length === 0 ? own : own.map((step) => asPointOfSweep(step, speed))
     const newest = steps.at(-1)
     if (newest === undefined) return []
@@ -74,8 +75,10 @@ function rowsOf(phase: string, all: readonly PlacedStep[]): MatchedStep[] {
     const values = varying.toReversed().flatMap((part) => newest.load[part] ?? [])
     const ending = newest.suffix + (newest.entry === null ? '' : `, ${newest.entry}`)
     const name = [phase, ...values].join('-') + ending
-    const isClear = values.filter((value) => !/B(\/s)?$/.test(value)).length <= 1 && varying.every(isPlainAxis)
-    const shared = commonLoad(own)
+    const isAsPlanned = own.every(({ load, inFlight }) => keyOf(load, varying) === keyOf(inFlight, varying))
+    const isClear =
+      isAsPlanned && values.filter((value) => !/B(\/s)?$/.test(value)).length <= 1 && varying.every(isPlainAxis)
+    const shared = commonLoad(own.map(asInFlight))
     const lists = own.map(({ operations }) => [...operations.keys()])
 
     return {
@@ -83,7 +86,7 @@ function rowsOf(phase: string, all: readonly PlacedStep[]): MatchedStep[] {
       title: isClear || newest.steps.some(({ isTurn }) => isTurn) ? name : titleOf(phase, varying, newest),
       words: shared.op === undefined ? name : loadInBrief(shared, phase, varying) + ending,
       phase,
-      load: shared,
+      load: commonLoad(own),
       varying,
       inRuns: new Map(steps.map((step) => [step.run, step])),
       newest,
@@ -92,12 +95,21 @@ function rowsOf(phase: string, all: readonly PlacedStep[]): MatchedStep[] {
   })
 }
 
+/** Sorts steps by the `load` that their stage has in flight. An entry may have another depth, but its row belongs to that of its stage. */
+function inOrderOfDepths(steps: readonly PlacedStep[], varying: readonly string[]): { step: PlacedStep; load: Load }[] {
+  const ofStages = new Map(
+    steps.filter(({ entry }) => entry === null).map(({ load, inFlight }) => [keyOf(load), inFlight]),
+  )
+  const placed = steps.map((step) => ({ step, load: ofStages.get(keyOf(step.load)) ?? step.inFlight }))
+  return inOrder(placed, varying)
+}
+
 /** Steps have these settings, so people know names such as "read-8". */
 function isPlainAxis(part: string): boolean {
   return /^(size|block_size|concurrency|jobs|depth|io_rate|agents|threads|accelerators|env\..*)$/.test(part)
 }
 
-function titleOf(phase: string, varying: readonly string[], { load, suffix, entry }: MeasuredStep): string {
+function titleOf(phase: string, varying: readonly string[], { inFlight: load, suffix, entry }: MeasuredStep): string {
   const parts = varying.toReversed().flatMap((part) => (part in load ? partInWords(part, load[part]) : []))
   return [phase, ...parts].join(', ') + suffix + (entry === null ? '' : `, ${entry}`)
 }
@@ -107,7 +119,8 @@ function asRow(step: PlacedStep): PlacedStep {
   if (!step.isFound) return step
 
   const searched = step.marks.stepped.flatMap((part) => (LANES.includes(part) ? LANES : part))
-  return { ...step, load: withoutParts(step.load, searched), marks: { ...step.marks, stepped: [] } }
+  const inFlight = withoutParts(step.inFlight, [...searched, 'requests'])
+  return { ...step, load: withoutParts(step.load, searched), inFlight, marks: { ...step.marks, stepped: [] } }
 }
 
 /** Alone, a depth of 1 asks for the latency. As a point of a sweep, it asks for the same rate as the other points. */

@@ -1,6 +1,6 @@
 /** Finds the same phase in all runs, also if it has another name in some. Pure. */
 
-import { loadFrom } from '../../../criteria/mod.ts'
+import { type Load, loadFrom } from '../../../criteria/mod.ts'
 import { keyOf } from '../../study/points.ts'
 import { sweepsOf } from '../../study/sweeps.ts'
 import type { Sweep } from '../../study/types.ts'
@@ -98,7 +98,7 @@ function withOneSize(steps: readonly PlacedStep[]): readonly PlacedStep[] {
     if (!isOnBlocks(step) || isOnObjects(step)) return step
 
     const stepped = step.marks.stepped.map((part) => (part === 'block_size' ? 'size' : part))
-    const load = loadFrom({ ...step.load, size: step.load.block_size, block_size: null })
-    return { ...step, load, marks: { ...step.marks, stepped } }
+    const resized = (load: Load): Load => loadFrom({ ...load, size: load.block_size, block_size: null })
+    return { ...step, load: resized(step.load), inFlight: resized(step.inFlight), marks: { ...step.marks, stepped } }
   })
 }

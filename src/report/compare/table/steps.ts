@@ -7,6 +7,7 @@ import {
   type Figures,
   headlineOf,
   isCurve,
+  type Load,
   metricOf,
   type Reading,
   type RunSummary,
@@ -21,7 +22,7 @@ import { joinReadings, type PerfRow } from '../../../results/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
 import { countsInTotals } from '../../../work/operations.ts'
 import { type RateOverTime, rateOverTime } from '../../study/chart-over-time.ts'
-import { type Loaded, type LoadedPoint, loadedPoints } from '../../study/points.ts'
+import { type Loaded, type LoadedPoint, loadedPoints, loadInFlight } from '../../study/points.ts'
 import { isPreconditioning, type Marks, marksOf } from '../../study/sweeps.ts'
 import { type Samples, samplesOf } from '../../timeline/stage-samples.ts'
 import { type Counting, countingOf } from './counting.ts'
@@ -125,7 +126,8 @@ function stepsOfPoint(
   suffix: string,
   samples: readonly Samples[],
 ): MeasuredStep[] {
-  const { part, steps, isWhole, isChosen, counted, results, stage, phase, load, isLoadKnown, jobsFrom } = point
+  const { part, steps, isWhole, isChosen, counted, results, stage, phase, load, inFlight, isLoadKnown, jobsFrom } =
+    point
   const expectedSeconds = stage?.iterations.find(({ sequence }) => sequence === counted[0])?.expectedSeconds ?? null
   const causes = results.flatMap((result) => result.causes)
   const role = roleOf(point)
@@ -141,6 +143,7 @@ function stepsOfPoint(
     isChosen,
     phase,
     load,
+    inFlight,
     isLoadKnown,
     jobsFrom,
     isOfLine: outline.name === 'load',
@@ -160,6 +163,7 @@ function stepsOfPoint(
       ...whole,
       ...UNJUDGED,
       entry,
+      inFlight: inFlightOfEntry(point, entry),
       main: role.main.filter((metric) => metricOf(metric)?.ofOp !== undefined),
       concurrency: null,
       overTime: null,
@@ -169,6 +173,12 @@ function stepsOfPoint(
     }),
   )
   return [whole, ...entries]
+}
+
+/** An entry has the depth of its own load, if its stage has several. */
+function inFlightOfEntry({ load, inFlight, depths = [] }: LoadedPoint, entry: string): Load {
+  const own = depths.filter(({ entries }) => entries?.includes(entry))
+  return own.length === 1 ? loadInFlight(load, own) : inFlight
 }
 
 /** Logs only stand for a single iteration. */

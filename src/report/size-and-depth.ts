@@ -1,0 +1,36 @@
+/** The cell "size x depth" of a row. Pure. */
+
+import { formatBytes, withoutZeros } from '../shared/format.ts'
+import { sum } from '../shared/numbers.ts'
+import { countsInTotals } from '../work/operations.ts'
+import type { MeasuredPoint } from './study/loads-apart.ts'
+
+/**
+ * "4 KiB x 32": the mean size of the operations that move data, and how many one agent can have in flight, over all targets. "4 KiB x 8 x 4
+ * jobs" has the depth of each job. With parts, it names the requests too: "64 MiB x 4 (32 requests)".
+ */
+export function describeSizeAndDepth({ results, depths = [] }: Pick<MeasuredPoint, 'results' | 'depths'>): string {
+  const ops = results.flatMap((one) => one.ops).filter(({ op, bytes }) => countsInTotals(op) && bytes > 0)
+  const bytes = sum(ops, (one) => one.bytes) / sum(ops, (one) => one.count)
+  const isOneSize = Number.isInteger(bytes) && ops.every((one) => one.bytes === bytes * one.count)
+  const size = Number.isFinite(bytes) ? `${isOneSize ? '' : '~'}${withoutZeros(formatBytes(bytes))}` : ''
+  const agents = results.flatMap((one) => one.agents).filter(({ lanes = 0 }) => lanes > 0)
+  if (agents.length === 0) return size
+
+  // An agent may have got fewer lanes than the plan wants, and the limits of entries may leave lanes idle.
+  const planned = depths.length === 0 ? Number.POSITIVE_INFINITY : sum(depths, (one) => one.ops)
+  const ofJobs = agents.map(({ lanes = 0, jobs = 1 }) => Math.min(lanes, planned) / jobs)
+  const jobs = agents.flatMap((agent) => agent.jobs ?? [])
+  const inJobs = jobs.length === 0 ? '' : ` x ${rangeOf(jobs)} ${Math.max(...jobs) === 1 ? 'job' : 'jobs'}`
+
+  const requests = sum(depths, (one) => one.requests)
+  const inParts = requests > planned ? ` (${requests} requests)` : ''
+  return `${size} x ${rangeOf(ofJobs)}${inJobs}${inParts}`.trim()
+}
+
+/** "8", or "5-6" for the depths of 3 jobs with 16 lanes. */
+function rangeOf(values: readonly number[]): string {
+  const least = Math.floor(Math.min(...values))
+  const most = Math.ceil(Math.max(...values))
+  return least === most ? String(most) : `${least}-${most}`
+}

@@ -1,0 +1,71 @@
+/** Takes a measurement of several loads apart, so that each can be shown as if it had run alone. Pure. */
+
+import { type AnswerPoint, type Depth, type Figures, readingsOfOps, type StageSummary } from '../../criteria/mod.ts'
+import { joinReadings } from '../../results/mod.ts'
+import { sum } from '../../shared/numbers.ts'
+
+/** A point of an answer with its iterations. */
+export interface MeasuredPoint extends AnswerPoint {
+  readonly results: readonly StageSummary[]
+  /** From the plan. Missing if the stage's `concurrency` says it all, or if the plan is unknown. */
+  readonly depths?: readonly Depth[] | undefined
+}
+
+export interface LoadApart<P extends MeasuredPoint> {
+  readonly name: string
+  /** The names of its workload entries, as far as they have one. */
+  readonly entries: readonly string[]
+  /** Its `metrics`, `depths`, and the operations and lanes in its `results` are only those of this load. */
+  readonly point: P
+}
+
+type LoadFigures = NonNullable<StageSummary['loads']>[number]
+
+/** Returns each load of a measurement, in the order of the plan. Empty if it has one load, or if its results don't tell them apart. */
+export function loadsApart<P extends MeasuredPoint>(point: P): LoadApart<P>[] {
+  const { results, depths = [] } = point
+  const found = results.flatMap((stage) =>
+    (stage.loads ?? loadsOfEntries(stage, depths)).map((load) => ({ stage, load })),
+  )
+  const positionOf = (name: string): number => depths.findIndex(({ load }) => load === name)
+
+  return [...Map.groupBy(found, ({ load }) => load.name)]
+    .sort(([a], [b]) => positionOf(a) - positionOf(b))
+    .map(([name, runs]) => {
+      const depth = depths[positionOf(name)]
+      const own = runs.map(({ stage, load }) => withOnly(load, stage))
+      return {
+        name,
+        entries: [...new Set(runs.flatMap(({ load }) => load.entries))],
+        point: { ...point, results: own, metrics: joinReadings(own, true), depths: depth && [depth] },
+      }
+    })
+}
+
+/** Tells whether the plan gives a measurement several loads. */
+export function hasSeveralLoads({ results, depths = [] }: Pick<MeasuredPoint, 'results' | 'depths'>): boolean {
+  return depths.length > 1 || results.some(({ loads = [] }) => loads.length > 1)
+}
+
+/** Results before format 11 only have the figures of named entries. Those serve if each load is one such entry. */
+function loadsOfEntries({ jobs, ops: all }: StageSummary, depths: readonly Depth[]): LoadFigures[] {
+  const loads = depths.flatMap(({ load: name, entries = [] }) => {
+    const job = entries.length === 1 ? jobs.find((one) => one.name === entries[0]) : undefined
+    if (name === undefined || job?.ops.length !== 1) return []
+    return { name, seconds: job.seconds, entries, ops: job.ops, metrics: readingsOfOps(job.ops, null) }
+  })
+  const countOf = (ops: readonly Figures[]): number => sum(ops, ({ count, errors }) => count + errors)
+  const isWhole = loads.length === depths.length && sum(loads, ({ ops }) => countOf(ops)) === countOf(all)
+  return isWhole ? loads : []
+}
+
+function withOnly({ name, seconds, entries, ops, metrics }: LoadFigures, stage: StageSummary): StageSummary {
+  const { loads: _, ...whole } = stage
+  const agents = stage.agents.map(({ loads, ...agent }) => {
+    if (loads === undefined) return agent
+
+    const { lanes = 0, jobs, latencyFrom } = loads.find((one) => one.name === name) ?? {}
+    return { ...agent, lanes, jobs, latencyFrom, ops: lanes === 0 ? [] : agent.ops }
+  })
+  return { ...whole, seconds, ops, metrics, agents, jobs: stage.jobs.filter((job) => entries.includes(job.name)) }
+}
