@@ -10,7 +10,7 @@ const LINES_MAX = 10
 
 /** Returns the verdict, checks, headlines and tables of a run as Markdown. `about`: a line about the run, below the title. */
 export function overviewInMarkdown(overview: Overview, about: string): string {
-  const { title, verdict, checks, headlines, stages, answers, tables, hosts, incomplete, remarks } = overview
+  const { title, verdict, checks, headlines, stages, answers, tables, hosts, incomplete, remarks, machines } = overview
   const events = longestEvents(overview.events, LINES_MAX)
   const blocks = [
     `**${escaped(title)}**: ${verdict.word}${verdict.unchecked === undefined ? '' : ` (${verdict.unchecked})`}`,
@@ -31,6 +31,9 @@ export function overviewInMarkdown(overview: Overview, about: string): string {
       `**${table.title}**`,
       tableInMarkdown(table),
     ]),
+    ...(machines === undefined || machines.brief.rows.length === 0
+      ? []
+      : [`**${machines.brief.title}**`, tableInMarkdown(machines.brief), listOf(machines.sentences)]),
     listOf(incomplete.map(({ text }) => text)),
     listOf(remarks),
   ]

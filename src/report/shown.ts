@@ -156,6 +156,17 @@ export interface ShownEvents {
   readonly marks: readonly EventMark[]
 }
 
+/** What the clients and the servers did for each measured row. */
+export interface ShownMachines {
+  readonly table: Table
+  /** The terminal only shows them in a run with `--servers`, and in fewer columns. It has no rows otherwise. */
+  readonly brief: Table
+  /** What was full or slow, which reads no disk delivered, and which figures are missing. */
+  readonly sentences: readonly string[]
+  /** For the page: what the figures contain. */
+  readonly notes: readonly string[]
+}
+
 /** The results of a run, as all outputs show them. */
 export interface Overview {
   /** The plan's name, or else that of the run. */
@@ -168,6 +179,8 @@ export interface Overview {
   readonly reasons: readonly ShownCheck[]
   readonly events: ShownEvents
   readonly diagnosis?: ShownDiagnosis
+  /** Missing if no counter of a machine is known. */
+  readonly machines?: ShownMachines | undefined
   readonly headlines: readonly Headline[]
   /** How many agents began the run. Rates are their total, and depths those of one. */
   readonly agents: number
@@ -221,6 +234,8 @@ export interface ShownCell {
 }
 
 export interface ShownGrid {
+  /** Its cells have no intervals and no answers. */
+  readonly isUnjudged?: true
   /** The baseline first. */
   readonly columns: readonly string[]
   readonly rows: readonly {
@@ -280,6 +295,13 @@ export interface ShownComparison extends Omit<ComparedCharts, 'loads'> {
   readonly grid: ShownGrid
   /** The same for a spreadsheet, with a head. */
   readonly numbers: readonly (readonly (string | number | null)[])[]
+  /** Null unless a run has read servers. `lacks`: which servers are missing. `notes`: what the figures contain, for the page. */
+  readonly machines:
+    | (Pick<ShownComparison, 'grid' | 'numbers' | 'notes'> & {
+        readonly title: string
+        readonly lacks: readonly string[]
+      })
+    | null
   readonly bars: readonly BarChart[]
   /** Trends over many runs, and the charts of a comparison that was saved as JSON. */
   readonly charts: readonly Chart[]

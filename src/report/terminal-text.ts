@@ -6,6 +6,7 @@ import { type Color, paint } from '../shared/paint.ts'
 import { clip, columnsOf, printable } from '../shared/width.ts'
 import { wrap } from '../shared/wrap.ts'
 import { longestEvents } from './events.ts'
+import { machineTableLines } from './machines/table-lines.ts'
 import { overviewOf } from './overview.ts'
 import type {
   Column,
@@ -61,12 +62,27 @@ export function renderOverview(overview: Overview, look: TableOptions, isBrief =
     incomplete.flatMap((line) => textLines(line, look)),
     ...answers.filter(({ isPlain }) => !isPlain).map((answer) => answerLines(answer, headlines, look)),
     ...tables.map((table) => [...titleLines(table.title, look), ...shortTableLines(table, look)]),
+    machineLines(overview, look),
     eventLines(overview, look),
     [...setUpLine, ...shortFacts(facts)].flatMap((text) => textLines({ text }, look)),
     warningLines(remarks, look),
     tableLines(hosts, look),
     ...lastBlocks(overview, look),
   ])
+}
+
+/** Returns the terminal lines of what the machines did for each measured row. None in a run without `--servers`. */
+export function machineLines({ machines }: Overview, look: TableOptions, indent = INDENT): string[] {
+  if (machines === undefined || machines.brief.rows.length === 0) return []
+
+  const { brief, sentences } = machines
+  const more = brief.rows.length - LISTED_MAX
+  const layOut = (table: Table, width: number): string[] => tableLines(table, { ...look, width }, indent)
+  return [
+    ...machineTableLines({ ...brief, rows: brief.rows.slice(0, LISTED_MAX) }, layOut, look.width),
+    ...(more > 0 ? [`${indent}The report has ${plural(more, 'more row')}`] : []),
+    ...sentences.flatMap((text) => textLines({ text }, look, indent)),
+  ]
 }
 
 /** Returns the terminal lines that count the events of a run, and list the longest. None if it had none. */

@@ -2,7 +2,7 @@
 
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { type ResultFolder, type RunSummary, readForReport, readRemains, writeWhole } from '../results/mod.ts'
+import { type RunSummary, readForReport, readRemains, writeWhole } from '../results/mod.ts'
 import type { Progress } from '../shared/progress.ts'
 import { ownVersion } from '../shared/system/version.ts'
 import type { Judgement } from './compare/regressions.ts'
@@ -11,8 +11,9 @@ import { comparisonInTerminal } from './compare/views/comparison-text.ts'
 import { shownComparison } from './compare/views/shown-comparison.ts'
 import { reportOf } from './data.ts'
 import { renderPage } from './document.ts'
-import { withMachines } from './machines/read.ts'
-import { renderTable } from './terminal-text.ts'
+import { type PageFolder, withMachines } from './machines/read.ts'
+import { overviewOf } from './overview.ts'
+import { renderOverview } from './terminal-text.ts'
 
 /** Writes `report.html` from the other files of the folder. `rebuilt`: what `rebuildResults` returned. Throws ResultsError. */
 export async function writeReport(dir: string, rebuilt?: RunSummary, progress?: Progress): Promise<void> {
@@ -25,10 +26,15 @@ export async function writeReport(dir: string, rebuilt?: RunSummary, progress?: 
 }
 
 /** Returns the report of a run as one self-contained HTML page. `files`: the names of the files beside the page, which it links to. */
-export function reportPage(folder: ResultFolder, files: readonly string[] = []): string {
+export function reportPage(folder: PageFolder, files: readonly string[] = []): string {
   const data = reportOf(folder, { madeBy: ownVersion(), files })
   const { title, verdict } = data.overview
-  return renderPage({ title: `${title}: ${verdict.word}`, main: 'main', data, text: renderTable(folder.summary) })
+  return renderPage({
+    title: `${title}: ${verdict.word}`,
+    main: 'main',
+    data,
+    text: renderOverview({ ...overviewOf(folder.summary), machines: folder.shownMachines }, {}),
+  })
 }
 
 /** Writes a comparison to `file` as one self-contained HTML page. `judgement`: null if nothing was to be judged. */

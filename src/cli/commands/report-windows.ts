@@ -3,6 +3,7 @@
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { Damage, RunSummary } from '../../criteria/mod.ts'
+import { withMachinesInWindows } from '../../report/machines/read.ts'
 import type { Windows } from '../../report/window/types.ts'
 import { windowsInCsv, windowsInTerminal } from '../../report/window/views.ts'
 import { WindowReader } from '../../report/window/windows.ts'
@@ -62,13 +63,14 @@ export async function readWindows(dir: string, windows: readonly TimeWindow[], p
 
   try {
     const summary = await readSummary(dir)
-    const reader = new WindowReader(summary, await readDecisions(dir), windows)
+    const decisions = await readDecisions(dir)
+    const reader = new WindowReader(summary, decisions, windows)
     await checkLogs(dir, names, summary)
 
     for await (const rows of stageRowsIn(dir, summary, 'total', (share) => progress?.('Reading the log', share))) {
       for (const row of rows) reader.add(row)
     }
-    return reader.windows()
+    return await withMachinesInWindows(dir, { summary, decisions }, reader.windows())
   } catch (error) {
     if (!(error instanceof ResultsError) || error.code === 'RESULTS_NEWER' || !hasResultFiles(names)) throw error
 

@@ -7,6 +7,7 @@ import { writeReport } from '../../report/mod.ts'
 import { type RunSummary, rebuildWithDisagreement, withDisagreement } from '../../results/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { readKillLogs } from '../session/kill-logs.ts'
+import { withMachineTable } from '../session/ending.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
 import type { StopSignals } from '../session/signals.ts'
 import type { Leaving } from './leave.ts'
@@ -100,6 +101,7 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
       await leave()
       end = await looseEnds.complete(end, quit)
     }
+    end = await withMachineTable(end)
     if (tellsFirst) caller.onEnd?.(end, run.runId)
     // Hosts may be paid for, so they don't wait for readers.
     if (!set.isHere) await leave()

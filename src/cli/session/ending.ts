@@ -10,11 +10,13 @@ import {
   describeEnd,
   describeUnconfirmed,
   overviewOf,
+  readShownMachines,
   renderOverview,
   renderPhases,
   type TableOptions,
 } from '../../report/mod.ts'
 import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
 import { printJson } from '../terminal/json.ts'
 import { canRedraw, lookOf, say, sayVerdict, wrapToStream } from '../terminal/say.ts'
 import { chaosOf, describeChaos } from './kill.ts'
@@ -44,6 +46,18 @@ const OWN_ENDS = {
   rejected: 'The plan was rejected',
   lost: 'This command lost the plan',
   interrupted: 'This command was interrupted',
+}
+
+/** Returns the end with the table of the machines, which only the result folder has. The results of the load don't depend on it. */
+export async function withMachineTable(end: SessionEnd): Promise<SessionEnd> {
+  if (end.results === null || end.summary === null || !end.isWhole) return end
+
+  try {
+    return { ...end, machines: await readShownMachines(end.results.dir, end.summary) }
+  } catch (error) {
+    say(`warning: cannot show what the servers did: ${describeFailure(error).message}`)
+    return end
+  }
 }
 
 /**
@@ -93,7 +107,7 @@ function savePlan(yaml: string): string | null {
 }
 
 /** The folder and the results; '' if there are none. */
-function describeResults({ summary, killLogs, results }: SessionEnd, view: View, command: Started): string {
+function describeResults({ summary, killLogs, results, machines }: SessionEnd, view: View, command: Started): string {
   const isStory = view === 'story' && summary?.verdict === 'passed'
   // People find the folder beside the verdict. Scripts may read this line.
   const isLeftOut = (isStory || summary?.line !== undefined) && canRedraw(process.stdout)
@@ -105,7 +119,7 @@ function describeResults({ summary, killLogs, results }: SessionEnd, view: View,
   if (summary === null) return [...folder, ...death].map((line) => `${line}\n`).join('')
   const overview = overviewOf(summary)
   const checks = overview.checks.filter(({ isEnd }) => !isEnd)
-  const shown = { ...overview, checks, ...(isStory && { incomplete: [], facts: [] }) }
+  const shown = { ...overview, checks, machines, ...(isStory && { incomplete: [], facts: [] }) }
   const look = lookOf(process.stdout)
   const text =
     summary.line === undefined

@@ -2,6 +2,7 @@
 
 import type { PlanStatus } from '../../barrier/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
+import type { ShownMachines } from '../../report/shown.ts'
 import type { PlanResults, RunSummary } from '../../results/mod.ts'
 import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import type { KillLogs } from './kill-logs.ts'
@@ -34,6 +35,8 @@ export interface SessionEnd {
   readonly isGenerated?: boolean | undefined
   /** A cause of the end that only the launcher knows, such as the time limit of a job. `reason` includes it. */
   readonly launcherCause?: string
+  /** Only with `--servers`: see `withMachineTable`. */
+  readonly machines?: ShownMachines | undefined
   /** Only with `--kill`. */
   readonly killLogs?: KillLogs
 }

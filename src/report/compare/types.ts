@@ -126,8 +126,18 @@ export interface Comparison {
   readonly trend?: Trend
   /** The groups side by side. Missing in comparisons that were saved by older releases. */
   readonly table?: ComparedTable
+  /** Only if a run has read servers. */
+  readonly machines?: readonly ComparedMachines[]
   /** Only for the page: `--json` leaves it out. */
   readonly drawn?: ComparedCharts
+}
+
+/** What the machines did for one load. Each list has an item for each column of the table. */
+export interface ComparedMachines extends Required<Pick<TableRow, 'stage' | 'title'>> {
+  /** By the figure's title in CSV files: the median of the column's runs. Null if none of them has it. */
+  readonly figures: Readonly<Record<string, readonly (number | null)[]>>
+  /** The servers that weren't read for all of the time. */
+  readonly missing: readonly (readonly string[])[]
 }
 
 export interface ComparedCurve {

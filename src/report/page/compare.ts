@@ -16,9 +16,10 @@ import { dropDown, firstOf, folded, show } from './view.ts'
 /** Further charts are shown on request, and more runs are folded. */
 const CHARTS_SHOWN = 8
 const RUNS_SHOWN = 8
+const CHANGES = 'Changes from the baseline, with 95 % intervals'
 
 function comparisonPage(comparison: ShownComparison): Child {
-  const { runs, lines, warnings, settings, notes, headlines, grid, bars, sweeps } = comparison
+  const { runs, lines, warnings, settings, notes, headlines, grid, bars, sweeps, machines } = comparison
   const [shownBars, moreBars] = firstOf('bars', bars, CHARTS_SHOWN, plural(bars.length, 'chart'))
   const sideBySide =
     bars.length > 0 && h('section', { id: 'bars', 'aria-label': 'Side by side' }, shownBars.map(barChart), moreBars)
@@ -32,7 +33,20 @@ function comparisonPage(comparison: ShownComparison): Child {
     loadsSection(comparison),
     warnings.length > 0 && section('warnings', 'Before you trust this', lineList('warnings', doubts)),
     grid.rows.length > 0 &&
-      section('results', 'Results', resultsTable(headlines), gridTable(comparison), list('notes', notes)),
+      section(
+        'results',
+        'Results',
+        resultsTable(headlines),
+        gridTable(comparison, CHANGES, 'Comparison'),
+        list('notes', notes),
+      ),
+    machines !== null &&
+      section(
+        'machines',
+        'Machines',
+        gridTable(machines, machines.title, 'Machines'),
+        list('notes', [...machines.lacks, ...machines.notes]),
+      ),
     settings.length > 0 && section('changes', 'Settings that differ, by column', list('notes', settings)),
     section(
       'runs',
@@ -83,10 +97,15 @@ function oneOf<T>(id: string, all: readonly T[], nameOf: (one: T) => string): [T
   return [all[Number(chosen)], all.length > 1 && control]
 }
 
-function gridTable({ grid: { columns, rows }, numbers }: ShownComparison): HTMLElement {
-  const title = 'Changes from the baseline, with 95 % intervals'
+/** `name`: that of its CSV file. */
+function gridTable(
+  { grid, numbers }: Pick<ShownComparison, 'grid' | 'numbers'>,
+  title: string,
+  name: string,
+): HTMLElement {
+  const { columns, rows, isUnjudged } = grid
   const heads = [
-    ...['stage', 'operation', 'figure'].map((text) => h('th', { scope: 'col' }, text)),
+    ...['stage', isUnjudged ? 'machines' : 'operation', 'figure'].map((text) => h('th', { scope: 'col' }, text)),
     ...columns.map((name) => h('th', { scope: 'col', class: 'number' }, name)),
   ]
 
@@ -104,7 +123,7 @@ function gridTable({ grid: { columns, rows }, numbers }: ShownComparison): HTMLE
     'caption',
     {},
     title,
-    csvButton('Comparison', () => numbers),
+    csvButton(name, () => numbers),
   )
   const table = h('table', {}, caption, h('thead', {}, h('tr', {}, heads)), h('tbody', {}, body))
   return h('div', { class: 'scroll compared', tabindex: 0, role: 'region', 'aria-label': title }, table)

@@ -1,5 +1,7 @@
 /** The figures of a part of a run's time. `paceline report --window --json` prints them as they are: see docs/reference/json.md. */
 
+import type { RowFigures } from '../machines/types.ts'
+
 /** Unix times in ms, on the clock of the run's first leader. */
 export interface Span {
   readonly from: number
@@ -54,6 +56,8 @@ export interface WindowPart extends ComparedFigures, Span {
   readonly gaps: readonly Gap[]
   /** Only if the iteration has several. */
   readonly loads: readonly LoadInWindow[]
+  /** For all its loads together. Missing if no counter of a machine is known, and no server was named. */
+  readonly machines?: { readonly window: RowFigures; readonly whole: RowFigures }
   readonly notes: readonly string[]
 }
 

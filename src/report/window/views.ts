@@ -1,6 +1,9 @@
 /** The figures of windows as text for a terminal, and as CSV. Pure. */
 
 import { formatCount, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
+import { machineCsvColumns } from '../machines/columns.ts'
+import { briefColumns, cellOf, headOf } from '../machines/shown.ts'
+import { machineTableLines } from '../machines/table-lines.ts'
 import { type CsvValue, csvOf } from '../page/csv.ts'
 import type { Table } from '../shown.ts'
 import { joinBlocks, type TableOptions, tableLines, textLines } from '../terminal-text.ts'
@@ -25,6 +28,7 @@ function linesOfWindow(window: Window, look: TableOptions): string[] {
     ...window.parts.flatMap((part) => [
       ...textLines({ text: titleOf(part) }, look),
       ...tableLines(tableOf(part), look),
+      ...machineLinesOf(part, look),
       ...noteLines(part.notes),
     ]),
   ]
@@ -49,6 +53,20 @@ function tableOf(part: WindowPart): Table {
     columns: [{ title: '', isText: true }, ...titles.map((title) => ({ title }))],
     rows: [...rowsOf('', part), ...part.loads.flatMap((load) => rowsOf(`${load.name}: `, load))],
   }
+}
+
+/** None in a run without `--servers`. */
+function machineLinesOf({ machines }: WindowPart, look: TableOptions): string[] {
+  if (machines?.whole.servers == null) return []
+
+  const rows = Object.entries({ window: machines.window, 'whole stage': machines.whole })
+  const columns = briefColumns([machines.window, machines.whole])
+  const table = {
+    title: '',
+    columns: [{ title: '', isText: true }, ...columns.map(headOf)],
+    rows: rows.map(([text, figures]) => ({ cells: [{ text }, ...columns.map((column) => cellOf(column, figures))] })),
+  }
+  return machineTableLines(table, (block, width) => tableLines(block, { ...look, width }), look.width)
 }
 
 function cellsOf(figures: WindowFigures | null): string[] {
@@ -88,11 +106,14 @@ const LIMIT_COLUMNS: typeof FIGURE_COLUMNS = {
 
 /** Returns CSV text with a row for each window, iteration and load. The row of all loads together has no `load`. Unknown cells are empty. */
 export function windowsInCsv({ run, windows }: Windows): string {
+  const all = windows.flatMap(({ parts }) => parts.flatMap(({ machines }) => [machines?.window, machines?.whole]))
+  const ofMachines = machineCsvColumns(all)
   const titles = [
     ...['run', 'window', 'sequence', 'stage', 'is_warmup', 'load', 'from', 'until', 'agents'],
     ...Object.keys({ ...FIGURE_COLUMNS, ...LIMIT_COLUMNS }),
     ...Object.keys(FIGURE_COLUMNS).map((title) => `stage_${title}`),
     'notes',
+    ...['', 'stage_'].flatMap((start) => ofMachines.map(([title]) => start + title)),
   ]
   const numbersOf = (columns: typeof FIGURE_COLUMNS, figures: WindowFigures | null): CsvValue[] =>
     Object.values(columns).map((valueIn) => {
@@ -108,6 +129,9 @@ export function windowsInCsv({ run, windows }: Windows): string {
         ...numbersOf({ ...FIGURE_COLUMNS, ...LIMIT_COLUMNS }, window),
         ...numbersOf(FIGURE_COLUMNS, whole),
         [...notes, ...part.notes].join(' '),
+        ...[part.machines?.window, part.machines?.whole].flatMap((figures) =>
+          ofMachines.map(([, valueIn]) => valueIn(name === null ? figures : null)),
+        ),
       ]),
     ),
   )

@@ -5,7 +5,7 @@ import { hasRejoin, type Plan } from '../../../plan/mod.ts'
 import { type PacelineError, withLines } from '../../../shared/errors.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
-import { tellEnd } from '../../session/ending.ts'
+import { tellEnd, withMachineTable } from '../../session/ending.ts'
 import { readEnvironment } from '../../session/env-file.ts'
 import { findPlan } from '../../session/find-plan.ts'
 import { checkOut } from '../../session/mounts.ts'
@@ -88,7 +88,7 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
   const end = concluded.status === 'interrupted' ? leftAlone(concluded, launcher, attached) : concluded
   // The last screen needs the work of the agents that have missed the end, and whether they could be stopped.
   const looseEnds = LooseEnds.of(end)
-  if (looseEnds === null) tell(end, launcher, attached)
+  if (looseEnds === null) tell(await withMachineTable(end), launcher, attached)
 
   // A user who stops watching leaves the run alone.
   if (end.results === null || !end.isWhole) return end.exit
@@ -97,7 +97,7 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
   await run.leave({ started: 'yes', end, quit, looseEnds })
 
   const whole = (await looseEnds?.complete(end, quit)) ?? end
-  if (looseEnds !== null) tell(whole, launcher, attached)
+  if (looseEnds !== null) tell(await withMachineTable(whole), launcher, attached)
   await live?.linger(whole, signals.first)
   return whole.exit
 }

@@ -51,6 +51,16 @@ function blocksOf(shown: ShownComparison, look: TableOptions): string[][] {
     gridLines(shown.grid, look),
     tableLines(shown.headlines, look),
     plainLines(shown.notes, look),
+    machineLines(shown, look),
+  ]
+}
+
+function machineLines({ machines }: ShownComparison, look: TableOptions): string[] {
+  if (machines === null) return []
+  return [
+    ...plainLines([`${machines.title}:`], look),
+    ...gridLines(machines.grid, look),
+    ...plainLines(machines.lacks, look),
   ]
 }
 
@@ -83,16 +93,19 @@ export function comparisonInMarkdown(comparison: Comparison, judgement: Judgemen
     answer === '' ? '' : codeBlock([answer]),
     tableInMarkdown(shown.headlines),
     tableInMarkdown(flatTable(shown.grid)),
-    codeBlock([joinBlocks([plainLines(shown.notes, {}), ...headBlocks(shown, {})])]),
+    shown.machines === null ? '' : tableInMarkdown(flatTable(shown.machines.grid)),
+    codeBlock([
+      joinBlocks([plainLines([...shown.notes, ...(shown.machines?.lacks ?? [])], {}), ...headBlocks(shown, {})]),
+    ]),
   ]
   return blocks.filter((block) => block !== '').join('\n\n')
 }
 
-function flatTable({ columns, rows }: ShownGrid): Table {
+function flatTable({ columns, rows, isUnjudged }: ShownGrid): Table {
   return {
     title: '',
     columns: [
-      ...textColumns('stage', 'operation'),
+      ...textColumns('stage', isUnjudged ? 'machines' : 'operation'),
       { title: 'figure', isText: true, isFixed: true },
       ...columns.map((title) => ({ title, isNamedByUser: true })),
     ],

@@ -26,7 +26,8 @@ export function gridLines(grid: ShownGrid, look: TableOptions): string[] {
     const whole = pairTable(grid)
     if (fits(whole)) return tableLines(whole, { ...look, width: 0 })
 
-    const narrow = byStage(grid, [...grid.columns, 'change', 'interval', 'answer'], (row) => [pairCells(row)])
+    const titles = [...grid.columns, 'change', ...(grid.isUnjudged ? [] : ['interval', 'answer'])]
+    const narrow = byStage(grid, titles, (row) => [pairCells(row)])
     if (fits(narrow.table)) return withHeadings(narrow, { ...look, width })
   }
 
@@ -52,13 +53,13 @@ function pairCells({ cells: [base, other] }: GridRow): Cell[] {
 }
 
 /** One line for each figure. */
-function pairTable({ columns, rows }: ShownGrid): Table {
+function pairTable({ columns, rows, isUnjudged }: ShownGrid): Table {
   return {
     title: '',
     columns: [
-      ...['stage', 'op', 'figure'].map((title) => ({ title, isText: true })),
-      ...[...columns, 'change', '95 % interval'].map((title) => ({ title })),
-      { title: 'answer', isText: true },
+      ...['stage', isUnjudged ? 'machines' : 'op', 'figure'].map((title) => ({ title, isText: true })),
+      ...[...columns, 'change'].map((title) => ({ title })),
+      ...(isUnjudged ? [] : [{ title: '95 % interval' }, { title: 'answer', isText: true }]),
     ],
     rows: rows.map((row) => ({
       cells: [{ text: row.stage }, { text: row.op }, { text: row.figure }, ...pairCells(row)],

@@ -8,6 +8,7 @@ import { type JudgedChange, type Judgement, verdictOfJudgement, withJudgement } 
 import type { ComparedRun, ComparedTable, Comparison, TableColumn } from '../types.ts'
 import { drawnColumns } from './columns.ts'
 import { savedTable } from './saved-table.ts'
+import { shownComparedMachines } from './shown-machines.ts'
 import { barCharts, numbersOf, shownGrid } from './shown-table.ts'
 import { changeText, trendCharts, trendTable } from './shown-trend.ts'
 
@@ -60,6 +61,7 @@ export function shownComparison(
     headlines: trendTable(series, runs),
     grid: shownGrid(table, drawn),
     numbers: numbersOf(table),
+    machines: shownComparedMachines(comparison.machines ?? [], table, drawn),
     bars: barCharts(table, barNames, loads),
     charts: [...trendCharts(series, runs, loads), ...(comparison.drawn === undefined ? table.charts : [])],
     ...charts,

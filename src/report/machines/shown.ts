@@ -1,0 +1,99 @@
+/** Makes the table of the machines, with its sentences and notes, once for the terminal, the page and Markdown. Pure. */
+
+import type { Cell, Column, ShownMachines, Table } from '../shown.ts'
+import { valueCell } from '../tables.ts'
+import { ALL_COLUMNS, COLUMNS, type MachineColumn, textIn } from './columns.ts'
+import type { MeasuredRow } from './rows.ts'
+import { sentencesOf } from './sentences.ts'
+import type { RowFigures, Side } from './types.ts'
+
+const TITLE = 'What the machines did'
+/** What stands before a title that both sides have. */
+export const SIDE_WORDS: Readonly<Record<Side, string>> = { clients: 'client', servers: 'server' }
+const OF_BOTH_SIDES = ['CPU', 'link', 'network']
+/** A terminal leaves out a column of the disks' bytes if the load doesn't go in that direction, and all of its figures are below this. */
+const RATIO_SHOWN_MIN = 0.05
+
+const NOTES = [
+  "Each row has the means of its own measured time, without the warm-up. CPU, link and network are those of the busiest machine, and a link's share is that of its busier direction.",
+  "The counters include other programs' work. The verdict doesn't depend on them.",
+]
+export const SERVER_NOTES = [
+  "The servers' figures cover only the row's own time, so late writeback is missing: data that a server writes to its disks after the row has ended.",
+  'They include only the servers that were named. Stacked devices, bonds and bridges count once.',
+  '"/ load" is for each byte that the load read or wrote, and "CPU / op" is the CPU time of all servers for one operation.',
+]
+
+/** Returns nothing if no row has a figure, and no server was named, as in the folders of older releases. */
+export function shownMachines(rows: readonly MeasuredRow[]): ShownMachines | undefined {
+  const all = rows.map(({ figures }) => figures)
+  const hasServers = all.some(({ servers }) => servers !== null)
+  const known = knownColumns(all)
+  if (known.length === 0 && !hasServers) return undefined
+
+  const directions = { reads: rows.some(({ reads }) => reads), writes: rows.some(({ writes }) => writes) }
+  return {
+    table: tableOf(rows, known),
+    brief: tableOf(hasServers ? rows : [], briefColumns(all, directions)),
+    sentences: sentencesOf(rows),
+    notes: hasServers ? [...NOTES, ...SERVER_NOTES] : NOTES,
+  }
+}
+
+/** Returns the columns for which any of these rows has a figure. */
+export function knownColumns(all: readonly RowFigures[]): MachineColumn[] {
+  return ALL_COLUMNS.filter(({ valueIn }) => all.some((figures) => valueIn(figures) !== null))
+}
+
+/** Returns the columns of a terminal. The rate of a link takes the place of its share if no row knows its speed. */
+export function briefColumns(all: readonly RowFigures[], { reads = true, writes = true } = {}): MachineColumn[] {
+  const known = knownColumns(all)
+  const linkOf = (share: MachineColumn, rate: MachineColumn): MachineColumn =>
+    known.includes(rate) && !known.includes(share) ? rate : share
+  const ratioOf = (column: MachineColumn, isAsked: boolean): MachineColumn[] =>
+    isAsked || all.some((figures) => (column.valueIn(figures) ?? 0) >= RATIO_SHOWN_MIN) ? [column] : []
+
+  return [
+    COLUMNS.clientCpu,
+    linkOf(COLUMNS.clientLink, COLUMNS.clientNetwork),
+    ...(known.includes(COLUMNS.nfs) ? [COLUMNS.nfs] : []),
+    COLUMNS.serverCpu,
+    linkOf(COLUMNS.serverLink, COLUMNS.serverNetwork),
+    COLUMNS.slowestDisk,
+    ...ratioOf(COLUMNS.readsPerByte, reads),
+    ...ratioOf(COLUMNS.writesPerByte, writes),
+    COLUMNS.cpuPerOp,
+  ]
+}
+
+function tableOf(rows: readonly MeasuredRow[], columns: readonly MachineColumn[]): Table {
+  return {
+    title: TITLE,
+    columns: [
+      { title: 'phase', isText: true },
+      { title: 'depth' },
+      { title: 'throughput', unit: 'MiB/s' },
+      ...columns.map(headOf),
+    ],
+    rows: rows.map(({ name, depth, mibPerSecond, figures }) => ({
+      cells: [
+        { text: name },
+        { text: depth || '-' },
+        valueCell(mibPerSecond, 'MiB/s'),
+        ...columns.map((column) => cellOf(column, figures)),
+      ],
+    })),
+  }
+}
+
+export function headOf(column: MachineColumn): Column {
+  const { side, title, unit } = column
+  if (column === COLUMNS.slowestDisk) return { title, isText: true }
+
+  return { title: OF_BOTH_SIDES.includes(title) ? `${SIDE_WORDS[side]} ${title}` : title, ...(unit !== '' && { unit }) }
+}
+
+export function cellOf(column: MachineColumn, figures: RowFigures): Cell {
+  const value = column === COLUMNS.slowestDisk ? null : column.valueIn(figures)
+  return { text: textIn(column, figures), ...(value !== null && { value }) }
+}
