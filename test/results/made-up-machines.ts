@@ -1,6 +1,9 @@
 /** Made-up clients and servers for a `History`. Their counters follow a load, with a little noise and with planted troubles. */
 
-import { MachineHistory } from '../../src/results/machines/history.ts'
+import { writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { SERVERS_FILE, serverLine } from '../../src/results/folder/servers/records.ts'
+import { MachineHistory, type ReadingGap } from '../../src/results/machines/history.ts'
 import type { MachineRow, MachineSample } from '../../src/work/machines/sample.ts'
 import { Prng } from '../sim/prng.ts'
 import { STARTED_AT } from './samples.ts'
@@ -62,12 +65,30 @@ export function historyOfMachines(sketch: MachinesSketch, history = new MachineH
     history[side].expect(sketch[side])
     for (const row of rowsOfMachines(sketch, side)) history[side].add(row)
   }
-  for (const plant of sketch.plants ?? []) {
-    if (plant.kind !== 'unread') continue
-    const { name, from, until, reason } = plant
-    history.addGap({ name, from: STARTED_AT + 1000 * from, until: STARTED_AT + 1000 * until, reason })
-  }
+  for (const gap of gapsOf(sketch)) history.addGap(gap)
   return history
+}
+
+/** Writes the servers' file into a result folder, as a command does whose clock is that of `agent`. */
+export async function writeServers(dir: string, sketch: MachinesSketch, agent = 'host-1'): Promise<void> {
+  function* lines(): Generator<string> {
+    yield serverLine({ type: 'servers', at: STARTED_AT, names: sketch.servers })
+    yield serverLine({ type: 'clock', at: STARTED_AT, agent, offsetMs: 0, errorMs: 1 })
+    for (const row of rowsOfMachines(sketch, 'servers')) yield serverLine({ type: 'row', ...row })
+    for (const gap of gapsOf(sketch)) yield serverLine({ type: 'gap', ...gap })
+  }
+  await writeFile(path.join(dir, SERVERS_FILE), lines())
+}
+
+function gapsOf({ plants = [] }: MachinesSketch): ReadingGap[] {
+  return plants
+    .filter((plant) => plant.kind === 'unread')
+    .map(({ name, from, until, reason }) => ({
+      name,
+      from: STARTED_AT + 1000 * from,
+      until: STARTED_AT + 1000 * until,
+      reason,
+    }))
 }
 
 interface Moment {

@@ -14,7 +14,8 @@ import type { MachineFigure } from '../../work/machines/figures.ts'
 import type { MachinesOverTime, ServerGap, Side } from '../timeline/machine-types.ts'
 import type { ReportData, StageSeries } from '../types.ts'
 import type { Shade } from './charts/chart-marks.ts'
-import { coreLine, type FigureInStages, highestPoints, machineLines, peakOf } from './charts/machine-lines.ts'
+import { type FigureInStages, highestPoints, peakOf } from './charts/highest-machine.ts'
+import { coreLine, machineLines } from './charts/machine-lines.ts'
 import { pictureButton } from './charts/picture.ts'
 import { runSpecs } from './charts/run-charts.ts'
 import { frameOf, isMeasured } from './charts/series-lines.ts'
@@ -207,6 +208,9 @@ function captionOf({ counts, damagedLines }: MachinesOverTime, panels: readonly 
   const unread = (Object.keys(SIDES) as Side[]).filter(
     (side) => counts[side] > 0 && !panels.some((one) => one.side === side),
   )
+  const hasDisksOfSeveral = panels.some(
+    (panel) => ['diskRead', 'diskWritten'].includes(panel.figure) && !isQuiet(panel) && counts[panel.side] > 1,
+  )
   const named = counts.servers > 0 ? ', and only the servers that were named' : ''
   return [
     ...unread.map((side) => `The ${side} have no readings in this time.`),
@@ -214,6 +218,7 @@ function captionOf({ counts, damagedLines }: MachinesOverTime, panels: readonly 
     quiet.length > 0 && `Too small to draw: ${quiet.join(', ')}.`,
     drawn.has('link') && 'Link is the share of its speed, in the busier direction.',
     drawn.has('network') && "Network traffic is the busier direction of a link whose speed isn't known.",
+    hasDisksOfSeveral && 'Disk throughput is that of one machine.',
     drawn.has('diskTime') && "Disk latency is the mean time of an operation on a machine's slowest disk.",
     `The counters include other programs' work${named}.`,
   ].filter((sentence) => sentence !== false)
@@ -232,8 +237,8 @@ function figuresTable(panels: readonly Panel[], origin: number): Child {
     ['Median machine, mean', ({ median, format }) => format(median)],
     ['Highest machine, mean', ({ highest, format }) => format(highest)],
     ['Peak', ({ peak, format }) => format(peak.value)],
-    ['Peak on', ({ peak }) => peak.name],
-    ['Peak at (UTC)', ({ peak }) => dayAndTime(origin, peak.at)],
+    ['Peak on', ({ peak }) => (peak.value > 0 ? peak.name : '')],
+    ['Peak at (UTC)', ({ peak }) => (peak.value > 0 ? dayAndTime(origin, peak.at) : '')],
   ])
 }
 

@@ -32,9 +32,9 @@ export interface JoinedRows {
   readonly figures: Map<MachineFigure, FigureMean>
 }
 
-/** The most rows of one machine, and of all together. A page has at most 1,200 intervals. */
+/** The most rows of one machine, and of all together. A page has at most 1,200 intervals, and a row takes about 1 KB of memory. */
 const ROWS_MAX = 2400
-const ROWS_OF_ALL_MAX = 120_000
+const ROWS_OF_ALL_MAX = 60_000
 /** Even 10,000 machines keep this many. */
 const ROWS_MIN = 30
 /** Rows whose middles are closer than this may be joined from the start. */

@@ -1,0 +1,163 @@
+/** The picture of the load and the machines in a browser, with made-up clients and servers. */
+
+import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import type { Browser, Locator, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { reportPage, withMachines } from '../../src/report/mod.ts'
+import { readForReport } from '../../src/results/mod.ts'
+import { History } from '../results/histories.ts'
+import { historyOfMachines, type MachinesSketch, writeServers } from '../results/made-up-machines.ts'
+import { expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
+
+const SECONDS = 120
+const FEW = new History({ seed: 1, agents: 3, seconds: SECONDS, bytesOfOp: 2 ** 20 })
+const MARKUP = '<img src=x onerror=alert(1)></script>&amp;'
+
+const panel = (page: Page, title: string): Locator =>
+  page.locator('.panel', { has: page.locator(`h3:text-is("${title}")`) })
+const legendOf = (page: Page, title: string): Promise<string[]> =>
+  panel(page, title).locator('.legend button').allTextContents()
+
+/** Returns what the cursor of a chart reads at its point with this number. */
+async function readAt(page: Page, title: string, point: number): Promise<string> {
+  const frame = panel(page, title).locator('.frame')
+  const keys = ['Home', ...Array(Math.floor(point / 10)).fill('PageDown'), ...Array(point % 10).fill('ArrowRight')]
+  for (const key of keys) await frame.press(key)
+  return await frame.locator('.readout').innerText()
+}
+
+/** The saved picture has about the shape of a slide, and all charts of a column have the same time axis. */
+async function expectOneSlide(page: Page): Promise<void> {
+  const [saved] = await Promise.all([page.waitForEvent('download'), page.locator('#machines .pictured .save').click()])
+  const png = await readFile(await saved.path())
+  const shape = png.readUInt32BE(16) / png.readUInt32BE(20)
+  expect(shape).toBeGreaterThan(4 / 3)
+  expect(shape).toBeLessThan(2)
+
+  const plots = await Promise.all((await page.locator('.panel .u-over').all()).map((plot) => plot.boundingBox()))
+  expect(new Set(plots.map((box) => `${box?.x} ${box?.width}`)).size).toBe(2)
+}
+
+describe.skipIf(!hasChromium)('the load and the machines', { timeout: 180_000 }, () => {
+  let out: string
+  let browser: Browser
+
+  async function open(history: History, given: Omit<MachinesSketch, 'clients' | 'seconds'>): Promise<Page> {
+    const sketch = { clients: history.names, seconds: SECONDS, intervalSeconds: history.intervalSeconds, ...given }
+    const dir = await history.writeFolder(await mkdtemp(path.join(out, 'run-')))
+    if (sketch.servers.length > 0) await writeServers(dir, sketch)
+    const folder = await withMachines(dir, await readForReport(dir))
+    historyOfMachines(
+      { ...sketch, servers: [], plants: sketch.plants?.filter(({ kind }) => kind !== 'unread') ?? [] },
+      folder.machines,
+    )
+
+    const file = path.join(dir, 'report.html')
+    await writeFile(file, reportPage(folder))
+    expect((await stat(file)).size).toBeLessThan(5e6)
+    const page = await openPage(browser, `file://${file}`, SCREENS[0])
+    onTestFinished(() => page.close())
+    await page.locator('#machines').waitFor()
+    return page
+  }
+
+  beforeAll(async () => {
+    out = await mkdtemp(path.join(tmpdir(), 'paceline-machines-page-'))
+    browser = await launch()
+  })
+
+  afterAll(async () => {
+    await browser?.close()
+    await rm(out, { recursive: true, force: true })
+  })
+
+  it('are one slide with 3 clients and 1 server, in which a missing reading is a gap with a note', async () => {
+    const page = await open(FEW, {
+      servers: ['store1'],
+      plants: [
+        { kind: 'unread', name: 'store1', from: 10, until: 15, reason: 'no reply' },
+        { kind: 'slow disk', name: 'store1', disk: 'nvme2n1', from: 20, until: 30 },
+      ],
+    })
+    expect(await page.locator('.panel h3').allTextContents()).toEqual([
+      ...[
+        'Load: Throughput (MiB/s)',
+        'Load: Latency',
+        'Clients: CPU',
+        'Servers: CPU',
+        'Clients: link',
+        'Servers: link',
+      ],
+      ...['Servers: disk reads (MiB/s)', 'Servers: disk latency'],
+    ])
+    expect(await page.locator('.run-charts').count()).toBe(0)
+    expect(await legendOf(page, 'Clients: link')).toEqual(FEW.names)
+    expect(await legendOf(page, 'Servers: disk latency')).toEqual(['store1, peak on nvme2n1'])
+    expect(await page.locator('.machines .caption').textContent()).toContain("the servers' disk writes (none)")
+    await expectOneSlide(page)
+
+    const note = 'no readings of store1 for 5.00 s: no reply'
+    expect(await page.locator('.server-gaps li').allTextContents()).toEqual([`2027-01-15 08:00:10 UTC: ${note}`])
+    expect(await readAt(page, 'Servers: CPU', 9)).toMatch(/store1\s+[34]\d[.\d]* %/)
+    const inGap = await readAt(page, 'Servers: CPU', 12)
+    expect(inGap).toContain(note)
+    expect(inGap).not.toContain('%')
+    expect(await readAt(page, 'Servers: disk latency', 25)).toMatch(/store1 nvme2n1\s+[78][.\d]* ms/)
+    for (const screen of SCREENS) await expectFitAndAccessible(page, 'machines-few', screen)
+  })
+
+  it('are one slide with 1,000 clients and 100 servers, which names the highest of the shown time', async () => {
+    const page = await open(new History({ seed: 1, agents: 1000, seconds: SECONDS, intervalSeconds: 10 }), {
+      servers: Array.from({ length: 100 }, (_, at) => `store${at + 1}`),
+      serverIntervalSeconds: 1,
+      plants: [
+        { kind: 'full cpu', name: 'host-412', from: 0, until: 80 },
+        { kind: 'full cpu', name: 'host-7', from: 100, until: 120 },
+        { kind: 'slow disk', name: 'store37', disk: 'nvme2n1', from: 0, until: SECONDS },
+      ],
+    })
+    expect(await page.locator('.machines > .load').textContent()).toContain('1,000 clients and 100 servers')
+    expect(await legendOf(page, 'Clients: CPU')).toEqual(['busiest core', 'highest: mostly host-412', 'median'])
+    expect(await legendOf(page, 'Servers: disk latency')).toEqual(['highest: store37 nvme2n1', 'median'])
+    await expectOneSlide(page)
+
+    const frame = panel(page, 'Clients: CPU').locator('.frame')
+    for (const key of ['End', '+', 'End', '+', 'End', '+']) await frame.press(key)
+    expect(await legendOf(page, 'Clients: CPU')).toContain('highest: host-7')
+    await page.locator('#machines').getByText('Show as table').click()
+    expect(await page.locator('#machines tr', { hasText: 'Clients: CPU' }).textContent()).toMatch(/100 %100 %host-7/)
+  })
+
+  it('come after the results if no server was named', async () => {
+    const page = await open(FEW, { servers: [] })
+    const sections = await page.locator('main > section').evaluateAll((all) => all.map(({ id }) => id))
+    expect(sections.filter((id) => ['course', 'results', 'machines'].includes(id))).toEqual([
+      'course',
+      'results',
+      'machines',
+    ])
+    expect(await page.locator('.panel').count()).toBe(4)
+    expect(await page.locator('#machines').textContent()).not.toMatch(/server/i)
+  })
+
+  it("show a server's text as text, and say if it has no readings at all", async () => {
+    const name = `${MARKUP}${'x'.repeat(200)}`
+    const page = await open(FEW, {
+      servers: [name],
+      plants: [{ kind: 'unread', name, from: 5, until: 9, reason: MARKUP }],
+    })
+    await page.locator('#machines').getByText('Show as table').click()
+    expect(await page.locator('.server-gaps').textContent()).toContain(`${name} for 4.00 s: ${MARKUP}`)
+    expect(await readAt(page, 'Servers: link', 1)).toContain(`${name} eth0`)
+    expect(await page.locator('#machines img').count()).toBe(0)
+    await expectFitAndAccessible(page, 'machines-markup', SCREENS[2])
+
+    const plants = [{ kind: 'unread', name: 'store1', from: 0, until: SECONDS, reason: 'no reply' }] as const
+    const unread = await open(FEW, { servers: ['store1'], plants })
+    expect(await unread.locator('.machines .caption').textContent()).toContain(
+      'The servers have no readings in this time.',
+    )
+  })
+})
