@@ -19,11 +19,6 @@ const CATCH_UP_MS = 2000
 /** A timer with a longer time fires at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1
 
-/** Tells whether the plan has commands under `before` or `during` that name no agent, so that the submitter runs them. */
-export function hasOwnCommands({ stages }: Plan): boolean {
-  return stages.some(({ before = [], during = [] }) => [...before, ...during].some(({ on }) => on === null))
-}
-
 interface CommandsOfStage {
   readonly sequence: number
   readonly start: LoadStart

@@ -1,6 +1,5 @@
 /** `paceline submit`: submits a plan and follows it to its end, or follows one that was submitted before. */
 
-import { hasOwnCommands } from '../../agent/control/timed-commands.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import {
   localPeerNames,
@@ -15,6 +14,7 @@ import { usageError } from '../../shared/errors.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
 import { startLiveView } from '../launch/live-view.ts'
+import { refuseOwnCommands } from '../session/detach.ts'
 import { tellEnd } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
@@ -115,11 +115,7 @@ async function readTask(file: string, command: Options<'submit'>): Promise<Task>
 }
 
 function checkDetach(plan: Plan, { detach }: Options<'submit'>): void {
-  if (!detach || !hasOwnCommands(plan)) return
-
-  const advice = 'leave out --detach, or name an agent for each with "on"'
-  const key = plan.stages.some(({ before }) => before?.some(({ on }) => on === null)) ? 'before' : 'during'
-  throw usageError(`--detach: nobody would run the commands in "${key}": ${advice}`)
+  if (detach) refuseOwnCommands(plan, ['before', 'during'])
 }
 
 async function resumedTask(mesh: Mesh, unfinished: Unfinished, command: Options<'submit'>): Promise<Task> {

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { PacelineError, withLines } from '../../shared/errors.ts'
 import type { Options } from '../arguments/command-table.ts'
+import { refuseOwnCommands } from '../session/detach.ts'
 import type { Launch } from '../session/ending.ts'
 import { checkOut } from '../session/mounts.ts'
 import { QUIT_BY_HAND, type SessionEnd } from '../session/session.ts'
@@ -78,6 +79,8 @@ export async function runWithLauncher(
   { plan, inputs, tell, announcement, noted }: Launch,
   ownFolders: readonly string[],
 ): Promise<number> {
+  if (command.detach) refuseOwnCommands(plan, ['before'])
+
   const { idPrefix, peersFor } = chosenBy(command) ?? LAUNCHERS.local
   const runId = command.cleanupRun ?? command.runId ?? `${idPrefix}-${randomBytes(4).toString('hex')}`
   if (command.cleanupRun !== null) await checkNotRunning(runId, command.secretFile, launcherOfSaved)

@@ -5,7 +5,7 @@ import { commandLine } from '../../session/leftovers.ts'
 
 const CHARS_MAX = 4000
 /** Their values may be passwords, whatever the key is called. */
-const FREE_TEXT = /\b(command|args|env|headers|tags|during)\b/
+const FREE_TEXT = /\b(command|args|env|headers|tags|before|during)\b/
 
 /**
  * Returns the command line as results keep it: without passwords, signatures and other secrets, and cut if it is very long. `words`: all
@@ -13,6 +13,8 @@ const FREE_TEXT = /\b(command|args|env|headers|tags|during)\b/
  */
 export function typedLine(words: readonly string[]): string {
   const shown = words.map((word, at) => {
+    if (word.startsWith('--before-each=')) return '--before-each=...'
+    if (words[at - 1] === '--before-each') return '...'
     if (word.startsWith('--set=')) return `--set=${withoutSecret(word.slice('--set='.length))}`
     return words[at - 1] === '--set' ? withoutSecret(word) : withoutLogin(word)
   })
