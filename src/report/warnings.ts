@@ -90,7 +90,8 @@ export function mergedSentence(told: Topic['told'], all: readonly string[]): Sen
     rule === undefined ? told : told.toSorted((a, b) => Number(b.values[rule.worstBy]) - Number(a.values[rule.worstBy]))
   const ranges = rangesOf(told)
   // Nobody can read "9 to 10 of 19 to 20 ops/s", so one cause stands for all.
-  if (Object.keys(ranges).length > 1) return exampleOf(ranked[0] ?? first, told, all)
+  const differs = Object.keys(ranges).length > 1 || (rule?.same !== undefined && told.length > 1)
+  if (differs) return exampleOf(ranked[0] ?? first, told, all)
 
   const { text, advice } = sentenceAbout({ ...first, agents, values: { ...first.values, ...ranges } }, who)
   const worst = rule !== undefined && agents.length > NAMED_MAX ? `; the worst first: ${someOf(agentsOf(ranked))}` : ''

@@ -23,6 +23,28 @@ export const CATALOGUE: readonly Explanation[] = [
   },
 
   // Jobs
+  {
+    sentence: ['work/results/depth-causes.ts', 'the depth was not reached', 'more jobs with a lower depth'],
+    planted: ['io/engine/meters/job-depth', 'advises more jobs if lanes with work wait'],
+    lookAlike: ['explanations/jobs.long', 'more jobs are not advised if the lanes of a job only wait'],
+    taken: [['explanations/jobs.long', 'more jobs keep more in flight']],
+  },
+  {
+    sentence: ['work/results/depth-causes.ts', 'the slowest file was'],
+    planted: ['explanations/jobs.long', 'one slow file among four is named'],
+    lookAlike: ['explanations/jobs.long', 'a job that has more files than the others is not called slow'],
+  },
+  {
+    sentence: ['work/results/depth-causes.ts', 'could use neither Linux AIO nor io_uring'],
+    planted: ['explanations/jobs.long', 'an agent without its C module says that it lacks AIO'],
+    lookAlike: ['explanations/jobs.long', 'but not at a depth of 1'],
+  },
+  {
+    sentence: ['work/results/depth-causes.ts', 'it gets this depth with direct I/O'],
+    planted: ['explanations/jobs.long', 'buffered I/O gets a note on the page cache'],
+    lookAlike: ['explanations/jobs.long', 'direct I/O gives the storage the depth of the line'],
+    taken: [['explanations/jobs.long', 'direct I/O gives the storage the depth of the line']],
+  },
 
   // Sweeps and comparisons
 

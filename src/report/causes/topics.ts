@@ -119,6 +119,6 @@ function distinctionsOf(mention: Mention): unknown[] {
 
   const row = rowOf(code)
   if (row === undefined || row.merge === 'never') return all
-  if (row.merge !== undefined && 'same' in row.merge) return row.merge.same.map((name) => values[name])
+  if (row.merge?.same !== undefined) return row.merge.same.map((name) => values[name])
   return all.filter((value) => typeof value === 'string')
 }

@@ -60,12 +60,13 @@ interface Display {
   /**
    * How the causes of several agents or iterations share a line. Default: a number that differs becomes a range, "2 to 9 s".
    * - `never`: each has its own line.
-   * - `worstBy`: the one with the highest of this value is the worst, and is named first.
+   * - `worstBy`: the one with the highest of this value is the worst, and is named first. With `same`, it stands for all
+   *   that agree in those values, also if their other texts differ.
    * - `total`: those that agree in the values `same` are added up.
    */
   readonly merge?:
     | 'never'
-    | { readonly worstBy: string }
+    | { readonly worstBy: string; readonly same?: readonly string[] }
     | { readonly same: readonly string[]; total(all: readonly CauseValues[]): CauseValues }
   /**
    * It gets no line of its own if one of these says the same, or the reason for it: codes of causes, names of checks, or `plan_end`

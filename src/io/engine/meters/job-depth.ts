@@ -7,19 +7,28 @@ import { JUDGED_SECONDS_MIN } from '../../../work/results/evidence.ts'
 import type { ExecuteWork, StageResult } from '../../../work/types.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import type { Launched } from '../../lanes/launched.ts'
-import { busyShareOf } from './warnings.ts'
+import { workedSeconds } from './gauge.ts'
+import { jobEndNotes } from './job-ends.ts'
+import { busyShareOf, cpuLimits } from './warnings.ts'
 
 /** On a fast disk, a job's thread needs up to a third of the time to replace the requests that have ended. */
 const DEPTH_SHARE_MIN = 0.6
+
+/** Returns the notes on a workload's jobs: that they ended at different times, and that the storage didn't get their depth. */
+export function jobNotes(work: ExecuteWork, launched: Launched, result: StageResult): (AgentCause | null)[] {
+  const ofEnds = jobEndNotes(work, launched, result)
+  return [...ofEnds, depthNote(work, launched, result, ofEnds.length > 0)]
+}
 
 /**
  * Returns a note if a workload's jobs on files didn't reach their queue depth, or only got it through threads or the page cache; null
  * otherwise.
  */
-export function depthNote(
+function depthNote(
   work: ExecuteWork,
   { assignments, boards }: Launched,
   result: StageResult,
+  haveEndedApart: boolean,
 ): AgentCause | null {
   const { stats, seconds, measuring, status } = result
   const uris = urisOf(work).filter((uri) => kindOf(uri) === 'files')
@@ -39,5 +48,18 @@ export function depthNote(
 
   const share = busyShareOf(work, result)
   if (share >= DEPTH_SHARE_MIN) return null
-  return causeOf('DEPTH_NOT_REACHED', { reached: Number((share * measuring.lanes).toFixed(1)), lanes: measuring.lanes })
+
+  // A lane without work doesn't wait for its job's thread.
+  const whileWorking = measuring.busyShare * Math.max(1, seconds / workedSeconds(boards, result.endedAt))
+  const hadWork = Math.max(share, whileWorking) < DEPTH_SHARE_MIN
+  if (!hadWork && haveEndedApart) return null
+
+  // More jobs bring more threads. They only help lanes that share one, and only if CPUs are free.
+  const sharesThreads = assignments.some(({ inJob }) => inJob.depth > 1)
+  const areJobsTheLimit = hadWork && sharesThreads && work.pace === undefined && cpuLimits(result).length === 0
+  return causeOf('DEPTH_NOT_REACHED', {
+    reached: Number((share * measuring.lanes).toFixed(1)),
+    lanes: measuring.lanes,
+    ...(areJobsTheLimit && { limit: 'jobs' }),
+  })
 }

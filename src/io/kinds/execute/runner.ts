@@ -27,7 +27,7 @@ import { foldersFor, listingKey } from '../../engine/listings/op-listing.ts'
 import { type Halfway, progressIn } from '../../engine/meters/backlog.ts'
 import { type CacheEvidenceWatch, watchCacheEvidence } from '../../engine/meters/cache-evidence.ts'
 import { headSum, totalsOf, workedSeconds } from '../../engine/meters/gauge.ts'
-import { depthNote } from '../../engine/meters/job-depth.ts'
+import { jobNotes } from '../../engine/meters/job-depth.ts'
 import { watchDirectReads } from '../../engine/meters/own-caches.ts'
 import { type WriteLayout, withReached } from '../../engine/meters/reached-blocks.ts'
 import {
@@ -463,7 +463,7 @@ class Workload {
       ...limits,
       ...emptyListings(result, work, job),
       versions,
-      depthNote(work, launched, result),
+      ...jobNotes(work, launched, result),
       this.#judgeReads(result),
     ])
   }

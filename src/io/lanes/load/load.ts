@@ -14,7 +14,7 @@ import type { WrittenBlocks } from '../../../work/inventory/blocks/block-runs.ts
 import type { JobPosition } from '../../../work/lanes/job-positions.ts'
 import type { Collection } from '../../../work/objects/collections.ts'
 import type { Pattern } from '../../../work/objects/glob.ts'
-import type { Selection } from '../../../work/objects/selection.ts'
+import { lastUpTo, type Selection } from '../../../work/objects/selection.ts'
 import type { Partition, Share } from '../../../work/objects/shares.ts'
 import type { Skew } from '../../../work/objects/skew.ts'
 import type { DataSpec, SizeSpec, WorkloadOp } from '../../../work/types.ts'
@@ -163,6 +163,22 @@ export function sharedCursorOf({ order, sharesStretch }: LoadEntry, { index, dep
 /** Returns the number of files or blocks in all parts of an entry. */
 export function itemsOf({ parts }: Pick<LoadEntry, 'parts'>): number {
   return parts.reduce((sum, { items }) => sum + items, 0)
+}
+
+/** The part of an item, and the item within it. */
+export function partOf({ parts }: LoadEntry, item: number): [LoadPart | undefined, number] {
+  let left = item
+  for (const part of parts) {
+    if (left < part.items) return [part, left]
+    left -= part.items
+  }
+  return [undefined, left]
+}
+
+/** Returns which of a part's files has the item `within` that part. */
+export function fileIndexOf({ starts, blocks }: LoadPart, within: number): number {
+  if (starts !== null) return lastUpTo(starts, within)
+  return blocks > 0 ? Math.floor(within / blocks) : within
 }
 
 /** The folder URIs of a part, one per endpoint. */

@@ -5,7 +5,7 @@ import { blockAt } from '../../../work/inventory/blocks/block-runs.ts'
 import { laneTag, renameTag, shardFolder } from '../../../work/objects/collections.ts'
 import { Permutation } from '../../../work/objects/permutation.ts'
 import { putSizeOf, sizeSeedOf } from '../../../work/objects/put-sizes.ts'
-import { lastUpTo, numberAt } from '../../../work/objects/selection.ts'
+import { numberAt } from '../../../work/objects/selection.ts'
 import { type Share, selectIn } from '../../../work/objects/shares.ts'
 import { drawRank, scatter } from '../../../work/objects/skew.ts'
 import type { SizeSpec } from '../../../work/types.ts'
@@ -13,7 +13,16 @@ import type { Operation } from '../../stores/operation.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
 import { noteStretch } from '../counters/write-progress.ts'
 import type { LaneContext } from '../lane.ts'
-import { basesOf, itemsOf, type LoadEntry, type LoadPart, regionOf, sharedCursorOf } from './load.ts'
+import {
+  basesOf,
+  fileIndexOf,
+  itemsOf,
+  type LoadEntry,
+  type LoadPart,
+  partOf,
+  regionOf,
+  sharedCursorOf,
+} from './load.ts'
 import { ListedNames } from './parts.ts'
 import { Piles, pileCounts } from './piles.ts'
 import { type Rewrites, rewritesOf, variantAt } from './rewrites.ts'
@@ -192,7 +201,7 @@ export class Picker {
 
     let index = within
     if (part.starts !== null || part.blocks > 0) {
-      index = part.starts === null ? Math.floor(within / part.blocks) : lastUpTo(part.starts, within)
+      index = fileIndexOf(part, within)
       this.#offset = (within - (part.starts?.[index] ?? index * part.blocks)) * entry.block
     }
     const position = part.first + index * part.step
@@ -362,13 +371,3 @@ const unremoved = ({ made, removed }: Progress): number => made - removed
 
 /** Outside of epochs, each file is renamed and at once renamed back. */
 const visitsOf = ({ step, isEpoch }: LoadEntry): number => (step === 'rename' && !isEpoch ? 2 : 1)
-
-/** The part of an item, and the item within it. */
-function partOf({ parts }: LoadEntry, item: number): [LoadPart | undefined, number] {
-  let left = item
-  for (const part of parts) {
-    if (left < part.items) return [part, left]
-    left -= part.items
-  }
-  return [undefined, left]
-}
