@@ -78,3 +78,23 @@ export function joinedLoads(loads: readonly Load[]): Load {
 export function withoutParts(load: Load, parts: readonly string[]): Load {
   return Object.fromEntries(Object.entries(load).filter(([part]) => !parts.includes(part)))
 }
+
+/** Starts the names of the parts that describe a stage's neighbour, as in `beside.io_rate`. */
+const OF_NEIGHBOUR = 'beside.'
+
+/** Adds the parts of a neighbour's load to those of the main load. */
+export function withNeighbourLoad(main: Load, neighbour: Load): Load {
+  const parts = Object.entries(neighbour).map(([part, value]) => [OF_NEIGHBOUR + part, value])
+  return { ...main, ...Object.fromEntries(parts) }
+}
+
+/** Takes apart what `withNeighbourLoad` has joined. `neighbour` is null if the stage has none. */
+export function mainAndNeighbour(load: Load): { main: Load; neighbour: Load | null } {
+  const own = Object.entries(load).filter(([part]) => part.startsWith(OF_NEIGHBOUR))
+  const neighbour = Object.fromEntries(own.map(([part, value]) => [part.slice(OF_NEIGHBOUR.length), value]))
+  const main = withoutParts(
+    load,
+    own.map(([part]) => part),
+  )
+  return { main, neighbour: own.length === 0 ? null : neighbour }
+}

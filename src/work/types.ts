@@ -144,6 +144,8 @@ export interface WorkloadOp {
    * entries without a name.
    */
   readonly laneGroup?: string
+  /** It belongs to the stage's neighbour. All such entries have the same `name`, `concurrency` and `rate`, and share those lanes and that rate. */
+  readonly isNeighbour?: true
   /** How many objects a delete removes with one request. */
   readonly batch?: number
   /** How many times a put writes each object. */

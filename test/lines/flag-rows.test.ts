@@ -16,6 +16,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   IMAGE: 'debian:13',
   'KEY=VALUE': 'checksum=md5',
   LIST: 'a,b',
+  LOAD: '"/mnt/b c" get:7,put:3 --size 4KiB,1MiB --count 9 --block-size 8KiB --concurrency 2 --io-rate 5MiB/s',
   N: '7',
   'N,...': '2,8',
   NAME: 'name',

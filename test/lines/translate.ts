@@ -14,8 +14,8 @@ export async function planOf(text: string, room?: Room): Promise<Plan> {
   const { options: line } = parseCommandLine(pacelineArguments(`paceline load ${text}`) ?? [], {}) as {
     options: LoadLine
   }
-  const { targets, agents } = await chooseTargets(line)
-  const site = siteOf(line, targets, agents)
+  const { targets, neighbour, agents } = await chooseTargets(line)
+  const site = siteOf(line, targets, agents, neighbour)
   checkLine(line, site, room)
 
   const plan = await checkedPlan(line, site, stagesOfLine(line, site))

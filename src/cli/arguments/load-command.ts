@@ -42,6 +42,7 @@ import {
   shellText,
   sizes,
 } from './load-values.ts'
+import { neighbour } from './neighbour.ts'
 
 const HOUR_MS = 3_600_000
 const WEEK_MS = 7 * 24 * HOUR_MS
@@ -171,6 +172,12 @@ const options = {
     decides: 'measurement',
     planKeys: [{ key: 'repeat' }],
   }),
+  beside: optional(
+    'LOAD',
+    neighbour,
+    "measure each phase alone, and then beside a neighbour such as 'write --block-size 1m --io-rate 200MiB/s,800MiB/s'. It has one phase, perhaps after its own target, and takes --size, --count, --block-size, --concurrency and --io-rate",
+    { group: 'Around the load', decides: 'measurement', planKeys: [{ key: 'neighbour' }] },
+  ),
   beforeEach: optional(
     'TEXT',
     shellText,

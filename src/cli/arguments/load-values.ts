@@ -72,6 +72,11 @@ export const phase = path.transform((text, context): Phase => {
   return used.length > 0 ? used : refuse(context, `"${text}" needs a weight above 0`)
 })
 
+/** Returns the phase as it is typed, such as `get` or `get:70,put:30`. */
+export function phaseText(phase: Phase): string {
+  return phase.map(({ op, weight }) => (phase.length === 1 ? op : `${op}:${weight}`)).join(',')
+}
+
 function adviceOnOp(word: string): string {
   const meant = OTHER_PHASES.get(word) ?? nearestWord(word, LOAD_OPS)
   return meant === undefined ? `use ${LOAD_OPS.join(', ')}. ${ADVICE_ON_TARGETS}` : `did you mean ${meant}?`

@@ -336,6 +336,11 @@ export const workload = z
         .describe(
           "Name of a group of entries with its own lanes, so that other groups can't slow it down. Each group has the stage's concurrency and jobs; see jobs.md.",
         ),
+      neighbour: flag()
+        .prefault(false)
+        .describe(
+          "The entry only disturbs the others, and the stage's headline and expect leave it out. Such entries share their own lanes and io_rate; see tenants.md.",
+        ),
       credentials: profiles
         .optional()
         .describe(

@@ -4,6 +4,7 @@ import { listSchemes, schemesWith, supports } from '../../shared/schemes.ts'
 import { devicePath, isBlockDevice } from '../../shared/system/paths.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { dedupRatio } from '../../work/contents/repeats.ts'
+import { NEIGHBOUR_LANES, NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
 import { meanBytes, treeFiles } from '../../work/objects/amounts.ts'
 import { markDevice } from '../../work/objects/raw-devices.ts'
 import { OPERATIONS, type OpName } from '../../work/operations.ts'
@@ -189,6 +190,21 @@ function readTenant(source: PlanSource, written: WrittenOp, path: Path): Pick<Wo
   return { name, credentials }
 }
 
+/** A neighbour takes neither the stage's lanes nor its rate, because steps may change those. */
+function readNeighbour(source: PlanSource, written: WrittenOp, path: Path): Partial<WorkloadOp> {
+  if (!written.neighbour) return {}
+
+  for (const key of ['name', 'lane_group'] as const) {
+    if (written[key] === undefined) continue
+    source.problem(
+      [...path, key],
+      `can't be combined with neighbour, which has its own lanes and the name "${NEIGHBOUR_NAME}"`,
+    )
+  }
+  const { concurrency = NEIGHBOUR_LANES, io_rate: rate = { opsPerSecond: null, arrivals: 'fixed' } } = written
+  return { isNeighbour: true, name: NEIGHBOUR_NAME, concurrency, rate }
+}
+
 function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards: number): OpTemplate[] {
   const { op } = written
   // Plans from sai3-bench have these two on any storage.
@@ -254,6 +270,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
         ...(written.lane_group === undefined ? {} : { laneGroup: written.lane_group }),
         ...readTenant(source, written, path),
         ...(rate === undefined ? {} : { rate }),
+        ...readNeighbour(source, written, path),
         prefixShards: op === 'put' ? prefixShards : 1,
       },
     },

@@ -35,7 +35,9 @@ function asTyped(sentence: string): string {
 }
 
 /** Whatever `--set` changes, the line stays in its folder, and one that only reads existing data writes nothing. */
-function checkPlaces(plan: Plan, agents: readonly string[], line: LoadLine, { kind, uris }: Site): void {
+function checkPlaces(plan: Plan, agents: readonly string[], line: LoadLine, site: Site): void {
+  const { kind } = site
+  const uris = [...site.uris, ...(site.neighbour?.uris ?? [])]
   const isReadOnly = (line.existing || kind === 'device') && opsIn(...line.phases).every(changesNothing)
   const plain = (uri: string): string => localPath(uri) ?? uri
   const advice = 'For that, give the output of --print-plan to "paceline run"'

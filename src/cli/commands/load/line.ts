@@ -9,7 +9,7 @@ import type { SizeSpec } from '../../../work/types.ts'
 import type { Direction } from '../../arguments/block-sizes.ts'
 import type { FlagSpec, Options } from '../../arguments/command-table.ts'
 import { type ListFlag, load } from '../../arguments/load-command.ts'
-import type { LoadOp, Phase } from '../../arguments/load-values.ts'
+import { type LoadOp, type Phase, phaseText } from '../../arguments/load-values.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
 import { commandLine, srunWords } from '../../session/leftovers.ts'
 import type { Target } from '../own-target.ts'
@@ -25,6 +25,8 @@ export interface Site {
   readonly places: readonly Place[]
   /** All that are started. With a list of --agents, some rows have fewer. */
   readonly agents: number
+  /** Where the neighbour of `--beside` works. It has one place. */
+  readonly neighbour?: Site
 }
 
 /** How the plan names what is in one target. Each start is empty, or ends with a slash. */
@@ -91,6 +93,11 @@ export function wordsOfCombination(combination: LoadLine, lists: readonly ListFl
   return varied.map(({ key, prefix, print }) => prefix + print(combination[key]))
 }
 
+/** Returns the end of the names of stages and folders for these labels: "-4KiB-at200MiB". Empty without labels. */
+export function suffixOf(words: readonly string[]): string {
+  return ['', ...words].join('-').replace('@', 'at').replace('/s', '')
+}
+
 /** Expands a sweep: returns one line for each combination of the listed values, in which each flag has a single value. */
 export function combinationsOf(line: LoadLine): LoadLine[] {
   let lines = [line]
@@ -155,11 +162,6 @@ export function phaseOf(op: LoadOp): Phase {
  */
 export function runsOnce(phase: Phase, { once }: LoadLine): boolean {
   return once || opsIn(phase).every(removes)
-}
-
-/** Returns the phase as it is typed, such as `get` or `get:70,put:30`. */
-export function phaseText(phase: Phase): string {
-  return phase.map(({ op, weight }) => (phase.length === 1 ? op : `${op}:${weight}`)).join(',')
 }
 
 /** Returns a KEY=VALUE of `--set` without the leading `stages.*.` and `workload.*.`, which `run` needs and `load` doesn't. */

@@ -22,19 +22,20 @@ import { typedLine } from './typed-line.ts'
  * arguments after "paceline", which the results keep.
  */
 export async function runLoad(line: LoadLine, words: readonly string[]): Promise<number> {
-  const { targets, agents } = await chooseTargets(line)
-  const site = siteOf(line, targets, agents)
+  const { targets, neighbour, agents } = await chooseTargets(line)
+  const site = siteOf(line, targets, agents, neighbour)
   checkLine(line, site)
 
   const stages = stagesOfLine(line, site)
   const plan = await checkedPlan(line, site, stages)
-  if (!line.printPlan) checkLine(line, site, await roomOf(line, targets))
+  if (!line.printPlan) checkLine(line, site, await roomOf(line, targets, neighbour))
 
   for (const { message } of plan.notices) say(`note: ${message}`)
   if (line.printPlan) return printPlan(plan, line, site)
 
-  const announcement = changesWrites(line) ? undefined : announcementOf(line, targets, site, stages, plan)
-  return await start(line, targets, site, stages, { text: plan.yaml, announcement, line: typedLine(words) })
+  const announcement = changesWrites(line) ? undefined : announcementOf(line, targets, site, stages, plan, neighbour)
+  const places = [...new Set([...targets, neighbour].map(({ place }) => place))]
+  return await start(line, targets, places, site, stages, { text: plan.yaml, announcement, line: typedLine(words) })
 }
 
 function printPlan({ yaml }: Plan, { json, endpoint }: LoadLine, { agents }: Site): number {
@@ -46,14 +47,15 @@ function printPlan({ yaml }: Plan, { json, endpoint }: LoadLine, { agents }: Sit
   return 0
 }
 
+/** `places`: where the line has a folder of its own. */
 async function start(
   line: LoadLine,
   targets: Targets,
+  places: readonly string[],
   site: Site,
   stages: readonly TranslatedStage[],
   made: MadePlan,
 ): Promise<number> {
-  const places = targets.map(({ place }) => place)
   const [{ command: typed }] = targets
   // A plan needs --allow to delete a data set. This flag says the same.
   const command = line.deleteData && typed.allow.length === 0 ? { ...typed, allow: site.uris } : typed

@@ -1,6 +1,7 @@
 /** Refuses a line that can't do what it says, and finds the nearest one that can. Pure. */
 
 import { barrierLimits } from '../../../barrier/mod.ts'
+import type { Amount } from '../../../plan/kinds/kind.ts'
 import { storageOfOp } from '../../../plan/language/schema-storage.ts'
 import { usageError } from '../../../shared/errors.ts'
 import { formatBytes, formatCount, plural } from '../../../shared/format.ts'
@@ -12,7 +13,7 @@ import { listsNames, type OpName } from '../../../work/operations.ts'
 import { bytesIn } from '../../arguments/block-sizes.ts'
 import { flagName } from '../../arguments/flags.ts'
 import { load } from '../../arguments/load-command.ts'
-import type { LoadOp, Phase } from '../../arguments/load-values.ts'
+import { type LoadOp, type Phase, phaseText } from '../../arguments/load-values.ts'
 import { ofBlockMix, ofBlocks, PAGE_BYTES } from './block-faults.ts'
 import { LOAD_FLAGS, lineToDeleteData } from './data-set.ts'
 import {
@@ -30,7 +31,6 @@ import {
   movesData,
   opsIn,
   phaseOf,
-  phaseText,
   plainOp,
   readsData,
   removes,
@@ -44,6 +44,8 @@ import {
   withTargets,
   writesData,
 } from './line.ts'
+import { lineOfNeighbour } from './neighbour.ts'
+import { asFaultOfLine, ofNeighbourInLine } from './neighbour-faults.ts'
 import { USUAL_DURATION_MS } from './stages.ts'
 import { hasFileForEachJob, stagesOfLine, storedBy, withDefaults } from './translate.ts'
 
@@ -57,6 +59,8 @@ export interface Room {
   readonly lacks?: readonly OpName[]
   /** The folder that --data names exists, so it may have the objects already. */
   readonly hasDataSet?: boolean
+  /** The same for the target of `--beside`, and for its operations. `isShared`: it takes its space from a target of the main load. */
+  readonly neighbour?: Room & { readonly isShared: boolean }
 }
 
 /** Only its first fault counts. It may rely on the rules before it. */
@@ -69,6 +73,7 @@ const CURES_MAX = 40
 const RULES: readonly Rule[] = [
   ofDataSet,
   ofSuperseded,
+  ofNeighbourInLine,
   ofOperations,
   ofMount,
   ofExisting,
@@ -82,6 +87,7 @@ const RULES: readonly Rule[] = [
   ofBlocks,
   ofSupply,
   ofSpace,
+  ofNeighbour,
 ]
 
 /**
@@ -268,17 +274,30 @@ function* ofEnds(line: LoadLine): Iterable<Fault> {
 }
 
 function* ofLists(line: LoadLine, site: Site): Iterable<Fault> {
+  const { beside } = line
+  const neighbour = beside && lineOfNeighbour(line, beside)
+  const ofNeighbour = neighbour === null ? [] : listsOf(neighbour)
   const lists = listsOf(line)
-  const last = lists.at(-1) ?? 'size'
-  const shorter = { [last]: line[last]?.slice(0, 1) ?? null }
-  if (lists.length > 2) {
-    const flags = lists.map((flag) => `--${flagName(flag)}`).join(', ')
+
+  const shortened = (one: LoadLine): Partial<LoadLine> => {
+    const last = listsOf(one).at(-1) ?? 'size'
+    return { [last]: one[last]?.slice(0, 1) ?? null }
+  }
+  const shorter =
+    beside && neighbour && lists.length === 0
+      ? asFaultOfLine({ why: '', cure: shortened(neighbour) }, beside).cure
+      : shortened(line)
+  if (lists.length + ofNeighbour.length > 2) {
+    const flags = [...lists.map(flagName), ...ofNeighbour.map((flag) => `${flagName(flag)} of --beside`)]
+      .map((name) => `--${name}`)
+      .join(', ')
     yield { why: `Only two flags can have lists, but these have one: ${flags}`, cure: shorter }
   }
 
   // A plan also has a validation and a cleanup. The first comparison spares the translation of a huge line.
   const most = barrierLimits.stagesMax - 2
-  const measured = line.phases.length * combinationsOf(line).length * (line.repeat ?? 1)
+  const ofPhase = neighbour === null ? 1 : 1 + combinationsOf(neighbour).length
+  const measured = line.phases.length * ofPhase * combinationsOf(line).length * (line.repeat ?? 1)
   if (measured > most || measured + stagesOfLine(line, site).filter(({ isMeasured }) => !isMeasured).length > most) {
     const why = `The phases, lists and --repeat make ${formatCount(measured)} measurements. With their prepares, a run can have ${most}`
     yield { why, cure: line.repeat === null ? shorter : { repeat: null } }
@@ -419,7 +438,7 @@ function* ofIdleFlags(line: LoadLine, site: Site): Iterable<Fault> {
   }
   if (kind === 'device' || line.existing) return
 
-  const stages = stagesOfLine(line, site)
+  const stages = stagesOfLine({ ...line, beside: null }, site)
   if (count !== null && storedBy(stages).objects === 0) {
     const cure = phases.some((phase) => phase.length > 1) ? { count: null } : { once: true }
     yield { why: `--count has no effect: without --once, ${ops[0]} creates as many as it can in its time`, cure }
@@ -472,16 +491,34 @@ function* ofSupply(line: LoadLine, site: Site): Iterable<Fault> {
   }
 }
 
+/** What the main load is sure to store in each target. The agents find out how much of a data set is there. */
+function neededBy(line: LoadLine, site: Site, { hasDataSet }: Room): Amount {
+  const stages = stagesOfLine(line, site)
+  return storedBy(stages.filter((one) => !one.isOfNeighbour && !one.mayStoreLess && !(one.isKept && hasDataSet)))
+}
+
+/** The neighbour must be a line that could run by itself, in the space that the main load leaves. */
+function* ofNeighbour(line: LoadLine, site: Site, room: Room): Iterable<Fault> {
+  if (line.beside === null || site.neighbour === undefined) return
+
+  const { bytes, files, isShared, ...known } = room.neighbour ?? {}
+  const taken = isShared ? neededBy(line, site, room) : { bytes: 0, objects: 0 }
+  const left = {
+    ...known,
+    bytes: bytes == null ? null : Math.max(0, bytes - taken.bytes),
+    files: files == null ? null : Math.max(0, files - taken.objects),
+  }
+
+  const fault = faultOf(lineOfNeighbour(line, line.beside), site.neighbour, left)
+  if (fault !== null) yield asFaultOfLine(fault, line.beside)
+}
+
 /** The cures leave half of the space free. */
 function* ofSpace(line: LoadLine, site: Site, room: Room): Iterable<Fault> {
   const { size, count } = withDefaults(line, site)
   if (site.kind === 'device' || size === null || count === null) return
 
-  // The agents find out how much of a data set is there.
-  const stages = stagesOfLine(line, site).filter(
-    ({ mayStoreLess, isKept }) => !mayStoreLess && !(isKept && room.hasDataSet),
-  )
-  const { objects, bytes } = storedBy(stages)
+  const { objects, bytes } = neededBy(line, site, room)
   const isSizeSet = sizeSet(line) !== undefined
   const fewer = (share: number): Partial<LoadLine> => ({
     size: isSizeSet ? null : size,

@@ -10,13 +10,14 @@ import { formatBytes, formatCount, plural, withoutZeros } from '../../../shared/
 import { isFull, isUnsupported } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { printable } from '../../../shared/width.ts'
+import { neighbourAlone, withoutNeighbour } from '../../../work/lanes/neighbour.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import { simplest, sizesFor } from '../../arguments/block-sizes.ts'
 import type { LoadOp } from '../../arguments/load-values.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
 import type { SessionEnd } from '../../session/session.ts'
-import { adviceOnFill } from '../own-target.ts'
+import { adviceOnFill, type Target } from '../own-target.ts'
 import { lineToDeleteData } from './data-set.ts'
 import {
   changesNothing,
@@ -33,6 +34,7 @@ import {
   withTargets,
   writesData,
 } from './line.ts'
+import { neighbourOf } from './neighbour.ts'
 import { curedLine } from './refusals.ts'
 import { CONTENT_KEYS, getsInParts, PART_KEYS } from './settings.ts'
 import { dataSetIn, ownPlace, type Targets, uriOf } from './site.ts'
@@ -51,21 +53,60 @@ export function announcementOf(
   site: Site,
   stages: readonly TranslatedStage[],
   plan: Plan,
+  neighbour = targets[0],
 ): string {
-  const paced = pacedWritesOfLine(plan, site)
-  const places = aboutPlaces(line, targets, site, stages, paced)
+  const paced = pacedWritesOfLine(plan, site, withoutNeighbour)
+  const own = stages.filter(({ isOfNeighbour }) => !isOfNeighbour)
+  const places = aboutPlaces(line, targets, site, own, paced)
+  const beside = aboutNeighbour(line, neighbour, site, stages, plan)
   const command = line.beforeEach === null ? [] : [`Before each step, this runs here: ${printable(line.beforeEach)}`]
-  return [places, ...aboutPacedWrites(line, site, paced), ...command].join('\n')
+  return [places, ...aboutPacedWrites(line, site, paced), ...beside, ...command].join('\n')
 }
 
-/** In each target. */
-function pacedWritesOfLine(plan: Plan, { agents, places }: Site): PacedWrites {
+/** Empty without `--beside`. */
+function aboutNeighbour(
+  main: LoadLine,
+  target: Target,
+  ofMain: Site,
+  all: readonly TranslatedStage[],
+  plan: Plan,
+): string[] {
+  const neighbour = neighbourOf(main, ofMain)
+  if (neighbour === null) return []
+
+  const { line, site } = neighbour
+  const paced = pacedWritesOfLine(plan, site, neighbourAlone)
+  const stages = all.flatMap((stage): TranslatedStage[] => {
+    if (stage.neighbour !== undefined) return [{ keys: { name: stage.keys.name, workload: stage.neighbour } }]
+    return stage.isOfNeighbour ? [stage] : []
+  })
+  const writesFreely = line.ioRate === null && opsIn(...line.phases).some((op) => isOnBlocks(op) && writesData(op))
+
+  return [
+    `The neighbour creates ${createdText(line, site, stages, paced)} in a new subfolder.`,
+    ...(writesFreely ? ['It overwrites blocks in them as fast as it can.'] : aboutPacedWrites(line, site, paced)),
+    `Its data ${line.noCleanup ? 'stays' : 'is deleted at the end'}: ${printable(ownPlace(line, target))}`,
+  ]
+}
+
+/** In each target. `loadIn` chooses the main load or the neighbour from a workload. */
+function pacedWritesOfLine(
+  plan: Plan,
+  { agents, places }: Site,
+  loadIn: (work: ExecuteWork) => ExecuteWork | null,
+): PacedWrites {
   const named = withAgents(plan, localPeerNames(plan, agents))
   const isWorkload = (shares: Shares): shares is Shares<ExecuteWork> => shares.every(({ work }) => 'ops' in work)
   const measured = plan.outline.stages.flatMap(({ metrics, iterations }) => (metrics.length > 0 ? iterations : []))
   const shares = sharesOf(named, wantedAgents(named, agents))
 
-  const all = pacedWritesOf(measured.map(({ sequence }) => shares[sequence - 1] ?? []).filter(isWorkload))
+  const workloads = measured.map(({ sequence }) => shares[sequence - 1] ?? []).filter(isWorkload)
+  const ofLoad = (share: Shares<ExecuteWork>[number]): Shares<ExecuteWork> => {
+    const work = loadIn(share.work)
+    return work === null ? [] : [{ ...share, work }]
+  }
+
+  const all = pacedWritesOf(workloads.map((iteration) => iteration.flatMap(ofLoad)))
   const each = (total: number): number => Math.round(total / places.length)
   return {
     created: { objects: each(all.created.objects), bytes: each(all.created.bytes) },
@@ -275,12 +316,15 @@ export function linesOnKept(
   ]
 }
 
-/** Below the line's own folder. With several sizes, it is the last one of each that still has objects. */
-function foldersToRead({ size }: LoadLine, stages: readonly TranslatedStage[]): string[] {
-  if (size === null || size.length === 1) return ['']
+/** Below the line's own folder. With several sizes or a neighbour, it is the last one of each size that still has objects. */
+function foldersToRead({ size, beside }: LoadLine, stages: readonly TranslatedStage[]): string[] {
+  const hasSizes = size !== null && size.length > 1
+  if (!hasSizes && beside === null) return ['']
 
   const used = stages.flatMap(({ uses }) => uses ?? [])
   const left = used.filter(({ folder }) => !used.some((one) => one.deletesAll && one.folder === folder))
+  if (!hasSizes) return left.slice(-1).map(({ folder }) => folder)
+
   return size.flatMap((bytes) => left.findLast((one) => one.size === bytes)?.folder ?? [])
 }
 
@@ -296,6 +340,7 @@ function readingAgain(line: LoadLine, targets: Targets, folder: string): LoadLin
     ...withTargets(targets.map((target) => ownPlace(line, target) + folder)),
     phases: [phaseOf(read)],
     existing: true,
+    beside: null,
     noCleanup: false,
     kill: [],
     backAfter: null,

@@ -130,8 +130,8 @@ function conflictOf(key: string, line: LoadLine): string | null {
 }
 
 /** The starts of the key's paths within a stage. */
-function placesOf(key: string, { keys, isMeasured }: TranslatedStage): string[] {
-  if (!isMeasured && !DATA_KEYS.includes(key)) return []
+function placesOf(key: string, { keys, isMeasured, isOfNeighbour }: TranslatedStage): string[] {
+  if (isOfNeighbour || (!isMeasured && !DATA_KEYS.includes(key))) return []
   if (STAGE_KEYS.includes(key)) return ['']
   if (keys.workload === undefined) return keys.ensure_objects?.map((_, at) => `ensure_objects.${at + 1}.`) ?? []
 

@@ -30,8 +30,9 @@ import {
   targetsOf,
   valueSet,
 } from './line.ts'
+import { lineOfNeighbour } from './neighbour.ts'
 import type { Room } from './refusals.ts'
-import { checkTargets } from './several-targets.ts'
+import { checkNeighbourTarget, checkTargets } from './several-targets.ts'
 
 /** Of Slurm and Kubernetes. */
 const USUAL_AGENTS = 3
@@ -47,9 +48,9 @@ export type Targets = readonly [Target, ...Target[]]
 
 /**
  * Finds out what each target of the line is (a folder, object storage or a device), checks that the targets fit together, and counts the
- * agents that will be started. Writes nothing.
+ * agents that will be started. `neighbour`: the target of `--beside`, which is the first target unless it names another. Writes nothing.
  */
-export async function chooseTargets(line: LoadLine): Promise<{ targets: Targets; agents: number }> {
+export async function chooseTargets(line: LoadLine): Promise<{ targets: Targets; neighbour: Target; agents: number }> {
   // The text of the plan will have what --set and --no-cleanup say.
   const flags = {
     ...line,
@@ -71,9 +72,14 @@ export async function chooseTargets(line: LoadLine): Promise<{ targets: Targets;
   for (const target of line.otherTargets) others.push(await choose(target))
   await checkTargets(line, [first, ...others])
 
-  const allow = [...new Set([first, ...others].flatMap((target) => target.command.allow))]
+  const named = line.beside?.target ?? null
+  const neighbour = named === null ? first : await choose(named)
+  if (named !== null) checkNeighbourTarget(line, first, named, neighbour)
+
+  const allow = [...new Set([first, ...others, neighbour].flatMap((target) => target.command.allow))]
   const { command, agents } = await withAgentsCounted({ ...first.command, allow })
-  return { targets: [{ ...first, command }, ...others.map((target) => ({ ...target, command }))], agents }
+  const withCommand = (target: Target): Target => ({ ...target, command })
+  return { targets: [withCommand(first), ...others.map(withCommand)], neighbour: withCommand(neighbour), agents }
 }
 
 /** The plan divides --count among the agents, so the command gets flags that start exactly that many. */
@@ -125,7 +131,20 @@ export function dataSetIn(line: LoadLine, target: Target): string {
  * Returns what the translation into a plan must know besides the line: the kind of storage, the URIs and paths to work in, and the number
  * of agents. Throws for a wrong bucket or wrong gateways.
  */
-export function siteOf(line: LoadLine, targets: Targets, agents: number): Site {
+export function siteOf(line: LoadLine, targets: Targets, agents: number, neighbour = targets[0]): Site {
+  const site = siteOfTargets(line, targets, agents)
+  if (line.beside === null) return site
+
+  if (neighbour.kind === 'objects') checkBucket(neighbour)
+  const folder = ownPlace(line, neighbour)
+  const isInTarget = targets.length === 1 && folder === ownPlace(line, targets[0])
+  const own = isInTarget ? (site.places[0]?.own ?? '') : folder
+
+  const places = [{ name: null, own, kept: '' }]
+  return { ...site, neighbour: { ...site, places, uris: isInTarget ? site.uris : [folder] } }
+}
+
+function siteOfTargets(line: LoadLine, targets: Targets, agents: number): Site {
   const [first] = targets
   const { kind, command } = first
   const uris = targets.map((target) => (line.data === null ? ownPlace(line, target) : uriOf(line, target)))
@@ -181,9 +200,11 @@ function throughEach(uri: string, gateways: readonly string[]): string[] {
  * Probes the targets on this machine, and returns the limits that hold for all of them: free space and inodes, the sector size, and
  * unsupported operations. Throws if a folder or a device of this machine can't be used. The agents check other storage themselves.
  */
-export async function roomOf(line: LoadLine, targets: Targets): Promise<Room> {
+export async function roomOf(line: LoadLine, targets: Targets, neighbour: Target): Promise<Room> {
   const rooms: TargetRoom[] = []
   for (const target of targets) rooms.push(await roomIn(line, target))
+
+  const beside = line.beside && (await roomIn(lineOfNeighbour(line, line.beside), neighbour))
 
   // Folders on one file system divide its space.
   const leastOf = (key: 'bytes' | 'files'): number | null => {
@@ -199,6 +220,7 @@ export async function roomOf(line: LoadLine, targets: Targets): Promise<Room> {
     sectorBytes: Math.max(SECTOR_BYTES_MIN, ...rooms.map(({ sectorBytes = 0 }) => sectorBytes)),
     lacks: rooms.flatMap(({ lacks = [] }) => lacks),
     hasDataSet: rooms.some(({ hasDataSet }) => hasDataSet),
+    ...(beside && { neighbour: { ...beside, isShared: rooms.some(({ volume }) => volume === beside.volume) } }),
   }
 }
 

@@ -7,7 +7,7 @@ import { meanBytes } from '../../../work/objects/amounts.ts'
 import { listsNames } from '../../../work/operations.ts'
 import { type BlockShare, blockSizeText, sizesFor } from '../../arguments/block-sizes.ts'
 import type { ListFlag } from '../../arguments/load-command.ts'
-import type { LoadOp, Phase } from '../../arguments/load-values.ts'
+import { type LoadOp, type Phase, phaseText } from '../../arguments/load-values.ts'
 import { deviceFill, type Keys } from '../own-plan.ts'
 import { keptFolderOf } from './data-set.ts'
 import {
@@ -22,7 +22,6 @@ import {
   makes,
   opsIn,
   type Place,
-  phaseText,
   plainOp,
   readsData,
   removes,
@@ -53,9 +52,14 @@ const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
 export interface TranslatedStage {
   readonly keys: Keys & {
     readonly name: string
+    readonly sweep?: string
     readonly workload?: readonly Keys[]
     readonly ensure_objects?: readonly Keys[]
   }
+  /** The workload entries of the neighbour. In the plan they follow those of `keys`, but `--set` passes them over. */
+  readonly neighbour?: readonly Keys[]
+  /** It only creates the data of the neighbour. */
+  readonly isOfNeighbour?: true
   /** Missing if it only creates data. */
   readonly isMeasured?: true
   /** What all agents store in it, in each target. Missing if that is nothing, or has no bound. */
@@ -66,6 +70,12 @@ export interface TranslatedStage {
   readonly isKept?: boolean
   /** The folder of the objects that it puts or uses, and their size unless it has steps over that. */
   readonly uses?: { readonly folder: string; readonly size: number | undefined; readonly deletesAll: boolean }
+}
+
+/** The stages of one phase. */
+export interface PhaseStages {
+  readonly prepares: readonly TranslatedStage[]
+  readonly measured: TranslatedStage
 }
 
 /** One run through all phases. */
@@ -90,7 +100,7 @@ interface Stock {
 const NO_STOCK: Stock = { folder: '', origin: 'put' }
 
 /** The prepared objects that all later passes can use, by their size and whether they are kept. */
-type Shelf = Map<string, Stock & { readonly count: number }>
+export type Shelf = Map<string, Stock & { readonly count: number }>
 
 /**
  * Returns the stages of a `paceline load` plan: for each pass (one run through all phases of the line), one measured stage per phase, after
@@ -100,13 +110,15 @@ export function stagesOf(passes: readonly Pass[], site: Site, lanes: SetupLanes)
   const shelf: Shelf = new Map()
   return passes.flatMap((pass) => {
     const writer = new StageWriter(pass, site, lanes, shelf)
-    for (const at of pass.line.phases.keys()) writer.addPhase(at)
-    return writer.stages
+    const phases = pass.line.phases.map((_, at) => writer.addPhase(at))
+    return phases.flatMap(({ prepares, measured }) => [...prepares, measured])
   })
 }
 
-class StageWriter {
-  readonly stages: TranslatedStage[] = []
+/** Translates the phases of one pass in their order, and remembers which data they leave. */
+export class StageWriter {
+  /** Those of the phase that is being added. */
+  readonly #prepares: TranslatedStage[] = []
   readonly #pass: Pass
   readonly #line: LoadLine
   readonly #site: Site
@@ -129,15 +141,20 @@ class StageWriter {
     this.#shelf = shelf
   }
 
-  addPhase(at: number): void {
+  /** A phase may be added again, with `named` as the name and the sweep of its stage. */
+  addPhase(at: number, named?: TranslatedStage['keys']): PhaseStages {
     const phase = this.#line.phases[at] ?? []
     const ops = opsIn(phase)
     const isOnDevice = this.#site.kind === 'device'
 
     if (isOnDevice && at === 0 && !this.#line.existing) this.#fillDevice()
     if (!isOnDevice && !this.#line.existing) this.#provide(ops, at)
-    this.#measure(phase)
+    const measured = this.#measure(
+      phase,
+      named ?? this.#named(phase.length > 1 ? 'mixed' : ops.join(), phaseText(phase)),
+    )
     this.#forgetRemoved(ops)
+    return { prepares: this.#prepares.splice(0), measured }
   }
 
   /** Chooses the folders of a phase, and creates what it needs. */
@@ -196,7 +213,7 @@ class StageWriter {
     if (!isSparse) this.#shelf.set(key, stock)
 
     const set = { count, ...this.#size(), ...(isSparse && { fill: 'none' }) }
-    this.stages.push({
+    this.#prepares.push({
       keys: {
         ...this.#named('prepare'),
         type: 'prepare',
@@ -252,7 +269,7 @@ class StageWriter {
     const workload = this.#site.places.flatMap((place) =>
       fill.workload.map((entry) => ({ ...entry, ...deviceIn(place), ...lanesIn(place) })),
     )
-    this.stages.push({ keys: { ...fill, ...this.#named('fill'), ...this.#setupLanes.ofFill(block), workload } })
+    this.#prepares.push({ keys: { ...fill, ...this.#named('fill'), ...this.#setupLanes.ofFill(block), workload } })
   }
 
   #makeFolders(): void {
@@ -261,7 +278,7 @@ class StageWriter {
     const tasks = this.#tasks(this.#countOfAgent)
 
     this.#folders = folder
-    this.stages.push({
+    this.#prepares.push({
       keys: {
         ...this.#named('prepare'),
         type: 'hybrid',
@@ -274,10 +291,9 @@ class StageWriter {
     })
   }
 
-  #measure(phase: Phase): void {
+  #measure(phase: Phase, named: TranslatedStage['keys']): TranslatedStage {
     const line = this.#line
     const ops = opsIn(phase)
-    const named = this.#named(phase.length > 1 ? 'mixed' : ops.join(), phaseText(phase))
     const stocks = ops.map((op) => this.#stockOf(op, ops))
     const workload = this.#site.places.flatMap((place) =>
       phase.flatMap(({ op, weight }, at) =>
@@ -298,7 +314,7 @@ class StageWriter {
     // As fio's `invalidate`, which is on by default.
     const dropsCache = this.#site.uris.some((uri) => uri.startsWith('file:')) && ops.some(readsData)
 
-    this.stages.push({
+    return {
       keys: {
         ...named,
         ...this.#end(phase),
@@ -314,16 +330,17 @@ class StageWriter {
       ...(used && { uses: { folder: used.folder, size: line.size?.[0], deletesAll: ops.every(removes) } }),
       isMeasured: true,
       ...(line.once && ops.every(makes) && { stores: this.#madeOnce(ops), mayStoreLess: line.duration !== null }),
-    })
+    }
   }
 
   /** The keys for a phase's lanes and jobs, with the first value of each list. */
   #lanes(phase: Phase): Keys {
-    const { jobs, depth, concurrency, once } = this.#line
+    const { jobs, depth, concurrency, once, beside } = this.#line
     const { kind, uris } = this.#site
     const usual = once && opsIn(phase).every(listsNames) ? 1 : USUAL_DEPTH
     const total = { concurrency: concurrenciesOf(this.#line)?.[0] ?? usual }
-    if (kind === 'objects' || !hasOnlyBlocks(phase)) return total
+    // A stage with other operations can't have jobs, and the phase must be the same load alone and beside its neighbour.
+    if (kind === 'objects' || ![phase, beside?.phase ?? []].every(hasOnlyBlocks)) return total
 
     const files = this.#pass.hasSpareFiles && { files_per_job: 1 }
     if (jobs !== null) {

@@ -23,10 +23,12 @@ import {
   removes,
   type Site,
   sizeSet,
+  suffixOf,
   wantsEmptyFiles,
   wordsOfCombination,
   writesData,
 } from './line.ts'
+import { neighbourOf, stagesWithNeighbour } from './neighbour.ts'
 import { SetupLanes } from './setup-lanes.ts'
 import { type Pass, stagesOf, type TranslatedStage } from './stages.ts'
 
@@ -44,7 +46,12 @@ export const USUAL_DEVICE_BYTES = GIB
  * aren't among them.
  */
 export function stagesOfLine(line: LoadLine, site: Site): TranslatedStage[] {
-  return stagesOfPasses(withDefaults(line, site), site, line)
+  const whole = withDefaults(line, site)
+  const neighbour = neighbourOf(line, site)
+  if (neighbour === null) return stagesOfPasses(whole, site, line)
+
+  const wholeNeighbour = { ...neighbour, line: withDefaults(neighbour.line, neighbour.site) }
+  return stagesWithNeighbour(passesOf(whole, site, line), site, new SetupLanes(line, site), wholeNeighbour)
 }
 
 /** Tells whether the line creates one file for each job, as it does in a folder with `--jobs` and without `--count`. */
@@ -92,7 +99,11 @@ export function planOfLine(line: LoadLine, site: Site, stages: readonly Translat
     ...(kind === 'objects' && { error_handling: { measure_throttling: true } }),
     ...(notShared && { distributed: { shared_filesystem: false } }),
   }
-  return planText('load', keys, [...stages.map((stage) => stage.keys), ...cleanupOf(line, site, stages)])
+  return planText('load', keys, [...stages.map(keysOf), ...cleanupOf(line, site, stages)])
+}
+
+function keysOf({ keys, neighbour }: TranslatedStage): Keys {
+  return neighbour === undefined ? keys : { ...keys, workload: [...(keys.workload ?? []), ...neighbour] }
 }
 
 /** The default barrier would abort the run at the first kill. */
@@ -105,12 +116,12 @@ function barrierForKills({ backAfter }: LoadLine): Keys {
  * look at `--no-cleanup`.
  */
 export function hasTemporaryData(
-  { phases, existing }: LoadLine,
+  { phases, existing, beside }: LoadLine,
   { kind }: Site,
   stages: readonly TranslatedStage[],
 ): boolean {
   if (kind === 'device' || existing) return false
-  return opsIn(...phases).includes('copy') || makesFolder(stages)
+  return beside !== null || opsIn(...phases).includes('copy') || makesFolder(stages)
 }
 
 /** Tells whether these stages need a new folder for the run: one of them works outside the `--data` set, or has a put or a mkdir. */
@@ -119,13 +130,13 @@ export function makesFolder(stages: readonly TranslatedStage[]): boolean {
 }
 
 function cleanupOf(line: LoadLine, site: Site, stages: readonly TranslatedStage[]): Keys[] {
-  const { phases, data, deleteData } = line
+  const { phases, data, deleteData, beside } = line
   if (!deleteData && !hasTemporaryData(line, site, stages)) return []
 
-  const isCounted = !deleteData && !opsIn(...phases).some((op) => makes(op) || op === 'copy')
+  const isCounted = !deleteData && !opsIn(...phases, beside?.phase ?? []).some((op) => makes(op) || op === 'copy')
   const objects = isCounted ? storedBy(stages.filter(({ isKept }) => !isKept)).objects : Number.POSITIVE_INFINITY
   // With a data set, the plan's target is the user's folder, which must stay. With several targets, it has none.
-  const removesFolders = data === null && (site.places.length === 1 || site.places.map(({ own }) => own))
+  const removesFolders = data === null && (foldersOf(site).length === 1 || foldersOf(site))
 
   return [
     {
@@ -135,6 +146,11 @@ function cleanupOf(line: LoadLine, site: Site, stages: readonly TranslatedStage[
       ...(deleteData && { data_sets: site.places.map(({ kept }) => kept) }),
     },
   ]
+}
+
+/** The line's own folders: one in each target, also in that of the neighbour. All gateways lead to the same folder. */
+function foldersOf({ places, uris, neighbour }: Site): string[] {
+  return [...new Set([...uris.slice(0, places.length), ...(neighbour?.uris.slice(0, 1) ?? [])])]
 }
 
 /**
@@ -181,12 +197,14 @@ function passesOf(line: LoadLine, site: Site, typed: LoadLine): Pass[] {
   const hasLimits = lists.length > 0 && line.set.some((word) => /^expect[.=]/.test(word))
   // Data that stays needs a folder for each size, so that later lines can read one of them.
   const keepsSizes = lists.includes('size') && (line.data !== null || line.noCleanup)
+  // Steps over the size would also give the neighbour their objects.
+  const hasOwnSizes = lists.includes('size') && line.beside !== null
   const variesFiles = countsFilesByList(typed, site)
   const usesAllFiles = !line.phases.every(hasOnlyBlocks) || (line.once && opsIn(...line.phases).some(writesData))
   const sharesFiles = line.set.some((word) => /\b(skew|interleaved|blocks)\b/.test(word))
   const hasSpareFiles = variesFiles && !usesAllFiles && !sharesFiles
 
-  const needsPasses = !isRepeatable || hasLimits || keepsSizes || (variesFiles && usesAllFiles)
+  const needsPasses = !isRepeatable || hasLimits || keepsSizes || hasOwnSizes || (variesFiles && usesAllFiles)
   if (!needsPasses && lists.every((flag) => line.phases.every((phase) => takesSteps(phase, flag, line)))) {
     return [{ line, suffix: '', hasSpareFiles }]
   }
@@ -202,10 +220,10 @@ function passesOf(line: LoadLine, site: Site, typed: LoadLine): Pass[] {
       : one.count && (countsAgents ? (one.count / site.agents) * working : one.count)
 
     return Array.from({ length: runs }, (_, before): Pass => {
-      const words = ['', ...wordsOfCombination(one, lists), ...(runs > 1 ? [`run${before + 1}`] : [])]
+      const words = [...wordsOfCombination(one, lists), ...(runs > 1 ? [`run${before + 1}`] : [])]
       return {
         line: { ...one, ...(!isRepeatable && { repeat: null }), count },
-        suffix: words.join('-').replace('@', 'at').replace('/s', ''),
+        suffix: suffixOf(words),
         ...(working < site.agents && { working }),
         hasSpareFiles,
       }
@@ -231,12 +249,12 @@ function byFiles(line: LoadLine, site: Site): LoadLine[] {
 
 /** Whether each phase can run again and again, and each time finds the data that it found first. */
 function keepsItsData(line: LoadLine, { kind }: Site): boolean {
-  const { phases, once, data, existing } = line
+  const { phases, once, data, existing, beside } = line
   const ops = opsIn(...phases)
   const handsOn = phases.slice(0, -1).some((phase) => opsIn(phase).every(makes))
   const isNew = once || wantsEmptyFiles(line)
   const fillsFiles = isNew && kind === 'files' && data === null && !existing && ops.map(plainOp).includes('write')
-  return !ops.some(removes) && !handsOn && !fillsFiles
+  return !opsIn(...phases, beside?.phase ?? []).some(removes) && !handsOn && !fillsFiles
 }
 
 function takesSteps(phase: Phase, flag: ListFlag, { once }: LoadLine): boolean {

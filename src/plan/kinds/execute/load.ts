@@ -1,10 +1,11 @@
 /** Says which load a workload is, so that results can tell equal loads from different ones. Pure. */
 
 import { createHash } from 'node:crypto'
-import { joinedLoads, type Load, loadFrom } from '../../../criteria/mod.ts'
+import { joinedLoads, type Load, loadFrom, withNeighbourLoad } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { shortSizeText, sizeText } from '../../../shared/quantities.ts'
 import { jobsFault } from '../../../work/lanes/job-positions.ts'
+import { neighbourAlone, withoutNeighbour } from '../../../work/lanes/neighbour.ts'
 import { meanBytes, setsOfOp } from '../../../work/objects/amounts.ts'
 import { OPERATIONS } from '../../../work/operations.ts'
 import { isFixedRate } from '../../../work/rates.ts'
@@ -24,6 +25,12 @@ interface Objects {
  * different ones. `earlierPuts`: the puts of the stages before, which say how large the objects of a later get are.
  */
 export function loadOfWorkload(work: ExecuteWork, earlierPuts: EarlierPuts): Load {
+  const neighbour = neighbourAlone(work)
+  const main = loadOfEntries(withoutNeighbour(work), earlierPuts)
+  return neighbour === null ? main : withNeighbourLoad(main, loadOfEntries(neighbour, earlierPuts))
+}
+
+function loadOfEntries(work: ExecuteWork, earlierPuts: EarlierPuts): Load {
   const ops = work.ops.filter(({ weight }) => weight > 0)
   const entries = ops.map((op) => loadOfEntry(op, objectsOf(op, work, earlierPuts)))
   const targets = new Set(ops.map(({ laneGroup }) => laneGroup)).size

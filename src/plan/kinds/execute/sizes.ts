@@ -1,6 +1,7 @@
 /** Steps over the size of objects or blocks. plan/stages/step-sets.ts prepares the objects of each step. */
 
 import { parseSize } from '../../../shared/quantities.ts'
+import { isNeighbour } from '../../../work/lanes/neighbour.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import type { WrittenRepeats } from '../keys.ts'
 import type { Reading, Scene, StageDraft } from '../kind.ts'
@@ -31,7 +32,7 @@ export function checkSizes(ops: readonly OpTemplate[], at: Reading): void {
 
 /**
  * Returns the operations with the `size` and `block_size` of one step in place of their own. `size` only changes puts, and `block_size`
- * only operations that have one already.
+ * only operations that have one already. A neighbour keeps its sizes.
  */
 export function withSizes(ops: readonly OpTemplate[], steps: Scene['steps']): OpTemplate[] {
   const blockBytes = parseSize(steps.block_size ?? '')
@@ -39,6 +40,8 @@ export function withSizes(ops: readonly OpTemplate[], steps: Scene['steps']): Op
 
   return ops.map((one) => {
     let { op } = one
+    if (isNeighbour(op)) return one
+
     if (blockBytes !== undefined && op.blockBytes !== undefined) op = { ...op, blockBytes }
     if (blockBytes !== undefined && op.callBytes !== undefined) op = { ...op, callBytes: blockBytes }
     if (bytes !== undefined && isPut(one)) op = { ...op, size: { kind: 'fixed', bytes } }

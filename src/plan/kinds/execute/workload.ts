@@ -28,6 +28,7 @@ import {
 } from '../work.ts'
 import { createdText, creates } from './created.ts'
 import { checkJobs, jobKeys, jobsIn, jobsText } from './jobs.ts'
+import { checkNeighbour } from './neighbour.ts'
 import { pacedWritesText } from './paced-writes.ts'
 import { agentsAtStageRate, checkByteRates, rateIn, ratesText, rateText } from './rates.ts'
 import { type Role, rolesIn, shareAmong } from './roles.ts'
@@ -135,6 +136,7 @@ export function readOps(written: WrittenLoad, at: Reading): readonly OpTemplate[
       source.problem([...keys, key], "can't be combined with setup, which measures nothing")
     }
   }
+  checkNeighbour(written, ops, at)
   checkSizes(ops, at)
   checkJobs(written, ops, at)
   checkByteRates(written, ops, at)
