@@ -11,6 +11,7 @@ import {
 } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { MachineFigure } from '../../work/machines/figures.ts'
+import type { ShownMachines } from '../shown.ts'
 import type { MachinesOverTime, ServerGap, Side } from '../timeline/machine-types.ts'
 import type { ReportData, StageSeries } from '../types.ts'
 import type { Shade } from './charts/chart-marks.ts'
@@ -22,7 +23,7 @@ import { frameOf, isMeasured } from './charts/series-lines.ts'
 import { type TimeSpec, timeChart } from './charts/time-chart.ts'
 import { dayAndTime, describePeriod, type Period } from './clock.ts'
 import { type Child, h, list } from './dom.ts'
-import { cell, compare, detailsTable } from './table.ts'
+import { cell, compare, detailsTable, resultsTable } from './table.ts'
 import { folded, paperWidth } from './view.ts'
 import { zoomOf } from './zoom.ts'
 
@@ -75,6 +76,12 @@ export function leadsWithMachines({ machines, series }: ReportData): boolean {
 
 /** Draws the section. Nothing if the run has no counters of machines, like those of older releases. */
 export function machinesSection(data: ReportData): Child {
+  const content = [picturePart(data), data.overview.machines && measuredPart(data.overview.machines)]
+  return content.some(Boolean) && h('section', { id: 'machines', 'aria-label': 'Machines' }, content)
+}
+
+/** Draws the picture, and its numbers as tables. */
+function picturePart(data: ReportData): Child {
   const { machines } = data
   const zoom = zoomOf(data)
   // The reader may have zoomed to an event of a prepare.
@@ -88,19 +95,30 @@ export function machinesSection(data: ReportData): Child {
   const period = zoom ?? { from: stages[0]?.from ?? 0, to: stages.at(-1)?.to ?? 0 }
   const gaps = machines.gaps.filter(({ from, to }) => from <= period.to && to >= period.from)
   const about = [frameOf(stages, data).load, countsOf(machines), describePeriod(data.origin, period)]
-  return h(
-    'section',
-    { id: 'machines', 'aria-labelledby': 'machines-title' },
+  // The notes of the measured rows say this too.
+  const scope = data.overview.machines === undefined ? [scopeOf(machines)] : []
+  return [
     h(
       'div',
       { class: 'chart pictured machines' },
-      h('div', { class: 'chart-head' }, h('h2', { id: 'machines-title' }, TITLE), pictureButton(TITLE)),
+      h('div', { class: 'chart-head' }, h('h2', {}, TITLE), pictureButton(TITLE)),
       h('p', { class: 'load' }, about.filter(Boolean).join(' · ')),
       h('div', { class: 'panels' }, charts(data, { machines, stages, panels, gaps })),
       list('server-gaps', gapLines(gaps, data.origin)),
-      h('p', { class: 'caption' }, captionOf(machines, panels).join(' ')),
+      h('p', { class: 'caption' }, [...captionOf(machines, panels), ...scope].join(' ')),
     ),
     folded('machines', 'Show as table', () => [figuresTable(panels, data.origin), gapsTable(machines, data.origin)]),
+  ]
+}
+
+/** Draws what the machines did for each measured row. */
+function measuredPart({ table, sentences, notes }: ShownMachines): Child {
+  return h(
+    'div',
+    { class: 'measured-machines' },
+    resultsTable(table),
+    list('notes', sentences),
+    h('p', { class: 'caption' }, notes.join(' ')),
   )
 }
 
@@ -211,7 +229,6 @@ function captionOf({ counts, damagedLines }: MachinesOverTime, panels: readonly 
   const hasDisksOfSeveral = panels.some(
     (panel) => ['diskRead', 'diskWritten'].includes(panel.figure) && !isQuiet(panel) && counts[panel.side] > 1,
   )
-  const named = counts.servers > 0 ? ', and only the servers that were named' : ''
   return [
     ...unread.map((side) => `The ${side} have no readings in this time.`),
     damagedLines > 0 && `The charts lack ${plural(damagedLines, 'damaged line')} of servers.jsonl.`,
@@ -220,8 +237,11 @@ function captionOf({ counts, damagedLines }: MachinesOverTime, panels: readonly 
     drawn.has('network') && "Network traffic is the busier direction of a link whose speed isn't known.",
     hasDisksOfSeveral && 'Disk throughput is that of one machine.',
     drawn.has('diskTime') && "Disk latency is the mean time of an operation on a machine's slowest disk.",
-    `The counters include other programs' work${named}.`,
   ].filter((sentence) => sentence !== false)
+}
+
+function scopeOf({ counts }: MachinesOverTime): string {
+  return `The counters include other programs' work${counts.servers > 0 ? ', and only the servers that were named' : ''}.`
 }
 
 function figuresTable(panels: readonly Panel[], origin: number): Child {
