@@ -4,10 +4,11 @@ import { someOf } from '../barrier/mod.ts'
 import { LATENCY_METRICS, metricOf, PERCENTILE_METRICS, rowOf, trendInWords } from '../criteria/mod.ts'
 import { medianRate } from '../results/checks/hosts/rates.ts'
 import { withLoads } from '../results/folder/plan-outline.ts'
-import type { ResultFolder, RunSummary, StageSummary } from '../results/mod.ts'
+import type { RunSummary, StageSummary } from '../results/mod.ts'
 import { formatDate, formatSeconds, listed, plural, withoutZeros } from '../shared/format.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
 import { focusOf } from './focus.ts'
+import type { PageFolder } from './machines/read.ts'
 import { overviewInMarkdown } from './markdown.ts'
 import { barrierWaitMs, overviewOf } from './overview.ts'
 import { whatWasTested } from './record/tested.ts'
@@ -36,7 +37,7 @@ export interface ReportOptions {
 }
 
 /** Turns the contents of a result folder, finished or still running, into all the data that the report page shows. */
-export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = false }: ReportOptions): ReportData {
+export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = false }: ReportOptions): ReportData {
   const { summary, decisions, perf, latencies, plan } = folder
   const moments = momentsOf(folder)
   const lacking = new Set(
@@ -51,7 +52,7 @@ export function reportOf(folder: ResultFolder, { madeBy, files = [], isLive = fa
   const heatMap = heatMapOf(folder.latencyRows ?? [], series)
   const machines = folder.machines && machinesOverTime(folder.machines, series, moments.origin)
   const loaded = withLoads(summary, plan)
-  const overview = overviewOf(loaded, isLive)
+  const overview = { ...overviewOf(loaded, isLive), ...(folder.shownMachines && { machines: folder.shownMachines }) }
   const seconds = lastMoment(stages, agents)
   const tested = testedOf(summary)
   const versions = [...new Set(summary.machines.map(({ version }) => version))].join(', ') || madeBy

@@ -12,6 +12,7 @@ import {
   onePerRun,
   planSettingsOf,
   type RunIdentity,
+  readMeasuredRows,
   whyUntried,
 } from '../../report/mod.ts'
 import { withLoads } from '../../results/folder/plan-outline.ts'
@@ -119,10 +120,13 @@ async function readRun(dir: string): Promise<Folder> {
   const summary = await withProgress((progress) => readInspected(dir, progress))
   if (summary.damaged !== undefined) throw damageError(dir, summary.damaged)
 
-  const [start] = await readDecisions(dir)
+  const decisions = await readDecisions(dir)
+  const [start] = decisions
   const yaml = await readFile(path.join(dir, 'plan.yaml'), 'utf8')
   const log = await readPerf(dir, summary)
-  const run = measuredRun(withLoads(summary, yaml), { folder: path.basename(path.resolve(dir)), log })
+  const loaded = withLoads(summary, yaml)
+  const machines = await readMeasuredRows(dir, { summary: loaded, decisions, perf: log })
+  const run = measuredRun(loaded, { folder: path.basename(path.resolve(dir)), log, machines })
 
   return {
     ...run,

@@ -3,7 +3,14 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { besideVerdict, type Damage, VERDICTS } from '../../criteria/mod.ts'
-import { isDiagnosed, overviewOf, renderPhases, renderTable, writeReport } from '../../report/mod.ts'
+import {
+  isDiagnosed,
+  overviewOf,
+  readShownMachines,
+  renderOverview,
+  renderPhases,
+  writeReport,
+} from '../../report/mod.ts'
 import { copyKeptSamples } from '../../results/folder/kept-samples.ts'
 import { withLoads } from '../../results/folder/plan-outline.ts'
 import { describeDamage, type RunSummary, rebuildResults, reportsToJoin, tornEditionFiles } from '../../results/mod.ts'
@@ -47,8 +54,9 @@ export async function runReport(command: Options<'report'>, words: readonly stri
     const { line } = summary
     // A damaged folder may lack its plan. Rows then have the lanes that the agents have reported.
     const shown = withLoads(summary, await readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => ''))
+    const overview = { ...overviewOf(shown), machines: await readShownMachines(dir, shown) }
     const table =
-      line === undefined ? [renderTable(shown, look)] : [printable(line), renderPhases(shown, overviewOf(shown), look)]
+      line === undefined ? [renderOverview(overview, look)] : [printable(line), renderPhases(shown, overview, look)]
     process.stdout.write(`${[...table, last].join('\n\n')}\n`)
   }
   return summary.damaged === undefined ? 0 : VERDICTS.unfinished.exit

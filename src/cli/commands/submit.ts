@@ -15,7 +15,7 @@ import { ownVersion } from '../../shared/system/version.ts'
 import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
 import { startLiveView } from '../launch/live-view.ts'
 import { refuseOwnCommands } from '../session/detach.ts'
-import { tellEnd } from '../session/ending.ts'
+import { tellEnd, withMachineTable } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
@@ -88,7 +88,7 @@ async function followWhileJoined(
   }
   try {
     const end = await follow(mesh)
-    tellEnd(end, command.runId, command)
+    tellEnd(await withMachineTable(end), command.runId, command)
     return end
   } finally {
     await mesh.close()

@@ -6,6 +6,7 @@ import { listed } from '../../shared/format.ts'
 import { notesOf, runNamesOf, warningsOf } from './caveats.ts'
 import { columnsOfOneGroup, type Group, stateOf } from './groups.ts'
 import { comparedRows, comparedStages, comparedTotal } from './judged-figures.ts'
+import { comparedMachines } from './machines.ts'
 import { gridOf, tableRowOf } from './rows.ts'
 import { firstSentence } from './sentence/first-sentence.ts'
 import { isOverTime, sidesOf } from './sides.ts'
@@ -78,6 +79,7 @@ export function compareMany(
   const sides = sidesOf(groups, runs, baseline !== null)
   const names = runNamesOf(runs, columns)
   const drawn = lineCharts(grid, groups.length > 1 ? 'groups' : 'runs')
+  const machines = comparedMachines(steps, columns)
   const isAlone = runs.length === 1 && untried.length > 0
   const indexes = new Map(runs.map((run, at) => [run, at]))
 
@@ -113,6 +115,7 @@ export function compareMany(
       notes: notesOf(grid, groups.length > 1),
       charts: usualCharts(drawn),
     },
+    ...(machines.length > 0 && { machines }),
     drawn,
   }
 }

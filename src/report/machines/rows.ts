@@ -6,6 +6,7 @@ import { sum } from '../../shared/numbers.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
 import { countsInTotals, transferOf } from '../../work/operations.ts'
 import { partInWords } from '../study/load-words.ts'
+import { hasSeveralLoads } from '../study/loads-apart.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { inOrder, varyingParts } from '../study/varying.ts'
 import type { TimedStage } from '../window/run-times.ts'
@@ -19,7 +20,7 @@ import type { RowFigures, Side } from './types.ts'
 export interface MeasuredRow {
   /** The iterations that its figures come from. */
   readonly sequences: readonly number[]
-  /** Its phase, with the settings that tell it from the other rows: "get 4KiB". */
+  /** Its phase, with the settings that tell it from the other rows: "get 4KiB". The machines work for all its loads together. */
   readonly name: string
   /** What one agent can have in flight. Empty if that is unknown. */
   readonly depth: string
@@ -84,7 +85,7 @@ function namedInOrder(points: readonly LoadedPoint[]): { point: LoadedPoint; nam
 
     return inOrder(own, varying).map((point) => {
       const words = told.flatMap((part) => (part in point.load ? wordsOf(part, point) : []))
-      return { point, name: [phase, ...words].join(' ') }
+      return { point, name: [phase, ...words].join(' ') + (hasSeveralLoads(point) ? ', all loads' : '') }
     })
   })
 }
@@ -107,7 +108,7 @@ function measuredRowOf(point: LoadedPoint, name: string, tally: MachineTally, se
   return {
     sequences: point.counted,
     name,
-    depth: depthOf(results),
+    depth: depthOf(point),
     mibPerSecond: readingIn(point.metrics, 'throughput')?.value ?? null,
     reads: read > 0,
     writes: written > 0,
@@ -126,8 +127,11 @@ export function loadDoneIn(results: readonly StageSummary[]): LoadDone | null {
   return { ops: sum(all, ({ count }) => count), bytes: sum(all, ({ bytes }) => bytes) }
 }
 
-function depthOf(results: readonly StageSummary[]): string {
-  const lanes = [...new Set(results.flatMap(({ agents }) => agents.flatMap((agent) => agent.lanes || [])))]
+/** The limits of entries may leave lanes idle. */
+function depthOf({ results, depths }: LoadedPoint): string {
+  const planned = depths === undefined ? Number.POSITIVE_INFINITY : sum(depths, ({ ops }) => ops)
+  const all = results.flatMap(({ agents }) => agents.flatMap((agent) => agent.lanes || []))
+  const lanes = [...new Set(all.map((own) => Math.min(own, planned)))]
   return lanes.length < 2 ? lanes.join() : `${Math.min(...lanes)}-${Math.max(...lanes)}`
 }
 
@@ -135,10 +139,7 @@ function otherCauseOf({ load, results }: LoadedPoint): MeasuredRow['otherCause']
   const causes = results.flatMap((result) => result.causes)
   if (load.io_rate !== undefined && !isBelowRate(causes)) return 'rate'
 
-  const isOfClient = causes.some(
-    (cause) =>
-      cause.code === 'LINK_FULL' || (checksOf(cause).includes('client_had_room') && resultOf(cause) === 'broken'),
-  )
+  const isOfClient = causes.some((cause) => checksOf(cause).includes('client_had_room') && resultOf(cause) === 'broken')
   return isOfClient ? 'client' : null
 }
 

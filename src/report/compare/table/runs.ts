@@ -2,6 +2,7 @@
 
 import { describeDamage, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
 import type { PerfRow } from '../../../results/mod.ts'
+import type { MeasuredRow } from '../../machines/rows.ts'
 import { warningTopics } from '../../warnings.ts'
 import { type Curve, curvesOf } from '../released-curves.ts'
 import type { ComparedRun } from '../types.ts'
@@ -24,12 +25,14 @@ export interface BesideSummary {
   readonly folder?: string
   readonly log?: readonly PerfRow[] | undefined
   readonly plan?: Settings['plan'] | undefined
+  readonly machines?: readonly MeasuredRow[]
 }
 
 /**
  * Reduces a run's summary, and its performance log and plan if given, to what comparisons need: its settings, measurements and troubles.
  */
-export function measuredRun(summary: RunSummary, { folder, log = [], plan = null }: BesideSummary = {}): MeasuredRun {
+export function measuredRun(summary: RunSummary, beside: BesideSummary = {}): MeasuredRun {
+  const { folder, log = [], plan = null } = beside
   const { label, line, hash, status, verdict, damaged, agents, machines, answers, stages } = summary
   const overloaded = answers.flatMap(({ points }) =>
     points.flatMap((one) => (one.outside || one.wasBusy ? one.sequences : [])),
@@ -51,7 +54,7 @@ export function measuredRun(summary: RunSummary, { folder, log = [], plan = null
     damaged,
     version: machines[0]?.version ?? '',
     settings: settingsOf(summary, plan),
-    steps: measuredSteps(summary, log),
+    steps: measuredSteps(summary, log, beside.machines),
     curves: curvesOf(summary),
     troubled: stages.flatMap(({ name, sequence, outcome }) =>
       outcome === 'complete' || overloaded.includes(sequence) ? [] : { name, outcome },

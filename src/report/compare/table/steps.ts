@@ -21,6 +21,8 @@ import { isBelowRate } from '../../../results/figures/step-load.ts'
 import { joinReadings, type PerfRow } from '../../../results/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
 import { countsInTotals } from '../../../work/operations.ts'
+import type { MeasuredRow } from '../../machines/rows.ts'
+import type { RowFigures } from '../../machines/types.ts'
 import { type RateOverTime, rateOverTime } from '../../study/chart-over-time.ts'
 import { type Loaded, type LoadedPoint, loadedPoints, loadInFlight } from '../../study/points.ts'
 import { isPreconditioning, type Marks, marksOf } from '../../study/sweeps.ts'
@@ -72,6 +74,8 @@ export interface MeasuredStep extends Loaded, Pick<AnswerPoint, 'part' | 'steps'
   readonly counting: Counting
   /** Of its first iteration. Null if it only sets up, or has no log. */
   readonly overTime: RateOverTime | null
+  /** Missing for an entry of a workload: the machines work for all entries together. */
+  readonly machines?: RowFigures | undefined
 }
 
 type Role = Pick<MeasuredStep, 'main' | 'headline' | 'expected'>
@@ -82,7 +86,12 @@ const UNJUDGED = { main: [], headline: null, expected: null } as const
  * Returns the measurements of a run in the order of the plan: one item for each stage or step, and for each named entry of its workload,
  * such as a section of a fio job. Names can repeat: the second stage of a name gets the suffix " (2)".
  */
-export function measuredSteps(summary: RunSummary, log: readonly PerfRow[]): MeasuredStep[] {
+export function measuredSteps(
+  summary: RunSummary,
+  log: readonly PerfRow[],
+  machines: readonly MeasuredRow[] = [],
+): MeasuredStep[] {
+  const ofMachines = new Map(machines.map(({ sequences, figures }) => [sequences[0], figures]))
   const samples = Map.groupBy(samplesOf(summary.stages, log), ({ sequence }) => sequence)
   const counts = new Map<string, number>()
 
@@ -94,7 +103,8 @@ export function measuredSteps(summary: RunSummary, log: readonly PerfRow[]): Mea
     counts.set(name, nth)
 
     const suffix = rounds + (nth > 1 ? ` (${nth})` : '')
-    return stepsOfPoint(summary, point, suffix, samples.get(point.counted[0] ?? 0) ?? [])
+    const steps = stepsOfPoint(summary, point, suffix, samples.get(point.counted[0] ?? 0) ?? [])
+    return steps.map((step) => (step.entry === null ? { ...step, machines: ofMachines.get(point.counted[0]) } : step))
   })
 }
 

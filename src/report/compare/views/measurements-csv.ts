@@ -1,6 +1,7 @@
 /** The table of measurements as CSV: a row for each run, stage, step and operation, with plain numbers. Pure. */
 
 import { LANES, METRICS, metricOf, type Unit } from '../../../criteria/mod.ts'
+import { machineCsvColumns } from '../../machines/columns.ts'
 import { type CsvValue, csvOf } from '../../page/csv.ts'
 import { amountOf } from '../../study/varying.ts'
 import type { MeasuredRun } from '../table/runs.ts'
@@ -40,7 +41,7 @@ export function measurementsInCsv(runs: readonly MeasuredRun[]): string {
   )
 
   const study = studyOf(runs, null)
-  const own = [...placeColumns(study), ...metricColumns(rows), ...loadColumns(rows)]
+  const own = [...placeColumns(study), ...metricColumns(rows), ...loadColumns(rows), ...machineColumns(rows)]
   const columns = [...own, ...settingColumns(runs.map(study.settingsOf), own)]
   return csvOf([
     columns.map(([title]) => title),
@@ -90,6 +91,12 @@ function loadColumns(rows: readonly CsvRow[]): CsvColumn[] {
     ...[...usual, ...others].map((part): CsvColumn => [`load.${part}`, ({ step }) => cellOf(part, step)]),
     ['line', ({ run }) => run.about.line],
   ]
+}
+
+/** The machines work for all operations of a step together, so each of its rows has the same figures. */
+function machineColumns(rows: readonly CsvRow[]): CsvColumn[] {
+  const columns = machineCsvColumns(rows.map(({ step }) => step.machines))
+  return columns.map(([title, cellOf]) => [title, ({ step }) => cellOf(step.machines)])
 }
 
 function metricColumns(rows: readonly CsvRow[]): CsvColumn[] {
