@@ -2,6 +2,7 @@
 
 import type { Attempt } from './attempts.ts'
 import type { FioWork, KindWork, KindWorks, LeftBehind } from './kinds/table.ts'
+import type { MachineSample } from './machines/sample.ts'
 import type { SkewSpec } from './objects/skew.ts'
 import type { OpName } from './operations.ts'
 import type { TimeLimits } from './progress.ts'
@@ -514,6 +515,8 @@ export interface StageProgress {
   readonly latencies?: readonly LatencyBins[] | undefined
   /** The latencies of the operations since the last report. Missing if there are none. */
   readonly histogram?: FineHistogram | undefined
+  /** What the host has done since the last report that had this field, up to `ageSeconds` ago. */
+  readonly host?: { readonly sample: MachineSample; readonly ageSeconds: number } | undefined
 }
 
 /** What the operator of this node allows. */

@@ -4,26 +4,13 @@ import { readFileSync } from 'node:fs'
 import os from 'node:os'
 import { performance as eventLoop } from 'node:perf_hooks'
 import { orElse } from '../../shared/io-errors.ts'
+import { coresIn } from '../../work/machines/proc.ts'
+import type { Cores, CoreTimes } from '../../work/machines/reading.ts'
 import type { CpuRoom } from '../../work/types.ts'
 import { cpuGroups, quotaOf, type ReadText, throttledShare } from './cgroups.ts'
 
 /** Reads a file as text. Returns '' if the system doesn't have the file, or hides it. */
 export const readTextOrEmpty: ReadText = (file) => orElse(() => readFileSync(file, 'utf8'), '')
-
-export interface CpuTimes {
-  readonly user: number
-  readonly system: number
-  readonly iowait: number
-}
-
-/** Counters of one or more CPUs. `busy` includes the time that a hypervisor gave to others, but not `iowait`. */
-interface Ticks extends CpuTimes {
-  readonly busy: number
-  readonly total: number
-}
-
-/** The ticks of each CPU, by its number. Empty if the system doesn't say. */
-type Cores = ReadonlyMap<number, Ticks>
 
 /**
  * How many CPUs this process may use: those of its affinity and cpuset, or its CPU quota if that is less. A quota may be a fraction,
@@ -111,22 +98,19 @@ export function measureThread(spunMs = (): number => 0): () => number | null {
   return () => clamp((orElse(busyMs, Number.NaN) - before) / (performance.now() - at))
 }
 
-/**
- * Returns a function that gives the host's shares of user, system and iowait time since its last call: 0..1 of all cores, or null if
- * unknown.
- */
-export function cpuMeter(): () => CpuTimes | null {
-  let before = readCores(readTextOrEmpty)
-  return () => {
-    const [from, to] = [before, readCores(readTextOrEmpty)]
-    before = to
-    const [user, system, iowait] = [shareOf('user', from, to), shareOf('system', from, to), shareOf('iowait', from, to)]
-    return user === null || system === null || iowait === null ? null : { user, system, iowait }
-  }
+/** Returns the host's shares of user, system and iowait time between two readings: 0..1 of all cores, or null if unknown. */
+export function cpuTimesBetween(from: Cores, to: Cores): Pick<CoreTimes, 'user' | 'system' | 'iowait'> | null {
+  const [user, system, iowait] = [shareOf('user', from, to), shareOf('system', from, to), shareOf('iowait', from, to)]
+  return user === null || system === null || iowait === null ? null : { user, system, iowait }
 }
 
 /** Null if no tick has passed. */
-function shareOf(key: keyof Ticks, before: Cores, after: Cores, cpus: Iterable<number> = after.keys()): number | null {
+function shareOf(
+  key: keyof CoreTimes,
+  before: Cores,
+  after: Cores,
+  cpus: Iterable<number> = after.keys(),
+): number | null {
   let [part, total] = [0, 0]
   for (const cpu of cpus) {
     const [from, to] = [before.get(cpu), after.get(cpu)]
@@ -153,20 +137,15 @@ function allowedOf(cores: Cores, read: ReadText): number[] | null {
   return count === all.length || allowed.length === 0 ? all : allowed
 }
 
-function readCores(read: ReadText): Cores {
-  const rows = [...read('/proc/stat').matchAll(/^cpu(\d+) +(.*)$/gm)]
+/** Reads the times of each CPU; empty if the system doesn't say. Only those of /proc/stat are exact. */
+export function hostCores(read: ReadText): { readonly cores: Cores; readonly areExact: boolean } {
+  const cores = coresIn(read('/proc/stat'))
   // Deno refuses both without permission. The stage then has no CPU figures, but it still runs.
-  if (rows.length === 0) return orElse(readPortableCores, new Map())
-  return new Map(
-    rows.map(([, cpu, ticks = '']) => {
-      const [user = 0, nice = 0, kernel = 0, idle = 0, iowait = 0, irq = 0, softirq = 0, steal = 0] = ticks
-        .split(' ')
-        .map(Number)
-      const busy = user + nice + kernel + irq + softirq + steal
-      const system = kernel + irq + softirq
-      return [Number(cpu), { user: user + nice, system, iowait, busy, total: busy + idle + iowait }]
-    }),
-  )
+  return cores.size > 0 ? { cores, areExact: true } : { cores: orElse(readPortableCores, cores), areExact: false }
+}
+
+function readCores(read: ReadText): Cores {
+  return hostCores(read).cores
 }
 
 /** These times lack `iowait`, so on Linux a host that waits for its storage looks busier than it is. */

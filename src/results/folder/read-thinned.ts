@@ -6,6 +6,7 @@
 import path from 'node:path'
 import type { RunSummary } from '../../criteria/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
+import { joinMachineSamples } from '../../work/machines/join.ts'
 import { HistogramSum, percentileOf } from '../../work/results/fine-histogram.ts'
 import { addHistogram, encodeHistogram, scratchCounts } from '../../work/results/histogram.ts'
 import { sumOfLoads } from '../../work/results/load-samples.ts'
@@ -135,6 +136,8 @@ class JoinedRow {
   readonly #histogram = new HistogramSum()
   /** The loads of its rows. They are added up in batches. */
   #loads: PerfRow['loads'][]
+  /** What the host did in its rows. They are joined in batches too. */
+  #machines: PerfRow['machine'][]
   #hasOnlyPercentiles: boolean
   /** Where the interval ends, in seconds after the start of the stage. */
   readonly #until: number
@@ -144,6 +147,7 @@ class JoinedRow {
     this.#sum = { ...first }
     this.#histogram.add(first.histogram)
     this.#loads = [first.loads]
+    this.#machines = [first.machine]
     this.#hasOnlyPercentiles = rowHasOnlyPercentiles(first)
 
     const step = chartStep(first.second - from, secondsMin)
@@ -175,6 +179,7 @@ class JoinedRow {
     sum.maxUs = Math.max(sum.maxUs ?? 0, row.maxUs ?? 0) || (sum.maxUs && row.maxUs)
 
     this.#histogram.add(row.histogram)
+    if (this.#machines.push(row.machine) >= MACHINES_BATCH) this.#machines = [joinedMachines(this.#machines)]
     this.#hasOnlyPercentiles ||= rowHasOnlyPercentiles(row)
     if (row.loads !== undefined && this.#loads.push(row.loads) >= LOADS_BATCH) this.#loads = [sumOfLoads(this.#loads)]
     return true
@@ -182,7 +187,7 @@ class JoinedRow {
 
   /** Without a histogram, as up to format 10, the percentiles are the highest of the rows. So are those of `get`, `put` and `meta`. */
   row(): PerfRow {
-    const sum = this.#sum
+    const sum = { ...this.#sum, machine: joinedMachines(this.#machines) }
     const histogram = this.#hasOnlyPercentiles ? undefined : this.#histogram.histogram
     if (histogram === undefined) return { ...sum, histogram, loads: sumOfLoads(this.#loads) }
 
@@ -192,6 +197,12 @@ class JoinedRow {
 }
 
 const LOADS_BATCH = 16
+const MACHINES_BATCH = 64
+
+/** Undefined if a row has none, as for the time in which an agent was away. */
+function joinedMachines(machines: readonly PerfRow['machine'][]): PerfRow['machine'] {
+  return machines.every((one) => one !== undefined) ? joinMachineSamples(machines) : undefined
+}
 
 function groupsTogether(a: PerfGroup, b: PerfGroup): PerfGroup {
   if (b.ops === 0 && b.bytes === 0) return a

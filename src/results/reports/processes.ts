@@ -270,5 +270,5 @@ function samplesOfProcesses(
 }
 
 function withWorkOf(sample: PerfSample, other: PerfSample): PerfSample {
-  return { ...joinSamples(sample, other), second: sample.second, cpu: sample.cpu }
+  return { ...joinSamples(sample, other), second: sample.second, cpu: sample.cpu, machine: sample.machine }
 }

@@ -3,6 +3,9 @@
  * same columns, with one row for all agents together. Pure.
  */
 
+import { figuresOf, type MachineFigure } from '../../work/machines/figures.ts'
+import type { MachineSample } from '../../work/machines/sample.ts'
+import { machineInText, machineText } from '../../work/machines/sample-text.ts'
 import { latenciesInCells, latencyCellsOf, type RowLatencies } from '../../work/results/load-samples.ts'
 import type { GroupSample, PerfSample } from '../../work/results/measuring.ts'
 import type { ToldSample } from '../../work/results/so-far.ts'
@@ -39,6 +42,8 @@ export interface PerfRow extends Volume, RowLatencies {
   readonly p99Us: number
   /** The highest latency. 0 without latencies, and missing if the run didn't measure it: up to format 9. */
   readonly maxUs?: number | undefined
+  /** What the agent's host did. Missing in the total, and up to format 10. */
+  readonly machine?: MachineSample | undefined
 }
 
 /** Whether a row has latencies, but no histogram of them, as up to format 10. Of several such rows, only an upper limit is known. */
@@ -157,6 +162,7 @@ function perfRow(agent: string, stage: string, { at, from, sample }: TimedSample
     maxUs: maxUsOf(sample),
     histogram: sample.histogram,
     loads: sample.loads,
+    machine: sample.machine,
   }
 }
 
@@ -190,8 +196,25 @@ const FORMAT_9_COLUMNS = [
   ...['ops', 'bytes', 'iops', 'mibps', 'p50_us', 'p99_us'],
 ]
 
+const percentCell = (share: number): string => (100 * share).toFixed(1)
+const rateCell = (mibPerSecond: number): string => mibPerSecond.toFixed(2)
+
+/** The figures of the column `machine`, for people and spreadsheets. */
+const HOST_COLUMNS: readonly (readonly [name: string, figure: MachineFigure, cell: (value: number) => string])[] = [
+  ['cpu_busy_pct', 'cpu', percentCell],
+  ['busiest_core_pct', 'core', percentCell],
+  ['link_pct', 'link', percentCell],
+  ['network_mibps', 'network', rateCell],
+  ['retransmits_pct', 'retransmits', (share) => (100 * share).toFixed(3)],
+  ['disk_read_mibps', 'diskRead', rateCell],
+  ['disk_written_mibps', 'diskWritten', rateCell],
+  ['disk_time_us', 'diskTime', microsecondsCell],
+  ['nfs_round_trip_us', 'nfsRoundTrip', microsecondsCell],
+]
+
 /** Format 10 has the first of these. */
-const ADDED_COLUMNS = ['max_us', 'histogram', 'loads']
+const ADDED_COLUMNS = ['max_us', 'histogram', 'loads', 'machine', ...HOST_COLUMNS.map(([name]) => name)]
+const NO_HOST_CELLS = '\t'.repeat(HOST_COLUMNS.length)
 
 export const PERF_LOG_HEAD = tsvLine([...FORMAT_9_COLUMNS, ...ADDED_COLUMNS])
 
@@ -212,7 +235,19 @@ export function perfLine(row: PerfRow): string {
   const ofAll = `${volumeCells(row)}\t${microsecondsCell(row.p50Us)}\t${microsecondsCell(row.p99Us)}`
   const highest = maxUs === undefined ? '' : microsecondsCell(maxUs)
   const [histogram, loads] = latencyCellsOf(row)
-  return `${start}\t${groups}\t${cpuCells}\t${row.errors}\t${row.warm ? 1 : 0}\t${ofAll}\t${highest}\t${histogram}\t${loads}\n`
+  return `${start}\t${groups}\t${cpuCells}\t${row.errors}\t${row.warm ? 1 : 0}\t${ofAll}\t${highest}\t${histogram}\t${loads}\t${hostCells(row)}\n`
+}
+
+/** A figure that is unknown is empty. */
+function hostCells({ machine }: PerfRow): string {
+  if (machine === undefined) return NO_HOST_CELLS
+
+  const figures = figuresOf(machine)
+  const cells = HOST_COLUMNS.map(([, figure, cell]) => {
+    const value = figures[figure]?.value
+    return value === undefined ? '' : cell(value)
+  })
+  return `${machineText(machine)}\t${cells.join('\t')}`
 }
 
 function groupCells(group: PerfGroup): string {
@@ -241,6 +276,10 @@ export function microsecondsCell(us: number): string {
  */
 export function perfRowReader(format: number, head: string = PERF_LOG_HEAD): (line: string) => PerfRow | null {
   const added = head.split('\t').length - FORMAT_9_COLUMNS.length
+  const [hasLatencies, hasMachine] = ['loads', 'machine'].map((name) => added > ADDED_COLUMNS.indexOf(name))
+  // The figures of the host follow from `machine`.
+  const lastRead = hasMachine ? 'machine' : hasLatencies ? 'loads' : 'max_us'
+  const unread = added - 1 - ADDED_COLUMNS.indexOf(lastRead)
   // A name that is part of its line would keep the line in memory.
   const names = new Map<string, string>()
   const nameOf = (cell: string): string => {
@@ -284,14 +323,20 @@ export function perfRowReader(format: number, head: string = PERF_LOG_HEAD): (li
       maxUs: added > 0 ? cells.amountIfAny() : undefined,
       histogram: undefined,
       loads: undefined,
+      machine: undefined,
     }
-    if (added >= ADDED_COLUMNS.length) {
+    if (hasLatencies) {
       const latencies = latenciesInCells(cells.text(), cells.text())
       if (latencies === null) return null
       row.histogram = latencies.histogram
       row.loads = latencies.loads
     }
-    for (let unknown = ADDED_COLUMNS.length; unknown < added; unknown++) cells.text()
+    if (hasMachine) {
+      const machine = machineInText(cells.text())
+      if (machine === null) return null
+      row.machine = machine
+    }
+    for (let left = unread; left > 0; left--) cells.text()
     return cells.isWhole ? row : null
   }
 }

@@ -142,7 +142,7 @@ class Cursor {
     return this.#lengthBefore === 0 ? this.sample?.histogram !== undefined : this.#lengthBefore > length / 1.4
   }
 
-  /** The work up to `until`, which isn't after the end of the sample. */
+  /** The work up to `until`, which isn't after the end of the sample. Hosts can't be added up, so it has no `machine`. */
   take(until: number): PerfSample {
     const { position, end, length } = this
     const sample = this.sample as PerfSample
@@ -156,7 +156,7 @@ class Cursor {
     this.#takenOps += part.ops
     this.position = until
     if (until >= end) this.#advance()
-    return { ...part, second: until }
+    return { ...part, second: until, machine: undefined }
   }
 
   /** Returns the operations that have been taken since the last call. */

@@ -53,30 +53,29 @@ export function tcpIn(snmp: string): TcpSample | undefined {
   return sent >= 0 && retransmitted >= 0 ? { sent, retransmitted } : undefined
 }
 
-/** The device's numbers and name; then for reads and for writes: requests, merged requests, sectors and milliseconds. */
-const DISK_LINE = /^ *\d+ +\d+ (\S+) (\d+) \d+ (\d+) (\d+) (\d+) \d+ (\d+) (\d+)/gm
-
-/** Parses /proc/diskstats into all block devices, or only those with these names. */
-export function disksIn(diskstats: string, names?: ReadonlySet<string>): DiskSample[] {
-  const disks: DiskSample[] = []
-  for (const line of diskstats.matchAll(DISK_LINE)) {
-    const name = sysName(line[1] as string)
-    if (names?.has(name) === false) continue
-    disks.push({
-      name,
-      reads: Number(line[2]),
-      writes: Number(line[5]),
-      readBytes: Number(line[3]) * SECTOR_BYTES,
-      writtenBytes: Number(line[6]) * SECTOR_BYTES,
-      readMs: Number(line[4]),
-      writeMs: Number(line[7]),
-    })
-  }
-  return disks
+/** Parses /proc/diskstats into all block devices. /sys calls the disk `cciss/c0d0` `cciss!c0d0`, and so does the result. */
+export function disksIn(diskstats: string): DiskSample[] {
+  const lines = [...diskstats.matchAll(/^ *\d+ +\d+ (\S+) (.*)$/gm)]
+  return lines.flatMap(([, name = '', stat = '']) => diskIn(name.replaceAll('/', '!'), stat) ?? [])
 }
 
-/** /sys calls the disk `cciss/c0d0` `cciss!c0d0`. */
-const sysName = (name: string): string => name.replaceAll('/', '!')
+/** For reads and then for writes: requests, merged requests, sectors and milliseconds. */
+const DISK_STAT = /^ *(\d+) +\d+ +(\d+) +(\d+) +(\d+) +\d+ +(\d+) +(\d+)/
+
+/** Parses a disk's `stat` in /sys, which is also the end of its line in /proc/diskstats. */
+export function diskIn(name: string, stat: string): DiskSample | undefined {
+  const fields = DISK_STAT.exec(stat)
+  if (fields === null) return undefined
+  return {
+    name,
+    reads: Number(fields[1]),
+    writes: Number(fields[4]),
+    readBytes: Number(fields[2]) * SECTOR_BYTES,
+    writtenBytes: Number(fields[5]) * SECTOR_BYTES,
+    readMs: Number(fields[3]),
+    writeMs: Number(fields[6]),
+  }
+}
 
 /** The bytes and requests that an NFS mount has exchanged with its server, and the system calls of programs on it. */
 export interface MountCounters extends Omit<NameRequests, 'folders'> {

@@ -2,6 +2,8 @@
 
 import { sum } from '../../shared/numbers.ts'
 import { PERF_SAMPLES_ALL_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
+import { joinMachineSamples } from '../machines/join.ts'
+import type { MachineSample } from '../machines/sample.ts'
 import { GROUPS } from '../operations.ts'
 import { CELLS, cellOf, type FineHistogram, percentileOf, sumOfHistograms, trimmed } from './fine-histogram.ts'
 import { COARSE_LENGTH, highestAt, lowestAt, totalOf, valueAtPercentile } from './histogram.ts'
@@ -45,6 +47,8 @@ export interface PerfSample {
   readonly warm: boolean
   /** Shares of the host's CPU time in this interval, 0..1. Null if the system doesn't report them. */
   readonly cpu: { readonly user: number; readonly system: number; readonly iowait: number } | null
+  /** What the agent's host did. Missing in a total, for a time without samples, and up to format 10. */
+  readonly machine?: MachineSample | undefined
 }
 
 /** What the operations of one group have done so far. `counts`: a coarse histogram. */
@@ -241,7 +245,7 @@ export function hasOnlyPercentiles({ histogram, p99Ns, bins }: PerfSample): bool
 /**
  * Adds up at least one sample, of consecutive intervals or of several agents. The sum ends with the last one, and has its `cpu`. Counts,
  * the maximum and the histograms stay exact, and the percentiles come from the histogram. If a sample `hasOnlyPercentiles`, they are the
- * highest of the parts instead, which is an upper limit.
+ * highest of the parts instead, which is an upper limit. It has a `machine` if all parts have one, so those of several agents must have none.
  */
 export function sumOfSamples(parts: readonly PerfSample[]): PerfSample {
   const first = parts[0] as PerfSample
@@ -249,6 +253,7 @@ export function sumOfSamples(parts: readonly PerfSample[]): PerfSample {
   if (parts.length === 1) return first
 
   const loads = sumOfLoads(parts.map((part) => part.loads))
+  const machines = parts.map(({ machine }) => machine)
   return withTruePercentiles({
     second: last.second,
     ops: sum(parts, ({ ops }) => ops),
@@ -263,6 +268,7 @@ export function sumOfSamples(parts: readonly PerfSample[]): PerfSample {
     cpu: last.cpu,
     ...sumOfTails(parts),
     ...(loads && { loads }),
+    ...(machines.every((one) => one !== undefined) && { machine: joinMachineSamples(machines) }),
   })
 }
 
@@ -309,8 +315,8 @@ export function withTruePercentiles(sample: PerfSample): PerfSample {
 }
 
 /**
- * Checks a sample in the JSON of formats 1 to 9. Later formats have samples as cells, which are checked as they are read, so a `histogram`
- * or `loads` in JSON is refused. A long stage has thousands of samples, for which a schema takes too long.
+ * Checks a sample in the JSON of formats 1 to 9. Later formats have samples as cells, which are checked as they are read, so a `histogram`,
+ * `loads` or `machine` in JSON is refused. A long stage has thousands of samples, for which a schema takes too long.
  */
 export function isPerfSample(value: unknown): value is PerfSample {
   return (
@@ -321,6 +327,7 @@ export function isPerfSample(value: unknown): value is PerfSample {
     (value.maxNs === undefined ? value.bins === undefined : isAmount(value.maxNs) && isBins(value.bins)) &&
     value.histogram === undefined &&
     value.loads === undefined &&
+    value.machine === undefined &&
     typeof value.warm === 'boolean' &&
     (value.cpu === null || isCpu(value.cpu))
   )

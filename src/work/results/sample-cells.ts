@@ -5,6 +5,7 @@
 
 import { deflateSync } from 'node:zlib'
 import { PERF_CHARS_ALL_MAX, PERF_CHARS_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
+import { machineInText, machineText } from '../machines/sample-text.ts'
 import { binsOfHistogram } from './latency-bins.ts'
 import { latenciesInCells, latencyCellsOf } from './load-samples.ts'
 import { type GroupSample, isPerfSample, joinSamplePairs, type PerfSample } from './measuring.ts'
@@ -19,8 +20,9 @@ const FORMAT_10_CELLS = [
 ]
 
 /** With a histogram, `first_bin` and `bin_counts` are empty, because it gives them. */
-const SAMPLE_CELLS = [...FORMAT_10_CELLS, 'histogram', 'loads']
+const SAMPLE_CELLS = [...FORMAT_10_CELLS, 'histogram', 'loads', 'machine']
 const HISTOGRAM_CELL = SAMPLE_CELLS.indexOf('histogram')
+const MACHINE_CELL = SAMPLE_CELLS.indexOf('machine')
 
 function cellsOf(sample: PerfSample): (number | string)[] {
   const { second, warm, errors, cpu, maxNs = '' } = sample
@@ -33,6 +35,7 @@ function cellsOf(sample: PerfSample): (number | string)[] {
     ...[sample.ops, sample.bytes, sample.p50Ns, sample.p99Ns],
     ...[sample.get, sample.put, sample.meta].flatMap(groupCells),
     ...latencyCellsOf(sample),
+    machineText(sample.machine),
   ]
 }
 
@@ -67,7 +70,9 @@ function sampleInCells(cellAt: (position: number) => string | undefined): PerfSa
     ...(counts && { maxNs: number(6), bins: { first: number(7), counts: counts.split(' ').map(Number) } }),
   }
   const latencies = latenciesInCells(cellAt(HISTOGRAM_CELL) ?? '', cellAt(HISTOGRAM_CELL + 1) ?? '')
-  if (latencies === null || !isPerfSample(sample)) return null
+  const machine = machineInText(cellAt(MACHINE_CELL) ?? '')
+  if (latencies === null || machine === null || !isPerfSample(sample)) return null
+  if (machine !== undefined) Object.assign(sample, { machine })
 
   const { histogram, loads } = latencies
   if (histogram !== undefined) {

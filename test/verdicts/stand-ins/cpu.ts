@@ -8,7 +8,11 @@ export const usableCpus: typeof real.usableCpus = () => 1
 export const usableMemory: typeof real.usableMemory = () => 2 ** 34
 export const measureCpu: typeof real.measureCpu = () => () => ({ host: 0.1, process: 0.1 })
 export const measureThread: typeof real.measureThread = () => () => 0.1
-export const cpuMeter: typeof real.cpuMeter = () => () => ({ user: 0.05, system: 0.05, iowait: 0 })
+export const hostCores: typeof real.hostCores = () => {
+  const total = performance.now()
+  const times = { user: total / 20, system: total / 20, iowait: 0, busy: total / 10, total }
+  return { cores: new Map([[0, times]]), areExact: true }
+}
 export const measureRoom: typeof real.measureRoom = () => () => ({
   cpus: 1,
   hostCpus: 1,

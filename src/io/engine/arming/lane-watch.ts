@@ -32,6 +32,7 @@ import {
   warmupOf,
   withWaiting,
 } from '../meters/gauge.ts'
+import type { Target } from '../meters/host.ts'
 import { lanesOfLoads } from '../meters/load-lanes.ts'
 import { StageMeter } from '../meters/meter.ts'
 import { FactsOfThreads } from '../meters/thread-facts.ts'
@@ -68,7 +69,7 @@ export interface WatchRules {
 export class LaneWatch {
   readonly #launched: Launched
   readonly #boards: readonly Board[]
-  readonly #devices: readonly Device[] | null
+  readonly #target: Target
   readonly #load: NonNullable<WatchRules['load']>
   readonly #meter: StageMeter
   readonly #cacheEvidence: WatchRules['cacheEvidence']
@@ -94,7 +95,8 @@ export class LaneWatch {
     const { boards, threads, job } = launched
     this.#launched = launched
     this.#boards = boards
-    this.#devices = devices
+    const connections = job.remote === null ? undefined : () => this.#facts.all.flatMap((facts) => facts.connections)
+    this.#target = { devices, connections }
     this.#load = load ?? UNTIMED
     this.#cacheEvidence = cacheEvidence
     this.#usualOp = usualOp
@@ -102,6 +104,7 @@ export class LaneWatch {
     this.#facts = new FactsOfThreads(threads.length)
     this.#meter = new StageMeter({
       boards,
+      target: this.#target,
       agents: job.context.agents.length,
       intervalSeconds: Math.max(100, this.#load.perfLogIntervalMs) / 1000,
       warmupSeconds: this.#load.warmupMs / 1000,
@@ -125,9 +128,8 @@ export class LaneWatch {
       if (error.class === 'wrong_data') draft?.urge()
     }
     launched.onNews = (thread, facts) => this.#facts.hear(thread, facts, now())
-    const connections =
-      launched.job.remote === null ? undefined : () => this.#facts.all.flatMap((facts) => facts.connections)
-    let [traffic, room] = [measureTraffic(this.#devices, { connections }), measureRoom()]
+    const { devices, connections } = this.#target
+    let [traffic, room] = [measureTraffic(devices, { connections }), measureRoom()]
     const onAbort = (): void => launched.stop()
     signal.addEventListener('abort', onAbort, { once: true })
     const startAt = Math.max(options.startAt, now())
@@ -136,7 +138,7 @@ export class LaneWatch {
     meter.callAt(startAt + QUIET_AFTER_START_MS, (at) => (this.#tellStart(options) ? null : at + QUIET_AFTER_START_MS))
     const since = startAt + this.#load.warmupMs
     meter.callAt(since > startAt ? since : null, () => {
-      traffic = measureTraffic(this.#devices, { since, connections })
+      traffic = measureTraffic(devices, { since, connections })
       return null
     })
     // The CPUs are idle until the start, which would hide that they are saturated afterwards.

@@ -4,13 +4,16 @@ import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import path from 'node:path'
 import { fileProtocolOf, fileSystemKind, isFuse } from '../../../shared/file-systems.ts'
 import { resolvePath } from '../../../shared/system/paths.ts'
+import { diskIn } from '../../../work/machines/proc.ts'
+import type { DiskSample } from '../../../work/machines/sample.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import type { StageResult } from '../../../work/types.ts'
 import { mountOf, rawNumberOf } from '../../stores/mounts.ts'
+import { readTextOrEmpty } from '../../system/cpu.ts'
 import { shareOf } from './smb-counters.ts'
 
 export interface Disk {
-  /** As in /proc/diskstats. */
+  /** As in /sys/class/block. */
   readonly name: string
   /** Somebody may have switched its counters off. */
   readonly isCounted: boolean
@@ -86,6 +89,11 @@ export function diskCalled(name: string, sysfs = SYSFS): Disk {
     isCounted: settings === undefined || readFileSync(settings, 'utf8').trim() !== '0',
     below: slaves.sort().map((slave) => diskCalled(slave, sysfs)),
   }
+}
+
+/** Reads the counters of these disks, as far as the system has them. /proc/diskstats would cost time for each disk and core of the host. */
+export function readDisks(names: readonly string[], read = readTextOrEmpty): DiskSample[] {
+  return names.flatMap((name) => diskIn(name, read(`${SYSFS}/${name}/stat`)) ?? [])
 }
 
 /**

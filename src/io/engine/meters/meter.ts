@@ -1,6 +1,6 @@
 /** Reads the counters of a running stage: for progress reports, for samples, and to find pauses, outages and stalls. */
 
-import { PROGRESS_INTERVAL_MS, READING_MS } from '../../../work/limits.ts'
+import { PROGRESS_INTERVAL_MS, QUIET_AFTER_START_MS, READING_MS } from '../../../work/limits.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import { withSoFar } from '../../../work/results/editions.ts'
 import { FailureLog } from '../../../work/results/failing.ts'
@@ -16,6 +16,7 @@ import { measureCpu } from '../../system/cpu.ts'
 import { StallMeter } from '../../system/stalls.ts'
 import { ByteRate } from './byte-rate.ts'
 import { headSum, latenciesOf, totalsOf, unfinishedBytesOf, warmupOf } from './gauge.ts'
+import { HostMeter, type Target } from './host.ts'
 import { PerfLog, type PerfLogOptions, recentLatencies } from './samples.ts'
 import { engineWarnings } from './warnings.ts'
 
@@ -26,6 +27,7 @@ export type Reporting = Pick<RunOptions, 'onProgress' | 'progressIntervalMs' | '
 
 export interface MeterOptions extends PerfLogOptions {
   readonly boards: readonly Board[]
+  readonly target?: Target | undefined
   errors(): readonly (readonly ErrorCount[])[]
   /** The share of the stage that is done, 0..1. Null if that is unknown. */
   done(seconds: number): number | null
@@ -46,6 +48,7 @@ export interface MeterOptions extends PerfLogOptions {
 export class StageMeter {
   readonly #options: MeterOptions
   readonly #recentLatencies: ReturnType<typeof recentLatencies>
+  readonly #host: HostMeter
   readonly #perf: PerfLog
   readonly #cpu = measureCpu()
   readonly #byteRate = new ByteRate()
@@ -63,7 +66,8 @@ export class StageMeter {
   constructor(options: MeterOptions) {
     this.#options = options
     this.#recentLatencies = recentLatencies(options.boards)
-    this.#perf = new PerfLog(options.boards, options)
+    this.#host = new HostMeter(options.target)
+    this.#perf = new PerfLog(options.boards, options, this.#host)
   }
 
   /** Watches from `startAt` (the engine's clock, ms) until `finish`. */
@@ -73,6 +77,10 @@ export class StageMeter {
     if (onSample !== undefined) this.#perf.keepAll(onSample)
     this.#stalls = new StallMeter(startAt)
     this.#pauses = new PauseDetector(startAt, READING_MS)
+    this.callAt(startAt - now() > QUIET_AFTER_START_MS ? startAt + QUIET_AFTER_START_MS : null, () => {
+      this.#perf.skipWait()
+      return null
+    })
     let sampleAt = startAt + this.#perf.next(0) * 1000
     this.callAt(sampleAt, (at) => {
       // Timers may fire a little early. If this thread was stalled, take one long sample instead of several wrong ones.
@@ -160,6 +168,7 @@ export class StageMeter {
       failure: joinFailures(errors())[0]?.reason ?? '',
       latencies: latenciesOf(boards),
       waiting,
+      host: this.#host.recent(),
     })
   }
 

@@ -4,16 +4,19 @@ import { readlinkSync } from 'node:fs'
 import os from 'node:os'
 import type { FileProtocol } from '../../../shared/file-systems.ts'
 import { orElse } from '../../../shared/io-errors.ts'
+import { columnsByInterface, speedIn, tcpCounter } from '../../../work/machines/proc.ts'
 import type { NetworkUse } from '../../../work/results/evidence.ts'
 import type { Ends } from '../../stores/http/connections.ts'
+import { mountOf } from '../../stores/mounts.ts'
 import { readTextOrEmpty } from '../../system/cpu.ts'
+import type { Device } from './devices.ts'
 
 export interface NetworkHost {
   read(file: string): string
   interfaces(): Readonly<Record<string, readonly { readonly address: string; readonly mac: string }[] | undefined>>
 }
 
-const THIS_HOST: NetworkHost = { read: readTextOrEmpty, interfaces: () => orElse(os.networkInterfaces, {}) }
+export const THIS_HOST: NetworkHost = { read: readTextOrEmpty, interfaces: () => orElse(os.networkInterfaces, {}) }
 const LOOPBACK = 'lo'
 const USUAL_PORTS: Readonly<Record<FileProtocol, number>> = { NFS: 2049, SMB: 445 }
 
@@ -29,22 +32,20 @@ export function measureNetwork(host: NetworkHost = THIS_HOST): (connections: rea
   const before = look()
   return (connections) => {
     const after = look()
-    const { name, mac } = interfaceOf(connections, host) ?? {}
-    const [first, last] = [before, after].map(({ dev }) => columnsOf(dev, name))
-    if (name === undefined || first === undefined || last === undefined) return null
+    const [used, another] = interfacesOf(connections, host)
+    if (used === undefined || another !== undefined) return null
+    const { name, mac, speed } = used
+    const [first, last] = [before, after].map(({ dev }) => columnsByInterface(dev).get(name))
+    if (first === undefined || last === undefined) return null
     const more = (...columns: number[]): number | null =>
       counted(columns.reduce((sum, at) => sum + Number(last[at]) - Number(first[at]), 0))
     const moreTcp = (counter: string): number | null =>
       counted(tcpCounter(after.tcp, counter) - tcpCounter(before.tcp, counter))
-    // In a network namespace, /sys may show another interface with the same name.
-    const isSame = host.read(`/sys/class/net/${name}/address`).trim() === mac
-    const speed = isSame ? Number(host.read(`/sys/class/net/${name}/speed`)) : 0
     const namespace = orElse(() => readlinkSync('/proc/self/ns/net'), mac)
     return {
       interface: name,
       id: `${host.read('/proc/sys/kernel/random/boot_id').trim()} ${namespace} ${name}`,
-      // Drivers that don't know it say -1, or the same without a sign.
-      speedMbps: speed > 0 && speed < 2 ** 31 ? speed : null,
+      speedMbps: speed === undefined ? null : (8 * speed) / 1e6,
       receivedBytes: more(0),
       sentBytes: more(8),
       receivedPackets: more(1),
@@ -62,8 +63,18 @@ export function measureNetwork(host: NetworkHost = THIS_HOST): (connections: rea
 const counted = (difference: number): number | null =>
   Number.isSafeInteger(difference) && difference >= 0 ? difference : null
 
-/** If some servers are on this host and some aren't, it is the interface to those that aren't. */
-function interfaceOf(connections: readonly Ends[], host: NetworkHost): { name: string; mac: string } | undefined {
+interface Interface {
+  readonly name: string
+  readonly mac: string
+  /** Bytes per second. */
+  readonly speed: number | undefined
+}
+
+/**
+ * Returns the interfaces that carry these connections; none if one of them is unknown. If some servers are on this host and some aren't,
+ * they are the interfaces to those that aren't.
+ */
+export function interfacesOf(connections: readonly Ends[], host: NetworkHost): Interface[] {
   const own = Object.entries(host.interfaces()).flatMap(([label, addresses = []]) =>
     // A second address may have a label such as `eth0:1`.
     addresses.map(({ address, mac }) => ({ name: label.replace(/:.*/, ''), address, mac })),
@@ -74,21 +85,21 @@ function interfaceOf(connections: readonly Ends[], host: NetworkHost): { name: s
     .filter(({ remote }) => withAddress(remote) === undefined)
     .map(({ local }) => withAddress(local))
   const used = outward.filter((one) => one?.name !== LOOPBACK)
-  if (used.length === 0) return connections.length === 0 ? undefined : own.find(({ name }) => name === LOOPBACK)
-  return used.every((one) => one?.name === used[0]?.name) ? used[0] : undefined
+  if (used.length === 0 && connections.length > 0) used.push(own.find(({ name }) => name === LOOPBACK))
+  if (!used.every((one) => one !== undefined)) return []
+
+  return [...new Map(used.map(({ name, mac }) => [name, mac]))].map(([name, mac]) => {
+    // In a network namespace, /sys may show another interface with the same name.
+    const isSame = host.read(`/sys/class/net/${name}/address`).trim() === mac
+    return { name, mac, speed: isSame ? speedIn(host.read(`/sys/class/net/${name}/speed`)) : undefined }
+  })
 }
 
-/** `dev`: see proc_net(5). Eight columns for each direction, which begin with bytes, packets, errors and drops. */
-function columnsOf(dev: string, name: string | undefined): string[] | undefined {
-  const rows = dev.split('\n').map((line) => line.trim().split(/[:\s]+/))
-  return rows.find(([first]) => first === name)?.slice(1)
-}
-
-/** `tables`: each line with names is followed by a line with their values. Not a number if the counter is missing. */
-function tcpCounter(tables: string, counter: string): number {
-  const rows = tables.split('\n').map((line) => line.split(' '))
-  const at = rows.findIndex((names) => names.includes(counter))
-  return Number(rows[at + 1]?.[rows[at]?.indexOf(counter) ?? -1])
+/** Returns the connections of the NFS and SMB mounts among these devices. */
+export function connectionsOfMounts(devices: readonly Device[], read = readTextOrEmpty): Ends[] {
+  return devices.flatMap((one) =>
+    'protocol' in one ? connectionsOfMount(one.protocol, mountOf(one.mountPoint)?.options ?? [], read) : [],
+  )
 }
 
 /**

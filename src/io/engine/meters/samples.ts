@@ -21,8 +21,8 @@ import type { ToldSample } from '../../../work/results/so-far.ts'
 import { addCounts } from '../../../work/results/stats.ts'
 import type { PerfSample, StageProgress } from '../../../work/types.ts'
 import { type Board, GROUP_OF, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
-import { cpuMeter } from '../../system/cpu.ts'
 import { totalsOf, warmupOf } from './gauge.ts'
+import { HostMeter, type HostReading } from './host.ts'
 
 const NO_COUNTS = new Float64Array(0)
 
@@ -151,18 +151,25 @@ export interface PerfLogOptions {
   readonly warmupSeconds: number
 }
 
+/** The counters of the lanes and of the host at one moment. */
+interface Moment {
+  readonly lanes: Reading
+  readonly host: HostReading
+}
+
 /** Makes samples from readings of the counters. A sample belongs either to the warm-up or to the measured time, never to both. */
 class Sampler {
   readonly samples: PerfSample[] = []
   readonly #warmupSeconds: number
-  readonly #cpu = cpuMeter()
-  #before: Reading
-  #beforeLast: Reading
+  readonly #host: HostMeter
+  #before: Moment
+  /** Where the last sample begins. Null if that sample was joined from others. */
+  #beforeLast: Moment | null = null
 
-  constructor(first: Reading, warmupSeconds: number) {
+  constructor(first: Moment, host: HostMeter, warmupSeconds: number) {
+    this.#host = host
     this.#warmupSeconds = warmupSeconds
     this.#before = first
-    this.#beforeLast = first
   }
 
   /** The second at which the last sample ends. */
@@ -176,28 +183,52 @@ class Sampler {
   }
 
   /** Ends the current interval. If it is shorter than `secondsMin`, the last sample grows instead. */
-  add(second: number, now: Reading, secondsMin: number): void {
+  add(second: number, now: Moment, secondsMin: number): void {
     const last = this.samples.at(-1)
     // A stage may end exactly with its warm-up.
     const warm = second <= this.until ? last?.warm === true : this.isWarm
-    const isLonger = second - this.until < secondsMin && last?.warm === warm
-    if (isLonger) this.samples.pop()
-    else this.#beforeLast = this.#before
+    const from = this.#before
     this.#before = now
 
-    const cpu = this.#cpu()
-    const shares = cpu && { user: perMille(cpu.user), system: perMille(cpu.system), iowait: perMille(cpu.iowait) }
-    this.samples.push({ second: rounded(second), ...between(this.#beforeLast, now), warm, cpu: shares })
+    if (second - this.until >= secondsMin || last?.warm !== warm) {
+      this.#beforeLast = from
+      this.samples.push(this.#sampleOf(from, now, second, warm))
+      return
+    }
+    const longer =
+      this.#beforeLast === null
+        ? joinSamples(last, this.#sampleOf(from, now, second, warm))
+        : this.#sampleOf(this.#beforeLast, now, second, warm)
+    this.samples.splice(-1, 1, longer)
+  }
+
+  joinPairs(): void {
+    this.samples.splice(0, this.samples.length, ...joinSamplePairs(this.samples))
+    this.#beforeLast = null
+  }
+
+  #sampleOf(from: Moment, to: Moment, second: number, warm: boolean): PerfSample {
+    return {
+      second: rounded(second),
+      ...between(from.lanes, to.lanes),
+      warm,
+      ...this.#host.between(from.host, to.host),
+    }
+  }
+
+  /** Counts the host's work in the current interval only from this reading on. */
+  beginAt(host: HostReading): void {
+    this.#before = { ...this.#before, host }
   }
 
   /** Another sampler, which begins at the same reading. */
   twin(): Sampler {
-    return new Sampler(this.#before, this.#warmupSeconds)
+    return new Sampler(this.#before, this.#host, this.#warmupSeconds)
   }
 
   /** The current interval so far. It goes on. */
-  peek(second: number, now: Reading): PerfSample {
-    return { second: rounded(second), ...between(this.#before, now), warm: this.isWarm, cpu: null }
+  peek(second: number, now: Moment): PerfSample {
+    return this.#sampleOf(this.#before, now, second, this.isWarm)
   }
 }
 
@@ -208,6 +239,7 @@ class Sampler {
 export class PerfLog {
   readonly #boards: readonly Board[]
   readonly #options: PerfLogOptions
+  readonly #host: HostMeter
   readonly #max: number
   readonly #reported: Sampler
   /** A sample for every interval. It gets the same readings, so its samples add up to those of the result. */
@@ -215,11 +247,24 @@ export class PerfLog {
   #every = 1
   #skipped = 0
 
-  constructor(boards: readonly Board[], options: PerfLogOptions) {
+  constructor(boards: readonly Board[], options: PerfLogOptions, host: HostMeter = new HostMeter()) {
+    this.#host = host
     this.#boards = boards
     this.#options = options
     this.#max = samplesMax(options.agents)
-    this.#reported = new Sampler(read(boards), options.warmupSeconds)
+    this.#reported = new Sampler({ lanes: read(boards), host: host.latest }, host, options.warmupSeconds)
+  }
+
+  /** Leaves what the host has done so far out of the first sample, because it has only waited for the start. */
+  skipWait(): void {
+    if (this.#reported.samples.length > 0) return
+    const reading = this.#host.restart()
+    this.#reported.beginAt(reading)
+    this.#kept?.sampler.beginAt(reading)
+  }
+
+  #read(): Moment {
+    return { lanes: read(this.#boards), host: this.#host.read() }
   }
 
   /** `onSample` gets a sample for every interval, however long the stage is. Call it before the first tick. */
@@ -241,7 +286,7 @@ export class PerfLog {
     const isDue = ++this.#skipped >= this.#every || (isWarm && second >= this.#options.warmupSeconds)
     if (!isDue && this.#kept === null) return
 
-    const now = read(this.#boards)
+    const now = this.#read()
     this.#kept?.sampler.add(second, now, KEPT_SHARE_MIN * this.#options.intervalSeconds)
     // The last one may still grow.
     this.#handOver(1)
@@ -251,7 +296,7 @@ export class PerfLog {
     this.#reported.add(second, now, SHARE_MIN * this.#every * this.#options.intervalSeconds)
     if (samples.length < this.#max) return
     this.#every *= 2
-    samples.splice(0, samples.length, ...joinSamplePairs(samples))
+    this.#reported.joinPairs()
   }
 
   /** Passes on the kept samples, except for the newest `staying`. */
@@ -269,20 +314,22 @@ export class PerfLog {
   /** All samples so far. After hours an interval lasts many seconds, so the unfinished one is among them. */
   soFar(second: number): readonly PerfSample[] {
     const { samples, until } = this.#reported
-    const open = this.#reported.peek(second, read(this.#boards))
+    // The host is read about once a second anyway.
+    const open = this.#reported.peek(second, { lanes: read(this.#boards), host: this.#host.latest })
     if (second - until >= OPEN_SECONDS_MIN) return [...samples, open]
     if (open.ops + open.errors === 0) return [...samples]
 
     // The edition counts these operations, so its samples must have them too.
     const last = samples.at(-1)
     if (last === undefined) return [open]
-    return samples.with(-1, { ...joinSamples(last, open), second: Math.max(until, open.second), cpu: last.cpu })
+    const { cpu, machine } = last
+    return samples.with(-1, { ...joinSamples(last, open), second: Math.max(until, open.second), cpu, machine })
   }
 
   /** Adds the last interval and returns all samples: none for a short stage without operations. */
   finish(second: number): readonly PerfSample[] {
     const { intervalSeconds } = this.#options
-    const now = read(this.#boards)
+    const now = this.#read()
     // The last tick may have come after the end of the load, and before the lanes had counted all of it.
     const end = Math.max(second, this.#reported.until, this.#kept?.sampler.until ?? 0)
     if (end > 0) {
@@ -299,9 +346,4 @@ export class PerfLog {
 /** Drops meaningless digits, because samples are sent to all agents. */
 function rounded(value: number): number {
   return Math.round(value * 10_000) / 10_000
-}
-
-/** perf_log.tsv has tenths of a percent. */
-function perMille(share: number): number {
-  return Math.round(share * 1000) / 1000
 }

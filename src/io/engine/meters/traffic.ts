@@ -1,27 +1,19 @@
 /** Counts what devices and the network do during a stage, to tell whether the load reached the storage, and through what. */
 
 import { readFileSync } from 'node:fs'
-import { unescaped } from '../../../shared/mount-table.ts'
+import { countersByMount, type MountCounters } from '../../../work/machines/proc.ts'
 import type { NameRequests, NetworkUse, NfsUse } from '../../../work/results/evidence.ts'
 import type { StageResult } from '../../../work/types.ts'
 import type { Ends } from '../../stores/http/connections.ts'
-import { mountOf } from '../../stores/mounts.ts'
 import { now } from '../../system/clock.ts'
 import { readTextOrEmpty } from '../../system/cpu.ts'
-import type { Device, Disk } from './devices.ts'
-import { connectionsOfMount, measureNetwork } from './network.ts'
+import { type Device, type Disk, readDisks } from './devices.ts'
+import { connectionsOfMounts, measureNetwork } from './network.ts'
 import { trafficOfShare } from './smb-counters.ts'
 
 export interface Bytes {
   readonly read: number
   readonly written: number
-}
-
-/** Requests to the server by the operation that needs them, and the system calls of programs on the mount. */
-export interface MountCounters extends Bytes, Omit<NameRequests, 'folders'> {
-  readonly opens: number
-  readonly getdents: number
-  readonly rpc: NfsUse
 }
 
 /** Only network mounts have `requests`. */
@@ -36,8 +28,6 @@ interface Counters {
   readonly smbStats: string
   readonly ownRead: number
 }
-
-const SECTOR_BYTES = 512
 
 export interface TrafficOptions {
   /** A process whose reads count too. */
@@ -67,10 +57,7 @@ export function measureTraffic(
     const end = now()
     const whole = (bytes: number): number =>
       since === undefined ? bytes : Math.round((bytes * (end - since)) / Math.max(1, end - at))
-    const network = carried?.(
-      connections?.() ??
-        mounts.flatMap(({ protocol, mountPoint }) => connectionsOfMount(protocol, mountOf(mountPoint)?.options ?? [])),
-    )
+    const network = carried?.(connections?.() ?? connectionsOfMounts(mounts))
     const ofNetwork = network ? { network: withWholeBytes(network, whole) } : {}
     if (devices === null || before === null || after === null) return ofNetwork
     const moved = devices.map((device) => {
@@ -124,8 +111,9 @@ function countersOf(devices: readonly Device[] | null): Counters | null {
   if (devices === null) return null
   try {
     const protocols = devices.flatMap((device) => ('protocol' in device ? device.protocol : []))
+    const disks = readDisks(devices.flatMap((device) => ('disk' in device ? namesIn(device.disk) : [])))
     return {
-      disks: bytesByDisk(readFileSync('/proc/diskstats', 'utf8')),
+      disks: new Map(disks.map((disk) => [disk.name, { read: disk.readBytes, written: disk.writtenBytes }])),
       mounts: protocols.includes('NFS') ? countersByMount(readFileSync('/proc/self/mountstats', 'utf8')) : new Map(),
       smbStats: protocols.includes('SMB') ? readFileSync('/proc/fs/cifs/Stats', 'utf8') : '',
       ownRead: ownReadBytes(),
@@ -135,51 +123,14 @@ function countersOf(devices: readonly Device[] | null): Counters | null {
   }
 }
 
+const namesIn = ({ name, below }: Disk): string[] => [name, ...below.flatMap(namesIn)]
+
 /** Returns the bytes that this process, and its children that have ended, have read from disks. Not a number if the system doesn't say. */
 export const ownReadBytes = (): number => ownReadIn(readTextOrEmpty('/proc/self/io'))
 
 /** What the threads of a process, and its children that have ended, have read from disks. Not a number if the system doesn't say. */
 function ownReadIn(io: string): number {
   return Number(/^read_bytes: (\d+)$/m.exec(io)?.[1] ?? Number.NaN)
-}
-
-/**
- * Parses the text of /proc/diskstats into the bytes read and written, by the name of the disk. The kernel's documentation has a page on its
- * format.
- */
-export function bytesByDisk(diskstats: string): Map<string, Bytes> {
-  const rows = diskstats.split('\n').map((line) => line.trim().split(/\s+/))
-  return new Map(
-    rows.map(([, , name = '', , , read, , , , written]) => [
-      name,
-      { read: Number(read) * SECTOR_BYTES, written: Number(written) * SECTOR_BYTES },
-    ]),
-  )
-}
-
-/** Parses the text of /proc/self/mountstats into what each NFS mount has exchanged with its server, by mount point. */
-export function countersByMount(mountstats: string): Map<string, MountCounters> {
-  const mounts = new Map<string, MountCounters>()
-  for (const section of mountstats.split(/^(?=device )/m)) {
-    const mountPoint = /^device \S+ mounted on (\S+) with fstype nfs4? /.exec(section)?.[1]
-    if (mountPoint === undefined) continue
-    const lines = section.split('\n').map((line) => line.trim().split(/\s+/))
-    const at = (name: string, column = 1): number =>
-      Number(lines.find(([first]) => first === `${name}:`)?.[column] ?? 0)
-    const requests = {
-      stat: at('GETATTR') + at('LOOKUP'),
-      list: at('READDIR') + at('READDIRPLUS'),
-      setattr: at('SETATTR'),
-    }
-    const calls = { opens: at('events', 5), getdents: at('events', 13) }
-    // Each kind of request has a line: requests, transmissions, timeouts, bytes in each direction, ms in the queue, ms on the way.
-    const kinds = lines.filter(([first = '']) => /^[A-Z][A-Z_]*:$/.test(first))
-    const total = (column: number): number => kinds.reduce((sum, line) => sum + Number(line[column] ?? 0), 0)
-    const rpc = { requests: total(1), queueMs: total(6), roundTripMs: total(7), retransmissions: total(2) - total(1) }
-    const bytes = { read: at('bytes', 5), written: at('bytes', 6) }
-    mounts.set(unescaped(mountPoint), { ...bytes, ...requests, ...calls, rpc })
-  }
-  return mounts
 }
 
 /** Null if the counters don't tell. */

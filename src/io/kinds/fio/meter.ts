@@ -9,6 +9,7 @@ import { SampleList, samplesMax } from '../../../work/results/measuring.ts'
 import { plainResult } from '../../../work/results/result.ts'
 import { PAUSE_MS_MIN } from '../../../work/results/spans.ts'
 import type { RunOptions, StageProgress, StageResult } from '../../../work/types.ts'
+import type { HostMeter, HostReading } from '../../engine/meters/host.ts'
 import { resultSince } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import { StallMeter } from '../../system/stalls.ts'
@@ -25,7 +26,7 @@ const REPEAT_SECONDS = 3
 /** Each report gets an edition. If the next report is this late, an edition goes out without it, ms. */
 const LATE_REPORT_MS = 200
 
-const STILL = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, histogram: undefined }
+const STILL = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, histogram: undefined, host: undefined }
 
 /** Starts meters. The returned function reads them. */
 export type StartMeters = () => () => Partial<StageResult>
@@ -37,6 +38,7 @@ export interface MeteredJob {
   /** Number of agents in the stage. */
   readonly agents: number
   readonly meters: DelayedMeters
+  readonly host: HostMeter
 }
 
 /** Follows the reports of a running fio, and turns them into live progress, results so far and the stage's final result. */
@@ -48,6 +50,8 @@ export class FioMeter {
   readonly #perf: SampleList
   readonly #stalls: StallMeter
   readonly #ticker: NodeJS.Timeout
+  /** The host's counters at the end of the last sample. */
+  #hostBefore: HostReading
   #last: StageProgress = { ...STILL, seconds: 0, ops: 0, bytes: 0, errors: 0, done: null }
 
   /** Watches until `finish`. */
@@ -56,6 +60,7 @@ export class FioMeter {
     this.#job = job
     this.#options = options
     this.#perf = new SampleList(samplesMax(agents))
+    this.#hostBefore = job.host.restart()
     this.#stalls = new StallMeter(startedAt)
     this.#ticker = setInterval(() => this.#tick(), PROGRESS_INTERVAL_MS)
 
@@ -128,8 +133,12 @@ export class FioMeter {
     const seconds = (at - this.#job.startedAt) / 1000
     this.#stalls.tick(at)
     this.#pauses.read(document, seconds * 1000, this.#stalls.totalMs)
-    const sample = this.#samples.next(document, seconds)
-    if (sample === null) return
+    const ofFio = this.#samples.next(document, seconds)
+    if (ofFio === null) return
+
+    const { host } = this.#job
+    const sample = { ...ofFio, ...host.between(this.#hostBefore, host.read()) }
+    this.#hostBefore = host.latest
 
     const length = seconds - this.#perf.until
     this.#options.onSample?.({ from: this.#perf.until, sample })
@@ -146,6 +155,7 @@ export class FioMeter {
       histogram: sample.histogram,
       done: left === null ? null : seconds / (seconds + left),
       latencies: latenciesOf(document),
+      host: host.recent(),
     })
   }
 

@@ -14,6 +14,7 @@ import { causeOf } from '../../../work/results/causes.ts'
 import { failResult, type Removed } from '../../../work/results/result.ts'
 import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
+import type { HostMeter } from '../../engine/meters/host.ts'
 import type { LogFile, PlanRuntime } from '../../engine/plan/runtime.ts'
 import type { PlanDevices } from '../../engine/targets/plan-devices.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
@@ -24,7 +25,7 @@ import { holdDevicesOf } from './devices.ts'
 import { checkWritable, describeFolder, workingFolder } from './folder.ts'
 import { JobClock, withDelayLeft } from './job-clock.ts'
 import { deliverLogs, withOwnLogs } from './logs.ts'
-import { DelayedMeters, FioMeter, reasonIn, type StartMeters } from './meter.ts'
+import { DelayedMeters, FioMeter, type MeteredJob, reasonIn, type StartMeters } from './meter.ts'
 import { describeNewFiles, filesIn, reachedFiles, withNewest } from './new-files.ts'
 import { namesDevice, type PlacedJob } from './paths.ts'
 import { FioRun } from './process.ts'
@@ -217,6 +218,7 @@ export class FioStages {
   async run(
     options: RunOptions,
     startMeters: StartMeters,
+    host: HostMeter,
     { agents, lateByMs = 0 }: StageContext,
   ): Promise<StageResult> {
     const run = this.#atGate
@@ -238,7 +240,9 @@ export class FioStages {
       options.onStarted?.(at)
     }
     try {
-      return await runStage({ ...options, onStarted }, (at) => this.#follow(run, at, options, meters, agents.length))
+      return await runStage({ ...options, onStarted }, (at) =>
+        this.#follow(run, at, options, { meters, host, agents: agents.length }),
+      )
     } finally {
       meters.cancel()
       await run.stop()
@@ -249,10 +253,9 @@ export class FioStages {
     run: FioRun,
     startedAt: number,
     options: RunOptions,
-    meters: DelayedMeters,
-    agents: number,
+    job: Pick<MeteredJob, 'meters' | 'host' | 'agents'>,
   ): Promise<StageResult> {
-    const meter = new FioMeter({ run, sections: this.#job?.sections ?? [], startedAt, agents, meters }, options)
+    const meter = new FioMeter({ run, sections: this.#job?.sections ?? [], startedAt, ...job }, options)
     const onAbort = (): void => void run.stop()
     options.signal.addEventListener('abort', onAbort, { once: true })
     if (options.signal.aborted) onAbort()

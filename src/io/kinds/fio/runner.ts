@@ -7,6 +7,7 @@ import { failResult } from '../../../work/results/result.ts'
 import type { FioWork, StageResult } from '../../../work/types.ts'
 import { dropCache } from '../../engine/arming/drop-cache.ts'
 import { devicesOf } from '../../engine/meters/devices.ts'
+import { HostMeter } from '../../engine/meters/host.ts'
 import { measureTraffic } from '../../engine/meters/traffic.ts'
 import type { Runner } from '../../engine/plan/runtime.ts'
 import { withAmendedEditions } from '../../engine/running/editor.ts'
@@ -88,6 +89,7 @@ export const fio: Runner<FioWork> = {
     const isDropped = work.dropsCache === true && warning?.code !== 'CACHE_NOT_DROPPED'
     const addTouches = jobs.job ? await watchSections(jobs.job, isDropped) : (result: StageResult) => result
     const { pid } = jobs
+    const host = new HostMeter({ devices })
     const startMeters = (): (() => Partial<StageResult>) => {
       const traffic = measureTraffic(devices, { child: pid })
       const cpu = measureCpu()
@@ -105,7 +107,12 @@ export const fio: Runner<FioWork> = {
           const { fioJson: _, ...result } = evidence?.soFar(soFar) ?? soFar
           return withCauses(addTouches(result), [warning])
         })
-        const ran = await jobs.run({ ...inner, signal: AbortSignal.any([options.signal, lost]) }, startMeters, context)
+        const ran = await jobs.run(
+          { ...inner, signal: AbortSignal.any([options.signal, lost]) },
+          startMeters,
+          host,
+          context,
+        )
         const result = withCauses(addTouches(lost.aborted ? failResult(ran, lost.reason) : ran), [warning])
         return (await evidence?.finish(result)) ?? result
       },

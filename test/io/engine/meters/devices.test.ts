@@ -6,10 +6,11 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { devicesOf, diskCalled, watchResultFolders } from '../../../../src/io/engine/meters/devices.ts'
-import { bytesByDisk, countersByMount, movedByDisk } from '../../../../src/io/engine/meters/traffic.ts'
+import { movedByDisk } from '../../../../src/io/engine/meters/traffic.ts'
 import { now } from '../../../../src/io/mod.ts'
 import { native } from '../../../../src/io/system/native.ts'
 import { deviceShares } from '../../../../src/results/figures/device-shares.ts'
+import { countersByMount, disksIn } from '../../../../src/work/machines/proc.ts'
 import { plainResult } from '../../../../src/work/results/result.ts'
 import type { ExecuteWork, StageResult } from '../../../../src/work/types.ts'
 import {
@@ -48,7 +49,7 @@ describe('counters of the kernel', () => {
    8       1 sda1 100 3 1024 40 60 7 2048 90 0 70 130
  253       0 dm-0 9 0 16 1 2 0 8 1 0 1 2 0 0 0 0 0 0
 `
-    const bytes = bytesByDisk(text)
+    const bytes = new Map(disksIn(text).map((one) => [one.name, { read: one.readBytes, written: one.writtenBytes }]))
     expect(bytes.get('sda')).toEqual({ read: MIB, written: 2 * MIB })
     expect(bytes.get('sda1')).toEqual({ read: MIB / 2, written: MIB })
     expect(bytes.get('dm-0')).toEqual({ read: 8192, written: 4096 })

@@ -2,7 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import { connectionsOfMount, measureNetwork } from '../../../../src/io/engine/meters/network.ts'
-import { countersByMount, nfsUse } from '../../../../src/io/engine/meters/traffic.ts'
+import { nfsUse } from '../../../../src/io/engine/meters/traffic.ts'
+import { countersByMount } from '../../../../src/work/machines/proc.ts'
 
 const interfaces = () => ({
   lo: [{ address: '127.0.0.1', mac: '00' }],

@@ -29,6 +29,15 @@ function ratesOf(samples: readonly PerfSample[]): number[] {
 }
 
 describe('samples', () => {
+  it('have all operations if the stage ends just after they were joined', () => {
+    const { log, put } = startLog(0, 10_000)
+    for (let second = 1; second <= 5; second++) {
+      put(10)
+      log.tick(second)
+    }
+    expect(log.finish(5).map(({ ops }) => ops)).toEqual([20, 30])
+  })
+
   it('do not show a higher rate in a short last interval', () => {
     const { log, put } = startLog()
     // 16 lanes end an operation every 0.4 s: 40 operations per second.
