@@ -104,7 +104,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
     remarks: remarks.filter(({ code }) => rowOf(code)?.shown !== 'in_events').map(warningText),
   }
-  const shown = withAdviceOnce(withDiagnosis(overview, summary))
+  const shown = withAdviceOnce(withDiagnosis(overview, summary), summary.line)
   return { ...shown, reasons: firstReasons(shown.checks) }
 }
 

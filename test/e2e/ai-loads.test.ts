@@ -81,7 +81,7 @@ pace: { batch: 10, compute: 0.001ms }
 epochs: 1
 steps: { accelerators: auto }`
   const printed = await run(cluster, plan, 2)
-  expect(printed).toContain("the storage can't feed 2 accelerators")
+  expect(printed).toContain('the reads were too slow for 2 accelerators')
   expect(printed.match(/^ +\d+ +1 epoch /gm)).toHaveLength(1)
 })
 

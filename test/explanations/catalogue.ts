@@ -1,6 +1,6 @@
 /** Every sentence that names a bottleneck, or advises another depth, rate, or number of jobs or agents, with its tests. See README.md. */
 
-/** A test: its file below test/ without `.test.ts`, and words of its name or of its row in a table. */
+/** A test: its file below test/ (without `.test.ts`), and words of its name or of its row in a table. */
 export type Proof = readonly [file: string, words: string]
 
 export interface Explanation {
@@ -15,11 +15,346 @@ export interface Explanation {
 }
 
 export const CATALOGUE: readonly Explanation[] = [
+  // Loads at a fixed rate
+  {
+    sentence: ['work/results/causes.ts', 'queued in the client'],
+    planted: ['explanations/fixed-rates.long', 'gets that queue behind a slow one'],
+    lookAlike: ['explanations/fixed-rates.long', 'slow answers are no queue in the client'],
+    taken: [['explanations/fixed-rates.long', 'gets that queue behind a slow one']],
+  },
+  {
+    sentence: ['work/results/causes.ts', 'Raise concurrency. If the latencies'],
+    planted: ['explanations/fixed-rates.long', 'is reached with more lanes, if they were too few'],
+    lookAlike: ['explanations/figures', 'only gives its figures beside'],
+    taken: [
+      ['explanations/fixed-rates.long', 'is reached with more lanes, if they were too few'],
+      ['explanations/fixed-rates.long', 'keeps its latencies with more lanes'],
+    ],
+  },
+  {
+    sentence: ['cli/commands/load/sentences.ts', 'raise --depth or --jobs'],
+    planted: ['explanations/folders.long', 'reach it with more depth or more jobs'],
+    lookAlike: ['explanations/folders.long', 'get no such advice if a quota'],
+    taken: [['explanations/folders.long', 'reach it with more depth or more jobs']],
+  },
+  {
+    sentence: ['work/kinds/integrity/data.ts', 'Raise concurrency, or lower io_rate'],
+    planted: ['explanations/fixed-rates.long', 'reaches it with more lanes'],
+    lookAlike: ['io/kinds/integrity/pace', 'a hang of a second leaves'],
+    taken: [
+      ['explanations/fixed-rates.long', 'reaches it with more lanes'],
+      ['explanations/fixed-rates.long', 'reaches a lower one'],
+    ],
+  },
+  {
+    sentence: ['criteria/causes/limits.ts', 'Raise concurrency, or lower io_rate'],
+    planted: ['explanations/fixed-rates.long', 'reaches it with more lanes'],
+    lookAlike: ['explanations/fixed-rates.long', 'reaches a lower one'],
+    taken: [
+      ['explanations/fixed-rates.long', 'reaches it with more lanes'],
+      ['explanations/fixed-rates.long', 'reaches a lower one'],
+    ],
+  },
+  {
+    sentence: ['criteria/causes/load.ts', 'lower the concurrency or the rate'],
+    planted: ['explanations/fixed-rates.long', 'stops at a lower concurrency or rate'],
+    lookAlike: ['explanations/fixed-rates.long', 'one that queues or denies requests'],
+    taken: [['explanations/fixed-rates.long', 'stops at a lower concurrency or rate']],
+  },
+  {
+    sentence: ['work/results/causes.ts', 'For a more exact longest pause, raise the rate'],
+    planted: ['explanations/fixed-rates.long', 'a higher rate shows that single failures'],
+    lookAlike: ['io/engine/unsure-outages.long', 'oneIn: 30'],
+    taken: [['explanations/fixed-rates.long', 'a higher rate shows that single failures']],
+  },
+  {
+    sentence: ['criteria/causes/limits.ts', 'To measure it, raise the rate'],
+    planted: ['explanations/fixed-rates.long', 'a higher rate shows that single failures'],
+    lookAlike: ['results/timeline/storage-pauses', 'pause_below: 3s'],
+    taken: [['explanations/fixed-rates.long', 'a higher rate shows that single failures']],
+  },
+  {
+    sentence: ['work/inventory/foresight.ts', 'or lower the rate or the duration'],
+    planted: ['explanations/fixed-rates.long', 'deletes that would run out of objects'],
+    lookAlike: ['plan/object-faults', 'duration: 60s, io_rate: 9'],
+    taken: [['explanations/fixed-rates.long', 'deletes that would run out of objects']],
+  },
+  {
+    sentence: ['work/results/causes.ts', 'lower their rate'],
+    planted: ['explanations/folders.long', 'puts that would fill a disk'],
+    lookAlike: ['work/inventory/blocks/written-blocks', 'only warns about the space of sparse files'],
+    taken: [['explanations/folders.long', 'puts that would fill a disk']],
+  },
+
   // The client
   {
     sentence: ['work/results/causes.ts', 'not the storage: a thread was busy'],
     planted: ['io/engine/meters/thread-limits', 'one busy thread is the limit'],
     lookAlike: ['io/engine/meters/thread-limits', 'a thread with time to wait for the storage is no limit'],
+  },
+  {
+    sentence: ['work/results/causes.ts', "not the storage: a lane's thread was busy"],
+    planted: ['io/engine/meters/thread-limits', 'one busy thread is the limit'],
+    lookAlike: ['io/engine/meters/thread-limits', 'or if all CPUs were saturated'],
+  },
+  {
+    sentence: ['work/results/causes.ts', 'not the storage: lanes spent only'],
+    planted: ['io/engine/measuring.long', 'name a slow engine'],
+    lookAlike: ['io/engine/measuring.long', 'call lanes idle that wait for the last slow answer'],
+  },
+  {
+    sentence: ['work/kinds/fio/data.ts', 'fio was the limit'],
+    planted: ['explanations/figures', 'a busy thread of fio'],
+    lookAlike: ['explanations/figures', 'a busy thread of fio'],
+  },
+  {
+    sentence: ['work/results/causes.ts', 'held up other lanes'],
+    planted: ['io/native/lanes.c', 'test_no_more_threads'],
+    lookAlike: ['io/native/lanes.c', 'test_no_more_threads'],
+  },
+  {
+    sentence: ['work/results/causes.ts', 'Some lanes were starved'],
+    planted: ['explanations/figures', 'a lane with few operations is starved'],
+    lookAlike: ['explanations/figures', 'a lane with few operations is starved'],
+  },
+  {
+    sentence: ['work/results/causes.ts', 'Client CPU was saturated; the storage'],
+    planted: ['io/system/cpu-room', 'are saturated if its one CPU of 64 is'],
+    lookAlike: ['io/system/cpu-room', 'are idle while they wait for the storage'],
+  },
+  {
+    sentence: ['work/results/causes.ts', 'mostly the page cache was measured'],
+    planted: ['explanations/figures', 'saturated CPUs are put down to the page cache'],
+    lookAlike: ['explanations/figures', 'saturated CPUs are put down to the page cache'],
+  },
+  {
+    sentence: ['work/results/causes.ts', 'A CPU quota held the client back'],
+    planted: ['io/system/cpu-room', 'of version 1'],
+    lookAlike: ['io/system/cpu-room', 'that was only used up before the stage'],
+  },
+  {
+    sentence: ['work/results/causes.ts', 'suspended or starved of CPU'],
+    planted: ['io/engine/measuring.long', 'name an agent that was stalled'],
+    lookAlike: ['io/engine/measuring.long', 'are empty if lanes were busy with the storage'],
+  },
+  {
+    sentence: ['criteria/causes/client.ts', 'suspended or starved of CPU'],
+    planted: ['io/engine/measuring.long', 'name an agent that was stalled'],
+    lookAlike: ['io/engine/measuring.long', 'are empty if lanes were busy with the storage'],
+  },
+  {
+    sentence: ['criteria/causes/client.ts', 'held the client back for', 'Raise the CPU limit'],
+    planted: ['explanations/client.long', 'an agent with a quota'],
+    lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
+    taken: [['explanations/client.long', 'an agent with a quota']],
+  },
+  {
+    sentence: ['criteria/causes/client.ts', "The client's CPUs were saturated", 'Use more hosts'],
+    planted: ['explanations/client.long', 'saturated CPUs are relieved by more hosts'],
+    lookAlike: ['results/checks/evidence', 'a fixed rate on a saturated host'],
+    taken: [['explanations/client.long', 'saturated CPUs are relieved by more hosts']],
+  },
+  {
+    sentence: ['criteria/causes/client.ts', 'had no time to spare there', 'Give it more CPUs'],
+    planted: ['explanations/client.long', 'an agent on one of eight CPUs'],
+    lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
+    taken: [['explanations/client.long', 'an agent on one of eight CPUs']],
+  },
+  {
+    sentence: ['criteria/causes/client.ts', "The client's lanes spent only"],
+    planted: ['explanations/figures', 'idle lanes are told as a limit of the client'],
+    lookAlike: ['explanations/figures', 'idle lanes are told as a limit of the client'],
+  },
+  {
+    sentence: ['criteria/causes/client.ts', 'A thread of the client was busy', 'so the storage may be faster'],
+    planted: ['explanations/client.long', 'is relieved by more threads'],
+    lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
+  },
+  {
+    sentence: ['criteria/causes/client.ts', 'set threads in the plan'],
+    planted: ['explanations/client.long', 'is relieved by more threads'],
+    lookAlike: ['results/checks/evidence', 'a thread on each CPU'],
+    taken: [['explanations/client.long', 'is relieved by more threads']],
+  },
+  {
+    sentence: ['criteria/causes/client.ts', 'Spread the load over more agents'],
+    planted: ['explanations/client.long', 'is relieved by more agents or a fixed rate'],
+    lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
+    taken: [['explanations/client.long', 'is relieved by more agents or a fixed rate']],
+  },
+  {
+    sentence: ['criteria/causes/client.ts', 'use one lane or an io_rate'],
+    planted: ['explanations/client.long', 'counts in a record with one lane or a fixed rate'],
+    lookAlike: ['explanations/client.long', 'counts in a record with one lane or a fixed rate'],
+    taken: [['explanations/client.long', 'counts in a record with one lane or a fixed rate']],
+  },
+  {
+    sentence: ['work/results/depth-causes.ts', 'a longer stage may be faster'],
+    planted: ['explanations/client.long', 'lanes that ran out of work early'],
+    lookAlike: ['io/engine/measuring.long', 'blame the client only for the time in which lanes had work'],
+    taken: [['explanations/client.long', 'lanes that ran out of work early']],
+  },
+  {
+    sentence: ['criteria/causes/hosts.ts', 'The link of {agents} was full'],
+    planted: ['results/checks/hosts/links-and-endpoints', 'is named if the load fills it'],
+    lookAlike: ['results/checks/hosts/links-and-endpoints', 'or if other programs fill it'],
+  },
+
+  // Other kinds of stages
+  {
+    sentence: ['criteria/kinds/accelerators/findings.ts', 'waited too long for data', 'the reads were too slow for'],
+    planted: ['explanations/client.long', 'accelerators that lack lanes'],
+    lookAlike: ['e2e/ai-loads', 'shows its result'],
+  },
+  {
+    sentence: ['criteria/kinds/consistency/sentences.ts', 'or use more agents'],
+    planted: ['explanations/folders.long', 'a consistency test without contested rounds'],
+    lookAlike: ['plan/kinds/consistency', 'the storage refuses locks'],
+    taken: [['explanations/folders.long', 'a consistency test without contested rounds']],
+  },
+
+  // Peaks and knees
+  {
+    sentence: ['report/shown-answers.ts', 'limited by the storage'],
+    planted: ['explanations/peaks.long', "that is limited by the storage's slots"],
+    lookAlike: ['explanations/figures', "only if the agent's link has room"],
+  },
+  {
+    sentence: ['report/shown-answers.ts', 'limited by the client', 'Use more hosts', 'PEAK_ADVICE.hosts'],
+    planted: ['explanations/peaks.long', 'that is as flat, but limited by the client'],
+    lookAlike: ['explanations/peaks.long', "that is limited by the storage's slots"],
+    taken: [['explanations/peaks.long', 'that is as flat, but limited by the client']],
+  },
+  {
+    sentence: [
+      'report/shown-answers.ts',
+      'limited by the largest depth',
+      'Add a higher step',
+      'Raise --concurrency',
+      'PEAK_ADVICE.depthKey',
+    ],
+    planted: ['explanations/peaks.long', 'that is limited by the largest depth'],
+    lookAlike: ['explanations/peaks.long', "that is limited by the storage's slots"],
+    taken: [
+      ['explanations/peaks.long', 'that is limited by the largest depth'],
+      ['explanations/peaks.long', 'of a profile rises with --concurrency'],
+    ],
+  },
+  {
+    sentence: ['report/shown-answers.ts', 'cut short by the space', 'PEAK_ADVICE.spaceKey'],
+    planted: ['explanations/peaks.long', 'that old versions cut short'],
+    lookAlike: ['explanations/peaks.long', "that is limited by the storage's slots"],
+    taken: [['explanations/peaks.long', 'that old versions cut short']],
+  },
+  {
+    sentence: ['report/shown-answers.ts', "unknown: ': the storage may have more'"],
+    planted: ['results/verdict/peaks', 'busy: null'],
+    lookAlike: ['explanations/peaks.long', "that is limited by the storage's slots"],
+  },
+  {
+    sentence: ['report/headlines.ts', 'more load mostly raises the latency'],
+    planted: ['report/leading-step', 'has the knee beside it'],
+    lookAlike: ['report/leading-step', 'shows no knee if a later step'],
+  },
+  {
+    sentence: ['report/shown-answers.ts', 'further steps may reach more'],
+    planted: ['report/leading-step', 'shows no knee if a later step'],
+    lookAlike: ['report/leading-step', 'has the knee beside it'],
+  },
+
+  // Diagnoses
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'is limited by its CPU quota'],
+    planted: ['explanations/figures', 'is limited by its CPU quota'],
+    lookAlike: ['explanations/figures', 'is limited by its CPU quota'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'is short of CPU time'],
+    planted: ['explanations/figures', 'is short of CPU time'],
+    lookAlike: ['explanations/figures', 'is short of CPU time'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'is full with'],
+    planted: ['explanations/figures', 'is full with'],
+    lookAlike: ['explanations/figures', 'is full with'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'Check its cable'],
+    planted: ['explanations/figures', 'Check its cable'],
+    lookAlike: ['explanations/figures', 'Check its cable'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'although it has CPU time to spare'],
+    planted: ['explanations/figures', 'although it has CPU time to spare'],
+    lookAlike: ['explanations/figures', 'although it has CPU time to spare'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'times as slow as the other endpoints'],
+    planted: ['explanations/figures', 'times as slow as the other endpoints'],
+    lookAlike: ['explanations/figures', 'times as slow as the other endpoints'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'its other endpoints are fine'],
+    planted: ['explanations/figures', 'its other endpoints are fine'],
+    lookAlike: ['explanations/figures', 'its other endpoints are fine'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'or a network that all hosts share, ends there'],
+    planted: ['explanations/figures', 'or a network that all hosts share, ends there'],
+    lookAlike: ['explanations/figures', 'or a network that all hosts share, ends there'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'The storage ends there'],
+    planted: ['explanations/figures', 'The storage ends there'],
+    lookAlike: ['explanations/figures', 'The storage ends there'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'may have been short of CPU time'],
+    planted: ['explanations/figures', 'may have been short of CPU time'],
+    lookAlike: ['explanations/figures', 'may have been short of CPU time'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'Add hosts or raise --concurrency'],
+    planted: ['explanations/figures', 'Add hosts or raise --concurrency'],
+    lookAlike: ['explanations/figures', 'Add hosts or raise --concurrency'],
+    taken: [['explanations/peaks.long', 'whose rates add up gets more']],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'may be close to its limit'],
+    planted: ['explanations/figures', 'may be close to its limit'],
+    lookAlike: ['explanations/figures', 'may be close to its limit'],
+    taken: [['explanations/peaks.long', 'that is unsure finds the limit']],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'with three or more --hosts'],
+    planted: ['explanations/figures', 'with three or more --hosts'],
+    lookAlike: ['explanations/figures', 'with three or more --hosts'],
+    taken: [['explanations/peaks.long', 'that is unsure finds the limit']],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'with three or more hosts'],
+    planted: ['explanations/figures', 'with three or more hosts'],
+    lookAlike: ['explanations/figures', 'with three or more hosts'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'with a third host'],
+    planted: ['explanations/figures', 'with a third host'],
+    lookAlike: ['explanations/figures', 'with a third host'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'with one agent on each host'],
+    planted: ['explanations/figures', 'with one agent on each host'],
+    lookAlike: ['explanations/figures', 'with one agent on each host'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'more of the faster hosts'],
+    planted: ['explanations/figures', 'more of the faster hosts'],
+    lookAlike: ['explanations/figures', 'more of the faster hosts'],
+  },
+  {
+    sentence: ['results/diagnosis/sentences.ts', 'these and a few healthy hosts'],
+    planted: ['explanations/figures', 'these and a few healthy hosts'],
+    lookAlike: ['explanations/figures', 'these and a few healthy hosts'],
   },
 
   // Jobs
@@ -51,4 +386,48 @@ export const CATALOGUE: readonly Explanation[] = [
   // Loads side by side
 
   // The machines beside the load
+  {
+    sentence: ['report/machines/sentences.ts', 'The link of'],
+    planted: ['report/machines/rows', 'a full link'],
+    lookAlike: ['report/machines/rows', 'a busy link with room'],
+  },
+  {
+    sentence: ['report/machines/sentences.ts', 'The CPU of'],
+    planted: ['report/machines/rows', 'full CPUs'],
+    lookAlike: ['report/machines/rows', 'a busy CPU with room'],
+  },
+  {
+    sentence: ['report/machines/sentences.ts', 'One core of'],
+    planted: ['report/machines/rows', 'one full core'],
+    lookAlike: ['report/machines/rows', 'whose busiest core is full'],
+  },
+  {
+    sentence: ['report/machines/sentences.ts', 'much slower than its equals'],
+    planted: ['report/machines/rows', 'one slow disk of twelve'],
+    lookAlike: ['report/machines/rows', 'a few hard disks beside SSDs'],
+  },
+  {
+    sentence: ['report/machines/sentences.ts', 'delivered the rest'],
+    planted: ['report/machines/rows', 'reads that no disk delivered'],
+    lookAlike: ['report/machines/rows', 'blame no cache for data with'],
+  },
+  {
+    sentence: ['report/machines/sentences.ts', 'A client was at its limit too'],
+    planted: ['report/machines/rows', 'name no bottleneck if there are two candidates'],
+    lookAlike: ['report/machines/rows', 'a full link'],
+  },
+]
+
+/** Texts with the same words that explain no measurement: help, and the refusals of a command that can't start. */
+export const NO_EXPLANATIONS: readonly Explanation['sentence'][] = [
+  ['barrier/plan/leader.ts', 'use fewer agents or a shorter stage'],
+  ['cli/arguments/planless-commands.ts', 'find out whether a host'],
+  ['cli/commands/load/several-targets.ts', 'Name it once'],
+  ['cli/commands/load/site.ts', 'Each host has one agent'],
+  ['cli/launch/kubernetes/pod-start.ts', 'or use fewer --agents'],
+  ['cli/launch/remote/limits.ts', 'or use fewer hosts'],
+  ['plan/describe.ts', 'to get the bound for a smaller host'],
+  ['plan/kinds/execute/jobs.ts', "jobs can't share"],
+  ['plan/kinds/keys.ts', 'Which step of a concurrency sweep'],
+  ['shared/system/process-limits.ts', 'fails with more lanes'],
 ]

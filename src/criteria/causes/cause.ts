@@ -79,7 +79,9 @@ export function sentenceFrom(row: CauseRow | undefined, cause: Cause, who: strin
     const words = { agents: who, was: agents.length === 1 ? 'was' : 'were', ...withPhrases(row, values) }
     const text = typeof row.text === 'string' ? fillIn(row.text, words) : row.text(values as never)
     const prefix = agents.length > 0 && followsAgents(row) ? `${who}: ` : ''
-    return { text: prefix + text, advice: fillIn(row.advice ?? '', words) }
+    // With another bottleneck in sight, the usual advice wouldn't help.
+    const advice = values.hasOtherLimit === undefined ? fillIn(row.advice ?? '', words) : ''
+    return { text: prefix + text, advice }
   } catch {
     // The values may come from a file, so they may not be those that the sentence needs.
     return bare

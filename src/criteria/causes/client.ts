@@ -16,9 +16,11 @@ const FASTER = 'so the storage may be faster than these results'
 /** More threads only help if each gets a lane and a CPU: `useful` is missing otherwise. */
 function ofThreads(what: string) {
   const text = (values: { percent: number; threads?: number; cpus?: number; useful?: number }): string => {
+    // Only object storage has `threads`, and only files have jobs.
+    const jobs = values.threads === undefined ? ' or jobs' : ''
     const advice =
       values.useful === undefined
-        ? 'Spread the load over more agents or jobs, or use a fixed rate'
+        ? `Spread the load over more agents${jobs}, or use a fixed rate`
         : 'It had {threads:thread} and {cpus} CPUs: set threads in the plan, up to {useful}'
     return fillIn(`${what}, ${FASTER}. ${advice}`, values)
   }

@@ -1,6 +1,7 @@
 /** Several lines may end with the same advice. Only the last of them keeps it, because that one stays on the screen. Pure. */
 
 import { CAUSES } from '../../criteria/mod.ts'
+import { MORE_LANES } from '../../work/results/causes.ts'
 import type { Overview, TonedText } from '../shown.ts'
 import { PEAK_ADVICE } from '../shown-answers.ts'
 
@@ -8,8 +9,15 @@ const ENDINGS = [...Object.values(CAUSES).flatMap(({ advice }) => advice ?? []),
   (advice) => `. ${advice}`,
 )
 
-/** Returns the overview without repeated advice: if several lines end with the same advice, only the last of them keeps it. */
-export function withAdviceOnce(overview: Overview): Overview {
+/**
+ * Returns the overview without repeated advice: if several lines end with the same advice, only the last of them keeps it. `line`: the
+ * `paceline load` command of the run, whose user has flags instead of keys.
+ */
+export function withAdviceOnce(overview: Overview, line: string | undefined): Overview {
+  // A line with a depth gets its own hint.
+  const hasFlag = line !== undefined && !line.includes('depth')
+  const moreLanes = hasFlag ? MORE_LANES.replace('concurrency', '--concurrency') : MORE_LANES
+
   const given = new Set<string>()
   const shorten = (text: string): string => {
     // The stages of a check follow its advice.
@@ -18,9 +26,9 @@ export function withAdviceOnce(overview: Overview): Overview {
     if (given.has(ending)) return text.replace(ending, '')
 
     given.add(ending)
-    return text
+    return text.replace(MORE_LANES, moreLanes)
   }
-  const shortenLine = <L extends TonedText>(line: L): L => ({ ...line, text: shorten(line.text) })
+  const shortenLine = <L extends TonedText>(one: L): L => ({ ...one, text: shorten(one.text) })
 
   const checks = fromLast(overview.checks, shortenLine)
   const headlines = fromLast(overview.headlines, (one) => ({ ...one, notes: fromLast(one.notes, shortenLine) }))
@@ -29,8 +37,8 @@ export function withAdviceOnce(overview: Overview): Overview {
   // Views leave out the sentences of an answer that its headline has, so both must stay equal.
   const answers = overview.answers.map((answer) => {
     const at = headlines.findIndex(({ name, answers = name }) => answers === answer.name)
-    const asNote = (line: TonedText): TonedText =>
-      headlines[at]?.notes.find((_, index) => overview.headlines[at]?.notes[index]?.text === line.text) ?? line
+    const asNote = (own: TonedText): TonedText =>
+      headlines[at]?.notes.find((_, index) => overview.headlines[at]?.notes[index]?.text === own.text) ?? own
     return { ...answer, sentences: answer.sentences.map(asNote) }
   })
   return { ...overview, checks, headlines, remarks, answers }

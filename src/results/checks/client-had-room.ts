@@ -88,7 +88,8 @@ function longestWaitOf({ room, latencyFrom, lagMs }: Agent, own: readonly Cause[
 function usefulThreads({ requestThreads: threads, lanes = 0, room }: Agent) {
   const cpus = Math.floor(Math.min(room?.cpus ?? 0, room?.quota ?? Number.POSITIVE_INFINITY))
   const useful = Math.min(cpus, lanes)
-  return threads !== undefined && threads < useful ? { threads, cpus, useful } : null
+  if (threads === undefined) return null
+  return threads < useful ? { threads, cpus, useful } : { threads }
 }
 
 function saturated(room: CpuRoom | undefined): Cause {

@@ -28,7 +28,7 @@ const SENTENCES: Readonly<Record<Reason, string>> = {
     '{share} of the attempts of {who} at {where} failed, while other hosts and its other endpoints worked{error}. Check the route and any firewall between the two',
   shared: `${SUM}. The storage, or a network that all hosts share, ends there: look at the load of its servers, disks and uplinks`,
   sharedHere: `${SUM}. The storage ends there, or the link of the one machine that all agents run on: repeat with --hosts to tell these apart`,
-  clients: `${SUM}, so the storage has room. Add hosts or raise --concurrency to find its limit`,
+  clients: `${SUM}. Add hosts or raise --concurrency to find the storage's limit`,
   unconfirmed: `On {who}, {loads} were slow too, but there were too many suspects to measure each alone. Repeat the diagnosis with these and a few healthy hosts`,
   hostUnsure: `{who} gets ${ALONE}, but that isn't clear enough to blame it. ${LONGER}`,
   lossUnsure: `On {who}, {share} of the packets were sent again or came out of order, but its {loads} weren't slow in every measurement. ${LONGER}`,

@@ -1,6 +1,6 @@
 /** Says what limited the highest rate of a curve with `answer: peak`. Pure. */
 
-import { type PeakLimit, readingIn, type StageSummary } from '../../criteria/mod.ts'
+import { type Cause, type PeakLimit, readingIn, type StageSummary } from '../../criteria/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
 import { roomOfAgents } from '../checks/client-had-room.ts'
 import { wasThrottled } from '../figures/busy.ts'
@@ -17,15 +17,18 @@ const SLOW_START_POWER = 1 / 4
 /** A step's share of busy CPUs includes its end, when lanes only wait. From this share on, they may have been full until then. */
 const BUSY_SHARE_MAX = 0.8
 
+/** The causes about hosts and their links, by the sequence of their iteration. */
+type HostCauses = ReadonlyMap<number, readonly Cause[]>
+
 /** Sets `limitedBy` in the chosen point of each curve: what limited its peak rate, such as the storage, the client or the queue depth. */
-export function markPeaks(points: readonly Point[]): void {
+export function markPeaks(points: readonly Point[], hostCauses: HostCauses): void {
   for (const curve of curvesIn(points.filter(({ role }) => role === 'answer'))) {
     const peak = curve.find(({ isChosen }) => isChosen)
-    if (peak !== undefined && rateOf(peak) > 0) peak.limitedBy = limitOf(peak, curve)
+    if (peak !== undefined && rateOf(peak) > 0) peak.limitedBy = limitOf(peak, curve, hostCauses)
   }
 }
 
-function limitOf(peak: Point, curve: readonly Point[]): PeakLimit {
+function limitOf(peak: Point, curve: readonly Point[], hostCauses: HostCauses): PeakLimit {
   if (!peak.isWhole) return 'unknown'
 
   const whole = curve.filter(({ isWhole }) => isWhole)
@@ -39,6 +42,8 @@ function limitOf(peak: Point, curve: readonly Point[]): PeakLimit {
 
   const room = results.flatMap(roomOfAgents)
   if (room.includes('broken')) return 'client'
+  if (results.some(({ sequence }) => hostCauses.get(sequence)?.some(({ code }) => code === 'LINK_FULL')))
+    return 'client'
   if (results.some(hasLessLoad)) return 'unknown'
 
   // A limit on open files may leave several steps with the same lanes.

@@ -14,7 +14,7 @@ const belowRate = { ...missing, ...afterPause, checks: ['rate_reached'], result:
 const leftOver = { ...missing, checks: ['cleaned_up'], result: 'broken' } as const
 const limit = { severity: 'limit' } as const
 const ofClient = { ...limit, explainedBy: ['client_had_room'] } as const
-const MORE_LANES = 'Raise concurrency. If the latencies stay as high, the storage is at its limit'
+export const MORE_LANES = 'Raise concurrency. If the latencies stay as high, the storage is at its limit'
 const belowRow = { severity: 'note', shown: 'as_answer' } as const
 
 const numbersOf = (all: readonly CauseValues[], name: string): number[] => all.map((values) => Number(values[name]))
@@ -55,7 +55,9 @@ export const IO_CAUSES = {
     severity: 'warning',
     tells: 'slow',
     when: '{percent} % of the operations waited for a free lane, {ms} ms on average. The latencies include this',
-    text: '{percent} % of the operations waited for a free lane, {ms} ms on average, because concurrency allowed no more at once. The latencies include this',
+    text: '{percent} % of the {op}s queued in the client, for {ms} ms on average. The latencies include this',
+    // A mix has no `op`.
+    phrases: ({ op = 'operation' }: { op?: string }) => ({ op }),
     advice: MORE_LANES,
   },
   ERROR_SHARE_EXCEEDED: {
@@ -483,8 +485,8 @@ const ROWS: Readonly<Record<string, CauseRow & { readonly text: string }>> = IO_
 
 /** Returns the sentence that tells people about a cause, followed by its advice. An unknown code is returned as it is. */
 export function describeAgentCause({ code, values }: AgentCause): string {
-  const { text = code, advice } = ROWS[code] ?? {}
-  return fillIn(advice === undefined ? text : `${text}. ${advice}`, values)
+  const { text = code, advice, phrases } = ROWS[code] ?? {}
+  return fillIn(advice === undefined ? text : `${text}. ${advice}`, { ...phrases?.(values as never), ...values })
 }
 
 /** Tells whether a cause says that something other than the storage limited the speed. */

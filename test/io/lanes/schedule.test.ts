@@ -132,7 +132,7 @@ it('a long wait for a lane names concurrency, and a late timer does not', () => 
       play(workOf(lanes, { opsPerSecond: 60, arrivals: 'exponential' }), { takesMs: () => 100, lateMs }).boards,
     )
   const warning = warningAt(7)
-  expect(warning && describeAgentCause(warning)).toMatch(/waited for a free lane.*concurrency/)
+  expect(warning && describeAgentCause(warning)).toMatch(/operations queued in the client.*concurrency/)
   expect(warningAt(16)).toBeNull()
   expect(warningAt(16, 100)).toBeNull()
 })

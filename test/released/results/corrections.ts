@@ -159,23 +159,17 @@ export const CORRECTIONS: readonly Correction[] = [
 
   // Wording
   {
-    why: 'The check of a rate that was not reached has advice',
-    samples: /^3380ace\/s3/,
-    path: /^checks\[mixed rate_reached\]\.text$/,
-    allows: differsIn(/\. Raise concurrency[^;]*/g),
+    why: 'The warning about queued operations blames nothing, and has no advice beside another bottleneck',
+    samples: /^(5405b20a|078be1d3|56aa8953)/,
+    isOfRebuild: true,
+    path: /\.diagnostics\[WAITED_FOR_LANES(#\d+)?\]\.(text|advice)$/,
+    allows: ({ today }) => today === '' || String(today).includes('queued in the client'),
   },
   {
-    why: 'The warning about a rate that was not reached has advice',
-    samples: /^(fee0bd6|3380ace|d3d8a52)/,
+    why: 'Notes and warnings about that queue have the same words',
+    samples: /^(5405b20a|078be1d3|56aa8953)/,
     isOfRebuild: true,
-    path: /\.diagnostics\[RATE_LAGGED(#\d+)?\]\.advice$/,
-    allows: ({ released, today }) => released === '' && String(today).startsWith('Raise concurrency'),
-  },
-  {
-    why: 'Notes and warnings about that rate have the advice too',
-    samples: /^(fee0bd6|3380ace|d3d8a52)/,
-    isOfRebuild: true,
-    path: /\.(notes|warnings)\[.*Only [\d,.]+ of [\d,.]+ ops\/s were reached\. Operations started/,
+    path: /\.(notes|warnings)\[.* % of the operations (waited for a free lane|queued in the client)/,
     allows: isAddedOrRemoved,
   },
   {
@@ -265,13 +259,13 @@ export const CORRECTIONS: readonly Correction[] = [
     allows: isAdded,
   },
   {
-    why: 'Sentences write a rate as 31,900, like all tables, and not as 31.9k',
+    why: 'Sentences write a rate as 31,900, like all tables, and not as 31.9k. Rates that add up prove no room',
     samples: /\/diagnose$/,
     isOfRebuild: true,
     path: /^bottlenecks\[.*\.text$/,
     allows: ({ released, today }) =>
-      String(released).replace(/([\d.]+)k(?= ops)/g, (_, amount) =>
-        Math.round(1000 * amount).toLocaleString('en-US'),
-      ) === today,
+      String(released)
+        .replace(/, so the storage has room(.*)its limit/, "$1the storage's limit")
+        .replace(/([\d.]+)k(?= ops)/g, (_, amount) => Math.round(1000 * amount).toLocaleString('en-US')) === today,
   },
 ]

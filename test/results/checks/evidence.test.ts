@@ -150,9 +150,9 @@ describe('client_had_room', () => {
   it.each<[string, number | undefined, Partial<CpuRoom>, RegExp]>([
     ['free CPUs', 2, { cpus: 8 }, /It had 2 threads and 8 CPUs: set threads in the plan, up to 8/],
     ['more CPUs than lanes', 2, { cpus: 64 }, /set threads in the plan, up to 16/],
-    ['a thread on each CPU', 4, {}, /Spread the load/],
+    ['a thread on each CPU', 4, {}, /Spread the load over more agents, or/],
     ['a thread for each CPU of a quota', 2, { quota: 2 }, /Spread the load/],
-    ['files', undefined, {}, /Spread the load/],
+    ['files', undefined, {}, /Spread the load over more agents or jobs/],
   ])('only advises threads if they can help: %s', (_, requestThreads, room, expected) => {
     const { measuring: plain } = plainResult({ startedAt: 0, endedAt: 0 })
     const measuring = { ...plain, lanes: 16, ...(requestThreads === undefined ? {} : { requestThreads }) }

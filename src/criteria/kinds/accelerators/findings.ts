@@ -41,7 +41,7 @@ const causes = {
     checks: ['accelerators_fed'],
     result: 'broken',
     when: '{count} accelerators were busy for {busy} % of the time, but needed {needed} %',
-    text: 'The storage did not feed {count:accelerator}: busy {busy} % of the time, needed {needed} %',
+    text: '{count:accelerator} waited too long for data: busy {busy} % of the time, needed {needed} %',
   },
   ALL_FED: {
     checks: ['accelerators_fed'],
@@ -151,8 +151,8 @@ function ofCurve(_: readonly AcceleratorsStage[], stages: readonly AcceleratorsS
   if (new Set(known.map(({ count }) => count)).size < 2 && known.every(({ isFed }) => isFed)) return []
   const starved = Math.min(...known.filter(({ isFed }) => !isFed).map(({ count }) => count))
   const fed = Math.max(0, ...known.map(({ count }) => count).filter((count) => count < starved))
-  if (fed === 0) return [`the storage can't feed ${plural(starved, 'accelerator')}`]
-  return [
-    `the storage feeds ${plural(fed, 'accelerator')}, ${Number.isFinite(starved) ? `but not ${starved}` : 'and maybe more'}`,
-  ]
+  // Too few lanes or a busy client starve accelerators too, so these sentences don't blame the storage.
+  if (fed === 0) return [`the reads were too slow for ${plural(starved, 'accelerator')}`]
+  const next = Number.isFinite(starved) ? `but not for ${starved}` : 'the most that were tried'
+  return [`the reads were fast enough for ${plural(fed, 'accelerator')}, ${next}`]
 }

@@ -66,8 +66,9 @@ export function rateBehind(half: Halfway, end: Progress, planned: number, durati
 /**
  * Returns a warning if the wait for a free lane is a large part of the mean latency or of the p99; null otherwise. Example: operations take
  * 100 ms, and 3 % of them have waited for 40 ms on average. That is 29 % of their latency. `boards`: of the lanes of one schedule.
+ * `op`: their operation, if they have only one.
  */
-export function waitWarning(boards: readonly Board[], unsent: readonly Unsent[] = []): AgentCause | null {
+export function waitWarning(boards: readonly Board[], unsent: readonly Unsent[] = [], op?: string): AgentCause | null {
   const { timed, totalMs } = progressIn(boards)
   let planned = headSum(boards, HEAD.PLANNED)
   let queued = headSum(boards, HEAD.QUEUED)
@@ -92,5 +93,5 @@ export function waitWarning(boards: readonly Board[], unsent: readonly Unsent[] 
   if (!isInMean && !isInTail) return null
 
   const rounded = (value: number): number => Number(value.toPrecision(2))
-  return causeOf('WAITED_FOR_LANES', { percent: rounded(100 * share), ms: rounded(waitMs) })
+  return causeOf('WAITED_FOR_LANES', { percent: rounded(100 * share), ms: rounded(waitMs), ...(op && { op }) })
 }

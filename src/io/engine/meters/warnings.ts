@@ -78,10 +78,22 @@ export function isOnlyBehind(result: StageResult): boolean {
 /** For the first schedule whose operations had to wait. */
 function waitWarnings(launched: Launched, at: number): AgentCause[] {
   for (const { assignments, boards } of pacedGroups(launched)) {
-    const warning = waitWarning(boards, unsentOf({ ...launched, assignments }, at))
+    const warning = waitWarning(boards, unsentOf({ ...launched, assignments }, at), onlyOpOf(launched, assignments))
     if (warning !== null) return [warning]
   }
   return []
+}
+
+/** Returns the operation of these lanes as a noun that takes an s. Undefined for a mix or a replay. */
+function onlyOpOf({ job: { work } }: Launched, assignments: readonly LaneAssignment[]): string | undefined {
+  if (!isWorkload(work) || work.replay != null) return undefined
+
+  const [op, ...others] = new Set(assignments.flatMap(({ ops }) => ops.map((position) => work.ops[position]?.op)))
+  return others.length > 0 ? undefined : nounOf(op)
+}
+
+function nounOf(op: string | undefined): string | undefined {
+  return op === 'copy' || op === 'versions' ? `${op} operation` : op
 }
 
 /** The lanes of one schedule. Each is judged by itself: an entry with 10 of 20 ops/s would vanish beside one with 1,000. */
@@ -114,7 +126,7 @@ function describeLate(boards: readonly Board[]): string {
   const groups = [...Map.groupBy(slow, ({ op }) => op)].map(([op, group]) => {
     const seconds = group.map(({ ms }) => Math.round(ms / 1000))
     const [least, most] = [Math.min(...seconds), Math.max(...seconds)]
-    const noun = op === 'copy' || op === 'versions' ? `${op} operation` : op
+    const noun = nounOf(op)
     return `${group.length} ${noun}${group.length > 1 ? 's' : ''} took ${least < most ? `${least} to ` : ''}${most} s`
   })
   return groups.join(', ')

@@ -1,0 +1,161 @@
+/** Sentences whose cause is planted in made-up figures, each beside a look-alike. */
+
+import { describe, expect, it } from 'vitest'
+import { cpuLimits, engineLimits } from '../../src/io/engine/meters/warnings.ts'
+import { MissingMounts } from '../../src/io/engine/targets/missing-mounts.ts'
+import { watchJob } from '../../src/io/kinds/fio/watch-job.ts'
+import { overviewOf, renderTable } from '../../src/report/mod.ts'
+import { readJobFile } from '../../src/work/kinds/fio/job-file.ts'
+import { type AgentCause, causeOf, diagnosedWith } from '../../src/work/results/causes.ts'
+import { plainResult } from '../../src/work/results/result.ts'
+import type { StageResult } from '../../src/work/types.ts'
+import { execute, op } from '../io/works.ts'
+import { diagnose, HEALTHY, type World } from '../results/diagnosis/model.ts'
+import { gets, planOf, summaryOf } from '../results/runs.ts'
+import { statsOf, type Work } from '../results/samples.ts'
+
+const ROOM = { cpus: 4, hostCpus: 4, busy: 0.3, quota: null, throttled: 0 }
+const PLAIN = { ...plainResult({ startedAt: 0, endedAt: 2000 }), room: ROOM }
+const codesOf = (causes: readonly AgentCause[] = []): string[] => causes.map(({ code }) => code)
+
+describe.each([
+  causeOf('WAITED_FOR_LANES', { percent: 40, ms: 300 }),
+  causeOf('RATE_LAGGED', { reached: 40, planned: 100, lagMs: 900 }),
+  causeOf('BYTE_RATE_LAGGED', { moved: 40, wanted: 100, unit: 'MiB/s', lagMs: 900 }),
+])('$code', (queued) => {
+  function toldWith(...ofAgents: readonly AgentCause[][]): string {
+    const works = ofAgents.map((causes) => gets(40, 1, { room: ROOM, ...diagnosedWith(causes) }))
+    const summary = summaryOf(planOf('type: execute'), [works], { agents: ['a', 'b'].slice(0, works.length) })
+    return JSON.stringify([summary, overviewOf(summary)])
+  }
+
+  it('advises more lanes, whatever limits another agent', () => {
+    expect(toldWith([queued])).toContain('Raise concurrency')
+    expect(toldWith([queued], [causeOf('CPU_SATURATED', {})])).toContain('Raise concurrency')
+  })
+
+  it.each([
+    causeOf('CPU_SATURATED', {}),
+    causeOf('CPU_THROTTLED', { percent: 80 }),
+    causeOf('THREAD_BUSY', { percent: 99 }),
+    causeOf('LANE_THREAD_BUSY', { percent: 99 }),
+    causeOf('STALLED', { seconds: 2 }),
+    causeOf('NO_MORE_THREADS', { count: 9 }),
+    causeOf('FEWER_LANES', { wanted: 64, possible: 8 }),
+    causeOf('RETRIED_WHEN_BUSY', { count: 9, busy: 9 }),
+  ])('only gives its figures beside $code', (other) => {
+    const told = toldWith([queued, other])
+    expect(told).toContain(queued.code)
+    expect(told).not.toMatch(/Raise concurrency|storage is at its limit/)
+  })
+})
+
+describe('a flat peak', () => {
+  /** 117 MB/s in both steps. */
+  function limitWith(speedMbps: number): string | undefined {
+    const counters = { receivedBytes: 1.22e9, sentBytes: 1e6, receivedPackets: null, sentPackets: null }
+    const network = {
+      interface: 'eth1',
+      id: 'one',
+      speedMbps,
+      retransmitted: 0,
+      outOfOrder: 0,
+      dropped: 0,
+      ...counters,
+    }
+    const stats = [{ ...statsOf('get', Array(1000).fill(1e6)), bytes: 1.175e9 }]
+    const works = [16, 64].map((lanes): Work => {
+      const result = { stats, room: ROOM, network, measuring: { ...PLAIN.measuring, lanes } } as Partial<StageResult>
+      return { seconds: 10, result }
+    })
+    const summary = summaryOf(planOf('type: execute, steps: { concurrency: [16, 64] }, answer: peak'), works)
+    return overviewOf(summary).headlines[0]?.notes[0]?.text.split(':')[0]
+  }
+
+  it("is the storage's limit only if the agent's link has room", () => {
+    expect([limitWith(10_000), limitWith(1000)]).toEqual(['limited by the storage', 'limited by the client'])
+  })
+})
+
+it('saturated CPUs are put down to the page cache only if the disks delivered little', () => {
+  const codesAt = (read: number): string[] => {
+    const traffic = { devices: [{ id: 'disk', read, written: 0 }], ownRead: read }
+    const stats = [{ ...statsOf('get', [1000]), bytes: 1e9 }]
+    return codesOf(cpuLimits({ ...PLAIN, stats, traffic, room: { ...ROOM, busy: 1 } }))
+  }
+  expect([codesAt(1e6), codesAt(1e9)]).toEqual([['CPU_SATURATED_BY_CACHE'], ['CPU_SATURATED']])
+})
+
+it('a lane with few operations is starved, unless the plan gives it other work', () => {
+  const measuring = { ...PLAIN.measuring, lanes: 2, busyShare: 1, laneOpsMin: 10 }
+  const result = { ...PLAIN, measuring, stats: [statsOf('get', Array(2000).fill(1000))] }
+  const codesWith = (concurrency: number | null): string[] => {
+    const work = execute([op('get', 'null://x/a'), op('get', 'null://x/b', { concurrency })])
+    return codesOf(engineLimits(work, result, 2))
+  }
+  expect([codesWith(null), codesWith(1)]).toEqual([['LANES_STARVED'], []])
+})
+
+it('idle lanes are told as a limit of the client, unless the client reached its fixed rate', () => {
+  const shown = (room: StageResult['room']): string => {
+    const idle = { room, ...diagnosedWith([causeOf('LANES_IDLE', { percent: 40 })]) } as Partial<StageResult>
+    return renderTable(summaryOf(planOf('type: execute'), [gets(10, 1, idle)]))
+  }
+  expect(shown(ROOM)).toContain("The client's lanes spent only 40 %")
+  expect(shown({ ...ROOM, waitedMs: 1 })).not.toContain('lanes spent only')
+})
+
+it('a busy thread of fio is the limit, unless it only polls', () => {
+  const codesWith = (options: string): string[] => {
+    const sections = readJobFile(`[a]\nioengine=io_uring\niodepth=32\n${options}`).map((one) => ({ ...one, files: [] }))
+    const job = { text: '', sections, env: {}, folder: '/' } as unknown as Parameters<typeof watchJob>[0]
+    const fioJson = JSON.stringify({ jobs: [{ jobname: 'a', usr_cpu: 20, sys_cpu: 79 }] })
+    return codesOf(watchJob(job, false, new MissingMounts()).soFar({ ...PLAIN, fioJson }).diagnostics)
+  }
+  expect([codesWith(''), codesWith('hipri')]).toEqual([['FIO_THREAD_BUSY'], []])
+})
+
+describe('a diagnosis', () => {
+  const slow = { most: HEALTHY / 10 }
+  const link = { odd: { h2: slow } }
+  const cpu = { odd: { h2: { ...slow, busy: 1 } } }
+  const quota = { odd: { h2: { ...slow, throttled: 0.9 } } }
+  const endpoint = { slow: { gw3: 10 } }
+  const path = { odd: { h1: { times: 10, through: 'gw3' } } }
+  const shared = { most: HEALTHY }
+  const fullLinks = { all: { most: 112, speedMbps: 1000 } }
+  const here = { ...shared, isOneMachine: true }
+  const fullHere = { ...here, all: { busy: 1 } }
+  const manySlow = Object.fromEntries(Array.from({ length: 16 }, (_, at) => [`h${at + 1}`, { ...slow, only: 'small' }]))
+
+  const told = (world: World): string => JSON.stringify(diagnose({ noise: 0.01, ...world }, 1))
+
+  it.each<[words: string, planted: World, lookAlike: World]>([
+    ['is limited by its CPU quota', quota, cpu],
+    ['is short of CPU time', cpu, { ...link, all: { busy: 1 } }],
+    ['is full with', fullLinks, { all: { most: 112, speedMbps: 10_000 } }],
+    ['Check its cable', { odd: { h2: { times: 3.5, loss: 0.05 } } }, { odd: { h2: { loss: 0.05 } } }],
+    ['although it has CPU time to spare', link, { odd: { h2: { ...slow, busy: null } } }],
+    ['times as slow as the other endpoints', endpoint, path],
+    ['its other endpoints are fine', path, endpoint],
+    ['or a network that all hosts share, ends there', shared, { ...shared, all: { busy: 1 } }],
+    ['The storage ends there', here, fullHere],
+    ['may have been short of CPU time', fullHere, here],
+    ['Add hosts or raise --concurrency', {}, fullLinks],
+    ['may be close to its limit', { most: 2.2 * HEALTHY }, { most: 2.2 * HEALTHY, all: { busy: 1 } }],
+    ['with three or more --hosts', { hosts: 1 }, { hosts: 1, ...fullLinks }],
+    ['with three or more hosts', { ...endpoint, isOneMachine: true, all: { busy: 1 } }, endpoint],
+    ['with a third host', { ...link, hosts: 2 }, { ...quota, hosts: 2 }],
+    ['with one agent on each host', { ...link, isOneMachine: true }, link],
+    ['more of the faster hosts', { hosts: 5, odd: { h3: { times: 0.1 } } }, { hosts: 5, ...link }],
+    ['these and a few healthy hosts', { hosts: 40, odd: manySlow }, { hosts: 40, ...link }],
+  ])('says "%s" for its cause, and not for a look-alike', (words, planted, lookAlike) => {
+    expect(told(planted)).toContain(words)
+    expect(told(lookAlike)).not.toContain(words)
+  })
+
+  it("doesn't say that a storage has room if the hosts just fill it", () => {
+    expect(told({ most: 2.5 * HEALTHY })).toMatch(/"clients"/)
+    expect(told({ most: 2.5 * HEALTHY })).not.toContain('has room')
+  })
+})

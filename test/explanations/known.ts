@@ -1,0 +1,135 @@
+/** Real runs on a bucket and a host whose limits are known. */
+
+import { writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { expect } from 'vitest'
+import type { RunSummary, StageSummary } from '../../src/criteria/mod.ts'
+import { Cluster } from '../e2e/cluster.ts'
+import { Bucket } from '../io/stores/bucket.ts'
+import { CREDENTIALS, sendError } from '../io/stores/s3-servers.ts'
+import { hideClouds, listen } from '../io/stores/store-servers.ts'
+
+export const TARGET = 's3://bucket/dir/'
+
+export interface KnownBucket {
+  /** How long it serves a request for an object of the load. A function gets the number of the request. */
+  readonly ms: number | ((count: number) => number)
+  /** It serves this many at once, and the others wait in one queue. Default: no limit. */
+  readonly slots?: number
+  /** Instead of queueing a request, it answers "busy". */
+  readonly refuses?: boolean
+  readonly hasVersions?: boolean
+  /** It denies one get in each such period, and serves all others. */
+  readonly deniesEveryMs?: number
+}
+
+/** Default: 8 idle CPUs. */
+export interface KnownHost {
+  readonly cpus?: number
+  /** The CPUs that an agent may use. */
+  readonly usable?: number
+  /** Of the usable CPUs, 0..1. */
+  readonly busy?: number
+  /** A quota that is always used up, in CPUs. */
+  readonly quota?: number
+  /** Each request occupies its thread for this long. */
+  readonly requestMs?: number
+}
+
+export interface Ran {
+  readonly summary: RunSummary
+  /** All that the terminal shows, in one line. */
+  readonly printed: string
+  /** The last iteration of the first measured stage, apart from an audit. */
+  readonly load: StageSummary
+  /** Its successful operations per second. */
+  readonly rate: number
+  readonly codes: readonly string[]
+}
+
+/** Returns its port. */
+async function startKnownBucket(known: KnownBucket): Promise<number> {
+  const { ms, slots = 1000, refuses = false, hasVersions = false, deniesEveryMs } = known
+  const bucket = new Bucket('s3')
+  const freeAt: number[] = Array(slots).fill(0)
+  let count = 0
+  let isOfLoad = false
+
+  bucket.hasVersions = hasVersions
+  bucket.keepsContents = () => true
+  // The bucket asks both functions in one go, and only this one gets the key.
+  bucket.isBusy = (asked, key) => {
+    isOfLoad = (asked === 'look' || asked === 'put') && !key.includes('.paceline-')
+    return isOfLoad && refuses && asked === 'look' && freeAt.every((at) => at > performance.now())
+  }
+  bucket.hold = () => {
+    if (!isOfLoad) return undefined
+
+    const now = performance.now()
+    const earliest = Math.min(...freeAt)
+    const endsAt = Math.max(earliest, now) + (typeof ms === 'number' ? ms : ms(++count))
+    freeAt[freeAt.indexOf(earliest)] = endsAt
+    return sleep(endsAt - now)
+  }
+
+  let deniedAt = Number.NEGATIVE_INFINITY
+  const server = createServer((request, response) => {
+    const isGet = request.method === 'GET' && /\/d\/[^?]+$/.test(request.url ?? '')
+    if (!isGet || deniesEveryMs === undefined || performance.now() < deniedAt + deniesEveryMs) {
+      return bucket.answer(request, response)
+    }
+    deniedAt = performance.now()
+    return sendError(response, 403, 'AccessDenied')
+  })
+  return await listen(server)
+}
+
+/** Runs a command of Paceline. `plan` is the text of plan.yaml. */
+export async function runKnown(line: string, bucket: KnownBucket, host: KnownHost = {}, plan = ''): Promise<Ran> {
+  hideClouds()
+  const port = await startKnownBucket(bucket)
+  await using cluster = await Cluster.create()
+  await writeFile(path.join(cluster.folder, 'plan.yaml'), plan)
+
+  const env = {
+    AWS_ACCESS_KEY_ID: CREDENTIALS.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: CREDENTIALS.secretAccessKey,
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${port}`,
+    NODE_OPTIONS: `--require ${JSON.stringify(fileURLToPath(new URL('known-host.cjs', import.meta.url)))}`,
+    PACELINE_TEST_HOST: JSON.stringify({ ...host, port }),
+  }
+  const program = cluster.command([...line.split(' '), '--out', 'submitter'], { env })
+  await program.ended
+  const printed = `${program.stderr}\n${program.stdout}`.replace(/\s+/g, ' ')
+  if (process.env.SHOW) console.log(line, plan, program.stderr, program.stdout)
+  const summary = (await cluster.summary().catch(() => expect.fail(printed))) as unknown as RunSummary
+
+  const measured = summary.stages.filter(({ sequence }) => summary.answers[0]?.sequences.includes(sequence))
+  const load = measured.findLast(({ ops }) => ops.length > 0) ?? measured.at(-1) ?? expect.fail(printed)
+  const rate = load.ops.reduce((sum, { opsPerSecond }) => sum + opsPerSecond, 0)
+  return { summary, printed, load, rate, codes: load.causes.map(({ code }) => code) }
+}
+
+/** Runs `paceline load` with gets of four objects, and these further flags. */
+export function loadGets(flags: string, bucket: KnownBucket, host: KnownHost = {}): Promise<Ran> {
+  return runKnown(`load ${TARGET} get --size 1k --count 4 --duration 3s ${flags}`, bucket, host)
+}
+
+/** Runs a plan of gets, whose stage has these further keys. It may count its operations, and any number of them may fail. */
+export function runGets(keys: string, bucket: KnownBucket, host: KnownHost = {}, agents = 1): Promise<Ran> {
+  const type = keys.includes('expected_tasks') ? 'hybrid' : 'execute'
+  const plan = `target: ${TARGET}
+prepare: { ensure_objects: [{ base_uri: d/, count: 4, size: 1KiB }] }
+workload: [{ op: get, path: "d/*" }]
+error_handling: { max_error_share: 1, measure_throttling: true }
+stages: [{ name: fill, type: prepare }, { name: get, type: ${type}, ${keys} }]`
+  return runKnown(`run plan.yaml --agents ${agents}`, bucket, host, plan)
+}
+
+/** The mocks allow about four times the rate after each advice, so twice the rate leaves room for a starved machine. */
+export function expectFaster(after: Ran, before: Ran): void {
+  expect(after.rate, after.printed).toBeGreaterThan(2 * before.rate)
+}
