@@ -3,6 +3,8 @@
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { SERVERS_FILE } from '../../results/folder/servers/records.ts'
+import { stageRowsIn } from '../../results/folder/stage-rows.ts'
+import { ClientRows, clientRowsOf } from '../../results/machines/clients.ts'
 import { MachineHistory } from '../../results/machines/history.ts'
 import { type ResultFolder, type RunSummary, readDecisions, readPerf, serverBatchesIn } from '../../results/mod.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
@@ -23,7 +25,7 @@ export interface PageFolder extends ResultFolder {
 }
 
 type Run = Pick<ResultFolder, 'summary' | 'decisions' | 'perf'>
-type Sink = { add(side: Side, row: MachineRow): void }
+type Sink = (side: Side, row: MachineRow) => void
 
 /** The table of the newest page. The last screen has the same table, and a second pass over a long run would take minutes. */
 let newest: { readonly version: string; readonly shown: ShownMachines | undefined } | undefined
@@ -62,14 +64,18 @@ export async function readMeasuredRows(dir: string, run: Run, history?: MachineH
   for (const time of stages.flatMap(({ from, until }) => [from, until])) history?.cutAt(time)
 
   const measured = new MeasuredMachines(summary, stages)
-  const add: Sink['add'] = (side, row) => {
+  const add = onFirstClock(stages, (side, row) => {
     measured.add(side, row)
     history?.[side].add(row)
-  }
-  return measured.rows(await readServers(dir, summary, stages, { add }, history))
+  })
+  for (const row of clientRowsOf(summary, run.perf)) add('clients', row)
+  return measured.rows(await readServers(dir, summary, stages, add, history))
 }
 
-/** Returns these windows of a run with what its machines did in them. Throws ResultsError. */
+/**
+ * Returns these windows of a run with what its machines did in them. Without `--servers`, it returns them as they are: the clients' figures
+ * alone aren't worth a pass over the rows of each agent. Throws ResultsError.
+ */
 export async function withMachinesInWindows(
   dir: string,
   { summary, decisions }: Omit<Run, 'perf'>,
@@ -77,7 +83,16 @@ export async function withMachinesInWindows(
 ): Promise<Windows> {
   const stages = timedStagesOf(summary, decisions)
   const machines = new WindowMachines(windows, stages)
-  return machines.windows(await readServers(dir, summary, stages, machines))
+  const add = onFirstClock(stages, (side, row) => machines.add(side, row))
+  const servers = await readServers(dir, summary, stages, add)
+  if (servers.length === 0) return windows
+
+  const clients = new ClientRows(summary)
+  for await (const rows of stageRowsIn(dir, summary, 'agents')) {
+    for (const row of rows.flatMap((one) => clients.add(one.row) ?? [])) add('clients', row)
+  }
+  for (const row of clients.finish()) add('clients', row)
+  return machines.windows(servers)
 }
 
 /** Hands the servers' rows to `sink`, and their gaps to `history`. Returns the names of all servers, also of those without a row. */
@@ -94,7 +109,7 @@ async function readServers(
   for await (const { names, rows, gaps, damagedLines } of serverBatchesIn(dir, summary)) {
     servers = names
     history?.servers.expect(names)
-    for (const row of rows) sink.add('servers', { ...row, endedAt: row.endedAt + shiftAt(row.endedAt) })
+    for (const row of rows) sink('servers', row)
     if (history === undefined) continue
 
     history.damagedLines += damagedLines
@@ -102,6 +117,12 @@ async function readServers(
       history.addGap({ ...gap, from: gap.from + shiftAt(gap.from), until: gap.until + shiftAt(gap.until) })
   }
   return servers
+}
+
+/** Returns a sink that moves each row to the clock of the first leader, and hands it to `sink`. */
+function onFirstClock(stages: readonly TimedStage[], sink: Sink): Sink {
+  const shiftAt = shiftsOf(stages)
+  return (side, row) => sink(side, { ...row, endedAt: row.endedAt + shiftAt(row.endedAt) })
 }
 
 /** A row has the clock of the leader that started its stage. Returns a function that tells what to add to such a time, ms. */

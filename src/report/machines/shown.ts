@@ -41,7 +41,7 @@ export function shownMachines(rows: readonly MeasuredRow[]): ShownMachines | und
 }
 
 /** Returns the columns for which any of these rows has a figure. */
-export function knownColumns(all: readonly RowFigures[]): MachineColumn[] {
+function knownColumns(all: readonly RowFigures[]): MachineColumn[] {
   return ALL_COLUMNS.filter(({ valueIn }) => all.some((figures) => valueIn(figures) !== null))
 }
 

@@ -6,7 +6,6 @@ import type { WindowFigures, WindowPart, Windows } from '../window/types.ts'
 import { type OwnTime, ownTimesOf } from './own-times.ts'
 import { rowFiguresOf } from './row-figures.ts'
 import { lacksOf } from './sentences.ts'
-import { knownColumns } from './shown.ts'
 import { MachineTallies, MachineTally } from './tally.ts'
 import type { RowFigures, Side } from './types.ts'
 
@@ -59,7 +58,6 @@ export class WindowMachines {
     const stageLacksWork = this.#stages.get(part.sequence)?.summary.missing.length !== 0
     const window = figuresIn(own, lacksWork ? null : part.window, servers)
     const whole = figuresIn(ofStage, stageLacksWork ? null : part.whole, servers)
-    if (servers.length === 0 && knownColumns([window, whole]).length === 0) return part
 
     const lacks = window.servers === null ? [] : lacksOf(window.servers).map(([what, so]) => `${what}. ${so}.`)
     return { ...part, machines: { window, whole }, notes: [...part.notes, ...lacks] }

@@ -56,7 +56,7 @@ export interface WindowPart extends ComparedFigures, Span {
   readonly gaps: readonly Gap[]
   /** Only if the iteration has several. */
   readonly loads: readonly LoadInWindow[]
-  /** For all its loads together. Missing if no counter of a machine is known, and no server was named. */
+  /** For all its loads together. Only in a run with `--servers`. */
   readonly machines?: { readonly window: RowFigures; readonly whole: RowFigures }
   readonly notes: readonly string[]
 }

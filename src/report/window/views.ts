@@ -57,7 +57,7 @@ function tableOf(part: WindowPart): Table {
 
 /** None in a run without `--servers`. */
 function machineLinesOf({ machines }: WindowPart, look: TableOptions): string[] {
-  if (machines?.whole.servers == null) return []
+  if (machines === undefined) return []
 
   const rows = Object.entries({ window: machines.window, 'whole stage': machines.whole })
   const columns = briefColumns([machines.window, machines.whole])
