@@ -75,6 +75,7 @@ export {
   rewindResults,
 } from './folder/rebuild.ts'
 export { Recorder } from './folder/recorder.ts'
+export { joinServerFiles } from './folder/servers/join-files.ts'
 export { type ServerBatch, serverBatchesIn } from './folder/servers/read-servers.ts'
 export { type ClockComparison, SERVERS_FILE, type ServerGap, type ServerRecord } from './folder/servers/records.ts'
 export { ServerFile } from './folder/servers/server-file.ts'

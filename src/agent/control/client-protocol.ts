@@ -42,6 +42,8 @@ const requestSchema = z.discriminatedUnion('type', [
   /** Follow the plan of a submission, or the current one (null). */
   z.object({ type: z.literal('follow'), submission: z.string().max(128).nullable(), after: sequence }),
   z.object({ type: z.literal('status') }),
+  /** The node answers with its `clock`. */
+  z.object({ type: z.literal('clock') }),
   /** The node answers with the `editions` that it holds of this agent's processes in a stage, each with all its samples. */
   z.object({ type: z.literal('editions'), uid: name, sequence, name }),
   /** The node tries the port of each of these peers with a large message, and answers with `paths`. */
@@ -226,6 +228,8 @@ const documentSchema = z.discriminatedUnion('type', [
   /** Answer to an abort while plans are only waiting for agents: they are cancelled. */
   z.object({ type: z.literal('withdrawn') }),
   z.object({ type: z.literal('status'), status: peerStatus }),
+  /** The node's time in Unix ms, and the leader's clock minus its own, if it knows that. */
+  z.object({ type: z.literal('clock'), now: z.number().min(0).max(1e15), leaderOffsetMs: z.number().nullable() }),
   z.object({ type: z.literal('paths'), trials: z.array(pathTrial) }),
   /** The request failed; the stream ends. */
   z.object({ type: z.literal('error'), code: z.string(), message: z.string(), exit: z.number().int() }),

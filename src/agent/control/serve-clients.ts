@@ -1,7 +1,7 @@
 /** The node's side of the client protocol: reads one request from each stream and answers it. */
 
 import type { SubmitOutcome } from '../../barrier/mod.ts'
-import { type ClientChannel, type Mesh, MeshError } from '../../mesh/mod.ts'
+import { type ClientChannel, type Mesh, MeshError, now } from '../../mesh/mod.ts'
 import { parsePlan, toPlanSpec } from '../../plan/mod.ts'
 import { startSpreadErrorOf, startSpreadOf } from '../../results/figures/start-spread.ts'
 import { withNote } from '../../results/mod.ts'
@@ -116,6 +116,10 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
       return await sendLast(channel, { type: 'paths', trials: (await options.mesh.tryPaths?.(request.peers)) ?? [] })
     case 'editions':
       return await sendLast(channel, { type: 'editions', editions: options.feed.editionsOf(request) })
+    case 'clock': {
+      const leaderOffsetMs = options.mesh.status().clock?.offsetMs ?? null
+      return await sendLast(channel, { type: 'clock', now: now(), leaderOffsetMs })
+    }
     case 'status':
       return await sendLast(channel, { type: 'status', status: peerStatus(options) })
   }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlanRef, PlanStatus } from '../../barrier/mod.ts'
 import type { Outline } from '../../criteria/mod.ts'
 import { now, type PeerInfo } from '../../mesh/mod.ts'
+import type { MachineHistory } from '../../results/machines/history.ts'
 import type { Observation, PlanEnd, ResultFolder } from '../../results/mod.ts'
 import { compareNames } from '../../shared/names.ts'
 import { type AskedMesh, agentsOf, askPeer } from '../control/ask-peers.ts'
@@ -115,6 +116,11 @@ export class CommandPages implements Standpoint {
     this.#observed.set(key, document)
     this.#term = Math.max(this.#term, document.observation.term ?? 0)
     this.#pages.take(document)
+  }
+
+  /** What the clients and the servers did. The command adds what it reads from the servers. */
+  get machines(): MachineHistory {
+    return this.#pages.watch.machines
   }
 
   outline(plan: PlanRef, outline: Outline): void {

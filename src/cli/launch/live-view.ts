@@ -82,6 +82,8 @@ export class LiveView {
           if (document.type !== 'decision' || document.decision.kind !== 'start') return
           pages.outline(document.decision.plan, describedOutline(plan, document.decision.members))
         }),
+      takeServerRow: (row) => this.#safely(() => pages.machines.servers.add(row)),
+      takeServerGap: (gap) => this.#safely(() => pages.machines.addGap(gap)),
       overruled: (sequence) => this.#safely(() => pages.overruled(sequence)),
     }
   }

@@ -62,6 +62,7 @@ import { longestRunMs } from './longest-run.ts'
 import { lostHostNotice } from './lost-host.ts'
 import { explainRefusal } from './missing-agents.ts'
 import { ResumeCheck } from './resume/checking.ts'
+import { type ServerReading, type ServerWatcher, takeOverServerRows } from './server-reading.ts'
 import { QUIT_BY_HAND, type SessionEnd } from './session-end.ts'
 import type { StopSignals } from './signals.ts'
 import { checksSpaceOfRate, spaceWarningOf } from './space-warning.ts'
@@ -73,7 +74,7 @@ const MAY_HAVE_FINISHED =
   '. If only this machine was cut off, they may have finished it: look into their own result folders'
 
 /** Gets what the followed agents tell, as `followPlan` passes it on. Must not throw. */
-export interface Watcher {
+export interface Watcher extends ServerWatcher {
   take(document: NodeDocument, from: PeerInfo): void
   overruled(sequence: number): void
 }
@@ -100,6 +101,8 @@ export interface SessionOptions {
   readonly stopReason?: string
   readonly onView?: (view: PlanView) => void
   readonly watcher?: Watcher | undefined
+  /** The machines of `--servers`. The session finishes their reading. */
+  readonly servers?: ServerReading | null | undefined
   /** Agents that can't be reached are looked for as long as the plan can run, not just for a minute. */
   readonly isPatient: boolean
   /** Ctrl-C before the plan is accepted quits at once (the peers are our own). */
@@ -113,6 +116,7 @@ export interface SessionOptions {
 
 /** After the first Ctrl-C, a command that only watches waits this long for its result folder, ms. */
 const QUIT_WRITES_MS = 10_000
+const QUIT_SERVERS_MS = 1000
 
 /**
  * Submits a plan to the mesh, or attaches to one, shows its progress, and writes its result folder. Resolves to how the plan ended, or to
@@ -180,6 +184,13 @@ class Session {
       abort.abort(this.#options.stopReason ?? (signal === 'SIGINT' ? QUIT_BY_HAND.reason : 'cancelled by a signal'))
       void this.#tellAwaited()
     })
+    const { servers, watcher } = this.#options
+    servers?.follow({
+      mesh,
+      watcher,
+      folder: () => this.#recorder.results?.dir ?? null,
+      tell: (line) => this.#tell(line),
+    })
     const note = JSON.stringify(this.#options.noted?.note ?? { origin: { version: ownVersion() } })
     const following = followPlan({
       mesh,
@@ -195,7 +206,8 @@ class Session {
       onDocument: (document, from) => {
         if (hasEnded) return
         this.#take(document, from.peerId)
-        this.#options.watcher?.take(document, from)
+        watcher?.take(document, from)
+        servers?.take(document, from)
       },
       onOverruled: (sequence) => this.#goBack(sequence),
       onSilent: (names) => {
@@ -224,6 +236,8 @@ class Session {
     } finally {
       hasEnded = true
       this.#commands.cancel()
+      // A session that ends without results doesn't wait for the servers, nor long for a disk.
+      if (servers) await atMost(QUIT_SERVERS_MS, servers.finish(Promise.resolve()))
       this.#display.close()
       void this.#recorder.closeEditions()
     }
@@ -572,7 +586,10 @@ class Session {
       })
     }
     const results = this.#recorder.results
+    const { servers, signals, attachedTo } = this.#options
+    await servers?.finish(signals.second)
     if (results === null) return this.#inMemory(end)
+    if (attachedTo !== null) await takeOverServerRows(results.dir)
     for (const report of this.#undelivered()) results.addUndelivered(report)
     try {
       await this.#recorder.closeEditions()

@@ -8,6 +8,7 @@ import { PacelineError } from '../../../shared/errors.ts'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
 import { removePartial } from '../../session/partial-results.ts'
+import { takeOverServerRows } from '../../session/server-reading.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { say } from '../../terminal/say.ts'
 import type { FoundRun } from './find-run.ts'
@@ -54,6 +55,7 @@ export async function collectResults(
     throw error
   }
 
+  await takeOverServerRows(dir)
   const end = { ...(await endOfFolder(dir)), planId: await planIdOn(most.at) }
   if (begun === null && most.earlier !== null && most.earlier !== dir && !isDecided(end)) {
     const names = nameHosts(written.map(({ at }) => at.name))

@@ -93,18 +93,22 @@ export function readHostList(text: string, place = ''): string[] {
   if ('fault' in expanded) throw badHosts(`${place}${expanded.fault}`)
 
   for (const name of expanded.names) {
-    const { host, port } = destinationOf(name)
-    if (/[[\]]/.test(host)) throw badHosts(`${place}"${name}" is not a range such as node[01-16]`)
     if (/^\.{0,2}\//.test(name)) throw badHosts(`${place}"${name}" is a path; for a file of hosts, use --hosts-file`)
-    // An IPv6 address has more colons.
-    if (host === '' || /^[^:]*:[^:]*$/.test(host)) {
-      throw badHosts(`${place}"${name}" is not the name of a host; write HOST, USER@HOST or USER@HOST:PORT`)
-    }
-    if (port !== null && (port < 1 || port > PORT_MAX)) {
-      throw badHosts(`${place}the port in "${name}" must be from 1 to ${PORT_MAX}`)
-    }
+    const fault = faultOfHost(name)
+    if (fault !== null) throw badHosts(`${place}${fault}`)
   }
   return expanded.names
+}
+
+/** Says what is wrong with one host of a list whose ranges are expanded. Null if nothing is. */
+export function faultOfHost(name: string): string | null {
+  const { host, port } = destinationOf(name)
+  if (/[[\]]/.test(host)) return `"${name}" is not a range such as node[01-16]`
+  // An IPv6 address has more colons.
+  if (host === '' || /^[^:]*:[^:]*$/.test(host)) {
+    return `"${name}" is not the name of a host; write HOST, USER@HOST or USER@HOST:PORT`
+  }
+  return port !== null && (port < 1 || port > PORT_MAX) ? `the port in "${name}" must be from 1 to ${PORT_MAX}` : null
 }
 
 export interface Destination {

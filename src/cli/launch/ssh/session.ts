@@ -5,8 +5,7 @@
 
 import { EventEmitter, once } from 'node:events'
 import { connect } from 'node:net'
-import { PassThrough, type Writable } from 'node:stream'
-import { text } from 'node:stream/consumers'
+import { PassThrough, type Readable, type Writable } from 'node:stream'
 import { unlessAborted } from '../../../shared/system/at-most.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Script } from '../remote/host.ts'
@@ -17,6 +16,9 @@ export const SSH_FAILED = 255
 
 /** Some callers never read the output, which then only has the greeting of a login shell. */
 const UNREAD_BYTES = 1024 ** 2
+
+/** Only the last lines of errors say why a session ended. */
+const STDERR_CHARS_MAX = 64 * 1024
 
 export interface Request {
   readonly flags: readonly string[]
@@ -74,7 +76,7 @@ export class Session extends EventEmitter implements Script {
       const output = this.#passOn(printed?.(client) ?? client.stdout, connection, stop)
       const [[code], stderr] = await unlessAborted(
         stop,
-        Promise.all([once(client, 'exit'), text(client.stderr), output]),
+        Promise.all([once(client, 'exit'), lastTextOf(client.stderr), output]),
       )
       connection.heard()
       return { outcome: code === SSH_FAILED && !this.hasAnswer ? outcomeOf(stderr) : 'ended', code, stderr }
@@ -136,6 +138,13 @@ export class Session extends EventEmitter implements Script {
     // As with a process, listeners get the output first.
     setImmediate(() => this.emit('close', code))
   }
+}
+
+/** A host may print errors without end. */
+async function lastTextOf(stderr: Readable): Promise<string> {
+  let last = ''
+  for await (const text of stderr.setEncoding('utf8')) last = (last + text).slice(-STDERR_CHARS_MAX)
+  return last
 }
 
 function outcomeOf(stderr: string): Tried['outcome'] {

@@ -58,6 +58,8 @@ class Placer {
   #clock: ClockComparison | null = null
   /** By server: the end of its last row. */
   readonly #endedAt = new Map<string, number>()
+  /** The same when the current command began. */
+  #endedEarlier = new Map<string, number>()
   /** By server: its last gap, with the `from` of the file and the placed one. The clocks may be compared again while it lasts. */
   readonly #gapFrom = new Map<string, { readonly written: number; readonly placed: number }>()
   /** By server: the start of its first row that had no clock. */
@@ -93,6 +95,7 @@ class Placer {
   #begin(names: readonly string[]): void {
     this.#names = new Set([...new Set([...this.#names, ...names])].slice(0, SERVERS_MAX))
     this.#clock = null
+    this.#endedEarlier = new Map(this.#endedAt)
   }
 
   /** The clock of an agent without results says nothing about the leader's. */
@@ -109,11 +112,12 @@ class Placer {
     return Math.round(ofAgent + (lead?.offsetMs ?? 0))
   }
 
-  /** None if an earlier row has most of its time: two commands may have read the same server. */
+  /** None if an earlier command has read most of its time, or if it is out of order. */
   #placedRow({ name, endedAt: written, sample }: MachineRow): MachineRow[] {
     const endedAt = this.#placed(written)
     const middle = endedAt - sample.seconds * 500
-    if (middle < (this.#endedAt.get(name) ?? Number.NEGATIVE_INFINITY)) return []
+    if (middle < (this.#endedEarlier.get(name) ?? Number.NEGATIVE_INFINITY)) return []
+    if (endedAt <= (this.#endedAt.get(name) ?? Number.NEGATIVE_INFINITY)) return []
 
     this.#endedAt.set(name, endedAt)
     return [{ name, endedAt, sample }]

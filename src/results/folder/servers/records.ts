@@ -49,7 +49,13 @@ const TIME_MAX = 8.64e15
 
 const time = z.number().min(0).max(TIME_MAX)
 const amount = z.number().min(0).max(1e21)
-const name = z.string().min(1).max(NAME_CHARS_MAX).transform(printable)
+/** Escapes make a text longer. */
+const text = (most: number) =>
+  z
+    .string()
+    .max(most)
+    .transform((raw) => printable(raw).slice(0, most).toWellFormed())
+const name = text(NAME_CHARS_MAX).refine((one) => one !== '')
 
 const linkSchema = z.object({
   name,
@@ -92,7 +98,7 @@ const recordSchema: z.ZodType<ServerRecord> = z.discriminatedUnion('type', [
       name,
       from: time,
       until: time,
-      reason: z.string().max(REASON_CHARS_MAX).transform(printable),
+      reason: text(REASON_CHARS_MAX),
     })
     .refine(({ from, until }) => from <= until),
 ])
@@ -104,6 +110,11 @@ export function parseServerLine(line: string): ServerRecord | null {
   } catch {
     return null
   }
+}
+
+/** Returns a sample as a reader of the file would get it. Null if it is beyond the limits of a row. */
+export function checkedSample(sample: MachineSample): MachineSample | null {
+  return sampleSchema.safeParse(sample).data ?? null
 }
 
 /** Differences of seconds have long tails, such as 0.30000000000000004. */

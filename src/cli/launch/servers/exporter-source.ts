@@ -1,0 +1,105 @@
+/** Reads a server through the URL of its node_exporter. */
+
+import http, { type IncomingMessage } from 'node:http'
+import https from 'node:https'
+import { unlessAborted } from '../../../shared/system/at-most.ts'
+import { describeFailure } from '../../../shared/system/failure.ts'
+import { exporterReadingIn } from '../../../work/machines/exporter.ts'
+import { countedOnce } from '../../../work/machines/stacks.ts'
+import { REPLY_BYTES_MAX, type Reply, type Source, TOO_LARGE } from './source.ts'
+
+const HEADERS = { accept: 'text/plain;version=0.0.4', 'accept-encoding': 'identity' }
+
+/** The kernel computes the time of the boot from its clock, so a correction of the clock moves it a little. */
+const SAME_BOOT_SECONDS = 2
+
+const CAUSES: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'it refused the connection; check the port, and that node_exporter runs',
+  ECONNRESET: 'it closed the connection',
+  ENOTFOUND: "its name wasn't found",
+}
+
+/** Asks over one connection that stays open. It uses no proxy, and follows no redirect. */
+export class ExporterSource implements Source {
+  readonly #url: URL
+  readonly #client: typeof http | typeof https
+  readonly #agent: http.Agent
+  #boot: { readonly id: string; readonly seconds: number } | null = null
+
+  constructor(url: URL) {
+    this.#url = url
+    this.#client = url.protocol === 'https:' ? https : http
+    this.#agent = new this.#client.Agent({ keepAlive: true })
+  }
+
+  async connect(): Promise<void> {}
+
+  async read(signal: AbortSignal): Promise<Reply> {
+    const body = await this.#get(signal).catch((error: unknown) => {
+      const { code, message } = describeFailure(error)
+      throw signal.aborted ? signal.reason : new Error(CAUSES[code] ?? (message || code))
+    })
+
+    const { hasRepeats, bootSeconds, atSeconds, ...all } = exporterReadingIn(body.toString('utf8'))
+    if (hasRepeats)
+      throw new Error('its reply has the counters of several machines; give the URL of each node_exporter')
+    if ((all.cores ?? all.disks ?? all.links) === undefined) {
+      throw new Error(
+        "its reply has no counters of node_exporter, such as node_cpu_seconds_total; check the URL's port and path",
+      )
+    }
+    const counted = countedOnce({ ...all, atSeconds: 0 })
+    return { ...counted, atSeconds, bootId: this.#bootIdOf(bootSeconds), bytes: body.length }
+  }
+
+  #bootIdOf(seconds: number | undefined): string | undefined {
+    if (seconds === undefined) return this.#boot?.id
+
+    const same = this.#boot !== null && Math.abs(seconds - this.#boot.seconds) <= SAME_BOOT_SECONDS ? this.#boot : null
+    this.#boot = { id: same?.id ?? `${this.#url.href} ${seconds}`, seconds }
+    return this.#boot.id
+  }
+
+  async #get(signal: AbortSignal): Promise<Buffer> {
+    const request = this.#client.get(this.#url, { agent: this.#agent, headers: HEADERS })
+    const body = new Promise<Buffer>((resolve, reject) => {
+      request.on('error', reject).once('response', (response) => bodyOf(response).then(resolve, reject))
+    })
+    try {
+      return await unlessAborted(signal, body)
+    } catch (error) {
+      request.destroy()
+      // A server may close an idle connection just when it is used again.
+      if (request.reusedSocket && describeFailure(error).code === 'ECONNRESET') return await this.#get(signal)
+      throw error
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#agent.destroy()
+  }
+}
+
+function bodyOf(response: IncomingMessage): Promise<Buffer> {
+  const { statusCode = 0 } = response
+  const chunks: Buffer[] = []
+  let bytes = 0
+  return new Promise((resolve, reject) => {
+    response.on('error', reject)
+    if (statusCode !== 200) return reject(new Error(refusalOf(statusCode)))
+
+    response.on('data', (chunk: Buffer) => {
+      bytes += chunk.length
+      if (bytes > REPLY_BYTES_MAX) reject(new Error(TOO_LARGE))
+      else chunks.push(chunk)
+    })
+    response.once('end', () => resolve(Buffer.concat(chunks)))
+  })
+}
+
+function refusalOf(status: number): string {
+  const answered = `it answered with the status ${status}`
+  if (status >= 300 && status < 400) return `${answered}, and Paceline follows no redirect; give the final URL`
+  if (status === 401 || status === 403) return `${answered}, and Paceline sends no password; read this server over SSH`
+  return status === 404 ? `${answered}; node_exporter's path is usually /metrics` : answered
+}

@@ -1,0 +1,212 @@
+/** Turns the replies of one server into rows and gaps. */
+
+import { checkedSample, REASON_CHARS_MAX } from '../../../results/folder/servers/records.ts'
+import type { ServerRecord } from '../../../results/mod.ts'
+import { describeFailure } from '../../../shared/system/failure.ts'
+import { printable } from '../../../shared/width.ts'
+import { sampleBetween } from '../../../work/machines/reading.ts'
+import type { Reply, Source } from './source.ts'
+
+/** How long a server may take, ms. */
+export interface Patience {
+  readonly replyMs: number
+  /** For a server that has missed `replyMs` before, and for the first reply. */
+  readonly slowReplyMs: number
+  /** Logins through a jump host take turns. */
+  readonly loginMs: number
+  /** After the first failure in a row, the next reading isn't delayed. After each further one, the pause grows by this. */
+  readonly pauseMs: number
+}
+
+export const PATIENCE: Patience = { replyMs: 3000, slowReplyMs: 10_000, loginMs: 60_000, pauseMs: 1000 }
+const PAUSES_MAX = 10
+
+/** If this process was too busy to take a reply, that reply still gets this long. */
+const GRACE_MS = 100
+/** /proc/uptime has steps of 10 ms, and two clocks drift apart. */
+const CLOCK_SLACK_MS = 20
+const CLOCK_DRIFT = 0.001
+/** Linux counts the time of its cores in steps of 10 ms. */
+const ROW_MS_MIN = 100
+const STANDSTILL_MS = 500
+
+/** A reply, with the times of the request and the answer. `at`, between them, is when the server has read its counters. All are Unix ms. */
+interface Timed {
+  readonly reply: Reply
+  readonly askedAt: number
+  readonly answeredAt: number
+  readonly at: number
+}
+
+export type RowOrGap = Extract<ServerRecord, { type: 'row' | 'gap' }>
+
+/** Reads one server, one request at a time. A failure begins a gap, which lasts until a reading succeeds. */
+export class Server {
+  readonly name: string
+  /** The size of its last reply. */
+  replyBytes = 0
+  /** Changes when the server restarts. */
+  bootId: string | undefined
+  readonly #source: Source
+  readonly #onRecord: (record: RowOrGap) => void
+  readonly #patience: Patience
+  readonly #closed = new AbortController()
+  /** The start of the next row. Null in a gap. */
+  #last: Timed | null = null
+  #gap: { readonly from: number; readonly reason: string } | null = null
+  #reading: { readonly askedAt: number; readonly over: Promise<void> } | null = null
+  #isSlow = false
+  #failures = 0
+  #nextTryAt = 0
+
+  constructor(name: string, source: Source, onRecord: (record: RowOrGap) => void, patience: Patience = PATIENCE) {
+    this.name = name
+    this.#source = source
+    this.#onRecord = onRecord
+    this.#patience = patience
+  }
+
+  /** Reads the server for the first time. Returns why that has failed, or null. `loginMs` replaces the usual limit. */
+  async check(loginMs: number = this.#patience.loginMs): Promise<string | null> {
+    try {
+      this.bootId = (await this.#ask(loginMs, this.#patience.slowReplyMs)).reply.bootId
+      return null
+    } catch (error) {
+      return reasonOf(error)
+    }
+  }
+
+  /** Begins a reading, unless one is under way or the server has a pause. Resolves when that reading is over, and never rejects. */
+  async read(): Promise<void> {
+    this.#tellGap(Date.now())
+    if (this.#reading === null && performance.now() >= this.#nextTryAt && !this.#closed.signal.aborted) {
+      this.#reading = { askedAt: Date.now(), over: this.#readOnce() }
+    }
+    await this.#reading?.over
+  }
+
+  get hasGap(): boolean {
+    return this.#gap !== null
+  }
+
+  async #readOnce(): Promise<void> {
+    const { replyMs, slowReplyMs, loginMs, pauseMs } = this.#patience
+    const begunAt = Date.now()
+    try {
+      const timed = await this.#ask(loginMs, this.#isSlow ? slowReplyMs : replyMs)
+      if (!this.#closed.signal.aborted) this.#take(timed)
+      this.#failures = 0
+    } catch (error) {
+      if (this.#closed.signal.aborted) return
+      this.#nextTryAt = performance.now() + Math.min(this.#failures, PAUSES_MAX) * pauseMs
+      this.#failures += 1
+      this.#gap ??= { from: this.#last?.at ?? begunAt, reason: reasonOf(error) }
+      this.#last = null
+      this.#tellGap(Date.now())
+    } finally {
+      this.#reading = null
+    }
+  }
+
+  async #ask(loginMs: number, replyMs: number): Promise<Timed> {
+    await this.#within(loginMs, (signal) => this.#source.connect(signal))
+    const askedAt = Date.now()
+    const reply = await this.#within(replyMs, (signal) => this.#source.read(signal))
+    const answeredAt = Date.now()
+    this.replyBytes = reply.bytes
+    return { reply, askedAt, answeredAt, at: Math.round((askedAt + answeredAt) / 2) }
+  }
+
+  async #within<T>(ms: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    const stop = new AbortController()
+    const onClosed = (): void => stop.abort(this.#closed.signal.reason)
+    this.#closed.signal.throwIfAborted()
+    this.#closed.signal.addEventListener('abort', onClosed)
+    let timer = setTimeout(() => {
+      timer = setTimeout(() => {
+        this.#isSlow = true
+        stop.abort(new Error(`it didn't answer within ${ms / 1000} s`))
+      }, GRACE_MS)
+    }, ms)
+    try {
+      return await work(stop.signal)
+    } finally {
+      clearTimeout(timer)
+      this.#closed.signal.removeEventListener('abort', onClosed)
+    }
+  }
+
+  /** Throws if the reply can't be used. */
+  #take(timed: Timed): void {
+    const [last, { bootId }] = [this.#last, timed.reply]
+    const hasRestarted = bootId !== undefined && this.bootId !== undefined && bootId !== this.bootId
+    this.bootId = bootId ?? this.bootId
+    if (hasRestarted) this.#gap = { from: this.#gap?.from ?? last?.at ?? timed.askedAt, reason: 'it restarted' }
+
+    if (last === null || hasRestarted) {
+      this.#tellGap(timed.at)
+      this.#gap = null
+      this.#last = timed
+    } else {
+      this.#takeRow(last, timed)
+    }
+  }
+
+  #takeRow(last: Timed, timed: Timed): void {
+    const ms = msBetween(last, timed)
+    // The next reading makes the row.
+    if (ms >= 0 && ms < ROW_MS_MIN) return
+    if (ms >= STANDSTILL_MS && isSame(last.reply, timed.reply)) {
+      throw new Error('its counters stood still, as if a cache had answered')
+    }
+
+    const between = sampleBetween(
+      { ...last.reply, bootId: '', atSeconds: 0 },
+      { ...timed.reply, bootId: '', atSeconds: ms / 1000 },
+    )
+    if (between === null) throw new Error("this machine's clock was set back")
+
+    const sample = checkedSample(between)
+    if (sample === null) throw new Error('its counters are beyond the limits of a row')
+    if ((sample.cpu ?? sample.disks ?? sample.links) === undefined) throw new Error('its counters were reset')
+
+    const at = Math.round(Math.min(Math.max(last.at + ms, timed.askedAt), timed.answeredAt))
+    this.#last = { ...timed, at }
+    this.#onRecord({ type: 'row', name: this.name, endedAt: at, sample })
+  }
+
+  #tellGap(until: number): void {
+    if (this.#gap === null || this.#closed.signal.aborted) return
+    this.#onRecord({ type: 'gap', name: this.name, ...this.#gap, until: Math.max(until, this.#gap.from) })
+  }
+
+  /** Ends the reading for good. A request that has had no answer for `overdueMs` leaves a gap. */
+  async close(overdueMs: number): Promise<void> {
+    const askedAt = this.#reading?.askedAt ?? Number.POSITIVE_INFINITY
+    if (Date.now() - askedAt >= overdueMs) {
+      this.#gap ??= { from: this.#last?.at ?? askedAt, reason: "it didn't answer before the end of the run" }
+    }
+    this.#tellGap(Date.now())
+    this.#closed.abort(new Error('the reading has ended'))
+    await this.#source.close()
+  }
+}
+
+/** The server's own clock isn't blurred by the network. It counts if it fits the times of the requests, because somebody may have set it. */
+function msBetween(before: Timed, after: Timed): number {
+  const own = 1000 * ((after.reply.atSeconds ?? Number.NaN) - (before.reply.atSeconds ?? Number.NaN))
+  const slack = CLOCK_SLACK_MS + CLOCK_DRIFT * own
+  const fits = own >= after.askedAt - before.answeredAt - slack && own <= after.answeredAt - before.askedAt + slack
+  return fits && own > 0 ? Math.max(1, Math.round(own)) : after.at - before.at
+}
+
+/** On a machine that runs, the clock and the times of the cores go on, even if it is idle. */
+function isSame(before: Reply, after: Reply): boolean {
+  if (before.atSeconds !== after.atSeconds || after.cores === undefined) return false
+  return [...after.cores].every(([core, { total }]) => before.cores?.get(core)?.total === total)
+}
+
+/** The message may quote the server. */
+function reasonOf(error: unknown): string {
+  return printable(describeFailure(error).message.slice(0, REASON_CHARS_MAX)).slice(0, REASON_CHARS_MAX).toWellFormed()
+}
