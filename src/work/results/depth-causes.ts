@@ -21,15 +21,16 @@ export type JobEnds = {
   readonly bytesPerSecond?: number
 }
 
+/** The values may come from a damaged report, so each is made a number first. */
 function describeJobEnds(ends: JobEnds): { ends: string; rate: string; last: string } {
   const { firstSeconds, lastSeconds, opsPerSecond, bytesPerSecond = 0 } = ends
-  const throughput = formatThroughput(bytesPerSecond / 2 ** 20)
+  const throughput = formatThroughput(Number(bytesPerSecond) / 2 ** 20)
   return {
-    ends: `from ${formatSeconds(firstSeconds)} to ${formatSeconds(lastSeconds)}`,
+    ends: `from ${formatSeconds(Number(firstSeconds))} to ${formatSeconds(Number(lastSeconds))}`,
     rate:
       opsPerSecond === undefined
         ? 'the rate while all were working is unknown'
-        : `while all were working, they reached ${formatRate(opsPerSecond)} ops/s (${throughput})`,
+        : `while all were working, they reached ${formatRate(Number(opsPerSecond))} ops/s (${throughput})`,
     last: describeLastJob(ends),
   }
 }
