@@ -60,6 +60,14 @@ describe('no request falls within the command', () => {
     expect(load.stderr).toContain(`Before each step, this runs here: ${scene.text}`)
   })
 
+  it('a neighbour waits for it too', async () => {
+    await using scene = await CommandScene.create()
+    const beside = ['--beside', 'put --size 4k --io-rate 20,40']
+    const load = scene.load([...`get ${SMALL} --duration 500ms --repeat 2`.split(' '), ...beside])
+    expectOnceBeforeEachStep(scene, await summaryOf(load), 6)
+    expect(scene.runs.filter(({ after }) => after.some((text) => /^PUT .*neighbour.*obj_/.test(text)))).toHaveLength(4)
+  })
+
   it('agents list only after it, and for each step again', async () => {
     await using scene = await CommandScene.create(WITH_OBJECTS)
     const summary = await summaryOf(scene.load('get --existing --concurrency 1,2 --duration 300ms --agents 2'))
@@ -121,6 +129,24 @@ describe('no request falls within the command', () => {
     expect(summary.stages.at(-1)?.counted).toHaveLength(2)
   })
 
+  it('an agent comes back in the middle of the command', async () => {
+    await using scene = await CommandScene.create(WITH_OBJECTS)
+    const { cluster, env } = scene
+    scene.onCommand = async (number) => {
+      if (number !== 2) return
+      await cluster.kill('c')
+      const { pid } = cluster.start('c', { env, args: ['--allow', 's3://bucket/'] }).process
+      const isBack = (): boolean => cluster.of('leader.elected', 'c').some((event) => event.pid === pid)
+      await cluster.until('c is back', isBack, PATIENT.timeout)
+      await sleep(4000)
+    }
+    const stages = [{ ...THREE_STEPS, before: [scene.command] }]
+    const barrier = { type: 'majority', rejoin: '2m' }
+    const summary = await summaryOf(await submitToThree(scene, { ...GETS, barrier, stages }))
+    expectOnceBeforeEachStep(scene, summary, 3)
+    expect(summary.stages.at(-1)?.counted).toHaveLength(3)
+  })
+
   it.runIf(hasDeno)('on Deno', async () => {
     await using scene = await CommandScene.create()
     const load = scene.load(`get ${SMALL} --concurrency 1,2 --duration 300ms`, { runtime: 'deno' })
@@ -179,7 +205,7 @@ describe("the step doesn't run", () => {
 
     const program = await run(scene, { ...GETS, stages })
     expect((await summaryOf(program, 1)).verdict).toBe('failed')
-    expect(program.stdout).toMatch(/The step didn't run.*5 s/)
+    expect(program.stdout).toMatch(/The step didn't run.*stopped after 5000 ms \(its timeout\)/)
     expect(scene.runs).toMatchObject([{ during: [], after: [] }])
     await scene.runs[0]?.ended
   })

@@ -83,6 +83,7 @@ export interface Stage extends Prepare {
   depth?: number
   repeat?: number
   steps?: Steps
+  before?: { command: string; on: string }[]
   io_rate?: number
   /** Both in seconds. */
   duration?: number

@@ -23,6 +23,8 @@ export interface ExactLine {
   readonly notShared: boolean
   /** Missing: no --interval. */
   readonly intervalMs?: number
+  /** With --before-each, a file gets the name of each step. */
+  readonly stepFile?: string
 }
 
 const COMMON = ['get', 'put', 'put get', 'put get delete', 'delete', 'randread', 'read', 'put read']
@@ -70,6 +72,7 @@ export function exactLine(seed: number): ExactLine {
     agents,
     notShared: agents > 1 && random.chance(0.4),
     ...(seed % 3 === 1 && { intervalMs: 200 }),
+    ...(seed % 5 < 2 && { stepFile: 'steps.txt' }),
   }
 }
 
@@ -86,6 +89,7 @@ export function wordsOf({
   agents,
   notShared,
   intervalMs,
+  stepFile,
 }: ExactLine): string[] {
   const inK = (all: readonly number[]): string => all.map((bytes) => `${bytes / 1024}k`).join()
   const words = [
@@ -104,7 +108,8 @@ export function wordsOf({
     notShared && '--not-shared',
     intervalMs && `--interval ${intervalMs}ms`,
   ]
-  return words.filter(Boolean).join(' ').split(' ')
+  const command = stepFile === undefined ? [] : ['--before-each', `echo "$PACELINE_STAGE" >> ${stepFile}`]
+  return [...words.filter(Boolean).join(' ').split(' '), ...command]
 }
 
 const ALL_OPS =
@@ -135,6 +140,7 @@ const ANY_FLAGS = [
   ['--depth 2', '--depth 1,4'],
   ['--agents 2', '--agents 3', '--agents 1,3'],
   ['--interval 200ms'],
+  ['--before-each true'],
 ]
 
 /** Any phases with any flags, after the target. Most such lines can't work. */

@@ -26,6 +26,8 @@ const STAGES_MAX = 8
 const ATTEMPTS = 30
 /** Plans with written blocks have random numbers of their own, so a change to them leaves the other seeds as they are. */
 const BLOCK_SEEDS = 1_000_003
+/** The same for commands before stages. */
+const COMMAND_SEEDS = 2_000_003
 
 /** Some resemble the names of a plan. */
 const FOREIGN_NAMES = ['notes.txt', 'prepared-00000900.dat', 'obj_0123456789abcdef_01234567_1_2_0_0', '01/keep.bin']
@@ -48,7 +50,19 @@ export function generate(seed: number): Case {
   }
   if (random.chance(0.6)) given = withForeignObjects(given)
   if (random.chance(0.6)) given = withoutDeclaration(given)
-  return random.chance(0.4) ? withTwins(given) : given
+  if (random.chance(0.4)) given = withTwins(given)
+  return withCommands(new Prng(seed + COMMAND_SEEDS), given)
+}
+
+/** Stages with `before` are armed late, and list again. No process submits these plans, so an agent that isn't lost runs the commands. */
+function withCommands(random: Prng, given: Case): Case {
+  if (!random.chance(0.15)) return given
+
+  const agents = agentsOf(given).filter((agent) => agent !== given.loss?.agent)
+  const stages = given.plan.stages.map((stage) =>
+    random.chance(0.5) ? { ...stage, before: [{ command: 'true', on: random.pick(agents) }] } : stage,
+  )
+  return { ...given, plan: { ...given.plan, stages } }
 }
 
 /** The agents' markers must show that their mounts lead to one storage. */

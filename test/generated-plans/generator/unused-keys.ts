@@ -72,7 +72,7 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
   },
   {
     reason: 'They are about commands. Plans have custom stages instead.',
-    keys: { plan: 'before during', stage: 'before during', prepare: 'steps', cleanup: 'steps', agents: 'env' },
+    keys: { plan: 'before during', stage: 'during', prepare: 'steps', cleanup: 'steps', agents: 'env' },
   },
   {
     reason: 'Their verdict depends on the speed of the machine.',
