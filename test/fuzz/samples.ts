@@ -39,6 +39,7 @@ export const requests: readonly unknown[] = [
   { type: 'submit', yaml: 'target: file:///data/\n', agents: 3, submission: 's-12345678', after: -1 },
   { type: 'follow', submission: null, after: 2 },
   { type: 'status' },
+  { type: 'clock' },
   { type: 'abort', reason: 'by hand' },
 ]
 
@@ -54,6 +55,7 @@ export const answers: readonly unknown[] = [
   ),
   { type: 'progress', peer: '12D3KooWA', sequence: 2, progress: stageProgress },
   { type: 'leader', name: 'a' },
+  { type: 'clock', now: 1_700_000_000_000.5, leaderOffsetMs: -2 },
   { type: 'alive', leaderless: null },
   {
     type: 'alive',

@@ -22,6 +22,7 @@ import { cut, parse, randomAnswer } from '../io/stores/http/answers.ts'
 import type { Prng } from '../sim/prng.ts'
 import { mutateBytes, mutateDocument, mutateText } from './mutate.ts'
 import * as samples from './samples.ts'
+import { serverTargets } from './server-targets.ts'
 
 export interface Target {
   readonly name: string
@@ -217,4 +218,5 @@ export const targets: readonly Target[] = [
   plans,
   rendezvous,
   secrets,
+  ...serverTargets.map(({ name, make, take }) => target(name, make, take)),
 ]

@@ -186,7 +186,7 @@ async function cleanUp(command: Options<'run'>, text: string): Promise<SessionEn
     // The other tasks of srun have ended.
     const where = isSlurmTask(command) ? { agents: 1, port: PORT_DEFAULT } : {}
     const { kill, backAfter } = run.schema.parse({}).options
-    const quiet = { out, json: true, http: null, linger: null, detach: false, kill, backAfter }
+    const quiet = { out, json: true, http: null, linger: null, servers: null, detach: false, kill, backAfter }
     let cleaned: SessionEnd | null = null
     const tell = (end: SessionEnd): void => {
       cleaned = end

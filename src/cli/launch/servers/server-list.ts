@@ -45,7 +45,15 @@ function exporterAt(word: string): Unnamed {
   const url = new URL(word)
   // At "/", node_exporter only has a page with a link.
   if (url.pathname === '/') url.pathname = '/metrics'
-  return { address: url, names: [agentNameOf(url.hostname), url.hostname, url.host, `${url.host}${url.pathname}`] }
+  return {
+    address: url,
+    names: [
+      url.hostname.startsWith('[') ? url.hostname : agentNameOf(url.hostname),
+      url.hostname,
+      url.host,
+      `${url.host}${url.pathname}`,
+    ],
+  }
 }
 
 function hostAt(word: string): Unnamed {

@@ -1,11 +1,10 @@
 /** What the two routes to a server have in common. */
 
-import { formatBytes } from '../../../shared/format.ts'
 import type { MachineReading } from '../../../work/machines/reading.ts'
 
 /** node_exporter's text has about 1 MiB on a machine with 512 cores and 200 disks. */
 export const REPLY_BYTES_MAX = 8 * 1024 * 1024
-export const TOO_LARGE = `its reply has more than ${formatBytes(REPLY_BYTES_MAX)}`
+export const TOO_LARGE = `its reply has more than ${REPLY_BYTES_MAX / 2 ** 20} MiB`
 
 /** The counters of a server, with each stacked device counted once. */
 export interface Reply extends Omit<MachineReading, 'atSeconds'> {

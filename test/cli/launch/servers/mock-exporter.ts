@@ -3,31 +3,7 @@
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-
-/** The text of a machine with one core, one interface and one disk, after it has run for `seconds`. */
-export function exporterText(seconds: number, disk = 'sda'): string {
-  const diskSeries = [
-    'reads_completed',
-    'writes_completed',
-    'read_bytes',
-    'written_bytes',
-    'read_time_seconds',
-    'write_time_seconds',
-  ]
-  const lines = [
-    '# HELP node_cpu_seconds_total Seconds the CPUs spent in each mode.',
-    'node_boot_time_seconds 1.7e+09',
-    `node_cpu_seconds_total{cpu="0",mode="idle"} ${0.75 * seconds}`,
-    `node_cpu_seconds_total{cpu="0",mode="user"} ${0.25 * seconds}`,
-    ...diskSeries.map((name) => `node_disk_${name}_total{device="${disk}"} ${Math.floor(100 * seconds)}`),
-    `node_netstat_Tcp_OutSegs ${Math.floor(100 * seconds)}`,
-    'node_netstat_Tcp_RetransSegs 0',
-    `node_network_receive_bytes_total{device="eth0"} ${Math.floor(1000 * seconds)}`,
-    'node_network_speed_bytes{device="eth0"} 1.25e+08',
-    `node_network_transmit_bytes_total{device="eth0"} ${Math.floor(2000 * seconds)}`,
-  ]
-  return `${lines.join('\n')}\n`
-}
+import { exporterText } from './texts.ts'
 
 export interface MockExporter extends AsyncDisposable {
   readonly address: string
