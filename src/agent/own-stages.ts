@@ -80,7 +80,7 @@ export class OwnStages {
     this.#options = options
     this.#runtime = runtime
     this.#start = runtime.start
-    this.#reports = new ProgressReports(runtime.start.plan.uid, runtime.start.members.length)
+    this.#reports = new ProgressReports(runtime.start.plan.uid, runtime.start.members.length, ownAbout().host)
     this.commands = new HeardCommands(runtime.channelEnd.channel, runtime.agent)
   }
 
@@ -385,7 +385,15 @@ export class OwnStages {
     const { optional, barrier } = this.#start.spec.stages[sequence - 1] ?? {}
     // A failure that excludes this agent or aborts the plan is reported at once.
     if (status === 'ok' || optional || barrier?.policy === 'best_effort') {
-      const over = { ...this.#progress, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, waiting: undefined, isOver: true }
+      const over = {
+        ...this.#progress,
+        opsPerSecond: 0,
+        bytesPerSecond: 0,
+        p99Ns: 0,
+        waiting: undefined,
+        host: undefined,
+        isOver: true,
+      }
       const crowdedMs = this.#options.mesh.crowdedMs?.() ?? 0
       await this.commands.untilEnded(sequence, names, {
         signal,

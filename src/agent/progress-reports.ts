@@ -1,5 +1,7 @@
 /** What an agent tells other peers about its running stage. Pure. */
 
+import { joinMachineSamples } from '../work/machines/join.ts'
+import { machineText } from '../work/machines/sample-text.ts'
 import { histogramText, sumOfHistograms } from '../work/results/fine-histogram.ts'
 import type { StageProgress } from '../work/types.ts'
 import type { AgentProgress } from './control/feed.ts'
@@ -7,30 +9,45 @@ import { reportSecondsOf } from './control/progress.ts'
 
 /**
  * Turns the engine's progress of each second into reports for other peers. With more than 256 agents, the mesh only sends some of these,
- * such as every fourth with 1,000. So each report has the histogram and the maximum of all seconds since the one that was sent before it.
+ * such as every fourth with 1,000. So each report has the histogram, the maximum and the host's work of all seconds since the one
+ * that was sent before it.
  */
 export class ProgressReports {
   readonly #uid: string
+  readonly #hostName: string
   readonly #seconds: number
   #sequence = 0
-  #recent: Pick<StageProgress, 'histogram' | 'maxNs'>[] = []
+  #recent: Pick<StageProgress, 'histogram' | 'maxNs' | 'host'>[] = []
 
-  constructor(uid: string, agents: number) {
+  /** `hostName`: empty if it is unknown. */
+  constructor(uid: string, agents: number, hostName = '') {
+    this.#hostName = hostName
     this.#uid = uid
     this.#seconds = Math.ceil(reportSecondsOf(agents))
   }
 
-  next(sequence: number, { latencies, histogram, ...progress }: StageProgress): AgentProgress {
+  next(sequence: number, { latencies, histogram, host, ...progress }: StageProgress): AgentProgress {
     const earlier = sequence === this.#sequence ? this.#recent : []
     this.#sequence = sequence
-    this.#recent = [...earlier, { histogram, maxNs: progress.maxNs }].slice(-this.#seconds)
+    this.#recent = [...earlier, { histogram, maxNs: progress.maxNs, host }].slice(-this.#seconds)
 
     const all = sumOfHistograms(this.#recent.map((one) => one.histogram))
-    const report = { uid: this.#uid, sequence, progress: shortened(progress), latencies }
+    const report = {
+      uid: this.#uid,
+      sequence,
+      progress: shortened(progress),
+      latencies,
+      ...(host && this.#hostOf(host)),
+    }
     if (all === undefined) return report
 
     const maxNs = Math.max(...this.#recent.map((one) => one.maxNs ?? 0))
     return { ...report, progress: { ...report.progress, maxNs }, histogram: histogramText(all) }
+  }
+
+  #hostOf({ ageSeconds }: NonNullable<StageProgress['host']>): Pick<AgentProgress, 'host'> {
+    const sample = joinMachineSamples(this.#recent.flatMap(({ host }) => host?.sample ?? []))
+    return { host: { name: this.#hostName, ageMs: Math.round(1000 * ageSeconds), sample: machineText(sample) } }
   }
 }
 

@@ -138,6 +138,9 @@ export const latenciesSchema = z.array(bins).max(OPS_MAX).readonly()
 /** The text of a fine histogram: the latencies of all operations since the agent's last report. */
 export const recentHistogramSchema = z.string().max(8192)
 
+/** What the agent's host has done since its last report, up to `ageMs` ago. `sample`: from `machineText`. */
+export const recentHostSchema = z.object({ name: z.string().max(256), ageMs: count, sample: z.string().max(4096) })
+
 const failedAddresses = z.array(z.object({ address: z.string(), reason: z.string() }))
 
 const peerInfo = z.object({
@@ -199,6 +202,7 @@ const documentSchema = z.discriminatedUnion('type', [
     progress: progressSchema,
     latencies: latenciesSchema.optional(),
     histogram: recentHistogramSchema.optional(),
+    host: recentHostSchema.optional(),
   }),
   /** A state on the channel. It travels as `{ type: 'packed', packed }`; see shared/system/differences.ts. */
   z.object({ type: z.literal('post'), post: postSchema }),

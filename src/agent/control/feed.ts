@@ -18,6 +18,7 @@ import {
   type NodeDocument,
   progressSchema,
   recentHistogramSchema,
+  recentHostSchema,
   SEVERAL_MAX,
   severalOf,
 } from './client-protocol.ts'
@@ -67,6 +68,7 @@ export const agentProgressSchema = z.object({
   progress: progressSchema,
   latencies: latenciesSchema.optional(),
   histogram: recentHistogramSchema.optional(),
+  host: recentHostSchema.optional(),
 })
 export type AgentProgress = z.infer<typeof agentProgressSchema>
 

@@ -3,10 +3,12 @@
 import { type Cause, FINDINGS, type KindValues, type RunEvent, trendInWords } from '../../criteria/mod.ts'
 import type { MachinesOverTime, StageSeries } from '../../report/mod.ts'
 import type { HeldEdition } from '../../results/folder/editions/editions.ts'
+import { clientName } from '../../results/machines/clients.ts'
 import { Editions, eventsSoFar, type Happening, type ToldEdition, trendsSoFar } from '../../results/mod.ts'
 import { knownSpanOf } from '../../results/reports/processes.ts'
 import { decodeReport, ifReadable } from '../../results/reports/stage-report.ts'
 import { sumOf } from '../../results/reports/stage-result.ts'
+import type { MachineRow } from '../../work/machines/sample.ts'
 import { withSamples } from '../../work/results/editions.ts'
 import type { StageProgress } from '../../work/types.ts'
 import type { AgentView, StageView } from '../control/progress.ts'
@@ -55,11 +57,14 @@ export class LiveStage {
   startedAt: number | null = null
   /** The editions that were read. */
   readonly #read = new WeakSet<HeldEdition>()
+  readonly #onMissedRow: (row: MachineRow) => void
   /** What the last edition says about its kind. */
   #facts: KindValues = {}
   #kept: { readonly course: Course; readonly restUntil: number } | null = null
 
-  constructor(sequence: number, members: readonly string[]) {
+  /** `onMissedRow` gets what the agents' hosts did, when their editions fill a gap. */
+  constructor(sequence: number, members: readonly string[], onMissedRow: (row: MachineRow) => void = () => {}) {
+    this.#onMissedRow = onMissedRow
     this.sequence = sequence
     this.members = new Set(members)
     this.samples = new StageSamples(members.length)
@@ -171,7 +176,14 @@ export class LiveStage {
         bytes: measured.bytes + warmup.bytes,
         errors: measured.errors + warmup.errors,
       },
-      samples: () => withSamples(result, samples?.all() ?? []).perf,
+      samples: () => {
+        const { perf } = withSamples(result, samples?.all() ?? [])
+        const name = clientName(agent, content.about.host)
+        for (const { second, machine: sample } of isOffsetUnknown === true ? [] : perf) {
+          if (sample) this.#onMissedRow({ name, endedAt: result.startedAt + offsetMs + 1000 * second, sample })
+        }
+        return perf
+      },
     })
   }
 }

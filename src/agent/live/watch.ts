@@ -3,8 +3,10 @@
 import type { PlanRef, StageReport, StartDecision } from '../../barrier/mod.ts'
 import { NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import { now } from '../../mesh/mod.ts'
+import { clientName, clientRowsOf } from '../../results/machines/clients.ts'
 import { MachineHistory } from '../../results/machines/history.ts'
 import { type Decided, Editions, inWholeRun, type ResultFolder, ResultsSoFar } from '../../results/mod.ts'
+import { machineInText } from '../../work/machines/sample-text.ts'
 import { histogramInText } from '../../work/results/fine-histogram.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'
@@ -122,6 +124,10 @@ export class WatchedPlan implements ShownPlan {
   #summary: RunSummary | null = null
   /** By peer ID: the name in this plan, which differs from the peer's own if another peer has the same. */
   readonly #names = new Map<string, string>()
+  /** When the last decision let the running stage begin: Unix ms on its leader's clock. */
+  #releasedAt = 0
+  /** The agents' rows up to this time are in `machines`. */
+  #rowsUntil = 0
 
   constructor(runId: string, start: StartDecision, now: number, machines: MachineHistory) {
     this.uid = start.plan.uid
@@ -158,18 +164,30 @@ export class WatchedPlan implements ShownPlan {
   }
 
   folder(): ResultFolder {
-    return { ...this.results().folder(this.#end()), machines: this.machines }
+    const folder = this.results().folder(this.#end())
+    // Progress lacks the end of each stage, and the time in which nobody listened.
+    const unseen = folder.perf.filter(({ at }) => at > this.#rowsUntil)
+    for (const row of clientRowsOf(folder.summary, unseen)) this.machines.clients.add(row)
+    this.#rowsUntil = unseen.at(-1)?.at ?? this.#rowsUntil
+    return { ...folder, machines: this.machines }
   }
 
   #end() {
     return { status: 'running' as const, reason: '', ...this.view.end, unilateral: this.view.unilateral }
   }
 
-  progress(peer: string, { sequence, progress, latencies, histogram = '' }: AgentProgress, now: number): void {
+  progress(peer: string, { sequence, progress, latencies, histogram = '', host }: AgentProgress, now: number): void {
     this.view = views.withProgress(this.view, peer, sequence, progress, now)
     const name = this.#names.get(peer)
     if (name === undefined) return
     this.stage.hear(peer, name, { ...progress, latencies, histogram: histogramInText(histogram) ?? undefined })
+
+    const sample = machineInText(host?.sample ?? '')
+    if (!host || !sample) return
+    const { loadAt, openedAt } = this.view
+    const startedAt = this.stage.startedAt ?? this.#releasedAt + (loadAt ?? openedAt) - openedAt
+    const endedAt = startedAt + 1000 * progress.seconds - host.ageMs
+    this.machines.clients.add({ name: clientName(name, host.name), endedAt, sample })
   }
 
   /** Updates the plan with a document, and returns true if that changes the report. */
@@ -216,7 +234,9 @@ export class WatchedPlan implements ShownPlan {
     this.stage = new LiveStage(
       this.view.sequence,
       decided.decision.members.map(({ name }) => name),
+      (row) => this.machines.clients.add(row),
     )
+    if (decided.decision.kind !== 'abort') this.#releasedAt = decided.decision.startAt
     if (decided.decision.kind !== 'abort') this.machines.cutAt(decided.decision.startAt)
     this.#told.settle(decided.decision)
     this.changedAt.clear()

@@ -12,11 +12,11 @@ const LINKS_MAX = 40
 
 /** Resolves links and `..` in a path. Parts that don't exist yet stay as they are. */
 export function resolvePath(place: string): string {
-  return resolveOutside(place, [])
+  return resolveOutside(place, []).resolved
 }
 
-/** Throws IoError before it would enter one of these mount points. */
-function resolveOutside(place: string, mounts: readonly string[]): string {
+/** Resolves a path only up to one of these mount points, if it leads to one. That is then `mount`. */
+function resolveOutside(place: string, mounts: readonly string[]): { resolved: string; mount?: string } {
   const parts = place.split('/').reverse()
   let current = '/'
   let links = 0
@@ -27,7 +27,7 @@ function resolveOutside(place: string, mounts: readonly string[]): string {
       continue
     }
     const next = current === '/' ? `/${part}` : `${current}/${part}`
-    if (mounts.includes(next)) throw new IoError('NOT_REACHABLE', `${place} is on the mount ${next}`)
+    if (mounts.includes(next)) return { resolved: path.join(next, ...parts.reverse()), mount: next }
     const target = linkTarget(next)
     if (target === null) {
       current = next
@@ -37,7 +37,7 @@ function resolveOutside(place: string, mounts: readonly string[]): string {
     if (target.startsWith('/')) current = '/'
     parts.push(...target.split('/').reverse())
   }
-  return current
+  return { resolved: current }
 }
 
 function linkTarget(place: string): string | null {
@@ -72,12 +72,22 @@ export function isBlockDevice(place: string): boolean {
 
 /** Throws before it would enter a mount of a server or of FUSE: if that hangs, it would block this thread. */
 function resolveLocally(place: string): string {
-  const served = mountsIn(readFileSync(MOUNT_TABLE, 'utf8')).flatMap(({ number, device, fileSystem, mountPoint }) => {
+  const { resolved, mount } = resolveOutside(place, servedMounts())
+  if (mount !== undefined) throw new IoError('NOT_REACHABLE', `${place} is on the mount ${mount}`)
+  return resolved
+}
+
+/** Resolves a path without waiting for a server: links on a mount of a server or of FUSE stay as they are. */
+export function resolveWithoutServers(place: string): string {
+  return resolveOutside(place, servedMounts()).resolved
+}
+
+function servedMounts(): string[] {
+  return mountsIn(readFileSync(MOUNT_TABLE, 'utf8')).flatMap(({ number, device, fileSystem, mountPoint }) => {
     const isOnDisk = !number.startsWith('0:') && device.startsWith('/dev/') && !isFuse(fileSystem)
     const { home } = fileSystemKind(fileSystem)
     return isOnDisk || home === 'host' || home === 'memory' ? [] : mountPoint
   })
-  return resolveOutside(place, served)
 }
 
 /**

@@ -1,5 +1,7 @@
 /** Measures operations that run on the main thread, with the counters that lanes use. */
 
+import { localPath } from '../../../shared/schemes.ts'
+import { resolveWithoutServers } from '../../../shared/system/paths.ts'
 import { OPS } from '../../../work/operations.ts'
 import { hashText } from '../../../work/random.ts'
 import type { AgentCause } from '../../../work/results/causes.ts'
@@ -16,7 +18,9 @@ import { ObjectRef } from '../../stores/types.ts'
 import { resultSince } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
 import { waitWarning } from './backlog.ts'
+import { devicesOf } from './devices.ts'
 import { collectStats, inFlightOf, totalsOf, type Waiting, withWaiting } from './gauge.ts'
+import type { Target } from './host.ts'
 import { type Reporting, StageMeter } from './meter.ts'
 
 type Op = 'read' | 'write'
@@ -33,10 +37,18 @@ export interface MeterOptions extends Reporting {
   readonly size: number
   readonly lanes: number
   readonly agents: number
+  /** Where the calls go. */
+  readonly uris?: readonly string[]
   /** A call that fails after this long had no answer, whatever its error says. */
   readonly timeoutMs?: number
   /** 0..1. Null if that is unknown. */
   readonly done: (seconds: number) => number | null
+}
+
+/** These stages test servers that may hang, so this thread must not touch their mounts. */
+function targetOf(uris: readonly string[]): Target {
+  const paths = uris.flatMap((uri) => localPath(uri) ?? [])
+  return { devices: paths.length === uris.length ? devicesOf(paths, resolveWithoutServers) : null }
 }
 
 /** The answer of a call that shows neither that the storage works nor that it fails. */
@@ -127,6 +139,7 @@ export class CallMeter {
     const startedAt = this.#startedAt
     const meter = new StageMeter({
       boards: [this.#board],
+      target: targetOf(this.#options.uris ?? []),
       agents,
       intervalSeconds: 1,
       warmupSeconds: 0,

@@ -33,11 +33,11 @@ export type Device = { readonly id: string } & ({ readonly disk: Disk } | Networ
  * exist yet. Empty if all are on file systems such as Lustre, where only the process's own reads are counted. Otherwise null if any file is
  * somewhere else, or if there are no files.
  */
-export function devicesOf(files: readonly string[]): readonly Device[] | null {
+export function devicesOf(files: readonly string[], resolve = resolvePath): readonly Device[] | null {
   const devices = new Map<string, Device>()
   try {
     const host = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
-    const places = [...new Set(files.map(resolvePath))]
+    const places = [...new Set(files.map((file) => resolve(file)))]
     for (const place of places) {
       const device = deviceOf(place, host)
       if (device === null) return places.every(countsOwnReads) ? [] : null

@@ -77,7 +77,8 @@ export class StageMeter {
     if (onSample !== undefined) this.#perf.keepAll(onSample)
     this.#stalls = new StallMeter(startAt)
     this.#pauses = new PauseDetector(startAt, READING_MS)
-    this.callAt(startAt - now() > QUIET_AFTER_START_MS ? startAt + QUIET_AFTER_START_MS : null, () => {
+    const waitMs = startAt - 1000 * this.#host.latest.atSeconds
+    this.callAt(waitMs > QUIET_AFTER_START_MS ? startAt + QUIET_AFTER_START_MS : null, () => {
       this.#perf.skipWait()
       return null
     })

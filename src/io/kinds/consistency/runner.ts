@@ -111,6 +111,7 @@ class ConsistencyStages {
       size: 0,
       lanes: work.promises.length,
       agents: agents.length,
+      uris: work.bases,
       done,
     })
     const tag = putNames(context, agent).runTag

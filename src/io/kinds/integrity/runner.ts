@@ -426,6 +426,11 @@ async function create({ work, run, place, held }: Running, former: Disk | undefi
 }
 
 function meterOf({ work, context, place, startedAt, options }: Running, done: (seconds: number) => number): CallMeter {
-  const shape = { size: work.size, lanes: place.lanes.length, agents: context.agents.length }
+  const shape = {
+    size: work.size,
+    lanes: place.lanes.length,
+    agents: context.agents.length,
+    uris: work.bases.map(withoutDeviceSlash),
+  }
   return new CallMeter({ ...options, ...shape, timeoutMs: patienceOf(work).silenceMs, startedAt, done })
 }
