@@ -18,7 +18,8 @@ class DeviceSums<Key extends string, Device extends Readonly<Record<Key, number>
   /** The time of the readings that have these counters. */
   #seconds = 0
   readonly #keys: readonly Key[]
-  readonly #sums = new Map<string, { last: Device; readonly counters: Float64Array }>()
+  /** Fields that aren't counters, such as a link's speed, are those of the first reading. */
+  readonly #sums = new Map<string, Device>()
 
   constructor(keys: readonly Key[]) {
     this.#keys = keys
@@ -29,10 +30,9 @@ class DeviceSums<Key extends string, Device extends Readonly<Record<Key, number>
 
     this.#seconds += seconds
     for (const device of devices) {
-      const own = this.#sums.get(device.name) ?? { last: device, counters: new Float64Array(this.#keys.length) }
-      this.#sums.set(device.name, own)
-      own.last = device
-      for (const [at, key] of this.#keys.entries()) own.counters[at] = (own.counters[at] ?? 0) + device[key]
+      const own: Record<Key, number> | undefined = this.#sums.get(device.name)
+      if (own === undefined) this.#sums.set(device.name, { ...device })
+      else for (const key of this.#keys) own[key] += device[key]
     }
   }
 
@@ -41,9 +41,9 @@ class DeviceSums<Key extends string, Device extends Readonly<Record<Key, number>
     if (this.#seconds === 0) return undefined
 
     const factor = seconds / this.#seconds
-    return [...this.#sums.values()].map(({ last, counters }) => ({
-      ...last,
-      ...Object.fromEntries(this.#keys.map((key, at) => [key, factor * (counters[at] ?? 0)])),
+    return [...this.#sums.values()].map((device) => ({
+      ...device,
+      ...Object.fromEntries(this.#keys.map((key) => [key, factor * device[key]])),
     }))
   }
 }
