@@ -16,7 +16,7 @@ const SIGNS = [
   '(link|CPUs?|core|disk)\\b[^.]* (is|was|are|were) full',
   'storage (has room|may have more|can.t feed|did not feed)|may (help|reach more|be faster)|more load mostly',
   `(raise|lower|reduce|increase) (the |their |its )?${SETTING}(?! is)`,
-  `(use|add|over|with|try) (\\w+ or )?(more|fewer|a higher|a lower) ${SETTING}`,
+  `(use|add|start|over|with|try) (\\w+ or )?(more|fewer|a higher|a lower) ${SETTING}`,
   'add hosts|set threads|use one lane',
 ].map((sign) => new RegExp(`\\b(${sign})\\b`, 'i'))
 

@@ -204,13 +204,18 @@ export const CATALOGUE: readonly Explanation[] = [
   {
     sentence: ['criteria/kinds/accelerators/findings.ts', 'waited too long for data', 'the reads were too slow for'],
     planted: ['explanations/client.long', 'accelerators that lack lanes'],
-    lookAlike: ['e2e/ai-loads', 'shows its result'],
+    lookAlike: ['explanations/client.long', 'accelerators that lack lanes'],
   },
   {
-    sentence: ['criteria/kinds/consistency/sentences.ts', 'or use more agents'],
-    planted: ['explanations/folders.long', 'a consistency test without contested rounds'],
+    sentence: ['io/kinds/consistency/score.ts', 'A race needs a second agent'],
+    planted: ['explanations/folders.long', 'a consistency test of one agent has races'],
     lookAlike: ['plan/kinds/consistency', 'the storage refuses locks'],
-    taken: [['explanations/folders.long', 'a consistency test without contested rounds']],
+    taken: [['explanations/folders.long', 'a consistency test of one agent has races']],
+  },
+  {
+    sentence: ['criteria/kinds/consistency/causes.ts', 'Use several hosts, or two mounts'],
+    planted: ['plan/kinds/consistency', 'says if all agents shared one mount'],
+    lookAlike: ['plan/kinds/consistency', 'says if all agents shared one mount'],
   },
 
   // Peaks and knees
@@ -421,6 +426,7 @@ export const CATALOGUE: readonly Explanation[] = [
 /** Texts with the same words that explain no measurement: help, and the refusals of a command that can't start. */
 export const NO_EXPLANATIONS: readonly Explanation['sentence'][] = [
   ['barrier/plan/leader.ts', 'use fewer agents or a shorter stage'],
+  ['barrier/plan/submission.ts', 'or start fewer agents on one host'],
   ['cli/arguments/planless-commands.ts', 'find out whether a host'],
   ['cli/commands/load/several-targets.ts', 'Name it once'],
   ['cli/commands/load/site.ts', 'Each host has one agent'],

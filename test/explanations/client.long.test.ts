@@ -67,8 +67,8 @@ it("a storage with the same rate and latency isn't taken for a busy client", asy
 })
 
 it('lanes that ran out of work early are faster in a longer stage', async () => {
-  // The first get is the fifth request, after the puts.
-  const bucket = { ms: (count: number) => (count === 5 ? 2000 : 100) }
+  // The set-up makes fewer than ten requests, so the slow one is an early get.
+  const bucket = { ms: (count: number) => (count === 10 ? 2000 : 100) }
   const before = await runGets('expected_tasks: 24, concurrency: 8', bucket)
   expect(before.printed).toContain('a longer stage may be faster')
 
@@ -78,11 +78,13 @@ it('lanes that ran out of work early are faster in a longer stage', async () => 
 })
 
 it("accelerators that lack lanes don't blame the storage", async () => {
-  const keys = 'duration: 3s, pace: { accelerators: 4, batch: 1, compute: 200ms }'
+  const keys = 'duration: 3s, pace: { accelerators: 4, batch: 1, compute: 200ms, needed: 50% }'
   const before = await runGets(`${keys}, concurrency: 1`, { ms: 200 })
   expect(before.printed).toContain('the reads were too slow for 4 accelerators')
   expect(before.printed).toContain('4 accelerators waited too long for data')
   expect(before.printed).not.toMatch(/storage/)
 
-  expectFaster(await runGets(`${keys}, concurrency: 16`, { ms: 200 }), before)
+  const after = await runGets(`${keys}, concurrency: 16`, { ms: 200 })
+  expectFaster(after, before)
+  expect(after.printed).not.toMatch(/too slow for|waited too long/)
 })

@@ -66,15 +66,12 @@ stages: [{ type: validation }, { type: execute, duration: 2s, io_rate: { iops: $
   },
 )
 
-it('a consistency test without contested rounds gets some with more agents', async () => {
+it('a consistency test of one agent has races with a second one', async () => {
   const run = (agents: number): Promise<Ran> => {
-    const plan = `target: file://${tempFolder()}/\nstages: [{ type: consistency, duration: 3s, concurrency: 1 }]`
+    const plan = `target: file://${tempFolder()}/\nstages: [{ type: consistency, duration: 3s }]`
     return runKnown(`run plan.yaml --agents ${agents}`, NO_BUCKET, {}, plan)
   }
-  const countIn = ({ summary }: Ran): number =>
-    summary.checks.filter(({ text }) => text.includes('use more agents')).length
 
-  const before = countIn(await run(1))
-  expect(before).toBeGreaterThan(0)
-  expect(countIn(await run(3))).toBeLessThan(before)
+  expect((await run(1)).printed).toContain('flock is unchecked: A race needs a second agent')
+  expect((await run(2)).printed).toMatch(/flock (held|is unchecked: no round broke it)/)
 })

@@ -22,7 +22,7 @@ export interface KnownBucket {
   /** Instead of queueing a request, it answers "busy". */
   readonly refuses?: boolean
   readonly hasVersions?: boolean
-  /** It denies one get in each such period, and serves all others. */
+  /** It denies four gets of d/ or puts to new/, this far apart, and serves all others. */
   readonly deniesEveryMs?: number
 }
 
@@ -75,13 +75,14 @@ async function startKnownBucket(known: KnownBucket): Promise<number> {
     return sleep(endsAt - now)
   }
 
-  let deniedAt = Number.NEGATIVE_INFINITY
+  let [deniedAt, denials] = [Number.NEGATIVE_INFINITY, 0]
   const server = createServer((request, response) => {
-    const isGet = request.method === 'GET' && /\/d\/[^?]+$/.test(request.url ?? '')
-    if (!isGet || deniesEveryMs === undefined || performance.now() < deniedAt + deniesEveryMs) {
+    const isDeniable = /^(GET .*\/d|PUT .*\/new)\/[^?]+$/.test(`${request.method} ${request.url}`)
+    if (!isDeniable || deniesEveryMs === undefined || denials === 4 || performance.now() < deniedAt + deniesEveryMs) {
       return bucket.answer(request, response)
     }
     deniedAt = performance.now()
+    denials++
     return sendError(response, 403, 'AccessDenied')
   })
   return await listen(server)
@@ -104,7 +105,6 @@ export async function runKnown(line: string, bucket: KnownBucket, host: KnownHos
   const program = cluster.command([...line.split(' '), '--out', 'submitter'], { env })
   await program.ended
   const printed = `${program.stderr}\n${program.stdout}`.replace(/\s+/g, ' ')
-  if (process.env.SHOW) console.log(line, plan, program.stderr, program.stdout)
   const summary = (await cluster.summary().catch(() => expect.fail(printed))) as unknown as RunSummary
 
   const measured = summary.stages.filter(({ sequence }) => summary.answers[0]?.sequences.includes(sequence))

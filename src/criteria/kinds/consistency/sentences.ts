@@ -85,7 +85,7 @@ export function whyUnchecked(values: Counts | NonNullable<Consistency['apart']>)
 
   if (refusal !== '') return `${name} is ${undecided > 0 ? 'not offered' : 'unchecked'}: ${refusal}`
   if (undecided > 0) return `${name} is unchecked: ${plural(undecided, 'round')} decided nothing (${error})`
-  return `${name} is unchecked: no round was contested. Raise the duration, or use more agents`
+  return `${name} is unchecked: no round was contested. Raise the duration`
 }
 
 /**
