@@ -33,6 +33,7 @@ const compute = [
 const timed = [
   'test/e2e/{arming,failover,in-step,load-curves,lost-work,operator,prometheus,rolling,stalls,steady,windows}.test.ts',
   'test/lines/*.long.test.ts',
+  'test/explanations/sweeps.long.test.ts',
   'test/fio-judge/requests.long.test.ts',
   'test/hosts/{last-barrier,load-curve,netns}.test.ts',
   'test/io/**/{editions,error-limits,gaps,last-look,measuring,outages,partial-outages,s3-faults,slow-files,slow-mount,true-figures}.long.test.ts',

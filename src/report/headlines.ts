@@ -23,7 +23,7 @@ import { sum } from '../shared/numbers.ts'
 import { countsInTotals, listsNames } from '../work/operations.ts'
 import { topicsOf } from './causes/topics.ts'
 import type { ChartedPart } from './charts.ts'
-import { fastestAmong, isSize, limitsOfHeadline, shownKnee } from './leading-step.ts'
+import { fastestAmong, isSize, limitsOfHeadline, queuesAfter, shownKnee } from './leading-step.ts'
 import type { Figure, Headline, TonedText } from './shown.ts'
 import { describeSizeAndDepth } from './size-and-depth.ts'
 import { hasSeveralLoads, loadsApart } from './study/loads-apart.ts'
@@ -33,7 +33,6 @@ import { mergedSentence } from './warnings.ts'
 const ON_BLOCKS = ['read', 'write', 'trim']
 /** Below one line, this many iterations get a sentence about their figures. The others are only named. */
 const FIGURE_NOTES_MAX = 3
-export const AFTER_KNEE = 'more load mostly raises the latency'
 
 /**
  * Returns the parts of stages that get a headline: all except a part without operations, such as an audit, that has the same `statement` as
@@ -159,7 +158,12 @@ export function kneeLines(part: ChartedPart): TonedText[] {
 
   const p99 = hasSeveralLoads(other.knee) ? undefined : readingIn(other.knee.metrics, 'p99')
   const latency = p99 === undefined ? '' : `, p99 ${formatMeasured(p99.value, p99.unit)}`
-  return [{ text: `knee at ${stepsText(other.knee)} (${other.rate}${latency}): ${AFTER_KNEE}` }]
+  return [{ text: `knee at ${stepsText(other.knee)} (${other.rate}${latency})${afterKnee(other.knee, part)}` }]
+}
+
+/** Returns the end of the note about a knee. Empty unless the later steps show what it says. */
+export function afterKnee(knee: ChartedPart['chosen'], part: ChartedPart): string {
+  return queuesAfter(knee, part) ? ': more load mostly raises the latency' : ''
 }
 
 /**

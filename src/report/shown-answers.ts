@@ -21,8 +21,8 @@ import {
 import { formatPercent, formatSeconds, formatShare, plural } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
 import { type ChartedPart, chartOf } from './charts.ts'
-import { AFTER_KNEE, headlineOfLoad, kneeLines, stepsText, valueText } from './headlines.ts'
-import { shownKnee } from './leading-step.ts'
+import { afterKnee, headlineOfLoad, kneeLines, stepsText, valueText } from './headlines.ts'
+import { isStillRising, shownKnee } from './leading-step.ts'
 import type { Figure, ShownAnswer, Table, TonedText } from './shown.ts'
 import { loadsApart } from './study/loads-apart.ts'
 import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
@@ -295,9 +295,11 @@ function stepLines(part: ChartedPart): TonedText[] {
   if (chosen.steps.length === 0 || last === undefined || statement !== '') return []
   const isOpen = chosen.steps[0]?.value === last.steps[0]?.value && last.ended === ''
   const knee = shownKnee(chosen, points, main)
-  const more = isOpen && knee === undefined ? ', the last step: further steps may reach more' : ''
+  const more =
+    isOpen && knee === undefined && isStillRising(chosen, part) ? ', the last step: further steps may reach more' : ''
   const best = `${judged === undefined ? 'best' : 'fastest'} at ${where}${more}`
-  const text = points.length === 1 ? `at ${where}` : knee === chosen ? `knee at ${where}: ${AFTER_KNEE}` : best
+  const text =
+    points.length === 1 ? `at ${where}` : knee === chosen ? `knee at ${where}${afterKnee(chosen, part)}` : best
   const ended = new Set(points.flatMap((point) => (point.ended === '' ? [] : point.ended)))
   return [
     { text },

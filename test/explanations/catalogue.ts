@@ -256,16 +256,6 @@ export const CATALOGUE: readonly Explanation[] = [
     planted: ['results/verdict/peaks', 'busy: null'],
     lookAlike: ['explanations/peaks.long', "that is limited by the storage's slots"],
   },
-  {
-    sentence: ['report/headlines.ts', 'more load mostly raises the latency'],
-    planted: ['report/leading-step', 'has the knee beside it'],
-    lookAlike: ['report/leading-step', 'shows no knee if a later step'],
-  },
-  {
-    sentence: ['report/shown-answers.ts', 'further steps may reach more'],
-    planted: ['report/leading-step', 'shows no knee if a later step'],
-    lookAlike: ['report/leading-step', 'has the knee beside it'],
-  },
 
   // Diagnoses
   {
@@ -387,6 +377,35 @@ export const CATALOGUE: readonly Explanation[] = [
   },
 
   // Sweeps and comparisons
+  {
+    sentence: ['report/shown-answers.ts', 'further steps may reach more'],
+    planted: ['report/leading-step', 'advises further steps while the rate grows with the load'],
+    lookAlike: ['explanations/sweeps.long', "are not advised once the storage's slots are full"],
+    taken: [['explanations/sweeps.long', 'are advised on a storage with free slots, and then reach more']],
+  },
+  {
+    sentence: ['report/headlines.ts', 'more load mostly raises the latency'],
+    planted: ['report/leading-step', 'leads with the knee if that is the fastest step'],
+    lookAlike: ['explanations/sweeps.long', 'says nothing of the latency if an entry'],
+    taken: [['explanations/sweeps.long', 'says that more load raises the latency, and more load does']],
+  },
+  {
+    sentence: ['criteria/causes/limits.ts', "' at least'"],
+    planted: ['results/figures/curves', 'gives a lower bound if it was cut short'],
+    lookAlike: ['results/figures/curves', 'has its answer if it needed all of its steps'],
+    taken: [['explanations/sweeps.long', 'and a higher step reaches more']],
+  },
+  {
+    sentence: ['criteria/causes/limits.ts', 'The limit may be higher'],
+    planted: ['results/figures/curves', 'says so if a wide gap remains'],
+    lookAlike: ['results/figures/curves', 'has its answer if it needed all of its steps'],
+  },
+  {
+    sentence: ['report/compare/sentence/first-sentence.ts', 'gives the former load', 'restores it'],
+    planted: ['report/compare/sentence', 'names the flag for the former load'],
+    lookAlike: ['report/compare/sentence', 'names no flag for the former load'],
+    taken: [['explanations/sweeps.long', 'gives a line the load of an older release']],
+  },
 
   // Loads side by side
 

@@ -61,6 +61,13 @@ it('says in which part the loads differ, also if the gate fails', () => {
   expect(withJudgement(comparison, judge(comparison, 0.1)).trend?.text).toMatch(/^Worse .* depth 8 against depth 32\.$/)
 })
 
+it('names no flag for the former load if a user has changed the jobs', () => {
+  const old = thrice('old', { plan: atDepth(8) }).map((run) => ofLine(run, 9, '8'))
+  const now = thrice('new', { plan: atDepth(8), rate: 150 }).map((run) => ofLine(run, 9, '1'))
+
+  expect(compareMany([...old, ...now]).trend?.text).toMatch(/; the loads differ: 8 jobs against 1 job\.$/)
+})
+
 it('names the flag for the former load, if only new defaults changed it', () => {
   const old = thrice('old', { plan: atDepth(8) }).map((run) => ofLine(run, 8, '8'))
   const now = thrice('new', { plan: atDepth(8), rate: 150 }).map((run) => ofLine(run, 9, '1'))
