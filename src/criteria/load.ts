@@ -19,6 +19,8 @@ export const depthSchema = z.object({
   ops: z.number(),
   /** More than `ops` if operations transfer several parts at once. */
   requests: z.number(),
+  /** The agent with the most in flight doesn't work on this load, so it adds nothing to the depth of the whole stage. */
+  isElsewhere: z.boolean().optional(),
 })
 export type Depth = z.infer<typeof depthSchema>
 

@@ -12,9 +12,11 @@ import { collectBatches } from '../../src/results/folder/reader.ts'
 import { stageRowsIn } from '../../src/results/folder/stage-rows.ts'
 import { clockVariables, ownAheadMs, readClocks } from '../agent-clocks.ts'
 import { Cluster } from '../e2e/cluster.ts'
+import { requestsIn } from '../generated-plans/oracle/depth-rules.ts'
 import { isRoot } from '../io/helpers.ts'
+import { depthCellsOf } from '../report/depth-cells.ts'
 import { type ExactLine, exactLine, wordsOf } from './generate.ts'
-import { faultsOf, type Request, readsOfHoles } from './judge.ts'
+import { faultsOf, mostAtOnce, type Request, readsOfHoles } from './judge.ts'
 
 const canMount = isRoot && existsSync('/dev/fuse')
 /** A margin around each stage, because no two clocks can be read at the same instant. */
@@ -55,10 +57,16 @@ async function play(line: ExactLine, kills: readonly string[] = []): Promise<Req
     const toMonotonic = await readClocks(clockFile)
     const inLog = (name: string, time: number): number => toMonotonic(name, time) + ownAheadMs()
 
-    return measured.map(({ agents }) => {
-      const from = Math.min(...agents.map(({ name, startedAt }) => inLog(name, startedAt))) - SLACK_MS
-      const until = Math.max(...agents.map(({ name, endedAt }) => inLog(name, endedAt))) + SLACK_MS
-      return [...service.log, ...service.others].filter(({ arrivedAt }) => from <= arrivedAt && arrivedAt <= until)
+    return measured.map(({ agents, sequence, name }) => {
+      const from = Math.min(...agents.map((one) => inLog(one.name, one.startedAt))) - SLACK_MS
+      const until = Math.max(...agents.map((one) => inLog(one.name, one.endedAt))) + SLACK_MS
+      const requests = [...service.log, ...service.others].filter(
+        ({ arrivedAt }) => from <= arrivedAt && arrivedAt <= until,
+      )
+
+      const cells = depthCellsOf(summary, sequence)
+      expect(mostAtOnce(requests), `${name}: ${cells}`).toBeLessThanOrEqual(agents.length * requestsIn(cells))
+      return requests
     })
   } finally {
     await close()

@@ -105,7 +105,7 @@ function keysIn(requests: readonly Request[]): number {
   return new Set(requests.map(({ key }) => key)).size
 }
 
-function mostAtOnce(requests: readonly Request[]): number {
+export function mostAtOnce(requests: readonly Request[]): number {
   const openAt = (time: number): number =>
     requests.filter(({ arrivedAt, endedAt = 0 }) => arrivedAt <= time && time < endedAt).length
   return Math.max(

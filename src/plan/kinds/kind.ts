@@ -3,15 +3,7 @@
 import type { z } from 'zod'
 import type { Depth, Load, MetricName, StageSummary } from '../../criteria/mod.ts'
 import type { LeftBehind } from '../../work/kinds/table.ts'
-import type {
-  DeviceRegion,
-  ExecuteWork,
-  FioWork,
-  ObjectSet,
-  StageContext,
-  StageWork,
-  TreeSpec,
-} from '../../work/types.ts'
+import type { DeviceRegion, ExecuteWork, FioWork, ObjectSet, StageWork, TreeSpec } from '../../work/types.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import type { AgentPlace, PlacesContext } from '../language/places.ts'
 import type { Path } from '../language/schema-walk.ts'
@@ -57,8 +49,12 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
    * Default: nothing.
    */
   load?(work: Work, earlierPuts: EarlierPuts): Load
-  /** What this agent can have in flight for each load. Default: as many requests as its `concurrency`. */
-  depths?(work: Work, context: Pick<StageContext, 'agent' | 'agents'>, earlierPuts: EarlierPuts): Depth[]
+  /** What the agents in `names` can have in flight: for each of their roles, the depth of each load. Default: as many requests as its `concurrency`. */
+  depths?(
+    work: Work,
+    agents: { readonly names: readonly string[]; readonly members: readonly string[] },
+    earlierPuts: EarlierPuts,
+  ): Depth[][]
   /** What a validation stage checks for one iteration, besides the folders of the stage's `ops`. */
   needs?(work: Work, place: AgentPlace): Needs
   /**

@@ -20,15 +20,26 @@ export function loadNamesOf(
   { agent, agents }: Pick<StageContext, 'agent' | 'agents'>,
 ): Map<number, string> {
   if (!isWorkload(work)) return new Map()
-  const loads = loadsOf(work, agents)
-  if (loads.length < 2) return new Map()
 
-  const names = namesOf(loads, work)
+  const nameOf = namerOfLoads(work, agents)
   const own = laneGroups(work, { agent }).flatMap(({ ops }) => {
-    const load = loads.findIndex((groups) => groups.some((group) => group.join() === ops.join()))
-    return ops.map((position): [number, string] => [position, names[load] ?? OTHER_LOADS])
+    const name = nameOf(ops)
+    return name === undefined ? [] : ops.map((position): [number, string] => [position, name])
   })
   return new Map(own)
+}
+
+/** Returns a function that names the load of the lane group with these entries. It returns undefined if the stage has only one load. */
+export function namerOfLoads(
+  work: ExecuteWork,
+  agents: readonly string[],
+): (ops: readonly number[]) => string | undefined {
+  const loads = loadsOf(work, agents)
+  if (loads.length < 2) return () => undefined
+
+  const names = namesOf(loads, work)
+  const byGroup = new Map(loads.flatMap((groups, at) => groups.map((ops) => [ops.join(), names[at]])))
+  return (ops) => byGroup.get(ops.join()) ?? OTHER_LOADS
 }
 
 /** Returns the loads of all agents, in the order of their first entries. */

@@ -4,21 +4,32 @@ import { EventEmitter, once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { agentsOf, type Case, GATEWAYS, placesOf } from '../case.ts'
+import { isBookkeeping } from '../names.ts'
+import type { Span } from '../oracle/evidence.ts'
 import { keyOf, MemoryStorage, objectsBefore } from '../storage.ts'
 import { type Origin, S3 } from './s3.ts'
 import type { Site } from './site.ts'
 
 const REQUESTS_UNDER_WAY = 10
+/** Each answer waits this long. Otherwise the server would never have two requests at once. */
+const ANSWER_MS = 1
 
 export async function startBucketSite(given: Case): Promise<Site> {
   const storage = new MemoryStorage(objectsBefore(given))
   const s3 = new S3(storage)
   const events = new EventEmitter()
 
+  const spans: Span[] = []
   const servers = new Map<string, Server>()
   for (const [name, origin] of originsOf(given)) {
     const server = await serve(s3, origin)
-    server.on('request', () => events.emit('request'))
+    server.on('request', ({ url = '' }, response) => {
+      events.emit('request')
+      if (!isForObject(url)) return
+
+      const span = { iteration: storage.iteration, agent: origin.agent, from: performance.now() }
+      response.on('answered', () => spans.push({ ...span, until: performance.now() }))
+    })
     servers.set(name, server)
   }
   const hosts = new Map(
@@ -36,6 +47,7 @@ export async function startBucketSite(given: Case): Promise<Site> {
       for (let seen = 0; seen < REQUESTS_UNDER_WAY; seen++) await once(events, 'request')
     },
     readLog: () => storage.log,
+    readSpans: () => spans,
     damage(object, fault) {
       if (fault === 'lose') storage.objects.delete(keyOf(object))
       else s3.setContents(object, Buffer.from(s3.contentsOf(object)).fill('wrong', 2000, 2100))
@@ -47,6 +59,12 @@ export async function startBucketSite(given: Case): Promise<Site> {
       }
     },
   }
+}
+
+/** Listings are left out, because an agent makes those for its next stage while the others still work. */
+function isForObject(url: string): boolean {
+  const { pathname, searchParams } = new URL(url, 'http://127.0.0.1')
+  return searchParams.has('delete') || (pathname.includes('/bench/') && !isBookkeeping(pathname))
 }
 
 function originsOf(given: Case): Map<string, Origin> {
@@ -64,7 +82,10 @@ async function serve(s3: S3, origin: Origin): Promise<Server> {
     request.on('data', (chunk) => chunks.push(chunk))
     request.on('end', () => {
       const { status, body = '', headers } = s3.answer(request, Buffer.concat(chunks), origin)
-      response.writeHead(status, { etag: '"1"', 'content-length': body.length, ...headers }).end(body)
+      setTimeout(() => {
+        response.emit('answered')
+        response.writeHead(status, { etag: '"1"', 'content-length': body.length, ...headers }).end(body)
+      }, ANSWER_MS)
     })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')

@@ -10,7 +10,7 @@ import { zstdDecompressSync } from 'node:zlib'
 import { agentsOf, allPlacesOf, type Case, MKDIR_FOLDER, placesOf, ROOT } from '../case.ts'
 import { belowTarget } from '../names.ts'
 import { type Address, type LoggedRequest, loggedOpOf, objectsBefore, type StoredObject } from '../storage.ts'
-import type { Site } from './site.ts'
+import type { ResultFolder, Site } from './site.ts'
 
 export function createFolderSite(given: Case, root: string): Site {
   const places = allPlacesOf(given)
@@ -45,12 +45,17 @@ export function createFolderSite(given: Case, root: string): Site {
     // No event tells of a lane's progress, and any moment is a valid one for a loss.
     underWay: () => sleep(1),
     readLog(results, iterations) {
-      const rows = results.flatMap(({ agent, folder }) =>
-        readTable(path.join(folder, 'agents', agent, 'op_log.tsv.zst')),
-      )
+      const rows = rowsIn(results)
       rows.sort(({ end: a = '' }, { end: b = '' }) => (a < b ? -1 : 1))
       return rows.map((row) => requestOf(row, given, iterations))
     },
+    readSpans: (results, iterations) =>
+      rowsIn(results).map(({ stage = '', client_id: agent, start = '', end = '' }) => ({
+        iteration: iterations.indexOf(stage) + 1,
+        agent,
+        from: timeOf(start),
+        until: timeOf(end),
+      })),
     damage(object, fault) {
       if (fault === 'lose') rmSync(fileOf(object))
       else writeFileSync(fileOf(object), readFileSync(fileOf(object)).fill('wrong', 2000, 2100))
@@ -70,6 +75,16 @@ function namesIn(folder: string): string[] {
 }
 
 type Row = Readonly<Record<string, string | undefined>>
+
+function rowsIn(results: readonly ResultFolder[]): Row[] {
+  return results.flatMap(({ agent, folder }) => readTable(path.join(folder, 'agents', agent, 'op_log.tsv.zst')))
+}
+
+/** `Date.parse` alone would drop all below a millisecond. */
+function timeOf(text: string): number {
+  const [, second = '', fraction = ''] = /^(.*?)(\.\d+)?Z$/.exec(text) ?? []
+  return Date.parse(`${second}Z`) + 1000 * Number(`0${fraction}`)
+}
 
 function readTable(file: string): Row[] {
   if (!existsSync(file)) return []

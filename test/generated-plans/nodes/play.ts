@@ -10,6 +10,7 @@ import { type PerfRow, type RunSummary, readSummary, type StageSummary } from '.
 import { putNames } from '../../../src/work/objects/collections.ts'
 import { countOf, type FineHistogram } from '../../../src/work/results/fine-histogram.ts'
 import { World } from '../../mesh/helpers.ts'
+import { depthCellsOf } from '../../report/depth-cells.ts'
 import { agentsOf, type Case, isBucket, yamlOf } from '../case.ts'
 import type { AgentCounts, Evidence, Row, Run } from '../oracle/evidence.ts'
 import type { StoredObject } from '../storage.ts'
@@ -65,13 +66,17 @@ async function run(given: Case, plan: Plan, site: Site, world: World, tamper?: T
       members: stage?.members ?? agentsOf(given),
       reported: stage?.agents.map(countsOf) ?? [],
       rows: rows.filter(({ sequence }) => sequence === iteration.sequence).map(({ row }) => rowOf(row)),
+      depthCells: depthCellsOf(summary, iteration.sequence),
     }
   })
-  const log = site.readLog(
-    results,
-    plan.stages.map(({ name }) => name),
-  )
-  return { iterations, log, final: site.snapshot(), ...endOf(summary) }
+  const names = plan.stages.map(({ name }) => name)
+  return {
+    iterations,
+    log: site.readLog(results, names),
+    spans: site.readSpans(results, names),
+    final: site.snapshot(),
+    ...endOf(summary),
+  }
 }
 
 /** Folders and gateways don't know who has put an object, but its name tells. */

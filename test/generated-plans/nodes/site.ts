@@ -1,5 +1,6 @@
 /** A real storage for one case. */
 
+import type { Span } from '../oracle/evidence.ts'
 import type { LoggedRequest, StoredObject } from '../storage.ts'
 
 export interface ResultFolder {
@@ -18,6 +19,8 @@ export interface Site {
   underWay(): Promise<void>
   /** `iterations`: their names, in order. */
   readLog(results: readonly ResultFolder[], iterations: readonly string[]): LoggedRequest[]
+  /** When each request was in flight. */
+  readSpans(results: readonly ResultFolder[], iterations: readonly string[]): readonly Span[]
   /** Plants a fault, which no log shows. */
   damage(object: StoredObject, fault: 'lose' | 'corrupt'): void
   close(): Promise<void>

@@ -45,12 +45,24 @@ export interface Iteration {
   readonly reported: readonly AgentCounts[]
   /** Missing if the driver has no rows. */
   readonly rows?: readonly Row[]
+  /** The cell "size x depth" of each load in its row of the last table. Missing if the driver has no tables. */
+  readonly depthCells?: readonly string[]
+}
+
+/** The time in which one request was in flight, ms by any one clock. */
+export interface Span {
+  readonly iteration: number
+  readonly agent?: string | undefined
+  readonly from: number
+  readonly until: number
 }
 
 export interface Run {
   /** Without those that were left out. */
   readonly iterations: readonly Iteration[]
   readonly log: readonly LoggedRequest[]
+  /** Missing if the driver has no times. */
+  readonly spans?: readonly Span[]
   readonly final: readonly StoredObject[]
   /** Why the plan didn't complete. */
   readonly abort?: string

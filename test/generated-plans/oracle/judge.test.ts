@@ -147,3 +147,18 @@ it('the oracle, the storage and the generator share no code with Paceline', () =
   expect(files.length).toBeGreaterThan(10)
   expect(files.filter((file) => !file.endsWith('.test.ts') && importsPaceline(file))).toEqual([])
 })
+
+it.each([
+  ['4 KiB x 2', true],
+  ['4 KiB x 3', false],
+  ['4 KiB x 1-2 x 2 jobs', false],
+  ['4 KiB x 1 (3 requests)', false],
+  ['4 KiB', true],
+])('three requests of one agent at once are more than a row with %s says: %s', (cell, isMore) => {
+  const given = caseOf([PREPARE, epochOf('get')])
+  const run = runOf(given, [requests('put', ALL), requests('get', ALL)])
+  const spans = [0, 1, 2, 10].map((from) => ({ iteration: 2, agent: 'agent-1', from, until: from + 8 }))
+  const iterations = run.iterations.map((one) => ({ ...one, depthCells: [cell] }))
+
+  expect(kindsIn(given, { ...run, iterations, spans }).includes('more was in flight than the rows say')).toBe(isMore)
+})

@@ -3,6 +3,7 @@
 import { type Case, yamlOf } from '../case.ts'
 import { isBookkeeping } from '../names.ts'
 import { keyOf } from '../storage.ts'
+import { judgeDepths } from './depth-rules.ts'
 import { type Evidence, type Finding, findingFor, type Refusal, type Run } from './evidence.ts'
 import { judgeAmounts, judgeRequests } from './load-rules.ts'
 import { judgeRows } from './row-rules.ts'
@@ -29,7 +30,11 @@ export function judge(given: Case, evidence: Evidence): Finding[] {
   const scenes = evidence.iterations.map((iteration) => new Scene(given, evidence, iteration))
   const findings = scenes.flatMap((scene) => {
     const isAborted = evidence.abort !== undefined && scene === scenes.at(-1)
-    return judgeIteration(scene, isAborted).map((finding) => ({ ...finding, stage: scene.stage.name }))
+    const ofDepths = scene.stage.workload === undefined || scene.hasLoss ? [] : judgeDepths(scene, evidence)
+    return [...judgeIteration(scene, isAborted), ...ofDepths].map((finding) => ({
+      ...finding,
+      stage: scene.stage.name,
+    }))
   })
   if (evidence.abort !== undefined) return [...findings, { kind: 'the run was aborted', detail: evidence.abort }]
   return [...findings, ...judgeEnd(given, evidence), ...judgeVerdict(given, evidence, scenes)]

@@ -3,29 +3,39 @@
 import type { Depth } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { serviceOf } from '../../../shared/schemes.ts'
-import { type LaneGroup, laneGroups } from '../../../work/lanes/lane-plan.ts'
-import { loadNamesOf } from '../../../work/lanes/stage-loads.ts'
+import { isOwnOp, type LaneGroup, laneGroups } from '../../../work/lanes/lane-plan.ts'
+import { namerOfLoads } from '../../../work/lanes/stage-loads.ts'
 import { S3_SINGLE_PUT_BYTES_MAX } from '../../../work/limits.ts'
 import { largestOf } from '../../../work/objects/sizes.ts'
 import type { StoreOptions } from '../../../work/store-options.ts'
-import type { ExecuteWork, StageContext, WorkloadOp } from '../../../work/types.ts'
+import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import type { EarlierPuts } from '../earlier-puts.ts'
 import { objectsOf } from './entry-objects.ts'
 
 type InFlight = Pick<Depth, 'ops' | 'requests'>
 
 /**
- * Returns the depth of each load that this agent works on, over all its targets.
+ * Returns the depth of each load over all its targets, for each role that one of the agents in `names` has. `members`: all agents.
  * `earlierPuts`: the puts of the stages before, which say how large the objects of a get are.
  */
 export function depthsOfWorkload(
   work: ExecuteWork,
-  context: Pick<StageContext, 'agent' | 'agents'>,
+  { names, members }: { readonly names: readonly string[]; readonly members: readonly string[] },
+  earlierPuts: EarlierPuts,
+): Depth[][] {
+  const nameOf = namerOfLoads(work, members)
+  const roles = Map.groupBy(names, (agent) => work.ops.map((op) => isOwnOp(op, { agent })).join())
+  return [...roles.values()].map(([agent = '']) => {
+    const loads = Map.groupBy(laneGroups(work, { agent }), ({ ops }) => nameOf(ops))
+    return depthsOfLoads(loads, work, earlierPuts)
+  })
+}
+
+function depthsOfLoads(
+  loads: ReadonlyMap<string | undefined, readonly LaneGroup[]>,
+  work: ExecuteWork,
   earlierPuts: EarlierPuts,
 ): Depth[] {
-  const names = loadNamesOf(work, context)
-  const loads = Map.groupBy(laneGroups(work, context), ({ ops: [first = 0] }) => names.get(first))
-
   return [...loads].map(([load, groups]): Depth => {
     const all = groups.map((group) => inFlightIn(group, work, earlierPuts))
     const entries = groups.flatMap(({ ops }) => ops.flatMap((position) => work.ops[position]?.name ?? []))
@@ -79,7 +89,7 @@ export function depthsOfUploads(
   { concurrency, store = {} }: { readonly concurrency: number; readonly store?: StoreOptions | undefined },
   uris: readonly string[],
   bytes: number,
-): Depth[] {
+): Depth[][] {
   const parts = partsAtOnce(uris, bytes, store)
-  return parts === 1 ? [] : [{ ops: concurrency, requests: concurrency * parts }]
+  return parts === 1 ? [] : [[{ ops: concurrency, requests: concurrency * parts }]]
 }
