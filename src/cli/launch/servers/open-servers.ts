@@ -10,7 +10,7 @@ import { checkThisMachine } from '../remote/limits.ts'
 import { tableOf } from '../remote/problems.ts'
 import { sshLauncher, USUAL_SSH } from '../ssh/ssh.ts'
 import { ExporterSource } from './exporter-source.ts'
-import { PATIENCE } from './server.ts'
+import { LOGIN_MS } from './server.ts'
 import { readServerList } from './server-list.ts'
 import { Servers } from './servers.ts'
 import { SshSource } from './ssh-source.ts'
@@ -39,7 +39,7 @@ export async function openServers(list: string, cancelled: Promise<unknown>): Pr
   )
 
   const inTurn = fewAtOnce(CHECKS_AT_ONCE)
-  const loginMs = PATIENCE.loginMs + LOGIN_MS_EACH * (Math.min(Math.max(1, targets.length), CHECKS_AT_ONCE) - 1)
+  const loginMs = LOGIN_MS + LOGIN_MS_EACH * (Math.min(Math.max(1, targets.length), CHECKS_AT_ONCE) - 1)
   const checks = servers.all.map(async (server): Promise<Problem[]> => {
     const problem = await inTurn(() => server.check(loginMs))
     return problem === null ? [] : [[server.name, problem]]

@@ -1,6 +1,6 @@
 /** How often the command reads the servers. bench/servers measures what these limits cost. Pure. */
 
-/** Each of these two alone takes up to a fifth of a core in the command. */
+/** These keep the command under a fifth of a core, also on a machine that is a few times slower than that of the benchmark. */
 const READINGS_PER_SECOND_MAX = 120
 const REPLY_BYTES_PER_SECOND_MAX = 12 * 1024 * 1024
 /** This keeps a large server that is read over SSH under 1 % of a core. */

@@ -7,24 +7,18 @@ import { printable } from '../../../shared/width.ts'
 import { sampleBetween } from '../../../work/machines/reading.ts'
 import type { Reply, Source } from './source.ts'
 
-/** How long a server may take, ms. */
-export interface Patience {
-  readonly replyMs: number
-  /** For a server that has missed `replyMs` before, and for the first reply. */
-  readonly slowReplyMs: number
-  /** Logins through a jump host take turns. */
-  readonly loginMs: number
-  /** After the first failure in a row, the next reading isn't delayed. After each further one, the pause grows by this. */
-  readonly pauseMs: number
-}
-
-export const PATIENCE: Patience = { replyMs: 3000, slowReplyMs: 10_000, loginMs: 60_000, pauseMs: 1000 }
+const REPLY_MS = 3000
+/** For the first reply, and for the one after a slow or missing reply. */
+const SLOW_REPLY_MS = 10_000
+export const LOGIN_MS = 60_000
+/** After the first failure in a row, the next reading isn't delayed. After each further one, the pause grows by this. */
+const PAUSE_MS = 1000
 const PAUSES_MAX = 10
 
 /** If this process was too busy to take a reply, that reply still gets this long. */
 const GRACE_MS = 100
-/** /proc/uptime has steps of 10 ms, and two clocks drift apart. */
-const CLOCK_SLACK_MS = 20
+/** By how much a server's clock may be ahead of the requests, and the share by which two clocks drift apart. */
+const CLOCK_SLACK_MS = 1000
 const CLOCK_DRIFT = 0.001
 /** Linux counts the time of its cores in steps of 10 ms. */
 const ROW_MS_MIN = 100
@@ -49,7 +43,6 @@ export class Server {
   bootId: string | undefined
   readonly #source: Source
   readonly #onRecord: (record: RowOrGap) => void
-  readonly #patience: Patience
   readonly #closed = new AbortController()
   /** The start of the next row. Null in a gap. */
   #last: Timed | null = null
@@ -59,17 +52,16 @@ export class Server {
   #failures = 0
   #nextTryAt = 0
 
-  constructor(name: string, source: Source, onRecord: (record: RowOrGap) => void, patience: Patience = PATIENCE) {
+  constructor(name: string, source: Source, onRecord: (record: RowOrGap) => void) {
     this.name = name
     this.#source = source
     this.#onRecord = onRecord
-    this.#patience = patience
   }
 
-  /** Reads the server for the first time. Returns why that has failed, or null. `loginMs` replaces the usual limit. */
-  async check(loginMs: number = this.#patience.loginMs): Promise<string | null> {
+  /** Reads the server for the first time. Returns why that has failed, or null. */
+  async check(loginMs: number): Promise<string | null> {
     try {
-      this.bootId = (await this.#ask(loginMs, this.#patience.slowReplyMs)).reply.bootId
+      this.bootId = (await this.#ask(loginMs, SLOW_REPLY_MS)).reply.bootId
       return null
     } catch (error) {
       return reasonOf(error)
@@ -90,15 +82,14 @@ export class Server {
   }
 
   async #readOnce(): Promise<void> {
-    const { replyMs, slowReplyMs, loginMs, pauseMs } = this.#patience
     const begunAt = Date.now()
     try {
-      const timed = await this.#ask(loginMs, this.#isSlow ? slowReplyMs : replyMs)
+      const timed = await this.#ask(LOGIN_MS, this.#isSlow ? SLOW_REPLY_MS : REPLY_MS)
       if (!this.#closed.signal.aborted) this.#take(timed)
       this.#failures = 0
     } catch (error) {
       if (this.#closed.signal.aborted) return
-      this.#nextTryAt = performance.now() + Math.min(this.#failures, PAUSES_MAX) * pauseMs
+      this.#nextTryAt = performance.now() + Math.min(this.#failures, PAUSES_MAX) * PAUSE_MS
       this.#failures += 1
       this.#gap ??= { from: this.#last?.at ?? begunAt, reason: reasonOf(error) }
       this.#last = null
@@ -114,6 +105,7 @@ export class Server {
     const reply = await this.#within(replyMs, (signal) => this.#source.read(signal))
     const answeredAt = Date.now()
     this.replyBytes = reply.bytes
+    this.#isSlow = answeredAt - askedAt > REPLY_MS / 3
     return { reply, askedAt, answeredAt, at: Math.round((askedAt + answeredAt) / 2) }
   }
 
@@ -192,12 +184,16 @@ export class Server {
   }
 }
 
-/** The server's own clock isn't blurred by the network. It counts if it fits the times of the requests, because somebody may have set it. */
+/**
+ * Returns the time between two readings. The server's own clock counts if it has gone on, because the network doesn't blur it. Throws if it
+ * is far ahead of the requests: the row might have the work of a longer time, and show it as a spike.
+ */
 function msBetween(before: Timed, after: Timed): number {
   const own = 1000 * ((after.reply.atSeconds ?? Number.NaN) - (before.reply.atSeconds ?? Number.NaN))
-  const slack = CLOCK_SLACK_MS + CLOCK_DRIFT * own
-  const fits = own >= after.askedAt - before.answeredAt - slack && own <= after.answeredAt - before.askedAt + slack
-  return fits && own > 0 ? Math.max(1, Math.round(own)) : after.at - before.at
+  if (own > (after.answeredAt - before.askedAt) * (1 + CLOCK_DRIFT) + CLOCK_SLACK_MS) {
+    throw new Error("its clock or this machine's was set, or a cache has answered")
+  }
+  return own > 0 && own >= (after.askedAt - before.answeredAt) / 2 ? Math.round(own) : after.at - before.at
 }
 
 /** On a machine that runs, the clock and the times of the cores go on, even if it is idle. */

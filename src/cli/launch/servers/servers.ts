@@ -9,7 +9,7 @@ import { atMost } from '../../../shared/system/at-most.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import type { ServerReading, ServerSession } from '../../session/server-reading.ts'
 import { secondsOfRound } from './pace.ts'
-import { type Patience, type RowOrGap, Server } from './server.ts'
+import { type RowOrGap, Server } from './server.ts'
 import type { Source } from './source.ts'
 
 const USUAL_SECONDS = 1
@@ -52,8 +52,8 @@ export class Servers implements ServerReading {
   readonly #gapStarts = new Map<string, readonly [own: number, leaders: number]>()
   #finished: Promise<void> | null = null
 
-  constructor(sources: readonly NamedSource[], patience?: Patience) {
-    this.all = sources.map(({ name, source }) => new Server(name, source, (record) => this.#keep(record), patience))
+  constructor(sources: readonly NamedSource[]) {
+    this.all = sources.map(({ name, source }) => new Server(name, source, (record) => this.#keep(record)))
     this.#overSsh = this.all.filter((_, at) => sources[at]?.isSsh)
   }
 

@@ -79,7 +79,13 @@ it('the same reply twice is no idle server', async () => {
 })
 
 it("a jump of the server's clock changes no rate", async () => {
-  expect(await recordsOf(after(10), after(11, { atSeconds: 4000 }))).toMatchObject([row(1000)])
+  expect(await recordsOf(after(10), after(11, { atSeconds: 2 }))).toMatchObject([row(1000)])
+  expect(await recordsOf(after(10), after(11, { atSeconds: 4000 }))).toMatchObject([{ type: 'gap' }])
+})
+
+it('a cache that is renewed makes no spike', async () => {
+  const records = await recordsOf(after(10), after(10), after(10), after(15))
+  expect(records.map(({ type }) => type)).toEqual(['gap', 'gap'])
 })
 
 it('counters beyond all limits are a gap', async () => {
