@@ -4,6 +4,7 @@ import path from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { serverLine } from '../../../src/results/folder/servers/records.ts'
 import {
+  joinServerFiles,
   type RunSummary,
   SERVERS_FILE,
   type ServerBatch,
@@ -79,6 +80,18 @@ it('a gap keeps its start while the clocks are compared again', async () => {
 it('a time that two commands have read counts once', async () => {
   const dir = folderOf(NAMED, clock(0), row(2000), row(3000), NAMED, clock(0), row(2300), row(3300), row(4300))
   expect((await read(dir)).ends).toEqual([2000, 3000, 4300])
+})
+
+it('the files of several commands are joined in the order of their starts, and only once', async () => {
+  const killed = folderOf(NAMED, clock(0), row(2000), '{"type":"ro')
+  const dir = folderOf({ type: 'servers', at: 5000, names: ['s3'] }, clock(0), row(7000, 's3'))
+  const text = (): string => readFileSync(path.join(dir, SERVERS_FILE), 'utf8')
+  await joinServerFiles(dir, [killed, root])
+  expect(await read(dir)).toMatchObject({ names: ['s1', 's2', 's3'], ends: [2000, 7000], damaged: 0 })
+
+  const joined = text()
+  await joinServerFiles(dir, [killed])
+  expect(text()).toBe(joined)
 })
 
 it('a cut last line is ignored, and damaged lines are counted', async () => {

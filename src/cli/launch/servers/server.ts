@@ -22,7 +22,8 @@ const CLOCK_SLACK_MS = 1000
 const CLOCK_DRIFT = 0.001
 /** Linux counts the time of its cores in steps of 10 ms. */
 const ROW_MS_MIN = 100
-const STANDSTILL_MS = 500
+/** A server that repeats its reply for a shorter time gets a longer row. */
+const STANDSTILL_MS = 2500
 
 /** A reply, with the times of the request and the answer. `at`, between them, is when the server has read its counters. All are Unix ms. */
 interface Timed {
@@ -148,7 +149,8 @@ export class Server {
     const ms = msBetween(last, timed)
     // The next reading makes the row.
     if (ms >= 0 && ms < ROW_MS_MIN) return
-    if (ms >= STANDSTILL_MS && isSame(last.reply, timed.reply)) {
+    if (ms >= 0 && isSame(last.reply, timed.reply)) {
+      if (ms < STANDSTILL_MS) return
       throw new Error('its counters stood still, as if a cache had answered')
     }
 

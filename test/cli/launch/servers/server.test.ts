@@ -73,7 +73,8 @@ it('a counter that was reset makes only its part unknown', async () => {
 })
 
 it('the same reply twice is no idle server', async () => {
-  expect(await recordsOf(after(10), after(10))).toMatchObject([
+  expect(await recordsOf(after(10), after(10), after(12))).toMatchObject([row(2000, 2)])
+  expect(await recordsOf(after(10), after(10), after(10), after(10))).toMatchObject([
     { type: 'gap', reason: expect.stringContaining('cache') },
   ])
 })
@@ -84,7 +85,7 @@ it("a jump of the server's clock changes no rate", async () => {
 })
 
 it('a cache that is renewed makes no spike', async () => {
-  const records = await recordsOf(after(10), after(10), after(10), after(15))
+  const records = await recordsOf(...Array(5).fill(after(10)), after(15))
   expect(records.map(({ type }) => type)).toEqual(['gap', 'gap'])
 })
 
