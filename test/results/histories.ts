@@ -8,6 +8,7 @@ import { keptSamplesName, SampleFile } from '../../src/results/folder/kept-sampl
 import { outlineOfPlan } from '../../src/results/folder/reader.ts'
 import { openResults, rebuildResults } from '../../src/results/mod.ts'
 import { sum } from '../../src/shared/numbers.ts'
+import { machineInText, machineText } from '../../src/work/machines/sample-text.ts'
 import { FailureLog } from '../../src/work/results/failing.ts'
 import { cellOf, type FineHistogram, trimmed } from '../../src/work/results/fine-histogram.ts'
 import { countsOf, encodeHistogram } from '../../src/work/results/histogram.ts'
@@ -308,10 +309,24 @@ distributed:
       meta: NOTHING,
       warm: row < this.#warmRows,
       cpu: { user: 0.25, system: 0.125, iowait: 0 },
+      machine: machineOf(this.#endOf(row) - (row === 0 ? 0 : this.#endOf(row - 1)), ops, bytes),
       ...tailOfHistogram(histogramOfLoads(loads), Math.max(...loads.map(({ maxNs }) => maxNs))),
       ...(loads.length > 1 && { loads }),
     })
   }
+}
+
+/** A client of NFS, whose samples are the longest usual ones. Its amounts vary with the work, and have the digits that a report keeps. */
+function machineOf(seconds: number, ops: number, bytes: number): PerfSample['machine'] {
+  const varying = (usual: number, salt: number): number => usual * (0.8 + (0.2 * ((ops * salt) % 101)) / 101)
+  const sample = {
+    seconds,
+    cpu: { cores: 64, busySeconds: varying(24 * seconds, 7), busiestCore: varying(0.9, 13) },
+    links: [{ name: 'enp65s0f0np0', receivedBytes: 1.04 * bytes, sentBytes: varying(200 * ops, 29), speed: 12.5e9 }],
+    tcp: { sent: Math.round(varying(3 * ops, 31)), retransmitted: ops % 3 },
+    nfs: { requests: ops, roundTripMs: Math.round(varying(ops, 37)) },
+  }
+  return machineInText(machineText(sample)) ?? undefined
 }
 
 const NOTHING = { ops: 0, bytes: 0, meanNs: 0, p50Ns: 0, p90Ns: 0, p99Ns: 0 }

@@ -111,11 +111,15 @@ it('the progress of 200 agents with wide histograms takes less than 100 KB a sec
 
   for (const [at, { peer }] of members.entries()) {
     const [sample] = history.samplesOf(at)
-    const { ops, p50Ns, p99Ns, maxNs, histogram, bins = { first: 0, counts: [] } } = sample as PerfSample
+    const { ops, p50Ns, p99Ns, maxNs, histogram, machine, bins = { first: 0, counts: [] } } = sample as PerfSample
     const latencies = [{ op: 'get' as const, totalNs: p50Ns * ops, ...bins }]
     const counts = { seconds: 1, ops, bytes: 4096 * ops, errors: 0, opsPerSecond: ops, bytesPerSecond: 4096 * ops }
-    const progress = { ...counts, done: 0.5, p50Ns, p99Ns, maxNs, histogram, latencies }
-    feed.onProgress(peer, new ProgressReports(plan.uid, members.length).next(1, progress))
+    const host = machine && { sample: machine, ageSeconds: 0.2 }
+    const progress = { ...counts, done: 0.5, p50Ns, p99Ns, maxNs, histogram, latencies, host }
+    feed.onProgress(
+      peer,
+      new ProgressReports(plan.uid, members.length, `client-${at}.storage.example.com`).next(1, progress),
+    )
     await vi.advanceTimersByTimeAsync(1000 / members.length)
   }
   await vi.advanceTimersByTimeAsync(100)

@@ -5,6 +5,7 @@ import { PerfLog } from '../../../src/io/engine/meters/samples.ts'
 import { newBoard, newCounts, openBoard, Recorder } from '../../../src/io/lanes/counters/board.ts'
 import { finerSamples } from '../../../src/results/tables/finer-samples.ts'
 import { sum } from '../../../src/shared/numbers.ts'
+import { machineInText, machineText } from '../../../src/work/machines/sample-text.ts'
 import { OPS } from '../../../src/work/operations.ts'
 import type { PerfSample } from '../../../src/work/results/measuring.ts'
 import { plainResult } from '../../../src/work/results/result.ts'
@@ -43,7 +44,9 @@ it('joined samples keep the highest latency and the histogram, also on their way
   expect(reported.map(({ bins }) => sum(bins?.counts ?? []))).toEqual(opsOf(reported))
 
   const result = { ...plainResult({ startedAt: 0, endedAt: 42_200 }), perf: reported }
-  expect(decodeResult(encodeResult(result)).perf).toEqual(reported)
+  // The amounts of the host travel with three digits.
+  const sent = reported.map((one) => ({ ...one, machine: machineInText(machineText(one.machine)) }))
+  expect(decodeResult(encodeResult(result)).perf).toEqual(sent)
 })
 
 it('a whole file gives a row for every interval', () => {

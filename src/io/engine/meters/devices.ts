@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
 import path from 'node:path'
 import { fileProtocolOf, fileSystemKind, isFuse } from '../../../shared/file-systems.ts'
 import { resolvePath } from '../../../shared/system/paths.ts'
-import { diskIn } from '../../../work/machines/proc.ts'
+import { diskIn, disksIn } from '../../../work/machines/proc.ts'
 import type { DiskSample } from '../../../work/machines/sample.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import type { StageResult } from '../../../work/types.ts'
@@ -91,9 +91,15 @@ export function diskCalled(name: string, sysfs = SYSFS): Disk {
   }
 }
 
-/** Reads the counters of these disks, as far as the system has them. /proc/diskstats would cost time for each disk and core of the host. */
+/** /proc/diskstats costs time for each disk and core of the host. It is only cheaper than the disks' own files for more than this many. */
+const OWN_FILES_MAX = 64
+
+/** Reads the counters of these disks, as far as the system has them. */
 export function readDisks(names: readonly string[], read = readTextOrEmpty): DiskSample[] {
-  return names.flatMap((name) => diskIn(name, read(`${SYSFS}/${name}/stat`)) ?? [])
+  if (names.length <= OWN_FILES_MAX) return names.flatMap((name) => diskIn(name, read(`${SYSFS}/${name}/stat`)) ?? [])
+
+  const wanted = new Set(names)
+  return disksIn(read('/proc/diskstats')).filter(({ name }) => wanted.has(name))
 }
 
 /**

@@ -32,6 +32,10 @@ function fileAt(file: string, second: number, cores: number): string {
         (at, more) => `device s:/ mounted on ${at} with fstype nfs4 x\n\tREAD: ${n(50)} 0 0 0 0 9 ${n(150 + more)} 0\n`,
       )
       .join('')
+  if (file === '/proc/diskstats')
+    return numbers(600)
+      .map((at) => `259 ${at} nvme${at}n1 ${fileAt('/stat', second, cores)}`)
+      .join('')
   if (file.endsWith('/stat')) return `     ${n(100)}    0   ${n(2048)}   ${n(200)}   0   0   0   0   0   0   0\n`
   return file.endsWith('/speed') ? '1000\n' : 'mac\n'
 }

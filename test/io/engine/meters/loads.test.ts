@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { sum } from '../../../../src/shared/numbers.ts'
 import { loadNamesOf } from '../../../../src/work/lanes/stage-loads.ts'
+import { machineInText, machineText } from '../../../../src/work/machines/sample-text.ts'
 import { countOf as countOfCells } from '../../../../src/work/results/fine-histogram.ts'
 import { sumOfSamples } from '../../../../src/work/results/measuring.ts'
 import { decodeResult, encodeResult } from '../../../../src/work/results/result-codec.ts'
@@ -57,7 +58,8 @@ it('the rows of each load add up to its results, and their histograms to those o
   const result = await runStage(engine, execute(ops, { durationMs: 500, perfLogIntervalMs: 100 }))
 
   const { perf } = decodeResult(encodeResult(result))
-  expect(perf).toEqual(result.perf)
+  // The amounts of the host travel with three digits.
+  expect(perf).toEqual(result.perf.map((one) => ({ ...one, machine: machineInText(machineText(one.machine)) })))
   const all = sumOfSamples(perf)
   const shown = all.loads?.map(({ name, ops, bytes, histogram }) => [
     name,
