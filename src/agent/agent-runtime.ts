@@ -104,9 +104,6 @@ interface Prepared {
   readonly containment: Containment
 }
 
-/** As launchers make them if the user names none. A date is a user's. */
-const RANDOM_RUN_ID = /^(local-|run-(?!20\d{6}))[0-9a-f]{8}$/
-
 /**
  * Keeps one plan and its engine on this agent. It arms each stage, and follows the decisions that say which members and steps come next.
  */
@@ -582,7 +579,7 @@ export class AgentRuntime {
       heirOf: gone.filter((_, at) => at % names.length === agentIndex),
       unfinished: this.#unfinished.get(sequence - 1) ?? [],
       mayFallBehind: names.length > 1 && planned.spec.barrier.policy !== 'all_or_nothing',
-      isNewRun: RANDOM_RUN_ID.test(runId),
+      isNewRun: noteOf(this.start.spec)?.origin.isNewRun === true,
       ...(this.#attempts.length > 0 && { attempts: this.#attempts }),
       // Depends only on the plan, so that a repeated run makes the same random choices.
       seed: Number.parseInt(plan.hash.slice(0, 8), 16),

@@ -24,6 +24,8 @@ const originSchema = z.object({
   inputs: z.array(text).optional(),
   /** A command such as `profile` has made the plan, and does more than run it. */
   isGenerated: z.literal(true).optional(),
+  /** The command has drawn the run's ID, so no earlier run has it. */
+  isNewRun: z.literal(true).optional(),
 })
 
 /** The part that folders keep. */

@@ -10,7 +10,7 @@ import { EXIT_EXPECTATION_NOT_MET } from '../../../shared/exit-codes.ts'
 import { ownVersion } from '../../../shared/system/version.ts'
 import { AGENTS_MAX, run } from '../../arguments/command-table.ts'
 import { path } from '../../arguments/flags.ts'
-import { whyOf } from '../../session/ending.ts'
+import { whyOf } from '../../session/last-lines.ts'
 import type { StopSignal } from '../../session/signals.ts'
 import { runOnLocalPeers } from './run-local.ts'
 
@@ -105,7 +105,11 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
   signal.addEventListener('abort', stop)
   const end = await runOnLocalPeers(command, plan, null, {
     signals: { first: stopped.promise, second: new Promise(() => {}) },
-    noted: { note: { origin: { version: ownVersion(), label: options.label } } },
+    noted: {
+      note: {
+        origin: { version: ownVersion(), label: options.label, ...(command.runId === null && { isNewRun: true }) },
+      },
+    },
     stopReason: 'cancelled by the program that started it',
     onView: (view) => void onView(view).catch((error) => thrown.abort(error)),
   }).finally(() => signal.removeEventListener('abort', stop))
