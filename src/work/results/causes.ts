@@ -197,6 +197,12 @@ export const IO_CAUSES = {
     when: 'The replay log {where} is truncated, so only {count} operations were replayed',
     text: 'The log ends early, in {where}: only {count:operation} can be repeated',
   },
+  LOG_ROWS_MISSING: {
+    ...missing,
+    when: 'A replay skipped over a tenth of its log ({count} of {all} rows), not counting operations that had failed. One of them is {example}',
+    text: 'The replay left out {count:} of {all:row} of its log, such as {example}',
+    advice: 'Name each operation GET, PUT, HEAD, LIST or DELETE, with its object, or remove such rows from the log',
+  },
   LOG_WITHOUT_SIZES: {
     ...missing,
     when: 'The replay log has no column "bytes", so {count} puts wrote 0 bytes',

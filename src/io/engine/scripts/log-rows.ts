@@ -24,6 +24,10 @@ const REPLAYED: ReadonlyMap<string, OpName> = new Map(
   ]),
 )
 
+/** A replay that skips more of its log than this has done other work than was asked for. */
+const SKIPPED_SHARE_MAX = 0.1
+const EXAMPLE_CHARS_MAX = 40
+
 /** Collects the successful operations of a log in arrays that grow, and counts the rows that can't be replayed. */
 export class ReplayRows {
   count = 0
@@ -38,6 +42,8 @@ export class ReplayRows {
   readonly uris = new Map<string, number>()
   /** Rows that can't be repeated. */
   readonly skipped = { failed: 0, nameless: 0, other: 0 }
+  /** The first row that was skipped although its operation hadn't failed: its place, and its operation. */
+  example = ''
   /** Puts in files that have no column for sizes. */
   sizeless = 0
   /** Files without their end. */
@@ -56,14 +62,18 @@ export class ReplayRows {
 
   get warnings(): AgentCause[] {
     const { failed, nameless, other } = this.skipped
+    const all = this.count + nameless + other
+    // A log without any operation is refused, and that message has the kinds of its rows.
+    const lacksMany = this.count > 0 && nameless + other > SKIPPED_SHARE_MAX * all
     const skipped = [
       [failed, 'operation', 'that had failed'],
-      [nameless, 'operation', 'without the name of an object'],
-      [other, 'row', 'without a whole get, put, stat, list or delete'],
+      [lacksMany ? 0 : nameless, 'operation', 'without the name of an object'],
+      [lacksMany ? 0 : other, 'row', 'without a whole get, put, stat, list or delete'],
     ] as const
     const warnings = skipped.flatMap(([count, word, what]) =>
       count === 0 ? [] : [causeOf('ROWS_SKIPPED', { rows: `${plural(count, word)} ${what}` })],
     )
+    if (lacksMany) warnings.push(causeOf('LOG_ROWS_MISSING', { count: nameless + other, all, example: this.example }))
     if (this.sizeless > 0) warnings.push(causeOf('LOG_WITHOUT_SIZES', { count: this.sizeless }))
     const [cut, ...more] = this.cut
     if (cut === undefined) return warnings
@@ -217,6 +227,10 @@ function readRow(rows: ReplayRows, line: string, origin: Origin): boolean {
   const operation = operationIn(cells, table)
   if (typeof operation === 'string') {
     rows.skipped[operation] += 1
+    if (operation !== 'failed' && rows.example === '') {
+      const name = (cells[columns.op] ?? '').trim().slice(0, EXAMPLE_CHARS_MAX)
+      rows.example = `${path.basename(file)}:${number} (${name}${operation === 'nameless' ? ' without an object' : ''})`
+    }
     return cells.length >= table.width
   }
 
@@ -242,8 +256,9 @@ function operationIn(
   { at: columns, width }: LogTable,
 ): { readonly op: OpName; readonly object: string } | keyof ReplayRows['skipped'] {
   const op = REPLAYED.get((cells[columns.op] ?? '').trim().toUpperCase())
-  if (op === undefined || cells.length < width) return 'other'
+  if (cells.length < width) return 'other'
   if ((cells[columns.error]?.trim() ?? '') !== '') return 'failed'
+  if (op === undefined) return 'other'
 
   const object = uriOf(cells[columns.endpoint]?.trim() ?? '', cells[columns.file] ?? '')
   return (op === 'list' ? cells[columns.file] === '' : NAMELESS.test(object)) ? 'nameless' : { op, object }

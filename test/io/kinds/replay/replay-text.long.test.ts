@@ -117,10 +117,20 @@ describe('operations without the name of an object are left out and counted', ()
     expect(server.requests).toEqual([])
   })
 
-  it('and the others are repeated', async () => {
-    const { result, files } = await replayed([HEAD, ...nameless, row('PUT', '/old/a'), row('PUT', '/old/b')].join('\n'))
-    expect(result).toMatchObject({ status: 'ok', warnings: [warning] })
-    expect(files).toEqual(['a', 'b'])
+  it.each([
+    [63, 'ROWS_SKIPPED', warning],
+    [62, 'LOG_ROWS_MISSING', '7 of 69 rows of its log, such as'],
+  ])('and the other %i are repeated: %s', async (count, code, text) => {
+    const puts = Array.from({ length: count }, (_, at) => row('PUT', `/old/f${at}`))
+    const { result, files } = await replayed([HEAD, ...nameless, ...puts].join('\n'))
+    expect(result).toMatchObject({ status: 'ok', warnings: [expect.stringContaining(text)], diagnostics: [{ code }] })
+    expect(files).toHaveLength(count)
+  })
+
+  it("and rows that had failed don't count towards a tenth of the log", async () => {
+    const failed = 'PutObject\tfile://\t/old/x\t5\trefused\t2026-01-01T00:00:00Z\t'
+    const { result } = await replayed([HEAD, failed, failed, row('PUT', '/old/a')].join('\n'))
+    expect(result.warnings).toEqual(['Not repeated: 2 operations that had failed'])
   })
 
   it('and an object cannot be the folder that the target stands for', async () => {
