@@ -9,6 +9,7 @@ import type { StageResult } from '../work/types.ts'
 import type { Unit } from './answer-schema.ts'
 import type { Cause } from './causes/cause.ts'
 import type { CheckRule } from './check-schema.ts'
+import type { Load } from './load.ts'
 import type { CommonStage, Figures } from './stage-schema.ts'
 import type { Table } from './table.ts'
 
@@ -79,6 +80,8 @@ export interface Findings<Own = object> {
   answer?(iterations: readonly StageWith<Own>[]): string
   /** Whether that sentence has the value of this metric, so that the line above it can show another figure. */
   states?(metric: string, iterations: readonly StageWith<Own>[]): boolean
+  /** The parts of a load that another program spells in its own way, in the spelling of plans. `type`: that of the stage. */
+  respelled?(type: string, load: Load): Load
   /** Long texts in an agent's result. Each is saved in the agent's folder as `STAGE_<ending>`, and then dropped from memory. */
   readonly files?: readonly { readonly field: keyof StageResult; readonly ending: string }[]
   /** A table that reports show before the general ones, from all iterations of the run. Without rows it is left out. */

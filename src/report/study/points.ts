@@ -5,6 +5,7 @@ import {
   type AnswerPoint,
   countsWaiting,
   type Depth,
+  FINDINGS,
   LANES,
   type Load,
   loadFrom,
@@ -68,7 +69,8 @@ export function loadedPoints(summary: RunSummary): LoadedPoint[] {
       const all = resultsOf(point.sequences)
       const isSwept = stage?.sweep !== undefined && point.part.startsWith(stage.name)
 
-      const own = answer === null ? {} : loadOfPoint(point, load ?? {}, all, summary.agents.length)
+      const written = answer === null ? {} : loadOfPoint(point, load ?? {}, all, summary.agents.length)
+      const own: Load = Object.assign({}, written, ...FINDINGS.map((kind) => kind.respelled?.(result.type, written)))
       return {
         ...point,
         phase: isSwept ? stage.sweep + point.part.slice(stage.name.length) : point.part,

@@ -1,6 +1,9 @@
 /** Findings of fio jobs. Their sections are named parts of a stage, which results have for every kind. Pure. */
 
+import { sizeText } from '../../../shared/quantities.ts'
+import { numberIn } from '../../../work/kinds/fio/values.ts'
 import { causeMakerOf, type Findings } from '../../findings.ts'
+import type { Load } from '../../load.ts'
 
 const causes = {
   FIO_VERSIONS_DIFFER: {
@@ -21,6 +24,18 @@ const causeOf = causeMakerOf<typeof causes>()
 /** The output of a validation stage that has checked a job. */
 const VERSION = /^fio-[\w.-]+$/
 
+/** The options in a job's load that are amounts of bytes. */
+const IN_BYTES = ['bs', 'size', 'rate']
+
+/** To fio, 4k is 4,096 bytes and 4KiB is 4,000, and in a plan it is the other way round. A list or a range stays as it is. */
+function sizesIn(load: Load): Load {
+  const sizes = IN_BYTES.flatMap((option) => {
+    const bytes = numberIn(load[option] ?? null, load.kb_base)
+    return bytes === null ? [] : [[option, sizeText(bytes)]]
+  })
+  return Object.fromEntries(sizes)
+}
+
 export const fio = {
   causes,
   causesOfIteration(_, { all }) {
@@ -31,6 +46,7 @@ export const fio = {
     const who = [...versions].map(([version, own]) => `${version} on ${own.map(({ agent }) => agent).join(', ')}`)
     return who.length < 2 ? [] : [causeOf('FIO_VERSIONS_DIFFER', { versions: who.join('; ') })]
   },
+  respelled: (type, load) => (type === 'fio' ? sizesIn(load) : {}),
   hidesFailures: (type) => type === 'fio',
   isAfterPauses: true,
   files: [{ field: 'fioJson', ending: 'fio.json' }],

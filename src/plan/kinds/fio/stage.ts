@@ -28,7 +28,7 @@ const ALWAYS_SET = /^(PATH|HOME|TMPDIR|PACELINE_(RUN_ID|PEER|PLAN|STAGE|SEQUENCE
 
 /** The options that change fio's requests. */
 const LOAD_OPTIONS = [
-  ...['rw', 'rwmixread', 'rwmixwrite', 'bs', 'bsrange', 'bssplit', 'size', 'random_distribution'],
+  ...['rw', 'rwmixread', 'rwmixwrite', 'bs', 'bsrange', 'bssplit', 'size', 'kb_base', 'random_distribution'],
   ...['iodepth', 'numjobs', 'ioengine', 'direct', 'rate', 'rate_iops', 'sync', 'fsync', 'fdatasync'],
 ]
 
