@@ -241,6 +241,12 @@ it.each([
   expect(await answerTo(line)).toBeNull()
 })
 
+it('a note says that a timed job syncs its files after each pass, and a line only once', async () => {
+  const job = `${JOB} --rw=write --fsync_on_close=1`
+  expect(await answerTo(`${job} --time_based --runtime=4`)).toMatch(/^- .*fio syncs each file after each pass/m)
+  expect(await answerTo(job)).not.toContain('after each pass')
+})
+
 it('the guide shows the real answer', async () => {
   const [, flags = '', shown = ''] =
     /^\$ paceline load (.*)\npaceline: ([^`]*)\n```/m.exec(read('docs/guide/against-fio.md')) ?? []

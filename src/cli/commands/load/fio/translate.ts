@@ -258,8 +258,8 @@ function rateOf(job: FioJob, { jobs }: FioPlace, requests: Requests): Translated
   return { words, notes: ["Our latency counts from when a request was due, and fio's from when it was sent."] }
 }
 
-function syncOf(job: FioJob, { writes }: Requests): Translated {
-  if (!writes) return NOTHING
+function syncOf(job: FioJob, requests: Requests): Translated {
+  if (!requests.writes) return NOTHING
 
   const mode = job.text('sync') ?? '0'
   if (!['0', 'none', '1', 'sync', 'dsync'].includes(mode)) throw job.wrong('sync', 'must be 0, 1, sync or dsync')
@@ -271,9 +271,7 @@ function syncOf(job: FioJob, { writes }: Requests): Translated {
   }
 
   const [call] = ['fsync', 'fdatasync'].filter((name) => job.isOn(name))
-  if (call === undefined) {
-    return job.isOn('end_fsync') || job.isOn('fsync_on_close') ? { words: ['--sync', 'end'], notes: [] } : NOTHING
-  }
+  if (call === undefined) return lastSyncOf(job, requests)
   if (job.count(call) > 1) throw noLineFor(`a sync after several writes: ${job.typed(call)}`)
 
   const notes = ['Our latency of a write includes its sync. fio shows the two separately.']
@@ -281,6 +279,14 @@ function syncOf(job: FioJob, { writes }: Requests): Translated {
   if (job.count('iodepth') > 1)
     notes.push('With a depth, fio queues its syncs as separate requests. Each of ours waits for its write.')
   return { words: ['--sync'], notes }
+}
+
+/** `--sync end` syncs each file once in a phase. fio closes its files after each pass, so a timed job may sync them many times. */
+function lastSyncOf(job: FioJob, { isTimed }: Requests): Translated {
+  if (!job.isOn('end_fsync') && !job.isOn('fsync_on_close')) return NOTHING
+
+  const note = `With ${job.typed('fsync_on_close')}, fio syncs each file after each pass. This line syncs each file only once, at the end, so it may be much faster.`
+  return { words: ['--sync', 'end'], notes: job.isOn('fsync_on_close') && isTimed ? [note] : [] }
 }
 
 function cacheOf(job: FioJob, { kind }: FioPlace, requests: Requests): Translated {
