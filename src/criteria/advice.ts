@@ -2,7 +2,7 @@
 
 import type { StageSummary } from './summary-schema.ts'
 
-const SPACE = 'free some space (df -h) or inodes (df -i) on the target, or prepare fewer or smaller objects'
+const SPACE = 'free some space (df -h) or inodes (df -i)'
 const QUOTA = "raise the quota of the user or the folder (df doesn't show it), or write less"
 const PERMISSIONS = 'check the permissions of the target for the user that runs the nodes'
 const READ_ONLY = 'mount the target for writing, or only read from it'
@@ -78,9 +78,12 @@ export function adviceOnAbort(
 
   // `majority` only helps if more than half of the members stay.
   const next = policy === 'all_or_nothing' && 2 * excluded.length < members.length ? 'majority' : 'best_effort'
-  const usePolicy = `use the policy ${next} (--set barrier.type=${next})`
-  const waitLonger = 'wait longer (--set barrier.agent_barrier_timeout=TIME)'
-  if (reasons.has('straggler')) return `${waitLonger}, or ${usePolicy} to continue without slow agents`
-  if (next === 'majority') return `${usePolicy} to continue without lost agents`
-  return `restart the lost agents, or ${usePolicy}`
+  if (!reasons.has('straggler')) return adviceOnLoss(next)
+
+  return `wait longer (--set barrier.agent_barrier_timeout=TIME), or leave slow agents behind (--set barrier.type=${next})`
+}
+
+/** Names the policy with which a run goes on after the loss that has ended this one. */
+export function adviceOnLoss(policy: 'majority' | 'best_effort'): string {
+  return `with --set barrier.type=${policy}, a run survives such a loss`
 }

@@ -214,7 +214,7 @@ function figuresOf({ headline, chosen }: ChartedPart): Pick<Headline, 'load' | '
 }
 
 /** "12,700 IOPS", "263 MiB/s", "mean 6.49 ms", "get p99 12.7 ms". */
-function figureIn({ name, op, value, unit }: Reading, results: readonly StageSummary[]): Figure {
+export function figureIn({ name, op, value, unit }: Reading, results: readonly StageSummary[]): Figure {
   const ops = new Set(results.flatMap((one) => one.ops.map((figures) => figures.op)).filter(countsInTotals))
   const of = op === null || (ops.size === 1 && ops.has(op)) ? '' : `${op} `
   if (name === 'ops') {

@@ -1,7 +1,7 @@
 /** Results for people. */
 
 export { slowAgents, slowAgentsNow } from '../results/checks/hosts/rates.ts'
-export { describeEnd } from './causes/plan-end.ts'
+export { describeEnd, describeStop, endOf, type PlanEndText } from './causes/plan-end.ts'
 export { type ComparedMore, compareMany, compareRuns } from './compare/compare.ts'
 export { type Judgement, judge, verdictOfJudgement, withJudgement } from './compare/regressions.ts'
 export { type MeasuredRun, measuredRun, startOf } from './compare/table/runs.ts'
@@ -22,6 +22,7 @@ export { reportOf } from './data.ts'
 export { isDiagnosed } from './diagnosis.ts'
 export { type PageOptions, renderPage } from './document.ts'
 export { shownEvents } from './events.ts'
+export { renderLastScreen } from './last-screen.ts'
 export { finishedRowLines } from './load/finished-rows.ts'
 export { renderPhases } from './load/phases.ts'
 export { readMeasuredRows, readShownMachines, withMachines } from './machines/read.ts'

@@ -172,7 +172,7 @@ export function barrierWaitMs({ agents, waitedMs }: Pick<StageSummary, 'agents' 
 }
 
 /** Returns a line about the storage of each target: "file:///mnt/bench/ is on /dev/sda1 (ext4, mounted at /mnt)". */
-function storageLines({ storage, agents }: RunSummary): string[] {
+export function storageLines({ storage, agents }: RunSummary): string[] {
   return storage.map((target) => {
     const who = target.agents.length === agents.length ? '' : `${someOf(target.agents)}: `
     return `${who}${target.uri} is ${namesItsDevice(target) ? 'a raw device' : `on ${describeStorage(target)}`}`

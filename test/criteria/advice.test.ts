@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { judge, type Policy } from '../../src/barrier/mod.ts'
-import { whyOf } from '../../src/cli/session/ending.ts'
+import { whyOf } from '../../src/cli/session/last-lines.ts'
 import { adviceOnFailure, CAUSES } from '../../src/criteria/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
 import { IoError } from '../../src/shared/io-errors.ts'
@@ -31,21 +31,21 @@ describe('an agent that failed', () => {
   it('gets the advice of the error behind its failure', () => {
     const cause = Object.assign(new Error('full'), { code: 'ENOSPC' })
     expect(lineOf(new IoError('NOT_WRITABLE', 'write to /x', { cause }))).toMatch(
-      /^The plan was aborted in stage \S+: the reason: write to \/x \[NOT_WRITABLE\]\. To fix it, free some space/,
+      /^Stage \S+ failed: write to \/x\. \[NOT_WRITABLE\] Free some space/,
     )
     const failures = [{ op: 'put', reason: 'denied', code: 'EACCES', class: 'denied' as const, count: 1 }]
-    expect(lineOf(new IoError('PREPARE_INCOMPLETE', '1 object'), { failures })).toContain('check the permissions')
+    expect(lineOf(new IoError('PREPARE_INCOMPLETE', '1 object'), { failures })).toContain('Check the permissions')
   })
 
   it.each(['EPERM', 'EROFS', 'ENOSYS', 'ENOTSUP'])("isn't blamed on permissions after %s", (code) => {
     const line = lineOf(new IoError('NOT_WRITABLE', 'write to /x', { cause: Object.assign(new Error(code), { code }) }))
-    expect(line).toMatch(/To fix it, .*mount/)
+    expect(line).toMatch(/\[NOT_WRITABLE\] .*mount/i)
     expect(line).not.toContain('permission')
   })
 
   it('gets no advice because of words in its message', () => {
     const error = new IoError('NOT_REACHABLE', 'the bucket does not exist; no space left, permission denied')
-    expect(lineOf(error)).not.toContain('To fix it')
+    expect(lineOf(error)).toMatch(/\[NOT_REACHABLE\]$/)
   })
 
   it.each([
@@ -69,7 +69,7 @@ it('different reasons are separated, and name their agents', () => {
 it('a loss in a validation advises no policy, which the plan may have already', () => {
   const last = { policy: 'all_or_nothing', excluded: [{ name: 'c', reason: 'dead' }] } as const
   const line = lastLine(Array(3).fill({ seconds: 1 }), last, ['a', 'b', 'c'], 'validation')
-  expect(line).toContain('To fix it, restart the lost agents, and run the plan again')
+  expect(line).toContain('Restart the lost agents, and run the plan again')
 })
 
 describe.each([
@@ -88,7 +88,7 @@ describe.each([
         { policy, excluded },
         agents,
       ),
-    ).toContain(`use the policy ${advised}`)
+    ).toContain(`--set barrier.type=${advised}`)
     const gone = reason === 'straggler' ? 'waiting' : reason
     const standings = agents.map(
       (name, at) =>

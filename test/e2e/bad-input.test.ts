@@ -310,7 +310,7 @@ distributed:
         { op: get, path: 'data/*', weight: 1 }, { op: delete, path: 'data/*', weight: 1 } ] }
 `
     const { code, text } = await run(vanishing, ['--allow', target])
-    expect(text).toMatch(/^2 read \| degraded: [^|]+ \| 2 agents \| /m)
+    expect(text).toMatch(/^ +! .*\(stage read\)/m)
     expect(code).toBe(0)
   })
 })

@@ -48,5 +48,5 @@ it('below the allowed share a stage is degraded, above it the plan is aborted', 
   const strict = await cluster.submit(plan(cluster.target, '0.1'))
   expect(await strict.ended).toMatchObject({ code: 1 })
   expect(strict.stdout).toMatch(/gets failed \(\d+(\.\d)? %\): does not exist \(ENOENT\)/)
-  expect(strict.stderr).toMatch(/The plan was aborted in stage \S+: all_or_nothing: [ab] failed/)
+  expect(strict.stderr).toMatch(/^Stage \S+ failed.*max_error_share/m)
 })

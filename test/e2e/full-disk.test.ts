@@ -25,7 +25,7 @@ async function submitted(cluster: Cluster) {
   await rm(out, { recursive: true })
   await writeFile(out, 'no folder can be made here')
   cluster.start('a')
-  await submit.says('could not write the results')
+  await submit.says('Cannot write the results')
   return { out, submit }
 }
 
@@ -46,7 +46,7 @@ it('if the folder never becomes writable, submit shows the tables and where the 
   const { submit } = await submitted(cluster)
   expect(await submit.ended).toMatchObject({ code: 1 })
   expect(submit.stdout).toMatch(/second/)
-  expect(submit.stderr).toContain('every agent has them in its own result folder')
+  expect(submit.stderr).toContain('Every agent has the results in its own result folder')
 })
 
 it("a node that can't write its results doesn't end with 0", async () => {

@@ -1,4 +1,4 @@
-/** The last screen says if large direct blocks really had huge pages. */
+/** The report says if large direct blocks really had huge pages. */
 
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
@@ -18,7 +18,10 @@ it.each([
   await using cluster = await Cluster.create()
   const program = cluster.command(`load data ${words} --once --concurrency 2`.split(' '))
   expect((await program.ended).code, program.stderr).toBe(0)
-  expect(program.stdout.match(/had huge pages.*huge_pages=false/g) ?? []).toHaveLength(lines)
+
+  const report = cluster.command(['report', /^results: (.*)$/m.exec(program.stdout)?.[1] ?? ''])
+  await report.ended
+  expect(report.stdout.match(/had huge pages.*huge_pages=false/g) ?? []).toHaveLength(lines)
 })
 
 it("a buffer that only asked for huge pages doesn't count, nor does other memory", () => {

@@ -374,8 +374,8 @@ describe('without a majority', () => {
     expect(status.stdout).toMatch(new RegExp(`^! b: ${words.source}$`, 'm'))
     expect(await cluster.ended('b')).toEqual({ code: 3, signal: null })
     expect((await submit.ended).code).toBe(3)
-    expect(submit.stderr).toMatch(words)
-    expect(submit.stderr).toMatch(/lost its quorum.*: only 1 of 2 members are reachable \(a: left\)/)
+    expect(submit.stderr).toMatch(/a left, so too few agents remain\. Waiting \d+ s/)
+    expect(submit.stderr).toMatch(/The agent a left during \S+, and 1 of 2 can't go on alone/)
   })
 
   it('each survivor stops with quorum_lost', async () => {

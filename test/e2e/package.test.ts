@@ -166,7 +166,7 @@ it('the installed package runs plans on Node and works as a library', { timeout:
     '--out',
     'out',
   )
-  expect(out).toMatch(/\d execute +[\d.]+ m?s +\w+ +\d/)
+  expect(out).toMatch(/^ +execute +4 KiB x \d+ +\d/m)
   // The first run saves V8's compiled code of the bundle.
   const bundle = path.join(modules, 'paceline', 'dist', 'bundle')
   expect((await readdir(cache, { recursive: true })).filter((name) => name.includes('/main.js.'))).toHaveLength(1)

@@ -4,10 +4,12 @@ import { globSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileS
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { readSummary } from '../../src/results/mod.ts'
+import { shellWord } from '../../src/shared/width.ts'
 import { root } from '../docs/pages.ts'
 import { readmeDemoLines, readmeLocalLines, readmePath, readmePlan } from '../docs/readme.ts'
 import { Cluster, Program } from './cluster.ts'
 import { IN_TURN } from './quickstart.ts'
+import { inTerminal, screenOf } from './terminal.ts'
 
 const JOB = '[read]\nrw=randread\nsize=1m\nruntime=1\ntime_based\n'
 /** `npm test` would run tests inside a test, and each command gets the PATH. */
@@ -34,8 +36,16 @@ it("the README's three nodes finish their plan without the one that is killed", 
 
   // `timeout` gives the shell its own process group, so that a failure ends the nodes too.
   const shell = ['timeout', '280', 'sh', '-ec', `trap '[ $? = 0 ] || kill 0' EXIT\n${script}`]
-  const program = new Program(shell, { cwd: checkout, env })
+  const program = new Program(inTerminal(shell.map(shellWord).join(' ')), { cwd: checkout, env })
   expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
+
+  expect(program.stdout).toContain('The decision logs in the 3 other result folders of this run agree')
+  // The announcement before the start has three paths, which take more lines in a deep folder.
+  const screen = screenOf(program.stdout)
+  expect(
+    screen.length - screen.findIndex((line) => line.startsWith('Started')) + 7,
+    program.stdout,
+  ).toBeLessThanOrEqual(24)
 
   const summaries = globSync(path.join(checkout, 'results/*/summary.json'))
   expect(summaries, 'of a, c and the submitter').toHaveLength(3)

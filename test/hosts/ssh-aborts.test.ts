@@ -63,17 +63,39 @@ describe.skipIf(whyNoSsh() !== null)('over SSH', { timeout: 900_000 }, () => {
     expect((await summary()).mayStillWork).toEqual([{ agent: 'h3', until: expect.any(Number) }])
 
     set.net.heal()
-    const [, attach = ''] = /"paceline (run --attach [^"]+)" fetches/.exec(text) ?? []
+    const [, attach = ''] = /^ {2}paceline (run --attach .*)$/m.exec(text) ?? []
     const attached = await set.start([buildExecutable()], attach.split(' ')).ended
     expect(attached.text).toContain('The work of h3 missed the end of the plan, and was added')
     const { stages, mayStillWork } = await summary()
     expect([stages.at(-1)?.ops[0]?.count, mayStillWork]).toEqual([files(), []])
   })
 
+  it('after a host of three is cut off, the last six lines say so, and their command stops it', async () => {
+    await using set = await SshHosts.create(3)
+    const { load, files } = await startLoad(set, '--duration 10m')
+    set.net.isolate(set.net.host(2))
+
+    const { text } = await load.ended
+    const lines = text.trimEnd().split('\n').slice(-6)
+    expect(lines, text).toEqual([
+      expect.stringMatching(/^The agent on h3 stopped answering during put \(no answer for \d+ s\)\.$/),
+      'With --set barrier.type=majority, a run survives such a loss. When h3 is back, run:',
+      expect.stringMatching(/^ {2}paceline run --attach /),
+      'The other hosts have removed the test data. If h3 left more, run this there:',
+      expect.stringMatching(/^ {2}rm -rf /),
+      expect.stringMatching(/^FAILED /),
+    ])
+
+    set.net.heal()
+    const attached = await set.start([buildExecutable()], lines[2]?.trim().split(' ').slice(1) ?? []).ended
+    expect(attached.text).toContain('The test data was removed.')
+    expect([set.processesOn(set.net.host(2)), files()]).toEqual([[], 0])
+  })
+
   it('abort --hosts fails, and names a host that is cut off, also if an earlier run with its ID has left files', async () => {
     await using set = await SshHosts.create(3)
     const { load } = await startLoad(set, '--duration 10m --no-cleanup')
-    const [, runId = ''] = /Run (\S+) has accepted/.exec(load.text()) ?? []
+    const [, runId = ''] = /Started on .* \(run (\S+)\)/.exec(load.text()) ?? []
     // The agent h3 of that run has ended. It was on another host.
     const earlier = path.join(set.homeOf(set.net.host(0)), `.cache/paceline/runs/${runId}@20200101T000000Z@h3`)
     mkdirSync(earlier)

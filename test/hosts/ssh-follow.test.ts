@@ -162,7 +162,7 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
 
   it('the hosts finish a profile and remove its folder if the laptop never returns; another machine gets it all', async () => {
     const run = paceline('profile', '/mnt/bench', ...HOSTS, '--size', '8MiB', '--time', '8s')
-    await says(run, 'has accepted')
+    await says(run, 'Started on')
     await goOffline()
     // All stop before the first one dies, or the watcher would act. The shell of STOPPABLE must not stop.
     const stopAll = `for pid in $pids; do grep -qs /run/started /proc/$pid/cmdline || kill -s STOP $pid; done`
@@ -172,7 +172,7 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     await agentsEnd()
     expect(readdirSync(site.bench)).toEqual([])
     await site.heal()
-    const runId = /Run (\S+) has accepted/.exec(run.text())?.[1] ?? ''
+    const runId = /Started on .* \(run (\S+)\)/.exec(run.text())?.[1] ?? ''
     const { code, text } = await paceline('run', '--attach', runId, ...HOSTS, '--out', 'elsewhere').ended
     expect([code, summaryOf(text).status], text).toEqual([0, 'completed'])
   })
@@ -215,7 +215,7 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     await agentsEnd().finally(() => site.run('laptop', 'mv ~/locked/* ~/.ssh'))
     expect(readdirSync(site.bench)).toEqual([])
 
-    const runId = /Run (\S+) has accepted/.exec(run.text())?.[1] ?? ''
+    const runId = /Started on .* \(run (\S+)\)/.exec(run.text())?.[1] ?? ''
     const { text } = await paceline('run', '--attach', runId).ended
     expect(summaryOf(text).status, text).toBe('aborted')
   })

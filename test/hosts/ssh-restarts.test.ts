@@ -148,8 +148,7 @@ describe.skipIf(whyNoSsh() !== null)('hosts that come back over SSH', { timeout:
     const { code, text } = await run.ended
     await set.boot(h2)
     expect([code, summaryOf(text).status], text).toEqual([130, 'aborted'])
-    expect(text).toContain('--hosts h2" fetches what is still on h2')
-    expect(text).toContain('The agents on h2 may go on with the plan')
+    expect(text).toMatch(/When h2 is back, .*run:\n {2}paceline run --attach .*--hosts h2$/m)
   })
 
   it('verify --hosts reads the disk of each agent on its host', async () => {

@@ -123,7 +123,7 @@ const RUNS: Readonly<Record<string, readonly [make: () => RunSummary | Promise<R
   curve: [curve, /The highest rate with p99 below 5 ms is /],
   scaling: [scaling, /speed-up 2.80 with 4 agents, efficiency 70 %/],
   'slow-host': [async () => (await madeUpFolder(4, { speeds: [1, 1, 0.6] })).summary, /host-3 was .* slower/],
-  failed: [async () => (await abortedRun()).summary, /✗ The plan was aborted in stage read: [\s\S]*\nFAILED /],
+  failed: [async () => (await abortedRun()).summary, /✗ Stage read failed on host-2: [\s\S]*\nFAILED /],
 }
 
 it.each(Object.entries(RUNS))('the last 15 lines have the answer: %s', async (name, [make, answer]) => {

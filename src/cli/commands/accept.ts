@@ -15,7 +15,8 @@ import type { Options } from '../arguments/command-table.ts'
 import { REQUIREMENTS } from '../arguments/record-commands.ts'
 import { isSlurmTask } from '../arguments/where.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
-import { type tellEnd, whyOf } from '../session/ending.ts'
+import type { tellEnd } from '../session/ending.ts'
+import { whyOf } from '../session/last-lines.ts'
 import { describeLeftovers } from '../session/leftovers.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
 import type { SessionEnd } from '../session/session.ts'
@@ -166,9 +167,10 @@ async function runAll(plans: readonly Prepared[], command: Options<'run'>): Prom
 
 async function runOne({ name, runId, parents, plan }: Prepared, command: Options<'run'>) {
   const ends: SessionEnd[] = []
-  const keep: typeof tellEnd = (end, id, started, _isBrief, advice = []) => {
+  const keep: typeof tellEnd = (end, id, started, advice = []) => {
     ends.push(end)
-    for (const line of [...advice, ...describeLeftovers(end, id, started)]) say(line)
+    const { steps = [], data = [] } = end.aftermath ?? {}
+    for (const line of [...advice, ...steps, ...data, ...describeLeftovers(end, id, started)]) say(line)
   }
 
   const folders = parents.map((parent) => ownFolderIn(parent, runId))

@@ -15,7 +15,7 @@ import {
 import { readInspected, writeWhole } from '../../results/mod.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { shortPath } from '../session/ending.ts'
+import { shortPath } from '../session/short-path.ts'
 import { printableJson, printJson } from '../terminal/json.ts'
 import { lookOf, sayVerdict } from '../terminal/say.ts'
 

@@ -17,6 +17,7 @@ import { startLiveView } from '../launch/live-view.ts'
 import { refuseOwnCommands } from '../session/detach.ts'
 import { tellEnd, withMachineTable } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
+import { readLogsBeside } from '../session/kill-logs.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
@@ -24,6 +25,7 @@ import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/f
 import { nextAttempt, readUnfinished, type Unfinished } from '../session/resume/resumed-run.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
+import { withKillLogs } from '../session/with-kill-logs.ts'
 import { tellNotices } from '../terminal/notices.ts'
 import { say } from '../terminal/say.ts'
 
@@ -87,12 +89,18 @@ async function followWhileJoined(
     return QUIT_BY_HAND
   }
   try {
-    const end = await follow(mesh)
+    const end = await withLogsBeside(await follow(mesh))
     tellEnd(await withMachineTable(end), command.runId, command)
     return end
   } finally {
     await mesh.close()
   }
+}
+
+/** Nodes that were started in this folder have their decision logs beside the command's own. */
+async function withLogsBeside(end: SessionEnd): Promise<SessionEnd> {
+  if (end.results === null || end.summary?.kills === undefined) return end
+  return await withKillLogs(end, await readLogsBeside(end.results.dir))
 }
 
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {

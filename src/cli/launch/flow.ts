@@ -1,15 +1,15 @@
 /** The one way in which every launcher runs a plan: it starts peers, follows the plan, tells its end and leaves. */
 
-import { exitOf } from '../../criteria/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
-import { writeReport } from '../../report/mod.ts'
-import { type RunSummary, rebuildWithDisagreement, withDisagreement } from '../../results/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { readKillLogs } from '../session/kill-logs.ts'
 import { withMachineTable } from '../session/ending.ts'
+import { readKillLogs } from '../session/kill-logs.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
+import { newAftermath } from '../session/session-end.ts'
 import type { StopSignals } from '../session/signals.ts'
+import { withKillLogs } from '../session/with-kill-logs.ts'
+import { say } from '../terminal/say.ts'
 import type { Leaving } from './leave.ts'
 import { type LiveView, startLiveView } from './live-view.ts'
 import { LooseEnds } from './loose-ends.ts'
@@ -37,9 +37,7 @@ export interface StartedPeers {
 
 /** The part of a run that differs among launchers. */
 export interface PeerSet {
-  /**
-   * Whether the peers run on this machine, where leaving them is quick. Other hosts may be gone, so there the user gets the results first.
-   */
+  /** Whether the peers run on this machine. */
   readonly isHere: boolean
   /** The flags with which another command gets the same hosts. */
   flags(): Partial<Options<'run'>>
@@ -73,17 +71,18 @@ interface Run {
 export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promise<SessionEnd> {
   const { signals } = caller
   const plan: { started: Answer } = { started: 'no' }
-  const tellsFirst = !set.isHere || run.command.http !== null
+  const aftermath = newAftermath()
   let live: LiveView | null = null
   let end: SessionEnd | null = null
   let looseEnds: LooseEnds | null = null
+  let isTold = false
   let left: Promise<void> | undefined
   let quit: Promise<unknown> | null = null
   const leave = (): Promise<void> => {
     // The second Ctrl-C ends a started plan, and this command too.
     const isHurried = plan.started === 'yes' && end?.status === 'interrupted'
     quit ??= isHurried ? Promise.resolve() : (signals.next?.() ?? null)
-    left ??= set.leave({ started: plan.started, end, quit, looseEnds })
+    left ??= set.leave({ started: plan.started, end, quit, looseEnds, aftermath })
     return left
   }
   try {
@@ -94,40 +93,23 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
     looseEnds = LooseEnds.of(end)
     if (run.command.kill.length > 0 && end.results !== null && end.summary !== null) {
       await set.fetchLogs(end, leave)
-      end = await withKillLogs(end, end.results.dir, end.summary)
+      end = await withKillLogs(end, await readKillLogs(end.results.dir, end.summary.agents))
     }
-    if (looseEnds !== null) {
-      // The last screen needs the work of the agents that have missed the end, and whether they could be stopped.
-      await leave()
-      end = await looseEnds.complete(end, quit)
-    }
-    end = await withMachineTable(end)
-    if (tellsFirst) caller.onEnd?.(end, run.runId)
-    // Hosts may be paid for, so they don't wait for readers.
-    if (!set.isHere) await leave()
+
+    // The last screen says what stays on hosts and storage, and needs the work of the agents that have missed the end.
+    await leave().catch(() => {})
+    end = (await looseEnds?.complete(end, quit)) ?? end
+    end = await withMachineTable({ ...end, aftermath })
+    isTold = true
+    caller.onEnd?.(end, run.runId)
+
+    // If leaving has failed, the results stand above that error.
+    await leave()
     await live?.linger(end, signals.first)
+    return end
   } finally {
     await Promise.all([live?.close(), leave()])
-  }
-  if (!tellsFirst) caller.onEnd?.(end, run.runId)
-  return end
-}
-
-/**
- * Returns the end with what the peers' logs say about the kills of `--kill`. Decision logs that differ fail the run, also in its folder.
- */
-async function withKillLogs(end: SessionEnd, dir: string, given: RunSummary): Promise<SessionEnd> {
-  const killLogs = await readKillLogs(dir, given.agents)
-  const { disagreement } = killLogs.decisions
-  if (disagreement === null) return { ...end, killLogs }
-
-  const summary = end.isWhole ? await rebuildWithDisagreement(dir, disagreement) : withDisagreement(given, disagreement)
-  if (end.isWhole) await writeReport(dir)
-  return {
-    ...end,
-    killLogs,
-    summary,
-    exit: end.status === 'completed' ? exitOf(end.status, summary.verdict) : end.exit,
+    if (!isTold) for (const line of [...aftermath.steps, ...aftermath.data]) say(line)
   }
 }
 

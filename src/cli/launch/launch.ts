@@ -17,11 +17,11 @@ import { ownVersion } from '../../shared/system/version.ts'
 import { shellWord } from '../../shared/width.ts'
 import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
-import type { Launch } from '../session/ending.ts'
+import { type Launch, tellEnd } from '../session/ending.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
 import { checkAnswering } from '../session/mounts.ts'
 import { runWithLauncher } from './launchers.ts'
-import { fittedExample, usualTell } from './quickstart.ts'
+import { fittedExample } from './quickstart.ts'
 
 /** A plan that the command has made, instead of the file `command.plan`. */
 export interface MadePlan extends Pick<Launch, 'announcement'> {
@@ -47,7 +47,7 @@ export async function launch(
     text,
     line,
     inputs = [],
-    tell = usualTell(command),
+    tell = tellEnd,
     ownFolders = [],
     announcement,
     isResumable = text === undefined,
@@ -87,6 +87,7 @@ export function agentsOn(command: Options<'run'>): Origin['agentsOn'] {
 function originOf(command: Options<'run'>, { stages }: Plan, inputs: readonly string[], isResumable: boolean): Origin {
   const usesFio = stages.some(({ type }) => kinds[type].programs?.includes('fio'))
   const worksHere = usesFio && command.allow.length === 0 && agentsOn(command) === 'this machine'
+  const drawsRunId = command.runId === null && command.cleanupRun === null && !isSlurmTask(command)
 
   return {
     version: ownVersion(),
@@ -96,6 +97,7 @@ function originOf(command: Options<'run'>, { stages }: Plan, inputs: readonly st
     ...(worksHere && { workingFolder: process.cwd() }),
     ...(inputs.length > 0 && { inputs: [...inputs] }),
     ...(!isResumable && { isGenerated: true }),
+    ...(drawsRunId && { isNewRun: true }),
   }
 }
 

@@ -1,7 +1,7 @@
 /** The end of a run with any launcher: stops its peers, fetches their files, and removes only what has arrived. */
 
 import { atMost } from '../../shared/system/at-most.ts'
-import type { SessionEnd } from '../session/session.ts'
+import type { Aftermath, SessionEnd } from '../session/session-end.ts'
 import { sayWhile } from '../terminal/spinner.ts'
 import type { LooseEnds, PeerWithWork } from './loose-ends.ts'
 import { nameHosts } from './remote/host-list.ts'
@@ -38,6 +38,8 @@ export interface Leaving {
   readonly quit: Promise<unknown> | null
   /** Gets the work and the ends of the agents that have missed the end of the plan. */
   readonly looseEnds?: LooseEnds | null
+  /** Gets what the last screen must tell. */
+  readonly aftermath: Aftermath
 }
 
 /**
@@ -118,6 +120,9 @@ async function usualLimit(peer: PeerToLeave, patience: Patience, silentMs: numbe
 /** False if its files stay. */
 async function clearPeer(peer: PeerToLeave, { started, end, looseEnds }: Leaving): Promise<boolean> {
   await looseEnds?.fetchWork(peer)
+  // The last screen says that the result folder can't be written.
+  if (end?.unwritten !== undefined) return false
+
   if (end?.results != null) await peer.fetch(end.results.dir)
   const hasArrived = end?.results != null && end.isWhole
   if (!hasArrived && (started === 'unknown' ? await peer.hasResults() : started) !== 'no') return false

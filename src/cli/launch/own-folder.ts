@@ -8,15 +8,14 @@ import { supports } from '../../shared/schemes.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
 import { type Options, PORT_DEFAULT, run } from '../arguments/command-table.ts'
-import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { isSlurmTask } from '../arguments/where.ts'
 import { tellEnd } from '../session/ending.ts'
 import { cleanupLine, describeLeftovers, leftByAbsent, type Started } from '../session/leftovers.ts'
 import { withOwnFolders } from '../session/own-data.ts'
-import { ownFolderName, removeOwnFolder } from '../session/own-folders.ts'
+import { ownFolderName, removalCommand, removeHere } from '../session/own-folders.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { say } from '../terminal/say.ts'
 import { launch, type MadePlan } from './launch.ts'
-import { removalCommand } from './remote/started.ts'
 
 /** Other signals that end a process and can be caught. Schedulers send some of them before a time limit. */
 const RARE_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGABRT'] as const
@@ -47,7 +46,7 @@ export interface Ending {
  * Runs a generated plan in a new subfolder of each parent, removes those subfolders even if the run fails, and returns the exit code. On
  * object storage, a second run deletes what is left, except after a second Ctrl-C.
  * `parents` must be all folders or all URIs. The plan in `made` must have a cleanup, and work only in `ownFolderIn(parent, command.runId)`.
- * With an `announcement`, the plan's details are left out before and after the run.
+ * With an `announcement`, the plan's details are left out before the run.
  */
 export async function launchInOwnFolder(
   command: Options<'run'> & { readonly runId: string },
@@ -56,13 +55,9 @@ export async function launchInOwnFolder(
   { advise = () => [], exitOf = ({ exit }) => exit, show = tellEnd }: Partial<Ending> = {},
 ): Promise<number> {
   let exit: number | undefined
-  const tellOwn: typeof tellEnd = (end, runId, started, _, left = []) => {
+  const tellOwn: typeof tellEnd = (end, runId, started) => {
     exit = exitOf(end)
-    show({ ...end, exit }, runId, started, made.announcement === undefined ? 'full' : 'brief', [
-      ...adviceOnDenial(end, parents),
-      ...advise(end),
-      ...left,
-    ])
+    show({ ...end, exit }, runId, started, [...adviceOnDenial(end, parents), ...advise(end)])
   }
   const launched = await launchAndRemove(command, made, parents, tellOwn)
   return exit ?? launched
@@ -116,20 +111,13 @@ async function launchAndRemove(
     isHurried = end.status === 'interrupted'
     tellOwn(end, runId, started)
   }
-  if (hasLauncher(command)) return await launch(command, { ...made, tell, ownFolders: own })
+  if (!isTask) return await launch(command, { ...made, tell, ownFolders: own })
   try {
     return await launch(command, { ...made, tell })
   } finally {
-    // Further tasks on a node start no peer, and end while the plan runs.
-    if (!isTask || Number(process.env.SLURM_LOCALID) === 0) for (const one of own) await removeHere(one, isHurried)
+    // Further tasks on a node start no peer, and end while the plan runs. Tasks on other nodes may still write; the last removes the rest.
+    if (Number(process.env.SLURM_LOCALID) === 0) for (const line of await removeHere(own, isHurried)) say(line)
   }
-}
-
-/** Tasks on other nodes may still write there. The last task removes the rest. */
-async function removeHere(folder: string, isHurried: boolean): Promise<void> {
-  await removeOwnFolder(folder, isHurried).catch((error: unknown) => {
-    say(`warning: cannot remove ${folder}: ${describeFailure(error).message}. Run "${removalCommand([folder])}"`)
-  })
 }
 
 /** Only agents can delete objects, so a second run does that. */
@@ -153,7 +141,8 @@ async function launchWithObjects(
     // After a second Ctrl-C, the user doesn't want to wait for another run.
     const cleaned = end.status === 'interrupted' ? null : await cleanUp(command, cleanup)
     const left = cleaned === null || hasEvidence ? null : leftAfter(cleaned, end, command.runId, started)
-    tellOwn(left === null ? end : tidy, command.runId, started, 'full', left ?? [])
+    const aftermath = { steps: end.aftermath?.steps ?? [], data: left ?? [], isRemoved: left?.length === 0 }
+    tellOwn(left === null ? end : { ...tidy, aftermath }, command.runId, started)
   }
   return exit
 }

@@ -5,7 +5,6 @@ import path from 'node:path'
 import { readPlanText } from '../../plan/read.ts'
 import { type Options, QUICKSTART } from '../arguments/command-table.ts'
 import { runsHere } from '../arguments/where.ts'
-import { tellEnd } from '../session/ending.ts'
 import { lookAtDisk } from './disk.ts'
 
 const USUAL_FOLDER = '/tmp/paceline/'
@@ -24,15 +23,6 @@ export async function fittedExample(command: Options<'run'>): Promise<string | n
   if (folder === USUAL_FOLDER) return null
   const text = await readPlanText(command.plan)
   return text.includes(USUAL_FOLDER) ? text.replaceAll(USUAL_FOLDER, folder) : null
-}
-
-/**
- * Returns the function that prints the end of a run: `tellEnd`, or for the quickstart with `--kill`, as in `npm start`, a form without
- * tables. That run shows a takeover, which the tables would hide. The report has them.
- */
-export function usualTell({ plan, kill }: Options<'run'>): typeof tellEnd {
-  if (kill.length === 0 || path.resolve(plan) !== QUICKSTART) return tellEnd
-  return (end, runId, started, _, advice) => tellEnd(end, runId, started, 'story', advice)
 }
 
 /** The text of the example, with another place if /tmp isn't on a disk with direct I/O. */

@@ -6,7 +6,7 @@ import { exitOf } from '../../criteria/mod.ts'
 import { readablePlan } from '../../plan/mod.ts'
 import { writeReport } from '../../report/mod.ts'
 import { describeDamage, readDecisions, rebuildResults } from '../../results/mod.ts'
-import type { SessionEnd } from './session.ts'
+import type { SessionEnd } from './session-end.ts'
 
 /**
  * Rebuilds the tables and the HTML report of a result folder, and returns how its plan ended. If the folder shows no end, the status is

@@ -1,10 +1,13 @@
 /** Reads from the logs in a result folder what only the agents know about `--kill`: when each one died, and what it took as decided. */
 
+import { createReadStream } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
+import { createInterface } from 'node:readline'
 import { z } from 'zod'
 import { agentFolder, type ComparedLogs, compareDecisionLogs } from '../../results/mod.ts'
 import { jsonIn } from '../../shared/json-in.ts'
+import { FOLDER_NAME, foldersIn } from './earlier-runs.ts'
 
 /** One kill. `run --json` has it in `kills`. */
 export interface Killed {
@@ -25,6 +28,8 @@ export interface Killed {
 export interface KillLogs {
   readonly kills: readonly Killed[]
   readonly decisions: ComparedLogs
+  /** The owners of the logs are result folders, which don't say whose they are. */
+  readonly isOfFolders?: true
 }
 
 /** The owner of the result folder's own decisions.jsonl. No agent can have this name. */
@@ -59,6 +64,43 @@ export async function readKillLogs(dir: string, agents: readonly string[]): Prom
 
   const kills = processes.flatMap((own) => deathOf(own, processes) ?? [])
   return { kills, decisions: await compareDecisionLogs(decisionLogs) }
+}
+
+/**
+ * Compares the decisions in a result folder with those in the folders beside it that belong to the same start of the plan. Nodes that were
+ * started in the same place have written those. Undefined if there are fewer than two.
+ */
+export async function readLogsBeside(dir: string): Promise<KillLogs | undefined> {
+  const [out, own] = [path.dirname(dir), path.basename(dir)]
+  const logIn = (name: string): string => path.join(out, name, 'decisions.jsonl')
+  const runOf = (name: string): string | undefined => FOLDER_NAME.exec(name)?.[1]
+  const start = await startIn(logIn(own))
+
+  const others: string[] = []
+  for (const name of await foldersIn(out)) {
+    if (name === own || runOf(name) !== runOf(own)) continue
+    if (start !== undefined && (await startIn(logIn(name))) === start) others.push(name)
+  }
+  if (others.length < 2) return undefined
+
+  const logs = others.sort().map((name) => ({ owner: name, files: [logIn(name)] }))
+  const decisions = await compareDecisionLogs([{ owner: COMMAND, files: [logIn(own)] }, ...logs])
+  return { kills: [], decisions, isOfFolders: true }
+}
+
+const startSchema = z.object({ id: z.string() })
+
+/** Returns the ID of the first decision in a log. Undefined if it can't be read. */
+async function startIn(file: string): Promise<string | undefined> {
+  const stream = createReadStream(file)
+  try {
+    for await (const line of createInterface({ input: stream })) return startSchema.parse(jsonIn(line)).id
+  } catch {
+    // The folder is another user's, or its node has only just made it.
+  } finally {
+    stream.destroy()
+  }
+  return undefined
 }
 
 const logLine = z.object({

@@ -2,7 +2,7 @@
 
 import { someOf } from '../../barrier/mod.ts'
 import { readKill } from '../../plan/mod.ts'
-import type { ComparedLogs, RunSummary } from '../../results/mod.ts'
+import type { RunSummary } from '../../results/mod.ts'
 import { formatMilliseconds, plural } from '../../shared/format.ts'
 import { durationText } from '../../shared/quantities.ts'
 import { printable } from '../../shared/width.ts'
@@ -23,6 +23,7 @@ export function chaosOf(summary: RunSummary | null, logs: KillLogs | undefined):
   )
   return {
     kills: [...logged, ...unlogged].sort((a, b) => a.sequence - b.sequence),
+    ...(logs?.isOfFolders && { isOfFolders: true }),
     decisions: logs?.decisions ?? { read: [], unread: summary?.agents ?? [], disagreement: null },
   }
 }
@@ -44,24 +45,21 @@ function killsIn({ stages, leaders }: RunSummary): Killed[] {
 
 /**
  * Returns what the last screen says about `--kill`: each kill, whether the decision logs agree, and the flags that repeat the kills. The
- * checks of the results name the kills that were missed.
+ * checks of the results name the kills that were missed. `backAfter`: undefined for a command that takes no `--kill`.
  */
-export function describeChaos(
-  { kills, decisions }: KillLogs,
-  summary: RunSummary | null,
-  backAfter: number | null,
-): string {
+export function describeChaos(logs: KillLogs, summary: RunSummary | null, backAfter?: number | null): string {
+  const { kills, decisions, isOfFolders } = logs
   // Without a decision at its barrier, only the log shows a kill.
   const unreached = (summary?.kills ?? [])
     .filter(({ outcome, sequence }) => outcome === 'not_reached' && !kills.some((one) => one.sequence === sequence))
     .map(({ flag }) => flag)
-  const kill = summary === null || kills.length === 0 ? [] : sameKills(summary)
-  const repeat = commandLine(flagWords({ kill, backAfter: backAfter === null ? null : durationText(backAfter) }))
+  const kill = summary === null || kills.length === 0 || backAfter === undefined ? [] : sameKills(summary)
+  const repeat = commandLine(flagWords({ kill, backAfter: backAfter == null ? null : durationText(backAfter) }))
 
   const lines = [
     ...kills.map((one) => describeKill(one, summary)),
-    ...describeLacking(kills.length, unreached, decisions.unread.length > 0),
-    describeLogs(decisions),
+    ...describeLacking(kills.length, unreached, isOfFolders === true || decisions.unread.length > 0),
+    describeLogs(logs, summary?.agents.length ?? 0),
     ...(kill.length > 0 ? ['To repeat these kills, use these flags in the same command:', repeat] : []),
   ]
   return lines.map(printable).join('\n')
@@ -97,12 +95,13 @@ function describeBarrier({ sequence, barrierMs }: Killed, summary: RunSummary | 
   if (barrierMs !== null)
     return `The barrier took ${formatMilliseconds(barrierMs)}${isAborted ? ' to abort the run' : ''}.`
   if (stage === undefined) return 'No decision at that barrier is known.'
-  return isAborted
-    ? 'The barrier aborted the run.'
-    : `The barrier took ${formatMilliseconds(stage.waitedMs)} from the first agent that was ready.`
+
+  // Without the time of the kill, the wait of the first agent is the nearest figure.
+  return isAborted ? 'The barrier aborted the run.' : `Agents waited up to ${formatMilliseconds(stage.waitedMs)}.`
 }
 
-function describeLogs({ read, unread, disagreement }: ComparedLogs): string {
+function describeLogs({ decisions, isOfFolders }: KillLogs, agentCount: number): string {
+  const { read, unread, disagreement } = decisions
   const notRead =
     unread.length === 0 ? '' : ` Not compared: the logs of ${someOf(unread)}, which this command couldn't read.`
   if (disagreement !== null) {
@@ -113,11 +112,17 @@ function describeLogs({ read, unread, disagreement }: ComparedLogs): string {
   const agents = read.filter(({ owner }) => owner !== COMMAND)
   if (agents.length < 2) return `It is unknown whether the agents' decision logs agree.${notRead}`
 
-  const most = Math.max(...read.map(({ decisions }) => decisions))
-  const short = agents.flatMap(({ owner, decisions }) => (decisions < most ? `${owner} (${decisions})` : []))
+  const most = Math.max(...read.map((one) => one.decisions))
+  const short = agents.filter((one) => one.decisions < most)
+  const extent = short.length === 0 ? `on ${plural(most, 'decision')}` : 'as far as they go'
+  if (isOfFolders) {
+    const rest = agents.length < agentCount ? ` The run had ${agentCount} agents.` : ''
+    return `The decision logs in the ${agents.length} other result folders of this run agree ${extent}.${rest}${notRead}`
+  }
+
   const whose = `${unread.length === 0 ? 'all ' : ''}${agents.length} agents`
-  if (short.length === 0) return `The decision logs of ${whose} agree on ${plural(most, 'decision')}.${notRead}`
-  return `The decision logs of ${whose} agree as far as they go. Of ${plural(most, 'decision')}, these have fewer: ${someOf(short)}.${notRead}`
+  const counts = short.map(({ owner, decisions: count }) => `${owner} has ${count} of ${most}`)
+  return `The decision logs of ${whose} agree ${extent}${short.length === 0 ? '' : `: ${someOf(counts)}`}.${notRead}`
 }
 
 /** The values of `--kill`, with the agent that was drawn in place of each `random`. */

@@ -27,7 +27,7 @@ import { hasCleaned, isReached, lacksReports, unreachedAgents } from './unreache
 export type Started = Options<'run'> | Options<'submit'>
 
 /** Saves a plan that no result folder has. Returns its file, or null if it couldn't. */
-type SavePlan = (yaml: string) => string | null
+export type SavePlan = (yaml: string) => string | null
 
 /**
  * Returns lines that say what a run has left on the storage, and the command that deletes it. None if the plan ended as it announced, or
@@ -109,7 +109,14 @@ function objectsLeft(plan: Plan, end: SessionEnd, outlives: (place: string) => b
     summary === null || end.mayHaveFinished ? 'may have left objects' : amountLeft(plan, summary, isCompleted)
   if (places.length === 0 || amount === null) return []
 
-  return [{ sentence: `This run ${amount} in ${someOf(places)}.`, places }]
+  return [{ sentence: `This run ${amount} ${whereOf(places)}.`, places }]
+}
+
+/** Names the parent of folders that lie side by side, so that the sentence fits into a line. */
+function whereOf(places: readonly string[]): string {
+  const [parent = '', ...others] = new Set(places.map((place) => place.replace(/[^/]+\/$/, '')))
+  const areSiblings = places.length > 1 && others.length === 0 && /:\/\/+[^/]/.test(parent)
+  return areSiblings ? `below ${parent}` : `in ${someOf(places)}`
 }
 
 /**

@@ -7,7 +7,8 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { PacelineError } from '../../shared/errors.ts'
 import { atMost } from '../../shared/system/at-most.ts'
-import { printable } from '../../shared/width.ts'
+import { describeFailure } from '../../shared/system/failure.ts'
+import { printable, shellWord } from '../../shared/width.ts'
 import { say } from '../terminal/say.ts'
 import { whileAnswering } from './mounts.ts'
 
@@ -47,6 +48,23 @@ export async function removeOwnFolder(folder: string, isHurried = false): Promis
     () => waiting.abort(),
   )
   if (end !== 'removed') throw new PacelineError('MOUNT_HANGS', "its file system hasn't finished the removal yet")
+}
+
+/** Deletes a run's own folders from this machine. Returns lines that say which of them are left, and how to remove those. */
+export async function removeHere(folders: readonly string[], isHurried: boolean): Promise<string[]> {
+  const lines: string[] = []
+  for (const folder of folders) {
+    await removeOwnFolder(folder, isHurried).catch((error: unknown) => {
+      const why = printable(describeFailure(error).message)
+      lines.push(`The test data couldn't be removed: ${why}. To remove it:`, `  ${removalCommand([folder])}`)
+    })
+  }
+  return lines
+}
+
+/** Returns the shell command with which the user can delete these folders. */
+export function removalCommand(folders: readonly string[]): string {
+  return `rm -rf ${folders.map(shellWord).join(' ')}`
 }
 
 /** In another process, because not even SIGKILL ends one that writes to a frozen file system. */

@@ -6,6 +6,22 @@ import type { ShownMachines } from '../../report/shown.ts'
 import type { PlanResults, RunSummary } from '../../results/mod.ts'
 import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import type { KillLogs } from './kill-logs.ts'
+import type { Unwritten } from './unwritten.ts'
+
+/** What a launcher has to tell once it has left its peers. A line that begins with a space is a command to copy. */
+export interface Aftermath {
+  /** How to stop the agents that may still work, and to get the files that haven't arrived. */
+  readonly steps: string[]
+  /** What may be left of the run's own folder on the storage, and how to remove it. */
+  readonly data: string[]
+  /** That folder is gone. */
+  isRemoved: boolean
+}
+
+/** Returns an aftermath to which a launcher can add. */
+export function newAftermath(): Aftermath {
+  return { steps: [], data: [], isRemoved: false }
+}
 
 export interface SessionEnd {
   readonly status: PlanStatus | 'accepted' | 'rejected' | 'lost' | 'interrupted'
@@ -17,6 +33,11 @@ export interface SessionEnd {
   readonly results: Pick<PlanResults, 'dir'> | null
   /** They contain all that is known of the plan, up to its end. */
   readonly isWhole: boolean
+  /** Why the result folder isn't whole, if writing it has failed. */
+  readonly unwritten?: Unwritten
+  /** The plan was aborted in its validation, which removes its own probes. */
+  readonly hasWrittenNothing?: boolean
+  readonly aftermath?: Aftermath
   /** The agents are out of reach, and may still work on the plan. */
   readonly mayGoOn?: boolean
   /** The agents ended while they were out of reach, so they may have done more than the results say. */

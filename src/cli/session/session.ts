@@ -22,8 +22,7 @@ import { TimedCommands } from '../../agent/control/timed-commands.ts'
 import { newSubmissionId } from '../../agent/control/trace-parent.ts'
 import { barrierLimits, type PeerId, type PlanStatus, type StageReport, someOf } from '../../barrier/mod.ts'
 import { exitAfterSignal, exitOf, type Outline } from '../../criteria/mod.ts'
-import type { Mesh, PeerInfo } from '../../mesh/mod.ts'
-import { describedOutline, type Plan } from '../../plan/mod.ts'
+import { describedOutline } from '../../plan/mod.ts'
 import { writeReport } from '../../report/mod.ts'
 import {
   type Decided,
@@ -33,9 +32,7 @@ import {
   noteOf,
   type OpenFolder,
   openResults,
-  type Past,
   type PlanEnd,
-  type PlanNote,
   Recorder,
   type ResultsInit,
   ResultsSoFar,
@@ -51,7 +48,6 @@ import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import { orElse } from '../../shared/io-errors.ts'
 import { wantsColor } from '../../shared/paint.ts'
 import { atMost } from '../../shared/system/at-most.ts'
-import { describeFailure } from '../../shared/system/failure.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { printable } from '../../shared/width.ts'
 import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
@@ -62,57 +58,18 @@ import { longestRunMs } from './longest-run.ts'
 import { lostHostNotice } from './lost-host.ts'
 import { explainRefusal } from './missing-agents.ts'
 import { ResumeCheck } from './resume/checking.ts'
-import { type ServerReading, type ServerWatcher, takeOverServerRows } from './server-reading.ts'
+import { hasWorked } from './resume/resumed-run.ts'
+import { takeOverServerRows } from './server-reading.ts'
 import { QUIT_BY_HAND, type SessionEnd } from './session-end.ts'
-import type { StopSignals } from './signals.ts'
+import type { SessionOptions, Watcher } from './session-options.ts'
 import { checksSpaceOfRate, spaceWarningOf } from './space-warning.ts'
 import { describeAwaitedStop, stillAtWork, TELL_AWAITED_MS } from './unconfirmed.ts'
+import { describeUnwritten, type Unwritten, unwrittenOf } from './unwritten.ts'
 
-export { QUIT_BY_HAND, type SessionEnd }
+export { QUIT_BY_HAND, type SessionEnd, type SessionOptions, type Watcher }
 
 const MAY_HAVE_FINISHED =
   '. If only this machine was cut off, they may have finished it: look into their own result folders'
-
-/** Gets what the followed agents tell, as `followPlan` passes it on. Must not throw. */
-export interface Watcher extends ServerWatcher {
-  take(document: NodeDocument, from: PeerInfo): void
-  overruled(sequence: number): void
-}
-
-export interface SessionOptions {
-  readonly mesh: Mesh
-  readonly runId: string
-  readonly plan: Plan
-  /** What the agents are told beside the plan, and for a resumed plan its whole past. Default: this version. */
-  readonly noted?: { readonly note: PlanNote; readonly past?: Past } | undefined
-  readonly agents: number | null
-  /** Names of the agents that were started for this plan. */
-  readonly names?: readonly string[]
-  /** The submission of a plan that was submitted before, and is only followed; null: submit this one. */
-  readonly attachedTo: string | null
-  readonly detach: boolean
-  /** Parent of the result folder. With `detach`, only a plan that ends before the command returns gets one. */
-  readonly out: string
-  /** Show no progress: the caller prints one document at the end. */
-  readonly quiet: boolean
-  /** The first aborts the plan cleanly, the second ends the session at once. */
-  readonly signals: Pick<StopSignals, 'first' | 'second'>
-  /** What the results say after the first one. Default: Ctrl-C, or a signal. */
-  readonly stopReason?: string
-  readonly onView?: (view: PlanView) => void
-  readonly watcher?: Watcher | undefined
-  /** The machines of `--servers`. The session finishes their reading. */
-  readonly servers?: ServerReading | null | undefined
-  /** Agents that can't be reached are looked for as long as the plan can run, not just for a minute. */
-  readonly isPatient: boolean
-  /** Ctrl-C before the plan is accepted quits at once (the peers are our own). */
-  readonly quitBeforeStart: boolean
-  /** Resolves if no agent can be reached any more, or all have ended. If it rejects, so does the session. */
-  readonly cutOff?: Promise<'unreachable' | 'ended'>
-  /** Called for each document of an agent. A caller that listens judges the silence too: only its `cutOff` ends the wait. */
-  readonly onHeard?: () => void
-  readonly onStarted: () => void
-}
 
 /** After the first Ctrl-C, a command that only watches waits this long for its result folder, ms. */
 const QUIT_WRITES_MS = 10_000
@@ -129,7 +86,11 @@ export async function followSession(options: SessionOptions): Promise<SessionEnd
   }
 
   const session = new Session(options)
-  return { ...(await session.run()), source: options.plan, planId: session.planId, isGenerated: session.isGenerated }
+  const end = await session.run()
+  const { plan } = options
+  const isFirstAttempt = plan.cleanupRun === undefined && plan.resumesAt === undefined
+  const hasWrittenNothing = isFirstAttempt && end.summary?.status === 'aborted' && !hasWorked(plan, end.summary)
+  return { ...end, source: plan, planId: session.planId, isGenerated: session.isGenerated, hasWrittenNothing }
 }
 
 class Session {
@@ -137,7 +98,7 @@ class Session {
   readonly #display: ProgressDisplay
   #view: PlanView
   #outline: Outline
-  readonly #recorder = new Recorder<OpenFolder>((_, error) => this.#unwritten('could not write the results', error))
+  readonly #recorder = new Recorder<OpenFolder>((_, error) => this.#unwritten(error))
   readonly #editions = new Editions()
   readonly #toldReleases = new Set<string>()
   readonly #contact: Contact
@@ -153,7 +114,8 @@ class Session {
   /** Number of the plan; 0 until it is accepted. */
   #accepted = 0
   /** Why the result folder isn't whole; null if it is. */
-  #whyUnwritten: string | null = null
+  #whyUnwritten: Unwritten | null = null
+  #isClosing = false
   /** What was shown last about missing agents. */
   #gathering: string | null = null
   /** People were told that no agent answers. */
@@ -230,7 +192,8 @@ class Session {
       await this.#recorder.written
       const decisions = this.#decisions.map(({ decision }) => decision)
       const ofMembers = end.kind === 'lost' ? null : untilWritten(mesh, this.#submission, decisions)
-      const closed = await this.#close(end)
+      this.#isClosing = true
+      const closed = { ...(await this.#close(end)), ...(this.#whyUnwritten && { unwritten: this.#whyUnwritten }) }
       await Promise.race([ofMembers, signals.second])
       return abort.signal.aborted && closed.exit !== 0 ? { ...closed, exit: exitAfterSignal(closed.exit) } : closed
     } finally {
@@ -325,11 +288,12 @@ class Session {
 
   /** On a terminal, the live block shows that a line has started. Only a run on hosts needs its ID, for `--attach`. */
   #tellAccepted(): void {
-    const { runId, noted } = this.#options
+    const { runId, noted, names } = this.#options
     const { line, agentsOn } = noted?.note.origin ?? {}
     if (line !== undefined && agentsOn === 'this machine' && canRedraw(process.stderr)) return
 
-    this.#display.print(`Run ${runId} has accepted ${this.#accepted === 1 ? 'the plan' : `plan ${this.#accepted}`}.`)
+    const where = names === undefined || agentsOn !== 'hosts' ? '' : ` on ${someOf(names)}`
+    this.#display.print(`Started${where} (run ${runId}${this.#accepted === 1 ? '' : `, plan ${this.#accepted}`}).`)
   }
 
   #takeProgress({ peer, sequence, progress }: Extract<NodeDocument, { type: 'progress' }>): void {
@@ -509,13 +473,11 @@ class Session {
     return results.summary(end)
   }
 
-  #unwritten(what: string, error: unknown): void {
-    const { code, message } = describeFailure(error)
-    // Every decision tries again, and mostly fails in the same way.
-    if (message === this.#whyUnwritten) return
-    this.#whyUnwritten = message
-    if (this.#options.quiet) say(`paceline: ${what}: ${message} [${code}]`)
-    else this.#display.print(`${what}: ${message} [${code}]`)
+  /** Every decision tries again, so the user is told once. If the last try fails too, the last screen says so. */
+  #unwritten(error: unknown): void {
+    const isNews = this.#whyUnwritten === null && !this.#isClosing
+    this.#whyUnwritten = unwrittenOf(error, this.#options.out)
+    if (isNews) this.#tell(`warning: ${describeUnwritten(this.#whyUnwritten)} Paceline tries again after each stage.`)
   }
 
   async #close(end: FollowEnd): Promise<SessionEnd> {
@@ -575,15 +537,14 @@ class Session {
 
   async #finish(status: PlanStatus, reason: string, unilateral: boolean): Promise<RunSummary | null> {
     const summary = await this.#complete({ status, reason, unilateral, stopped: this.#peers.stopped() })
-    return summary === null || this.#whyUnwritten === null ? summary : withUnwritten(summary, this.#whyUnwritten)
+    return summary === null || this.#whyUnwritten === null
+      ? summary
+      : withUnwritten(summary, this.#whyUnwritten.message)
   }
 
   async #complete(end: PlanEnd): Promise<RunSummary | null> {
     if (this.#recorder.results === null) {
-      await this.#open(Number.POSITIVE_INFINITY).catch((error) => {
-        this.#unwritten('could not write the results', error)
-        this.#tell('The results are not lost: every agent has them in its own result folder')
-      })
+      await this.#open(Number.POSITIVE_INFINITY).catch((error) => this.#unwritten(error))
     }
     const results = this.#recorder.results
     const { servers, signals, attachedTo } = this.#options
@@ -599,7 +560,7 @@ class Session {
       // What failed earlier is written now.
       this.#whyUnwritten = null
     } catch (error) {
-      this.#unwritten('could not complete the results', error)
+      this.#unwritten(error)
     }
     return results.summary(end)
   }

@@ -1,6 +1,5 @@
 /** The live block as lines of text. Pure. */
 
-import { describeLeaderless } from '../../agent/control/leaderless.ts'
 import {
   describeAwaited,
   describeSilent,
@@ -16,6 +15,7 @@ import { type Color, paint } from '../../shared/paint.ts'
 import { clip, columnsOf, printable } from '../../shared/width.ts'
 import { AFTER_THE_LAST, beforeStart, isAlone, planLeftIn, ratesOf, slowIn } from './plain-lines.ts'
 import { spinnerAt } from './spinner.ts'
+import { describeStandstill } from './standstill.ts'
 
 const BAR_WIDTH_MAX = 40
 const BAR_WIDTH_MIN = 10
@@ -126,7 +126,7 @@ function renderAgents(view: PlanView, options: RenderOptions): string[] {
   }
   lines.push(...renderWaits(view, options))
   if (view.leaderless !== null) {
-    const parts = describeLeaderless(view.leaderless).split('; ')
+    const parts = describeStandstill(view.leaderless)
     return [...lines, ...parts.map((part) => paint('yellow', clip(INDENT + part, width), color))]
   }
   const alone = view.unilateral ? ', continuing without a quorum' : ''

@@ -1,6 +1,5 @@
 /** Progress as plain lines: when a stage starts or ends, and every few seconds in between. Pure. */
 
-import { describeLeaderless } from '../../agent/control/leaderless.ts'
 import {
   type AgentView,
   describeAwaited,
@@ -16,6 +15,7 @@ import { describeLoss, someOf } from '../../barrier/mod.ts'
 import { slowAgentsNow } from '../../report/mod.ts'
 import { formatBytes, formatCount, formatRate, formatSeconds } from '../../shared/format.ts'
 import { printable } from '../../shared/width.ts'
+import { describeStandstill } from './standstill.ts'
 
 /** Shown between the end of the last stage and the end of the plan. */
 export const AFTER_THE_LAST = 'All stages done. Writing results…'
@@ -42,7 +42,7 @@ export function plainChanges(before: PlanView, after: PlanView): string[] {
     lines.push(`${after.leader} took over from ${before.leader} as leader`)
   }
   if (after.leaderless !== null && before.leaderless === null && !isAlone(after))
-    lines.push(describeLeaderless(after.leaderless))
+    lines.push(`${describeStandstill(after.leaderless).join('. ')}.`)
   if (after.unilateral && !before.unilateral) lines.push('Continuing without a quorum; the results will say so')
   lines.push(...silenceChanges(before, after), ...agentChanges(before, after))
   const known = new Set(before.agents.flatMap(({ peer, awaitedMs }) => (awaitedMs === undefined ? [] : peer)))
@@ -147,7 +147,7 @@ export function plainStatus(view: PlanView, now: number): string {
   if (totals.pause !== '') parts.push(totals.pause)
   if (totals.errors > 0) parts.push(totals.failures)
   const [ready, working] = [namesIn(view, 'ready'), namesIn(view, 'working')]
-  if (view.leaderless !== null && !isAlone(view)) parts.push(describeLeaderless(view.leaderless))
+  if (view.leaderless !== null && !isAlone(view)) parts.push(describeStandstill(view.leaderless).join('. '))
   else if (ready.length > 0 && working.length > 0) parts.push(`waiting for ${someOf(working)}`)
   parts.push(...[describeSilent(view.agents), describeAwaited(view.agents)].filter((wait) => wait !== ''))
   const slow = slowIn(view)

@@ -64,9 +64,10 @@ export function sayThrough(print: ((text: string) => void) | null): void {
   printAbove = print
 }
 
-/** Tells the user something on standard error. */
-export function say(text: string): void {
-  const lines = `${wrapToStream(text, process.stderr)}\n`
+/** Tells the user something on standard error. The text is wrapped before it gets the colour of its `tone`. */
+export function say(text: string, tone?: keyof typeof COLORS): void {
+  const wrapped = wrapToStream(text, process.stderr)
+  const lines = `${tone === undefined ? wrapped : paint(COLORS[tone], wrapped, lookOf(process.stderr).color)}\n`
   if (printAbove === null) process.stderr.write(lines)
   else printAbove(lines)
   buried = last
@@ -102,8 +103,8 @@ export function sayVerdict({ verdict, word, detail, exit, json }: LastLine): voi
 }
 
 /**
- * Prints the verdict again if `say` has printed something after it, so that it stays the last line. Warnings may follow it, for example
- * while the command disconnects from hosts.
+ * Prints the verdict again if `say` has printed something after it, so that it stays the last line. A sentence may follow it, for example
+ * while the live view stays open.
  */
 export function repeatVerdict(): void {
   buried?.()

@@ -99,6 +99,7 @@ export const WORK_CAUSES = {
   },
   UNSEEN_REST: {
     ...unseen,
+    explainedBy: ['plan_end'],
     when: 'The stage was stopped early',
     text: 'The stage was stopped early, so some checks are open',
   },

@@ -1,14 +1,40 @@
-/** The sentence about a plan that didn't complete. Pure. */
+/** The sentences about a plan that didn't complete: its cause, and the next step. Pure. */
 
-import { adviceOnAbort, DIAGNOSIS, type RunSummary, rowOf, type StageSummary } from '../../criteria/mod.ts'
+import {
+  adviceOnAbort,
+  adviceOnLoss,
+  DIAGNOSIS,
+  type RunSummary,
+  rowOf,
+  type StageSummary,
+} from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
+import { codesOf, describeFailures, type Keys } from './failures.ts'
+import { describeExcluded, describeLostQuorum, POLICY } from './losses.ts'
 import { isWarning, type Mention } from './mentions.ts'
 
-const ENDS: Readonly<Record<Exclude<RunSummary['status'], 'completed'>, string>> = {
-  aborted: 'The plan was aborted',
-  quorum_lost: 'The plan lost its quorum',
-  excluded: 'This agent was excluded from the plan',
-  running: "The run didn't end: it was killed, or is still running",
+type EndedRun = Pick<RunSummary, 'status' | 'reason' | 'stages' | 'notReached'> &
+  Partial<Pick<RunSummary, 'outline' | 'agents' | 'storage' | 'machines'>>
+
+/** Whole sentences. */
+export interface PlanEndText {
+  readonly cause: string
+  /** Empty if the cause says what to do, or nothing needs to be fixed. */
+  readonly step: string
+  /** Nothing is wrong with the plan or the storage, so the same run may succeed. */
+  readonly isInterruption?: boolean
+}
+
+interface EndOptions {
+  /** The step may suggest `--set barrier`. */
+  readonly maySetBarrier?: boolean
+  readonly keys?: Keys
+}
+
+/** By the reason that a command gives its abort. */
+const STOPPERS: Readonly<Record<string, string>> = {
+  'cancelled (Ctrl-C)': 'Ctrl-C',
+  'cancelled by a signal': 'a signal',
 }
 
 /** The plans of these commands need all their agents. */
@@ -37,46 +63,61 @@ function abortedIn({ stages }: Pick<RunSummary, 'stages'>): StageSummary | undef
 /** The agents whose failure aborted the plan. */
 function failedAtEnd(run: Pick<RunSummary, 'stages'>): StageSummary['agents'] {
   const { agents = [], excluded = [] } = abortedIn(run) ?? {}
-  return agents.filter(({ name, partial }) => !partial && excluded.some((one) => one.name === name))
+  return agents.filter(
+    ({ name, status, partial }) => status === 'failed' && !partial && excluded.some((one) => one.name === name),
+  )
 }
 
-/**
- * Returns sentences that say why a plan didn't complete, how to fix that, and which stages have no results. Empty if it completed.
- * `maySetBarrier`: the advice may suggest `--set barrier`.
- */
-export function describeEnd(
-  run: Pick<RunSummary, 'status' | 'reason' | 'stages' | 'notReached'> & Partial<Pick<RunSummary, 'outline'>>,
-  maySetBarrier = !WITH_FIXED_BARRIERS.includes(run.outline?.name ?? ''),
-): string {
-  const { status, reason, notReached } = run
-  if (status === 'completed') return ''
+/** Returns why a plan didn't complete, and what to do next. Null if it completed. */
+export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | null {
+  const { status, reason, stages } = run
+  const { maySetBarrier = !WITH_FIXED_BARRIERS.includes(run.outline?.name ?? '') } = options
+  if (status === 'completed') return null
+  if (status === 'running') return { cause: "The run didn't end: it was killed, or is still running.", step: '' }
+  if (status === 'excluded') return { cause: sentence(`This agent was excluded from the plan: ${reason}`), step: '' }
 
   const stage = abortedIn(run)
-  const failed = failedAtEnd(run)
-  const errors = reasonsOf(failed.filter((agent) => !reason.includes(agent.reason)))
-  const where = stage === undefined ? '' : ` in stage ${stage.name}`
+  const name = stage?.name ?? stages.find(({ leader }) => leader === '')?.name
+  const during = name === undefined ? '' : ` during ${name}`
+  if (status === 'quorum_lost') {
+    const { cause, hasOnlyEnded } = describeLostQuorum(run, during)
+    const step = hasOnlyEnded && maySetBarrier ? sentence(adviceOnLoss('best_effort')) : ''
+    return { cause: sentence(cause), step, isInterruption: true }
+  }
+
   const advice = stage === undefined ? '' : adviceOnAbort(stage, maySetBarrier)
-  return [
-    [ENDS[status] + where, reason, errors].filter((text) => text !== '').join(': ') + codesOf(failed),
-    ...(advice === '' ? [] : [`To fix it, ${advice}`]),
-    ...(notReached.length === 0 ? [] : [`There are no results of ${listed(notReached)}`]),
-  ].join('. ')
+  const failed = failedAtEnd(run)
+  if (stage !== undefined && failed.length > 0) {
+    const { cause, step = advice } = describeFailures(failed, stage.name, run, options.keys)
+    return { cause: sentence(cause) + codesOf(failed), step: sentence(step) }
+  }
+
+  const lost = stage === undefined ? null : describeExcluded(stage, run)
+  const cause = sentence(lost ?? describeStop(reason.replace(POLICY, ''), during))
+  return { cause, step: sentence(advice), isInterruption: Object.hasOwn(STOPPERS, reason) }
 }
 
-/** If the reasons differ, each begins with its agents. */
-function reasonsOf(agents: StageSummary['agents']): string {
-  const byReason = Map.groupBy(agents, ({ reason }) => reason)
-  if (byReason.size <= 1) return agents[0]?.reason ?? ''
-
-  const parts = [...byReason].map(([reason, same]) => `on ${listed(same.map(({ name }) => name))}: ${reason}`)
-  return parts.map((part) => part.replace(/\.$/, '')).join('; ')
+/** Says who has stopped the plan, or why. `during`: names the stage. */
+export function describeStop(reason: string, during = ''): string {
+  const [first = '', ...rest] = reason.split('. ')
+  if (Object.hasOwn(STOPPERS, first)) return [`Stopped by ${STOPPERS[first]}${during}`, ...rest].join('. ')
+  return reason === '' ? `The plan was stopped${during}` : `The plan was stopped${during}: ${reason}`
 }
 
-/**
- * Returns the error codes of these agents as the end of a sentence, " [ENOSPC]", to look up in docs/reference/troubleshooting.md. Empty if
- * there are none.
- */
-export function codesOf(agents: StageSummary['agents']): string {
-  const codes = [...new Set(agents.flatMap(({ code }) => code || []))]
-  return codes.length === 0 ? '' : ` [${codes.join(', ')}]`
+/** Returns one text for a page or an error: why a plan didn't complete, the next step, and the stages without results. Empty if it completed. */
+export function describeEnd(run: EndedRun, options: EndOptions = {}): string {
+  const end = endOf(run, options)
+  if (end === null) return ''
+
+  const lacking = run.notReached.length === 0 ? '' : `There are no results of ${listed(run.notReached)}.`
+  return [end.cause, end.step, lacking]
+    .filter((text) => text !== '')
+    .join(' ')
+    .replace(/\.$/, '')
+}
+
+/** Ends a text with a full stop. Its first word gets a capital, unless it may be a name. */
+function sentence(text: string): string {
+  const ended = text === '' || /[.?!]$/.test(text) ? text : `${text}.`
+  return ended.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase())
 }

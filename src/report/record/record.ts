@@ -121,7 +121,7 @@ function whyRefused({ summary, reason }: RecordedRun, { objections }: JudgedRun)
   if (summary.damaged !== undefined) return `in its result folder, ${describeDamage(summary.damaged)}`
 
   return (
-    describeEnd({ ...summary, notReached: [] }, false) ||
+    describeEnd({ ...summary, notReached: [] }, { maySetBarrier: false }) ||
     describeDoubts(null, objections) ||
     reason ||
     "its run didn't pass"

@@ -4,7 +4,8 @@ import { readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { run } from '../../../src/cli/arguments/command-table.ts'
-import { tellEnd, whyOf } from '../../../src/cli/session/ending.ts'
+import { tellEnd } from '../../../src/cli/session/ending.ts'
+import { whyOf } from '../../../src/cli/session/last-lines.ts'
 import { QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
 import { repeatVerdict, say } from '../../../src/cli/terminal/say.ts'
 import { sayWhile } from '../../../src/cli/terminal/spinner.ts'
@@ -78,7 +79,7 @@ it.each([
   const summary = summaryOf(yaml, [gets(10)], { agents: ['a', 'b', 'c'], status: 'aborted', last })
   const why = whyOf({ status: 'aborted', reason: '', exit: 1, summary })
 
-  expect(why).toContain('To fix it')
+  expect(why).toMatch(/survives such a loss|Run the command again/)
   expect(why.includes('--set barrier')).toBe(takesFlag)
 })
 

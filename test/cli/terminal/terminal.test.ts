@@ -111,11 +111,11 @@ describe('the live block', () => {
       next: 'quorum_lost',
     } as const
     expect(block(80, { agents, leaderless }).slice(4)).toEqual([
-      '  no majority: 1 of 2 members can be reached, waiting for b (left)',
-      '  stops in 42 s',
+      '  b left, so too few agents remain',
+      '  Waiting 42 s; Ctrl-C stops now',
     ])
     expect(plainStatus(view({ agents, leaderless }), NOW)).toMatch(
-      /s left, no majority: 1 of 2 members can be reached, waiting for b \(left\); stops in 42 s$/,
+      /s left, b left, so too few agents remain\. Waiting 42 s; Ctrl-C stops now$/,
     )
   })
 

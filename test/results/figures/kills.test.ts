@@ -82,7 +82,7 @@ it('without logs, the last screen lists the kills of the results, and claims no 
   const summary = summaryWith({ b: ['random@1'] }, { b: ['random@1'] })
   const chaos = chaosOf(summary, undefined)
   expect(chaos && describeChaos(chaos, summary, null).split('\n')).toEqual([
-    expect.stringMatching(/^Killed b at the barrier of stage 1 \(x\)\. The barrier took \d/),
+    expect.stringMatching(/^Killed b at the barrier of stage 1 \(x\)\. Agents waited up to \d/),
     expect.stringMatching(/^It is unknown whether .* Not compared: the logs of a, b, c, d, e,/),
     'To repeat these kills, use these flags in the same command:',
     '  --kill b@x',

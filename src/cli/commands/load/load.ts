@@ -59,8 +59,8 @@ async function start(
   const [{ command: typed }] = targets
   // A plan needs --allow to delete a data set. This flag says the same.
   const command = line.deleteData && typed.allow.length === 0 ? { ...typed, allow: site.uris } : typed
-  const show: typeof tellEnd = (end, runId, started, _, advice = []) =>
-    tellEnd(end, runId, started, 'brief', [
+  const show: typeof tellEnd = (end, runId, started, advice = []) =>
+    tellEnd(end, runId, started, [
       ...advice,
       ...adviceOnLoad(line, targets, end),
       ...adviceOnMount(line, site, end),
@@ -69,7 +69,7 @@ async function start(
 
   if (!hasTemporaryData(line, site, stages)) {
     const tell: typeof tellEnd = ({ source: _, ...end }, runId, started) =>
-      show(end, runId, started, 'brief', line.data === null ? [] : adviceOnDenial(end, places))
+      show(end, runId, started, line.data === null ? [] : adviceOnDenial(end, places))
     return await launch(command, { ...made, tell })
   }
   if (!line.noCleanup) return await launchInOwnFolder(command, made, places, { show })
@@ -77,14 +77,11 @@ async function start(
   const tell: typeof tellEnd = (end, runId, started) => {
     const denial = adviceOnDenial(end, places)
     const hasBegun = (end.summary?.stages.length ?? 0) > 1
-    if (end.results === null || end.mayGoOn || !hasBegun) return show(end, runId, started, 'brief', denial)
+    if (end.results === null || end.mayGoOn || !hasBegun) return show(end, runId, started, denial)
 
     // Without its plan, an end offers no second line that deletes the data.
     const { source: _, ...kept } = end
-    show(kept, runId, started, 'brief', [
-      ...denial,
-      ...linesOnKept(line, targets, stages, end, end.results.dir, started),
-    ])
+    show(kept, runId, started, [...denial, ...linesOnKept(line, targets, stages, end, end.results.dir, started)])
   }
   return await launch(command, { ...made, tell })
 }

@@ -36,6 +36,6 @@ export async function profileDevice(given: Options<'profile'>, target: Target): 
     text,
     announcement: `The profile takes about ${withoutZeros(formatSeconds(time / 1000))}. ${what}`,
     tell: (end, id, started) =>
-      tellEnd(end, id, started, 'brief', writes || end.status !== 'completed' ? [] : adviceOnFill([target], size)),
+      tellEnd(end, id, started, writes || end.status !== 'completed' ? [] : adviceOnFill([target], size)),
   })
 }

@@ -1,7 +1,7 @@
 /** The launcher of `paceline run` without hosts: its peers are processes on this machine. */
 
 import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { ownAbout } from '../../../agent/own-about.ts'
@@ -18,9 +18,12 @@ import type { Options } from '../../arguments/command-table.ts'
 import { setEnvironment } from '../../session/env-file.ts'
 import { checkKills } from '../../session/kill-flags.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
+import { commandLine } from '../../session/leftovers.ts'
 import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
 import { checkAllowedMounts } from '../../session/mounts.ts'
+import { removeHere } from '../../session/own-folders.ts'
 import type { SessionEnd } from '../../session/session.ts'
+import { newAftermath } from '../../session/session-end.ts'
 import { showSpinner } from '../../terminal/mod.ts'
 import { tellDevices, tellImpliedClouds, tellNotices, tellWorkingFolder } from '../../terminal/notices.ts'
 import { canRedraw, say } from '../../terminal/say.ts'
@@ -30,7 +33,10 @@ import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
 import type { NewRun } from '../remote/launcher.ts'
 import { LocalPeers, type SlurmTask } from './local-peers.ts'
 
-type LocalRun = Omit<NewRun, 'inputs'>
+interface LocalRun extends Omit<NewRun, 'inputs'> {
+  /** Folders on the storage that only this run uses. They are removed at the end. */
+  readonly ownFolders?: readonly string[]
+}
 
 /**
  * Returns the local peers of a run from the command line, which aren't started yet. It first checks the flags, applies `--env-file`, and
@@ -129,8 +135,9 @@ function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask
     async leave(leaving) {
       // Ctrl-C may come while the processes are being started.
       const [start] = await Promise.allSettled([starting])
-      if (start.status === 'fulfilled') await leave(peers, names, leaving)
-      else peers.kill()
+      if (start.status === 'rejected') return peers.kill()
+
+      await leave(peers, names, leaving).finally(() => removeOwnFolders(run.ownFolders ?? [], leaving))
     },
   }
 }
@@ -156,8 +163,27 @@ async function leave(peers: LocalPeers, names: readonly string[], leaving: Leavi
   // After an error, the logs may say why.
   const { end } = leaving
   if (kept.length === 0 && (end?.isWhole === true || end?.status === 'interrupted')) await peers.removeScratch()
-  else say(`Peer logs: ${peers.scratch}`)
+  else {
+    const copy = end?.unwritten === undefined ? [] : await linesOnOwnResults(peers, names)
+    if (copy.length === 0) say(`Peer logs: ${peers.scratch}`)
+    leaving.aftermath.steps.push(...copy)
+  }
   await useKeptRows(leaving)
+}
+
+/** If the command couldn't write its result folder, each agent's own has the same results. That of a lost agent has fewer decisions. */
+async function linesOnOwnResults(peers: LocalPeers, names: readonly string[]): Promise<string[]> {
+  const folders = (await Promise.all(names.map((name) => peers.resultsOf(name)))).flat()
+  const bytesIn = (folder: string): number =>
+    statSync(path.join(folder, 'decisions.jsonl'), { throwIfNoEntry: false })?.size ?? 0
+  const [fullest] = folders.filter(bytesIn).sort((a, b) => bytesIn(b) - bytesIn(a))
+  return fullest === undefined ? [] : ["An agent's copy has the results:", commandLine(['paceline', 'report', fullest])]
+}
+
+async function removeOwnFolders(folders: readonly string[], { end, aftermath }: Leaving): Promise<void> {
+  const left = await removeHere(folders, end?.status === 'interrupted')
+  aftermath.data.push(...left)
+  aftermath.isRemoved = folders.length > 0 && left.length === 0
 }
 
 /** The peers stop together, and share one folder. */
@@ -182,7 +208,7 @@ function toLeave(peers: LocalPeers, name: string): PeerToLeave {
  */
 export async function keepLogs(peers: LocalPeers, names: readonly string[], end: SessionEnd): Promise<boolean> {
   const all = names.map((name) => toLeave(peers, name))
-  return (await leavePeers(all, { started: 'unknown', end, quit: null })).length === 0
+  return (await leavePeers(all, { started: 'unknown', end, quit: null, aftermath: newAftermath() })).length === 0
 }
 
 async function copyEventLogs(peers: LocalPeers, name: string, folder: string): Promise<void> {

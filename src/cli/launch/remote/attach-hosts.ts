@@ -10,6 +10,7 @@ import { readEnvironment } from '../../session/env-file.ts'
 import { findPlan } from '../../session/find-plan.ts'
 import { checkOut } from '../../session/mounts.ts'
 import { followSession, type SessionEnd } from '../../session/session.ts'
+import { newAftermath } from '../../session/session-end.ts'
 import { type StopSignals, watchSignals } from '../../session/signals.ts'
 import { say } from '../../terminal/say.ts'
 import { launcherOfRun } from '../launchers.ts'
@@ -86,18 +87,22 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
   const { runId, found, run, signals, live } = attached
   const concluded = await run.conclude(await listen(attached), signals.first)
   const end = concluded.status === 'interrupted' ? leftAlone(concluded, launcher, attached) : concluded
-  // The last screen needs the work of the agents that have missed the end, and whether they could be stopped.
-  const looseEnds = LooseEnds.of(end)
-  if (looseEnds === null) tell(await withMachineTable(end), launcher, attached)
 
   // A user who stops watching leaves the run alone.
-  if (end.results === null || !end.isWhole) return end.exit
-  await forgetGone(runId, found)
-  const quit = signals.next()
-  await run.leave({ started: 'yes', end, quit, looseEnds })
+  if (end.results === null || !end.isWhole) {
+    tell(end, launcher, attached)
+    return end.exit
+  }
 
+  // The last screen says what stays on hosts and storage, and needs the work of the agents that have missed the end.
+  const [looseEnds, aftermath, quit] = [LooseEnds.of(end), newAftermath(), signals.next()]
+  const left = forgetGone(runId, found).then(() => run.leave({ started: 'yes', end, quit, looseEnds, aftermath }))
+  await left.catch(() => {})
   const whole = (await looseEnds?.complete(end, quit)) ?? end
-  if (looseEnds !== null) tell(await withMachineTable(whole), launcher, attached)
+  tell(await withMachineTable({ ...whole, aftermath }), launcher, attached)
+
+  // If leaving has failed, the results stand above that error.
+  await left
   await live?.linger(whole, signals.first)
   return whole.exit
 }

@@ -5,7 +5,7 @@ import { isDecided } from '../../../agent/control/follow.ts'
 import { agentFolder } from '../../../results/mod.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
-import { say } from '../../terminal/say.ts'
+import { removalCommand } from '../../session/own-folders.ts'
 import { useKeptRows } from '../kept-rows.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
 import { nameHosts } from './host-list.ts'
@@ -13,7 +13,6 @@ import { abortCommand, attachCommand, type Launcher } from './launcher.ts'
 import { HostWarnings } from './problems.ts'
 import { fetchFiles, hasResults, type PeerFolder, removeFolder } from './remote-peer.ts'
 import { forgetPeers } from './run-state.ts'
-import { removalCommand } from './started.ts'
 
 /** A host that needs longer to remove the run's own folder is named with the command that does it. */
 const REMOVE_MS = 20_000
@@ -102,34 +101,43 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
     peers.filter(({ at }) => !kept.includes(at.host.target)).map(({ at }) => at.folder),
     [...gone, ...run.gone],
   )
+  const { aftermath } = leaving
+  const unstopped = kept.filter((target) => !stopped.has(target))
   if (kept.length > 0) {
-    say(`"${attachCommand(runId, launcher.flagsFor(kept), run.out)}" fetches what is still on ${nameHosts(kept)}`)
+    const attach = attachCommand(runId, launcher.flagsFor(kept), run.out)
+    aftermath.steps.push(introduceAttach(kept, unstopped, runId, leaving), `  ${attach}`)
   }
-  tellUnstopped(
-    kept.filter((target) => !stopped.has(target)),
-    runId,
-    leaving,
-  )
 
   // A pod that is gone had the same volume as the others, or took its own with it.
   const isCleared = (target: string) => cleared.has(target) || (gone.includes(target) && cleared.size > 0)
   const uncleared = [...targets, ...silent].filter((target) => !isCleared(target))
-  if (ownFolders.length > 0 && leaving.started !== 'no' && uncleared.length > 0) {
-    const [names, advice] = [nameHosts(uncleared), `Run "${removalCommand(ownFolders)}" there`]
+  const hasOwnFolders = ownFolders.length > 0 && leaving.started !== 'no'
+  aftermath.isRemoved = hasOwnFolders && uncleared.length === 0
+  if (hasOwnFolders && uncleared.length > 0) {
+    const [names, removal] = [nameHosts(uncleared), removalCommand(ownFolders)]
     const what =
       cleared.size === 0
-        ? `The storage of ${names} may still have this run's folder`
-        : `The other hosts have removed this run's folder. ${names} may have it on other storage, or may have written since`
-    say(`${what}. ${advice}`)
+        ? `The storage of ${names} may still have the test data. To remove it, run this there:`
+        : `The other hosts have removed the test data. If ${names} left more, run this there:`
+    aftermath.data.push(what, `  ${removal}`)
   }
   await useKeptRows(leaving)
 }
 
-/** Follows the line with the `--attach` for these hosts. No word has reached them, so a plan that was cut short may go on there. */
-function tellUnstopped(targets: readonly string[], runId: string, { end }: Leaving): void {
-  if (targets.length === 0 || end?.status === 'completed') return
-  const how = end !== null && isDecided(end) ? 'that command' : `"${abortCommand(runId)}"`
-  say(`The agents on ${nameHosts(targets)} may go on with the plan. Once you can reach them, ${how} stops them`)
+/** Says what the `--attach` for the `kept` hosts does. No word has reached the `unstopped` ones, so a plan that was cut short may go on there. */
+function introduceAttach(
+  kept: readonly string[],
+  unstopped: readonly string[],
+  runId: string,
+  { end }: Leaving,
+): string {
+  if (unstopped.length === 0 || end?.status === 'completed') return `To fetch what is still on ${nameHosts(kept)}:`
+
+  const isOne = unstopped.length === 1
+  const when = `When ${nameHosts(unstopped)} ${isOne ? 'is' : 'are'} back`
+  if (end !== null && isDecided(end)) return `${when}, run:`
+
+  return `${when}, stop ${isOne ? 'its agent' : 'their agents'} with "${abortCommand(runId)}", and run:`
 }
 
 /** If a connection breaks, the second attempt gets a new one. */

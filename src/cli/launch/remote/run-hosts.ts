@@ -8,6 +8,7 @@ import { readEnvironment } from '../../session/env-file.ts'
 import { checkKills } from '../../session/kill-flags.ts'
 import { readSecret } from '../../session/mesh-options.ts'
 import type { SessionEnd } from '../../session/session.ts'
+import type { Aftermath } from '../../session/session-end.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
 import type { PeerSet, StartedPeers } from '../flow.ts'
@@ -171,7 +172,7 @@ export class HostPeers implements PeerSet {
       if (why !== null) say(`note: ${why}`)
 
       if (run === null) await this.#launcher.release([])
-      else if (end?.status === 'accepted' || end?.mayGoOn) await this.#letGo(run, end)
+      else if (end?.status === 'accepted' || end?.mayGoOn) await this.#letGo(run, end, leaving.aftermath)
       else await this.#stop(run, leaving)
     } finally {
       await Promise.all([...this.#hosts.map(({ host }) => host.close()), run?.close()])
@@ -179,7 +180,7 @@ export class HostPeers implements PeerSet {
   }
 
   /** The plan goes on without this command. */
-  async #letGo(run: HostedRun, { status }: SessionEnd): Promise<void> {
+  async #letGo(run: HostedRun, { status }: SessionEnd, { data }: Aftermath): Promise<void> {
     this.#deathWatch?.dismiss()
     if (status === 'accepted') {
       const attach = attachCommand(this.#runId, {}, this.#command.out)
@@ -192,7 +193,7 @@ export class HostPeers implements PeerSet {
       const advice = `"${abortCommand(this.#runId, this.#launcher.flagsFor(this.#targets))}" stops it`
       say(`warning: this machine can't remember the run: ${describeFailure(error).message}. ${advice}`)
     })
-    if (this.#ownFolders.length > 0) say(`That command also removes ${this.#ownFolders.join(' and ')}`)
+    if (this.#ownFolders.length > 0) data.push(`That command also removes ${this.#ownFolders.join(' and ')}`)
   }
 
   async #stop(run: HostedRun, leaving: Leaving): Promise<void> {

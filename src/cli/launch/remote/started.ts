@@ -1,7 +1,6 @@
 /** How a run was started. Each peer's folder has this, so that `--attach` knows it on any machine. Pure. */
 
 import { z } from 'zod'
-import { shellWord } from '../../../shared/width.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { flagWords, parseCommandLine } from '../../arguments/parse-arguments.ts'
 import { placeFlags } from '../../session/leftovers.ts'
@@ -41,9 +40,4 @@ export function readStarted(text: string, runId: string): HowStarted | null {
   } catch {
     return null
   }
-}
-
-/** Returns the shell command with which the user can delete these folders. */
-export function removalCommand(folders: readonly string[]): string {
-  return `rm -rf ${folders.map(shellWord).join(' ')}`
 }

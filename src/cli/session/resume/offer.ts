@@ -36,8 +36,8 @@ export function describeResuming(end: SessionEnd, runId: string, command: Starte
   if (summary.stages.some((stage) => stage.sequence === sequence && wouldFailAgain(stage))) return []
 
   const { verdict } = bestVerdictOf(summary, ended)
-  const atBest = VERDICTS[verdict].tone === 'bad' ? `, although the run stays ${inCapitals(verdict)}` : ''
-  return [printable(`To go on with the plan at stage ${sequence} (${plan.stages[sequence - 1]?.name})${atBest}:`), line]
+  const atBest = VERDICTS[verdict].tone === 'bad' ? `; the run stays ${inCapitals(verdict)}` : ''
+  return [printable(`To go on at stage ${sequence} (${plan.stages[sequence - 1]?.name})${atBest}:`), line]
 }
 
 /** A resume runs the same plan on the same objects. So it mends neither a wrong plan nor objects that are damaged or missing. */

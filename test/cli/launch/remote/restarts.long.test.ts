@@ -11,6 +11,7 @@ import { installProgram, programFor } from '../../../../src/cli/launch/remote/pr
 import { Restarts } from '../../../../src/cli/launch/remote/restarts.ts'
 import { needsOf, startPeer } from '../../../../src/cli/launch/remote/start-peer.ts'
 import { QUIT_BY_HAND } from '../../../../src/cli/session/session.ts'
+import { newAftermath } from '../../../../src/cli/session/session-end.ts'
 import type { PeerInfo } from '../../../../src/mesh/mod.ts'
 import { parsePlan } from '../../../../src/plan/mod.ts'
 import { FakeHost, FakeLauncher, TARGETS } from '../fake-launcher.ts'
@@ -97,6 +98,7 @@ stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 
       started: 'yes',
       end: { ...QUIT_BY_HAND, results: { dir }, isWhole: true },
       quit: null,
+      aftermath: newAftermath(),
     })
     return `${dir}/agents/agent-2`
   }

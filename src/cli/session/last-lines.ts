@@ -1,0 +1,140 @@
+/** The lines above the verdict of a run that has failed or was stopped: its cause, the next step, and what became of the test data. Pure. */
+
+import { VERDICTS, type Verdict } from '../../criteria/mod.ts'
+import { tenantsOf } from '../../plan/mod.ts'
+import { describeEnd, describeStop, describeUnconfirmed, endOf, type PlanEndText } from '../../report/mod.ts'
+import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { kindOf } from '../../shared/schemes.ts'
+import { printable } from '../../shared/width.ts'
+import { describeLeftovers, type SavePlan, type Started } from './leftovers.ts'
+import { describeResuming } from './resume/offer.ts'
+import { QUIT_BY_HAND, type SessionEnd } from './session-end.ts'
+import { shortPath } from './short-path.ts'
+import { hasCleaned } from './unreached.ts'
+import { describeUnwritten } from './unwritten.ts'
+
+/** Lines that begin with a space are commands to copy. */
+export interface LastLines {
+  /** What else the user should know. It stands above the cause. */
+  readonly asides: readonly string[]
+  /** Empty if the plan completed, and its results are written. */
+  readonly cause: string
+  readonly step: readonly string[]
+  readonly data: readonly string[]
+}
+
+type Ended = Pick<SessionEnd, 'status' | 'reason' | 'exit' | 'summary' | 'launcherCause' | 'mayGoOn'>
+
+/** For the ends of the command, which aren't ends of the plan. */
+const OWN_ENDS = {
+  rejected: 'The plan was rejected',
+  lost: 'This command lost the plan',
+  interrupted: 'This command was interrupted',
+}
+
+const START_OVER = 'To start over, run the same command again.'
+
+/** Returns the last lines of a run. `advice`: what the command adds to the next step. `save` stores the plan for a cleanup command. */
+export function lastLinesOf(
+  end: SessionEnd,
+  runId: string,
+  command: Started,
+  advice: readonly string[],
+  save?: SavePlan,
+): LastLines {
+  const ofPlan = endOfPlan(end, command)
+  const unwritten = endOfFolder(end)
+  const { cause = '', step: fix = '' } = ofPlan ?? unwritten ?? {}
+  const ofHosts = end.aftermath?.steps ?? []
+
+  // The screen has one next step. A resume also stops the agents that are left, and fetches their files.
+  const resume = describeResuming(end, runId, command)
+  const steps = [...(fix === '' ? [] : [fix]), ...advice, ...(resume.length > 0 ? resume : ofHosts)]
+  const asides = [
+    ...(ofPlan !== null && unwritten !== null ? [`${unwritten.cause} ${unwritten.step}`] : []),
+    ...describeUnconfirmed(end.summary?.mayStillWork ?? end.mayStillWork ?? [], Date.now()),
+    ...(resume.length > 0 ? ofHosts : []),
+  ]
+
+  const hasOnlyStopped =
+    ofPlan?.isInterruption === true && steps.length === 0 && !('attach' in command && command.attach)
+  return {
+    asides,
+    cause: printable(cause),
+    step: hasOnlyStopped ? [START_OVER] : joinedToFix(fix, steps),
+    data: describeData(end, runId, command, save),
+  }
+}
+
+/** The fix shares its line with the sentence that introduces a command. */
+function joinedToFix(fix: string, steps: readonly string[]): readonly string[] {
+  const [, next, ...rest] = steps
+  return fix !== '' && next?.endsWith(':') ? [`${fix} ${next}`, ...rest] : steps
+}
+
+/** Null if the plan completed, or was only accepted. */
+function endOfPlan(end: SessionEnd, command: Started): PlanEndText | null {
+  const { summary, launcherCause, mayGoOn, source } = end
+  if (summary === null || mayGoOn) {
+    const cause = whyOf(end)
+    return cause === '' ? null : { cause: `${cause}.`, step: '' }
+  }
+
+  const hasOneIdentity = source === undefined || tenantsOf(source).length < 2
+  const keys =
+    'envFile' in command && hasOneIdentity ? { file: command.envFile && shortPath(command.envFile) } : undefined
+  const text = endOf(summary, keys === undefined ? {} : { keys })
+  return text !== null && launcherCause !== undefined ? { ...text, cause: `${text.cause} ${launcherCause}.` } : text
+}
+
+/** Returns why the plan or the command didn't complete, as one text; empty if both did. */
+export function whyOf({ status, reason, summary, launcherCause, mayGoOn }: Ended): string {
+  if (summary !== null && !mayGoOn) return [describeEnd(summary), ...(launcherCause ? [launcherCause] : [])].join('. ')
+  if (status === 'interrupted' && reason.startsWith(QUIT_BY_HAND.reason)) return describeStop(reason)
+  if (status === 'rejected' || status === 'lost' || status === 'interrupted') return `${OWN_ENDS[status]}: ${reason}`
+  if (status === 'accepted') return ''
+  return describeEnd({ status, reason, stages: [], notReached: [] }) || 'The plan completed, but no results arrived'
+}
+
+/** Null if the result folder is whole. */
+function endOfFolder({ unwritten, aftermath }: SessionEnd): PlanEndText | null {
+  if (unwritten === undefined) return null
+
+  const fix = unwritten.isFull ? 'Free some space there, or use another --out.' : 'Use another --out.'
+  const elsewhere = aftermath?.steps.length ? '' : ' Every agent has the results in its own result folder.'
+  return { cause: `${describeUnwritten(unwritten)} [${unwritten.code}]`, step: fix + elsewhere }
+}
+
+/** What a good run has left, it has announced. So only a bad one says that nothing is left. */
+function describeData(end: SessionEnd, runId: string, command: Started, save?: SavePlan): string[] {
+  const left = [...(end.aftermath?.data ?? []), ...describeLeftovers(end, runId, command, save)]
+  const isGood = end.status === 'accepted' || (end.status === 'completed' && VERDICTS[verdictOfEnd(end)].exit === 0)
+  if (left.length > 0 || isGood || end.mayGoOn) return left
+
+  if (end.hasWrittenNothing) return ['Nothing was written.']
+  if (end.aftermath?.isRemoved || hasCleanedLast(end)) return ['The test data was removed.']
+  return keepsData(end) ? ['The plan has no cleanup, so its test data stays.'] : []
+}
+
+function keepsData({ summary, source }: SessionEnd): boolean {
+  const hasPut = summary?.stages.some(({ ops }) => ops.some(({ op, count }) => op === 'put' && count > 0))
+  const isStored = summary?.storage.some(({ uri }) => kindOf(uri) !== 'nothing')
+  return hasPut === true && isStored === true && source?.stages.every(({ cleans }) => !cleans) === true
+}
+
+function hasCleanedLast({ summary, source }: SessionEnd): boolean {
+  const last = summary?.stages.at(-1)
+  return last !== undefined && hasCleaned(last) && source?.stages[last.sequence - 1]?.cleans === true
+}
+
+/**
+ * Returns the verdict for a command's last line, which is usually that of the summary. It is `data_lost` if the exit code says so, and else
+ * `unfinished` if the plan may still run. Without a summary, it is `unfinished` or `failed`.
+ */
+export function verdictOfEnd({ status, exit, summary, mayGoOn }: Ended): Verdict {
+  if (exit === EXIT_DATA_LOST) return 'data_lost'
+  if (mayGoOn) return 'unfinished'
+  const isOpen = exit === EXIT_INTERRUPTED || exit === EXIT_OUT_OF_REACH || status === 'aborted'
+  if (summary === null) return isOpen || status === 'completed' ? 'unfinished' : 'failed'
+  return summary.verdict
+}

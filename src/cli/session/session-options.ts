@@ -1,0 +1,50 @@
+/** What a command tells the session that submits or follows its plan. */
+
+import type { NodeDocument } from '../../agent/control/client-protocol.ts'
+import type { PlanView } from '../../agent/control/progress.ts'
+import type { Mesh, PeerInfo } from '../../mesh/mod.ts'
+import type { Plan } from '../../plan/mod.ts'
+import type { Past, PlanNote } from '../../results/mod.ts'
+import type { ServerReading, ServerWatcher } from './server-reading.ts'
+import type { StopSignals } from './signals.ts'
+
+/** Gets what the followed agents tell, as `followPlan` passes it on. Must not throw. */
+export interface Watcher extends ServerWatcher {
+  take(document: NodeDocument, from: PeerInfo): void
+  overruled(sequence: number): void
+}
+
+export interface SessionOptions {
+  readonly mesh: Mesh
+  readonly runId: string
+  readonly plan: Plan
+  /** What the agents are told beside the plan, and for a resumed plan its whole past. Default: this version. */
+  readonly noted?: { readonly note: PlanNote; readonly past?: Past } | undefined
+  readonly agents: number | null
+  /** Names of the agents that were started for this plan. */
+  readonly names?: readonly string[]
+  /** The submission of a plan that was submitted before, and is only followed; null: submit this one. */
+  readonly attachedTo: string | null
+  readonly detach: boolean
+  /** Parent of the result folder. With `detach`, only a plan that ends before the command returns gets one. */
+  readonly out: string
+  /** Show no progress: the caller prints one document at the end. */
+  readonly quiet: boolean
+  /** The first aborts the plan cleanly, the second ends the session at once. */
+  readonly signals: Pick<StopSignals, 'first' | 'second'>
+  /** What the results say after the first one. Default: Ctrl-C, or a signal. */
+  readonly stopReason?: string
+  readonly onView?: (view: PlanView) => void
+  readonly watcher?: Watcher | undefined
+  /** The machines of `--servers`. The session finishes their reading. */
+  readonly servers?: ServerReading | null | undefined
+  /** Agents that can't be reached are looked for as long as the plan can run, not just for a minute. */
+  readonly isPatient: boolean
+  /** Ctrl-C before the plan is accepted quits at once (the peers are our own). */
+  readonly quitBeforeStart: boolean
+  /** Resolves if no agent can be reached any more, or all have ended. If it rejects, so does the session. */
+  readonly cutOff?: Promise<'unreachable' | 'ended'>
+  /** Called for each document of an agent. A caller that listens judges the silence too: only its `cutOff` ends the wait. */
+  readonly onHeard?: () => void
+  readonly onStarted: () => void
+}
