@@ -47,6 +47,7 @@ const slowest = [
   ...['e2e/readme', 'e2e/package', 'e2e/release', 'e2e/profile', 'e2e/recipes', 'e2e/examples', 'e2e/new-kind'],
   ...['e2e/load', 'e2e/load-data', 'ci/binaries.long', 'io/native/native-lanes.long', 'e2e/kill'],
   ...['released/results/summaries.long', 'results/folder/formats.long'],
+  ...['explanations/peaks.long', 'explanations/fixed-rates.long', 'explanations/client.long'],
   ...['e2e/check', 'e2e/devices', 'e2e/installs', 'mesh/spreading.long', 'mesh/messages/subscribers.long'],
 ]
 

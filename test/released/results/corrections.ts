@@ -159,6 +159,12 @@ export const CORRECTIONS: readonly Correction[] = [
 
   // Wording
   {
+    why: 'More agents are not advised for rounds that were not contested',
+    samples: /^3380ace\/check/,
+    path: /^checks\[consistency \w+\]\.text$/,
+    allows: differsIn(/, or use more agents$/),
+  },
+  {
     why: 'The warning about queued operations blames nothing, and has no advice beside another bottleneck',
     samples: /^(5405b20a|078be1d3|56aa8953)/,
     isOfRebuild: true,
