@@ -24,6 +24,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   { name: 'memory', file: 'memory/main.ts', measures: 'memory during long stages and listings' },
   { name: 'scale', file: 'scale/main.ts', measures: 'what ten times the objects cost' },
   { name: 'idle', file: 'idle/main.ts', measures: 'CPU time and memory of idle peers' },
+  { name: 'servers', file: 'servers/main.ts', measures: 'what reading 100 servers costs the command and each server' },
   { name: 'start', file: 'start/main.ts', measures: 'the time of a very short run' },
   { name: 'training', file: 'training/main.ts', measures: 'how busy simulated accelerators are' },
   { name: 'journal', file: 'journal/main.ts', measures: "what verify doesn't know after a crash" },

@@ -36,6 +36,7 @@ import {
   proxy,
   runId,
   secretFile,
+  servers,
   servesDetached,
   set,
   skips,
@@ -266,6 +267,7 @@ const submit = command({
     attach: toggle(
       "follow the running plan, or fetch the last plan's results; takes no PLAN.yaml. Ctrl-C leaves the plan running",
     ),
+    servers,
     ...pages,
     json,
     out: optional('DIR', path, 'folder for the results (default: ./results); not written with --detach'),

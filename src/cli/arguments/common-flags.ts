@@ -143,8 +143,30 @@ export const pages = {
   httpTokenFile: file('file with your own token for --http', { env: 'PACELINE_HTTP_TOKEN_FILE' }),
   linger: optional('SECONDS', seconds, lingering),
 }
+export const hostList = z.string().max(100_000, 'is too long')
+/** A user in a URL, a colon before an "@", or a URL whose password has a comma or a slash. It is refused before any message quotes the list. */
+const HAS_PASSWORD =
+  /(?:^|[\s,])(?:https?:\/\/[^\s/,]*|(?:ssh:\/\/)?[^\s,:@]*:(?!\/\/)[^\s,@]*|https?:\/\/[\w.-]*:(?!\d)\S{0,256})@/i
+export const servers = optional(
+  'LIST',
+  hostList.refine(
+    (list) => !HAS_PASSWORD.test(list),
+    'must have no password, and no user in a URL: other users of this machine could read it. Read such a server over SSH, with a key',
+  ),
+  "also record the CPUs, links and disks of the storage's machines: hosts for SSH such as store[1-4], or node_exporter's URLs such as http://store[1-4]:9100/metrics",
+  {
+    group: 'Around the load',
+    excludes: [
+      {
+        flag: 'detach',
+        advice:
+          'The command reads the servers, and it ends with --detach. Give --servers to the command with --attach instead',
+      },
+    ],
+  },
+)
 /** The last flags of each command that starts agents. */
-export const launching = { vmIdentity, insecure, proxy, ...pages, out, json }
+export const launching = { vmIdentity, insecure, proxy, servers, ...pages, out, json }
 export const lingerAlone = {
   given: ['linger'],
   without: ['http'],
@@ -214,7 +236,6 @@ const userAndGroup = printedAs(
     .transform((text) => ({ uid: Number.parseInt(text, 10), gid: Number(text.replace(/^.*:/, '')) })),
   ({ uid, gid }) => `${uid}:${gid}`,
 )
-export const hostList = z.string().max(100_000, 'is too long')
 export const label = optional(
   'TEXT',
   z.string().max(200, 'must have at most 200 characters').regex(/\S/, 'must not be blank'),

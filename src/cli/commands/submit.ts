@@ -14,6 +14,7 @@ import { usageError } from '../../shared/errors.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
 import { startLiveView } from '../launch/live-view.ts'
+import { startServers } from '../launch/servers/start-servers.ts'
 import { refuseOwnCommands } from '../session/detach.ts'
 import { tellEnd, withMachineTable } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
@@ -48,6 +49,12 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
     say(`warning: --detach does not wait for results, so none are written to ${out}`)
   }
   const signals = watchSignals()
+  const servers = await startServers(command, signals.first)
+  if (servers === 'cancelled') {
+    tellEnd(QUIT_BY_HAND, command.runId, command)
+    return QUIT_BY_HAND.exit
+  }
+
   const live = await startLiveView(command, { runId: command.runId, isAttachable: true })
   const follow = async (mesh: Mesh): Promise<SessionEnd> => {
     const followed =
@@ -61,6 +68,7 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
       quiet: command.json,
       signals,
       watcher: live?.follow({ mesh, plan: followed.plan, isAttached: followed.attachedTo !== null }),
+      servers,
       isPatient: true,
       quitBeforeStart: false,
       onStarted: () => {},
@@ -72,7 +80,7 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
     await live?.linger(end, signals.first)
     return end.exit
   } finally {
-    await live?.close()
+    await Promise.all([live?.close(), servers?.close()])
   }
 }
 

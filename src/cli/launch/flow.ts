@@ -14,6 +14,7 @@ import type { Leaving } from './leave.ts'
 import { type LiveView, startLiveView } from './live-view.ts'
 import { LooseEnds } from './loose-ends.ts'
 import type { Answer } from './remote/launcher.ts'
+import { type Servers, startServers } from './servers/start-servers.ts'
 
 /** Long, because the hosts may be busy starting all the peers. */
 export const FIND_PEER_MS = 30_000
@@ -73,6 +74,7 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
   const plan: { started: Answer } = { started: 'no' }
   const aftermath = newAftermath()
   let live: LiveView | null = null
+  let servers: Servers | null = null
   let end: SessionEnd | null = null
   let looseEnds: LooseEnds | null = null
   let isTold = false
@@ -87,9 +89,13 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
   }
   try {
     live = await startLiveView(run.command, { runId: run.runId, isAttachable: !set.isHere })
-    const peers = await Promise.race([set.start(signals.first), signals.first])
+    const opened = await startServers(run.command, signals.first)
+    servers = opened === 'cancelled' ? null : opened
+    const peers = opened === 'cancelled' ? null : await Promise.race([set.start(signals.first), signals.first])
     end =
-      peers === null || typeof peers === 'string' ? QUIT_BY_HAND : await follow(peers, { ...run, live }, caller, plan)
+      peers === null || typeof peers === 'string'
+        ? QUIT_BY_HAND
+        : await follow(peers, { ...run, live, servers }, caller, plan)
     looseEnds = LooseEnds.of(end)
     if (run.command.kill.length > 0 && end.results !== null && end.summary !== null) {
       await set.fetchLogs(end, leave)
@@ -108,7 +114,7 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
     await live?.linger(end, signals.first)
     return end
   } finally {
-    await Promise.all([live?.close(), leave()])
+    await Promise.all([live?.close(), servers?.close(), leave()])
     if (!isTold) for (const line of [...aftermath.steps, ...aftermath.data]) say(line)
   }
 }
@@ -119,7 +125,7 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
  */
 async function follow(
   peers: StartedPeers,
-  { command, runId, plan, live }: Run & { readonly live: LiveView | null },
+  { command, runId, plan, live, servers }: Run & { readonly live: LiveView | null; readonly servers: Servers | null },
   caller: Caller,
   known: { started: Answer },
 ): Promise<SessionEnd> {
@@ -136,6 +142,7 @@ async function follow(
       ...caller,
       ...peers.session,
       watcher: live?.follow({ mesh, plan: peers.plan ?? plan, names: peers.names, isAttached: false }),
+      servers,
       cutOff: Promise.race([failed, peers.session.cutOff ?? failed]),
       onView: (view) => {
         caller.onView?.(view)

@@ -74,6 +74,11 @@ export const USES: readonly Use[] = [
     loads: launch('launch', 'launchers', 'kubernetes/maker'),
   },
   {
+    script: 'paceline run null.yaml --servers a',
+    prints: /the mock refuses/,
+    loads: launch('servers/open-servers'),
+  },
+  {
     script: 'paceline run --attach old --hosts a',
     prints: /the mock refuses/,
     loads: launch('remote/attach-hosts', 'remote/find-run', 'remote/hosted-run'),

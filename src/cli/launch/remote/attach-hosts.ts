@@ -9,13 +9,14 @@ import { tellEnd, withMachineTable } from '../../session/ending.ts'
 import { readEnvironment } from '../../session/env-file.ts'
 import { findPlan } from '../../session/find-plan.ts'
 import { checkOut } from '../../session/mounts.ts'
-import { followSession, type SessionEnd } from '../../session/session.ts'
+import { followSession, QUIT_BY_HAND, type SessionEnd } from '../../session/session.ts'
 import { newAftermath } from '../../session/session-end.ts'
 import { type StopSignals, watchSignals } from '../../session/signals.ts'
 import { say } from '../../terminal/say.ts'
 import { launcherOfRun } from '../launchers.ts'
 import { type LiveView, startLiveView } from '../live-view.ts'
 import { LooseEnds } from '../loose-ends.ts'
+import { type Servers, startServers } from '../servers/start-servers.ts'
 import { nothingFound } from './collect-results.ts'
 import { type FoundRun, findRun, howStarted } from './find-run.ts'
 import { nameHosts } from './host-list.ts'
@@ -34,6 +35,7 @@ interface Attaching {
   readonly state: RunState | null
   readonly signals: StopSignals
   readonly live?: LiveView | null
+  readonly servers?: Servers | null
 }
 
 interface Attached extends Attaching {
@@ -50,9 +52,14 @@ export async function attachToRun(command: Options<'run'>, runId: string): Promi
   const state = await loadRun(runId)
   const launcher = await launcherOfRun(command, runId, state?.site ?? null)
   const live = await startLiveView(command, { runId, isAttachable: true })
-  return await attachWith(launcher, { command, runId, state, signals: watchSignals(), live }).finally(() =>
-    live?.close(),
-  )
+  const signals = watchSignals()
+  try {
+    const servers = await startServers(command, signals.first)
+    if (servers === 'cancelled') return QUIT_BY_HAND.exit
+    return await attachWith(launcher, { command, runId, state, signals, live, servers }).finally(() => servers?.close())
+  } finally {
+    await live?.close()
+  }
 }
 
 /**
@@ -85,7 +92,14 @@ export async function attachWith(launcher: Launcher, attaching: Attaching): Prom
 
 async function followToEnd(launcher: Launcher, attached: Attached): Promise<number> {
   const { runId, found, run, signals, live } = attached
-  const concluded = await run.conclude(await listen(attached), signals.first)
+  const heard = await listen(attached)
+  if (heard === UNHEARD && attached.servers) {
+    say(
+      'note: the servers are not read, because this command hears no agent: the plan has ended, or another machine has its key',
+    )
+  }
+  await attached.servers?.close()
+  const concluded = await run.conclude(heard, signals.first)
   const end = concluded.status === 'interrupted' ? leftAlone(concluded, launcher, attached) : concluded
 
   // A user who stops watching leaves the run alone.
@@ -161,6 +175,7 @@ async function followLive(attached: Attached, state: StateWithKey): Promise<Sess
       signals,
       attachedTo: submission,
       watcher: attached.live?.follow({ mesh, plan, isAttached: true }),
+      servers: attached.servers,
       agents: null,
       out: command.out,
       quiet: command.json,

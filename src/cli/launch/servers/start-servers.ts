@@ -1,0 +1,17 @@
+/** `--servers` of a command that follows a plan. */
+
+import type { Options } from '../../arguments/command-table.ts'
+import type { Servers } from './servers.ts'
+
+export type { Servers }
+
+/**
+ * Connects to the servers, and reads each once. Call it before any agent starts: it throws if a server can't be read. Null without the
+ * flag. It doesn't wait for the servers once `cancelled` has resolved.
+ */
+export async function startServers(
+  { servers }: Pick<Options<'run'>, 'servers'>,
+  cancelled: Promise<unknown>,
+): Promise<Servers | 'cancelled' | null> {
+  return servers === null ? null : await (await import('./open-servers.ts')).openServers(servers, cancelled)
+}
