@@ -28,13 +28,14 @@ export function headlineOf(
   expect: readonly MetricExpectation[],
 ): Reading | undefined {
   const asked = firstExpected(expect)
+  const results = point.results.map(ofMainLoad)
   const [own = 'ops'] = main
   const wanted: readonly Pick<MetricExpectation, 'metric' | 'op'>[] = [
     ...(asked === undefined ? [] : [asked]),
     ...[
       ...(metricOf(own)?.ofOp === undefined ? [own] : []),
-      ...(!isCurve(point.steps) && point.results.every(isMeasurement) && asksForLatency(point.results) ? ['mean'] : []),
-      ...(isLarge(point.results) ? ['throughput'] : []),
+      ...(!isCurve(point.steps) && results.every(isMeasurement) && asksForLatency(results) ? ['mean'] : []),
+      ...(isLarge(results) ? ['throughput'] : []),
       ...main,
     ].map((metric) => ({ metric, op: null })),
   ]
@@ -55,7 +56,26 @@ export function firstExpected(expect: readonly MetricExpectation[]): MetricExpec
 
 /** How fast the stage was: its throughput for large operations, else its operations per second. */
 export function speedOf({ metrics, results }: Measured): Reading | undefined {
-  return readingIn(metrics, isLarge(results) ? 'throughput' : 'ops')
+  return readingIn(metrics, isLarge(results.map(ofMainLoad)) ? 'throughput' : 'ops')
+}
+
+/** Returns an iteration with only the operations, lanes and jobs of its main load, as its metrics have them. Without a neighbour, it stays as it is. */
+export function ofMainLoad(stage: StageSummary): StageSummary {
+  const neighbour = stage.loads?.find(({ isNeighbour }) => isNeighbour)
+  if (neighbour === undefined) return stage
+
+  const agents = stage.agents.map((agent): StageSummary['agents'][number] => {
+    const own = agent.loads?.filter(({ name }) => name !== neighbour.name) ?? []
+    const isPaced = own.some(({ latencyFrom }) => latencyFrom === 'intended_start')
+    return {
+      ...agent,
+      ops: own.length === 0 ? [] : agent.ops,
+      lanes: sum(own, ({ lanes }) => lanes),
+      jobs: agent.jobs && sum(own, ({ jobs = 0 }) => jobs),
+      latencyFrom: isPaced ? 'intended_start' : 'start',
+    }
+  })
+  return { ...stage, agents, ops: (stage.loads ?? []).flatMap((load) => (load === neighbour ? [] : load.ops)) }
 }
 
 function asksForLatency(results: readonly StageSummary[]): boolean {

@@ -38,6 +38,7 @@ export const LANES = ['concurrency', 'jobs', 'depth']
 
 /** Of two parts that vary, the earlier one says more about the load, so it is the x axis of their curves. Other parts follow these. */
 const AXES = [
+  'beside',
   'accelerators',
   'io_rate',
   'concurrency',
@@ -99,4 +100,9 @@ export function mainAndNeighbour(load: Load): { main: Load; neighbour: Load | nu
     own.map(([part]) => part),
   )
   return { main, neighbour: own.length === 0 ? null : neighbour }
+}
+
+/** Tells whether the plan gives an iteration a neighbour. */
+export function hasNeighbourIn(planned: { readonly load?: Load | undefined } | undefined): boolean {
+  return mainAndNeighbour(planned?.load ?? {}).neighbour !== null
 }

@@ -361,11 +361,12 @@ export const firstFields = {
         entries: names,
         ops: z.array(figuresSchema),
         metrics: z.array(readingSchema),
+        isNeighbour: z.boolean().optional(),
       }),
     )
     .optional()
     .describe(
-      'results by load, if the stage has [several](results.md#several-loads). `entries` are the names of its workload entries',
+      'results by load, if the stage has [several](results.md#several-loads). `entries` are the names of its workload entries. A load with `isNeighbour` is in `ops`, but not in the `metrics` of the stage',
     ),
   steady: z
     .object({ rounds: number, window: number, isSteady: z.boolean() })

@@ -24,6 +24,7 @@ import { eventsShownFor } from './events.ts'
 import { headlinesOf, partsWithLines } from './headlines.ts'
 import { hostsTable } from './hosts-table.ts'
 import { withLeadingStep } from './leading-step.ts'
+import { besideTable } from './load/beside.ts'
 import type { Overview, TonedText } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
 import { firstReasons, reasonsOf } from './shown-checks.ts'
@@ -69,6 +70,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
       new Set(answer?.points.map(({ part }) => part)).size === 1 && !FINDINGS.some((kind) => kind.answer?.(all))
     return isOwn && check !== undefined && !(isRunning && check.result === 'unchecked')
   }
+  const beside = besideTable(summary)
   const overview: Overview = {
     title: summary.outline.name || `${summary.run} plan ${summary.plan}`,
     verdict: isRunning ? RUNNING : { word: inCapitals(summary.verdict), ...wordsBeside(summary), mark, tone },
@@ -76,6 +78,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     reasons: [],
     events: eventsShownFor(summary),
     headlines: partsWithLines(parts).flatMap((part) => headlinesOf(part, notesOf(part).slice(isTold(part) ? 1 : 0))),
+    ...(beside && { beside }),
     agents: summary.agents.length,
     hosts: hostsTable(answered, summary),
     expectations: expectationsTable(summary.answers),

@@ -182,6 +182,8 @@ export interface Overview {
   /** Missing if no counter of a machine is known. */
   readonly machines?: ShownMachines | undefined
   readonly headlines: readonly Headline[]
+  /** Each load alone, and beside its neighbour. Missing if none has run beside one. */
+  readonly beside?: Table
   /** How many agents began the run. Rates are their total, and depths those of one. */
   readonly agents: number
   /** Each limit with its value, also in `checks`. It may have no rows. */

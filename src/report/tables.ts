@@ -6,6 +6,7 @@ import {
   LISTING_METRICS,
   METRICS,
   metricOf,
+  ofMainLoad,
   type Reading,
   readingIn,
   type StageSummary,
@@ -126,8 +127,9 @@ export function resultsTable(
 /** Returns the rows of one measurement: all operations together if there are several, then each, then the named parts of the workload. */
 function sourcesOf(of: Measurement): Source[] {
   const { stages, metrics } = of
+  // The metrics leave a neighbour out, so the counts beside them do too. It has its rows among the named parts.
   const byOp = Map.groupBy(
-    stages.flatMap(({ ops }) => ops),
+    stages.map(ofMainLoad).flatMap(({ ops }) => ops),
     ({ op }) => op,
   )
   const each = [...byOp].map(([op, counts]) => ({

@@ -9,6 +9,7 @@ export {
   type TargetOnStorage,
 } from '../criteria/mod.ts'
 export { medianOf } from '../shared/numbers.ts'
+export { roomOfAgents } from './checks/client-had-room.ts'
 export {
   culpritsAmong,
   explainsErrors,

@@ -10,6 +10,9 @@ export interface RateSpec {
   readonly arrivals: 'fixed' | 'uniform' | 'exponential'
 }
 
+/** A fixed rate counts as reached from this share of it. */
+export const RATE_SHARE_MIN = 0.95
+
 export function isFixedRate({ opsPerSecond, throughput }: RateSpec): boolean {
   return opsPerSecond !== null || throughput !== undefined
 }

@@ -408,6 +408,11 @@ export const CATALOGUE: readonly Explanation[] = [
   },
 
   // Loads side by side
+  {
+    sentence: ['report/load/beside.ts', 'the client was the limit'],
+    planted: ['lines/beside.long', 'blames the client if its CPUs were full'],
+    lookAlike: ['lines/beside.long', 'and not if only the storage was slow'],
+  },
 
   // The machines beside the load
   {

@@ -25,7 +25,11 @@ export interface ExactLine {
   readonly intervalMs?: number
   /** With --before-each, a file gets the name of each step. */
   readonly stepFile?: string
+  /** Missing: no --beside. It works on objects or blocks of NEIGHBOUR_BYTES. */
+  readonly neighbour?: { readonly op: string; readonly depth: number; readonly rate: number | null }
 }
+
+export const NEIGHBOUR_BYTES = 12_288
 
 const COMMON = ['get', 'put', 'put get', 'put get delete', 'delete', 'randread', 'read', 'put read']
 const PHASES = {
@@ -59,7 +63,7 @@ export function exactLine(seed: number): ExactLine {
     random.shuffled(values).slice(0, lists.includes(name) ? 2 : 1)
   const agents = random.pick([1, 1, 2])
 
-  return {
+  const line: ExactLine = {
     on,
     phases: text.split(' ').map(mixOf),
     sizes: some('size', [16_384, 32_768]),
@@ -74,6 +78,13 @@ export function exactLine(seed: number): ExactLine {
     ...(seed % 3 === 1 && { intervalMs: 200 }),
     ...(seed % 5 < 2 && { stepFile: 'steps.txt' }),
   }
+
+  // The judge counts the objects of a timed put in the log, and can't know which put a later phase reads.
+  const takesNeighbour = !isOnce && !text.endsWith('delete') && (line.count !== null || line.phases.length === 1)
+  if (!takesNeighbour || !random.chance(0.4)) return line
+
+  const op = random.pick(on === 'bucket' ? ['get', 'put', 'randread'] : ['get', 'put', 'read', 'randwrite'])
+  return { ...line, neighbour: { op, depth: random.pick([2, 5]), rate: random.pick([null, 10]) } }
 }
 
 /** All after the target. */
@@ -90,6 +101,7 @@ export function wordsOf({
   notShared,
   intervalMs,
   stepFile,
+  neighbour,
 }: ExactLine): string[] {
   const inK = (all: readonly number[]): string => all.map((bytes) => `${bytes / 1024}k`).join()
   const words = [
@@ -109,7 +121,18 @@ export function wordsOf({
     intervalMs && `--interval ${intervalMs}ms`,
   ]
   const command = stepFile === undefined ? [] : ['--before-each', `echo "$PACELINE_STAGE" >> ${stepFile}`]
-  return [...words.filter(Boolean).join(' ').split(' '), ...command]
+  const beside = neighbour === undefined ? [] : ['--beside', neighbourText(neighbour)]
+  return [...words.filter(Boolean).join(' ').split(' '), ...command, ...beside]
+}
+
+function neighbourText({ op, depth, rate }: NonNullable<ExactLine['neighbour']>): string {
+  const isOnBlocks = /read|write/.test(op)
+  const sizes = isOnBlocks
+    ? `--size ${4 * NEIGHBOUR_BYTES} --block-size ${NEIGHBOUR_BYTES}`
+    : `--size ${NEIGHBOUR_BYTES}`
+  return [op, sizes, op !== 'put' && '--count 12', `--concurrency ${depth}`, rate && `--io-rate ${rate}`]
+    .filter(Boolean)
+    .join(' ')
 }
 
 const ALL_OPS =
@@ -142,6 +165,8 @@ const ANY_FLAGS = [
   ['--interval 200ms'],
   ['--before-each true'],
 ]
+/** The first five are those that a neighbour takes. */
+const NEIGHBOUR_FLAGS = ANY_FLAGS.slice(0, 5)
 
 /** Any phases with any flags, after the target. Most such lines can't work. */
 export function anyWords(seed: number): string[] {
@@ -152,5 +177,9 @@ export function anyWords(seed: number): string[] {
   }
 
   const phases = Array.from({ length: random.int(1, 4) }, phase)
-  return [...phases, ...ANY_FLAGS.flatMap((choices) => (random.chance(0.3) ? random.pick(choices).split(' ') : []))]
+  const someOf = (flags: readonly string[][]): string[] =>
+    flags.flatMap((choices) => (random.chance(0.3) ? random.pick(choices).split(' ') : []))
+
+  const words = [...phases, ...someOf(ANY_FLAGS)]
+  return random.chance(0.4) ? [...words, '--beside', `'${[phase(), ...someOf(NEIGHBOUR_FLAGS)].join(' ')}'`] : words
 }

@@ -1,6 +1,6 @@
 /** Judges a line by the log of the reference storage. It knows docs/reference/load.md, and nothing of the plan. */
 
-import type { ExactLine, Mix } from './generate.ts'
+import { type ExactLine, type Mix, NEIGHBOUR_BYTES } from './generate.ts'
 
 export interface Request {
   readonly op: string
@@ -22,8 +22,30 @@ interface Measurement {
 /** The storage only knows gets and puts. */
 const loggedAs = (op: string): string => op.replace(/.*read/, 'get').replace(/.*write/, 'put')
 
-/** `measured`: the requests of each measured iteration. Either each combination runs all phases, or each phase all combinations. */
+const isOfNeighbour = ({ key }: Request): boolean => key.includes('neighbour')
+
+/** `measured`: the requests of each measured iteration. The main load must be the same alone and beside a neighbour. */
 export function faultsOf(line: ExactLine, measured: readonly Request[][]): string[] {
+  const { neighbour } = line
+  if (neighbour === undefined) return faultsOfLoad(line, measured)
+
+  const { alone = [], beside = [] } = Object.groupBy(measured, (all) => (all.some(isOfNeighbour) ? 'beside' : 'alone'))
+  const main = beside.map((all) => all.filter((request) => !isOfNeighbour(request)))
+
+  const { op, depth, rate } = neighbour
+  const own: ExactLine = { ...line, on: 'folder', phases: [{ [op]: 1 }], count: op === 'put' ? null : 12, rate }
+  const measurement = { mix: { [op]: 1 }, phase: 0, size: NEIGHBOUR_BYTES, block: NEIGHBOUR_BYTES, depth }
+  const ofNeighbour = beside.flatMap((all) => [...faultsIn(own, measurement, all.filter(isOfNeighbour), [])])
+
+  return [
+    ...faultsOfLoad(line, alone),
+    ...faultsOfLoad(line, main).map((fault) => `${fault} beside the neighbour`),
+    ...ofNeighbour.map((fault) => `${fault} of the neighbour`),
+  ]
+}
+
+/** Either each combination runs all phases, or each phase all combinations. */
+function faultsOfLoad(line: ExactLine, measured: readonly Request[][]): string[] {
   const blocks = line.blocks.length > 0 ? line.blocks : [undefined]
   const combinations = line.sizes.flatMap((size) =>
     blocks.flatMap((block) => line.depths.map((depth) => ({ size, block, depth }))),

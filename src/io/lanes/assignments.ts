@@ -2,6 +2,7 @@
 
 import { jobPositions } from '../../work/lanes/job-positions.ts'
 import { byTenant, isWorkload, type LaneGroup, type LaneWork, laneGroups } from '../../work/lanes/lane-plan.ts'
+import { jobsOfGroup } from '../../work/lanes/neighbour.ts'
 import { bytesOfMix } from '../../work/objects/amounts.ts'
 import { hashNumbers } from '../../work/random.ts'
 import { bytesPerSecondOf } from '../../work/rates.ts'
@@ -27,7 +28,8 @@ export function lanesOf(
     const allowance = allowances[group]
     const schedule = isWorkload(work) ? scheduleOf({ ops, rate }, group, context, work) : undefined
     const count = Math.max(1, Math.min(lanes, Math.floor((lanes * possible) / wanted)))
-    return jobPositions(count, jobs).map((inJob, index) => ({
+    const ownJobs = jobs !== undefined && isWorkload(work) ? jobsOfGroup(work, { ops, lanes }, jobs) : jobs
+    return jobPositions(count, ownJobs).map((inJob, index) => ({
       ops,
       schedule,
       allowance,

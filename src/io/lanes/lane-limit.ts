@@ -14,6 +14,8 @@ import type { KeptFiles } from './jobs.ts'
 /** The jobs of one agent. */
 export interface AgentJobs {
   readonly perGroup: number
+  /** Of the lane group that has the most. A neighbour may have more than `perGroup`. */
+  readonly most: number
   readonly all: number
   /** The descriptors that they need to keep all their files open. */
   readonly handles: number

@@ -2,6 +2,7 @@
 
 import { metricOf, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
+import { withNeighbourInWords } from '../study/load-words.ts'
 import type { Loaded } from '../study/points.ts'
 import { varyingParts } from '../study/varying.ts'
 import { FIGURES, type PhaseRow, phaseRows } from './phases.ts'
@@ -54,7 +55,7 @@ function plannedParts({ stages }: Outline, phase: string): string[] {
   const iterations = stages.filter(({ name, sweep = name }) => sweep === phase).flatMap((stage) => stage.iterations)
   const planned = iterations.map(({ load, steps }): Loaded => {
     const values = Object.fromEntries(steps.map(({ setting, value }) => [setting, value]))
-    const own = { ...load, ...values }
+    const own = { ...withNeighbourInWords(load ?? {}), ...values }
     return { phase, load: own, inFlight: own, isLoadKnown: true, jobsFrom: 'lanes' }
   })
   return varyingParts([planned])

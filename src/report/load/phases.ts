@@ -4,19 +4,22 @@ import { LANES, metricOf, type RunSummary, readingIn, speedOf } from '../../crit
 import { formatMeasured, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
+import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
 import type { ChartedPart } from '../charts.ts'
 import { countWorkers, headlineLine } from '../headlines.ts'
 import type { Column, Overview, TonedText } from '../shown.ts'
 import { notesOf, partsOf } from '../shown-answers.ts'
 import { describeSizeAndDepth } from '../size-and-depth.ts'
-import { partInWords } from '../study/load-words.ts'
+import { neighbourInBrief, partInWords } from '../study/load-words.ts'
 import { loadsApart } from '../study/loads-apart.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { inOrder, varyingParts } from '../study/varying.ts'
 import {
+  besideLines,
   checkLines,
   eventLines,
   joinBlocks,
+  machineLines,
   type TableOptions,
   tableLines,
   textLines,
@@ -57,6 +60,7 @@ export function renderPhases(summary: RunSummary, overview: Overview, look: Tabl
 
   return joinBlocks([
     ...tablesOf(rows, look),
+    machineLines(overview, look, ''),
     eventLines(overview, look),
     [
       ...incomplete,
@@ -66,6 +70,7 @@ export function renderPhases(summary: RunSummary, overview: Overview, look: Tabl
     ].flatMap((line) => textLines(line, look)),
     warningLines(remarks, look),
     tableLines(hosts, look),
+    besideLines(overview, look),
     checkLines(checks, look),
   ])
 }
@@ -98,7 +103,8 @@ export function phaseRows(summary: RunSummary, varyingIn?: (phase: string) => re
 
     return inOrder(points, varying).flatMap((point) => {
       const part = parts.get(point.part)
-      return part === undefined ? [] : rowsOf(part, point, varying)
+      const beside = point.neighbour && { beside: neighbourInBrief(point.neighbour, summary.outline) }
+      return part === undefined ? [] : rowsOf(part, { ...point, load: { ...point.load, ...beside } }, varying)
     })
   })
 }
@@ -109,15 +115,19 @@ function rowsOf(part: ChartedPart, point: LoadedPoint, varying: readonly string[
   const { notes } = headlineLine(alone, notesOf(alone))
 
   const loads = loadsApart(point)
-  const rows =
-    loads.length === 0
-      ? rowsOfLoad(point, varying)
-      : loads.flatMap((load) => rowsOfLoad(load.point, varying, load.name))
+  const rowsOfOne = ({ name, point: own }: (typeof loads)[number]): PhaseRow[] => {
+    const { neighbour } = point
+    if (neighbour === null) return rowsOfLoad(own, varying, name)
+    if (name !== NEIGHBOUR_NAME) return rowsOfLoad(own, varying, loads.length > 2 ? name : undefined)
+    // The row above has the phase.
+    return rowsOfLoad({ ...own, phase: `  ${name}`, load: neighbour }, [], undefined, '    ')
+  }
+  const rows = loads.length === 0 ? rowsOfLoad(point, varying) : loads.flatMap(rowsOfOne)
   return rows.map((row) => (row === rows.at(-1) ? { ...row, notes: [...row.notes, ...notes] } : row))
 }
 
 /** A mix has its total first, and then each operation and block size. The targets follow, if the line has several. */
-function rowsOfLoad(point: LoadedPoint, varying: readonly string[], name?: string): PhaseRow[] {
+function rowsOfLoad(point: LoadedPoint, varying: readonly string[], name?: string, indent = '  '): PhaseRow[] {
   const { metrics, results, phase } = point
   const load = describeSizeAndDepth(point)
 
@@ -142,7 +152,7 @@ function rowsOfLoad(point: LoadedPoint, varying: readonly string[], name?: strin
   const targets = point.load.targets === undefined ? [] : targetsIn(results)
   const rows = [
     total,
-    ...(ops.length < 2 ? [] : ops).map((op) => ({ name: `  ${op}`, load: '', figure: figureOf(op) })),
+    ...(ops.length < 2 ? [] : ops).map((op) => ({ name: indent + op, load: '', figure: figureOf(op) })),
     ...[...blockSizesIn(results), ...targets].map(rowOfTarget),
   ]
 

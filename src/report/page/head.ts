@@ -6,7 +6,7 @@ import type { ReportData } from '../types.ts'
 import { type Child, h, list, section } from './dom.ts'
 import { lineList } from './results.ts'
 import { copyButton } from './share.ts'
-import { toned } from './table.ts'
+import { resultsTable, toned } from './table.ts'
 import { firstOf, folded } from './view.ts'
 
 /** Further stages are shown on request. */
@@ -64,7 +64,7 @@ function losses({ agents }: ReportData): HTMLElement[] {
 }
 
 /** Draws the headline of each stage, and then the reasons for the verdict, the weightiest first. Nothing if there are neither. */
-export function answerSection({ overview: { checks, reasons, headlines } }: ReportData): Child {
+export function answerSection({ overview: { checks, reasons, headlines, beside } }: ReportData): Child {
   const [shown, button] = firstOf('headlines', headlines, HEADLINES_SHOWN, plural(headlines.length, 'stage'))
   const hasMore = reasons.some(({ isRest }) => isRest) || checks.length > reasons.length
   const all = (): Child => h('ul', { class: 'checks' }, checks.toReversed().map(checkItem))
@@ -73,6 +73,7 @@ export function answerSection({ overview: { checks, reasons, headlines } }: Repo
     h(
       'section',
       { id: 'answer', 'aria-label': 'Figures and checks' },
+      beside && resultsTable(beside),
       list('headlines', shown.map(headlineItem)),
       button,
       reasons.length > 0 && h('ul', { class: 'checks reasons' }, reasons.map(checkItem)),

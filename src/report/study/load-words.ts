@@ -1,6 +1,6 @@
 /** Says a load and its parts in words. Pure. */
 
-import { LANES, type Load } from '../../criteria/mod.ts'
+import { LANES, type Load, mainAndNeighbour, type Outline } from '../../criteria/mod.ts'
 import { formatCount, plural } from '../../shared/format.ts'
 
 const TITLES: Readonly<Record<string, string>> = {
@@ -27,11 +27,23 @@ const OPS_IN_WORDS: Readonly<Record<string, string>> = {
 const MISSING_IN_WORDS: Readonly<Record<string, string>> = {
   io_rate: 'no fixed rate',
   targets: '1 target',
+  beside: 'alone',
   requests: 'one request for each operation',
 }
 
 /** The phrase of a load says these in words of its own. */
-const IN_PHRASE = ['op', 'size', 'block_size', 'concurrency', 'jobs', 'depth', 'requests', 'io_rate', 'agents']
+const IN_PHRASE = [
+  'op',
+  'size',
+  'block_size',
+  'concurrency',
+  'jobs',
+  'depth',
+  'requests',
+  'io_rate',
+  'agents',
+  'beside',
+]
 
 /** Returns the title of a part of the load, for an axis or a row of settings: "queue depth" for `concurrency`. */
 export function titleOfPart(part: string): string {
@@ -42,7 +54,8 @@ export function titleOfPart(part: string): string {
  * Formats the value of a part of the load, without the part's name: "4 KiB", "8". An undefined value is called by its default: "no limit".
  */
 export function valueText(part: string, value: string | undefined): string {
-  if (value === undefined) return { io_rate: 'no limit', 'io_rate.distribution': 'even' }[part] ?? 'default'
+  if (value === undefined)
+    return { io_rate: 'no limit', 'io_rate.distribution': 'even', beside: 'nothing' }[part] ?? 'default'
   if (part === 'io_rate' && /^\d+$/.test(value)) return `${formatCount(Number(value))} ops/s`
 
   return /size$|^io_rate$/.test(part) ? value.replace(/(\d)([KMGTP]?i?B)\b/g, '$1 $2') : value
@@ -52,6 +65,7 @@ export function valueText(part: string, value: string | undefined): string {
 export function partInWords(part: string, value: string | undefined): string {
   if (value === undefined) return MISSING_IN_WORDS[part] ?? `without ${part}`
   if (part === 'op' || part === 'size' || part === 'io_rate') return valueText(part, value)
+  if (part === 'beside') return `beside ${value}`
   if (part === 'block_size') return `${valueText(part, value)} blocks`
   if (part === 'concurrency' || part === 'depth') return `depth ${value}`
 
@@ -87,6 +101,7 @@ export function loadInBrief(load: Load, name: string, varying: readonly string[]
     ...(showsLanes && load.requests !== undefined ? [`(${partInWords('requests', load.requests)})`] : []),
     ...(agents !== undefined && needed('agents') ? [`from ${partInWords('agents', agents)}`] : []),
     ...(others.length === 0 ? [] : [`with ${others.map((part) => partInWords(part, load[part])).join(', ')}`]),
+    ...(load.beside === undefined ? [] : [partInWords('beside', load.beside)]),
   ].join(' ')
 }
 
@@ -109,4 +124,28 @@ function lanesInWords({ concurrency, jobs, depth, targets }: Load, varying: read
   if (depth === undefined) return [inJobs]
   const isOfEachJob = /^\d+$/.test(depth) && (targets === undefined || concurrency === undefined)
   return isOfEachJob ? [`depth ${depth} in ${inJobs}`] : [`a total depth of ${concurrency} in ${inJobs}`]
+}
+
+/** Returns a planned load with one part `beside`, which says its neighbour in words. That makes the neighbour one axis of a sweep. */
+export function withNeighbourInWords(planned: Load): Load {
+  const { main, neighbour } = mainAndNeighbour(planned)
+  return neighbour === null ? main : { ...main, beside: neighbourInWords(neighbour, () => true) }
+}
+
+/** Says a neighbour with its rate, and with what tells it from the other neighbours of the plan: "write 200 MiB/s", "put 4 KiB x 8". */
+export function neighbourInBrief(neighbour: Load, { stages }: Outline): string {
+  const planned = stages.flatMap(({ iterations }) => iterations)
+  const all = planned.map(({ load = {} }) => mainAndNeighbour(load).neighbour).filter((other) => other !== null)
+  return neighbourInWords(neighbour, (part) => all.some((other) => other[part] !== neighbour[part]))
+}
+
+function neighbourInWords(load: Load, isWanted: (part: string) => boolean): string {
+  const shown = (part: string, before = ''): string[] =>
+    load[part] !== undefined && isWanted(part) ? [before + valueText(part, load[part])] : []
+
+  const block = load.block_shares === undefined ? shown('block_size') : shown('block_shares')
+  const rate = load.io_rate === undefined ? [] : [valueText('io_rate', load.io_rate)]
+  const rest = [...block, ...shown('size', load.block_size === undefined ? '' : 'on '), ...shown('concurrency', 'x ')]
+  const op = load.op?.includes(':') && !isWanted('op') ? 'mixed' : load.op
+  return [op, ...rest, ...(rest.length > 0 && rate.length > 0 ? ['at'] : []), ...rate].join(' ')
 }

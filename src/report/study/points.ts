@@ -9,6 +9,8 @@ import {
   LANES,
   type Load,
   loadFrom,
+  mainAndNeighbour,
+  ofMainLoad,
   type RunSummary,
   type StageOutline,
   type StageSummary,
@@ -17,6 +19,8 @@ import {
 import { joinReadings } from '../../results/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { shortSizeText } from '../../shared/quantities.ts'
+import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
+import { withNeighbourInWords } from './load-words.ts'
 
 /** What it takes to sort a measurement into the rows of a study. */
 export interface Loaded {
@@ -43,6 +47,8 @@ export interface LoadedPoint extends AnswerPoint, Loaded {
   readonly all: readonly StageSummary[]
   readonly results: readonly StageSummary[]
   readonly depths: readonly Depth[] | undefined
+  /** The load of its neighbour, or null if it has none. `load` and `metrics` are those of the main load. */
+  readonly neighbour: Load | null
 }
 
 /**
@@ -83,6 +89,7 @@ export function loadedPoints(summary: RunSummary): LoadedPoint[] {
         all,
         results: resultsOf(point.counted),
         depths,
+        neighbour: mainAndNeighbour(load ?? {}).neighbour,
       }
     })
     return [...Map.groupBy(ofStage, ({ part }) => part).values()].flatMap(withoutFollowers)
@@ -93,7 +100,10 @@ export function loadedPoints(summary: RunSummary): LoadedPoint[] {
 
 /** If the limits of entries give several steps of a phase the same depth, its steps keep the plan's values, so that each has its row. */
 function withInFlight(points: readonly LoadedPoint[]): LoadedPoint[] {
-  const all = points.map((point) => ({ ...point, inFlight: loadInFlight(point.load, point.depths) }))
+  const all = points.map((point) => {
+    const depths = point.depths?.filter(({ load }) => point.neighbour === null || load !== NEIGHBOUR_NAME)
+    return { ...point, inFlight: loadInFlight(point.load, depths) }
+  })
   const phases = [...Map.groupBy(all, ({ phase }) => phase)]
   const merged = phases
     .filter(
@@ -132,15 +142,15 @@ function pointsOfSetUp({ sequence, name, metrics, outcome }: StageSummary): Answ
 function loadOfPoint({ steps }: AnswerPoint, planned: Load, results: readonly StageSummary[], agents: number): Load {
   const load: Load = {
     agents: `${agents}`,
-    ...planned,
+    ...withNeighbourInWords(planned),
     ...Object.fromEntries(steps.map((one) => [one.setting, one.value])),
   }
-  const jobs = jobsOf(load, results)
+  const jobs = jobsOf(load, results.map(ofMainLoad))
 
   return loadFrom({
     ...load,
     io_rate: load.io_rate?.replace(/^[\d.]+/, (amount) => `${ofEachTarget(Number(amount), load)}`),
-    size: load.size ?? (load.op === 'get' && load.range_size === undefined ? sizeFound(results) : null),
+    size: load.size ?? (load.op === 'get' && load.range_size === undefined ? sizeFound(results.map(ofMainLoad)) : null),
     jobs,
     depth: jobs && load.concurrency && Number((Number(load.concurrency) / jobs).toPrecision(6)),
   })

@@ -7,6 +7,7 @@ import {
   type LimitCause,
   type MetricExpectation,
   metricOf,
+  ofMainLoad,
   readingIn,
   type StageSummary,
 } from '../../criteria/mod.ts'
@@ -85,7 +86,7 @@ function ofReading(expectation: MetricExpectation, { metrics, results }: Measure
   if (reading === undefined) return { uncheckedBy: whyNoValue(expectation) }
 
   const { value, worstIn } = reading
-  const timedOut = results.find((run) => timeoutsHideLatency(run, metric, op))
+  const timedOut = results.find((run) => timeoutsHideLatency(ofMainLoad(run), metric, op))
   if (timedOut !== undefined) return asTimedOut({ value, worstIn }, timedOut.name)
 
   const ofEachRun = results.flatMap((run) => readingIn(run.metrics, metric, op)?.value ?? [])

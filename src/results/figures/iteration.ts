@@ -1,7 +1,16 @@
 /** The figures of one iteration: its results, the agents that they include, and what is missing. Pure. */
 
-import { type Figures, joinFindings, readingsOf, readingsOfOps, rowOf, type StageSummary } from '../../criteria/mod.ts'
+import {
+  type Figures,
+  hasNeighbourIn,
+  joinFindings,
+  readingsOf,
+  readingsOfOps,
+  rowOf,
+  type StageSummary,
+} from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
+import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
 import { countsInTotals } from '../../work/operations.ts'
 import type { CauseRow } from '../../work/results/cause-row.ts'
 import { cacheEvidenceSchema } from '../../work/results/evidence.ts'
@@ -62,7 +71,7 @@ function togetherOf(stats: readonly OpStats[], seconds: number): Figures | null 
  * Returns the field `loads`: the figures of each load, in the order in which the agents name them. It is missing in a stage with one load. A
  * load that has lanes but no operations is listed too.
  */
-function loadsIn(stage: StageRecord): Pick<StageSummary, 'loads'> {
+function loadsIn(stage: StageRecord, hasNeighbour: boolean): Pick<StageSummary, 'loads'> {
   const names = figuredAgents(stage).flatMap(({ result }) => (result.measuring.loads ?? []).map(({ name }) => name))
   const loads = [...new Set(names)].map((name) => {
     const isOwn = ({ load }: OpStats): boolean => load === name
@@ -70,7 +79,14 @@ function loadsIn(stage: StageRecord): Pick<StageSummary, 'loads'> {
     const seconds = stageSeconds(stage, isOwn)
     const ops = figuresByOp(stats, seconds)
     const entries = [...new Set(stats.flatMap(({ job }) => job ?? []))].sort()
-    return { name, seconds, entries, ops, metrics: readingsOfOps(ops, togetherOf(stats, seconds)) }
+    return {
+      name,
+      seconds,
+      entries,
+      ops,
+      metrics: readingsOfOps(ops, togetherOf(stats, seconds)),
+      ...(hasNeighbour && name === NEIGHBOUR_NAME && { isNeighbour: true }),
+    }
   })
   return loads.length === 0 ? {} : { loads }
 }
@@ -87,6 +103,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     .flatMap(({ iterations }) => iterations)
     .find((one) => one.sequence === stage.sequence)
   const outlined = record.outline.stages.find(({ iterations }) => iterations.some((one) => one === planned))
+  const hasNeighbour = hasNeighbourIn(planned)
   const onlySetsUp = outlined?.metrics.length === 0
   // A process that comes back does work without a duration from its beginning, or not at all. Named parts have their own times.
   const isTimed = ({ result }: AgentStage): boolean => planned?.expectedSeconds !== null || result.parts !== undefined
@@ -157,7 +174,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
       const own = stageSeconds(stage, ({ job }) => job === name)
       return { name, seconds: own, ops: figuresByOp(stats, own) }
     }),
-    ...loadsIn(stage),
+    ...loadsIn(stage, hasNeighbour),
     agents: agents.map((agent) => ({
       ...agentOf(agent, decision?.kind === 'release' ? decision.startAt : null),
       ...(!stage.isBeforeEditions && spansOf(agent)),
@@ -184,7 +201,27 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     notes: [],
   }
   const reported = figured.map(({ result }) => result.metrics ?? {})
-  return { ...measured, metrics: readingsOf(measured, togetherOf(mergedStats(stage), seconds), reported) }
+  return { ...measured, metrics: metricsOf(measured, stage, hasNeighbour, reported) }
+}
+
+/** Answers and limits are made from the metrics, so these leave a neighbour out. The main load has its own time: the neighbour may end later. */
+function metricsOf(
+  measured: Parameters<typeof readingsOf>[0],
+  stage: StageRecord,
+  hasNeighbour: boolean,
+  reported: Parameters<typeof readingsOf>[2],
+): StageSummary['metrics'] {
+  if (!hasNeighbour) return readingsOf(measured, togetherOf(mergedStats(stage), measured.seconds), reported)
+
+  const isOfMain = ({ job }: OpStats): boolean => job !== NEIGHBOUR_NAME
+  const stats = mergedStats(stage).filter(isOfMain)
+  const seconds = stageSeconds(stage, isOfMain)
+  // The times to the first byte are only known for both loads together.
+  return readingsOf(
+    { ...measured, ops: figuresByOp(stats, seconds), firstByte: [] },
+    togetherOf(stats, seconds),
+    reported,
+  )
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import type { Exclusion } from '../../barrier/mod.ts'
 import {
+  hasNeighbourIn,
   type IterationOutline,
   mayHaveDoneMore,
   type StageSummary,
@@ -65,7 +66,8 @@ export function unseenIn(
     ends.push(end)
     return Number.isFinite(atMostOps) ? { ...one, atMostOps } : one
   })
-  return { unseen, ...atWorstIn(stage, ends) }
+  // The bounds would blend the main load with its neighbour. Without them, its limits stay unchecked.
+  return hasNeighbourIn(planned) ? { unseen } : { unseen, ...atWorstIn(stage, ends) }
 }
 
 /** An edition of the warm-up doesn't show the operations that are overdue, and these may still be measured. */

@@ -11,6 +11,7 @@ import { movesData, OPERATIONS } from '../operations.ts'
 import { isFixedRate } from '../rates.ts'
 import { LOADS_MAX } from '../results/load-samples.ts'
 import type { CleanupWork, ExecuteWork, PrepareWork, RateSpec, StageWork, WorkloadOp } from '../types.ts'
+import { isNeighbour, NEIGHBOUR_NAME } from './neighbour.ts'
 
 /** Tells whether lanes do a stage's work: it is a prepare, a workload or a cleanup. */
 export function isLaneWork(work: StageWork): work is LaneWork {
@@ -104,8 +105,8 @@ export function bySharedLanes<Entry extends Pick<WorkloadOp, 'credentials' | 'la
 
 /**
  * Divides an agent's ops into groups, each with its rate and number of lanes. Each tenant and each `lane_group` has its own lanes, and so
- * has an op with its own rate, so that they never wait for other ops. Empty if the agent has nothing to do. With `context` null, it takes
- * the ops of all agents.
+ * have the neighbour and each other op with its own rate, so that they never wait for other ops. Empty if the agent has nothing to do. With
+ * `context` null, it takes the ops of all agents.
  */
 export function laneGroups(work: LaneWork, context: { readonly agent: string } | null): LaneGroup[] {
   const lanes = Math.max(1, work.concurrency)
@@ -114,9 +115,12 @@ export function laneGroups(work: LaneWork, context: { readonly agent: string } |
   const own = work.ops
     .map((op, position) => ({ ...op, position }))
     .filter((op) => (context === null || isOwnOp(op, context)) && op.weight > 0)
-  const apart = own.flatMap(({ position, rate, concurrency, credentials }) =>
-    rate === undefined ? [] : { ops: [position], rate, lanes: concurrency ?? lanes, credentials },
-  )
+  const byOwnRate = Map.groupBy(own, (op) => (isNeighbour(op) ? NEIGHBOUR_NAME : op.position))
+  const apart = [...byOwnRate.values()].flatMap((ops) => {
+    const [{ rate, concurrency, credentials } = {}] = ops
+    if (rate === undefined) return []
+    return { ops: ops.map(({ position }) => position), rate, lanes: concurrency ?? lanes, credentials }
+  })
 
   const weighted = own.filter(({ rate }) => rate === undefined)
   const mixes = bySharedLanes(weighted).map((ops) => {

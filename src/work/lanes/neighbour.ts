@@ -31,3 +31,23 @@ export function neighbourAlone(work: ExecuteWork): ExecuteWork | null {
     rate: first.rate ?? work.rate,
   }
 }
+
+/**
+ * Returns the jobs of a lane group in a stage whose main load has `jobs` in each group. Each lane of a neighbour is a job of its own, as in a
+ * stage without jobs, so the neighbour stays the same load if the jobs change.
+ */
+export function jobsOfGroup(
+  { ops }: Pick<ExecuteWork, 'ops'>,
+  group: { readonly ops: readonly number[]; readonly lanes: number },
+  jobs: number,
+): number {
+  return ops[group.ops[0] ?? -1]?.isNeighbour ? group.lanes : Math.min(jobs, group.lanes)
+}
+
+/** Returns the workload with the jobs by which this entry's files are divided: those of `jobsOfGroup`. */
+export function withJobsOfEntry(work: ExecuteWork, entry: WorkloadOp): ExecuteWork {
+  if (work.jobs === undefined || !isNeighbour(entry)) return work
+
+  const { filesPerJob, ...common } = work
+  return { ...common, jobs: entry.concurrency ?? work.concurrency }
+}

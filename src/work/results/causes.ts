@@ -42,6 +42,7 @@ export const IO_CAUSES = {
     text: 'Only {reached} of {planned} ops/s were reached. Operations started up to {lagMs} ms late',
     advice: MORE_LANES,
   },
+  NEIGHBOUR_BELOW_RATE: { ...belowRate, text: 'The neighbour only reached {moved} of {wanted} {unit}' },
   BYTE_RATE_NOT_REACHED: { ...belowRate, text: 'Only {moved} of {wanted} {unit} were reached' },
   BYTE_RATE_LAGGED: {
     ...belowRate,

@@ -47,6 +47,15 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
     shows: /at io_rate 1000 per agent[\s\S]*^PASSED /m,
     paragraphs: [/<- best/, CHECKS, PASSED],
   },
+  neighbour: {
+    async run(demo) {
+      const endpoint = await demo.referenceBucket({ ms: 10, putMs: 100, slots: 8 })
+      const main = `load s3://bucket get --size 64k --count 100 --io-rate 100 --endpoint ${endpoint}`
+      return await demo.paceline(...main.split(' '), '--beside', 'put --size 256k --io-rate 20,120')
+    },
+    shows: /^phase +beside[\s\S]*the neighbour missed its rate/m,
+    paragraphs: [/^phase +beside/m],
+  },
   diagnosis: {
     run: diagnoseSlowPath,
     shows: /^path /m,

@@ -36,7 +36,7 @@ describe.skipIf(native() === null)('the limit of lanes', () => {
 
   it("doesn't depend on descriptors while jobs keep all their files open", () => {
     const work = execute([read], { jobs: 64, concurrency: 8192 })
-    const jobs = { perGroup: 64, all: 64, handles: 128 }
+    const jobs = { perGroup: 64, most: 64, all: 64, handles: 128 }
 
     expect(laneLimit(work, jobs, 1024).most).toBe(8192)
     expect(keptFiles(work, { lanes: 8192, threads: 1, jobs }, 1024).filesOfJobs).toBeGreaterThanOrEqual(jobs.handles)

@@ -8,6 +8,8 @@ import {
   combinationsOf,
   type LoadLine,
   listsOf,
+  opsIn,
+  removes,
   type Site,
   suffixOf,
   USUAL_DEPTH,
@@ -60,12 +62,13 @@ export function stagesWithNeighbour(
   const shelf: Shelf = new Map()
   const neighbourShelf: Shelf = new Map()
   const neighbourLanes = new SetupLanes(neighbour.line, neighbour.site)
+  const sharesData = !listsOf(neighbour.line).includes('size') && !opsIn(...neighbour.line.phases).some(removes)
 
   return passes.flatMap((pass) => {
     const writer = new StageWriter(pass, site, lanes, shelf)
     const values = combinationsOf(neighbour.line).map((line) => {
       const suffix = suffixOf(wordsOfCombination(line, listsOf(neighbour.line)))
-      const own = { line, suffix: `-${NEIGHBOUR_NAME}${suffix}${pass.suffix}`, hasSpareFiles: false }
+      const own = { line, suffix: `-${NEIGHBOUR_NAME}${sharesData ? '' : suffix}${pass.suffix}`, hasSpareFiles: false }
       return { line, suffix, writer: new StageWriter(own, neighbour.site, neighbourLanes, neighbourShelf) }
     })
 

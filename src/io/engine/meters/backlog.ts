@@ -1,12 +1,11 @@
 /** Whether operations at a fixed rate pile up. With enough lanes they all start on time, so only their ends show it. Pure. */
 
+import { RATE_SHARE_MIN } from '../../../work/rates.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import { type Board, HEAD, SUM } from '../../lanes/counters/board.ts'
 import { headSum, slotSum } from './gauge.ts'
 import type { Unsent } from './unsent.ts'
 
-/** A fixed rate counts as reached from this share of it. */
-export const RATE_SHARE_MIN = 0.95
 /** Latencies that rise by less than this may only show a busy host, ms. */
 const RISE_MS_MIN = 50
 /** A rise must be this many standard errors, if latencies vary by as much as their mean. */

@@ -3,7 +3,7 @@
 import type { ByteRate } from '../../../shared/quantities.ts'
 import { isPaced, isWorkload, laneGroups } from '../../../work/lanes/lane-plan.ts'
 import { OPS, transferOf } from '../../../work/operations.ts'
-import { missedOps, missedThroughput } from '../../../work/rates.ts'
+import { missedOps, missedThroughput, RATE_SHARE_MIN } from '../../../work/rates.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import { isUnderWay } from '../../../work/results/editions.ts'
 import { CPU_FULL, JUDGED_SECONDS_MIN, THROTTLED_MAX } from '../../../work/results/evidence.ts'
@@ -11,7 +11,7 @@ import type { ExecuteWork, StageResult } from '../../../work/types.ts'
 import { type Board, HEAD } from '../../lanes/counters/board.ts'
 import type { LaneAssignment } from '../../lanes/jobs.ts'
 import type { Launched } from '../../lanes/launched.ts'
-import { type Halfway, progressIn, RATE_SHARE_MIN, rateBehind, waitWarning } from './backlog.ts'
+import { type Halfway, progressIn, rateBehind, waitWarning } from './backlog.ts'
 import { busyNs, headSum, totalsOf } from './gauge.ts'
 import { countOf, unsentOf } from './unsent.ts'
 
@@ -33,7 +33,7 @@ const LATE_FACTOR_MIN = 10
 const CAUGHT_UP_MS = 1000
 
 const LAGGED_CODES = ['RATE_LAGGED', 'BYTE_RATE_LAGGED']
-const MISSED_CODES = ['RATE_NOT_REACHED', 'BYTE_RATE_NOT_REACHED', ...LAGGED_CODES]
+const MISSED_CODES = ['RATE_NOT_REACHED', 'BYTE_RATE_NOT_REACHED', 'NEIGHBOUR_BELOW_RATE', ...LAGGED_CODES]
 
 /**
  * Returns the warnings that any stage which measures may get: the agent stalled, or operations were retried. `throttled`: attempts that
@@ -75,9 +75,9 @@ export function isOnlyBehind(result: StageResult): boolean {
   return isUnderWay(result) && result.measuring.lagMs < CAUGHT_UP_MS
 }
 
-/** For the first schedule whose operations had to wait. */
+/** For the first schedule whose operations had to wait. The waits of a neighbour are in no latency of the main load. */
 function waitWarnings(launched: Launched, at: number): AgentCause[] {
-  for (const { assignments, boards } of pacedGroups(launched)) {
+  for (const { assignments, boards } of pacedGroups(launched).filter(({ isNeighbour }) => !isNeighbour)) {
     const warning = waitWarning(boards, unsentOf({ ...launched, assignments }, at), onlyOpOf(launched, assignments))
     if (warning !== null) return [warning]
   }
@@ -104,6 +104,7 @@ interface PacedGroup {
   readonly opsPerSecond: number | null
   /** Only for a rate in bytes. */
   readonly throughput: ByteRate | undefined
+  readonly isNeighbour: boolean
 }
 
 /** Groups the lanes that run at a fixed rate by their schedule, and returns each group with its boards and its planned rate. */
@@ -112,7 +113,14 @@ export function pacedGroups({ job: { work, context }, boards, assignments }: Lau
   const paced = assignments.filter(({ schedule }) => schedule !== undefined)
   return [...Map.groupBy(paced, ({ schedule }) => schedule).values()].map((own) => {
     const { throughput, opsPerSecond = null } = groups.find(({ ops }) => ops[0] === own[0]?.ops[0])?.rate ?? {}
-    return { assignments: own, boards: own.flatMap(({ index }) => boards[index] ?? []), opsPerSecond, throughput }
+    const isNeighbour = isWorkload(work) && work.ops[own[0]?.ops[0] ?? -1]?.isNeighbour === true
+    return {
+      assignments: own,
+      boards: own.flatMap(({ index }) => boards[index] ?? []),
+      opsPerSecond,
+      throughput,
+      isNeighbour,
+    }
   })
 }
 
@@ -168,7 +176,7 @@ function plannedFor(
 /** Gaps between operations are random by default, so the number of operations that were planned counts, not the plan's rate. */
 function rateWarnings(
   launched: Launched,
-  { assignments, boards, opsPerSecond, throughput }: PacedGroup,
+  { assignments, boards, opsPerSecond, throughput, isNeighbour }: PacedGroup,
   result: StageResult,
   half: Halfway | null,
   isExplained: boolean,
@@ -203,10 +211,13 @@ function rateWarnings(
   }
   const lag = isShort && !isEmpty && lagMs >= 1 && !isExplained ? { lagMs: Math.round(lagMs) } : null
   if (throughput === undefined) {
+    if (isNeighbour)
+      return [causeOf('NEIGHBOUR_BELOW_RATE', { ...rates, moved: rates.reached, wanted: rates.planned, unit: 'ops/s' })]
     return [lag === null ? causeOf('RATE_NOT_REACHED', rates) : causeOf('RATE_LAGGED', { ...rates, ...lag })]
   }
 
   const values = { ...rates, ...missedThroughput(throughput, (reached * totals.bytes) / ops) }
+  if (isNeighbour) return [causeOf('NEIGHBOUR_BELOW_RATE', values)]
   return [lag === null ? causeOf('BYTE_RATE_NOT_REACHED', values) : causeOf('BYTE_RATE_LAGGED', { ...values, ...lag })]
 }
 

@@ -3,6 +3,7 @@
 import { sum } from '../../../shared/numbers.ts'
 import { kindOf } from '../../../shared/schemes.ts'
 import { isOwnOp, laneGroups } from '../../../work/lanes/lane-plan.ts'
+import { jobsOfGroup } from '../../../work/lanes/neighbour.ts'
 import { blockOf } from '../../../work/objects/amounts.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
@@ -30,9 +31,13 @@ export function jobsOfAgent(
     return usesAllFiles ? jobs * files : jobs + files
   }
 
-  const groups = laneGroups(work, load.context).map(({ ops, lanes }) => ({ ops, jobs: Math.min(perGroup, lanes) }))
+  const groups = laneGroups(work, load.context).map((group) => ({
+    ops: group.ops,
+    jobs: jobsOfGroup(work, group, perGroup),
+  }))
   return {
     perGroup,
+    most: Math.max(1, ...groups.map(({ jobs }) => jobs)),
     all: sum(groups, ({ jobs }) => jobs),
     handles: sum(groups, ({ ops, jobs }) => sum(ops, (position) => handlesOf(position, jobs))),
   }

@@ -370,7 +370,7 @@ class Workload {
       cursors: newCursors(work.ops.length, lanes),
       gateways: newGatewayLoads(work),
       entryTotals: newEntryTotals(work.ops.length),
-      writeProgress: newWriteProgress(work, Math.min(lanes, jobs?.perGroup ?? lanes)),
+      writeProgress: newWriteProgress(work, Math.min(lanes, jobs?.most ?? lanes)),
       sources,
       readsMixedFiles: (this.#resolved ?? this.#devices)?.readsMixedFiles === true,
       listings,

@@ -5,10 +5,10 @@ import { z } from 'zod'
 import { orElse } from '../../../shared/io-errors.ts'
 import { isOn, type JobSection, optionOf, writes } from '../../../work/kinds/fio/job-file.ts'
 import { numberOf, numbersOf } from '../../../work/kinds/fio/values.ts'
+import { RATE_SHARE_MIN } from '../../../work/rates.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import type { WriteMode } from '../../../work/results/evidence.ts'
 import type { CacheEvidence, OpStats, StageResult } from '../../../work/types.ts'
-import { RATE_SHARE_MIN } from '../../engine/meters/backlog.ts'
 import {
   type CacheEvidenceWatch,
   type LoadPath,

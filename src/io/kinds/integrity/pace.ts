@@ -1,10 +1,9 @@
 /** The fixed rate of an integrity load. Its writers and readers share one schedule with equal gaps, which begins with the first operation. */
 
 import type { ByteRate } from '../../../shared/quantities.ts'
-import { bytesPerSecondOf, missedOps, missedThroughput } from '../../../work/rates.ts'
+import { bytesPerSecondOf, missedOps, missedThroughput, RATE_SHARE_MIN } from '../../../work/rates.ts'
 import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
 import type { StageResult } from '../../../work/types.ts'
-import { RATE_SHARE_MIN } from '../../engine/meters/backlog.ts'
 import { countOf, dealOut, withUnsent } from '../../engine/meters/unsent.ts'
 import { isOnlyBehind } from '../../engine/meters/warnings.ts'
 import { newSchedule, Schedule } from '../../system/schedule.ts'

@@ -5,6 +5,7 @@ import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
 import { leavesTrail } from '../../../work/inventory/blocks/trails.ts'
 import type { Expected, ListedPart, PreparedPart, Source } from '../../../work/inventory/sources.ts'
 import { hasBlocksAsItems, hasStretches, isOwnOp, laneGroups, needsRequests } from '../../../work/lanes/lane-plan.ts'
+import { isNeighbour, withJobsOfEntry } from '../../../work/lanes/neighbour.ts'
 import { loadNamesOf } from '../../../work/lanes/stage-loads.ts'
 import { blockOf } from '../../../work/objects/amounts.ts'
 import { agentFolder, collectionOf } from '../../../work/objects/collections.ts'
@@ -90,7 +91,7 @@ export function countJobs(job: Given, work: ExecuteWork): number | undefined {
 
   const files = work.ops.flatMap((spec, position) => {
     const source = job.sources[position]
-    if (source?.kind !== 'objects' || !isOwnOp(spec, job.context) || spec.weight === 0) return []
+    if (source?.kind !== 'objects' || !isOwnOp(spec, job.context) || spec.weight === 0 || isNeighbour(spec)) return []
     return new Describer(job, work, spec, position).countOwnFiles(source)
   })
   return Math.max(1, Math.min(...files))
@@ -146,7 +147,7 @@ class Describer {
 
   constructor(job: Given, work: ExecuteWork, spec: WorkloadOp, position: number) {
     this.#job = job
-    this.#work = work
+    this.#work = withJobsOfEntry(work, spec)
     this.#spec = spec
     this.#position = position
     this.#seed = hashNumbers(job.context.seed, job.context.sequence)

@@ -6,19 +6,14 @@ import { sum } from '../../../shared/numbers.ts'
 import { shortSizeText, sizeText } from '../../../shared/quantities.ts'
 import { jobsFault } from '../../../work/lanes/job-positions.ts'
 import { neighbourAlone, withoutNeighbour } from '../../../work/lanes/neighbour.ts'
-import { meanBytes, setsOfOp } from '../../../work/objects/amounts.ts'
+import { meanBytes } from '../../../work/objects/amounts.ts'
 import { OPERATIONS } from '../../../work/operations.ts'
 import { isFixedRate } from '../../../work/rates.ts'
 import type { OpOptions, StoreOptions } from '../../../work/store-options.ts'
 import type { DataSpec, ExecuteWork, RateSpec, SizeSpec, WorkloadOp } from '../../../work/types.ts'
 import type { EarlierPuts } from '../earlier-puts.ts'
+import { type Objects, objectsOf } from './entry-objects.ts'
 import { skewText } from './workload.ts'
-
-interface Objects {
-  readonly size: SizeSpec
-  readonly data: DataSpec
-  readonly isReserved?: boolean
-}
 
 /**
  * Returns the settings that identify a workload, such as its operations, sizes and concurrency, so that results can tell equal loads from
@@ -104,15 +99,6 @@ function opText({ op, order = 'random', batch }: WorkloadOp): string {
 /** `none`: it could have jobs, but hasn't. */
 function jobsOf({ jobs }: ExecuteWork, ops: readonly WorkloadOp[]): number | string | undefined {
   return jobs ?? (ops.every((op) => jobsFault(op) === null) ? 'none' : undefined)
-}
-
-/** Empty if the plan doesn't know them, as with existing objects. */
-function objectsOf(op: WorkloadOp, work: ExecuteWork, earlierPuts: EarlierPuts): Objects[] {
-  if (op.size !== null) return [{ size: op.size, data: op.data }]
-  if (op.device?.bytes != null) return [{ size: { kind: 'fixed', bytes: op.device.bytes }, data: op.data }]
-
-  const prepared = setsOfOp(op, work)
-  return prepared.length > 0 ? prepared : earlierPuts.objectsFor(op)
 }
 
 function loadOfEntry(op: WorkloadOp, objects: readonly Objects[]): Load {

@@ -4,6 +4,7 @@ import { formatCount } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { parseByteRate, parseSize } from '../../../shared/quantities.ts'
 import { bySharedLanes } from '../../../work/lanes/lane-plan.ts'
+import { isNeighbour } from '../../../work/lanes/neighbour.ts'
 import { meanBytes } from '../../../work/objects/amounts.ts'
 import { transferOf } from '../../../work/operations.ts'
 import { bytesPerSecondOf, isFixedRate } from '../../../work/rates.ts'
@@ -44,7 +45,8 @@ export function checkByteRates(written: WrittenRepeats, ops: readonly OpTemplate
 
   const running = ops.filter(({ op }) => op.weight > 0)
   for (const one of running) {
-    if (one.byteRateAt !== undefined && !movesBytes(one.op)) refuse(one.byteRateAt, `this ${one.op.op}`)
+    const sharers = isNeighbour(one.op) ? running.map(({ op }) => op).filter(isNeighbour) : [one.op]
+    if (one.byteRateAt !== undefined && !sharers.some(movesBytes)) refuse(one.byteRateAt, `this ${one.op.op}`)
   }
 
   const path = placeOfByteRate(written, at)
@@ -89,6 +91,8 @@ export function agentsAtStageRate(roles: readonly Role[]): number {
 
 /** `The entry "log"`, or `The entry "get" (2 of 3)` if several have this name and a rate of their own. */
 function entryText(entry: WorkloadOp, { ops }: ExecuteWork): string {
+  if (isNeighbour(entry)) return 'The neighbour'
+
   const nameOf = ({ op, name = op }: WorkloadOp): string => name
   const alike = ops.filter((op) => op.rate !== undefined && nameOf(op) === nameOf(entry))
   const which = alike.length > 1 ? ` (${alike.indexOf(entry) + 1} of ${alike.length})` : ''

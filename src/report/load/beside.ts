@@ -1,0 +1,133 @@
+/** The table of a run with a neighbour: each load alone, and then beside each value of the neighbour. Pure. */
+
+import {
+  hasNeighbourIn,
+  type Load,
+  type Outline,
+  type Reading,
+  type RunSummary,
+  readingIn,
+} from '../../criteria/mod.ts'
+import { roomOfAgents } from '../../results/mod.ts'
+import { formatMeasured } from '../../shared/format.ts'
+import { parseByteRate } from '../../shared/quantities.ts'
+import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
+import { bytesPerSecondOf, RATE_SHARE_MIN } from '../../work/rates.ts'
+import type { Cell, Column, Row, Table } from '../shown.ts'
+import { neighbourInBrief, partInWords } from '../study/load-words.ts'
+import { loadsApart } from '../study/loads-apart.ts'
+import { keyOf, type LoadedPoint, loadedPoints } from '../study/points.ts'
+import { varyingParts } from '../study/varying.ts'
+
+const MIB = 2 ** 20
+/** The cell of a figure that wasn't measured. */
+const UNKNOWN: Cell = { text: '-' }
+
+const COLUMNS: readonly Column[] = [
+  { title: 'phase', isText: true },
+  { title: 'beside', isText: true },
+  { title: 'ops/s', unit: 'ops/s' },
+  { title: 'p99', unit: 'us' },
+  { title: 'p99 against alone', hint: 'The p99 of this row, divided by the p99 without the neighbour' },
+  { title: 'neighbour reached', hint: 'The rate of the neighbour, on all agents together' },
+]
+const NOTE: Column = { title: 'note', isText: true, isFixed: true }
+
+/**
+ * Returns the table that compares each load alone with the same load beside its neighbour. Its figures are those of the main load. It has
+ * the column `note` only if a row needs it. Undefined if no load has run beside a neighbour.
+ */
+export function besideTable(summary: RunSummary): Table | undefined {
+  if (!summary.outline.stages.some(({ iterations }) => iterations.some(hasNeighbourIn))) return undefined
+
+  const measured = loadedPoints(summary).filter(({ isLoadKnown, results }) => isLoadKnown && results.length > 0)
+  const phases = [...Map.groupBy(measured, ({ phase }) => phase).values()]
+  const rows = phases
+    .filter((points) => points.some(({ neighbour }) => neighbour !== null))
+    .flatMap((points) => rowsOfPhase(points, summary.outline))
+  if (rows.length === 0) return undefined
+
+  const hasNotes = rows.some(({ cells }) => cells[COLUMNS.length]?.text !== '')
+  if (hasNotes) return { title: 'Beside a neighbour', columns: [...COLUMNS, NOTE], rows }
+  return {
+    title: 'Beside a neighbour',
+    columns: COLUMNS,
+    rows: rows.map(({ cells }) => ({ cells: cells.slice(0, -1) })),
+  }
+}
+
+/** Each main load has its rows together, in the order of the plan. */
+function rowsOfPhase(points: readonly LoadedPoint[], outline: Outline): Row[] {
+  const mainOf = ({ load: { beside: _, ...load } }: LoadedPoint): Load => load
+  const varying = varyingParts([points.map((point) => ({ ...point, load: mainOf(point) }))])
+
+  return [...Map.groupBy(points, (point) => keyOf(mainOf(point))).values()].flatMap((own) => {
+    const alone = own.find(({ neighbour }) => neighbour === null)
+    return own.map((point) => {
+      const words = varying.toReversed().map((part) => partInWords(part, point.load[part]))
+      const beside = point.neighbour === null ? 'nothing' : neighbourInBrief(point.neighbour, outline)
+      const names = [[point.phase, words.join(', ')].join(' ').trim(), beside].map((text) => ({ text }))
+      return { cells: [...names, ...figuresOf(point, alone)] }
+    })
+  })
+}
+
+/** The metrics of a stage with a neighbour are those of its main load. */
+function figuresOf(point: LoadedPoint, alone: LoadedPoint | undefined): Cell[] {
+  const own = [cellOf(readingIn(point.metrics, 'ops')), cellOf(readingIn(point.metrics, 'p99'))]
+  const { neighbour } = point
+  if (neighbour === null) return [...own, { text: '' }, { text: '' }, noteOf(point, false)]
+
+  const { metrics = [] } = loadsApart(point).find(({ name }) => name === NEIGHBOUR_NAME)?.point ?? {}
+  const countsOps = Number(neighbour.io_rate) > 0 || readingIn(metrics, 'throughput') === undefined
+  const reached = readingIn(metrics, countsOps ? 'ops' : 'throughput')
+  const isMissed = missesRate(reached, neighbour, point)
+
+  const { text, ...rate } = cellOf(reached)
+  const unit = countsOps && reached !== undefined ? ' ops/s' : ''
+  return [...own, ratioOf(point, alone), { ...rate, text: text + unit }, noteOf(point, isMissed)]
+}
+
+function cellOf(reading: Reading | undefined): Cell {
+  return reading === undefined ? UNKNOWN : { text: formatMeasured(reading.value, reading.unit), value: reading.value }
+}
+
+/** "1.6 x", "42 x". */
+function ratioOf(point: LoadedPoint, alone: LoadedPoint | undefined): Cell {
+  const [own, usual] = [point, alone].map((one) => one && readingIn(one.metrics, 'p99')?.value)
+  if (own === undefined || !usual) return UNKNOWN
+
+  const value = own / usual
+  return { text: `${value < 9.95 ? value.toFixed(1) : Math.round(value).toLocaleString('en-US')} x`, value }
+}
+
+/** `load` has the fixed rate of each agent, if any. `reached` is that of all agents, in the same kind of unit. */
+function missesRate(reached: Reading | undefined, load: Load, point: LoadedPoint): boolean {
+  if (load.io_rate === undefined) return false
+
+  const inBytes = parseByteRate(load.io_rate)
+  const ofAgent = inBytes === undefined ? Number(load.io_rate) : bytesPerSecondOf(inBytes) / MIB
+  return (reached?.value ?? 0) < RATE_SHARE_MIN * ofAgent * agentsOfNeighbour(point)
+}
+
+/** A plan may give the neighbour only some agents. An agent without a report may have been one of them. */
+function agentsOfNeighbour({ results }: LoadedPoint): number {
+  const counts = results.map(({ agents, missing }) => {
+    const working = agents.filter(({ loads }) => loads?.some(({ name }) => name === NEIGHBOUR_NAME))
+    return new Set([...working.map(({ name }) => name), ...missing]).size
+  })
+  return Math.max(1, ...counts)
+}
+
+/** Says why a row doesn't show what the storage does beside the planned neighbour. Empty if it does. */
+function noteOf({ results, isWhole }: LoadedPoint, isMissed: boolean): Cell {
+  const notes = [
+    ...(isMissed ? ['the neighbour missed its rate'] : []),
+    ...(results.some((one) => roomOfAgents(one).includes('broken')) ? ['the client was the limit'] : []),
+    ...(results.some(({ ops }) => ops.some(({ errors }) => errors > 0)) ? ['operations failed'] : []),
+    ...(!isWhole || results.some(({ missing, partial, absent }) => missing.length + partial.length + absent.length > 0)
+      ? ['work is missing']
+      : []),
+  ]
+  return notes.length === 0 ? { text: '' } : { text: notes.join('; '), tone: 'warning' }
+}
