@@ -8,6 +8,7 @@ import { keptSamplesName, SampleFile } from '../../src/results/folder/kept-sampl
 import { outlineOfPlan } from '../../src/results/folder/reader.ts'
 import { openResults, rebuildResults } from '../../src/results/mod.ts'
 import { sum } from '../../src/shared/numbers.ts'
+import type { MachineSample } from '../../src/work/machines/sample.ts'
 import { machineInText, machineText } from '../../src/work/machines/sample-text.ts'
 import { FailureLog } from '../../src/work/results/failing.ts'
 import { cellOf, type FineHistogram, trimmed } from '../../src/work/results/fine-histogram.ts'
@@ -59,6 +60,8 @@ export interface HistorySketch extends Partial<Omit<MadeUpLoad, 'name'>> {
   readonly plants?: readonly Plant[]
   /** Default: 4 KiB. */
   readonly bytesOfOp?: number
+  /** Returns what the host of an agent did between two seconds. Default: a client of NFS. */
+  machineOf?(host: string, from: number, until: number): MachineSample
 }
 
 export interface Truth {
@@ -124,7 +127,7 @@ export class History {
 
   /** Yields the rows of an agent before any joining. */
   *samplesOf(agent: number): Generator<PerfSample> {
-    for (let row = 0; row < this.rows; row++) yield this.#sampleOf(row, this.#doneIn(agent, row))
+    for (let row = 0; row < this.rows; row++) yield this.#sampleOf(agent, row, this.#doneIn(agent, row))
   }
 
   /** Returns what an agent reports: its joined rows, its totals, and its pauses and failures. */
@@ -135,7 +138,7 @@ export class History {
     const [warm, measured] = [new Tally(this.#bytesOfOp), new Tally(this.#bytesOfOp)]
     for (let row = 0; row < this.rows; row++) {
       const loads = this.#doneIn(agent, row)
-      const sample = this.#sampleOf(row, loads)
+      const sample = this.#sampleOf(agent, row, loads)
       reported.add(sample)
       for (const done of loads) (sample.warm ? warm : measured).add(done)
 
@@ -293,10 +296,11 @@ distributed:
     })
   }
 
-  #sampleOf(row: number, all: readonly Done[]): PerfSample {
+  #sampleOf(agent: number, row: number, all: readonly Done[]): PerfSample {
     const loads = all.map((done, at) => loadSampleOf(this.#loads[at]?.name ?? '', done, this.#bytesOfOp))
     const [ops, bytes] = [sum(loads, (load) => load.ops), sum(loads, (load) => load.bytes)]
     const meanNs = ops === 0 ? 0 : Math.round(sum(loads, (load) => load.ops * load.meanNs) / ops)
+    const machine = this.#sketch.machineOf?.(`host-of-${this.names[agent]}`, this.#endOf(row - 1), this.#endOf(row))
     return withTruePercentiles({
       second: this.#endOf(row),
       ops,
@@ -309,7 +313,7 @@ distributed:
       meta: NOTHING,
       warm: row < this.#warmRows,
       cpu: { user: 0.25, system: 0.125, iowait: 0 },
-      machine: machineOf(this.#endOf(row) - (row === 0 ? 0 : this.#endOf(row - 1)), ops, bytes),
+      machine: machine ?? machineOf(this.#endOf(row) - (row === 0 ? 0 : this.#endOf(row - 1)), ops, bytes),
       ...tailOfHistogram(histogramOfLoads(loads), Math.max(...loads.map(({ maxNs }) => maxNs))),
       ...(loads.length > 1 && { loads }),
     })

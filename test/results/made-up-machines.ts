@@ -17,13 +17,10 @@ export type MachinePlant = { readonly name: string; readonly from: number; reado
 )
 
 export interface MachinesSketch {
-  readonly clients: readonly string[]
   readonly servers: readonly string[]
   readonly seconds: number
-  /** Of the clients. Default: 1 s. */
+  /** Of the servers. Default: 1 s. */
   readonly intervalSeconds?: number
-  /** Default: that of the clients. */
-  readonly serverIntervalSeconds?: number
   readonly plants?: readonly MachinePlant[]
   /** The share of the usual load at this second. Default: 1. */
   loadAt?(second: number): number
@@ -34,37 +31,52 @@ export const USUAL = {
   clients: { cpu: 0.22, link: 0.2 },
   servers: { cpu: 0.4, link: 0.6, diskMs: 0.4 },
 }
-export const NOISE = 0.1
+const NOISE = 0.1
 const LINK_BYTES_PER_SECOND = 12.5e9
 const CORES = 32
 const DISKS = ['nvme0n1', 'nvme1n1', 'nvme2n1', 'nvme3n1']
 
-export function* rowsOfMachines(sketch: MachinesSketch, side: 'clients' | 'servers'): Generator<MachineRow> {
-  const prng = new Prng(side.length + sketch[side].length)
-  const seconds = (side === 'servers' ? sketch.serverIntervalSeconds : undefined) ?? sketch.intervalSeconds ?? 1
+/** Returns the `machineOf` of a `History`. */
+export function madeUpClients(
+  sketch: Pick<MachinesSketch, 'plants' | 'loadAt'>,
+): (name: string, from: number, until: number) => MachineSample {
+  const prng = new Prng(1)
+  return (name, from, until) =>
+    sampleOf({ side: 'clients', seconds: until - from, prng, ...stateOf(sketch, name, (from + until) / 2) })
+}
+
+function* rowsOfServers(sketch: MachinesSketch): Generator<MachineRow> {
+  const prng = new Prng(2)
+  const { intervalSeconds: seconds = 1 } = sketch
   for (let from = 0; from < sketch.seconds; from += seconds) {
-    const middle = from + seconds / 2
-    const current = (sketch.plants ?? []).filter((plant) => plant.from <= middle && middle < plant.until)
-    const load = sketch.loadAt?.(middle) ?? 1
-    for (const name of sketch[side]) {
-      const plants = current.filter((plant) => plant.name === name)
-      if (plants.some(({ kind }) => kind === 'unread')) continue
-      const around = (usual: number): number => usual * (1 + NOISE * (prng.next() - prng.next()))
+    for (const name of sketch.servers) {
+      const state = stateOf(sketch, name, from + seconds / 2)
+      if (state.plants.some(({ kind }) => kind === 'unread')) continue
       yield {
         name,
         endedAt: STARTED_AT + 1000 * (from + seconds),
-        sample: sampleOf({ side, seconds, load, plants, around }),
+        sample: sampleOf({ side: 'servers', seconds, prng, ...state }),
       }
     }
   }
 }
 
-/** Returns the rows and the gaps of all machines, as a page gets them. */
-export function historyOfMachines(sketch: MachinesSketch, history = new MachineHistory()): MachineHistory {
-  for (const side of ['clients', 'servers'] as const) {
-    history[side].expect(sketch[side])
-    for (const row of rowsOfMachines(sketch, side)) history[side].add(row)
+function stateOf(
+  { plants = [], loadAt }: Pick<MachinesSketch, 'plants' | 'loadAt'>,
+  name: string,
+  second: number,
+): Pick<Moment, 'load' | 'plants'> {
+  return {
+    load: loadAt?.(second) ?? 1,
+    plants: plants.filter((plant) => plant.name === name && plant.from <= second && second < plant.until),
   }
+}
+
+/** Returns the rows and the gaps of the servers, as a page gets them. */
+export function historyOfServers(sketch: MachinesSketch): MachineHistory {
+  const history = new MachineHistory()
+  history.servers.expect(sketch.servers)
+  for (const row of rowsOfServers(sketch)) history.servers.add(row)
   for (const gap of gapsOf(sketch)) history.addGap(gap)
   return history
 }
@@ -74,7 +86,7 @@ export async function writeServers(dir: string, sketch: MachinesSketch, agent = 
   function* lines(): Generator<string> {
     yield serverLine({ type: 'servers', at: STARTED_AT, names: sketch.servers })
     yield serverLine({ type: 'clock', at: STARTED_AT, agent, offsetMs: 0, errorMs: 1 })
-    for (const row of rowsOfMachines(sketch, 'servers')) yield serverLine({ type: 'row', ...row })
+    for (const row of rowsOfServers(sketch)) yield serverLine({ type: 'row', ...row })
     for (const gap of gapsOf(sketch)) yield serverLine({ type: 'gap', ...gap })
   }
   await writeFile(path.join(dir, SERVERS_FILE), lines())
@@ -96,10 +108,11 @@ interface Moment {
   readonly seconds: number
   readonly load: number
   readonly plants: readonly MachinePlant[]
-  around(usual: number): number
+  readonly prng: Prng
 }
 
-function sampleOf({ side, seconds, load, plants, around }: Moment): MachineSample {
+function sampleOf({ side, seconds, load, plants, prng }: Moment): MachineSample {
+  const around = (usual: number): number => usual * (1 + NOISE * (prng.next() - prng.next()))
   const cpu = plants.some(({ kind }) => kind === 'full cpu') ? 1 : around(load * USUAL[side].cpu)
   const bytes = around(load * USUAL[side].link) * LINK_BYTES_PER_SECOND * seconds
   const [receivedBytes, sentBytes] = side === 'clients' ? [bytes, bytes / 100] : [bytes / 100, bytes]

@@ -9,7 +9,7 @@ import type { FigureSeries, MachineValues } from '../../../src/report/timeline/m
 import type { StageSeries } from '../../../src/report/types.ts'
 import { MachineHistory } from '../../../src/results/machines/history.ts'
 import { ResultsSoFar, SERVERS_FILE } from '../../../src/results/mod.ts'
-import { historyOfMachines, type MachinesSketch, USUAL, writeServers } from '../../results/made-up-machines.ts'
+import { historyOfServers, type MachinesSketch, USUAL, writeServers } from '../../results/made-up-machines.ts'
 import { madeUpRun, STARTED_AT } from '../../results/samples.ts'
 
 const namesOf = (count: number): string[] => Array.from({ length: count }, (_, at) => `store${at + 1}`)
@@ -19,9 +19,9 @@ function stageOf(seconds: number, step = 1): StageSeries {
   return stageSeries(1, 0, [{ name: 'a', start: 0, rows: [row] }], step)
 }
 
-function drawn(given: Omit<MachinesSketch, 'clients'>, step = 1) {
+function drawn(given: MachinesSketch, step = 1) {
   const stage = stageOf(given.seconds, step)
-  const machines = machinesOverTime(historyOfMachines({ clients: [], ...given }), [stage], STARTED_AT)
+  const machines = machinesOverTime(historyOfServers(given), [stage], STARTED_AT)
   const who = (series?: FigureSeries): string =>
     whoStandsOut(highestPoints({ stages: [stage], zoom: null, seriesIn: () => series }))
   return { ...machines, servers: machines?.stages[0]?.servers ?? {}, who }
@@ -116,7 +116,7 @@ it("keeps a folder's servers beside the load after a leader with another clock h
 
   // The third stage begins after 20.5 s.
   const plants = [{ kind: 'full cpu', name: 'store1', from: 24.5, until: 26.5 }] as const
-  await writeServers(dir, { clients: [], servers: namesOf(1), seconds: 31, intervalSeconds: 0.5, plants }, 'a')
+  await writeServers(dir, { servers: namesOf(1), seconds: 31, intervalSeconds: 0.5, plants }, 'a')
   await appendFile(path.join(dir, SERVERS_FILE), 'not JSON\n')
   const folder = await withMachines(dir, results.folder({ status: 'completed', reason: '', unilateral: false }))
   const { machines } = reportOf(folder, { madeBy: '0.1.0' })
