@@ -1,7 +1,7 @@
 /** Generated lines of `paceline load` run on the reference storage, whose log must show exactly what they say. */
 
 import { existsSync } from 'node:fs'
-import { readdir } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
@@ -45,6 +45,10 @@ async function play(line: ExactLine, kills: readonly string[] = []): Promise<Req
     const { stages, answers } = summary
     expect(stages.flatMap(({ killed = [] }) => killed)).toHaveLength(kills.length)
     const measured = stages.filter(({ sequence }) => answers.some(({ sequences }) => sequences.includes(sequence)))
+    if (line.stepFile !== undefined) {
+      const steps = await readFile(path.join(cluster.folder, line.stepFile), 'utf8')
+      expect(steps.trimEnd().split('\n')).toEqual(measured.map(({ name }) => name))
+    }
     if (line.intervalMs !== undefined) {
       const rows = await collectBatches(stageRowsIn(path.resolve(cluster.folder, results), summary, 'total'))
       for (const { sequence, name, seconds } of measured) {
