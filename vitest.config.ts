@@ -48,6 +48,7 @@ const slowest = [
   ...['e2e/load', 'e2e/load-data', 'ci/binaries.long', 'io/native/native-lanes.long', 'e2e/kill'],
   ...['released/results/summaries.long', 'results/folder/formats.long'],
   ...['explanations/peaks.long', 'explanations/fixed-rates.long', 'explanations/client.long'],
+  ...['e2e/before-each', 'explanations/jobs.long'],
   ...['e2e/check', 'e2e/devices', 'e2e/installs', 'mesh/spreading.long', 'mesh/messages/subscribers.long'],
 ]
 

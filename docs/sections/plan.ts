@@ -39,7 +39,7 @@ const stage = (type: string): readonly string[] => ['distributed', 'stages', '[]
 const contentKeys = new Set(
   'size_spec size_distribution object_size size min_size max_size fill dedup_factor compress_factor'.split(' '),
 )
-const stageKeys = new Set('name order completion barrier optional timeout_secs during requirement'.split(' '))
+const stageKeys = new Set('name order completion barrier optional timeout_secs before during requirement'.split(' '))
 const prepareKeys = new Set([...stageKeys, ...Object.keys(find(schema, ['prepare']).properties ?? {})])
 const barrierKeys = Object.keys(find(schema, [...stage('execute'), 'barrier']).properties ?? {})
 
@@ -81,6 +81,7 @@ const chapters: readonly Chapter[] = [
     text: 'Each key is a metric followed by `_above` or `_below`. [Metrics](results.md#metrics) says what each one measures. A limit applies to all operations together, unless you nest it under one operation: `expect: { put: { p99_below: 10ms } }`. [`each_agent` and `entries`](plan.md#expectations) set limits for each agent, or for one entry of the workload.',
   },
   { title: '## during[]', steps: ['during', '[]'] },
+  { title: '## before[]', steps: ['before', '[]'] },
   { title: '## barrier', steps: ['barrier'] },
   { title: '## multi_endpoint', steps: ['multi_endpoint'] },
   { title: '## tags', steps: ['tags'], text: 'Names and values: see [Object storage](object-storage.md#keys).' },
