@@ -163,13 +163,14 @@ function namedParts(stages: readonly StageSummary[]): Pick<Source, 'op' | 'count
   const all = stages.flatMap(({ jobs, loads = [], ops }) => {
     // A part that did all the work would repeat the rows above.
     const named = jobs.length === 1 && countOf(jobs[0]?.ops ?? []) === countOf(ops) ? [] : jobs
-    const ofEntries = (entries: readonly string[]): number =>
-      sum(jobs, (job) => (entries.includes(job.name) ? countOf(job.ops) : 0))
-    const others = loads.filter(
-      (load) =>
-        !jobs.some(({ name }) => name === load.name) &&
-        (load.entries.length === 0 || ofEntries(load.entries) < countOf(load.ops)),
-    )
+    // So would a load that has all operations of a kind, or whose named entries have all of its own.
+    const isRepeated = ({ op, count }: Figures, entries: readonly string[]): boolean =>
+      [ops, jobs.flatMap((job) => (entries.includes(job.name) ? job.ops : []))].some(
+        (rows) => countOf(rows.filter((one) => one.op === op)) === count,
+      )
+    const others = loads
+      .filter((load) => !jobs.some(({ name }) => name === load.name))
+      .map(({ name, entries, ops: own }) => ({ name, ops: own.filter((one) => !isRepeated(one, entries)) }))
     return [...named, ...others].flatMap(({ name, ops: own }) =>
       own.map((figures) => ({ ...figures, op: `${name}: ${figures.op}` })),
     )

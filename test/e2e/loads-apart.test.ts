@@ -67,6 +67,7 @@ it('a load and its neighbour have rows of their own in run, report and the page'
 
   const { overview, series } = reportOf(await readResults(dir), { madeBy: 'test' })
   expect(overview.headlines.map(({ name }) => name)).toEqual(['beside: shop get', 'beside: backup get'])
+  expect(overview.stages.rows.map(({ cells }) => cells[2]?.text)).toEqual(['get', 'shop get: get', 'backup get: get'])
   expect(series.at(-1)?.loads?.map(({ name }) => name)).toEqual(['shop get', 'backup get'])
   expect(await readFile(path.join(dir, 'report.html'), 'utf8')).toContain('beside: shop get')
 })
