@@ -133,6 +133,9 @@ function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask
       if (results !== null) await Promise.allSettled(names.map((name) => copyKillLogs(peers, name, results.dir)))
     },
     async leave(leaving) {
+      // A refusal of --http or --servers comes before any peer starts.
+      if (starting === undefined) return
+
       // Ctrl-C may come while the processes are being started.
       const [start] = await Promise.allSettled([starting])
       if (start.status === 'rejected') return peers.kill()
