@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../src/criteria/mod.ts'
 import { describedOutline, parsePlan } from '../../src/plan/mod.ts'
 import { compareMany, judge, measuredRun, overviewOf, renderPhases, renderTable } from '../../src/report/mod.ts'
+import { loadsInWords } from '../../src/report/study/sweeps.ts'
 import { withLoads } from '../../src/results/folder/plan-outline.ts'
 import { plainResult } from '../../src/work/results/result.ts'
 import { MS, summaryOf } from '../results/runs.ts'
@@ -141,6 +142,9 @@ describe('the depth of a load', () => {
       { load: 'reader', entries: ['reader'], ops: 8, requests: 32 },
       { load: 'writer', entries: ['writer'], ops: 2, requests: 2, isElsewhere: true },
     ])
+
+    const summary = summaryOf(yaml, [gets(10)], { agents: ['a', 'b', 'c'] })
+    expect(loadsInWords(summary).get(1)).toContain('at depth 8 (32 requests)')
   })
 
   it('is that of all further loads together from the ninth on', () => {

@@ -101,7 +101,9 @@ export function loadedPoints(summary: RunSummary): LoadedPoint[] {
 /** If the limits of entries give several steps of a phase the same depth, its steps keep the plan's values, so that each has its row. */
 function withInFlight(points: readonly LoadedPoint[]): LoadedPoint[] {
   const all = points.map((point) => {
-    const depths = point.depths?.filter(({ load }) => point.neighbour === null || load !== NEIGHBOUR_NAME)
+    const depths = point.depths?.filter(
+      ({ load, isElsewhere }) => !isElsewhere && (point.neighbour === null || load !== NEIGHBOUR_NAME),
+    )
     return { ...point, inFlight: loadInFlight(point.load, depths) }
   })
   const phases = [...Map.groupBy(all, ({ phase }) => phase)]
