@@ -196,7 +196,7 @@ export class RealServers implements AsyncDisposable {
 }
 
 /** Neither program says which port it got for port 0. */
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
