@@ -5,6 +5,7 @@ import { formatCount, plural } from '../../shared/format.ts'
 
 const TITLES: Readonly<Record<string, string>> = {
   op: 'mix',
+  beside: 'neighbour',
   block_size: 'block size',
   concurrency: 'queue depth',
   depth: 'depth of each job',
@@ -147,5 +148,6 @@ function neighbourInWords(load: Load, isWanted: (part: string) => boolean): stri
   const rate = load.io_rate === undefined ? [] : [valueText('io_rate', load.io_rate)]
   const rest = [...block, ...shown('size', load.block_size === undefined ? '' : 'on '), ...shown('concurrency', 'x ')]
   const op = load.op?.includes(':') && !isWanted('op') ? 'mixed' : load.op
-  return [op, ...rest, ...(rest.length > 0 && rate.length > 0 ? ['at'] : []), ...rate].join(' ')
+  // A narrow column cuts the end, and the rate differs most often.
+  return [op, rate.length > 0 && rest.length > 0 ? `${rate},` : rate, rest].flat().join(' ')
 }
