@@ -54,7 +54,7 @@ async function measure(route: 'ssh' | 'url'): Promise<void> {
   await writeFile(path.join(cluster.folder, 'plan.yaml'), PLAN)
   const words = ['run', 'plan.yaml', '--agents', '1', '--out', 'submitter', '--servers', list.join(',')]
   const command = cluster.command(words, { env: real.env })
-  if ((await Promise.race([command.says('accepted'), command.ended])) !== undefined) throw new Error(command.stderr)
+  if ((await Promise.race([command.says('stage 1 of'), command.ended])) !== undefined) throw new Error(command.stderr)
   await sleep(SETTLE_MS)
 
   const file = path.join(await cluster.results(), SERVERS_FILE)
