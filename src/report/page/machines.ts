@@ -37,7 +37,7 @@ interface FigureRow {
 }
 
 /** A machine without any load moves about this much. */
-const QUIET_MIB_PER_SECOND = 0.1
+const QUIET_MIB_PER_SECOND = 100 / 1024
 
 /** In the order of the charts. */
 const FIGURES: Readonly<Record<MachineFigure, FigureRow>> = {
@@ -155,8 +155,11 @@ function charts(data: ReportData, { machines, stages, panels, gaps }: Picture): 
   const frame = { xs: rate.xs, landmarks: rate.landmarks?.map((one) => ({ ...one, text: '' })) ?? [] }
   const shades = gaps.map((gap): Shade => ({ kind: 'unread', from: gap.from, to: gap.to, event: noteOn(gap) }))
 
-  const ofMachines = panels
-    .filter((panel) => panel.figure !== 'core' && !isQuiet(panel))
+  // Figures that both sides have come first, so that the clients stay on the left and the servers on the right.
+  const drawn = panels.filter((panel) => panel.figure !== 'core' && !isQuiet(panel))
+  const ofMachines = [...Map.groupBy(drawn, ({ figure }) => (figure === 'network' ? 'link' : figure)).values()]
+    .sort((a, b) => (a.length % 2) - (b.length % 2))
+    .flat()
     .map((panel): TimeSpec => {
       const { side, figure, title, format, top } = panel
       const core = panels.find((one) => figure === 'cpu' && one.figure === 'core' && one.side === side)
