@@ -36,18 +36,32 @@ export function show(page: () => Child = view): void {
   }
 }
 
-/** Gives `old` the children of `fresh`, and reuses those that have the same tag and ID. */
+/** Gives `old` the children of `fresh`, and reuses those that have the same tag and ID, also if a section before them comes or goes. */
 function update(old: Element, fresh: Element): void {
   const [had, wanted] = [[...old.childNodes], [...fresh.childNodes]]
-  for (const node of had.slice(wanted.length)) node.remove()
+  let next = 0
   for (const [at, node] of wanted.entries()) {
-    const twin = had[at]
-    if (twin === undefined) old.append(node)
-    else if (!(twin instanceof HTMLElement && node instanceof HTMLElement)) {
+    const same = positionOfId(node, had, next)
+    while (next < same) had[next++]?.remove()
+
+    const twin = had[next]
+    if (twin === undefined || positionOfId(twin, wanted, at) > at) {
+      old.insertBefore(node, twin ?? null)
+      continue
+    }
+    next += 1
+    if (!(twin instanceof HTMLElement && node instanceof HTMLElement)) {
       if (!twin.isEqualNode(node)) twin.replaceWith(node)
     } else if (twin.tagName !== node.tagName || twin.id !== node.id) twin.replaceWith(node)
     else updateElement(twin, node)
   }
+  for (const node of had.slice(next)) node.remove()
+}
+
+/** Returns the position of the element with the ID of `node` among `nodes`, from the position `from` on. -1 without one. */
+function positionOfId(node: Node, nodes: readonly Node[], from: number): number {
+  if (!(node instanceof Element) || node.id === '') return -1
+  return nodes.findIndex((one, at) => at >= from && one instanceof Element && one.id === node.id)
 }
 
 function updateElement(old: HTMLElement, fresh: HTMLElement): void {
