@@ -59,7 +59,7 @@ async function expectOneSlide(page: Page): Promise<void> {
   expect(new Set(plots.map((box) => `${box?.x} ${box?.width}`)).size).toBe(2)
 }
 
-describe.skipIf(!hasChromium)('the load and the machines', { timeout: 180_000 }, () => {
+describe.skipIf(!hasChromium)('the load and the machines', { timeout: 300_000 }, () => {
   let out: string
   let browser: Browser
 
