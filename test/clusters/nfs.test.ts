@@ -1,7 +1,11 @@
 /** Paceline on Linux's own NFS server and clients, where the right answers are known. */
 
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { hasExporter } from '../cli/launch/servers/real-servers.ts'
 import { whyNoJudge } from '../fio-judge/storage.ts'
+import { recordsIn } from '../report/machines/csv-records.ts'
 import { UP_MS } from './lab.ts'
 import { answersOf, noGuest, type Ran, StorageLab } from './storage-lab.ts'
 
@@ -73,6 +77,39 @@ ${stage('hollow', 'get', 'direct:///mnt/1/names/hollow')}
       'broken NAMES_FROM_CACHE',
       'broken HOLES_READ',
     ])
+  })
+
+  it.skipIf(!hasExporter)("a second direct read shows idle disks, unless the server's cache was dropped", async () => {
+    // The guest has a network of its own, and its processes end with it.
+    const collectors = ['cpu', 'diskstats', 'netdev', 'stat', 'time'].map((name) => `--collector.${name}`).join(' ')
+    const exporter = `prometheus-node-exporter --web.listen-address=127.0.0.1:9100 --collector.disable-defaults ${collectors}`
+    await lab.do('mount', 'vers=4.2')
+    await lab.do(
+      'run',
+      'sh',
+      '-c',
+      `setsid -f ${exporter} >exporter.log 2>&1; until grep -qsi listening exporter.log; do sleep 0.2; done`,
+    )
+
+    const read = async (...flags: string[]): Promise<{ output: string; row: Record<string, string> }> => {
+      const load = ['/mnt/1', 'read', '--data', 'cached', '--size', '160m', '--once', '--io-rate', '20MiB/s']
+      const { output, dir } = await lab.run('load', ...load, '--servers', 'http://127.0.0.1:9100/metrics', ...flags)
+      await lab.start('report', dir, '--csv', 'figures.csv').ended
+      const rows = recordsIn(readFileSync(path.join(lab.folder, 'figures.csv'), 'utf8'))
+      return { output, row: rows.find(({ measured }) => measured === '1') ?? {} }
+    }
+    await read()
+    const second = await read()
+    const dropped = await read('--before-each', 'sync; echo 3 >/proc/sys/vm/drop_caches')
+
+    expect(Number.parseFloat(second.row.server_disk_reads_per_byte ?? ''), second.output).toBeLessThan(0.05)
+    expect(second.output).toContain("These servers' disks read")
+    expect(Number(dropped.row.server_disk_reads_per_byte), dropped.output).toBeGreaterThan(0.8)
+    expect(dropped.output).not.toContain("These servers' disks read")
+    for (const { row, output } of [second, dropped]) {
+      expect(Number(row.client_nfs_round_trip_us), output).toBeGreaterThan(0)
+      expect(output).toContain('NFS round trip')
+    }
   })
 
   it('a sync export pauses at a power failure, and loses nothing', async () => {

@@ -22,6 +22,8 @@ interface Bundling {
 export interface Ran {
   readonly code: number | null
   readonly output: string
+  /** The result folder. */
+  readonly dir: string
   readonly summary: RunSummary
 }
 
@@ -94,7 +96,8 @@ export class StorageLab {
     const output = program.stdout + program.stderr
     const [made] = readdirSync(out)
     if (made === undefined) throw new Error(`Paceline made no result folder: ${output}`)
-    return { code, output, summary: JSON.parse(readFileSync(path.join(out, made, 'summary.json'), 'utf8')) }
+    const dir = path.join(out, made)
+    return { code, output, dir, summary: JSON.parse(readFileSync(path.join(dir, 'summary.json'), 'utf8')) }
   }
 
   /** By default with one agent, because a guest has one CPU. */

@@ -1,11 +1,19 @@
 /** Works out what the machines did for each measured row of a run, from a stream of their readings. Pure. */
 
-import { checksOf, LANES, type RunSummary, readingIn, resultOf, type StageSummary } from '../../criteria/mod.ts'
+import {
+  checksOf,
+  LANES,
+  type Outline,
+  type RunSummary,
+  readingIn,
+  resultOf,
+  type StageSummary,
+} from '../../criteria/mod.ts'
 import { isBelowRate } from '../../results/figures/step-load.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
 import { countsInTotals, transferOf } from '../../work/operations.ts'
-import { partInWords } from '../study/load-words.ts'
+import { neighbourInBrief, partInWords } from '../study/load-words.ts'
 import { hasSeveralLoads } from '../study/loads-apart.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { inOrder, varyingParts } from '../study/varying.ts'
@@ -59,7 +67,7 @@ export class MeasuredMachines {
         results.some(({ sequence }) => times.has(sequence)),
     )
 
-    this.#rows = namedInOrder(points).map(({ point, name }) => {
+    this.#rows = namedInOrder(points, summary.outline).map(({ point, name }) => {
       const tally = new MachineTally(point.results.flatMap(({ sequence }) => times.get(sequence) ?? []))
       return { point, name, tally }
     })
@@ -77,15 +85,17 @@ export class MeasuredMachines {
 }
 
 /** The order is that of the table of results. */
-function namedInOrder(points: readonly LoadedPoint[]): { point: LoadedPoint; name: string }[] {
+function namedInOrder(points: readonly LoadedPoint[], outline: Outline): { point: LoadedPoint; name: string }[] {
   return [...Map.groupBy(points, ({ phase }) => phase)].flatMap(([phase, own]) => {
     const stepped = own.flatMap(({ steps }) => steps.map(({ setting }) => setting))
     const varying = varyingParts([own], [...new Set(stepped)])
-    const told = varying.filter((part) => part === 'jobs' || !LANES.includes(part)).toReversed()
+    const told = varying.filter((part) => part === 'jobs' || ![...LANES, 'beside'].includes(part)).toReversed()
 
     return inOrder(own, varying).map((point) => {
       const words = told.flatMap((part) => (part in point.load ? wordsOf(part, point) : []))
-      return { point, name: [phase, ...words].join(' ') + (hasSeveralLoads(point) ? ', all loads' : '') }
+      const name = [phase, ...words].join(' ')
+      if (point.neighbour !== null) return { point, name: `${name} + ${neighbourInBrief(point.neighbour, outline)}` }
+      return { point, name: hasSeveralLoads(point) ? `${name}, all loads` : name }
     })
   })
 }
@@ -109,7 +119,7 @@ function measuredRowOf(point: LoadedPoint, name: string, tally: MachineTally, se
     sequences: point.counted,
     name,
     depth: depthOf(point),
-    mibPerSecond: readingIn(point.metrics, 'throughput')?.value ?? null,
+    mibPerSecond: throughputOf(point, read + written),
     reads: read > 0,
     writes: written > 0,
     figures,
@@ -125,6 +135,12 @@ export function loadDoneIn(results: readonly StageSummary[]): LoadDone | null {
 
   const all = results.flatMap(({ ops }) => ops).filter(({ op }) => countsInTotals(op))
   return { ops: sum(all, ({ count }) => count), bytes: sum(all, ({ bytes }) => bytes) }
+}
+
+/** The metrics of a row with a neighbour are those of its main load, but the machines have worked for both. */
+function throughputOf({ neighbour, metrics, results }: LoadedPoint, bytes: number): number | null {
+  if (neighbour === null) return readingIn(metrics, 'throughput')?.value ?? null
+  return bytes === 0 ? null : bytes / 2 ** 20 / sum(results, ({ seconds }) => seconds)
 }
 
 /** The limits of entries may leave lanes idle. */

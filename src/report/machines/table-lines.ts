@@ -16,13 +16,13 @@ const BREAKS: readonly (readonly string[])[] = [
   [COLUMNS.readsPerByte.title, COLUMNS.writesPerByte.title, COLUMNS.cpuPerOp.title],
 ]
 
-/** Each block repeats the columns that name the row. `width`: 0 if the terminal doesn't say. */
+/** Each block repeats the columns that name the row. `width`: 0 or infinite if there is no terminal. */
 export function machineTableLines(table: Table, layOut: LayOut, width = 0): string[] {
   if (table.rows.length === 0) return []
 
   const all = [...table.columns.keys()]
   const labels = all.filter((at) => at === 0 || table.columns[at]?.title === 'depth')
-  const room = width || WIDTH_DEFAULT
+  const room = width > 0 && Number.isFinite(width) ? width : WIDTH_DEFAULT
   const fits = (block: readonly number[]): boolean =>
     layOut(partOf(table, block), 0).every((line) => columnsOf(line) <= room)
   const groups = Map.groupBy(all, (at) => BREAKS.findIndex((titles) => titles.includes(table.columns[at]?.title ?? '')))

@@ -47,13 +47,13 @@ describe("the terminal's table", () => {
     expect(await linesOf(await getsWith(null))).toEqual([])
   })
 
-  it.each([0, 100, 80])('cuts no figure in a width of %i', async (width) => {
+  it.each([0, Number.POSITIVE_INFINITY, 100, 80])('cuts no figure in a width of %i', async (width) => {
     const yaml = planWith(['name: get', 'name: put, workload: [{ op: put, size: 1MiB }]'])
     const server = second({ speed: null, disks: [disk('nvme10n1', { reads: 100, writes: 300 })] })
     const dir = await folderWith(yaml, [PREPARE, loadOf('get'), loadOf('put')], { 'store1.rack7.example.com': server })
     const lines = await linesOf(dir, width)
 
-    expect(Math.max(...lines.map(columnsOf))).toBeLessThanOrEqual(width || 100)
+    expect(Math.max(...lines.map(columnsOf))).toBeLessThanOrEqual(width === 80 ? 80 : 100)
     for (const text of ['100 MiB/s', 'store1.rack7.example.com nvme10n1 200 µs', '1.00', '3.00', '20.0 ms'])
       expect(lines.filter((line) => line.startsWith('put')).join('\n')).toContain(text)
   })
