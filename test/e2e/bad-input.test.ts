@@ -239,7 +239,7 @@ distributed:
     const submitter = await strict.submit(swapping(`${strict.folder}/data`, '/nowhere'), ['--wait', '30'])
     expect((await submitter.ended).code).toBe(1)
     const text = submitter.stdout + submitter.stderr
-    expect(text).toMatch(/1 check[\s\S]*Restart it with --allow-exec/)
+    expect(text).toMatch(/Stage check failed: .*Restart it with --allow-exec/)
     expect(text).not.toContain('stage 2 of 5')
   })
 
@@ -248,7 +248,7 @@ distributed:
     await Promise.all([mkdir(folder), mkdir(outside)])
     await writeFile(path.join(outside, 'prepared-00000000.dat'), 'not ours')
     const { code, text } = await run(swapping(folder, outside))
-    expect(text).toMatch(/4 write[\s\S]*This node isn't allowed to use .*Restart it with --allow file:/)
+    expect(text).toMatch(/Stage write failed.*This node isn't allowed to use .*Restart it with --allow file:/)
     expect(code).toBe(1)
     expect(await readdir(outside)).toEqual(['prepared-00000000.dat'])
   })
@@ -273,7 +273,7 @@ distributed:
         // The other agent may be writing its test file at this moment, which takes a page.
         expect(validated.text).toMatch(/(1\.0 MiB|1020\.0 KiB) free, but the plan needs up to 4\.0 MiB/)
         const written = await run(stages, ['--allow', target])
-        expect(written.text).toMatch(/1 listing +[\d.]+ m?s +list/)
+        expect(written.text).toMatch(/^ +listing .* ops\/s/m)
         expect(written.text).toMatch(/ENOSPC|no space/i)
         expect([validated.code, written.code]).toEqual([1, 1])
       } finally {

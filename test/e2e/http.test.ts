@@ -331,7 +331,7 @@ it('`run` keeps the work of all agents for the last scrape, and says if traces w
   expect(await metricsOf(url, OPENMETRICS, '?agents=own')).not.toContain('agent="agent-2"')
   run.kill('SIGINT')
   expect((await run.ended).code).toBe(0)
-  expect(run.stderr).toMatch(/Traces are not exported: .+\n$/)
+  expect(run.stderr).toMatch(/^Traces are not exported: .+$/m)
 })
 
 it('`submit` serves its plan, and so does `submit --attach` after the end', async () => {

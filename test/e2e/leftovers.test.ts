@@ -36,7 +36,7 @@ it.each([[[]], [['--no-cleanup']]])('after Ctrl-C, with %j', async (flags) => {
   run.kill('SIGINT')
   expect((await run.ended).code).toBe(130)
   expect(run.stderr).toContain(`This run has left about ${(await filesOf(cluster)).length} objects (`)
-  expect(run.stderr).toContain(` in ${cluster.target}`)
+  expect(run.stderr).toMatch(new RegExp(` (in|below) ${cluster.target}`))
   await followAdvice(cluster, run)
   expect(await filesOf(cluster)).toEqual([])
 })

@@ -35,8 +35,9 @@ it("the README's three nodes finish their plan without the one that is killed", 
   const env = { ...process.env, PATH: `${path.dirname(process.execPath)}:${process.env.PATH}` }
 
   // `timeout` gives the shell its own process group, so that a failure ends the nodes too.
-  const shell = ['timeout', '280', 'sh', '-ec', `trap '[ $? = 0 ] || kill 0' EXIT\n${script}`]
-  const program = new Program(inTerminal(shell.map(shellWord).join(' ')), { cwd: checkout, env })
+  const file = path.join(cluster.folder, 'demo.sh')
+  writeFileSync(file, `trap '[ $? = 0 ] || kill 0' EXIT\n${script}`)
+  const program = new Program(inTerminal(`timeout 280 sh -e ${shellWord(file)} < /dev/null`), { cwd: checkout, env })
   expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
 
   expect(program.stdout).toContain('The decision logs in the 3 other result folders of this run agree')
@@ -93,7 +94,10 @@ it.each([
     for (const command of commands) {
       const typed = command
         .replace(/^paceline profile \S+/, '$& --time 8s --size 256MiB')
-        .replace(/^paceline load .*/, '$& --duration 1s --count 50')
+        .replace(
+          /^paceline load .*/,
+          (line) => `${line} --duration 1s ${/ put /.test(line) ? '--io-rate 50' : '--count 50'}`,
+        )
         .replace(/\/mnt\/(bench|old|new)/, bench)
         .replace('duration=5s', 'duration=500ms')
         .replace(/\b9464$/, '0')

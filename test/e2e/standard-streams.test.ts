@@ -112,7 +112,7 @@ it('results are shown even if no file can be written', async () => {
   const run = [process.execPath, launcher, 'run', 'plan.yaml', '--agents', '1', '--out', 'tiny']
   // 1 KiB per file is enough for the plan and little else.
   const { code, text } = await throughShell(['bash', '-c', 'ulimit -f 1; exec "$@"', 'bash', ...run], '')
-  expect(text).toMatch(/^Cannot write the results to limited: .*EFBIG.*\[RESULTS_UNWRITABLE\]$/m)
+  expect(text).toMatch(/^Cannot write the results to \w+: .*EFBIG.*\[RESULTS_UNWRITABLE\]$/m)
   expect(text).toMatch(/^ +execute +\S.*\d/m)
   expect(text).toMatch(/^UNFINISHED /m)
   expect(code).toBe('1')
@@ -122,7 +122,7 @@ it('a run whose report cannot be written fails, but shows its results', async ()
   const command = [process.execPath, launcher, 'run', 'plan.yaml', '--agents', '1', '--out', 'limited']
   // 40 KiB per file is enough for everything but the report.
   const { code, text } = await throughShell(['bash', '-c', 'ulimit -f 40; exec "$@"', 'bash', ...command], '')
-  expect(text).toMatch(/^Cannot write the results to limited: .*EFBIG.*\[RESULTS_UNWRITABLE\]$/m)
+  expect(text).toMatch(/^Cannot write the results to \w+: .*EFBIG.*\[RESULTS_UNWRITABLE\]$/m)
   expect(text).toMatch(/^ +execute +\S.*\d/m)
   expect(text).toMatch(/^UNFINISHED /m)
   expect(code).toBe('1')

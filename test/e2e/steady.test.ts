@@ -56,6 +56,6 @@ it('ends the rounds on all peers alike, and tells that an expectation is not met
   expect(submit.stdout).toMatch(/steady after 3 rounds: [\s\S]*✗ settle: expected ops\/s above 1,000,000,000, got /)
   expect(submit.stdout).toMatch(/settle: not checked: put errors below 1 %: 0 %, but the work of \w is missing/)
   // Rounds that were left out aren't problems, although an agent is missing.
-  expect(submit.stdout).not.toContain('settle-round-4')
+  expect(submit.stdout).not.toMatch(/^ +4 .* of 3$/m)
   expect(submit.stderr).toMatch(/\nNOT MET {3}\S+\n$/)
 })
