@@ -16,7 +16,7 @@ const launchers = [
 /** These judge rates or races on hosts of their own or in a crowd of peers, so nothing runs beside them. */
 const alone = [
   'test/hosts/{bad-networks,diagnose}.test.ts',
-  'test/e2e/editions.test.ts',
+  'test/e2e/{editions,servers-and-sysstat}.test.ts',
   'test/clusters/{nfs,smb,storage}.test.ts',
   'test/fio-judge/{drives,lines}.long.test.ts',
 ]
@@ -46,6 +46,7 @@ const slowest = [
   ...['e2e/policies', 'e2e/operator', 'e2e/rolling', 'e2e/failover', 'e2e/other-tools'],
   ...['e2e/readme', 'e2e/package', 'e2e/release', 'e2e/profile', 'e2e/recipes', 'e2e/examples', 'e2e/new-kind'],
   ...['e2e/load', 'e2e/load-data', 'ci/binaries.long', 'io/native/native-lanes.long', 'e2e/kill'],
+  'e2e/server-figures',
   ...['released/results/summaries.long', 'results/folder/formats.long'],
   ...['explanations/peaks.long', 'explanations/fixed-rates.long', 'explanations/client.long'],
   ...['e2e/before-each', 'explanations/jobs.long'],
