@@ -32,7 +32,9 @@ export function missedThroughput(
   { amount, unit, unitBytes }: ByteRate,
   bytesPerSecond: number,
 ): { moved: number; wanted: number; unit: string } {
-  return { moved: Number((bytesPerSecond / unitBytes).toPrecision(3)), wanted: Number(amount.toPrecision(7)), unit }
+  const exact = bytesPerSecond / unitBytes
+  const [moved, wanted] = keptApart([exact, amount], [Number(exact.toPrecision(3)), Number(amount.toPrecision(7))])
+  return { moved, wanted, unit }
 }
 
 /**
@@ -41,8 +43,25 @@ export function missedThroughput(
  */
 export function missedOps(reached: number, planned: number): { reached: number; planned: number } {
   const whole = Math.round(reached)
-  return {
-    reached: whole < planned ? whole : Number(reached.toPrecision(3)),
-    planned: planned < 100 ? Number(planned.toPrecision(3)) : Math.round(planned),
+  const rounded = keptApart(
+    [reached, planned],
+    [
+      whole < planned ? whole : Number(reached.toPrecision(3)),
+      planned < 100 ? Number(planned.toPrecision(3)) : Math.round(planned),
+    ],
+  )
+  return { reached: rounded[0], planned: rounded[1] }
+}
+
+type RatePair = readonly [reached: number, planned: number]
+
+const DECIMALS_MAX = 9
+
+/** Returns the rounded rates. If they would hide that the rate was missed, as in "100 of 100", both get as many decimals as show it. */
+function keptApart([reached, planned]: RatePair, rounded: RatePair): RatePair {
+  let shown = rounded
+  for (let decimals = 1; reached < planned && shown[0] >= shown[1] && decimals <= DECIMALS_MAX; decimals++) {
+    shown = [Number(reached.toFixed(decimals)), Number(planned.toFixed(decimals))]
   }
+  return shown
 }
