@@ -11,7 +11,6 @@ import { diskCountersOf } from '../../shared/system/disk-counters.ts'
 import { SILENCE_MS, Stillness } from '../../work/progress.ts'
 import { sleep } from './clock.ts'
 
-const PLACES_MAX = 32
 const LOOK_MS = 200
 /** How often a mount must answer while something works on it, ms. */
 const ASK_MS = 500
@@ -20,7 +19,7 @@ const ASK_MS = 500
 const open = new Map<string, Promise<void>>()
 
 /**
- * Waits until the file system of each URI, up to PLACES_MAX of them, answers a statfs, without blocking this thread. An error is an answer.
+ * Waits until the file system of each URI answers a statfs, without blocking this thread. An error is an answer.
  * Ignores URIs that aren't files. Throws IoError NOT_REACHABLE after `ms` without an answer. `hasDisk`: a local disk must also be idle or
  * finish a request.
  */
@@ -30,7 +29,8 @@ export async function untilAnswering(
   signal?: AbortSignal,
   hasDisk = false,
 ): Promise<void> {
-  for (const uri of [...new Set(uris)].slice(0, PLACES_MAX)) {
+  const seenDisks = new Set<number>()
+  for (const uri of new Set(uris)) {
     const place = localPath(uri)
     if (place === null) continue
     const question = open.get(place) ?? ask(place).finally(() => open.delete(place))
@@ -38,7 +38,7 @@ export async function untilAnswering(
     const answered = new AbortController()
     const waiting = signal === undefined ? answered.signal : AbortSignal.any([answered.signal, signal])
     try {
-      const answer = hasDisk ? question.then(() => untilDiskMoves(place, waiting)) : question
+      const answer = hasDisk ? question.then(() => untilDiskMoves(place, seenDisks, waiting)) : question
       await Promise.race([answer, giveUp(uri, ms, waiting)])
     } finally {
       answered.abort()
@@ -109,12 +109,18 @@ async function ask(place: string): Promise<void> {
   }
 }
 
-/** A local file system answers statfs from memory. Its disk is alive if it has no request, or finishes one. */
-async function untilDiskMoves(place: string, signal: AbortSignal): Promise<void> {
+/**
+ * A local file system answers statfs from memory. Its disk is alive if it has no request, or finishes one. A look at a busy disk takes
+ * LOOK_MS, so it skips the devices in `seenDisks`, and adds its own.
+ */
+async function untilDiskMoves(place: string, seenDisks: Set<number>, signal: AbortSignal): Promise<void> {
   const found = await stat(place).catch(() => null)
-  if (found === null) return place === '/' ? undefined : await untilDiskMoves(path.dirname(place), signal)
+  if (found === null) return place === '/' ? undefined : await untilDiskMoves(path.dirname(place), seenDisks, signal)
 
   const device = found.isBlockDevice() ? found.rdev : found.dev
+  if (seenDisks.has(device)) return
+  seenDisks.add(device)
+
   const before = await diskCountersOf(device)
   for (let seen = before; seen.waiting > 0 && seen.finished === before.finished; seen = await diskCountersOf(device)) {
     await sleep(LOOK_MS, signal)
