@@ -8,14 +8,11 @@ import { type Damage, damageOf } from '../../../work/inventory/damage.ts'
 import type { ObjectRange } from '../../../work/inventory/inventory.ts'
 import { effectsIn, inventoryAfter, type Viewer } from '../objects-so-far.ts'
 
-/** Agents with other places have inventories of their own. This many of them are played. */
+/** Agents with other places have inventories of their own. This many of them are simulated, because 1,000 can take half a minute. */
 const VIEWERS_MAX = 16
 
 function viewersOf(plan: Plan, { agents }: RunSummary): Viewer[] {
-  return plan
-    .alike(agents)
-    .slice(0, VIEWERS_MAX)
-    .map(([agent = '']) => ({ agent, agents }))
+  return plan.alike(agents).map(([agent = '']) => ({ agent, agents }))
 }
 
 /**
@@ -36,7 +33,8 @@ export function damagesOf(plan: Plan, run: RunSummary): Damage[] {
   const released = run.stages.filter(({ sequence }) => !interrupted.includes(sequence))
   const removals = { seen: removalsSeen(run), taken: null }
 
-  return viewersOf(plan, run).map((viewer) => {
+  const viewers = viewersOf(plan, run).slice(0, VIEWERS_MAX)
+  return viewers.map((viewer) => {
     // Only the agents know how far a timed delete has come.
     const known = inventoryAfter(plan, released, viewer)
     const ranges = known.lots.map(
@@ -47,13 +45,14 @@ export function damagesOf(plan: Plan, run: RunSummary): Damage[] {
   })
 }
 
-/** Returns the sentences that announce which objects a resume will first delete or prepare again; none if nothing has to be restored. */
+/** Returns the sentences that announce which objects a resume will first delete or prepare again; none if it knows that nothing has to be restored. */
 export function describeRestoring(plan: Plan, run: RunSummary, { mayHaveGoneOn }: EndedAttempt): string[] {
   const interrupted = interruptedIn(run)
   const next = Math.max(...interrupted) + 1
   const sequences = mayHaveGoneOn && next <= plan.stages.length ? [...interrupted, next] : interrupted
 
-  const puts = viewersOf(plan, run)
+  const viewers = viewersOf(plan, run)
+  const puts = viewers
     .flatMap((viewer) => sequences.map((sequence) => effectsIn(plan, sequence, viewer).effects))
     .flatMap(({ loads, scripts, owns }) => ((loads ?? scripts) === undefined ? [] : (owns?.putUris ?? [])))
     .filter(isStored)
@@ -67,5 +66,9 @@ export function describeRestoring(plan: Plan, run: RunSummary, { mayHaveGoneOn }
     removed.length > 0 && `prepares again what the interrupted stage has deleted or damaged in ${placesText(removed)}`,
     short.length > 0 && `prepares again any files that the unclean end has left short in ${placesText(short)}`,
   ].filter((deed) => deed !== false)
-  return deeds.length === 0 ? [] : [`First it restores the objects, unmeasured: it ${deeds.join(', and ')}.`]
+  const known = deeds.length === 0 ? [] : [`First it restores the objects, unmeasured: it ${deeds.join(', and ')}.`]
+  if (viewers.length <= VIEWERS_MAX) return known
+
+  const checked = `This command has checked the prepared objects of only ${VIEWERS_MAX} of the ${viewers.length} groups of agents with their own paths`
+  return [...known, `${checked}. The other agents check theirs, and restore them or refuse the resume.`]
 }
