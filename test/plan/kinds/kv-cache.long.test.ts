@@ -41,6 +41,22 @@ async function replay(text: string, keys: string, names = ['a'], target = `file:
   return { ...stage, next, sum, folder: `${target.slice('file://'.length)}kv-cache` }
 }
 
+describe('the tiers of a CSV trace', () => {
+  const csvOf = (...rows: string[]): string =>
+    [CSV.split('\n')[0], ...rows.map((row, at) => `0.00${at},${row}`), ''].join('\n')
+
+  it('send every line of Tier-2 to the storage, also the read of an eviction', async () => {
+    const { sum, results } = await replay(csvOf('Write,500,Tier-2,k,Prefill', 'Read,500,Tier-2,k,Evict'), 'speed: max')
+    expect([sum('put', 'count'), sum('get', 'count')]).toEqual([1, 1])
+    expect(results[0]?.warnings.join()).not.toContain('no operation')
+  })
+
+  it('get a warning if they leave nothing for the storage', async () => {
+    const { results } = await replay(csvOf('Write,500,Tier-1,k,Prefill', 'Read,500,Tier-1,k,Decode'), 'speed: max')
+    expect(results[0]?.diagnostics).toContainEqual({ code: 'TRACE_ALL_IN_MEMORY', values: {} })
+  })
+})
+
 it.each([[['a']], [['a', 'b', 'c']]])(
   'puts new blocks, reads those that left the memory, and cleans up, on %j',
   async (names) => {

@@ -7,6 +7,7 @@ import { IoError } from '../../../shared/io-errors.ts'
 import type { KvCacheSpec } from '../../../work/kinds/kv-cache/data.ts'
 import { laneTag } from '../../../work/objects/collections.ts'
 import { OPS } from '../../../work/operations.ts'
+import { causeOf } from '../../../work/results/causes.ts'
 import { editionBits, isUnderWay } from '../../../work/results/editions.ts'
 import type { ExecuteWork, StageContext } from '../../../work/types.ts'
 import { forEachInSlices } from '../../engine/listings/listing.ts'
@@ -57,6 +58,7 @@ export async function scriptOfTrace(work: ExecuteWork, trace: KvTrace, context: 
   const isOwn = (request: KvRequest): boolean => route(request) % context.agents.length === context.agentIndex
   await forEachInSlices(trace.requests, (request) => cache.serve(request, isOwn(request)), REQUESTS_AT_ONCE)
   const warnings = [...trace.warnings]
+  if (cache.all.every((size) => size === -1)) warnings.push(causeOf('TRACE_ALL_IN_MEMORY', {}))
   const bytes = (work.sharing === 'isolated' ? cache.own : cache.all).reduce((sum, size) => sum + Math.max(0, size), 0)
   warnings.push(...checkSpaceIn(spec.folders, bytes))
   const log = { ...(await ownLog(cache.rows, spec.folders)), warnings }
@@ -122,7 +124,8 @@ class Cache {
   serve({ at, blocks, access }: KvRequest, isOwn: boolean): void {
     const followsTrace = access !== undefined && this.#spec.memoryBlocks === null
     const isAsked = access?.isEviction !== true
-    if (!isAsked && !(followsTrace && access.isWrite)) return
+    // An eviction that reads from memory is no hit.
+    if (!isAsked && !(followsTrace && (access.isWrite || access.isOnStorage))) return
     const bytes = access?.bytes ?? this.#spec.blockBytes
     const gets: number[] = []
     for (const block of blocks) {

@@ -35,6 +35,11 @@ export const kvCacheResult = {
 }
 
 export const kvCacheCauses = {
+  TRACE_ALL_IN_MEMORY: {
+    severity: 'warning',
+    text: 'The storage got no operation, because no line of the trace uses Tier-2',
+    advice: 'Use a trace whose cache outgrows its memory, or set cache_blocks',
+  },
   TRACE_ENDS_EARLY: {
     severity: 'warning',
     effect: 'degraded',
