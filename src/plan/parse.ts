@@ -9,6 +9,7 @@ import { type LeftBehind, leftBehindSchema } from '../work/kinds/table.ts'
 import { onlySilence } from '../work/progress.ts'
 import type { ErrorLimitSpec, RetrySpec, SharingMode } from '../work/types.ts'
 import { checkBuckets } from './buckets.ts'
+import { noteCuts } from './cuts.ts'
 import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
 import { foldersAmong, pathsOfAgent } from './keys/full-paths.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
@@ -78,6 +79,7 @@ export function parsePlan(
   source.finish()
   noteUnusedThreads(source, written, stages, schedule)
   noteEqualShifts(source, context, stages, schedule)
+  noteCuts(source, context, stages, schedule)
   const verifies = mustVerify(context, stages, all)
   if (verifies) noteNothingToVerify(source, context, stages, schedule)
   if (skipped.length > 0) setKey(source, 'skip', `[${skip.join(', ')}]`)

@@ -39,6 +39,8 @@ export interface ServiceTraits extends Traits {
   readonly credentials: string
   /** The smallest `part_size` that any of the service's interfaces accepts, bytes. */
   readonly partBytesMin: number
+  /** The most parts of one object. Missing if one of the service's interfaces has no limit. */
+  readonly partsMax?: number
   /** The largest object that is uploaded in one request, bytes. Default: that of S3. */
   readonly putBytesMax?: number
   /** The most names on a page of a listing. */
@@ -67,6 +69,7 @@ export const SERVICES = {
     endpointVariable: 'AWS_ENDPOINT_URL',
     credentials: 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile in ~/.aws',
     partBytesMin: 5 * 2 ** 20,
+    partsMax: 10_000,
     pageSizeMax: 1000,
     copyBytesMax: 5 * 2 ** 30,
     caveats: {
@@ -92,6 +95,7 @@ export const SERVICES = {
     endpointVariable: 'AZURE_STORAGE_ENDPOINT',
     credentials: 'AZURE_STORAGE_CONNECTION_STRING, AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN or Entra ID',
     partBytesMin: 1,
+    partsMax: 50_000,
     putBytesMax: AZURE_PUT_BYTES_MAX,
     pageSizeMax: 5000,
     caveats: {},

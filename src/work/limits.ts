@@ -75,7 +75,6 @@ export const S3_ATTEMPTS_MAX = 10
 /** Limits of S3: the largest object in one request, the smallest part except for the last one, the parts of one upload. */
 export const S3_SINGLE_PUT_BYTES_MAX = 5 * 1024 * 1024 * 1024
 export const S3_PART_BYTES_MIN = 5 * 1024 * 1024
-export const S3_PARTS_MAX = 10_000
 
 /** Objects in one page of a listing, the maximum of S3. */
 export const S3_PAGE_ENTRIES = 1000

@@ -30,7 +30,9 @@ describe.each(['/mnt/x', 's3://bucket', '/dev/none', '/mnt/x /mnt/y', 's3://one 
       for (let seed = from; seed < until; seed++) {
         const line = await workingLine(`${target} ${anyWords(seed).join(' ')}`)
         const plan = await planOf(line)
-        expect(plan.notices, line).toEqual([])
+        // A random line may have a rate that is too low for its duration.
+        const notes = plan.notices.filter(({ message }) => !message.includes('is due less than once'))
+        expect(notes, line).toEqual([])
         expect(intervalsOf(plan), line).toEqual([line.includes('--interval') ? 200 : 1000])
       }
     }

@@ -3,12 +3,12 @@
 import { listSchemes, schemesWith, supports } from '../../shared/schemes.ts'
 import { devicePath, isBlockDevice } from '../../shared/system/paths.ts'
 import { isRemote } from '../../shared/uri.ts'
-import { dedupRatio } from '../../work/contents/repeats.ts'
 import { NEIGHBOUR_LANES, NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
-import { meanBytes, treeFiles } from '../../work/objects/amounts.ts'
+import { treeFiles } from '../../work/objects/amounts.ts'
 import { markDevice } from '../../work/objects/raw-devices.ts'
 import { OPERATIONS, type OpName } from '../../work/operations.ts'
 import type { DataSpec, DeviceRegion, ObjectSet, SizeSpec, TreeSpec, WorkloadOp } from '../../work/types.ts'
+import { noteOtherContents } from './content-notes.ts'
 import { checkTenant, entryOptionsOf, noteCaveat, servicesIn } from './object-storage.ts'
 import type { AgentPlace, Place } from './places.ts'
 import {
@@ -114,7 +114,8 @@ function readTree(
     spread: first?.spread ?? null,
     credentials: first?.credentials,
   }
-  if (dedup_factor !== undefined || file_size !== undefined) noteFewCopies(source, path, tree.size, tree.data)
+  if ((dedup_factor ?? compress_factor ?? file_size) !== undefined)
+    noteOtherContents(source, path, tree.size, tree.data)
   return tree
 }
 
@@ -127,7 +128,7 @@ function readObjects(source: PlanSource, written: WrittenObjects, path: Path, pr
     source.problem([...path, 'reserve'], ': needs fill: none, because filled files have their blocks already')
   }
   const size = sizeOf(source, written, path) ?? sizeDefault
-  noteFewCopies(source, path, size, dataOf(written))
+  noteOtherContents(source, path, size, dataOf(written))
   return {
     baseUri: written.base_uri ?? null,
     credentials: written.credentials,
@@ -237,7 +238,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
   const lacksSize = op === 'put' && size === null
   const needsSize = lacksSize && hasSizeSteps(source.value)
   if (lacksSize && !needsSize) source.problem(path, 'is a put and needs object_size or size_spec')
-  if (size !== null) noteFewCopies(source, path, size, dataOf(written))
+  if (size !== null) noteOtherContents(source, path, size, dataOf(written))
   return [
     {
       path: written.path,
@@ -320,19 +321,6 @@ function regionOf(source: PlanSource, { op, offset = 0, size }: WrittenOp, path:
 
 function dataOf({ fill, dedup_factor, compress_factor }: WrittenOp | WrittenObjects): DataSpec {
   return { fill: fill === 'zero' ? 'zero' : 'random', dedupFactor: dedup_factor, compressFactor: compress_factor }
-}
-
-/** An object repeats its own pages, so a small one can't reach a high dedup_factor. */
-function noteFewCopies(source: PlanSource, path: Path, size: SizeSpec, { fill, dedupFactor }: DataSpec): void {
-  const bytes = meanBytes({ size })
-  const ratio = dedupRatio(bytes, dedupFactor)
-  if (fill === 'zero' || ratio >= 0.9 * dedupFactor) return
-  const objects = `objects of ${size.kind === 'fixed' ? '' : 'about '}${Math.round(bytes)} bytes`
-  const advice = `an object only repeats its own pages of 4 KiB, so use a multiple of ${4 * dedupFactor} KiB`
-  source.notice(
-    path,
-    `: with dedup_factor ${dedupFactor}, ${objects} reach only ${Number(ratio.toFixed(1))}; ${advice}`,
-  )
 }
 
 /** Reads any of the keys for sizes; null if there is none. */

@@ -186,7 +186,7 @@ function bucketsOfPuts(work: ExecuteWork): number {
 }
 
 /** A block is transferred in one system call, up to this size. */
-const TRANSFER_BYTES_MAX = 64 * CHUNK_BYTES
+export const TRANSFER_BYTES_MAX = 64 * CHUNK_BYTES
 
 /** Returns the most bytes that a lane transfers in one system call: the stage's largest block in whole pages, from 1 to 64 MiB. */
 export function transferBytes(work: LaneWork): number {

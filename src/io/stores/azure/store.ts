@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { codeOf, IoError } from '../../../shared/io-errors.ts'
-import { AZURE_PUT_BYTES_MAX } from '../../../shared/schemes.ts'
+import { AZURE_PUT_BYTES_MAX, SERVICES } from '../../../shared/schemes.ts'
 import { PAGE_BYTES, S3_PAGE_ENTRIES } from '../../../work/limits.ts'
 import type { Owned } from '../../../work/objects/ownership.ts'
 import type { OpOptions } from '../../../work/types.ts'
@@ -18,7 +18,13 @@ import { decodeEntities, decodeUrl, markersCalled, pagesOf, tagSet, textOf } fro
 import type { Call, ObjectRef } from '../types.ts'
 import { parsePlace } from './settings.ts'
 
-const BLOCKS = { wholeMax: AZURE_PUT_BYTES_MAX, usual: 8 * 2 ** 20, smallest: 1, unit: PAGE_BYTES, countMax: 50_000 }
+const BLOCKS = {
+  wholeMax: AZURE_PUT_BYTES_MAX,
+  usual: 8 * 2 ** 20,
+  smallest: 1,
+  unit: PAGE_BYTES,
+  countMax: SERVICES.az.partsMax,
+}
 const XML = '<?xml version="1.0" encoding="utf-8"?>'
 /** How often a copy that continues on the server is looked at, ms. */
 const COPY_LOOK_MS = 100

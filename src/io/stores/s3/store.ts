@@ -2,7 +2,8 @@
 
 import { hash } from 'node:crypto'
 import { codeOf } from '../../../shared/io-errors.ts'
-import { PAGE_BYTES, S3_PART_BYTES_MIN, S3_PARTS_MAX, S3_SINGLE_PUT_BYTES_MAX } from '../../../work/limits.ts'
+import { SERVICES } from '../../../shared/schemes.ts'
+import { PAGE_BYTES, S3_PART_BYTES_MIN, S3_SINGLE_PUT_BYTES_MAX } from '../../../work/limits.ts'
 import type { Owned } from '../../../work/objects/ownership.ts'
 import type { AgentCause } from '../../../work/results/causes.ts'
 import type { OpOptions } from '../../../work/types.ts'
@@ -24,7 +25,7 @@ const PARTS = {
   usual: S3_PART_BYTES_MIN,
   smallest: S3_PART_BYTES_MIN,
   unit: PAGE_BYTES,
-  countMax: S3_PARTS_MAX,
+  countMax: SERVICES.s3.partsMax,
 }
 const NAMESPACE = 'xmlns="http://s3.amazonaws.com/doc/2006-03-01/"'
 const ENCRYPTIONS = { 'sse-s3': 'AES256', 'sse-kms': 'aws:kms', 'sse-c': undefined } as const

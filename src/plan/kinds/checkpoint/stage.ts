@@ -7,13 +7,14 @@ import type { CheckpointSpec } from '../../../work/kinds/checkpoint/data.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
 import { limitsOfUnmeasuredWork, onlySilence } from '../../../work/progress.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
+import { largerParts } from '../../language/part-size.ts'
 import type { Place } from '../../language/places.ts'
 import { lanesMax } from '../../language/schema-storage.ts'
 import { count, duration, oneOf, path, size } from '../../language/schema-values.ts'
-import { expandOps, type OpTemplate } from '../../language/storage.ts'
+import { expandOps, isRelative, type OpTemplate } from '../../language/storage.ts'
 import { depthsOfUploads } from '../execute/depths.ts'
 import { expectOf, threads, workloadOps } from '../keys.ts'
-import { type Scene, type StagePart, stageKind } from '../kind.ts'
+import { type Reading, type Scene, type StagePart, stageKind } from '../kind.ts'
 import { slowSeconds } from '../slow-storage.ts'
 import { agentsIn, noteMissingTarget, opIn, threadsOf, workloadOf } from '../work.ts'
 
@@ -68,6 +69,7 @@ export const checkpoint = stageKind({
     noteMissingTarget(at, 'relative paths', [written.path])
     const bytes = written.size ?? (model?.parameters ?? 0) * bytesPerParameter
     const ranks = written.ranks ?? model?.ranks ?? null
+    notePartSize(written.path, bytes, ranks, at)
     const ops = [opIn(written.path, 'put', bytes), opIn(written.path, 'get', bytes)]
     const parts = ops.map((op): StagePart<ExecuteWork> => {
       const isWrite = op.op.op === 'put'
@@ -119,6 +121,13 @@ export const checkpoint = stageKind({
     }),
   }),
 })
+
+/** Without `ranks`, the size of each object depends on the number of agents, which isn't known yet. */
+function notePartSize(path: string, bytes: number, ranks: number | null, { source, plan, name }: Reading): void {
+  const uri = isRelative(path) ? plan.target : path
+  const cut = ranks === null || uri === null ? null : largerParts([uri], bytes / ranks, plan.settings.store?.partBytes)
+  if (cut !== null) source.notice([], `in stage "${name}", ${cut}`)
+}
 
 /** Builds one agent's work for writing or reading one checkpoint, with a lane for each of its ranks. Any error fails the stage. */
 function workOf(on: Scene, op: OpTemplate, spec: CheckpointSpec, timeoutMs: number | null): ExecuteWork {

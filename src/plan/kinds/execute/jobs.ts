@@ -76,6 +76,27 @@ export function checkJobs(written: WrittenJobs, ops: readonly OpTemplate[], at: 
   } else if (Math.max(...jobs) * Math.max(...depths) > DEPTH_MAX) {
     refuse('depth', `jobs times depth can be at most ${DEPTH_MAX}`)
   }
+
+  // The steps of `concurrency: auto` are only known during the run.
+  if (typeof written.steps?.concurrency === 'string') return
+  const cut = depths.length === 0 ? fewerJobs(jobs, lanes) : lowerDepth(depths, lanes)
+  if (cut !== null) source.notice([], `in stage "${at.name}", ${cut}`)
+}
+
+/** Null if each step has a lane for each job, or if no step has, which is refused. */
+function fewerJobs(jobs: readonly number[], lanes: readonly number[]): string | null {
+  const [wanted, fewest] = [Math.max(...jobs), Math.min(...lanes)]
+  if (fewest >= wanted || Math.max(...lanes) < wanted) return null
+  return `each job needs a lane, so the step with concurrency ${fewest} has ${plural(fewest, 'job')}, not ${wanted}`
+}
+
+function lowerDepth(depths: readonly number[], lanes: readonly number[]): string | null {
+  for (const depth of depths) {
+    const odd = lanes.find((count) => count % depth !== 0)
+    if (odd !== undefined)
+      return `concurrency ${odd} isn't a multiple of depth ${depth}, so some jobs get a lower depth`
+  }
+  return null
 }
 
 function filesFault(ops: readonly OpTemplate[], hasEpochs: boolean): string | null {

@@ -7,6 +7,7 @@ import { devicePath, withoutDeviceSlash } from '../../../shared/system/paths.ts'
 import { isRemote } from '../../../shared/uri.ts'
 import { INTEGRITY_LANES_MAX, type IntegrityWork, SECTOR_BYTES } from '../../../work/kinds/integrity/data.ts'
 import { integrityFolder } from '../../../work/kinds/integrity/folder.ts'
+import { hotLanes } from '../../../work/kinds/integrity/ledger.ts'
 import { isFixedRate, opsPerSecondAt } from '../../../work/rates.ts'
 import { checkUploads, requestKeys } from '../../language/object-storage.ts'
 import { ioRate } from '../../language/schema-storage.ts'
@@ -69,6 +70,7 @@ export const integrity = stageKind({
   read(written, at) {
     checkTargets(written, at)
     checkParts(written, at)
+    noteFewWriters(written, at)
     const durationMs = written.duration ?? at.plan.durationMs
     // An agent whose storage hangs ends late, and the audit needs its ledger.
     const part = (phase: IntegrityWork['phase']): StagePart<IntegrityWork> => ({
@@ -191,6 +193,14 @@ function checkParts({ part_size, size }: Written<typeof keys>, { source, keys: o
   // It refuses parts that are too small for the service.
   checkUploads(source, { part_size }, own)
   if (part_size >= size) source.noEffect([...own, 'part_size'], 'has no effect: make size larger than part_size')
+}
+
+function noteFewWriters({ objects, concurrency }: Written<typeof keys>, { source, keys: own }: Reading): void {
+  const writers = hotLanes(objects, concurrency)
+  if (writers >= Math.ceil(concurrency / 2)) return
+
+  const what = `each writing lane needs its own object, so only ${writers} of the ${concurrency} lanes will write, not half`
+  source.notice([...own, 'objects'], `: ${what}`)
 }
 
 function checkTargets(written: Written<typeof keys>, { source, plan, name, path, keys: own }: Reading): void {
