@@ -68,6 +68,18 @@ describe.skipIf(!hasFio)('a fio stage', () => {
     }
   })
 
+  it('has a row in the last table for each of its different loads', async () => {
+    await using cluster = await threePeers()
+    const job = '[global] size=1m rate_iops=20 time_based runtime=1 [a] bs=4k [b] bs=4k [log] bs=64k rw=write'
+    const client = await cluster.submit(`stages: [{ name: j, type: fio, job: "${job.replaceAll(' ', '\\n')}" }]`, [
+      '--agents',
+      '3',
+    ])
+
+    expect(await client.ended, client.stderr).toMatchObject({ code: 0 })
+    expect(client.stdout).toMatch(/j: a\+b +4 KiB x 2 .*\n +j: log +64 KiB x 1 /)
+  })
+
   it('is out of step if its delay differs between the peers', async () => {
     await using cluster = await threePeers()
     const job = '[read]\\nioengine=null\\nsize=1m\\nrate_iops=100\\ntime_based\\nruntime=1\\nstartdelay=${DELAY}'

@@ -82,10 +82,13 @@ function fromLastFolder(uri: string): string[] {
   return parts.slice(wildcardAt === -1 ? -2 : wildcardAt - 1)
 }
 
-/** Returns different names for the first LOADS_MAX loads. */
 function namesOf(loads: readonly Load[], work: ExecuteWork): string[] {
-  const first = loads.slice(0, LOADS_MAX)
-  const plain = first.map((load) => shortened(plainNameOf(load, work)))
+  return distinctLoadNames(loads.map((load) => plainNameOf(load, work)))
+}
+
+/** Returns different names for the first LOADS_MAX loads, each short enough for the results. */
+export function distinctLoadNames(wanted: readonly string[]): string[] {
+  const plain = wanted.slice(0, LOADS_MAX).map(shortened)
   const isTaken = (name: string, at: number): boolean =>
     name === OTHER_LOADS || plain.some((other, otherAt) => other === name && otherAt !== at)
   return plain.map((name, at) => (isTaken(name, at) ? `${name} (load ${at + 1})` : name))

@@ -15,6 +15,7 @@ import { now } from '../../system/clock.ts'
 import { StallMeter } from '../../system/stalls.ts'
 import { depthOf } from './depth.ts'
 import { classOfJob, etaOf, FioSamples, latenciesOf, notesOf, opsOf, statsOf, totalsOf } from './figures.ts'
+import { loadsOf } from './loads.ts'
 import { originIn } from './origins.ts'
 import type { FioDocument } from './output.ts'
 import { FioPauses } from './pauses.ts'
@@ -194,7 +195,13 @@ function measured(result: StageResult, end: FioEnd, { sections, meters }: Metere
   const ended = { ...result, ...metered, exitCode, output: messages.join('\n') }
   if (document === null) return ended
   const spans = spansOf(document, sections, end.departures, result.endedAt - result.startedAt)
-  const stats = document.jobs.flatMap((job) => statsOf(job, spans?.find((span) => span.job === job)?.ms, bits))
+  const loads = loadsOf(sections, document)
+  const stats = document.jobs.flatMap((job) => {
+    const load = loads.find(({ jobs }) => jobs.includes(job))?.name
+    const own = statsOf(job, spans?.find((span) => span.job === job)?.ms, bits)
+    return load === undefined ? own : own.map((one) => ({ ...one, load }))
+  })
+  const lanesOfLoads = loads.map(({ name, lanes }) => ({ name, lanes, latencyFrom: ended.measuring.latencyFrom }))
   const failures = stats.flatMap(({ op, job, errors }) => {
     if (errors === 0) return []
     const reason = `fio job ${job}: ${reasonIn(messages)}`.slice(0, 500)
@@ -214,7 +221,11 @@ function measured(result: StageResult, end: FioEnd, { sections, meters }: Metere
     ...ended,
     stats,
     failures,
-    measuring: { ...ended.measuring, lanes: depthOf(sections, document) },
+    measuring: {
+      ...ended.measuring,
+      lanes: depthOf(sections, document),
+      ...(loads.length > 0 && { loads: lanesOfLoads }),
+    },
     // Without spans, sections may have taken turns, and only the whole time is sure not to overstate the rates.
     seconds: spans === null || spans.length === 0 ? result.seconds : secondsOfSpans(spans),
     ...(traffic ? { traffic } : {}),
