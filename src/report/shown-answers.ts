@@ -328,9 +328,12 @@ function repeatLines(part: ChartedPart, headline: Reading | undefined): TonedTex
 
   const loads = metricOf(headline?.name ?? '')?.ofOp === undefined ? [] : loadsApart(chosen)
   if (loads.length === 0) return [...lines, ...rangeLines(chosen, headline)]
-  const ranges = loads.flatMap(({ name, point }) =>
-    rangeLines(point, headlineOfLoad(part, point)).map(({ text }) => ({ text: `${name}: ${text}` })),
-  )
+  const ranges = loads.flatMap(({ name, point }) => {
+    const own = headlineOfLoad(part, point)
+    // The row of a load may have several latencies.
+    const figure = own?.unit === 'us' ? ` ${metricOf(own.name)?.title ?? own.name}` : ''
+    return rangeLines(point, own).map(({ text }) => ({ text: `${name}${figure}: ${text}` }))
+  })
   return [...lines, ...ranges]
 }
 

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../src/criteria/mod.ts'
 import { describedOutline, parsePlan } from '../../src/plan/mod.ts'
+import { measuredSteps } from '../../src/report/compare/table/steps.ts'
 import { compareMany, judge, measuredRun, overviewOf, renderPhases, renderTable } from '../../src/report/mod.ts'
 import { loadsInWords } from '../../src/report/study/sweeps.ts'
 import { withLoads } from '../../src/results/folder/plan-outline.ts'
@@ -83,6 +84,30 @@ describe('a load beside a neighbour', () => {
 
     expect(rowsOf(summary)[0]?.[2]).toBe('20 ops/s')
     expect(notesOf(summary).flat()).toContain('shop: median of 3 runs, from 10 to 30 ops/s')
+  })
+
+  it('names the latency whose range it gives', () => {
+    const runs = [100, 300].map((ms) => workOf([{ ...SHOP, ms }, BACKUP]))
+    const summary = summaryOf(planWith(ENTRIES, 'duration: 1s, repeat: 2, expect: { p99_below: 1s }'), runs)
+
+    expect(notesOf(summary).flat()).toContain('shop p99: median of 2 runs, from 100 ms to 300 ms')
+  })
+
+  it('has neither the operations nor the lanes of a neighbour in a comparison or its CSV file', () => {
+    const yaml = planWith([
+      "{ name: shop, op: get, path: 'shop/*' }",
+      '{ neighbour: true, op: put, path: b/, size: 1KiB }',
+    ])
+    const work = workOf([SHOP, { ...BACKUP, name: 'neighbour' }])
+    const stats = work.result?.stats?.map((one) => (one.job === 'shop' ? one : { ...one, op: 'put' as const })) ?? []
+    const steps = measuredSteps(summaryOf(yaml, [{ ...work, result: { ...work.result, stats } }]), [])
+
+    expect(steps[0]).toMatchObject({ entry: null, concurrency: 8 })
+    expect(steps.map(({ entry, operations }) => `${entry} ${[...operations.keys()]}`).sort()).toEqual([
+      'neighbour put',
+      'null get',
+      'shop get',
+    ])
   })
 
   it('is not blamed for the failures of the other', () => {
@@ -175,6 +200,17 @@ describe('the depth of a load', () => {
       [40, 40],
       [160, 160],
     ])
+  })
+
+  it("doesn't make a comparison warn about the rows of single targets", () => {
+    const named = onTargets(2).map((entry, at) => entry.replace('{', `{ name: b${at},`))
+    const stats = ['b0', 'b1'].map((job) => ({ ...statsOf('get', Array(10).fill(MS)), job, seconds: 1 }))
+    const two = summaryOf(planWith(named), [{ seconds: 1, result: { stats } }])
+    const one = summaryOf(planWith(onTargets(1)), [gets(10)])
+    const { table, warnings } = compareMany([labelled('one', one), labelled('two', two)])
+
+    expect(JSON.stringify(table)).toContain('b1')
+    expect(warnings.join()).not.toContain('only in')
   })
 
   it('comes from the plan of an older folder, which so still serves as a baseline', () => {

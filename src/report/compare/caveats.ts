@@ -99,7 +99,10 @@ function unmatched({ columns, rows }: Grid, all: readonly MatchedStep[], names: 
 
   for (const [step, own] of Map.groupBy(rows.filter(isMeasured), (row) => row.step)) {
     const having = columns.filter((_, at) => own.some(({ cells }) => cells[at]))
-    if (having.length < columns.length) steps.push({ name: step.name, where: whose(having) || 'runs that failed' })
+    // The rows of single targets only break a total down, and the first sentence says if the numbers of targets differ.
+    const isOfTarget = step.newest.entry !== null && step.newest.load.targets !== undefined
+    if (having.length < columns.length && !isOfTarget)
+      steps.push({ name: step.name, where: whose(having) || 'runs that failed' })
 
     const inPart = having.filter((column) => countedRuns(column.runs).some((run) => dropping.get(column)?.(run, step)))
     if (inPart.length > 0) steps.push({ name: step.name, where: `some runs of ${whose(inPart)}` })

@@ -25,7 +25,7 @@ const UNKNOWN: Cell = { text: '-' }
 
 const COLUMNS: readonly Column[] = [
   { title: 'phase', isText: true },
-  { title: 'beside', isText: true },
+  { title: 'beside', isText: true, hint: 'The neighbour, with the fixed rate of each agent' },
   { title: 'ops/s', unit: 'ops/s' },
   { title: 'p99', unit: 'us' },
   { title: 'p99 against alone', hint: 'The p99 of this row, divided by the p99 without the neighbour' },

@@ -7,6 +7,7 @@ import { columnsOf, printable } from '../../shared/width.ts'
 import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
 import type { ChartedPart } from '../charts.ts'
 import { countWorkers, headlineLine } from '../headlines.ts'
+import { storageLines } from '../overview.ts'
 import type { Column, Overview, TonedText } from '../shown.ts'
 import { notesOf, partsOf } from '../shown-answers.ts'
 import { describeSizeAndDepth } from '../size-and-depth.ts'
@@ -64,15 +65,27 @@ export function renderPhases(summary: RunSummary, overview: Overview, look: Tabl
     eventLines(overview, look),
     [
       ...incomplete,
-      ...[...withOneStorage(facts, summary), ...total, ...lineOnTargets(summary), ...linesOnDeletes(summary)].map(
-        (text) => ({ text }),
-      ),
+      ...[
+        ...withOneStorage(facts, summary),
+        ...total,
+        ...lineOnNeighbour(summary, agents),
+        ...(rows.length > 0 ? lineOnTargets(summary) : []),
+        ...linesOnDeletes(summary),
+      ].map((text) => ({ text })),
     ].flatMap((line) => textLines(line, look)),
     warningLines(remarks, look),
     tableLines(hosts, look),
     besideLines(overview, look),
     checkLines(checks, look),
   ])
+}
+
+/** Otherwise "write 5 MiB/s" seems to contradict the 10 MiB/s that two agents have reached. */
+function lineOnNeighbour(summary: RunSummary, agents: number): string[] {
+  const hasRate = loadedPoints(summary).some(
+    ({ neighbour, results }) => neighbour?.io_rate !== undefined && results.length > 0,
+  )
+  return agents > 1 && hasRate ? ["The rate in a neighbour's name is that of each agent"] : []
 }
 
 function lineOnTargets({ outline }: RunSummary): string[] {
@@ -82,11 +95,15 @@ function lineOnTargets({ outline }: RunSummary): string[] {
     : [`The first row of a load is the total of ${targets} targets, also in its jobs and depth`]
 }
 
-/** The facts begin with a line for each gateway or host, and these would fill the screen. */
-function withOneStorage(facts: readonly string[], { storage }: RunSummary): readonly string[] {
-  if (storage.length < 2) return facts
+/** The facts of a run that has measured something have a line for each gateway or host, and these would fill the screen. */
+function withOneStorage(facts: readonly string[], summary: RunSummary): readonly string[] {
+  const [first, ...others] = storageLines(summary)
+  if (others.length === 0) return facts
 
-  return facts.toSpliced(0, storage.length, `${facts[0]}. The report lists ${storage.length - 1} more`)
+  return facts.flatMap((fact, at) => {
+    if (at === facts.indexOf(first ?? '')) return `${fact}. The report lists ${others.length} more`
+    return others.includes(fact) ? [] : fact
+  })
 }
 
 /**

@@ -50,7 +50,7 @@ export const prepare = stageKind({
   describe(work, shares) {
     const { objects, bytes } = amountOf(shares)
     const sizes = sizesText([...work.objects, ...work.trees].map(({ size }) => size))
-    return `${objects} objects${sizes}, ${formatBytes(bytes)}, ${lanesText(work)}`
+    return `${objects} ${objects === 1 ? 'object' : 'objects'}${sizes}, ${formatBytes(bytes)}, ${lanesText(work)}`
   },
   estimate: (work, agents) => secondsOfSets(work, agents, true) + work.postDelayMs / 1000,
   effects: ({ iterations }) => ({

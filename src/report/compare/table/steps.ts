@@ -9,6 +9,7 @@ import {
   isCurve,
   type Load,
   metricOf,
+  ofMainLoad,
   type Reading,
   type RunSummary,
   readingsOf,
@@ -141,6 +142,8 @@ function stepsOfPoint(
   const expectedSeconds = stage?.iterations.find(({ sequence }) => sequence === counted[0])?.expectedSeconds ?? null
   const causes = results.flatMap((result) => result.causes)
   const role = roleOf(point)
+  // The metrics leave a neighbour out. It has its own item among the entries.
+  const ofMain = results.map(ofMainLoad)
 
   const whole: MeasuredStep = {
     ...role,
@@ -161,8 +164,8 @@ function stepsOfPoint(
     rateChanges: causes.filter(({ code }) => rowOf(code)?.shown === 'with_figures').map(trendInWords),
     marks: marksOf(point),
     entry: null,
-    concurrency: concurrencyOf(results),
-    operations: operationsOf(results),
+    concurrency: concurrencyOf(ofMain),
+    operations: operationsOf(ofMain),
     measurements: measurementsOf(point.metrics, results, usableLogs(results, samples)),
     counting: countingOf(results, format, expectedSeconds),
     overTime: role.headline === null ? null : rateOverTime(results[0], samples),

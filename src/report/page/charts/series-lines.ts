@@ -1,6 +1,5 @@
 /** Turns the series of some stages into the lines of a chart over time, and into what all such charts have: marks and an x axis. */
 
-import { listed } from '../../../shared/format.ts'
 import type { EventMark } from '../../shown.ts'
 import type { ReportData, StageSeries } from '../../types.ts'
 import { stageName } from '../stages.ts'
@@ -8,6 +7,7 @@ import { compare } from '../table.ts'
 import type { ChartLine } from './chart.ts'
 import type { Landmark, Shade } from './chart-marks.ts'
 import { edgesOf, type Measure, valuesAtEdges } from './intervals.ts'
+import { listedLoads } from './listed-loads.ts'
 import type { TimeSpec } from './time-chart.ts'
 
 /** A stage has at most eight loads of their own, and one for all others. Several stages may have more names than a chart can tell apart. */
@@ -94,7 +94,7 @@ export function frameOf(
 /** Stages whose load has no words, such as a prepare, are named instead. */
 function describeChartedLoads(stages: readonly StageSeries[], data: ReportData): string {
   const loads = stages.flatMap(({ sequence }) => data.loads[sequence] || [])
-  return listed([...new Set(loads.length > 0 ? loads : stages.map(({ sequence }) => stageName(data, sequence)))])
+  return listedLoads([...new Set(loads.length > 0 ? loads : stages.map(({ sequence }) => stageName(data, sequence)))])
 }
 
 function commandsOf({ sequence, from }: StageSeries, { stages }: ReportData): Landmark[] {

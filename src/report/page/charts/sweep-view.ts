@@ -68,8 +68,8 @@ export function figuresFor({ figures }: ShownSweep, { isByRate }: Across): reado
 }
 
 /**
- * Returns the default figure for a sweep's y axis: a latency against the reached rate, and otherwise the headline, with throughput in place
- * of IOPS if sizes vary.
+ * Returns the default figure for a sweep's y axis: a latency against the reached rate or with a neighbour, and otherwise the headline, with
+ * throughput in place of IOPS if sizes vary.
  */
 export function usualFigure(sweep: ShownSweep, across: Across): ChartFigure {
   const offered = figuresFor(sweep, across)
@@ -77,6 +77,8 @@ export function usualFigure(sweep: ShownSweep, across: Across): ChartFigure {
   const hasSizes = sweep.axes.some(({ key }) => SIZES.includes(key))
   const wanted = [
     ...(across.isByRate ? [sweep.limitUs === undefined ? 'mean' : 'p99'] : []),
+    // A load at a fixed rate has the same rate beside each neighbour.
+    ...(sweep.axes.some(({ key }) => key === 'beside') ? ['p99'] : []),
     ...(hasSizes && sweep.headline === 'ops' ? ['throughput'] : []),
     sweep.headline,
   ]
