@@ -38,7 +38,9 @@ async function recordFrom(program: Program): Promise<AcceptanceRecord> {
 
 it.each(readdirSync(REQUIREMENTS))("%s has limits and a source, and isn't a certification", (file) => {
   const { outline, notices } = planInFolder(textOf(file), file, '/mnt', '/mnt/new')
-  expect([hasRequests(outline), notices]).toEqual([true, []])
+  // This requirement has blocks of 1 GiB, and its assumptions say how they are written.
+  const split = file === 'ibm-software-hub.yaml' ? [{ message: expect.stringContaining('several calls for 1GiB') }] : []
+  expect([hasRequests(outline), notices]).toEqual([true, split])
   expect(outline.source).toContain('not a certification')
   expect(textOf(file)).toContain('We assumed')
 })
