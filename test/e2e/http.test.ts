@@ -162,7 +162,7 @@ it('sums over all nodes are right, and so are agent states after a death and aft
   const total = figures.reduce((sum, { count }) => sum + count, 0)
   expect(sumOf(all, 'paceline_operations_total')).toEqual({ '': total })
   expect(sumOf(all, 'paceline_stage_latency_seconds_count')).toEqual({ '': total })
-  expect(sumOf(all, 'paceline_latency_seconds_count')).toEqual({ '': total })
+  expect(sumOf(all, 'paceline_latency_seconds_count')).toEqual({ '': latenciesIn(stages as Stage[]) })
   expect(sumOf(all, 'paceline_bytes_total')).toEqual({ '': figures.reduce((sum, { bytes }) => sum + bytes, 0) })
   expect(sumOf(all, 'paceline_agent_state', 'state')).toEqual({ finished: 3 })
 
@@ -187,7 +187,7 @@ it('sums over all nodes are right, and so are agent states after a death and aft
 interface Stage {
   readonly sequence: number
   readonly name: string
-  readonly ops: readonly { readonly count: number; readonly bytes: number }[]
+  readonly ops: readonly { readonly count: number; readonly bytes: number; readonly unanswered?: number }[]
   readonly agents: readonly {
     readonly name: string
     readonly ops: readonly {
@@ -197,6 +197,11 @@ interface Stage {
       readonly p99Us: number
     }[]
   }[]
+}
+
+/** On a busy machine, a stage with a rate ends with operations that are due but unsent. Their waits are latencies too. */
+function latenciesIn(stages: readonly Stage[]): number {
+  return stages.flatMap(({ ops }) => ops).reduce((sum, { count, unanswered = 0 }) => sum + count + unanswered, 0)
 }
 
 interface Reply {
@@ -326,7 +331,7 @@ it('`run` keeps the work of all agents for the last scrape, and says if traces w
   expect(done).toBeGreaterThan(0)
   const text = await metricsOf(url)
   expect(sumOf([text], 'paceline_operations_total')).toEqual({ '': done })
-  expect(sumOf([text], 'paceline_latency_seconds_count', 'op')).toEqual({ put: done })
+  expect(sumOf([text], 'paceline_latency_seconds_count', 'op')).toEqual({ put: latenciesIn(summary.stages) })
   expect(await (await fetch(`${url}/status`)).json()).toMatchObject({ plan: { status: 'completed' } })
   expect(await metricsOf(url, OPENMETRICS, '?agents=own')).not.toContain('agent="agent-2"')
   run.kill('SIGINT')

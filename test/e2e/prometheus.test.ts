@@ -67,7 +67,8 @@ async function compare(query: Query, { stages }: RunSummary): Promise<void> {
     const [rate = 0] = await query(`sum(rate(${counter}[${SECONDS - 3}s]))`, nearEnd)
     expect(Math.abs(rate / figures.opsPerSecond - 1), counter).toBeLessThan(0.05)
   }
-  const counted = async () => expect(await query('sum(paceline_latency_seconds_count)')).toEqual([figures.count])
+  const latencies = figures.count + (figures.unanswered ?? 0)
+  const counted = async () => expect(await query('sum(paceline_latency_seconds_count)')).toEqual([latencies])
   await vi.waitFor(counted, 30_000)
   const [p99 = 0] = await query('histogram_quantile(0.99, sum by (le) (paceline_latency_seconds_bucket))')
   const bin = BIN_BOUNDS_NS.findIndex((bound) => figures.p99Us * 1000 < bound)

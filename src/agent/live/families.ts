@@ -67,7 +67,7 @@ export const families = {
   ]),
   latency: familyOf('histogram')(
     'paceline_latency_seconds',
-    'Latency of the operations that succeeded after the warm-up',
+    'Latency of the operations after the warm-up that succeeded, or got no response',
     ['plan', 'sequence', 'stage', 'op'],
   ),
   stageLatency: familyOf('summary')(

@@ -7,6 +7,7 @@ import { sumOf } from '../../results/reports/stage-result.ts'
 import { sum } from '../../shared/numbers.ts'
 import { decodeHistogram } from '../../work/results/histogram.ts'
 import { BIN_BOUNDS_NS, binsByOp } from '../../work/results/latency-bins.ts'
+import { timedIn } from '../../work/results/stats.ts'
 import type { LatencyBins } from '../../work/types.ts'
 import { latenciesSchema, OPS_MAX } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'
@@ -179,7 +180,7 @@ export class WorkTally {
         const { ops, bytes, errors } = sumOf(figures)
         const work = added(warmup === undefined ? [] : [warmup.ops, warmup.bytes, warmup.errors], [ops, bytes, errors])
         const histograms = (logs.get(`${sequence} ${name}`) ?? []).map(({ op, histogram }) => {
-          const totalNs = sum(figures, (one) => (one.op === op ? 1000 * one.meanUs * one.count : 0))
+          const totalNs = sum(figures, (one) => (one.op === op ? 1000 * one.meanUs * timedIn(one) : 0))
           return { op, totalNs, counts: decodeHistogram(histogram) }
         })
         part.raise(work, binsByOp(histograms), null)
