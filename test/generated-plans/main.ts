@@ -1,4 +1,4 @@
-/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses]: plays generated plans, by default through real nodes. */
+/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses] [--before]: plays generated plans, by default through real nodes. */
 
 import { parseArgs } from 'node:util'
 import type { Case } from './case.ts'
@@ -23,6 +23,8 @@ const { values: flags } = parseArgs({
     pure: { type: 'boolean', default: false },
     // Leaves out the seeds in which no agent is lost.
     losses: { type: 'boolean', default: false },
+    // Leaves out the seeds without commands of `before`.
+    before: { type: 'boolean', default: false },
     shrink: { type: 'boolean', default: false },
   },
 })
@@ -74,7 +76,9 @@ const chosen =
   flags.seed === undefined
     ? Array.from({ length: numberOf('count') }, (_, at) => numberOf('from') + at)
     : [numberOf('seed')]
-const seeds = chosen.filter((seed) => !flags.losses || generate(seed).loss !== undefined)
+const seeds = chosen
+  .filter((seed) => !flags.losses || generate(seed).loss !== undefined)
+  .filter((seed) => !flags.before || generate(seed).plan.stages.some(({ before }) => before !== undefined))
 const jobs = numberOf('jobs')
 const waiting = seeds.values()
 const wrong: { seed: number; kind: string }[] = []

@@ -14,8 +14,8 @@ import { changesObjects } from '../entries.ts'
 import { iterationsOf } from '../validate.ts'
 import type { ResultFolder, Site } from './site.ts'
 
-/** Only ends a run that hangs. */
-const RUN_MS_MAX = 90_000
+/** Only ends a run that hangs. It counts for each iteration, because a long plan on a busy machine takes minutes. */
+const ITERATION_MS_MAX = 90_000
 
 export interface ClusterOptions {
   readonly given: Case
@@ -38,6 +38,7 @@ export class Cluster {
   readonly #lost = Promise.withResolvers<unknown>()
   #isLost = false
   #sequence = 0
+  #hangTimer: NodeJS.Timeout | undefined
 
   constructor(options: ClusterOptions) {
     this.#options = options
@@ -51,14 +52,15 @@ export class Cluster {
     await met(world.peers)
     await led(world.peers)
 
-    const timer = setTimeout(() => this.#ended.reject(new Error(`Iteration ${this.#sequence} hangs`)), RUN_MS_MAX)
+    const onHang = (): void => this.#ended.reject(new Error(`Iteration ${this.#sequence} hangs`))
+    this.#hangTimer = setTimeout(onHang, ITERATION_MS_MAX)
     try {
       const leader = world.peers.find(({ mesh }) => mesh.status().role === 'leader')
       leader?.mesh.submit(toPlanSpec(plan, runId, given.agents))
       await this.#ended.promise
       return this.#results
     } finally {
-      clearTimeout(timer)
+      clearTimeout(this.#hangTimer)
       await Promise.all([...this.#nodes.values()].map(({ agent }) => agent.leave(0)))
     }
   }
@@ -96,6 +98,7 @@ export class Cluster {
 
     if (event.sequence > this.#sequence) {
       this.#sequence = event.sequence
+      this.#hangTimer?.refresh()
       this.#options.onIteration(event.sequence)
     }
     if (this.#momentOfLoss(name, event.sequence) === 'before its work') setImmediate(() => this.#lose(name))
