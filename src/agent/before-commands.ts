@@ -12,6 +12,7 @@ import { IoError } from '../shared/io-errors.ts'
 import { unlessAborted } from '../shared/system/at-most.ts'
 import type { Action, ToldAction } from '../work/timed-command.ts'
 import { COMMAND_NEWS_MS } from './control/client-protocol.ts'
+import { leaderlessMaxMs } from './control/leaderless-limit.ts'
 import type { HeardCommands } from './heard-commands.ts'
 import type { ReleasedStage } from './stage-start.ts'
 
@@ -61,13 +62,15 @@ export class BeforeCommands {
       // A process that replaces a lost one doesn't know whether that has run the command.
       if (on === runtime.agent && event.late === undefined) return await this.#run(command)
 
-      // An agent may be silent for as long as the barrier waits for it.
-      const { lostAfterMs = 0 } = runtime.start.spec.stages[event.sequence - 1]?.barrier ?? {}
+      const barrier = runtime.start.spec.stages[event.sequence - 1]?.barrier
       return await this.#heard.outcomeOf(event.sequence, command, {
         signal,
         crowdedMs: mesh.crowdedMs?.() ?? 0,
-        patienceMs: on === null ? 0 : lostAfterMs,
+        // An agent may be silent for as long as the barrier waits for it.
+        patienceMs: on === null ? 0 : (barrier?.lostAfterMs ?? 0),
         isCutOff: () => mesh.status().leader === null,
+        // An agent that goes on alone has already waited for the others.
+        cutOffMaxMs: mesh.status().unilateral ? 0 : leaderlessMaxMs(barrier),
       })
     } finally {
       clearInterval(reporting)

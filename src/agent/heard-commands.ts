@@ -28,6 +28,8 @@ export interface OutcomeOptions extends Omit<WaitOptions, 'onWaiting'> {
   readonly patienceMs: number
   /** While this agent is cut off, the silence says nothing about the command. */
   readonly isCutOff: () => boolean
+  /** Being cut off excuses a silence for at most this long, ms. An agent that has lost the majority may never get a leader again. */
+  readonly cutOffMaxMs: number
 }
 
 /** Keeps an agent's news of the commands that the submitter and other agents run, and lets the agent wait for their outcomes. */
@@ -110,9 +112,10 @@ export class HeardCommands {
   async outcomeOf(
     sequence: number,
     { name, on }: Pick<PlannedCommand, 'name' | 'on'>,
-    { signal, crowdedMs, patienceMs, isCutOff }: OutcomeOptions,
+    { signal, crowdedMs, patienceMs, isCutOff, cutOffMaxMs }: OutcomeOptions,
   ): Promise<ToldAction | null> {
     let listensSince = now()
+    let connectedAt = now()
     while (!signal.aborted && !this.isPast(sequence)) {
       const [action] = this.known(sequence, [name])
       if (action?.hasEnded) return action
@@ -123,8 +126,10 @@ export class HeardCommands {
 
       const lookedAt = now()
       await atMost(LOOK_MS, this.#news.promise)
+      if (!isCutOff()) connectedAt = now()
+      else if (now() - connectedAt < cutOffMaxMs) listensSince = now()
       // A process that stood still hasn't read its messages yet.
-      if (isCutOff() || now() - lookedAt > COMMAND_NEWS_MS) listensSince = now()
+      if (now() - lookedAt > COMMAND_NEWS_MS) listensSince = now()
     }
     return null
   }

@@ -56,7 +56,8 @@ export async function waitForStageStart(stage: ReleasedStage): Promise<Start> {
   // If the members have changed, the stage is armed again in the time until its start.
   runtime.arm(event.sequence, event.members).catch(() => {})
   const announced = await announcedStart(stage)
-  if (await runtime.waitsUntilArmed(event.sequence)) {
+  // A stage has only one common start, and a make-up comes after it.
+  if (event.makeUp === undefined && (await runtime.waitsUntilArmed(event.sequence))) {
     const common = await commonStart(stage)
     return common === null ? announced : await withMiss(stage, common)
   }

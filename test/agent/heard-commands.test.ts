@@ -47,3 +47,15 @@ it('gives up a silent submitter, and does not wait for it in later stages', asyn
   await done
   expect(onWaiting).not.toHaveBeenCalled()
 })
+
+it('being cut off excuses the silence of a command only for a limited time', async () => {
+  const commands = new HeardCommands(new Channel(), 'a', 50)
+  const options = { signal: new AbortController().signal, crowdedMs: 0, patienceMs: 0, isCutOff: () => true }
+  const outcomeWithin = (cutOffMaxMs: number) =>
+    commands.outcomeOf(1, { name: 'fault', on: 'b' }, { ...options, cutOffMaxMs })
+
+  const patient = outcomeWithin(HOUR_MS)
+  expect(await outcomeWithin(300)).toBeNull()
+  commands.passOn({ sequence: 1, actions: [ended] })
+  expect(await patient).toEqual(ended)
+})

@@ -147,6 +147,23 @@ describe('no request falls within the command', () => {
     expect(summary.stages.at(-1)?.counted).toHaveLength(3)
   })
 
+  it.for(['prepare', 'cleanup'])('the others finish the %s of a lost agent, and repeat no command', async (type) => {
+    await using scene = await CommandScene.create()
+    scene.onCommand = () => scene.cluster.kill('c')
+    const prepare = { ensure_objects: [{ base_uri: 'data/', count: 12, size: 4096 }] }
+    const stages = ['prepare', 'cleanup'].map((one) => ({
+      type: one,
+      ...(one === type && { before: [scene.command] }),
+    }))
+    const plan = { target: GETS.target, barrier: { type: 'majority' }, prepare, stages }
+
+    await summaryOf(await submitToThree(scene, plan))
+    expect(scene.runs).toMatchObject([{ step: type, during: [] }])
+    const requests = scene.runs[0]?.after ?? []
+    if (type === 'prepare') expect(new Set(requests.filter((one) => /^PUT .*data\/[^.]/.test(one))).size).toBe(12)
+    expect([...scene.service.objects.keys()]).toEqual([])
+  })
+
   it.runIf(hasDeno)('on Deno', async () => {
     await using scene = await CommandScene.create()
     const load = scene.load(`get ${SMALL} --concurrency 1,2 --duration 300ms`, { runtime: 'deno' })
@@ -232,6 +249,19 @@ describe("the step doesn't run", () => {
 
     expect((await summaryOf(submit, 1)).verdict).toBe('failed')
     expect(submit.stdout).toContain('has an unknown outcome: there is no news of it from c')
+    expect(scene.runs).toMatchObject([{ during: [], after: [] }])
+  })
+
+  it('if the majority is killed with the agent that runs the command, and best_effort goes on alone', async () => {
+    await using scene = await CommandScene.create(WITH_OBJECTS)
+    const { cluster } = scene
+    scene.onCommand = () => Promise.all([cluster.kill('b'), cluster.kill('c')])
+    const stages = [{ type: 'execute', duration: '300ms', before: [{ ...scene.command, on: 'c' }] }]
+    const barrier = { type: 'best_effort', agent_barrier_timeout: '10s' }
+    await submitToThree(scene, { ...GETS, barrier, stages })
+
+    await cluster.until('a has ended', () => cluster.of('run.finished', 'a').length === 1, PATIENT.timeout)
+    expect(cluster.of('stage.finished', 'a')).toContainEqual(expect.objectContaining({ code: 'COMMAND_FAILED' }))
     expect(scene.runs).toMatchObject([{ during: [], after: [] }])
   })
 

@@ -9,6 +9,7 @@ import type { CommandNews, ToldAction } from '../../work/timed-command.ts'
 import type { StageProgress } from '../../work/types.ts'
 import { COMMAND_NEWS_MS } from './client-protocol.ts'
 import type { Contact } from './contact.ts'
+import { leaderlessMaxMs } from './leaderless-limit.ts'
 import type { PlanView } from './progress.ts'
 
 /** Whoever submits a plan has allowed its commands on their own host. */
@@ -18,6 +19,8 @@ const OWN_HOST = { allow: [], allowExec: true }
 const CATCH_UP_MS = 2000
 /** A timer with a longer time fires at once. */
 const TIMER_MAX_MS = 2 ** 31 - 1
+
+const UNCONFIRMED = "it didn't begin, because no agent could confirm that the step was still waiting for it"
 
 interface CommandsOfStage {
   readonly sequence: number
@@ -164,15 +167,22 @@ export class TimedCommands {
 
     stage.unasked.delete(name)
     this.#lastBefore = this.#lastBefore.then(async () => {
-      if (await this.#isStillOpen(stage)) await run()
+      if (await this.#isStillOpen(stage)) return await run()
+
+      // An agent waits for an outcome for as long as it hears this process.
+      const action = { name, atMs: 0, ms: 0, exitCode: null, reason: UNCONFIRMED, hasEnded: true }
+      stage.told.set(name, { action, begunAt: null })
+      this.#tell()
     })
     this.#actions.push(this.#lastBefore)
   }
 
-  /** Finds out whether the agents are still in this iteration. After a sleep, their request may be old. */
+  /** Finds out whether the agents are still in this iteration. After a sleep, their request may be old, and only an agent with a leader can tell. */
   async #isStillOpen({ sequence, ended: { signal } }: CommandsOfStage): Promise<boolean> {
+    const givesUpAt = now() + leaderlessMaxMs(this.#plan.stages[sequence - 1]?.spec.barrier)
     while (!signal.aborted) {
       if (this.#contact.isCurrent || (await this.#contact.confirm(sequence)) === 'yes') break
+      if (now() >= givesUpAt) return false
       await sleep(CATCH_UP_MS, null, { signal }).catch(() => {})
     }
     return !signal.aborted

@@ -126,3 +126,20 @@ it("doesn't report a command as failed that Ctrl-C has ended", async () => {
   await commands.finish()
   expect(last()).toMatchObject({ hasEnded: false })
 })
+
+it.each([
+  ['no agent seems to work any more', '1h', true],
+  ['the agents have no leader for longer than the barrier waits', '1s', false],
+])('the agents hear that a command of before will not run if %s', async (_, timeout, isDeserted) => {
+  const barrier = `barrier: { type: best_effort, agent_barrier_timeout: ${timeout}, missed_threshold: 1, query_retries: 1 }`
+  const yaml = planOf(`type: execute, ${barrier}, before: [{ name: drop, command: 'true' }]`)
+  const commands = new TimedCommands(parsePlan(yaml), 'run', contactThatSays('unknown', false))
+  onTestFinished(() => commands.cancel())
+  const told = Promise.withResolvers<CommandNews['actions']>()
+  commands.watch(({ actions }) => actions.length > 0 && told.resolve(actions))
+  commands.decided({ ...sketchOf(yaml, [{ seconds: 1 }]).start, startAt: now() })
+
+  if (isDeserted) commands.viewed({ sequence: 1, agents: [] })
+  commands.progressed(1, { seconds: 0, command: 'drop' })
+  expect(await told.promise).toMatchObject([{ hasEnded: true, reason: expect.stringContaining("didn't begin") }])
+})
