@@ -44,14 +44,15 @@ export function lastLinesOf(
 ): LastLines {
   const ofPlan = endOfPlan(end, command)
   const unwritten = endOfFolder(end)
-  const { cause = '', step: fix = '' } = ofPlan ?? unwritten ?? {}
+  const { cause = '', step = '' } = ofPlan ?? unwritten ?? {}
+  const fix = printable(step)
   const ofHosts = end.aftermath?.steps ?? []
 
   // The screen has one next step. A resume also stops the agents that are left, and fetches their files.
   const resume = describeResuming(end, runId, command)
   const steps = [...(fix === '' ? [] : [fix]), ...advice, ...(resume.length > 0 ? resume : ofHosts)]
   const asides = [
-    ...(ofPlan !== null && unwritten !== null ? [`${unwritten.cause} ${unwritten.step}`] : []),
+    ...(ofPlan !== null && unwritten !== null ? [printable(`${unwritten.cause} ${unwritten.step}`)] : []),
     ...describeUnconfirmed(end.summary?.mayStillWork ?? end.mayStillWork ?? [], Date.now()),
     ...(resume.length > 0 ? ofHosts : []),
   ]
