@@ -29,8 +29,6 @@ import { describeSizeAndDepth } from './size-and-depth.ts'
 import { hasSeveralLoads, loadsApart } from './study/loads-apart.ts'
 import { mergedSentence } from './warnings.ts'
 
-/** People say IOPS for these operations, which use blocks of a file. */
-const ON_BLOCKS = ['read', 'write', 'trim']
 /** Below one line, this many iterations get a sentence about their figures. The others are only named. */
 const FIGURE_NOTES_MAX = 3
 
@@ -213,14 +211,13 @@ function figuresOf({ headline, chosen }: ChartedPart): Pick<Headline, 'load' | '
   }
 }
 
-/** "12,700 IOPS", "263 MiB/s", "mean 6.49 ms", "get p99 12.7 ms". */
+/** "12,700 ops/s", "263 MiB/s", "mean 6.49 ms", "get p99 12.7 ms". */
 export function figureIn({ name, op, value, unit }: Reading, results: readonly StageSummary[]): Figure {
   const ops = new Set(results.flatMap((one) => one.ops.map((figures) => figures.op)).filter(countsInTotals))
   const of = op === null || (ops.size === 1 && ops.has(op)) ? '' : `${op} `
   if (name === 'ops') {
     const rate = formatValue(value, unit)
-    const word = [...ops].every((one) => ON_BLOCKS.includes(one)) && ops.size > 0 ? 'IOPS' : 'ops/s'
-    return { value: rate, label: of + word, text: `${of}${rate} ${word}` }
+    return { value: rate, label: `${of}ops/s`, text: `${of}${rate} ops/s` }
   }
   const shown = valueText({ name, value, unit }, results)
   const title = metricOf(name)?.title ?? name
@@ -334,11 +331,27 @@ function whoseWork(results: readonly StageSummary[]): TonedText[] {
 
   const texts = [
     ...(fewest < all ? [`the work of ${fewest} of ${plural(all, 'agent')}`] : []),
-    ...(stopped.length > 0 || !results.every(isReleased) ? ['stopped early'] : []),
+    ...whoStopped(results, stopped),
     ...(names.length > 0 ? [`${listed(names)} worked for a part of the time`] : []),
     ...(resumed.length > 0 ? ['agents that came back count only since their return'] : []),
   ]
   return texts.map((text) => ({ text, tone: 'warning' }))
+}
+
+/**
+ * A barrier may abort after agents have worked for the whole time. The note then only names the others. `stopped`: those whose work counts
+ * although it was cut short.
+ */
+function whoStopped(results: readonly StageSummary[], stopped: StageSummary['agents']): string[] {
+  const cut = results.filter((one) => !isReleased(one) || one.agents.some((agent) => stopped.includes(agent)))
+  const ranToEnd = ({ status, partial, ops }: StageSummary['agents'][number]): boolean =>
+    status === 'ok' && !partial && ops.length > 0
+  if (!cut.every(({ agents }) => agents.some(ranToEnd))) return ['stopped early']
+
+  const ofAborted = cut.flatMap((one) => (isReleased(one) ? [] : one.agents.filter(({ partial }) => partial)))
+  const failed = cut.flatMap(({ agents }) => agents.filter(({ status, ops }) => status === 'failed' && ops.length > 0))
+  const names = new Set([...stopped, ...ofAborted, ...failed].map(({ name }) => name))
+  return names.size === 0 ? [] : [`${listed([...names])} stopped early`]
 }
 
 /** A rate of listings says little without their length. */

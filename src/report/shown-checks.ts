@@ -47,7 +47,9 @@ type Outcome = Pick<Check, 'name' | 'result' | 'verdict'>
  * `isRunning`: the evidence for unchecked checks may still come, so they are left out.
  */
 export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
-  const end = isRunning ? '' : describeEnd(run)
+  const told = isRunning ? '' : describeEnd(run)
+  // The results of a plan don't say which command ran it, and `accept` doesn't take this flag. So the advice only names the key.
+  const end = run.line === undefined ? told.replaceAll('--set barrier.', 'barrier.') : told
   // A condition of a valid measurement only shows if it didn't hold.
   const checks = run.checks.filter((check) => check.result !== 'held' || isRequirement(check))
   const isDue = ({ result }: Check): boolean => !isRunning || result !== 'unchecked'

@@ -104,7 +104,7 @@ export interface Headline {
   readonly isStated?: true
   /** Its figures lack the work of some agents. A note says how many they have. */
   readonly lacksAgents?: true
-  /** "12,700 IOPS", if the figure isn't a rate itself. Otherwise empty. */
+  /** "12,700 ops/s", if the figure isn't a rate itself. Otherwise empty. */
   readonly rate: string
   /** Empty if unknown. */
   readonly p99: string

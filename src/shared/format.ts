@@ -140,7 +140,7 @@ export function formatAxisTime(seconds: number): string {
   if (seconds !== minutes * 60) return formatMoment(seconds)
   if (minutes === 0) return '0'
   if (minutes % 60 === 0) return `${minutes / 60} h`
-  return minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)}:${twoPlaces(minutes % 60)} h`
+  return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)}:${twoPlaces(minutes % 60)} h`
 }
 
 /** Formats Unix time in ms as "2026-01-31 14:05 UTC". */

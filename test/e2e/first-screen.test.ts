@@ -95,7 +95,7 @@ describe.skipIf(!hasChromium)('the first screen', { timeout: 300_000 }, () => {
     await expectOnFirstScreen(page, ['.figures.now', '.run-charts canvas', '.host-grid .cell', '.troubled li'])
 
     await page.locator('.host-grid .cell').nth(4).click()
-    await page.locator('.agent-now', { hasText: /node5.*2,000 IOPS/ }).waitFor()
+    await page.locator('.agent-now', { hasText: /node5.*2,000 ops\/s/ }).waitFor()
     await expectFitAndAccessible(page, 'first-screen-1000', SCREENS[1])
   })
 })

@@ -95,6 +95,23 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
     ])
   })
 
+  it('a denied access', async () => {
+    const folder = await workplace()
+    writeFileSync(path.join(folder, 's3.env'), KEYS)
+    const server = await refusingBucket(() => [403, 'AccessDenied'])
+
+    const { lines } = await typeLine(folder, onBucket(server).replace(' put ', ' put get ')).ended
+    expectEnd(lines, [
+      /^Stage check failed: write s3:\/\/bucket\/paceline-load-\w+\/: access was denied/,
+      /^ {2}.*\[FORBIDDEN\]$/,
+      /^Check the permissions\. /,
+      /^ {2}--set encryption=sse-s3, /,
+      'Nothing was written.',
+      /^FAILED /,
+    ])
+    expect(lines.join(' ')).not.toMatch(/more\s+place/)
+  })
+
   it('a missing bucket', async () => {
     const folder = await workplace()
     writeFileSync(path.join(folder, 's3.env'), KEYS)

@@ -27,8 +27,10 @@ async function linesBeforeTable({ folder }: Cluster, line: string): Promise<stri
   expect(table, lines.join('\n')).toBeGreaterThan(0)
 
   const before = lines.slice(0, table)
-  // Paceline indents the rest of a sentence that it has wrapped.
-  expect(before.filter((one) => one.length > COLUMNS || one.startsWith(' '))).toEqual([])
+  // Paceline indents the rest of a sentence that it has wrapped. Only the one with the path of its folder may be that long.
+  const wrapped = before.filter((one, at) => !one.startsWith(' ') && before[at + 1]?.startsWith(' '))
+  expect(wrapped.filter((one) => !one.startsWith('Writing '))).toEqual([])
+  expect(before.filter((one) => one.length > COLUMNS)).toEqual([])
   return before
 }
 
@@ -38,7 +40,9 @@ describe.skipIf(!hasScript)('before its table (needs script of util-linux)', () 
     const lines = await linesBeforeTable(cluster, 'data randread --size 1m')
 
     expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(LINES_MAX)
-    expect(lines.join('\n')).toMatch(/creates 1 file \(1 MiB\).*\nIt is deleted at the end: \S+\/data\/paceline-load-/)
+    expect(lines.join('\n').replaceAll(/\n +/g, ' ')).toMatch(
+      /^Writing 1 file \(1 MiB\) to \S+\/data\/paceline-load-\w+\/, which is removed afterwards\.$/m,
+    )
     expect(lines.join('\n')).not.toMatch(/leader|barrier|policy/)
   })
 
@@ -59,6 +63,6 @@ describe.skipIf(!hasScript)('before its table (needs script of util-linux)', () 
     const lines = await linesBeforeTable(cluster, `s3://bucket get:3,put:1 ${sweep} --endpoint ${endpoint}`)
 
     expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(LINES_MAX + 2)
-    expect(lines.filter((one) => /^done: mixed .* IOPS.* p99 /.test(one))).toHaveLength(2)
+    expect(lines.filter((one) => /^done: mixed .* ops\/s.* p99 /.test(one))).toHaveLength(2)
   })
 })

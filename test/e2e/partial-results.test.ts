@@ -34,6 +34,7 @@ it('after an abort during a stage, each agent and submit have the results of all
   expect((await abort.ended).code, abort.stderr).toBe(0)
   expect((await submit.ended).code).toBe(1)
   expect(submit.stdout).toMatch(/^ +stopped early$/m)
+  expect(submit.stderr).toMatch(/^Started on (a, b|b, a) \(run /m)
   expect(submit.stderr).toContain('The plan was stopped during execute: enough.')
   const dir = await cluster.results()
   const stage = await stageOf(dir)

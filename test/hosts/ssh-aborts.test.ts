@@ -76,6 +76,7 @@ describe.skipIf(whyNoSsh() !== null)('over SSH', { timeout: 900_000 }, () => {
     set.net.isolate(set.net.host(2))
 
     const { text } = await load.ended
+    expect(text).not.toContain('warning: h3 does not answer')
     const lines = text.trimEnd().split('\n').slice(-6)
     expect(lines, text).toEqual([
       expect.stringMatching(/^The agent on h3 stopped answering during put \(no answer for \d+ s\)\.$/),

@@ -304,6 +304,8 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
       const again = await elsewhere('abort', '--run-id', 'nap', ...HOSTS).ended
       expect(again).toEqual({ code: 0, text: 'run nap: no plan is running\n' })
       const listed = await elsewhere('run', '--attach', 'list', ...HOSTS).ended
+      expect([listed.code, listed.text]).toEqual([4, expect.stringContaining('Choose one of these runs')])
+      expect(listed.text).not.toContain('FAILED')
       expect(listed.text).toMatch(/^Run nap .* has ended/m)
       expect(summaryOf((await elsewhere(...printed(listed.text, 'run')).ended).text).run).toBe('nap')
     })
@@ -320,7 +322,7 @@ describe.skipIf(whyNoSsh() !== null)('the command is no controller', { timeout: 
     const interrupted = paceline(...printed(text, 'run'))
     await says(interrupted, '(one): started')
     await site.signal('INT')
-    await interrupted.ended
+    expect((await interrupted.ended).text).toMatch(/^DETACHED /m)
 
     const attached = paceline(...printed(text, 'run'))
     await says(attached, '(one): started')

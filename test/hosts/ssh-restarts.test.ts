@@ -87,7 +87,7 @@ describe.skipIf(whyNoSsh() !== null)('hosts that come back over SSH', { timeout:
     // Its old connections hang without a word.
     await says(run, '(load): started')
     // A writer of which nothing was heard can't be audited.
-    await vi.waitFor(() => expect(run.text()).toMatch(/\(load\): .* IOPS/), WAIT)
+    await vi.waitFor(() => expect(run.text()).toMatch(/\(load\): .* ops\/s/), WAIT)
     set.net.isolate(h1)
     set.powerOff(h1)
     await says(run, 'h1 was lost')

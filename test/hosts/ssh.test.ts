@@ -206,7 +206,7 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
   const startInMinority = async (policy: string) => {
     // The command must have stopped looking for a leader among the others when h1 gives up, or it misses that end.
     const run = start(plan('25s', `${policy}, agent_barrier_timeout: 8s`))
-    await vi.waitFor(() => expect(run.text()).toMatch(/\(first\): .* IOPS/), { timeout: 60_000 })
+    await vi.waitFor(() => expect(run.text()).toMatch(/\(first\): .* ops\/s/), { timeout: 60_000 })
     const others = [set.net.host(1), set.net.host(2)]
     set.net.split([set.net.host(0)], others)
     cutLaptopFrom(others)

@@ -143,12 +143,15 @@ it('both loads must fit into the free space together', async () => {
 it.each([
   [
     'write --size 8m --io-rate 10MiB/s,20MiB/s',
-    /neighbour creates 1 file \(8 MiB\).*\nAt its rate, it writes about 300 MiB in place/,
+    /neighbour writes 1 file \(8 MiB\).*\nAt its rate, the neighbour writes about 300 MiB in place/,
   ],
-  ['write --size 8m', /neighbour creates 1 file \(8 MiB\).*\nIt overwrites blocks in them as fast as it can/],
+  [
+    'write --size 8m',
+    /neighbour writes 1 file \(8 MiB\).*\nThe neighbour overwrites blocks in its files as fast as it can/,
+  ],
   [
     '/mnt/y put --io-rate 10',
-    /neighbour creates about 100 files \(100 MiB\).*\nIts data is deleted at the end: \/mnt\/y\/paceline-/,
+    /neighbour writes about 100 files \(100 MiB\) to \/mnt\/y\/paceline-\S+, which is removed afterwards/,
   ],
 ])('the writes of the neighbour %s are announced apart from those of the load', async (neighbour, said) => {
   const text = `/mnt/x get --size 4k --count 5 --beside '${neighbour}'`
@@ -166,7 +169,7 @@ it.each([
     await planOf(text),
     chosen.neighbour,
   )
-  expect(announcement).toMatch(/^The load creates 5 files \(20 KiB\) in/)
+  expect(announcement).toMatch(/^Writing 5 files \(20 KiB\) to/)
   expect(announcement).toMatch(said)
 })
 

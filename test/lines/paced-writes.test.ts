@@ -32,16 +32,18 @@ function timedMibOf(plan: Plan, agents: number): number {
 
 describe('a line says before its start', () => {
   it.each([
-    [`/mnt/x get:70,put:30 --count 5 ${TIMED}`, 'creates 5 files (5 MiB), and about 3,000 more (2.93 GiB), in'],
-    [`/mnt/x put ${TIMED} --agents 3 --warmup 1000s`, 'creates about 60,000 files (58.6 GiB) in'],
-    [`/mnt/x /mnt/y put ${TIMED}`, 'about 10,000 files (9.77 GiB) in each target'],
+    [`/mnt/x get:70,put:30 --count 5 ${TIMED}`, 'Writing 5 files (5 MiB), and about 3,000 more (2.93 GiB), to /mnt/x/'],
+    [`/mnt/x put ${TIMED} --agents 3 --warmup 1000s`, 'Writing about 60,000 files (58.6 GiB) to /mnt/x/'],
+    [`/mnt/x /mnt/y put ${TIMED}`, 'about 10,000 files (9.77 GiB) to each of /mnt/x/'],
     ['s3://bucket put --size 1m --io-rate 1MiB/s,3MiB/s --duration 256s', 'about 1,024 objects (1 GiB)'],
-    [`/mnt/x randwrite --block-size 64k ${TIMED}`, 'At its rate, it writes about 625 MiB in place.'],
-    [`/dev/none write --allow /dev/none ${TIMED}`, 'it writes about 9.77 GiB in place.'],
-    [`/mnt/x put:50,delete:50 ${TIMED}`, 'Its deletes keep up with its puts.'],
-    [`/mnt/x put:60,delete:40 ${TIMED}`, 'Its deletes leave about 1.95 GiB of the new ones.'],
-    ['/mnt/x put --duration 1h', 'creates as many files as it can'],
-    [`/mnt/x put --once --count 7 ${TIMED}`, 'creates up to 7 files (7 MiB) in'],
+    [`/mnt/x randwrite --block-size 64k ${TIMED}`, 'At its rate, the load writes about 625 MiB in place.'],
+    [`/dev/none write --allow /dev/none ${TIMED}`, 'the load writes about 9.77 GiB in place.'],
+    [`/mnt/x put:50,delete:50 ${TIMED}`, "The load's deletes keep up with its puts."],
+    [`/mnt/x put:60,delete:40 ${TIMED}`, "The load's deletes leave about 1.95 GiB of the new ones."],
+    ['/mnt/x put --duration 1h', 'Writing as many files as possible to'],
+    ['/mnt/x put', ', which is removed afterwards.'],
+    ['/mnt/x put --no-cleanup', ', which is kept.'],
+    [`/mnt/x put --once --count 7 ${TIMED}`, 'Writing up to 7 files (7 MiB) to'],
   ])('%s: %s', async (words, text) => {
     expect(await announced(words)).toContain(text)
   })

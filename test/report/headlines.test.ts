@@ -35,6 +35,32 @@ it('an agent that failed before its load is not in the total, and may have misse
 })
 
 it.each([
+  [[false, false], []],
+  [[false, true], ['b stopped early']],
+  [[true, true], ['stopped early']],
+])('after an abort, a row only says of those agents that they stopped early that did: %j', (partial, notes) => {
+  const summary = summaryOf(planOf('type: execute'), [gets(10)], {
+    agents: ['a', 'b'],
+    status: 'aborted',
+    last: { aborted: 'enough' },
+  })
+  const stages = summary.stages.map((stage) => ({
+    ...stage,
+    agents: stage.agents.map((agent, at) => ({ ...agent, partial: partial[at] === true })),
+  }))
+  expect(overviewOf({ ...summary, stages }).headlines[0]?.notes.map(({ text }) => text)).toEqual(notes)
+})
+
+it('the report of a plan advises a key and no flag, because accept has none for it', () => {
+  const last = { aborted: 'c was lost', excluded: [{ name: 'c', reason: 'dead' }] } as const
+  const summary = summaryOf(planOf('type: execute'), [gets(10)], { agents: ['a', 'b', 'c'], status: 'aborted', last })
+  const textOf = (run: typeof summary): string => JSON.stringify(overviewOf(run).checks)
+
+  expect(textOf(summary)).toContain('With barrier.type=')
+  expect(textOf({ ...summary, line: 'load /mnt/x get' })).toContain('With --set barrier.type=')
+})
+
+it.each([
   [gets(10, 1), '2 agents'],
   [gets(0, 1, { stats: [], status: 'failed', code: 'FAILED', reason: 'no listing' }), 'the agents of each row'],
 ])('the table of a load only says how many agents its rates have if all worked (%#)', (second, whose) => {

@@ -21,8 +21,8 @@ it('rates and latencies have three digits, also where the unit changes', () => {
 })
 
 it('time axes have minutes and hours', () => {
-  expect([0, 0.5, 30, 90, 300, 3600, 9000, 172_800].map(formatAxisTime).join()).toBe(
-    '0,500 ms,30 s,90 s,5 min,1 h,2:30 h,48 h',
+  expect([0, 0.5, 30, 90, 300, 3600, 4500, 9000, 172_800].map(formatAxisTime).join()).toBe(
+    '0,500 ms,30 s,90 s,5 min,1 h,1:15 h,2:30 h,48 h',
   )
 })
 

@@ -56,14 +56,23 @@ export interface StageView extends PlannedTime {
   readonly isUneven?: boolean
   /** Groups of agents with other work than the rest. */
   readonly otherWork?: readonly (readonly string[])[]
+  /** A step of a scaling sweep, or the turn of one agent: the other agents may have no work. */
+  readonly hasIdleAgents?: true
 }
 
 /** Returns what the progress display needs to know about each iteration of a plan, in the order in which they run. */
 export function stageViews({ stages }: Outline): StageView[] {
   return stages.flatMap((stage) =>
     stage.iterations.map((iteration) => {
-      const { isUneven, otherWork } = iteration
-      return { ...plannedTimeOf(stage, iteration), type: stage.type, isUneven, ...(otherWork && { otherWork }) }
+      const { isUneven, otherWork, steps } = iteration
+      const hasIdleAgents = steps.some(({ setting }) => setting === 'agents' || setting === 'agent')
+      return {
+        ...plannedTimeOf(stage, iteration),
+        type: stage.type,
+        isUneven,
+        ...(otherWork && { otherWork }),
+        ...(hasIdleAgents && { hasIdleAgents }),
+      }
     }),
   )
 }

@@ -82,8 +82,13 @@ function adviceOnOp(word: string): string {
   return meant === undefined ? `use ${LOAD_OPS.join(', ')}. ${ADVICE_ON_TARGETS}` : `did you mean ${meant}?`
 }
 
-/** Values with commas between them. `read` returns undefined for a wrong one. */
-function listOf<T>(expected: string, read: (text: string) => T | undefined, print: (value: T) => string = String) {
+/** Values with commas between them. `read` returns undefined for a wrong one. `advice`: what to write instead of certain wrong values. */
+function listOf<T>(
+  expected: string,
+  read: (text: string) => T | undefined,
+  print: (value: T) => string = String,
+  advice: ReadonlyMap<string, string> = new Map(),
+) {
   const list = path.transform((text, context): readonly T[] => {
     const values: T[] = []
     for (const part of text.split(',').map((one) => one.trim())) {
@@ -91,7 +96,8 @@ function listOf<T>(expected: string, read: (text: string) => T | undefined, prin
         return refuse(context, `commas make a list here, so write numbers without them: got "${text}"`)
 
       const value = read(part)
-      if (value === undefined) return refuse(context, `must be ${expected}, or a list of them: got "${part}"`)
+      if (value === undefined)
+        return refuse(context, advice.get(part) ?? `must be ${expected}, or a list of them: got "${part}"`)
       if (values.includes(value)) return refuse(context, `has ${part} twice`)
       values.push(value)
     }
@@ -127,15 +133,22 @@ export const concurrencies = countsUpTo(65_536)
 export const depths = countsUpTo(DEPTH_MAX)
 export const agentCounts = countsUpTo(AGENTS_MAX)
 
-/** Operations per second, or bytes per second as plans write them. */
-export const rates = listOf('operations per second such as 500, or bytes such as 200MiB/s', (text) => {
-  const binary = withoutPerSecond(text) === text ? undefined : binarySpelling(withoutPerSecond(text))
-  // `5k/s` may mean operations.
-  const inBytes = parseByteRate(binary === undefined || binary.endsWith('KiB') ? text : `${binary}/s`)
-  if (inBytes === undefined) return within(parseCount(text), 1, 1e9)
+const FOR_AUTO = `has no "auto". To search for the highest rate with a p99 below 5 ms, use --set steps.io_rate=auto --set stop_when.p99_above=5ms instead`
 
-  return inBytes.amount > 0 ? `${inBytes.amount}${inBytes.unit}` : undefined
-}).refine((all) => all.every((one) => typeof one === typeof all[0]), 'give all rates a unit, or none')
+/** Operations per second, or bytes per second as plans write them. */
+export const rates = listOf(
+  'operations per second such as 500, or bytes such as 200MiB/s',
+  (text) => {
+    const binary = withoutPerSecond(text) === text ? undefined : binarySpelling(withoutPerSecond(text))
+    // `5k/s` may mean operations.
+    const inBytes = parseByteRate(binary === undefined || binary.endsWith('KiB') ? text : `${binary}/s`)
+    if (inBytes === undefined) return within(parseCount(text), 1, 1e9)
+
+    return inBytes.amount > 0 ? `${inBytes.amount}${inBytes.unit}` : undefined
+  },
+  String,
+  new Map([['auto', FOR_AUTO]]),
+).refine((all) => all.every((one) => typeof one === typeof all[0]), 'give all rates a unit, or none')
 
 export const objectCount = count(1e12)
 

@@ -37,8 +37,9 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
     // With --json there is always a document.
     if (json) printJson(failureDocument(error, argv[0]))
     const exit = printFailure(error)
-    // A wrong command line or plan tests nothing, so it has no verdict.
-    if (exit !== EXIT_USAGE && WITH_VERDICT.includes(argv[0] ?? ''))
+    // A wrong command line, plan or run ID tests nothing, so it has no verdict.
+    const isWrongInput = exit === EXIT_USAGE || describeFailure(error).code === 'RUN_UNKNOWN'
+    if (!isWrongInput && WITH_VERDICT.includes(argv[0] ?? ''))
       sayVerdict({ verdict: exit === EXIT_INTERRUPTED ? 'unfinished' : 'failed', detail: '', exit, json })
     return exit
   }

@@ -123,7 +123,7 @@ function renderStatus(runId: string, rows: readonly PeerRow[], isVerbose: boolea
   return printableLines(`${[...lines, '', ...table].join('\n')}\n`)
 }
 
-const WORK_HEADS = ['NAME', 'STATE', 'DONE', 'LEFT', 'IOPS', 'THROUGHPUT', 'ERRORS']
+const WORK_HEADS = ['NAME', 'STATE', 'DONE', 'LEFT', 'OPS/S', 'THROUGHPUT', 'ERRORS']
 /** The long address goes last, so that the other columns stay aligned on a narrow terminal. */
 const DETAIL_HEADS = ['NAME', 'RUNTIME', 'VERSION', 'ROLE', 'TERM', 'STAGE', 'READY', 'OFFSET', 'ROUND TRIP', 'ADDRESS']
 

@@ -67,7 +67,7 @@ export async function launch(
 
   const requests = requestSettingsOf(plan).join(', ')
   const whole = announcement && requests ? `Requests use ${requests}.\n${announcement}` : announcement
-  return await launchPlan(command, { plan, inputs, tell, announcement: whole, noted }, ownFolders)
+  return await launchPlan(command, { plan, inputs, tell, announcement: whole, line, noted }, ownFolders)
 }
 
 /** Throws a usage error for flags that don't fit the way the agents are started: `--kill` under srun, or `--port` for local agents. */

@@ -76,7 +76,7 @@ function chosenBy(command: Choice): Row | undefined {
 /** Runs a plan with the launcher that the flags choose, else on local peers. Returns the exit code. */
 export async function runWithLauncher(
   command: Options<'run'>,
-  { plan, inputs, tell, announcement, noted }: Launch,
+  { plan, inputs, tell, announcement, line, noted }: Launch,
   ownFolders: readonly string[],
 ): Promise<number> {
   if (command.detach) refuseOwnCommands(plan, ['before'])
@@ -84,7 +84,7 @@ export async function runWithLauncher(
   const { idPrefix, peersFor } = chosenBy(command) ?? LAUNCHERS.local
   const runId = command.cleanupRun ?? command.runId ?? `${idPrefix}-${randomBytes(4).toString('hex')}`
   if (command.cleanupRun !== null) await checkNotRunning(runId, command.secretFile, launcherOfSaved)
-  const start = { command, runId, plan, inputs, ownFolders, announcement }
+  const start = { command, runId, plan, inputs, ownFolders, announcement, line }
   // The first line is printed before the peers start, and Ctrl-C must have its usual effect from then on.
   const signals = watchSignals()
   const peers = await Promise.race([peersFor(start), signals.first])

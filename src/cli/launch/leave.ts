@@ -57,14 +57,19 @@ export async function leavePeers<Peer extends PeerToLeave>(peers: readonly Peer[
       try {
         const isHealthy = leaving.end?.status === 'completed' && !losses.has(peer.agent)
         const limit = isHealthy ? patience.long : usualLimit(peer, patience, losses.get(peer.agent) ?? 0)
-        if ((await Promise.race([peer.stop(), limit])) === 'late') throw new Error(`${peer.target} does not answer`)
+        if ((await Promise.race([peer.stop(), limit])) === 'late') {
+          // The last screen tells of a lost agent, and how to fetch its files.
+          if (losses.has(peer.agent)) return
+          throw new Error(`${peer.target} does not answer`)
+        }
         patience.renew()
         leaving.looseEnds?.noteStopped(peer.agent)
         if (await clearPeer(peer, leaving)) kept.delete(peer)
       } catch (error) {
         warnings.add(peer.target, error)
+      } finally {
+        awaited.delete(peer)
       }
-      awaited.delete(peer)
     }),
   )
   if (leaving.quit === null) await leaveAll

@@ -66,7 +66,7 @@ export async function launchInOwnFolder(
 const WRONG_KEY = /SignatureDoesNotMatch|InvalidAccessKeyId/
 
 /**
- * Returns lines that suggest `--set` for encryption or headers, if a bucket has denied the run's requests; otherwise none. A bucket policy
+ * Returns the next step, with `--set` for encryption or headers, if a bucket has denied the run's requests; otherwise none. A bucket policy
  * that demands a header only answers "access denied", and these commands have no plan to edit.
  */
 export function adviceOnDenial({ summary }: SessionEnd, parents: readonly string[]): string[] {
@@ -78,10 +78,8 @@ export function adviceOnDenial({ summary }: SessionEnd, parents: readonly string
   if (!isDenied || !parents.some((parent) => supports(parent, 'encryption'))) return []
 
   return [
-    "If the bucket's policy demands encryption or a header for puts, use one of these:",
-    '  --set encryption=sse-s3',
-    '  --set encryption=sse-kms, perhaps with --set kms_key_id=ID',
-    '  --set headers.NAME=VALUE',
+    "Check the permissions. If the bucket's policy demands encryption or a header, add one of these:",
+    '  --set encryption=sse-s3, --set encryption=sse-kms, or --set headers.NAME=VALUE',
   ]
 }
 

@@ -4,10 +4,10 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { besideVerdict, VERDICTS } from '../../criteria/mod.ts'
-import type { Plan } from '../../plan/mod.ts'
 import { readShownMachines, renderLastScreen } from '../../report/mod.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printJson } from '../terminal/json.ts'
+import type { Announced } from '../terminal/notices.ts'
 import { canRedraw, lookOf, say, sayVerdict, wrapToStream } from '../terminal/say.ts'
 import { chaosOf, describeChaos } from './kill.ts'
 import { lastLinesOf, verdictOfEnd } from './last-lines.ts'
@@ -16,12 +16,9 @@ import type { SessionEnd, SessionOptions } from './session.ts'
 import { shortPath } from './short-path.ts'
 
 /** A plan that a command starts. */
-export interface Launch extends Pick<SessionOptions, 'noted'> {
-  readonly plan: Plan
+export interface Launch extends Announced, Pick<SessionOptions, 'noted'> {
   /** Absolute paths of local files that the agents read. */
   readonly inputs: readonly string[]
-  /** What it writes and deletes, if the command can say that in fewer words than the plan. It may have several lines. */
-  readonly announcement?: string | undefined
   /** Reports how the plan ended. */
   readonly tell: typeof tellEnd
 }
@@ -68,7 +65,9 @@ export function tellEnd(end: SessionEnd, runId: string, command: Started, advice
     if (!json) process.stdout.write(`report: ${placeOf(end)}\n`)
     return
   }
-  sayVerdict({ verdict, detail: besideVerdict(end.summary, placeOf(end)), exit, json })
+  // The run goes on, so UNFINISHED would mislead.
+  const word = end.isDetached && verdict === 'unfinished' ? { word: 'DETACHED' } : {}
+  sayVerdict({ verdict, ...word, detail: besideVerdict(end.summary, placeOf(end)), exit, json })
 }
 
 /** For the cleanup command of a run without a result folder. Null if the temp folder can't be written either. */

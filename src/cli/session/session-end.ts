@@ -54,6 +54,8 @@ export interface SessionEnd {
   readonly lacksObjects?: boolean
   /** See `Origin`. */
   readonly isGenerated?: boolean | undefined
+  /** The user has only stopped watching, and the plan goes on. */
+  readonly isDetached?: boolean
   /** A cause of the end that only the launcher knows, such as the time limit of a job. `reason` includes it. */
   readonly launcherCause?: string
   /** Only with `--servers`: see `withMachineTable`. */

@@ -113,6 +113,8 @@ class Session {
   readonly #isOver = Promise.withResolvers<void>()
   /** Number of the plan; 0 until it is accepted. */
   #accepted = 0
+  /** The line about the start waits for the names of the agents. */
+  #isStartUntold = false
   /** Why the result folder isn't whole; null if it is. */
   #whyUnwritten: Unwritten | null = null
   #isClosing = false
@@ -223,7 +225,8 @@ class Session {
     // The command ends its own local agents. One that only watches has asked for no abort.
     const leavesAgents = this.#abort.signal.aborted && this.#options.noted?.note.origin.agentsOn !== 'this machine'
     const mayStillWork = leavesAgents ? this.#notStopped().map((agent) => ({ agent, until: null })) : []
-    const quit = { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#recorder.results, mayStillWork }
+    const isDetached = this.#options.attachedTo !== null
+    const quit = { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#recorder.results, mayStillWork, isDetached }
     const end = { status: 'aborted', reason: quit.reason, unilateral: false } as const
     if (this.#inMemory(end)?.verdict !== 'data_lost') return quit
     return { ...quit, reason: `${quit.reason}. The plan had found lost data by then`, exit: EXIT_DATA_LOST }
@@ -255,7 +258,8 @@ class Session {
         if (document.outcome.status === 'accepted') {
           this.#options.onStarted()
           this.#accepted = document.outcome.plan.number
-          this.#tellAccepted()
+          if (this.#learnsNames()) this.#isStartUntold = true
+          else this.#tellAccepted(this.#options.names)
         }
         return
       case 'decision':
@@ -286,13 +290,18 @@ class Session {
     }
   }
 
+  /** `submit` has no launcher that knows its agents. The first decision names them, but `--detach` doesn't wait for that. */
+  #learnsNames(): boolean {
+    return this.#options.names === undefined && !this.#options.detach
+  }
+
   /** On a terminal, the live block shows that a line has started. Only a run on hosts needs its ID, for `--attach`. */
-  #tellAccepted(): void {
-    const { runId, noted, names } = this.#options
+  #tellAccepted(names: readonly string[] | undefined): void {
+    const { runId, noted } = this.#options
     const { line, agentsOn } = noted?.note.origin ?? {}
     if (line !== undefined && agentsOn === 'this machine' && canRedraw(process.stderr)) return
 
-    const where = names === undefined || agentsOn !== 'hosts' ? '' : ` on ${someOf(names)}`
+    const where = names === undefined || agentsOn === 'this machine' ? '' : ` on ${someOf(names)}`
     this.#display.print(`Started${where} (run ${runId}${this.#accepted === 1 ? '' : `, plan ${this.#accepted}`}).`)
   }
 
@@ -314,6 +323,8 @@ class Session {
     const toRecord = this.#resumeCheck.take(decided)
     this.#accepted = decision.plan.number
     if (decision.kind === 'start') {
+      if (this.#isStartUntold) this.#tellAccepted(decision.members.map(({ name }) => name))
+      this.#isStartUntold = false
       // Only the names of the agents say which of them have the same work.
       this.#outline = describedOutline(this.#options.plan, decision.members)
       this.#view = { ...this.#view, stages: stageViews(this.#outline) }

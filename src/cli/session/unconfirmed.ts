@@ -2,7 +2,7 @@
 
 import type { PlanView } from '../../agent/control/progress.ts'
 import { stopPatienceMs } from '../../agent/control/stop-agents.ts'
-import { isFinal, type PeerId, someOf } from '../../barrier/mod.ts'
+import { isFinal, majorityOf, type PeerId, someOf } from '../../barrier/mod.ts'
 import type { Editions } from '../../results/mod.ts'
 
 /** If an abort takes longer, the user is told whom it waits for, ms. */
@@ -24,8 +24,14 @@ export function stillAtWork({ agents, sequence }: PlanView, editions: Editions, 
     .map(({ name }) => name)
 }
 
-/** Says for whom an abort of `members` agents still waits after `TELL_AWAITED_MS`, and for how long at most. */
+/**
+ * Says for whom an abort of `members` agents still waits after `TELL_AWAITED_MS`, and for how long at most. That limit only holds if the
+ * other agents are a majority: otherwise the command waits longer, because the silent agents may still decide.
+ */
 export function describeAwaitedStop(names: readonly string[], members: number, crowdedMs = 0): string {
+  const lacksMajority = members > 1 && members - names.length < majorityOf(members)
+  if (lacksMajority) return `waiting for ${someOf(names)} to stop and report`
+
   const seconds = Math.ceil((stopPatienceMs(members, crowdedMs) - TELL_AWAITED_MS) / 1000)
   return `waiting up to ${seconds} s for ${someOf(names)} to stop and report`
 }

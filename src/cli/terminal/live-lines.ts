@@ -13,7 +13,7 @@ import { textLines } from '../../report/mod.ts'
 import { formatCount, formatNanoseconds, formatSeconds } from '../../shared/format.ts'
 import { type Color, paint } from '../../shared/paint.ts'
 import { clip, columnsOf, printable } from '../../shared/width.ts'
-import { AFTER_THE_LAST, beforeStart, isAlone, planLeftIn, ratesOf, slowIn } from './plain-lines.ts'
+import { AFTER_THE_LAST, beforeStart, isAlone, isWaiting, planLeftIn, ratesOf, slowIn } from './plain-lines.ts'
 import { spinnerAt } from './spinner.ts'
 import { describeStandstill } from './standstill.ts'
 
@@ -111,9 +111,9 @@ function renderAgents(view: PlanView, options: RenderOptions): string[] {
   const { width, color } = options
   const ready = namesIn(view, 'ready')
   const groups: readonly (readonly [string, Color, string[]])[] = [
-    ['done', 'green', ready],
+    [isWaiting(view) ? 'done' : 'idle', 'green', ready],
     // Once an agent is done, it waits for the others.
-    [ready.length === 0 ? 'running' : 'waiting for', 'none', namesIn(view, 'working')],
+    [isWaiting(view) ? 'waiting for' : 'running', 'none', namesIn(view, 'working')],
     ['slow', 'yellow', slowIn(view)],
     ['failed', 'red', namesIn(view, 'failed')],
     ['lost', 'red', namesIn(view, 'dead')],

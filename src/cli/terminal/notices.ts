@@ -19,18 +19,28 @@ import { say } from './say.ts'
 /** The plans that people were told about, each with the sentences on devices and folders of this host. */
 const announced = new WeakMap<Plan, Set<string>>()
 
+export interface Announced {
+  readonly plan: Plan
+  /** What the plan writes and deletes, if the command can say that in fewer words than the plan. It may have several lines. */
+  readonly announcement?: string | undefined
+  /** Only for `paceline load`, whose advice names its own flags: the command as it was typed. */
+  readonly line?: string | undefined
+}
+
 /**
  * Prints a plan's notices on standard error, and then what the plan writes and deletes, or `announcement` instead. `agents`: from the
  * command line. `hostBytes`: memory of the agents' host, if it is known.
  */
 export function tellNotices(
-  { plan, announcement }: { readonly plan: Plan; readonly announcement?: string | undefined },
+  { plan, announcement, line }: Announced,
   agents: number | null,
   hostBytes: number | null = null,
 ): void {
   if (!announced.has(plan)) announced.set(plan, new Set())
   const { notices, effects } = announcePlan(plan, agents, hostBytes)
-  for (const notice of notices) say(`note: ${notice}`)
+  for (const notice of notices) {
+    say(`note: ${line === undefined ? notice : notice.replace('--set perf_log.interval=', '--interval ')}`)
+  }
   for (const effect of announcement?.split('\n') ?? effects) say(printable(effect))
 }
 

@@ -106,12 +106,12 @@ export function plainStart(before: PlanView, after: PlanView): string[] {
 }
 
 /**
- * Formats the current IOPS and throughput, or says why they are unknown. Operations that count no bytes, such as those on names and locks,
+ * Formats the current rate and throughput, or says why they are unknown. Operations that count no bytes, such as those on names and locks,
  * have no throughput.
  */
 export function ratesOf({ ops, bytes, opsPerSecond, bytesPerSecond, silence }: Totals): string[] {
   if (silence !== '') return [silence]
-  return [`${formatRate(opsPerSecond)} IOPS`, ...(ops > 0 && bytes === 0 ? [] : [`${formatBytes(bytesPerSecond)}/s`])]
+  return [`${formatRate(opsPerSecond)} ops/s`, ...(ops > 0 && bytes === 0 ? [] : [`${formatBytes(bytesPerSecond)}/s`])]
 }
 
 /**
@@ -126,6 +126,12 @@ export function planLeftIn({ stages, sequence }: PlanView, { planLeft }: Totals)
 /** Tells whether the run has only one agent, which has nobody to lead or to wait for. */
 export function isAlone({ agents }: PlanView): boolean {
   return agents.length === 1
+}
+
+/** Tells whether an agent has done its work, and waits for the others. Agents that a step leaves idle are ready from its start. */
+export function isWaiting(view: PlanView): boolean {
+  const hasIdleAgents = view.stages[view.sequence - 1]?.hasIdleAgents === true
+  return view.agents.some(({ state, progress }) => state === 'ready' && (!hasIdleAgents || (progress?.ops ?? 0) > 0))
 }
 
 /** Returns the status text before the first stage: waiting for agents, or restoring the objects for a resume. */
@@ -146,9 +152,9 @@ export function plainStatus(view: PlanView, now: number): string {
   if (totals.secondsLeft !== null) parts.push(`${formatSeconds(totals.secondsLeft)} left`)
   if (totals.pause !== '') parts.push(totals.pause)
   if (totals.errors > 0) parts.push(totals.failures)
-  const [ready, working] = [namesIn(view, 'ready'), namesIn(view, 'working')]
+  const working = namesIn(view, 'working')
   if (view.leaderless !== null && !isAlone(view)) parts.push(describeStandstill(view.leaderless).join('. '))
-  else if (ready.length > 0 && working.length > 0) parts.push(`waiting for ${someOf(working)}`)
+  else if (isWaiting(view) && working.length > 0) parts.push(`waiting for ${someOf(working)}`)
   parts.push(...[describeSilent(view.agents), describeAwaited(view.agents)].filter((wait) => wait !== ''))
   const slow = slowIn(view)
   if (slow.length > 0) parts.push(`slow: ${someOf(slow, NAMED_MAX)}`)

@@ -112,6 +112,10 @@ function pathsInList(plan: unknown, parts: readonly string[], list: Path): Found
 
 function adviceOnItems(typed: string, names: readonly (string | undefined)[]): string {
   const known = [...new Set(names.filter((name) => name !== undefined))]
+  // A sweep of `paceline load` may give each step a stage of its own.
+  const steps = known.filter((name) => name.startsWith(`${typed}-`))
+  if (steps.length > 1) return `It has ${listed(steps, NAMES_MAX)}: give each its own --set`
+
   const near = nearestWord(typed, known)
   if (near !== undefined && !/^\d+$/.test(typed)) return `Did you mean "${near}"?`
 

@@ -46,7 +46,7 @@ function lineOf(label: string, { figure }: PhaseRow, metrics: readonly string[])
     .filter((metric) => figure(metric) !== '-')
     .map((metric) => {
       if (metric === 'throughput') return figure(metric)
-      return metric === 'ops' ? `${figure(metric)} IOPS` : `${metricOf(metric)?.title} ${figure(metric)}`
+      return metric === 'ops' ? `${figure(metric)} ops/s` : `${metricOf(metric)?.title} ${figure(metric)}`
     })
   return printable(`${label}: ${figures.join(', ')}`)
 }

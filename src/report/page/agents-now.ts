@@ -74,7 +74,7 @@ function figuresOf({ state, progress, trouble }: OpenAgent): string {
   if (progress === null || state !== 'working' || trouble?.kind === 'silent') return ''
   const { opsPerSecond, mibPerSecond, p99Us } = progress
   const parts = [mibPerSecond > 0 && formatThroughput(mibPerSecond), p99Us > 0 && `p99 ${formatMicroseconds(p99Us)}`]
-  return [`${formatRate(opsPerSecond)} IOPS`, ...parts].filter(Boolean).join(' · ')
+  return [`${formatRate(opsPerSecond)} ops/s`, ...parts].filter(Boolean).join(' · ')
 }
 
 function markOf(condition: Condition): HTMLElement {

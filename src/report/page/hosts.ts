@@ -111,7 +111,7 @@ function hostRow(
   highest: number,
 ): HTMLElement {
   const width = percent(value / highest)
-  const title = `${name}: ${formatRate(own)} IOPS, ${formatThroughput(mibPerSecond)}, p99 ${formatMicroseconds(p99Us)}`
+  const title = `${name}: ${formatRate(own)} ops/s, ${formatThroughput(mibPerSecond)}, p99 ${formatMicroseconds(p99Us)}`
   return h(
     'li',
     { class: `host ${kind}`, title },

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import type { z } from 'zod'
 import { COMMANDS } from '../../../src/cli/arguments/command-table.ts'
-import { notesOnValues } from '../../../src/cli/arguments/parse-arguments.ts'
+import { notesOnValues, parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { planOf } from '../../lines/translate.ts'
 
 type Kind = 'size' | 'count' | 'time' | 'rate' | 'share' | 'factor'
@@ -132,6 +132,10 @@ it.each([
   ['--duration 10,300', 'this is one value, and not a list. Write 10300 to make that clear'],
 ])('load %s gets a note', (words, note) => {
   expect(notesOf(`load /mnt/x get ${words}`)).toEqual([`${words}: ${note}`])
+})
+
+it('load --io-rate auto names the settings of a search', () => {
+  expect(() => parseCommandLine('load /mnt/x get --io-rate auto'.split(' '), {})).toThrow('--set steps.io_rate=auto')
 })
 
 it.each(['--concurrency 4,128', '--io-rate 100,200,400,800', '--size 512,4k', '--agents 1,2', '--count 10,000'])(

@@ -29,7 +29,7 @@ it('a peer takes one line of 80 columns: progress, time left, rates, errors', ()
   const name = 'a-very-long-host-name.rack-12.example'
   const cells = workCells({ name, gone: false, status: { ...status, work } })
   expect(cells).toEqual(['a-very-long-host-name.r…', 'running', '20%', '24 s', '12,300,000', '123 GiB/s', '1,234'])
-  const heads = ['NAME', 'STATE', 'DONE', 'LEFT', 'IOPS', 'THROUGHPUT', 'ERRORS']
+  const heads = ['NAME', 'STATE', 'DONE', 'LEFT', 'OPS/S', 'THROUGHPUT', 'ERRORS']
   for (const line of renderColumns([heads, cells])) expect(line.length).toBeLessThanOrEqual(80)
 })
 

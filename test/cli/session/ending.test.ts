@@ -7,6 +7,8 @@ import { run } from '../../../src/cli/arguments/command-table.ts'
 import { tellEnd } from '../../../src/cli/session/ending.ts'
 import { whyOf } from '../../../src/cli/session/last-lines.ts'
 import { QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
+import { describeAwaitedStop } from '../../../src/cli/session/unconfirmed.ts'
+import { tellNotices } from '../../../src/cli/terminal/notices.ts'
 import { repeatVerdict, say } from '../../../src/cli/terminal/say.ts'
 import { sayWhile } from '../../../src/cli/terminal/spinner.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
@@ -42,6 +44,24 @@ it.each([
   const { stdout, all } = printed({ status, exit, reason: 'the reason' })
   expect([stdout, all].map(lastLine)).toEqual(Array(2).fill(`${word}   no result folder`))
   expect(all.split('the reason')).toHaveLength(2)
+})
+
+it('a command that only stops watching is detached, unless the plan has lost data', () => {
+  expect(lastLine(printed({ isDetached: true }).all)).toMatch(/^DETACHED /)
+  expect(lastLine(printed({ isDetached: true, exit: 8 }).all)).toMatch(/^DATA LOST /)
+})
+
+it.each([
+  [undefined, '--set perf_log.interval=1s'],
+  ['load null://x put', '--interval 1s'],
+])('the note about wide rows has a flag that its command takes: %s', (line, flag) => {
+  const plan = parsePlan('target: null://x/\nduration: 24h\nworkload: [{ op: put, path: d/, size: 1KiB }]')
+  expect(printed({}, () => tellNotices({ plan, line }, 1)).all).toContain(`For one a second, add ${flag}`)
+})
+
+it('an abort only promises a time if the agents that have answered are a majority', () => {
+  expect(describeAwaitedStop(['c'], 3)).toBe('waiting up to 21 s for c to stop and report')
+  expect(describeAwaitedStop(['b', 'c'], 3)).toBe('waiting for b, c to stop and report')
 })
 
 it('the verdict is printed again after a late warning', () => {

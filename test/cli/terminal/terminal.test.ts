@@ -56,15 +56,27 @@ function view(changes: Partial<PlanView> = {}): PlanView {
 
 const NOW = 1_004_000
 
+it('nobody waits for the working agents of a scaling step, until one of them is done', () => {
+  const stages = [{ name: 'read', type: 'execute', expectedSeconds: 10, hasIdleAgents: true }] as const
+  const idle = { ...agent('gamma', 'ready'), progress: null }
+  const step = (first: AgentView) => ({ stages, sequence: 1, agents: [first, agent('beta'), idle] })
+
+  expect(plainStatus(view(step(agent('alpha'))), NOW)).not.toContain('waiting for')
+  expect(block(100, step(agent('alpha')))).toEqual(
+    expect.arrayContaining(['  idle 1: gamma', '  running 2: alpha, beta']),
+  )
+  expect(plainStatus(view(step(agent('alpha', 'ready'))), NOW)).toContain('waiting for beta')
+})
+
 function block(width: number, changes: Partial<PlanView> = {}, color = false): string[] {
   return renderBlock(view(changes), { width, color, now: NOW })
 }
 
 describe('the live block', () => {
-  it('shows stage, progress, time left, IOPS, throughput, p99, agents and leader', () => {
+  it('shows stage, progress, time left, rate, throughput, p99, agents and leader', () => {
     expect(block(80)).toEqual([
       `stage 2 of 2  read  ${'█'.repeat(14)}${'░'.repeat(20)}  40%  4.00 s, 6.00 s left`,
-      '  370,368 ops   123,000 IOPS   973 MiB/s   p99 1.23 ms',
+      '  370,368 ops   123,000 ops/s   973 MiB/s   p99 1.23 ms',
       '  running 3: alpha, beta, gamma',
       '  leader: alpha',
     ])
@@ -74,8 +86,8 @@ describe('the live block', () => {
     expect(block(40)).toEqual([
       'stage 2 of 2  read',
       `  ${'█'.repeat(5)}${'░'.repeat(7)}  40%  4.00 s, 6.00 s left`,
-      '  370,368 ops   123,000 IOPS   973 MiB/s',
-      '  p99 1.23 ms',
+      '  370,368 ops   123,000 ops/s',
+      '  973 MiB/s   p99 1.23 ms',
       '  running 3: alpha, beta, gamma',
       '  leader: alpha',
     ])
@@ -337,7 +349,7 @@ it('shows no rate when the agents have stopped reporting', () => {
   const agents = [{ ...agent('alpha'), heardAt: NOW - 10_000 }]
   expect(plainStatus(view({ agents }), NOW)).toContain('123,456 ops, no news from the agents for 10 s, 40%')
   expect(block(80, { agents })[1]).toBe('  123,456 ops   no news from the agents for 10 s')
-  expect(plainStatus(view({ agents: [...agents, { ...agent('beta'), heardAt: NOW }] }), NOW)).toContain('41,200 IOPS')
+  expect(plainStatus(view({ agents: [...agents, { ...agent('beta'), heardAt: NOW }] }), NOW)).toContain('41,200 ops/s')
 })
 
 it("doesn't blame all agents if the only one that still works is silent", () => {
@@ -366,5 +378,5 @@ it('shows how many operations wait while the storage pauses, and the age of the 
 it('shows no throughput for operations that count no bytes', () => {
   const { progress, ...rest } = agent('alpha')
   const agents = [{ ...rest, progress: progress && { ...progress, bytes: 0, bytesPerSecond: 0 } }]
-  expect(plainStatus(view({ agents }), NOW)).toContain('123,456 ops, 41,200 IOPS, 40%')
+  expect(plainStatus(view({ agents }), NOW)).toContain('123,456 ops, 41,200 ops/s, 40%')
 })

@@ -92,6 +92,13 @@ describe('refusals', () => {
     await expect(changed(STAGES, ...settings.split(/ (?=\w+=)/))).rejects.toThrow(message)
   })
 
+  it('names all stages of a sweep whose steps have their own', async () => {
+    const stages = [1, 2].map((agents) => `{ name: read-agents${agents}, type: execute }`)
+    await expect(changed(`${SIMPLE}stages: [${stages.join()}]\n`, 'stages.read.shift=1')).rejects.toThrow(
+      'It has read-agents1, read-agents2: give each its own --set',
+    )
+  })
+
   it('other problems keep their lines', async () => {
     await expect(changed(`${STAGES}verify: 7`, 'stages.1.duration=1s')).rejects.toThrow(/^p.yaml:8:9: .*\n +verify: 7/)
   })

@@ -229,7 +229,7 @@ describe('the first sentence', () => {
   it('covers every step of one group', () => {
     const rate = (step: string): number => (step === 'read-8' ? 40 : 100)
     expect(sentenceOf([generatedRun({ plan: SWEEP }), generatedRun({ plan: SWEEP, rate })])).toMatch(
-      /^Slower since .*depth 8 fell by 60 %/,
+      /^Slower in the newest run.*depth 8 fell by 60 %/,
     )
   })
 

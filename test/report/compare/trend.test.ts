@@ -41,6 +41,14 @@ it('names a step and its first run, at the start and at the end of the terminal'
   expect(lines.length).toBeLessThan(30)
 })
 
+it('among three runs, one slower run may be an outlier, and two are a lasting change', () => {
+  expect(trendOf(nights(3, (at) => (at < 2 ? 1 : 0.5))).sentence).toMatchObject({
+    text: expect.stringMatching(/^Slower in the newest run, which may be an outlier/),
+    tone: 'warning',
+  })
+  expect(trendOf(nights(3, (at) => (at < 1 ? 1 : 0.5))).sentence?.text).toMatch(/^Slower since/)
+})
+
 it('names a drift and a gain', () => {
   expect(trendOf(nights(60, (at) => 1 - at / 200)).sentence?.text).toMatch(/^Slower since 2027-01-.* fell gradually by/)
   expect(trendOf(nights(20, (at) => (at < 9 ? 1 : 1.3))).sentence).toMatchObject({

@@ -45,7 +45,7 @@ const amount = (bytes: number): string => withoutZeros(formatBytes(bytes))
 
 /**
  * Returns the text that tells the user, before the start, all that the line writes and deletes. Paths may be long, so each sentence with a
- * path has few words and a line of its own.
+ * path begins a line of its own.
  */
 export function announcementOf(
   line: LoadLine,
@@ -60,7 +60,7 @@ export function announcementOf(
   const places = aboutPlaces(line, targets, site, own, paced)
   const beside = aboutNeighbour(line, neighbour, site, stages, plan)
   const command = line.beforeEach === null ? [] : [`Before each step, this runs here: ${printable(line.beforeEach)}`]
-  return [places, ...aboutPacedWrites(line, site, paced), ...beside, ...command].join('\n')
+  return [places, ...aboutPacedWrites('load', line, site, paced), ...beside, ...command].join('\n')
 }
 
 /** Empty without `--beside`. */
@@ -83,10 +83,18 @@ function aboutNeighbour(
   const writesFreely = line.ioRate === null && opsIn(...line.phases).some((op) => isOnBlocks(op) && writesData(op))
 
   return [
-    `The neighbour creates ${createdText(line, site, stages, paced)} in a new subfolder.`,
-    ...(writesFreely ? ['It overwrites blocks in them as fast as it can.'] : aboutPacedWrites(line, site, paced)),
-    `Its data ${line.noCleanup ? 'stays' : 'is deleted at the end'}: ${printable(ownPlace(line, target))}`,
+    `The neighbour writes ${createdText(line, site, stages, paced)} to ${ownFoldersText(line, [target])}.`,
+    ...(writesFreely
+      ? ['The neighbour overwrites blocks in its files as fast as it can.']
+      : aboutPacedWrites('neighbour', line, site, paced)),
   ]
+}
+
+/** "/mnt/x/paceline-load-1a2b3c4d, which is removed afterwards". */
+function ownFoldersText(line: LoadLine, targets: readonly Target[]): string {
+  const folders = printable(targets.map((target) => ownPlace(line, target)).join(', '))
+  const fate = line.noCleanup ? 'kept' : 'removed afterwards'
+  return targets.length > 1 ? `each of ${folders}, which are ${fate}` : `${folders}, which is ${fate}`
 }
 
 /** In each target. `loadIn` chooses the main load or the neighbour from a workload. */
@@ -116,17 +124,22 @@ function pacedWritesOfLine(
 }
 
 /** Tells the bytes that the line writes from the space that it needs. */
-function aboutPacedWrites({ once }: LoadLine, { places }: Site, paced: PacedWrites): string[] {
+function aboutPacedWrites(
+  who: 'load' | 'neighbour',
+  { once }: LoadLine,
+  { places }: Site,
+  paced: PacedWrites,
+): string[] {
   const { created, keptBytes, overwrittenBytes } = paced
   const each = places.length > 1 ? ' in each target' : ''
 
   const sentences: string[] = []
   if (isKnown(overwrittenBytes) && !once) {
-    sentences.push(`At its rate, it writes about ${amount(overwrittenBytes)} in place${each}.`)
+    sentences.push(`At its rate, the ${who} writes about ${amount(overwrittenBytes)} in place${each}.`)
   }
   if (isKnown(created.bytes) && isMuchLess(keptBytes, created.bytes)) {
     const left = keptBytes === 0 ? 'keep up with its puts' : `leave about ${amount(keptBytes)} of the new ones${each}`
-    sentences.push(`Its deletes ${left}.`)
+    sentences.push(`The ${who}'s deletes ${left}.`)
   }
   return sentences
 }
@@ -149,8 +162,7 @@ function aboutPlaces(
     return `The load overwrites blocks of existing files, if Paceline has made them all.\nThey are in ${all(ownPlace)}`
 
   const temporary = stages.filter(({ isKept }) => !isKept)
-  const end = line.noCleanup ? 'stays' : 'is deleted at the end'
-  const created = `The load creates ${createdText(line, site, temporary, paced)}${each} in a new folder.\nIt ${end}: ${all(ownPlace)}`
+  const created = `Writing ${createdText(line, site, temporary, paced)} to ${ownFoldersText(line, targets)}.`
   if (line.data === null) return created
 
   const kept = stages.filter(({ isKept }) => isKept)
@@ -190,16 +202,16 @@ function createdText(
   const thing = kind === 'objects' ? 'object' : inFolder
 
   const { objects, bytes } = storedBy(stages)
-  const asItCan = ioRate === null ? 'as it can' : 'as its rate allows'
+  const limit = ioRate === null ? 'as possible' : 'as the rate allows'
   const sizeText = (size: number): string => (size === 0 ? '' : ` (${amount(size)})`)
   const isPaced = !once && isKnown(created.objects)
   if (objects === 0 && isPaced) return `about ${plural(created.objects, thing)}${sizeText(created.bytes)}`
-  if (objects === 0) return `as many ${thing}s ${asItCan}`
+  if (objects === 0) return `as many ${thing}s ${limit}`
 
   const upTo = stages.some(({ mayStoreLess }) => mayStoreLess) ? 'up to ' : ''
   const known = `${upTo}${plural(objects, thing)}${sizeText(bytes)}`
   if (isPaced) return `${known}, and about ${formatCount(created.objects)} more${sizeText(created.bytes)},`
-  if (!once && ops.some(makes)) return `${known}, and as many more ${asItCan},`
+  if (!once && ops.some(makes)) return `${known}, and as many more ${limit},`
   const copies = stages.some(({ keys }) => keys.workload?.some(({ op }) => op === 'copy'))
   return copies ? `${known}, and copies of them,` : known
 }

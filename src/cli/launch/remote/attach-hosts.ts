@@ -2,7 +2,7 @@
 
 import type { Mesh } from '../../../mesh/mod.ts'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
-import { type PacelineError, withLines } from '../../../shared/errors.ts'
+import { PacelineError, withLines } from '../../../shared/errors.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { tellEnd, withMachineTable } from '../../session/ending.ts'
@@ -128,6 +128,7 @@ function leftAlone(end: SessionEnd, launcher: Launcher, { runId, command, state,
   return {
     ...end,
     mayGoOn: true,
+    isDetached: true,
     reason: `${end.reason}. The run stays on its hosts: "${again}" follows it again, and "${stop}" stops it`,
   }
 }
@@ -251,5 +252,12 @@ async function notFound(launcher: Launcher, { runId, command }: Attaching, found
   const answering = found.hosts.filter(({ target }) => !found.silent.includes(target))
   const listing = joinListings(await Promise.all([...answering.map(listOn), listScheduled(launcher)]))
   const again = attachCommand(runId, launcher.flagsFor(found.targets), command.out)
-  return withLines(nothingFound(runId, found, again), nameRuns(listing, launcher, command.out))
+  const runs = nameRuns(listing, launcher, command.out)
+  const error = nothingFound(runId, found, again)
+  if (runId !== 'list' || error.code !== 'RUN_UNKNOWN') return withLines(error, runs)
+
+  // The manual gives this ID to those who look for theirs.
+  const where = nameHosts(found.targets) || 'any host'
+  const text = runs.length === 0 ? `There are no runs on ${where}` : 'Choose one of these runs'
+  return withLines(new PacelineError(error.code, text, { exitCode: error.exitCode }), runs)
 }

@@ -2,11 +2,11 @@
 
 import { spawn } from 'node:child_process'
 import { z } from 'zod'
-import type { Plan } from '../../../plan/mod.ts'
 import { inputError } from '../../../shared/errors.ts'
 import { shellWord } from '../../../shared/width.ts'
 import { type Options, OUT_DEFAULT } from '../../arguments/command-table.ts'
 import { flagWords } from '../../arguments/parse-arguments.ts'
+import type { Announced } from '../../terminal/notices.ts'
 import type { PodOptions } from '../kubernetes/pods.ts'
 import { type Host, type Output, outputOf } from './host.ts'
 
@@ -57,14 +57,11 @@ export interface Launcher {
   flagsFor(targets: readonly string[]): HostFlags
 }
 
-export interface NewRun {
+export interface NewRun extends Announced {
   readonly command: Options<'run'>
   readonly runId: string
-  readonly plan: Plan
   /** Absolute paths of local files that the agents read. */
   readonly inputs: readonly string[]
-  /** See `Launch`. */
-  readonly announcement?: string | undefined
 }
 
 /** Makes the launcher of one kind from a command line. */

@@ -16,6 +16,9 @@ import type { Answer } from './launcher.ts'
 /** Time for a peer to leave the run and complete its results. */
 const LEAVE_MS = 10_000
 
+/** The port was free when the hosts were checked, so another agent of this run has probably taken it. */
+const PORT_ADVICE = 'in use. If your list has this host under two names, leave one out. Otherwise choose another --port'
+
 /**
  * `$1`: folder of the peer, others: the program and its arguments. The key comes through standard input and goes to the program
  * through a file descriptor: it is never on a command line or on the disk. A line for started.json follows it, then environment
@@ -286,7 +289,8 @@ export class RemotePeer {
   async failure(): Promise<PacelineError> {
     const code = await this.#ended
     const { host, name, folder } = this.at
-    const words = (await ask(host, ERRORS, folder)) ?? ''
+    // A node advises --listen, which the user's command doesn't take.
+    const words = ((await ask(host, ERRORS, folder)) ?? '').replace('in use; choose another with --listen', PORT_ADVICE)
     const text = `${name} ended with exit code ${code}${words === '' ? '' : `: ${words}`}`
     return new PacelineError('PEER_NOT_STARTED', text, { exitCode: code === 2 ? 2 : 1 })
   }

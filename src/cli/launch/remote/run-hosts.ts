@@ -38,7 +38,7 @@ export class HostPeers implements PeerSet {
   readonly #runId: string
   readonly #command: Options<'run'>
   #plan: Plan
-  readonly #announcement: string | undefined
+  readonly #announced: Pick<NewRun, 'announcement' | 'line'>
   readonly #launcher: Launcher
   readonly #ownFolders: readonly string[]
   readonly #startedAt = new Date()
@@ -50,10 +50,10 @@ export class HostPeers implements PeerSet {
   #secret = ''
   #isCancelled = false
 
-  constructor({ command, runId, plan, announcement }: NewRun, launcher: Launcher, ownFolders: readonly string[]) {
+  constructor({ command, runId, plan, announcement, line }: NewRun, launcher: Launcher, ownFolders: readonly string[]) {
     this.#runId = runId
     this.#command = command
-    this.#announcement = announcement
+    this.#announced = { announcement, line }
     this.#plan = plan
     this.#launcher = launcher
     this.#ownFolders = ownFolders
@@ -80,7 +80,7 @@ export class HostPeers implements PeerSet {
     const names = planned.map(({ name }) => name)
     this.#plan = withAgents(this.#plan, names)
     const onKills = checkKills(this.#command, this.#plan, names)
-    tellNotices({ plan: this.#plan, announcement: this.#announcement }, planned.length)
+    tellNotices({ plan: this.#plan, ...this.#announced }, planned.length)
     if (onKills !== null) say(`note: ${onKills}`)
     checkThisMachine(planned.length, this.#launcher.site.kind)
     say(`Checking ${plural(planned.length, 'host')}: ${nameHosts(this.#targets)}`)

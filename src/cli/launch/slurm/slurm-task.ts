@@ -86,7 +86,7 @@ export async function runAsTask(given: Options<'run'>, { tell, announcement, ...
       return exit
     }
     if (given.secretFile === null) await writePrivate(keyFile, (await import('../../../mesh/mod.ts')).generateSecret())
-    tellNotices({ plan, announcement }, agents.length)
+    tellNotices({ plan, announcement, line: launched.line }, agents.length)
     const notice = job && timeNotice(job, timeNeeded(plan, names))
     if (notice !== null) say(notice)
     await checkOut(command.out)

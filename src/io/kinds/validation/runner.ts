@@ -61,7 +61,8 @@ async function validate(
   const failures: unknown[] = []
   const warnings: (AgentCause | null)[] = []
   let fioVersion = ''
-  const attempt = async (check: () => unknown): Promise<void> => {
+  const failedFolders: { readonly folder: string; readonly reason: string }[] = []
+  const attempt = async (check: () => unknown, uri?: string): Promise<void> => {
     // Further checks would wait for the same mount.
     if (failures.some((failure) => codeOf(failure) === 'LANE_LOST')) return
     try {
@@ -69,6 +70,10 @@ async function validate(
       signal.throwIfAborted()
       await check()
     } catch (error) {
+      // What lies in a folder that has failed for the same reason isn't another place.
+      const reason = rootReasonOf(error)
+      if (failedFolders.some((one) => one.reason === reason && uri?.startsWith(one.folder))) return
+      if (uri?.endsWith('/')) failedFolders.push({ folder: uri, reason })
       failures.push(error)
     }
   }
@@ -116,7 +121,7 @@ async function validate(
 
       const probe = retention.probe(remote, asFolder(folder), context)
       warnings.push(await (target.credentials === undefined ? probe : probe.catch(adviseOtherOwner)))
-    })
+    }, target.uri)
   }
   for (const { own, options, remote } of tenants) {
     const folders = own.map(({ uri }) => uri)

@@ -133,9 +133,10 @@ export function whyRefused(error: unknown, trust: Trust = { caFile: null }): str
 
 function howToTrust({ caFile, caVariable }: Trust): string {
   const env = new Variables(process.env)
-  const file = caVariable === undefined ? env.get(RUNTIME_VARIABLE) : caFile
-  const advice = `Set ${caVariable ?? RUNTIME_VARIABLE} to a PEM file with`
   const added = caFile === null ? env.get('SSL_CERT_FILE') : null
+  const file = caFile ?? added ?? env.get(RUNTIME_VARIABLE)
+  // SSL_CERT_FILE works for every store and runtime, unless `caFile` has replaced the usual certificates.
+  const advice = `Set ${(caFile !== null && caVariable) || 'SSL_CERT_FILE'} to a PEM file with`
   if (added !== null && orElse(() => readFileSync(added), null) === null)
     return `Cannot read ${added}, which SSL_CERT_FILE names. Correct that path`
   return file === null

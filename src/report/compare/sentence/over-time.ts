@@ -44,11 +44,17 @@ export function changeSentence(followed: readonly FollowedRow[], runs: readonly 
   )
   const clauses = [...others].map(([verb, own]) => ['', `; ${plural(stepsIn(own).size, 'other load')} ${verb}`])
   const recovery = first.hasRecovered && first.tone === 'bad' ? [['; the newest run is better again']] : []
+  const kind = isOfOneRun(first.series, first.change) ? 'newest' : first.change.kind
   return {
     clauses: [...changeClauses(first, runs), ...recovery, ...clauses],
-    tone: first.isSure ? first.tone : undefined,
+    tone: first.isSure ? toneOf(first.row.metric, { ...first.change, kind }) : undefined,
     row: first.row,
   }
+}
+
+/** Among fewer than five runs, a change of only the newest has the kind `step`, but no later run confirms it either. */
+function isOfOneRun({ values }: FollowedRow['series'], { kind, since }: Change): boolean {
+  return kind === 'newest' || (kind === 'step' && since === values.findLastIndex((value) => value !== null))
 }
 
 function changeClauses({ row, series, change, tone, isSure }: Found, runs: readonly MeasuredRun[]): Clause[] {
@@ -57,7 +63,9 @@ function changeClauses({ row, series, change, tone, isSure }: Found, runs: reado
 
   const [worse, better] = SPEEDS.includes(unit) ? (['Slower', 'Faster'] as const) : (['Worse', 'Better'] as const)
   const word = tone === 'good' ? better : worse
-  const when = kind === 'newest' ? 'in the newest run, which may be an outlier' : `since ${describeRun(runs[since])}`
+  const when = isOfOneRun(series, change)
+    ? 'in the newest run, which may be an outlier'
+    : `since ${describeRun(runs[since])}`
 
   const share = shareOf(change)
   const verb = `${to > from ? 'rose' : 'fell'}${kind === 'drift' ? ' gradually' : ''}`

@@ -14,41 +14,41 @@ import { setEnvironment } from '../s3-servers.ts'
 import { AZURE_KEY, doing, hideClouds, listen, makeAuthority, planText } from '../store-servers.ts'
 
 beforeEach(hideClouds)
+beforeEach(() => void setEnvironment({ SSL_CERT_FILE: undefined, NODE_EXTRA_CA_CERTS: undefined }))
 
-it.each([
-  ['s3://bucket/', 'AWS_CA_BUNDLE'],
-  ['az://account.blob.core.windows.net/container/', 'NODE_EXTRA_CA_CERTS'],
-  ['gs://bucket/', 'NODE_EXTRA_CA_CERTS'],
-])('sends nothing to an unverified server of %s unless the operator allows it', async (target, variable) => {
-  const folder = makeAuthority()
-  const [key, cert] = ['private.key', 'public.crt'].map((name) => readFileSync(`${folder}/${name}`))
-  let requests = 0
-  const server = createServer({ key, cert }, (request, response) => {
-    requests++
-    request.resume().on('end', () => response.setHeader('etag', '"tag"').end())
-  })
-  const endpoint = `https://127.0.0.1:${await listen(server)}`
-  setEnvironment({
-    ...{ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_CA_BUNDLE: undefined },
-    ...{ AZURE_STORAGE_KEY: AZURE_KEY, GS_ACCESS_KEY_ID: 'G', GS_SECRET_ACCESS_KEY: 'secret' },
-  })
-  const plan = parsePlan(
-    planText({ target }, [{ name: 'check', type: 'validation' }, doing('put', 2, { op: 'put', size: 1 })]),
-  )
-  const run = (sequence: number, insecure: boolean) => {
-    const engine = createEngine(allowPlan({ ...resolveContainment([], false), insecure }, [target]), { endpoint })
-    onCleanup(() => engine.close())
-    return runStage(engine, plan.stages[sequence - 1]?.workFor('a') ?? expect.unreachable(), context())
-  }
-  const { reason } = await run(1, false)
-  expect(reason).toMatch(new RegExp(`certificate is from an unknown CA .*Set ${variable} to .*--insecure`))
-  expect(reason).not.toContain('check the endpoint')
-  expect(requests).toBe(0)
-  const { status, warnings } = await run(2, true)
-  expect(status).toBe('ok')
-  expect(warnings).toContainEqual(expect.stringContaining(`${endpoint} was not checked, because of --insecure`))
-  expect(requests).toBe(2)
-})
+it.each(['s3://bucket/', 'az://account.blob.core.windows.net/container/', 'gs://bucket/'])(
+  'sends nothing to an unverified server of %s unless the operator allows it',
+  async (target) => {
+    const folder = makeAuthority()
+    const [key, cert] = ['private.key', 'public.crt'].map((name) => readFileSync(`${folder}/${name}`))
+    let requests = 0
+    const server = createServer({ key, cert }, (request, response) => {
+      requests++
+      request.resume().on('end', () => response.setHeader('etag', '"tag"').end())
+    })
+    const endpoint = `https://127.0.0.1:${await listen(server)}`
+    setEnvironment({
+      ...{ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_CA_BUNDLE: undefined },
+      ...{ AZURE_STORAGE_KEY: AZURE_KEY, GS_ACCESS_KEY_ID: 'G', GS_SECRET_ACCESS_KEY: 'secret' },
+    })
+    const plan = parsePlan(
+      planText({ target }, [{ name: 'check', type: 'validation' }, doing('put', 2, { op: 'put', size: 1 })]),
+    )
+    const run = (sequence: number, insecure: boolean) => {
+      const engine = createEngine(allowPlan({ ...resolveContainment([], false), insecure }, [target]), { endpoint })
+      onCleanup(() => engine.close())
+      return runStage(engine, plan.stages[sequence - 1]?.workFor('a') ?? expect.unreachable(), context())
+    }
+    const { reason } = await run(1, false)
+    expect(reason).toMatch(/certificate is from an unknown CA .*Set SSL_CERT_FILE to .*--insecure/)
+    expect(reason).not.toContain('check the endpoint')
+    expect(requests).toBe(0)
+    const { status, warnings } = await run(2, true)
+    expect(status).toBe('ok')
+    expect(warnings).toContainEqual(expect.stringContaining(`${endpoint} was not checked, because of --insecure`))
+    expect(requests).toBe(2)
+  },
+)
 
 it.each([
   ['SSL_CERT_FILE', 's3://bucket/'],
@@ -134,15 +134,15 @@ it("keeps the order of the operator's own list of ciphers", () => {
 })
 
 it.each([
-  ['DEPTH_ZERO_SELF_SIGNED_CERT', '', /is self-signed .*Set CA_FILE/],
+  ['DEPTH_ZERO_SELF_SIGNED_CERT', '', /is self-signed .*Set SSL_CERT_FILE/],
   ['CERT_HAS_EXPIRED', '', /has expired .*Renew it/],
   ['CERT_NOT_YET_VALID', '', /not valid yet .*clocks/],
   ['ERR_TLS_CERT_ALTNAME_INVALID', '', /for another host .*Use a name/],
   ['CERT_REVOKED', '', /is invalid/],
-  ['', 'invalid peer certificate: UnknownIssuer', /unknown CA\. Set CA_FILE/],
+  ['', 'invalid peer certificate: UnknownIssuer', /unknown CA\. Set SSL_CERT_FILE/],
   ['', 'invalid peer certificate: Expired', /has expired\. Renew it/],
 ])('explains %s %s', (code, message, advice) => {
-  const trust = { caFile: null, caVariable: 'CA_FILE' }
+  const trust = { caFile: null, caVariable: 'AWS_CA_BUNDLE' }
   expect(certificateError(Object.assign(new Error(message), { code }), trust)?.message).toMatch(advice)
 })
 

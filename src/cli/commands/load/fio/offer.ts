@@ -1,4 +1,4 @@
-/** `paceline load` with fio's flags: runs nothing, and offers our line for that job. */
+/** `paceline load` with fio's flags: runs nothing, and offers the same job in our flags. */
 
 import { usageError } from '../../../../shared/errors.ts'
 import { printable } from '../../../../shared/width.ts'
@@ -29,7 +29,7 @@ export async function refuseFioFlags(argv: readonly string[]): Promise<void> {
   parseCommandLine(ours, {})
 
   const lines = [
-    "These are fio's flags, so nothing was run. This is our line for that job:",
+    "These are fio's flags, so nothing was run. The same job in Paceline:",
     commandLine(['paceline', ...ours]),
   ]
   if (place.kind === 'device' && requestsOf(job).writes) {
