@@ -54,7 +54,7 @@ export function renderTable(summary: RunSummary, look: TableOptions = {}): strin
  */
 export function renderOverview(overview: Overview, look: TableOptions, isBrief = false): string {
   const { stages, answers, tables, hosts, incomplete, setUp, facts, remarks, headlines, diagnosis } = overview
-  if (diagnosis !== undefined) return joinBlocks(diagnosisBlocks(diagnosis, overview.checks, look))
+  if (diagnosis !== undefined) return joinBlocks(diagnosisBlocks(diagnosis, overview, look))
   const prepared = setUp.map(({ name, time }) => `${name} ${time}`).join(', ')
   const setUpLine = isBrief || prepared === '' ? [] : [`set-up: ${prepared}`]
   return joinBlocks([
@@ -126,12 +126,17 @@ function shortFacts(facts: readonly string[]): readonly string[] {
 /** The turns of a diagnosis are too many to list. */
 function diagnosisBlocks(
   { tables, causes }: ShownDiagnosis,
-  checks: Overview['checks'],
+  { checks, machines }: Overview,
   look: TableOptions,
 ): string[][] {
+  const ofServers =
+    machines === undefined || machines.brief.rows.length === 0
+      ? []
+      : [...machines.sentences, "The report has the servers' figures for each turn. The diagnosis doesn't use them."]
   return [
     checkLines(checks, look),
     ...tables.map((table) => tableLines(table, look)),
+    ofServers.flatMap((text) => textLines({ text }, look, INDENT)),
     ...causes.map(({ cause, loads, text, tone }) => [
       ...textLines({ text: loads === '' ? cause : `${cause} (${loads})`, tone }, look),
       ...textLines({ text }, look, INDENT),

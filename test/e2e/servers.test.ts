@@ -1,6 +1,6 @@
 /** `--servers` with real SSH servers and real node_exporters. */
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
@@ -249,6 +249,42 @@ describe.skipIf(!hasSshd || !hasExporter)('--servers', { timeout: 300_000 }, () 
     expect(rows[0]?.sample.disks?.map(({ name }) => name)).toEqual(['</script><img src=x>\\x1b[2J'])
     expect(readFileSync(path.join(dir, 'report.html'), 'utf8')).not.toContain('<img src=x>')
     expect(program.stdout + program.stderr).not.toContain('\u001b[2J')
+  })
+
+  it.for([
+    ['check', ['--duration', '3s', '--promises', 'append'], 'slowest disk'],
+    ['diagnose', ['--time', '1s', '--block-size', '64k', '--concurrency', '1'], "The report has the servers' figures"],
+  ] as const)('%s tells what the servers did', async ([command, flags, words]) => {
+    await using scene = await newScene()
+    await using mock = await startMock()
+    const program = scene.command([command, 'data', '--agents', '2', ...flags], [mock])
+    await program.ended
+
+    expect(program.stdout, program.stderr).toContain(words)
+  })
+
+  it('replay shows the servers, and accept has them in the report of its plan', async () => {
+    await using scene = await newScene()
+    await using mock = await startMock()
+    const { cluster } = scene
+    const plan = `op_log: true
+target: ${cluster.target}
+stages:
+  - { name: puts, type: execute, duration: 3s, io_rate: 10, workload: [{ op: put, size: 4KiB }], expect: { p99_below: 1m } }`
+    await writeFile(path.join(cluster.folder, 'plan.yaml'), plan)
+    const fileCalled = (name: string): string =>
+      path.join(cluster.folder, globSync(`submitter/**/${name}`, { cwd: cluster.folder })[0] ?? name)
+
+    const accept = scene.command(['accept', 'data', '--for', 'plan.yaml', '--agents', '1'], [mock])
+    await accept.ended
+    expect(readFileSync(fileCalled('report.html'), 'utf8'), accept.stderr).toContain('late writeback')
+
+    const replay = scene.command(
+      ['replay', fileCalled('op_log.tsv.zst'), '--target', 'null://x/', '--agents', '1'],
+      [mock],
+    )
+    await expectEnd(replay, 0)
+    expect(replay.stdout).toContain('slowest disk')
   })
 
   it("submit places the rows by the nodes' clock, and --attach takes over those of a killed command", async () => {

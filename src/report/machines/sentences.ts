@@ -16,7 +16,12 @@ const MISSING_LINES_MAX = 3
 /** Returns what was full or slow, which reads no disk delivered, and which servers are missing. */
 export function sentencesOf(rows: readonly MeasuredRow[]): string[] {
   const where = (own: readonly MeasuredRow[]): string => (rows.length === 1 ? '' : ` in ${namesOf(own, rows)}`)
-  return [...limitSentences(rows, where), ...deliverySentences(rows), ...missingSentences(rows, where)]
+  return [
+    ...limitSentences(rows, where),
+    ...deliverySentences(rows),
+    ...loopbackSentences(rows),
+    ...missingSentences(rows, where),
+  ]
 }
 
 type Where = (rows: readonly MeasuredRow[]) => string
@@ -106,6 +111,12 @@ function deliverySentences(rows: readonly MeasuredRow[]): string[] {
   return [
     `${start} servers' disks read ${share} of what the clients got. Caches or other servers delivered the rest${unless}.`,
   ]
+}
+
+/** A client counts the interface that leads to its target, and a server all but loopback. So their figures seem to contradict each other. */
+function loopbackSentences(rows: readonly MeasuredRow[]): string[] {
+  const isLocal = rows.some(({ figures }) => figures.servers !== null && figures.clients.network?.device === 'lo')
+  return isLocal ? ["A client used loopback, which the servers' network figures don't include."] : []
 }
 
 /** Rows that lack the same figures share a sentence. */

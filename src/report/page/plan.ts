@@ -27,6 +27,7 @@ const CONTENTS: readonly (readonly [RegExp, string])[] = [
   [/_results\.tsv$/, 'results of a stage, with the columns of sai3-bench'],
   [/^perf_log\.tsv$/, 'rates and latencies of every second'],
   [/^latency\.hlog$/, 'exact latency histograms, for HdrHistogram tools'],
+  [/^servers\.jsonl$/, "the servers' counters, for programs"],
   [/^agents$/, 'the same for each agent, and its log'],
   [/^plan\.yaml$/, 'the plan as submitted'],
   [/^decisions\.jsonl$/, 'what the agents agreed on at each barrier'],

@@ -19,11 +19,19 @@ export interface DeviceFacts {
   readonly speeds: ReadonlyMap<string, number>
 }
 
-/** Commands for `sh` that print the text for `factsIn`. They need no root, and their exit status means nothing. */
-export const FACTS_SCRIPT = [
-  'grep -s . /dev/null /sys/class/net/*/speed /sys/class/block/*/partition /sys/class/block/*/queue/iostats',
-  'ls -d /sys/class/block/*/slaves/* /sys/class/net/*/lower_* 2> /dev/null',
-].join('\n')
+/**
+ * Commands for `sh` that print the text for `factsIn`. They need no root, and their exit status means nothing. They start no program, because
+ * a missing one would leave out the stacked devices, whose work would then count twice.
+ */
+export const FACTS_SCRIPT = `
+for file in /sys/class/net/*/speed /sys/class/block/*/partition /sys/class/block/*/queue/iostats; do
+  value=
+  read -r value < "$file"
+  [ -z "$value" ] || printf '%s:%s\\n' "$file" "$value"
+done 2> /dev/null
+for file in /sys/class/block/*/slaves/* /sys/class/net/*/lower_*; do
+  if [ -e "$file" ] || [ -h "$file" ]; then printf '%s\\n' "$file"; fi
+done`
 
 /** Parses what `FACTS_SCRIPT` prints. */
 export function factsIn(text: string): DeviceFacts {

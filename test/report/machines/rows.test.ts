@@ -248,6 +248,14 @@ describe('the sentences', () => {
     ])
   })
 
+  it('explain why a client on loopback has traffic that the servers lack', () => {
+    const clients = { c1: { ...second(), links: [{ name: 'lo', receivedBytes: 100 * MIB, sentBytes: 100 * MIB }] } }
+
+    expect(said({ s1: second({ sent: 0 }) }, { clients })).toEqual([expect.stringContaining('used loopback')])
+    expect(said({}, { clients })).toEqual([])
+    expect(said({ s1: second() }, { clients: { c1: second() } })).toEqual([])
+  })
+
   it('name the rows that they are about', () => {
     const sketch = { yaml: planWith(['name: cold', 'name: warm']), works: [PREPARE, loadOf('get'), loadOf('get')] }
     const s1 = (end: number) => (end <= 11 ? second() : second({ cpu: 1, disks: [disk('sda')] }))

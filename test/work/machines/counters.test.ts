@@ -125,6 +125,13 @@ describe('stacked devices', () => {
     const { cores, links, tcp } = countedOnce(readingOf(text, 0), factsIn(stdout))
     expect([stderr, Boolean(cores?.size), Boolean(links?.length), Boolean(tcp)]).toEqual(['', true, true, true])
   })
+
+  it.runIf(process.platform === 'linux')('are found without any program but sh', () => {
+    const [bare, usual] = ['PATH=/none', ''].map((first) =>
+      spawnSync('sh', ['-c', `${first}\n${FACTS_SCRIPT}`], { encoding: 'utf8' }),
+    )
+    expect([bare?.stderr, bare?.stdout]).toEqual(['', usual?.stdout])
+  })
 })
 
 describe('figures', () => {

@@ -13,11 +13,22 @@ const HEADERS = { accept: 'text/plain;version=0.0.4', 'accept-encoding': 'identi
 /** The kernel computes the time of the boot from its clock, so a correction of the clock moves it a little. */
 const SAME_BOOT_SECONDS = 2
 
-const CAUSES: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'it refused the connection; check the port, and that node_exporter runs',
-  ECONNRESET: 'it closed the connection',
-  ENOTFOUND: "its name wasn't found",
-}
+/** Each pattern is for the code and the message of an error, because Deno often has no code. */
+const CAUSES: readonly (readonly [RegExp, string])[] = [
+  [/ECONNREFUSED/, 'it refused the connection; check the port, and that node_exporter runs'],
+  [/ECONNRESET/, 'it closed the connection'],
+  [/ENOTFOUND|EAI_AGAIN|failed to lookup/, "its name wasn't found; check the name"],
+  [/EHOSTUNREACH|ENETUNREACH/, "this machine can't reach it; check the address, and the firewall"],
+  [
+    /wrong version number|packet length too long|corrupt message/,
+    "it doesn't use TLS; write http:// instead of https://",
+  ],
+  [/^HPE_/, "its reply isn't HTTP; check the port, which is usually 9100"],
+  [
+    /SELF_SIGNED|UNABLE_TO_GET_ISSUER|UNABLE_TO_VERIFY_LEAF|UnknownIssuer/,
+    `its certificate isn't trusted; set ${'Deno' in globalThis ? 'DENO_CERT' : 'NODE_EXTRA_CA_CERTS'} to the file of its authority`,
+  ],
+]
 
 /** Asks over one connection that stays open. It uses no proxy, and follows no redirect. */
 export class ExporterSource implements Source {
@@ -36,8 +47,7 @@ export class ExporterSource implements Source {
 
   async read(signal: AbortSignal): Promise<Reply> {
     const body = await this.#get(signal).catch((error: unknown) => {
-      const { code, message } = describeFailure(error)
-      throw signal.aborted ? signal.reason : new Error(CAUSES[code] ?? (message || code))
+      throw signal.aborted ? signal.reason : new Error(causeOf(error))
     })
 
     const { hasRepeats, bootSeconds, atSeconds, ...all } = exporterReadingIn(body.toString('utf8'))
@@ -80,6 +90,12 @@ export class ExporterSource implements Source {
   }
 }
 
+function causeOf(error: unknown): string {
+  const { code, message } = describeFailure(error)
+  const [, cause] = CAUSES.find(([pattern]) => pattern.test(`${code} ${message}`)) ?? []
+  return cause ?? (message.trim() || code)
+}
+
 function bodyOf(response: IncomingMessage): Promise<Buffer> {
   const { statusCode = 0 } = response
   const chunks: Buffer[] = []
@@ -100,6 +116,10 @@ function bodyOf(response: IncomingMessage): Promise<Buffer> {
 function refusalOf(status: number): string {
   const answered = `it answered with the status ${status}`
   if (status >= 300 && status < 400) return `${answered}, and Paceline follows no redirect; give the final URL`
-  if (status === 401 || status === 403) return `${answered}, and Paceline sends no password; read this server over SSH`
+  if (status === 400) return `${answered}; check the port, and whether it needs https://`
+  // An S3 endpoint answers like this too.
+  if (status === 401 || status === 403) {
+    return `${answered}, and Paceline sends no password; check that this is node_exporter's port, or read this server over SSH`
+  }
   return status === 404 ? `${answered}; node_exporter's path is usually /metrics` : answered
 }

@@ -6,6 +6,8 @@ import { inputError, type PacelineError } from '../../../shared/errors.ts'
 import { printable } from '../../../shared/width.ts'
 import { agentNameOf, destinationOf, faultOfHost } from '../remote/host-list.ts'
 
+const EXPORTER_PORT = 9100
+
 export interface ListedServer {
   readonly name: string
   /** The URL of a node_exporter, or a host for SSH. */
@@ -64,6 +66,10 @@ function hostAt(word: string): Unnamed {
   if (fault !== null) throw badServers(fault)
 
   const { host, port } = destinationOf(word)
+  // Prometheus lists its targets in this form.
+  if (port === EXPORTER_PORT && !word.startsWith('ssh://')) {
+    throw badServers(`"${word}" has the port of node_exporter, so write http:// before it. For SSH, write ssh://`)
+  }
   return { address: word, names: [agentNameOf(word), host, port === null ? host : `${host}:${port}`] }
 }
 

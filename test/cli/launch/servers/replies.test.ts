@@ -12,6 +12,7 @@ import { exporterText, shellText } from './texts.ts'
 describe('the list', () => {
   it.each([
     ['store[1-2],admin@db.example.com:2222', ['store1', 'store2', 'db']],
+    ['ssh://a:9100', ['a']],
     ['http://s[08-09]:9100/metrics?token=x', ['s08', 's09']],
     ['n.east n.west http://10.0.0.1:[9100-9101]', ['n.east', 'n.west', '10.0.0.1:9100', '10.0.0.1:9101']],
     ['https://proxy/node[1-2],http://[::1]:9100', ['proxy/node1', 'proxy/node2', '[::1]']],
@@ -24,6 +25,7 @@ describe('the list', () => {
     ['http://a/m?x=1,http://a/m?x=2', 'a/m is listed twice'],
     ['-oProxyCommand', 'not the name of a host'],
     ['a:9100/metrics', 'write http://a:9100/metrics'],
+    ['a[1-2]:9100', '"a1:9100" has the port of node_exporter, so write http://'],
     ['ftp://a', 'neither a host nor a URL'],
     ['s[1-1001]', 'more than 1000 servers'],
     ['s[a-b]', 'not a range'],
@@ -91,11 +93,21 @@ describe("node_exporter's text", () => {
     [200, '<html>', 'no counters of node_exporter'],
     [200, '#'.repeat(REPLY_BYTES_MAX + 1), 'more than 8 MiB'],
     [401, text, 'sends no password'],
+    [403, text, "check that this is node_exporter's port"],
+    [400, text, 'whether it needs https://'],
     [500, text, 'the status 500'],
   ])('a reply is refused: %#', async (status, body, words) => {
     await using mock = await startMock((response) => void response.writeHead(status).end(body))
     const source = new ExporterSource(new URL(mock.address))
     await expect(source.read(new AbortController().signal).finally(() => source.close())).rejects.toThrow(words)
+  })
+
+  it('https:// for a server without TLS says what to write', async () => {
+    await using mock = await startMock()
+    const source = new ExporterSource(new URL(mock.address.replace('http:', 'https:')))
+    await expect(source.read(new AbortController().signal).finally(() => source.close())).rejects.toThrow(
+      /^it doesn't use TLS; write http:/,
+    )
   })
 
   it('a corrected clock is no restart', async () => {
