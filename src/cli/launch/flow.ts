@@ -3,14 +3,13 @@
 import type { Mesh } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { withMachineTable } from '../session/ending.ts'
 import { readKillLogs } from '../session/kill-logs.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
 import { newAftermath } from '../session/session-end.ts'
 import type { StopSignals } from '../session/signals.ts'
 import { withKillLogs } from '../session/with-kill-logs.ts'
-import { say } from '../terminal/say.ts'
 import type { Leaving } from './leave.ts'
+import { leaveAndTell, sayAftermath } from './leave-and-tell.ts'
 import { type LiveView, startLiveView } from './live-view.ts'
 import { LooseEnds } from './loose-ends.ts'
 import type { Answer } from './remote/launcher.ts'
@@ -102,20 +101,15 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
       end = await withKillLogs(end, await readKillLogs(end.results.dir, end.summary.agents))
     }
 
-    // The last screen says what stays on hosts and storage, and needs the work of the agents that have missed the end.
-    await leave().catch(() => {})
-    end = (await looseEnds?.complete(end, quit)) ?? end
-    end = await withMachineTable({ ...end, aftermath })
-    isTold = true
-    caller.onEnd?.(end, run.runId)
-
-    // If leaving has failed, the results stand above that error.
-    await leave()
+    end = await leaveAndTell(end, { left: leave(), aftermath, looseEnds, quit }, (told) => {
+      isTold = true
+      caller.onEnd?.(told, run.runId)
+    })
     await live?.linger(end, signals.first)
     return end
   } finally {
     await Promise.all([live?.close(), servers?.close(), leave()])
-    if (!isTold) for (const line of [...aftermath.steps, ...aftermath.data]) say(line)
+    if (!isTold) sayAftermath(aftermath)
   }
 }
 

@@ -105,7 +105,9 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
   const unstopped = kept.filter((target) => !stopped.has(target))
   if (kept.length > 0) {
     const attach = attachCommand(runId, launcher.flagsFor(kept), run.out)
-    aftermath.steps.push(introduceAttach(kept, unstopped, runId, leaving), `  ${attach}`)
+    const mayGoOn = unstopped.length > 0 && leaving.end?.status !== 'completed'
+    if (mayGoOn) aftermath.steps.push(introduceAttach(unstopped, runId, leaving), `  ${attach}`)
+    else aftermath.steps.push(`"${attach}" fetches what is still on ${nameHosts(kept)}`)
   }
 
   // A pod that is gone had the same volume as the others, or took its own with it.
@@ -124,15 +126,8 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
   await useKeptRows(leaving)
 }
 
-/** Says what the `--attach` for the `kept` hosts does. No word has reached the `unstopped` ones, so a plan that was cut short may go on there. */
-function introduceAttach(
-  kept: readonly string[],
-  unstopped: readonly string[],
-  runId: string,
-  { end }: Leaving,
-): string {
-  if (unstopped.length === 0 || end?.status === 'completed') return `To fetch what is still on ${nameHosts(kept)}:`
-
+/** Introduces the `--attach` for hosts that no word has reached, so that a plan that was cut short may go on there. */
+function introduceAttach(unstopped: readonly string[], runId: string, { end }: Leaving): string {
   const isOne = unstopped.length === 1
   const when = `When ${nameHosts(unstopped)} ${isOne ? 'is' : 'are'} back`
   if (end !== null && isDecided(end)) return `${when}, run:`

@@ -1,0 +1,47 @@
+/** The order of the two last steps of a run: leaving its peers, and printing its last screen. */
+
+import { atMost } from '../../shared/system/at-most.ts'
+import { withMachineTable } from '../session/ending.ts'
+import type { Aftermath, SessionEnd } from '../session/session-end.ts'
+import { say } from '../terminal/say.ts'
+import type { LooseEnds } from './loose-ends.ts'
+
+/** The results of a completed plan wait this long for the peers to be left. It is less than the time after which a wait is announced. */
+const HOLD_RESULTS_MS = 4000
+
+interface Leave {
+  /** Settles when the peers have been left. */
+  readonly left: Promise<void>
+  /** Is complete by then. */
+  readonly aftermath: Aftermath
+  readonly looseEnds: LooseEnds | null
+  readonly quit: Promise<unknown> | null
+}
+
+/**
+ * Passes the end to `tell` once the peers are left, because the last screen says what stays on hosts and storage, and needs the work of the
+ * agents that have missed the end. A host may be gone, though, so the results of a completed plan don't wait for long. Returns the end that
+ * it has told. If leaving fails, it tells the end first, and then rejects.
+ */
+export async function leaveAndTell(
+  end: SessionEnd,
+  { left, aftermath, looseEnds, quit }: Leave,
+  tell: (end: SessionEnd) => void,
+): Promise<SessionEnd> {
+  const settled = left.catch(() => {})
+  const isLate = (await (end.status === 'completed' ? atMost(HOLD_RESULTS_MS, settled) : settled)) === 'late'
+
+  const whole = (await looseEnds?.complete(end, quit)) ?? end
+  const told = await withMachineTable(isLate ? whole : { ...whole, aftermath })
+  tell(told)
+
+  await settled
+  if (isLate) sayAftermath(aftermath)
+  await left
+  return told
+}
+
+/** Prints what stays on hosts and storage, if no last screen does. */
+export function sayAftermath({ steps, data }: Aftermath): void {
+  for (const line of [...steps, ...data]) say(line)
+}
