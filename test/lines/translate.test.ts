@@ -112,6 +112,7 @@ it.each([
   ['/dev/none read --data set', '/dev/none read --existing'],
   ['/mnt/x randwrite --existing', '/mnt/x randwrite --existing --allow /mnt/x/'],
   ['/mnt/x get --size 4k --data set --delete-data', '/mnt/x --data set --delete-data'],
+  ['/mnt/x get --servers s1 --data set --delete-data', '/mnt/x --data set --delete-data'],
   ['/dev/none randwrite --block-size 4KB', '/dev/none randwrite --block-size 4KiB --allow /dev/none'],
   ['/mnt/x get --size 1g --count 100', '/mnt/x get --size 1GiB --count 4'],
   ['/mnt/x get --count 100 --set size=1GiB', '/mnt/x get --count 4 --set size=1GiB'],

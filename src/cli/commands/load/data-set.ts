@@ -62,6 +62,7 @@ export function lineToDeleteData(line: LoadLine): LoadLine {
     backAfter: null,
     concurrency: highest > USUAL_DEPTH ? [highest] : null,
     label: null,
+    servers: null,
     json: false,
     set: line.set.filter((word) => needed.includes(plainSetting(word).split(/[.=]/)[0] ?? '')),
   }
