@@ -9,9 +9,9 @@ stages:
   - name: make-trace
     type: custom
     command: sh
-    args: [-c, 'awk "$PROGRAM" > "$TRACE.$$" && mv "$TRACE.$$" "$TRACE"']
+    args: [-c, 'mkdir -p "$(dirname "$TRACE")" && awk "$PROGRAM" > "$TRACE.$$" && mv "$TRACE.$$" "$TRACE"']
     env:
-      TRACE: /tmp/paceline/ai/trace.jsonl
+      TRACE: /tmp/paceline/kv-trace.jsonl
       PROGRAM: | # Each request repeats its conversation so far, and adds one block.
         BEGIN {
           for (n = 1; n <= 200; n++) {
@@ -20,5 +20,5 @@ stages:
             printf "{\"timestamp\": %d, \"hash_ids\": [0%s]}\n", 10 * n, ids[talk]
           }
         }
-  - { name: serve, type: replay, log: /tmp/paceline/ai/trace.jsonl, cache_blocks: 50, block_size: 256KiB }
+  - { name: serve, type: replay, log: /tmp/paceline/kv-trace.jsonl, cache_blocks: 50, block_size: 256KiB }
   - { type: cleanup }

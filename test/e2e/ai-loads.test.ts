@@ -20,7 +20,7 @@ async function run(cluster: Cluster, plan: string, agents: number, prefix: strin
 
 async function example(name: string, { folder }: Cluster): Promise<string> {
   const text = await readFile(new URL(`../../examples/${name}.yaml`, import.meta.url), 'utf8')
-  return text.replaceAll('/tmp/paceline/ai', `${folder}/data`)
+  return text.replaceAll('/tmp/paceline/ai', `${folder}/data`).replaceAll('/tmp/paceline/kv-', `${folder}/kv-`)
 }
 
 it('the others continue if the leader is killed during a checkpoint, which is then incomplete', async () => {
