@@ -23,7 +23,8 @@ async function startLoad(set: SshHosts, flags: string): Promise<Load> {
 
   const hosts = set.net.hosts.map(({ name }) => name).join()
   const line = `load file://${folder} put --size 16 --io-rate 10 --concurrency 1 --hosts ${hosts} --out ${out} ${flags}`
-  const load = set.start([buildExecutable()], line.split(' '))
+  // As in a terminal, all lines go to one place. Two pipes would each get the verdict, and mix their lines.
+  const load = set.start(['sh', '-c', 'exec "$0" "$@" 2>&1', buildExecutable()], line.split(' '))
   const files = () => readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile()).length
   await expect.poll(files, { timeout: 300_000, interval: 250 }).toBeGreaterThan(60)
   return { load, files, summary: () => readSummary(path.join(out, readdirSync(out)[0] ?? '')) }
@@ -77,9 +78,7 @@ describe.skipIf(whyNoSsh() !== null)('over SSH', { timeout: 900_000 }, () => {
 
     const { text } = await load.ended
     expect(text).not.toContain('warning: h3 does not answer')
-    // The text joins two pipes, and each has the verdict.
-    const all = text.trimEnd().split('\n')
-    const lines = all.filter((line, at) => all.lastIndexOf(line) === at).slice(-6)
+    const lines = text.trimEnd().split('\n').slice(-6)
     expect(lines, text).toEqual([
       expect.stringMatching(/^The agent on h3 stopped answering during put \(no answer for \d+ s\)\.$/),
       'With --set barrier.type=majority, a run survives such a loss. When h3 is back, run:',
