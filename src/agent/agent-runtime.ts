@@ -466,8 +466,13 @@ export class AgentRuntime {
    * rejects: the stage reports its errors when it runs.
    */
   async armAhead(sequence: number, members: readonly Member[]): Promise<void> {
+    const armedAtCall = this.#armed
     const prepared = await this.#prepared.catch(() => null)
-    if (prepared?.plan.stages[sequence - 1]?.before === undefined) await this.arm(sequence, members).catch(() => {})
+    if (prepared?.plan.stages[sequence - 1]?.before !== undefined) return
+
+    // A stage that was armed meanwhile may have newer members, and must not be replaced.
+    const stage = this.#armed === armedAtCall ? this.arm(sequence, members) : this.#armed?.stage
+    await stage?.catch(() => {})
   }
 
   /**
