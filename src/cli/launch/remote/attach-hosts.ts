@@ -5,7 +5,7 @@ import { hasRejoin, type Plan } from '../../../plan/mod.ts'
 import { PacelineError, withLines } from '../../../shared/errors.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
-import { tellEnd, withMachineTable } from '../../session/ending.ts'
+import { tellEnd } from '../../session/ending.ts'
 import { readEnvironment } from '../../session/env-file.ts'
 import { findPlan } from '../../session/find-plan.ts'
 import { checkOut } from '../../session/mounts.ts'
@@ -14,6 +14,7 @@ import { newAftermath } from '../../session/session-end.ts'
 import { type StopSignals, watchSignals } from '../../session/signals.ts'
 import { say } from '../../terminal/say.ts'
 import { launcherOfRun } from '../launchers.ts'
+import { leaveAndTell } from '../leave-and-tell.ts'
 import { type LiveView, startLiveView } from '../live-view.ts'
 import { LooseEnds } from '../loose-ends.ts'
 import { type Servers, startServers } from '../servers/start-servers.ts'
@@ -108,15 +109,9 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
     return end.exit
   }
 
-  // The last screen says what stays on hosts and storage, and needs the work of the agents that have missed the end.
   const [looseEnds, aftermath, quit] = [LooseEnds.of(end), newAftermath(), signals.next()]
   const left = forgetGone(runId, found).then(() => run.leave({ started: 'yes', end, quit, looseEnds, aftermath }))
-  await left.catch(() => {})
-  const whole = (await looseEnds?.complete(end, quit)) ?? end
-  tell(await withMachineTable({ ...whole, aftermath }), launcher, attached)
-
-  // If leaving has failed, the results stand above that error.
-  await left
+  const whole = await leaveAndTell(end, { left, aftermath, looseEnds, quit }, (told) => tell(told, launcher, attached))
   await live?.linger(whole, signals.first)
   return whole.exit
 }
