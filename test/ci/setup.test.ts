@@ -8,7 +8,7 @@ import { tempFolder } from '../io/helpers.ts'
 
 const script = readFileSync(new URL('../../.ci/run', import.meta.url), 'utf8')
 const FROM_DEBIAN = /^programs='([^']+)'/m.exec(script)?.[1]?.match(/\S+(?=:)/g) ?? []
-const SERVERS = ['minio', 'prometheus', 'promtool', 'azurite-blob']
+const SERVERS = ['minio', 'prometheus', 'promtool', 'prometheus-node-exporter', 'azurite-blob']
 const REACHED = 'reached the tests'
 
 function runWithout(missing: string, CI: string): { status: number | null; said: string } {

@@ -143,7 +143,7 @@ describe.runIf(isRoot && existsSync('/dev/fuse'))('on a mount', () => {
   it('more jobs keep more in flight on a file system that takes one request of a job at a time', async () => {
     const onBlockingMount = async (flags: string) => {
       const folder = tempFolder()
-      const script = path.join(import.meta.dirname, '../io/engine/slow-mount.ts')
+      const script = path.join(import.meta.dirname ?? '', '../io/engine/slow-mount.ts')
       const server = spawn(process.execPath, [script, folder], { stdio: ['pipe', 'pipe', 'inherit'] })
       const ended = once(server, 'exit')
       onCleanup(async () => {

@@ -31,7 +31,7 @@ describe.skipIf(whyNoSsh() !== null)(
     it('on a bucket', async () => {
       await using set = await SshHosts.create(3)
       const { hub } = set.net
-      const script = path.join(import.meta.dirname, 'logging-bucket.ts')
+      const script = path.join(import.meta.dirname ?? '', 'logging-bucket.ts')
       const server = set.net.spawn(hub, process.execPath, [script, hub.address, JSON.stringify(CROWDED)], {
         stdio: ['ignore', 'pipe', 'inherit'],
       })

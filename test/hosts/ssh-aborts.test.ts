@@ -78,7 +78,8 @@ describe.skipIf(whyNoSsh() !== null)('over SSH', { timeout: 900_000 }, () => {
 
     const { text } = await load.ended
     expect(text).not.toContain('warning: h3 does not answer')
-    const lines = text.trimEnd().split('\n').slice(-6)
+    // The text joins both pipes, and each has the verdict.
+    const lines = [...new Set(text.trimEnd().split('\n').slice(-7))].slice(-6)
     expect(lines, text).toEqual([
       expect.stringMatching(/^The agent on h3 stopped answering during put \(no answer for \d+ s\)\.$/),
       'With --set barrier.type=majority, a run survives such a loss. When h3 is back, run:',

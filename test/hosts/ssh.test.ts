@@ -245,7 +245,7 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     const { code, text } = await run.ended
     expect(code, text).toBe(0)
     expect(text).toContain('h2: its files did not arrive whole')
-    expect(text).toMatch(/h1, h2.*:\n {2}paceline run --attach .*--hosts h1,h2$/m)
+    expect(text).toContain('--hosts h1,h2" fetches what is still on h1, h2')
     expectLogs(text, ['h3'])
 
     set.net.heal()

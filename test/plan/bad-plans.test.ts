@@ -40,7 +40,7 @@ const INVALID: readonly [what: string, yaml: string, message: RegExp][] = [
   [
     'an unknown key without a value',
     changed('duration: 1s', 'nonsense:'),
-    /:3:1: unknown key "nonsense"; allowed here: addressing, agent_names, answer, barrier, cache, checksum, /,
+    /:3:1: unknown key "nonsense"; allowed here: addressing, agent_names, answer, barrier, before, cache, /,
   ],
   [
     'an unknown key in a stage',

@@ -144,7 +144,9 @@ it.each([
 
 it('says once why a plan was aborted', () => {
   const aborted = ran(yamlOf('A'), { status: 'aborted', verdict: 'failed', reason: 'full', notReached: ['cleanup'] })
-  expect(shownRecord(recordOf([aborted])).notes.filter(({ text }) => text.includes('was stopped: full'))).toHaveLength(1)
+  expect(shownRecord(recordOf([aborted])).notes.filter(({ text }) => text.includes('was stopped: full'))).toHaveLength(
+    1,
+  )
 })
 
 it('stays a table in a narrow terminal', () => {

@@ -20,7 +20,9 @@ export function dropVainAdvice(result: StageSummary): void {
   const isLimited = (name: string): boolean => isOfAll || named.has(name)
   const isVain = ({ code, agents }: Cause): boolean => rowOf(code)?.advice === MORE_LANES && agents.some(isLimited)
 
-  result.causes = result.causes.map((one) => (isVain(one) ? { ...one, values: { ...one.values, hasOtherLimit: 1 } } : one))
+  result.causes = result.causes.map((one) =>
+    isVain(one) ? { ...one, values: { ...one.values, hasOtherLimit: 1 } } : one,
+  )
   result.agents = result.agents.map((agent) => {
     if (!isLimited(agent.name)) return agent
     return { ...agent, warnings: agent.warnings.map((text) => text.replace(`. ${MORE_LANES}`, '')) }

@@ -26,7 +26,7 @@ const FLAGS: Readonly<Record<Kind, readonly string[]>> = {
 
 /** The placeholders of all other flags. */
 const TEXTS = `
-  ADDRESS DIR FILE HOST:PORT ID IMAGE KEY=VALUE LABEL LIST NAME NAME|PLAN PATH RESULTS RUN SHA-256 STAGE,... TEXT UID[:GID] URI URI-PREFIX URL
+  ADDRESS DIR FILE HOST:PORT ID IMAGE KEY=VALUE LABEL LIST LOAD NAME NAME|PLAN PATH RESULTS RUN SHA-256 STAGE,... TEXT UID[:GID] URI URI-PREFIX URL
   URL,... FROM..TO WHO@STAGE all|reports own|all json|pretty`.split(/\s+/)
 
 /** Each value is followed by its spellings. */

@@ -67,6 +67,10 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
     },
   },
   {
+    reason: 'It only changes the rows and the verdict. The generated lines of test/lines have it.',
+    keys: { workload: 'neighbour' },
+  },
+  {
     reason: 'They say how agents are started.',
     keys: { distributed: 'agent_ready_timeout ssh', agents: 'address' },
   },

@@ -1,7 +1,7 @@
 /** Any text in a TSV file reaches its readers: CSV parsers, tools that split at tabs, and spreadsheets. */
 
 import { describe, expect, it } from 'vitest'
-import { type PerfRow, perfLine, perfRowReader } from '../../../src/results/tables/perf-log.ts'
+import { PERF_LOG_HEAD, type PerfRow, perfLine, perfRowReader } from '../../../src/results/tables/perf-log.ts'
 import { textOfCell, tsvTable } from '../../../src/results/tables/tsv.ts'
 import { Prng } from '../../sim/prng.ts'
 
@@ -103,7 +103,8 @@ const ROW: PerfRow = {
 describe('numbers in the performance log', () => {
   const read = perfRowReader(5)
   const line = perfLine({ ...ROW, stage: 'read' }).slice(0, -1)
-  const withMax = (cell: string) => read(line.replace(/[^\t]*\t\t$/, `${cell}\t\t`))
+  const column = PERF_LOG_HEAD.split('\t').indexOf('max_us')
+  const withMax = (cell: string) => read(line.split('\t').with(column, cell).join('\t'))
 
   it('are read exactly', () => {
     const prng = new Prng(1)
