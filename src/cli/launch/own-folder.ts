@@ -102,7 +102,7 @@ async function launchAndRemove(
       : `delete the objects below ${own.join('/ and ')}/`
     say(`note: srun answers a second Ctrl-C with SIGKILL. In that case, ${how}`)
   }
-  if (!isFolder) return await launchWithObjects(command, made, tellOwn)
+  if (!isFolder) return await launchWithObjects(command, made, own, tellOwn)
   let isHurried = false
   // Without its plan, an end offers no --cleanup-run.
   const tell: typeof tellEnd = ({ source: _, ...end }, runId, started) => {
@@ -122,6 +122,7 @@ async function launchAndRemove(
 async function launchWithObjects(
   command: Options<'run'> & { readonly runId: string },
   made: MadePlan,
+  own: readonly string[],
   tellOwn: typeof tellEnd,
 ): Promise<number> {
   const unfinished: [SessionEnd, Started][] = []
@@ -137,7 +138,7 @@ async function launchWithObjects(
       end.summary?.stages.some(({ causes }) => causes.some(({ code }) => code === 'EVIDENCE_KEPT'))
     const cleanup = hasEvidence ? made.text : withOwnFolders(made.text, end)
     // After a second Ctrl-C, the user doesn't want to wait for another run.
-    const cleaned = end.status === 'interrupted' ? null : await cleanUp(command, cleanup)
+    const cleaned = end.status === 'interrupted' ? null : await cleanUp(command, cleanup, own)
     const left = cleaned === null || hasEvidence ? null : leftAfter(cleaned, end, command.runId, started)
     const aftermath = { steps: end.aftermath?.steps ?? [], data: left ?? [], isRemoved: left?.length === 0 }
     tellOwn(left === null ? end : { ...tidy, aftermath }, command.runId, started)
@@ -165,8 +166,8 @@ function leftAfter(
   ]
 }
 
-/** Runs the plan's cleanup alone, on the hosts that answer. Null if it couldn't start. */
-async function cleanUp(command: Options<'run'>, text: string): Promise<SessionEnd | null> {
+/** Runs the plan's cleanup alone, on the hosts that answer. `own`: the run's folders. Null if it couldn't start. */
+async function cleanUp(command: Options<'run'>, text: string, own: readonly string[]): Promise<SessionEnd | null> {
   say('Removing what this run has written; press Ctrl-C to quit now')
   const out = await mkdtemp(path.join(tmpdir(), 'paceline-cleanup-'))
   try {
@@ -178,7 +179,12 @@ async function cleanUp(command: Options<'run'>, text: string): Promise<SessionEn
     const tell = (end: SessionEnd): void => {
       cleaned = end
     }
-    await launch({ ...command, ...where, ...quiet, cleanupRun: command.runId, runId: null }, { text, tell })
+    // The plan's own sentence would warn of objects that were there before, but these folders are new.
+    const announcement = `Deleting the objects below ${own.join('/ and ')}/.`
+    await launch(
+      { ...command, ...where, ...quiet, cleanupRun: command.runId, runId: null },
+      { text, tell, announcement },
+    )
     return cleaned
   } catch (error) {
     say(`warning: ${describeFailure(error).message}`)
