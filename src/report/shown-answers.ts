@@ -346,8 +346,8 @@ function rangeLines(chosen: AnswerPoint, headline: Reading | undefined): TonedTe
   const which = takesWorst && value === (better === 'lower' ? highest : lowest) ? 'worst' : 'median'
   const last = chosen.counted.length < chosen.sequences.length && chosen.steady !== null ? 'the last ' : ''
   const [from, to] = [lowest, highest].map((one) => describeValue({ name, value: one, unit }))
-  const range = `${from} to ${to}${unit === 'ops/s' ? ' ops/s' : ''}`
-  return [{ text: `${which} of ${last}${plural(chosen.counted.length, chosen.repeat ?? 'run')}, from ${range}` }]
+  const range = `${from === to ? 'each' : `from ${from} to`} ${to}${unit === 'ops/s' ? ' ops/s' : ''}`
+  return [{ text: `${which} of ${last}${plural(chosen.counted.length, chosen.repeat ?? 'run')}, ${range}` }]
 }
 
 function isSameStep(a: AnswerPoint, b: AnswerPoint): boolean {

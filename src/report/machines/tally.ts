@@ -1,6 +1,6 @@
 /** Adds up the readings of machines for some times of a run. It keeps no reading, so its memory doesn't grow with the run's length. Pure. */
 
-import { sum } from '../../shared/numbers.ts'
+import { firstIndexWhere, sum } from '../../shared/numbers.ts'
 import { COUNTERS } from '../../work/machines/reading.ts'
 import type { DiskSample, LinkSample, MachineRow, MachineSample } from '../../work/machines/sample.ts'
 import { overlapOf } from '../window/run-times.ts'
@@ -142,21 +142,12 @@ export class MachineTallies {
 
   add(side: Side, row: MachineRow): void {
     const span = { from: row.endedAt - 1000 * row.sample.seconds, until: row.endedAt }
+    const first = firstIndexWhere(this.#times, ({ time }) => time.until > span.from)
 
-    for (let at = this.#firstEndingAfter(span.from); at < this.#times.length; at++) {
+    for (let at = first; at < this.#times.length; at++) {
       const next = this.#times[at]
       if (next === undefined || overlapOf(span, next.time) <= 0) return
       next.tally.add(side, row, span, next.time)
     }
-  }
-
-  #firstEndingAfter(moment: number): number {
-    let [low, high] = [0, this.#times.length]
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if ((this.#times[middle]?.time.until ?? 0) > moment) high = middle
-      else low = middle + 1
-    }
-    return low
   }
 }
