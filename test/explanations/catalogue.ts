@@ -335,6 +335,7 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: ['results/diagnosis/sentences.ts', 'with a third host'],
     planted: ['explanations/figures', 'with a third host'],
     lookAlike: ['explanations/figures', 'with a third host'],
+    taken: [['hosts/diagnose', 'the advised third host can']],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'with one agent on each host'],

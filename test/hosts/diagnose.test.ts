@@ -18,3 +18,18 @@ it.skipIf(whyNoSsh() !== null).each(paths)(
     expect(text).toMatch(/\npath \(.*\n +h1 gets /)
   },
 )
+
+const slowLinks = FAULTS.filter(({ name }) => name === 'link-in')
+
+it.skipIf(whyNoSsh() !== null).each(slowLinks)(
+  "two hosts can't tell whose link is slow, and the advised third host can",
+  { timeout: 600_000 },
+  async (fault) => {
+    const two = await diagnoseWith(fault, buildExecutable(), ['--time', '1s'], 'h1,h2')
+    expect(two.text.replace(/\s+/g, ' ')).toContain('Repeat the diagnosis with a third host')
+    expect(two.bottlenecks.map(answerOf), two.text).not.toContain('link h2')
+
+    const three = await diagnoseWith(fault, buildExecutable(), ['--time', '1s'])
+    expect(three.bottlenecks.map(answerOf), three.text).toContain('link h2')
+  },
+)

@@ -93,8 +93,13 @@ export interface Diagnosed {
   readonly bottlenecks: readonly Bottleneck[]
 }
 
-/** `program`: the executable. */
-export async function diagnoseWith(fault: Fault, program: string, flags: readonly string[]): Promise<Diagnosed> {
+/** `program`: the executable. `hosts`: those that take part. */
+export async function diagnoseWith(
+  fault: Fault,
+  program: string,
+  flags: readonly string[],
+  hosts = 'h1,h2,h3',
+): Promise<Diagnosed> {
   let undo: (() => void) | undefined
   try {
     await using set = await SshHosts.create(3)
@@ -111,7 +116,7 @@ export async function diagnoseWith(fault: Fault, program: string, flags: readonl
       `AWS_ACCESS_KEY_ID=made\nAWS_SECRET_ACCESS_KEY=up\nAWS_EC2_METADATA_DISABLED=true\n`,
     )
     const targets = [9001, 9002, 9003].map((port) => `s3://${HUB}:${port}/bucket`)
-    const usual = `--hosts h1,h2,h3 --env-file keys --endpoint http://${HUB}:9001 --block-size 128KiB --concurrency 4`
+    const usual = `--hosts ${hosts} --env-file keys --endpoint http://${HUB}:9001 --block-size 128KiB --concurrency 4`
     const run = set.start([program], ['diagnose', ...targets, ...usual.split(' '), ...flags])
     const plant = (): void => {
       if (!run.text().includes(`(${fault.at ?? 'large-reads-together'}): started`)) return
