@@ -12,10 +12,10 @@ import { heldPlan } from '../e2e/plans.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'test/hosts', '../..')
 
-/** The flags of the only `deno run` on the page, with its example paths replaced by those of this run. */
+/** The flags of the `deno run` in the section "Permissions", with its example paths replaced by those of this run. */
 async function documentedFlags(cluster: Cluster, secret: string, out: string): Promise<string[]> {
   const page = await readFile(path.join(root, 'docs/reference/deno.md'), 'utf8')
-  const command = /deno run ([\s\S]*?) \/opt\/paceline\/src\/cli\/main\.ts/.exec(page)?.[1]
+  const command = /## Permissions[\s\S]*?deno run ([\s\S]*?) \/opt\/paceline\/src\/cli\/main\.ts/.exec(page)?.[1]
   if (command === undefined) throw new Error('docs/reference/deno.md shows no "deno run"')
   return command
     .split(/[\s\\]+/)
