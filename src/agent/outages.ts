@@ -38,6 +38,9 @@ export class Outages {
     const lost = this.#lost
     if (event.type !== 'leader_elected' || lost === null) return
     this.#lost = null
+    // An agent that goes on alone has elected itself. It hasn't come back, and the others may all have died.
+    if (status().unilateral) return
+
     const isOutage = at - lost.at >= LEADERLESS_MS_MIN && !hasLeaderFailed(lost, status(), at)
     if (isOutage) this.#ended.push({ from: lost.heardAt, until: at })
   }

@@ -94,3 +94,18 @@ it('an outage that lasts is not reported before its end', () => {
   after(2000, 'leader_elected')
   expect(outages.take()).toEqual([{ from: 97_000, until: 104_000 }])
 })
+
+it("an agent that goes on alone isn't said to have come back", () => {
+  let time = 100_000
+  const outages = new Outages(() => time)
+  const ballot = { term: 1, peer: 'a' }
+
+  outages.note({ type: 'leader_lost', ballot, name: 'a', reason: 'no majority' }, () => status({ b: 100 }, 'b'))
+  time += 120_000
+  outages.note({ type: 'leader_elected', ballot, name: 'a' }, () => ({
+    ...status({ b: 120_100 }, 'b'),
+    unilateral: true,
+  }))
+
+  expect(outages.take()).toEqual([])
+})
