@@ -23,6 +23,7 @@ import {
 import { sum } from '../../shared/numbers.ts'
 import { printable } from '../../shared/width.ts'
 import type { StageProgress } from '../../work/types.ts'
+import { endedMembers } from './leaderless.ts'
 import { type PlanLeft, type PlannedTime, planLeftOf, type Readings, secondsLeftOf, withReading } from './time-left.ts'
 
 export type AgentState = 'working' | 'ready' | 'failed' | 'dead' | 'excluded'
@@ -270,9 +271,19 @@ export function withLeader(view: PlanView, leader: string): PlanView {
   return { ...view, leader, leaderless: null }
 }
 
-/** Returns the progress view with `leaderless`, which says how the followed peer waits for a leader; null if that peer has one. */
+/**
+ * Returns the progress view with `leaderless`, which says how the followed peer waits for a leader; null if that peer has one. Without a
+ * leader there is no digest, so this also marks the agents that have ended during their work.
+ */
 export function withLeaderless(view: PlanView, leaderless: Leaderless | null): PlanView {
-  return view.leaderless === null && leaderless === null ? view : { ...view, leaderless }
+  if (leaderless === null) return view.leaderless === null ? view : { ...view, leaderless }
+
+  const ended = new Set(endedMembers(leaderless))
+  const agents = view.agents.map(
+    (agent): AgentView =>
+      agent.state === 'working' && ended.has(agent.name) ? { ...agent, state: 'dead', hasEnded: true } : agent,
+  )
+  return { ...view, agents, leaderless }
 }
 
 /** Returns the view of a plan that has ended. `unilateral`: the followed peer has decided that alone, without a quorum. */

@@ -13,7 +13,11 @@ export function describeStandstill(leaderless: Leaderless): string[] {
   const deeds = [...Map.groupBy(missing, ({ reason }) => deedOf(reason))].map(
     ([deed, same]) => `${someOf(same.map(({ name }) => name))} ${deed}`,
   )
-  const time = givesUpInMs === null ? '' : ` ${Math.ceil(givesUpInMs / 1000)} s`
+  const time = givesUpInMs === null ? '' : ` up to ${Math.ceil(givesUpInMs / 1000)} s`
+  const whom = missing.length === 1 ? 'it' : 'them'
   const then = next === 'unilateral' ? ', then going on alone' : ''
-  return [`${deeds.join(', and ')}, so too few agents remain`, `Waiting${time}${then}; Ctrl-C stops now`]
+  return [
+    `${deeds.join(', and ')}, so too few agents remain`,
+    `Waiting${time} for ${whom} to come back${then}; Ctrl-C stops now`,
+  ]
 }

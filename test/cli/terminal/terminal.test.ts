@@ -6,6 +6,7 @@ import {
   type PlanView,
   withDecision,
   withDigest,
+  withLeaderless,
   withProgress,
 } from '../../../src/agent/control/progress.ts'
 import { renderBlock } from '../../../src/cli/terminal/live-lines.ts'
@@ -124,11 +125,23 @@ describe('the live block', () => {
     } as const
     expect(block(80, { agents, leaderless }).slice(4)).toEqual([
       '  b left, so too few agents remain',
-      '  Waiting 42 s; Ctrl-C stops now',
+      '  Waiting up to 42 s for it to come back; Ctrl-C stops now',
     ])
     expect(plainStatus(view({ agents, leaderless }), NOW)).toMatch(
-      /s left, b left, so too few agents remain\. Waiting 42 s; Ctrl-C stops now$/,
+      /s left, b left, so too few agents remain\. Waiting up to 42 s for it to come back; Ctrl-C stops now$/,
     )
+  })
+
+  it.each([
+    ['dead', ['  running 1: a', '  lost 1: b']],
+    ['not answering', ['  running 2: a, b']],
+  ] as const)('without a leader, only calls an agent lost if it has ended: %s', (reason, groups) => {
+    const plan = { number: 1, uid: 'u' }
+    const missing = [{ name: 'b', reason }]
+    const leaderless = { plan, sinceMs: 3000, members: 2, missing, givesUpInMs: 1000, next: 'quorum_lost' } as const
+    const lines = block(80, withLeaderless(view({ agents: [agent('a'), agent('b')] }), leaderless))
+
+    expect(lines.filter((line) => /^ {2}(running|lost) /.test(line))).toEqual(groups)
   })
 
   it('counts the agents that have no room', () => {
