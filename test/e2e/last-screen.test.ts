@@ -147,6 +147,15 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
     expect((await onSmall('paceline load data put --size 1m --duration 2s --once --count 3')).code).toBe(0)
   })
 
+  it.skipIf(!mayMount)('an --out that is full from the start collects no empty folders', async () => {
+    const folder = await workplace()
+    const fill = 'mkdir out && mount -t tmpfs -o size=64k none out && head -c 64k /dev/zero > out/other'
+    const line = `${fill} && TMPDIR=$PWD ${LOAD} --duration 2s --out out; ls out`
+    const { lines } = await typeLine(folder, line, ['unshare', '--mount']).ended
+
+    expect(lines.slice(-2), lines.join('\n')).toEqual([expect.stringMatching(/^UNFINISHED /), 'other'])
+  })
+
   it.skipIf(!mayMount)('a full --out', async () => {
     const folder = await workplace()
     const line = `mkdir out && mount -t tmpfs -o size=64k none out && TMPDIR=$PWD ${LOAD} --duration 2s --out out`
@@ -217,7 +226,10 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
       /^FAILED /,
     ])
     expect(filesIn(folder)).toEqual([])
-    expect((await killOne('--set barrier.type=best_effort')).lines.at(-1)).toMatch(/^DOUBTFUL /)
+
+    const { lines } = await killOne('--set barrier.type=best_effort')
+    expect(lines.at(-1)).toMatch(/^DOUBTFUL /)
+    expect(lines.join('\n')).not.toContain('came back')
   })
 
   it('a plan that passes ends with one table and its verdict', async () => {

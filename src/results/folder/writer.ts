@@ -3,6 +3,7 @@
  * before it, and is done in short slices. What couldn't be written, because a disk was full, is written with the next decision.
  */
 
+import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Decision, StageReport } from '../../barrier/mod.ts'
 import { KIND_FILES, type Outline, type RunSummary } from '../../criteria/mod.ts'
@@ -51,8 +52,14 @@ export async function openResults(init: ResultsInit): Promise<OpenFolder> {
   const time = new Date().toISOString().replace(/[-:]|\.\d+/g, '')
   const name = `${safeName(init.runId)}-${init.start.plan.number}-${time}`
   const dir = await newFolder(path.resolve(init.out, name))
-  await writeWhole(path.join(dir, 'plan.yaml'), init.start.spec.yaml)
-  await writeOutline(dir, init.outline)
+  try {
+    await writeWhole(path.join(dir, 'plan.yaml'), init.start.spec.yaml)
+    await writeOutline(dir, init.outline)
+  } catch (error) {
+    // The caller tries again with a new folder, so a full disk would collect empty ones. The first error is the one to tell.
+    await rm(dir, { recursive: true }).catch(() => {})
+    throw error
+  }
   return new ResultsFolder(dir, init, true)
 }
 
