@@ -41,5 +41,5 @@ export function interruptedTable({ resumed = [] }: RunSummary): Table {
 
   const numbers = ['attempt', 'time', 'ops', 'errors', 'ops/s', 'p99', 'max'].map((title) => ({ title }))
   const columns = [...textColumns('interrupted', 'op'), ...numbers]
-  return { title: 'Interrupted iterations, which are in no answer', isExact: true, columns, rows }
+  return { title: 'Interrupted work, which the results leave out', isExact: true, columns, rows }
 }

@@ -40,7 +40,7 @@ it("the README's three nodes finish their plan without the one that is killed", 
   const program = new Program(inTerminal(`timeout 280 sh -e ${shellWord(file)} < /dev/null`), { cwd: checkout, env })
   expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
 
-  expect(program.stdout).toContain('The decision logs in the 3 other result folders of this run agree')
+  expect(program.stdout).toContain('The decision logs in this result folder and the 3 beside it agree')
   // The announcement before the start has three paths, which take more lines in a deep folder.
   const screen = screenOf(program.stdout)
   expect(

@@ -117,7 +117,7 @@ function describeLogs({ decisions, isOfFolders }: KillLogs, agentCount: number):
   const extent = short.length === 0 ? `on ${plural(most, 'decision')}` : 'as far as they go'
   if (isOfFolders) {
     const rest = agents.length < agentCount ? ` The run had ${agentCount} agents.` : ''
-    return `The decision logs in the ${agents.length} other result folders of this run agree ${extent}.${rest}${notRead}`
+    return `The decision logs in this result folder and the ${agents.length} beside it agree ${extent}.${rest}${notRead}`
   }
 
   const whose = `${unread.length === 0 ? 'all ' : ''}${agents.length} agents`
