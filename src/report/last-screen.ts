@@ -6,6 +6,7 @@
 import { type RunSummary, readingIn, rowOf } from '../criteria/mod.ts'
 import { formatMeasured } from '../shared/format.ts'
 import { countsInTotals } from '../work/operations.ts'
+import { resumedLines } from './attempts.ts'
 import type { ChartedPart } from './charts.ts'
 import { figureIn } from './headlines.ts'
 import { withLeadingStep } from './leading-step.ts'
@@ -13,6 +14,7 @@ import { renderPhases } from './load/phases.ts'
 import { overviewOf, storageLines } from './overview.ts'
 import type { Headline, Overview, ShownMachines } from './shown.ts'
 import { partsOf } from './shown-answers.ts'
+import { FIRST_BYTE_TITLE } from './tables.ts'
 import { renderOverview, type TableOptions } from './terminal-text.ts'
 
 export interface LastScreen {
@@ -41,7 +43,8 @@ export function renderLastScreen(whole: RunSummary, screen: LastScreen, look: Ta
     ),
     incomplete: [],
     setUp: [],
-    facts: namesStorage ? storageLines(summary) : [],
+    tables: overview.tables.filter(({ title }) => title !== FIRST_BYTE_TITLE),
+    facts: [...resumedLines(summary), ...(namesStorage ? storageLines(summary) : [])],
   }
   if (summary.line !== undefined) return renderPhases(summary, lean, look)
 

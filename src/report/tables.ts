@@ -294,12 +294,14 @@ export function endpointsTable(stages: readonly StageSummary[]): Table {
   return { title: 'Results by endpoint', isExact: true, columns, rows }
 }
 
+export const FIRST_BYTE_TITLE = 'Time to first byte'
+
 /** Returns the table of the times to first byte for each stage and operation. */
 export function firstByteTable(stages: readonly StageSummary[]): Table {
   const rows = stages.flatMap(({ name, firstByte }) =>
     firstByte.map(({ op, ...times }) => ({ cells: [{ text: name }, { text: op }, ...timeCells(times)] })),
   )
-  return { title: 'Time to first byte', columns: [...textColumns('stage', 'op'), ...TIME_COLUMNS], rows }
+  return { title: FIRST_BYTE_TITLE, columns: [...textColumns('stage', 'op'), ...TIME_COLUMNS], rows }
 }
 
 /** Returns the table of the commands that ran during a load: when, for how long, and the rate and p99 before each, in its dip, and after it. */

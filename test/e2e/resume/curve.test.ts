@@ -16,6 +16,7 @@ it('goes on with step 7 of a curve, reports all ten steps and leaves nothing; th
   expectWholeCurve(await runs.end(resumed, 0), before, runs.bucket.log)
   expect(resumed.stderr).toContain('This resumes the run at stage 9 of 14')
   expect(resumed.stdout).toContain('The run was resumed at stage 9')
+  expect(resumed.stdout).not.toContain('Time to first byte')
   expect(filesIn(old)).toEqual(files)
 
   const again = runs.resume()
