@@ -18,6 +18,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vites
 import type { Options } from '../../../src/cli/arguments/command-table.ts'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { runOnPeers } from '../../../src/cli/launch/flow.ts'
+import { sayAftermath } from '../../../src/cli/launch/leave-and-tell.ts'
 import { attachWith } from '../../../src/cli/launch/remote/attach-hosts.ts'
 import { programFor } from '../../../src/cli/launch/remote/program.ts'
 import { findPeers } from '../../../src/cli/launch/remote/remote-peer.ts'
@@ -142,7 +143,9 @@ async function start(launcher: FakeLauncher, script: Script = {}): Promise<Sessi
   )
   const run = { command, runId: 'sample', plan, inputs: [] }
   const peers = new HostPeers(run, launcher, script.flags === undefined ? [ownFolder()] : [])
-  return await runOnPeers(peers, run, { signals }).catch((error: unknown) => {
+  // This stands for the last screen.
+  const onEnd = ({ aftermath }: SessionEnd) => aftermath && sayAftermath(aftermath)
+  return await runOnPeers(peers, run, { signals, onEnd }).catch((error: unknown) => {
     if (hasStarted) throw error
     return null
   })

@@ -9,11 +9,15 @@ import { runtimeCommand } from '../cluster.ts'
 import { closedNetwork } from './closed-network.ts'
 
 /** The test has its own server, time and count. */
-const DROPPED = ['--endpoint', '--hosts', '--env-file', '--label', '--duration', '--count']
+const DROPPED = ['--endpoint', '--hosts', '--servers', '--env-file', '--label', '--duration', '--count']
+
+/** Stands for a space within one argument, such as the text of `--beside`. */
+const INNER_SPACE = '·'
 
 /** The same requests as the documented line, but fewer and smaller ones. */
 function shortened(args: readonly string[]): string {
   let line = args
+    .map((word) => word.replaceAll(' ', INNER_SPACE))
     .join(' ')
     .replace(/s3:\/\/\w+/, 's3://bucket')
     .replace(' --vm-identity', '')
@@ -54,7 +58,8 @@ describe.each([
     const service = new Service({ ms: 50, forgets: '/', rights: FOUR_RIGHTS, objects, ...limit })
     const network = await closedNetwork()
     const env = { ...BUCKET_ENVIRONMENT, AWS_ENDPOINT_URL: await network.serve(answerAsBucket(service)) }
-    const { code, printed } = await network.run([...runtimeCommand({}), ...line.split(' ')], env)
+    const args = line.split(' ').map((word) => word.replaceAll(INNER_SPACE, ' '))
+    const { code, printed } = await network.run([...runtimeCommand({}), ...args], env)
 
     expect(code, printed).toBe(0)
     expect(service.refused).toEqual([])
