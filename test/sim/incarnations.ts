@@ -26,20 +26,24 @@ export class IncarnationRule implements Watcher {
   }
 
   carried(proc: Proc, output: Output): void {
-    if (output.type === 'decided') this.#introduce(proc, output.decision)
+    if (output.type === 'decided' && mayNameStrangers(output.decision)) this.#introduce(proc, output.decision)
     if (output.type === 'members_changed') this.#introduce(proc, output.change)
     if (proc !== this.#due || output.type !== 'rejected') return
     if (output.reason === 'stranger' || output.reason === 'stale_incarnation') this.#due = null
   }
 
-  /** The decisions of a group, and those that admit returned members, name peers that a member may not have met yet. */
+  /** A change of the members names peers that a restarted member may not have met yet. So do some decisions. */
   #introduce(proc: Proc, decision: Decision): void {
     const known = this.#known.get(proc)
     const group = decision.kind === 'release' ? decision.group : undefined
-    const isFounding = decision.kind === 'start' && decision.spec.group !== undefined
-    if (group === undefined && !isFounding && returnedBy(decision).length === 0) return
     for (const { peer, incarnation } of [...decision.members, ...(group?.newcomers ?? [])]) {
       if (known?.has(peer) === false) known.set(peer, incarnation)
     }
   }
+}
+
+/** True for the decisions of a group, and for those that admit returned members. */
+function mayNameStrangers(decision: Decision): boolean {
+  if (decision.kind === 'start') return decision.spec.group !== undefined
+  return (decision.kind === 'release' && decision.group !== undefined) || returnedBy(decision).length > 0
 }

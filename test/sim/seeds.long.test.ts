@@ -54,6 +54,10 @@ it('seed 1800148 with editions: a leader may yield after the last release', () =
   expect(runHistory(1800148, { restarts: true, editions: true }).simulatedMs).toBeGreaterThan(0)
 })
 
+it('seed 8480814 with restarts: a restarted member knows a peer only from a make-up before its return', () => {
+  expect(runHistory(8480814, { restarts: true, editions: true }).simulatedMs).toBeGreaterThan(0)
+})
+
 it('seed 88 with silences: a member that fell silent during the start gets the wait of the first barrier', () => {
   expect(runHistory(88, { editions: true, silences: true }).simulatedMs).toBeGreaterThan(0)
 })
