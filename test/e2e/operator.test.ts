@@ -374,7 +374,7 @@ describe('without a majority', () => {
     expect(status.stdout).toMatch(new RegExp(`^! b: ${words.source}$`, 'm'))
     expect(await cluster.ended('b')).toEqual({ code: 3, signal: null })
     expect((await submit.ended).code).toBe(3)
-    expect(submit.stderr).toMatch(/a left, so too few agents remain\. Waiting \d+ s/)
+    expect(submit.stderr).toMatch(/a left, so too few agents remain\. Waiting up to \d+ s for it to come back/)
     expect(submit.stderr).toMatch(/The agent a left during \S+, and 1 of 2 can't go on alone/)
   })
 
