@@ -1,7 +1,7 @@
 /** Operations at a fixed rate queue up behind any bottleneck, so more lanes are only advised if nothing shows another one. Pure. */
 
-import { type Cause, rowOf, type StageSummary } from '../../criteria/mod.ts'
-import { MORE_LANES } from '../../work/results/causes.ts'
+import type { Cause, StageSummary } from '../../criteria/mod.ts'
+import { lacksLanes, MORE_LANES } from '../../work/results/causes.ts'
 
 /** More lanes don't help a busy or stalled client, an agent that can have no more, a full link, or a storage that throttles. */
 const OTHER_LIMITS =
@@ -18,7 +18,7 @@ export function dropVainAdvice(result: StageSummary): void {
   const isOfAll = limits.some(({ agents }) => agents.length === 0)
   const named = new Set(limits.flatMap(({ agents }) => agents))
   const isLimited = (name: string): boolean => isOfAll || named.has(name)
-  const isVain = ({ code, agents }: Cause): boolean => rowOf(code)?.advice === MORE_LANES && agents.some(isLimited)
+  const isVain = ({ code, agents }: Cause): boolean => lacksLanes(code) && agents.some(isLimited)
 
   result.causes = result.causes.map((one) =>
     isVain(one) ? { ...one, values: { ...one.values, hasOtherLimit: 1 } } : one,

@@ -15,6 +15,11 @@ const leftOver = { ...missing, checks: ['cleaned_up'], result: 'broken' } as con
 const limit = { severity: 'limit' } as const
 const ofClient = { ...limit, explainedBy: ['client_had_room'] } as const
 export const MORE_LANES = 'Raise concurrency. If the latencies stay as high, the storage is at its limit'
+
+/** Tells whether a cause says that operations have queued for a lane. Such causes advise `MORE_LANES`. */
+export function lacksLanes(code: string): boolean {
+  return ['RATE_LAGGED', 'BYTE_RATE_LAGGED', 'WAITED_FOR_LANES'].includes(code)
+}
 const belowRow = { severity: 'note', shown: 'as_answer' } as const
 
 const numbersOf = (all: readonly CauseValues[], name: string): number[] => all.map((values) => Number(values[name]))
