@@ -115,6 +115,8 @@ function writeConfig(): void {
     base: `/${flags.base}/`.replace(/\/+/g, '/'),
     title: 'Paceline',
     description: 'A distributed storage benchmark without a controller',
+    // A plain web server only finds a page by its whole name.
+    route: { cleanUrls: false },
     markdown: { link: { checkDeadLinks: true, checkAnchors: true } },
     search: { codeBlocks: true },
     llms: false,
