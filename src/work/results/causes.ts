@@ -14,13 +14,14 @@ const belowRate = { ...missing, ...afterPause, checks: ['rate_reached'], result:
 const leftOver = { ...missing, checks: ['cleaned_up'], result: 'broken' } as const
 const limit = { severity: 'limit' } as const
 const ofClient = { ...limit, explainedBy: ['client_had_room'] } as const
+const belowRow = { severity: 'note', shown: 'as_answer' } as const
+
 export const MORE_LANES = 'Raise concurrency. If the latencies stay as high, the storage is at its limit'
 
 /** Tells whether a cause says that operations have queued for a lane. Such causes advise `MORE_LANES`. */
 export function lacksLanes(code: string): boolean {
   return ['RATE_LAGGED', 'BYTE_RATE_LAGGED', 'WAITED_FOR_LANES'].includes(code)
 }
-const belowRow = { severity: 'note', shown: 'as_answer' } as const
 
 const numbersOf = (all: readonly CauseValues[], name: string): number[] => all.map((values) => Number(values[name]))
 const sumOf = (all: readonly CauseValues[], name: string): number => numbersOf(all, name).reduce((a, b) => a + b, 0)
