@@ -10,7 +10,7 @@ import { whyNoNamespaces } from '../netns.ts'
 import { doubtsOf, faultsOf, mustPass } from './judge.ts'
 import { type Played, play } from './play.ts'
 import { describeStory, type Story, storyOf } from './story.ts'
-import { type Outcome, tally } from './tally.ts'
+import { lacksCalm, type Outcome, tally } from './tally.ts'
 
 const { values } = parseArgs({
   options: {
@@ -64,6 +64,12 @@ const lanes = Array.from({ length: Number(values['at-once']) }, async () => {
   for (let seed = waiting.shift(); seed !== undefined; seed = waiting.shift()) outcomes.push(await tell(seed))
 })
 await Promise.all(lanes)
+
+// Runs at once take the CPU from each other, so harmless seeds are repeated alone until enough have run calmly.
+for (const [at, one] of outcomes.entries()) {
+  const wasDisturbed = one.isHarmless && one.isRight && !one.mustPass
+  if (wasDisturbed && values.kept === undefined && lacksCalm(outcomes)) outcomes[at] = await tell(one.seed)
+}
 
 for (const { seed } of outcomes.filter(({ isRight }) => !isRight)) {
   process.stdout.write(`repeat: npm run hosts:networks -- --seed ${seed}\n`)
