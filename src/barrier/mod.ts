@@ -17,7 +17,16 @@ export { rosterOf } from './invariants.ts'
 export { limits as barrierLimits } from './limits.ts'
 export { mayReturnAs } from './membership.ts'
 export { abortWaitMs } from './pace.ts'
-export { describeLoss, judge, limitRules, majorityOf, policyOf, type Standing, type Verdict } from './plan/policy.ts'
+export {
+  describeLoss,
+  describeTooFew,
+  judge,
+  limitRules,
+  majorityOf,
+  policyOf,
+  type Standing,
+  type Verdict,
+} from './plan/policy.ts'
 export { compareBallots, sameBallot, showBallot } from './protocol/ballot.ts'
 export type * from './protocol/decisions.ts'
 export { isFinal, newestReports, rankOf } from './protocol/editions.ts'

@@ -1,6 +1,9 @@
-/** The words for what a missing agent has done. */
+/** The words for what a missing agent has done, and for what the others did without it. */
 
 export const STOPPED_ANSWERING = 'stopped answering'
+
+/** How a plan has ended if the agents that heard the abort got no decision. */
+export const STOPPED_ALONE = 'no majority agreed on the abort, so the agents in reach stopped by themselves'
 
 const DEEDS: Readonly<Record<string, string>> = {
   dead: 'died',

@@ -8,15 +8,18 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 import { createServer, request as send } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { startBucket } from '../../bench/calibration/storage/bucket.ts'
 import { Service } from '../../bench/calibration/storage/service.ts'
+import { sum } from '../../src/shared/numbers.ts'
 import { Cluster } from './cluster.ts'
 import { COLUMNS, hasScript, type Typed, typeLine } from './terminal.ts'
 
 const mayMount = spawnSync('unshare', ['--mount', 'true']).status === 0
 const LOAD = 'paceline load data put --size 4k --io-rate 50'
+const DATA_STAYS = 'The test data stays on the storage. To delete it, use the --cleanup-run command above.'
 
 async function workplace(): Promise<string> {
   const cluster = await Cluster.create()
@@ -31,11 +34,15 @@ async function workplace(): Promise<string> {
   return folder
 }
 
-/** Expects a screen that ends with these lines, which are six at most. A sentence that was wrapped counts as two. */
+/** Expects a screen that ends with these lines, in six rows at most. A sentence that was wrapped counts as two lines. */
 function expectEnd(lines: readonly string[], expected: readonly (string | RegExp)[]): void {
   const matchers = expected.map((line) => (typeof line === 'string' ? line : expect.stringMatching(line)))
   expect(lines.slice(-expected.length), lines.join('\n')).toEqual(matchers)
-  expect(expected.length).toBeLessThanOrEqual(6)
+  // The length of a path depends on the machine's temp folder.
+  const rows = lines
+    .slice(-expected.length)
+    .map((line) => Math.ceil(line.replaceAll(tmpdir(), '/tmp').length / COLUMNS))
+  expect(sum(rows, (count) => count)).toBeLessThanOrEqual(6)
   expect(lines.filter((line) => /^(PASSED|FAILED|UNFINISHED|DOUBTFUL) /.test(line))).toHaveLength(1)
 }
 
@@ -140,7 +147,7 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
     expectEnd(lines.join('\n').replace('\n  [', ' [').replace('\n  (E', ' (E').split('\n'), [
       `The file system at ${folder}/data ran out of space during put (ENOSPC). [TOO_MANY_ERRORS]`,
       'Free some space (df -h) or inodes (df -i).',
-      /^To store less, .* With --once, a put stops after --count objects$/,
+      /^To store less, .* With --once, a put stops after --count objects\.$/,
       'The test data was removed.',
       /^FAILED /,
     ])
@@ -193,21 +200,39 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
     child.stdin?.write('\u0003')
 
     const { lines } = await ended
-    const whole = lines
-      .join('\n')
-      .replace(/\n {2}(?!paceline)/g, ' ')
-      .split('\n')
-    expectEnd(whole, [
+    expectEnd(lines, [
       'Stopped by Ctrl-C during execute.',
       'To go on at stage 2 (execute):',
       /^ {2}paceline run --resume /,
-      /^This run has left about \d+ objects .* To delete them:$/,
-      /^ {2}paceline run \S+ --cleanup-run /,
+      DATA_STAYS,
+      /^UNFINISHED /,
+    ])
+    expect(lines.join(' ')).toMatch(/This run has left about \d+ objects /)
+    await expectSuccess(folder, commandIn(lines, '--resume'))
+    await expectSuccess(folder, commandIn(lines, 'plan.yaml --cleanup-run'))
+    expect(filesIn(folder).filter((name) => name.includes('obj_'))).toEqual([])
+  })
+
+  it('a killed agent of two in a plan, and Ctrl-C during the wait for it', async () => {
+    const folder = await workplace()
+    const { child, ended } = await untilWorking(folder, typeLine(folder, 'paceline run plan.yaml --agents 2'))
+    let output = ''
+    child.stdout?.on('data', (text: string) => {
+      output += text
+    })
+    process.kill(agentIn(folder, 'agent-2'), 'SIGKILL')
+    await expect.poll(() => output, { timeout: 60_000 }).toContain('Ctrl-C stops now')
+    child.stdin?.write('\u0003')
+
+    const { lines } = await ended
+    expectEnd(lines, [
+      "agent-2 died during execute, and 1 of 2 can't go on alone. Stopped by Ctrl-C.",
+      'With --set barrier.type=best_effort, a run survives such a loss. To go on at stage 2 (execute):',
+      /^ {2}paceline run --resume /,
+      DATA_STAYS,
       /^UNFINISHED /,
     ])
     await expectSuccess(folder, commandIn(lines, '--resume'))
-    await expectSuccess(folder, commandIn(lines, '--cleanup-run'))
-    expect(filesIn(folder).filter((name) => name.includes('obj_'))).toEqual([])
   })
 
   it('a killed agent of two', async () => {
@@ -230,6 +255,8 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
     const { lines } = await killOne('--set barrier.type=best_effort')
     expect(lines.at(-1)).toMatch(/^DOUBTFUL /)
     expect(lines.join('\n')).not.toContain('came back')
+    expect(lines.filter((line) => line.includes('agent lost'))).toHaveLength(1)
+    expect(lines.filter((line) => /(went on|continued) alone/.test(line))).toHaveLength(1)
   })
 
   it('a plan that passes ends with one table and its verdict', async () => {

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { endOf } from '../../src/report/mod.ts'
+import { STOPPED_ALONE } from '../../src/shared/deeds.ts'
 import { type Changes, gets, planOf, summaryOf } from '../results/runs.ts'
 
 const AGENTS = ['a', 'b', 'c']
@@ -55,4 +56,23 @@ it.each([
 ])('a lost quorum: %s', (reason, cause, step) => {
   const end = endOf({ status: 'quorum_lost', reason, stages: [], notReached: [] })
   expect(end).toMatchObject({ cause, step: expect.stringMatching(step) })
+})
+
+it.each([
+  [
+    'names the agent whose loss left too few',
+    '; only 1 of 2 members are reachable (b: dead)',
+    "The agent b died, and 1 of 2 can't go on alone. Stopped by Ctrl-C.",
+  ],
+  [
+    'says that no majority agreed, if nobody is known to be missing',
+    '',
+    'Stopped by Ctrl-C. No majority agreed on the abort, so the agents in reach stopped by themselves.',
+  ],
+])('Ctrl-C without a majority %s', (_, tooFew, cause) => {
+  const reason = `cancelled (Ctrl-C); ${STOPPED_ALONE}${tooFew}`
+  expect(endOf({ status: 'aborted', reason, stages: [], notReached: [] })).toMatchObject({
+    cause,
+    isInterruption: true,
+  })
 })

@@ -8,12 +8,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Member, SubmitOutcome } from '../../barrier/mod.ts'
 import { someOf } from '../../barrier/mod.ts'
 import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
+import { STOPPED_ALONE } from '../../shared/deeds.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
 import { agentsOf } from './ask-peers.ts'
 import { Backlog, withSilenceLimit } from './backlog.ts'
 import { type ClientRequest, type NodeDocument, SILENCE_MAX_MS } from './client-protocol.ts'
 import { FollowedPeers } from './followed-peers.ts'
-import { AgentStopper, hasStoppedAlone, STOPPED_ALONE, stopPatienceMs } from './stop-agents.ts'
+import { AgentStopper, hasStoppedAlone, stopPatienceMs } from './stop-agents.ts'
 
 export interface FollowOptions {
   readonly mesh: Pick<Mesh, 'peerId' | 'peers' | 'onEvent' | 'openClient' | 'crowdedMs'>
@@ -281,11 +282,14 @@ class PlanFollower {
   }
 
   /**
-   * Adds to the reason of an end that no majority has decided it. After a lost quorum, it names the agents whose fate is unknown: peers that
-   * have gone may have completed the plan without those that were cut off.
+   * Adds to the reason of an end that no majority has decided it, and who was missing. After a lost quorum, it names the agents whose fate
+   * is unknown: peers that have gone may have completed the plan without those that were cut off.
    */
   #lostFor(end: Finished): Finished {
-    if (hasStoppedAlone(end)) return { ...end, reason: `${end.reason}; ${STOPPED_ALONE}` }
+    if (hasStoppedAlone(end)) {
+      const why = this.#peers.whyNoMajority()
+      return { ...end, reason: `${end.reason}; ${STOPPED_ALONE}${why && `; ${why}`}` }
+    }
 
     const unheard = this.#members.filter(({ peer }) => !this.#peers.of(peer).isDone).map(({ name }) => name)
     if (unheard.length === 0) return end

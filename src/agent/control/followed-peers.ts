@@ -1,6 +1,13 @@
 /** What a client knows about each peer of a plan, and who may therefore still go on with it. Pure. */
 
-import { type Member, majorityOf, type PeerId, type Unreported } from '../../barrier/mod.ts'
+import {
+  describeTooFew,
+  type Leaderless,
+  type Member,
+  majorityOf,
+  type PeerId,
+  type Unreported,
+} from '../../barrier/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { NodeDocument } from './client-protocol.ts'
 import { hasStoppedAlone } from './stop-agents.ts'
@@ -34,8 +41,8 @@ export class FollowedPeers {
   /** The sequence of the running stage, as the group has agreed. */
   #sequence = 0
   #members: readonly Member[] = []
-  /** Names of the members that have said goodbye, as in a shutdown. */
-  #left: readonly string[] = []
+  /** The last news of who is missing. Null while the followed peer has a leader. */
+  #leaderless: Pick<Leaderless, 'members' | 'missing'> | null = null
   /** Names of the members that may still be working, by all answers to an abort so far. Null before the first answer. */
   #stillWorking: ReadonlySet<string> | null = null
 
@@ -61,7 +68,7 @@ export class FollowedPeers {
         return
       case 'alive': {
         const { leaderless } = document
-        this.#left = leaderless?.missing.flatMap(({ name, reason }) => (reason === 'left' ? name : [])) ?? []
+        this.#leaderless = leaderless
         if (leaderless === null) peer.lead = 'led'
         else if (peer.lead === 'led') peer.lead = 'leaderless'
         return
@@ -98,10 +105,17 @@ export class FollowedPeers {
     return this.#members.filter(hasStopped).map(({ name }) => name)
   }
 
+  /** Says which members are missing, if the others are too few for a decision. Otherwise empty. */
+  whyNoMajority(): string {
+    const last = this.#leaderless
+    return last !== null && last.members - last.missing.length < majorityOf(last.members) ? describeTooFew(last) : ''
+  }
+
   /** True if the members that haven't given up are too few for a decision, or can only decide to abort. */
   isLostForAll({ stages }: Pick<Plan, 'stages'>): boolean {
     if (this.#members.length === 0) return false
-    const others = this.#members.filter(({ peer, name }) => !this.of(peer).hasGivenUp && !this.#left.includes(name))
+    const left = this.#leaderless?.missing.flatMap(({ name, reason }) => (reason === 'left' ? name : [])) ?? []
+    const others = this.#members.filter(({ peer, name }) => !this.of(peer).hasGivenUp && !left.includes(name))
     if (others.length < majorityOf(this.#members.length)) return true
 
     const barrier = stages[this.#sequence - 1]?.spec.barrier

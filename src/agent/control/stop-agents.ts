@@ -14,9 +14,6 @@ export function hasStoppedAlone(end: { readonly status: string; readonly unilate
   return end.status === 'aborted' && end.unilateral
 }
 
-/** How a plan has ended if the agents that heard the abort got no decision. */
-export const STOPPED_ALONE = 'no majority agreed on the abort, so the agents in reach stopped by themselves'
-
 /** An agent answers after its plan has ended, so a command waits this much longer than the agent may need. */
 const ANSWER_MS = 2000
 /** The pause before an agent that couldn't be reached is tried again. */

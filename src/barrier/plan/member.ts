@@ -31,7 +31,6 @@ import {
 import { isLarge, quickPingMs } from '../pace.ts'
 import { sameBallot, showBallot } from '../protocol/ballot.ts'
 import type { Message } from '../protocol/messages.ts'
-import { someOf } from '../protocol/names.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { isOfLastPass, passOf } from '../protocol/slots.ts'
 import type { CoreState, PeerState, PlanState } from '../state.ts'
@@ -43,7 +42,7 @@ import { digestSoon, greet } from './leader.ts'
 import { needsLease, renewSendersLease, takeRenewal } from './lease.ts'
 import { noteStage, startLoad } from './load-start.ts'
 import { unpackHeartbeat } from './packed-heartbeat.ts'
-import { limitRules, majorityOf } from './policy.ts'
+import { describeTooFew, limitRules, majorityOf } from './policy.ts'
 import { carriedFinals, reportsOf } from './reports.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
@@ -483,13 +482,7 @@ function loseQuorum(step: Step): void {
   const { plan } = state
   if (plan === null) return
   const stage = stageAt(plan, plan.position)
-  const missing = missingMembers(step, plan)
-  const members = plan.members.length
-  const why = someOf(missing.map(({ name, reason }) => `${name}: ${reason}`))
-  const reason =
-    missing.length === 0
-      ? `no majority of ${members} members answered`
-      : `only ${members - missing.length} of ${members} members are reachable (${why})`
+  const reason = describeTooFew({ members: plan.members.length, missing: missingMembers(step, plan) })
   if (state.leader === null) {
     state.campaign = null
     state.electionAt = step.now + limits.campaignRetryMaxMs

@@ -1,5 +1,6 @@
 /** Decides when a barrier may be released: a pure function of the members' states. */
 
+import type { Leaderless } from '../interface.ts'
 import type { Decision, Exclusion, Loss, PathFault } from '../protocol/decisions.ts'
 import { someOf } from '../protocol/names.ts'
 import type { BarrierSpec, LimitRule, PeerId, Policy } from '../protocol/plans.ts'
@@ -207,6 +208,14 @@ function describe(excluded: readonly Exclusion[]): string {
     return `${one.name} ${words[one.reason]}${known && ` (${known})`}`
   })
   return someOf(sentences)
+}
+
+/** Says why a plan has no quorum. Result folders keep this text as their only record of who was missing, so its form must stay. */
+export function describeTooFew({ members, missing }: Pick<Leaderless, 'members' | 'missing'>): string {
+  if (missing.length === 0) return `no majority of ${members} members answered`
+
+  const why = someOf(missing.map(({ name, reason }) => `${name}: ${reason}`))
+  return `only ${members - missing.length} of ${members} members are reachable (${why})`
 }
 
 /** Says how a member was lost, such as "its process ended" or "no answer for 60 s". Empty if nothing is known. */

@@ -54,6 +54,7 @@ export function tellEnd(end: SessionEnd, runId: string, command: Started, advice
 
   const verdict = verdictOfEnd(end)
   const { asides, cause, step, data } = lastLinesOf(end, runId, command, advice, savePlan)
+  if (!json && asides.length > 0) process.stdout.write('\n')
   for (const line of asides) say(line)
   if (!json && cause !== '') process.stdout.write('\n')
   if (cause !== '') say(cause, VERDICTS[verdict].tone === 'bad' ? 'bad' : 'warning')

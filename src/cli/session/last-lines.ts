@@ -33,6 +33,7 @@ const OWN_ENDS = {
 }
 
 const START_OVER = 'To start over, run the same command again.'
+const DATA_STAYS = 'The test data stays on the storage. To delete it, use the --cleanup-run command above.'
 
 /** Returns the last lines of a run. `advice`: what the command adds to the next step. `save` stores the plan for a cleanup command. */
 export function lastLinesOf(
@@ -48,13 +49,15 @@ export function lastLinesOf(
   const fix = printable(step)
   const ofHosts = end.aftermath?.steps ?? []
 
-  // The screen has one next step. A resume also stops the agents that are left, and fetches their files.
+  // The screen has one next step. A resume also stops the agents that are left, fetches their files, and needs the test data.
   const resume = describeResuming(end, runId, command)
+  const leftovers = describeLeftovers(end, runId, command, save)
+  const staysForResume = resume.length > 0 && leftovers.length > 0
   const steps = [...(fix === '' ? [] : [fix]), ...advice, ...(resume.length > 0 ? resume : ofHosts)]
   const asides = [
     ...(ofPlan !== null && unwritten !== null ? [printable(`${unwritten.cause} ${unwritten.step}`)] : []),
     ...describeUnconfirmed(end.summary?.mayStillWork ?? end.mayStillWork ?? [], Date.now()),
-    ...(resume.length > 0 ? ofHosts : []),
+    ...(resume.length > 0 ? [...ofHosts, ...leftovers] : []),
   ]
 
   const hasOnlyStopped =
@@ -63,7 +66,7 @@ export function lastLinesOf(
     asides,
     cause: printable(cause),
     step: hasOnlyStopped ? [START_OVER] : joinedToFix(fix, steps),
-    data: describeData(end, runId, command, save),
+    data: describeData(end, staysForResume ? [DATA_STAYS] : leftovers),
   }
 }
 
@@ -107,8 +110,8 @@ function endOfFolder({ unwritten, aftermath }: SessionEnd): PlanEndText | null {
 }
 
 /** What a good run has left, it has announced. So only a bad one says that nothing is left. */
-function describeData(end: SessionEnd, runId: string, command: Started, save?: SavePlan): string[] {
-  const left = [...(end.aftermath?.data ?? []), ...describeLeftovers(end, runId, command, save)]
+function describeData(end: SessionEnd, leftovers: readonly string[]): string[] {
+  const left = [...(end.aftermath?.data ?? []), ...leftovers]
   const isGood = end.status === 'accepted' || (end.status === 'completed' && VERDICTS[verdictOfEnd(end)].exit === 0)
   if (left.length > 0 || isGood || end.mayGoOn) return left
 

@@ -51,6 +51,8 @@ export const WORK_CAUSES = {
   PLAN_NOT_COMPLETED: { ...complete.unchecked, explainedBy: ['plan_end'], text: 'The plan did not complete' },
   CONTINUED_ALONE: {
     ...complete.broken,
+    shown: 'for_run',
+    explainedBy: ['RELEASED_ALONE'],
     when: 'This agent lost contact with the others, so later results contain only its own work',
     text: 'This agent lost the others and continued alone: from then on, results contain only its own work',
   },
@@ -118,7 +120,7 @@ export const WORK_CAUSES = {
   RELEASED_ALONE: {
     ...failure,
     when: 'This agent passed the barrier without a majority, so only its own work is included',
-    text: 'Released without a quorum: only the work of this peer is included',
+    text: 'Released without a quorum: one agent went on alone, and only its work is included',
   },
   ABORTED: { ...afterEnd, when: 'The plan was aborted: {reason}', text: 'aborted: {reason}' },
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
@@ -211,7 +213,7 @@ export const WORK_CAUSES = {
     text: '{agents} had reported no figures yet',
   },
   AGENT_STOPPED_APART: {
-    ...absence,
+    ...afterLoss,
     when: "{agents} was stopped early. Its work is shown separately, and isn't included in the totals",
     text: '{agents} {was} stopped before the end; its work is listed separately and not included in the totals',
   },

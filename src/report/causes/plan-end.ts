@@ -8,6 +8,7 @@ import {
   rowOf,
   type StageSummary,
 } from '../../criteria/mod.ts'
+import { STOPPED_ALONE } from '../../shared/deeds.ts'
 import { listed } from '../../shared/format.ts'
 import { codesOf, describeFailures, type Keys } from './failures.ts'
 import { describeExcluded, describeLostQuorum, POLICY } from './losses.ts'
@@ -79,10 +80,17 @@ export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | nu
   const stage = abortedIn(run)
   const name = stage?.name ?? stages.find(({ leader }) => leader === '')?.name
   const during = name === undefined ? '' : ` during ${name}`
-  if (status === 'quorum_lost') {
-    const { cause, hasOnlyEnded } = describeLostQuorum(run, during)
-    const step = hasOnlyEnded && maySetBarrier ? sentence(adviceOnLoss('best_effort')) : ''
-    return { cause: sentence(cause), step, isInterruption: true }
+  if (status === 'quorum_lost') return endWithoutQuorum(run, during, maySetBarrier)
+
+  const [stop = '', tooFew] = reason.split(`; ${STOPPED_ALONE}`)
+  if (tooFew === '') {
+    const cause = `${sentence(describeStop(stop, during))} ${sentence(STOPPED_ALONE)}`
+    return { cause, step: '', isInterruption: Object.hasOwn(STOPPERS, stop) }
+  }
+  if (tooFew !== undefined) {
+    // The user has stopped a run that had too few agents left, so their loss comes first.
+    const end = endWithoutQuorum({ ...run, reason: tooFew.replace(/^; /, '') }, during, maySetBarrier)
+    return { ...end, cause: `${end.cause} ${sentence(describeStop(stop))}` }
   }
 
   const advice = stage === undefined ? '' : adviceOnAbort(stage, maySetBarrier)
@@ -95,6 +103,12 @@ export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | nu
   const lost = stage === undefined ? null : describeExcluded(stage, run)
   const cause = sentence(lost ?? describeStop(reason.replace(POLICY, ''), during))
   return { cause, step: sentence(advice), isInterruption: Object.hasOwn(STOPPERS, reason) }
+}
+
+function endWithoutQuorum(run: EndedRun, during: string, maySetBarrier: boolean): PlanEndText {
+  const { cause, hasOnlyEnded } = describeLostQuorum(run, during)
+  const step = hasOnlyEnded && maySetBarrier ? sentence(adviceOnLoss('best_effort')) : ''
+  return { cause: sentence(cause), step, isInterruption: true }
 }
 
 /** Says who has stopped the plan, or why. `during`: names the stage. */

@@ -27,3 +27,15 @@ it.each([
   for (const one of [start, ...heard, { type: 'finished', status: 'quorum_lost' }]) peers.take(one as NodeDocument, 'a')
   expect(peers.isLostForAll(parsePlan(yaml))).toBe(isFinal)
 })
+
+it.each([
+  ['too few members answer', 2, [], 'only 1 of 2 members are reachable (b: dead)'],
+  ['the others are a majority', 3, [], ''],
+  ['the peer has a leader again', 2, [LED], ''],
+])('only names the missing members if there is no majority: %s', (_, members, later, why) => {
+  const peers = new FollowedPeers()
+  const first = { type: 'alive', leaderless: { members, missing: [{ name: 'b', reason: 'dead' }] } }
+
+  for (const one of [first, ...later]) peers.take(one as NodeDocument, 'a')
+  expect(peers.whyNoMajority()).toBe(why)
+})

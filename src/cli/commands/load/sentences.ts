@@ -252,7 +252,7 @@ export function adviceOnLoad(line: LoadLine, targets: Targets, { status, summary
     return ["The hosts don't get the variables of this shell. Put them into a file, and add --env-file FILE"]
   }
   if (agents.some(({ cause }) => isFull(cause)) || stages.some(({ failures }) => failures.some((one) => one.isFull))) {
-    return ['To store less, lower --size, --count or --duration. With --once, a put stops after --count objects']
+    return ['To store less, lower --size, --count or --duration. With --once, a put stops after --count objects.']
   }
 
   const needsLanes = stages.some(({ causes }) =>

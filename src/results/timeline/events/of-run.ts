@@ -140,8 +140,12 @@ function withErrorsApart({ disturbances = [], actions }: StageSummary, stage: St
 
 /** Returns all that a summary knows to have happened in an iteration. `disturbances`: with its absences. */
 function happeningsIn(stage: StageSummary, disturbances: readonly Disturbance[], startAt: number): Happening[] {
-  // An agent that stays away has an absence in each later iteration too, and so has one that only started late.
-  const lost = stage.excluded.flatMap(({ name, reason }) => (reason === 'dead' || reason === 'left' ? name : []))
+  // An agent that stays away has an absence in each later iteration too, and so has one that only started late. An agent that goes
+  // on alone even excludes it again at each barrier.
+  const staysAway = (name: string): boolean => stage.absent.includes(name) && !stage.returned?.includes(name)
+  const lost = stage.excluded
+    .flatMap(({ name, reason }) => (reason === 'dead' || reason === 'left' ? name : []))
+    .filter((name) => !staysAway(name))
   const told = disturbances.filter(
     ({ kind, agents }) => kind !== 'absence' || agents.some((name) => lost.includes(name)),
   )
