@@ -71,6 +71,7 @@ function withOperations(line: Headline, parts: readonly ChartedPart[]): Headline
         figure: figureIn({ ...figure, op: null }, results),
         rate: line.rate === '' || rate === undefined ? '' : figureIn({ ...rate, op: null }, results).text,
         p99: formatMeasured(p99.value, p99.unit),
+        ...(line.isStated && { isStated: true }),
         tone: line.tone,
         notes: [],
       },

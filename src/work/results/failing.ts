@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod'
+import type { Activity } from './pauses.ts'
 import type { Data } from './result-values.ts'
 import { PAUSE_MS_MIN, PAUSES_MAX } from './spans.ts'
 
@@ -44,11 +45,11 @@ export class FailureLog {
   #succeededAfter = 0
 
   /** Takes the counters of all kinds of operations, which only rise. */
-  read(atMs: number, counters: readonly { readonly succeeded: number; readonly failed: number }[]): void {
+  read(atMs: number, counters: readonly Pick<Activity, 'succeeded' | 'failed' | 'heldUp'>[]): void {
     const now = { succeeded: 0, failed: 0 }
-    for (const { succeeded, failed } of counters) {
+    for (const { succeeded, failed, heldUp = 0 } of counters) {
       now.succeeded += succeeded
-      now.failed += failed
+      now.failed += failed - heldUp
     }
     const [successes, failures] = [now.succeeded - this.#last.succeeded, now.failed - this.#last.failed]
     this.#last = now

@@ -24,6 +24,8 @@ export interface Activity {
   readonly op: string
   readonly succeeded: number
   readonly failed: number
+  /** The part of `failed` that only waited for an operation of another kind, which counts the failure too. */
+  readonly heldUp?: number
   /** May stay 0 if all operations have the same size. */
   readonly bytes: number
   /** Operations that have begun and not ended. */

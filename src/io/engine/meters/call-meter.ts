@@ -78,7 +78,7 @@ export class CallMeter {
   readonly #board = openBoard({ board: newBoard(SLOTS), counts: newCounts(SLOTS) }, SLOTS)
   readonly #recorder = new Recorder(this.#board, SLOTS)
   readonly #errors = new ErrorCounter(() => {})
-  readonly #counts = { read: { succeeded: 0, failed: 0 }, write: { succeeded: 0, failed: 0 } }
+  readonly #counts = { read: { succeeded: 0, failed: 0 }, write: { succeeded: 0, failed: 0, heldUp: 0 } }
   readonly #running = new Set<Running>()
   readonly #succeededAt = { read: 0, write: 0 }
   /** The time and the successes of the load, once no more operations begin. */
@@ -187,6 +187,7 @@ export class CallMeter {
       return answer
     } catch (error) {
       for (const one of running.ops) this.#counts[one].failed++
+      if (kind === 'check') this.#counts.write.heldUp++
       this.#recorder.failure(ON_BOARD[op], size)
       const ms = now() - running.since
       if (isUnanswered(error) || ms >= timeoutMs - EARLY_MS)

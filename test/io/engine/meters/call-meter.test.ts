@@ -47,3 +47,27 @@ it('keeps its rate if the last answer of one lane is slow', async () => {
   const { stats, seconds } = await resultOf((lane, atMs) => (lane === 0 && atMs === 5980 ? 3000 : 20))
   expect((stats[0]?.count ?? 0) / seconds / 200).toBeCloseTo(1)
 })
+
+it('counts a failed check once, although it pauses both reads and writes', async () => {
+  const meter = new CallMeter({ startedAt: now(), size: 512, lanes: 1, agents: 1, done: () => 0 })
+  const perform = async (): Promise<void> => {
+    await sleep(20)
+    if (Date.now() > 1000 && Date.now() <= 4000) throw new Error('gone')
+  }
+  const lane = async (): Promise<void> => {
+    while (Date.now() < 6000) {
+      const write = () => meter.measure('write', 'a', perform, '')
+      await meter
+        .measure('check', 'a', perform, '')
+        .then(write)
+        .catch(() => {})
+    }
+  }
+  const ended = lane().then(() => meter.finish())
+  await vi.advanceTimersByTimeAsync(7000)
+
+  const { stats, failing, pauses = [] } = await ended
+  expect(stats.reduce((sum, { errors }) => sum + errors, 0)).toBe(150)
+  expect(failing?.bursts.map(({ failed }) => failed)).toEqual([150])
+  expect(pauses.map(({ op }) => op).sort()).toEqual(['read', 'write'])
+})
