@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { PacelineError, withLines } from '../../shared/errors.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { refuseOwnCommands } from '../session/detach.ts'
+import { refuseOwnCommands, warnOfOwnCommands } from '../session/detach.ts'
 import type { Launch } from '../session/ending.ts'
 import { checkOut } from '../session/mounts.ts'
 import { QUIT_BY_HAND, type SessionEnd } from '../session/session.ts'
@@ -79,7 +79,10 @@ export async function runWithLauncher(
   { plan, inputs, tell, announcement, line, noted }: Launch,
   ownFolders: readonly string[],
 ): Promise<number> {
-  if (command.detach) refuseOwnCommands(plan, ['before'])
+  if (command.detach) {
+    refuseOwnCommands(plan, ['before'])
+    warnOfOwnCommands(plan)
+  }
 
   const { idPrefix, peersFor } = chosenBy(command) ?? LAUNCHERS.local
   const runId = command.cleanupRun ?? command.runId ?? `${idPrefix}-${randomBytes(4).toString('hex')}`

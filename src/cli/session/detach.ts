@@ -2,12 +2,25 @@
 
 import type { Plan } from '../../plan/mod.ts'
 import { usageError } from '../../shared/errors.ts'
+import { say } from '../terminal/say.ts'
+
+type Key = 'before' | 'during'
 
 /** Throws a usage error if the plan has commands under one of `keys` that name no agent, so that the submitter runs them. */
-export function refuseOwnCommands({ stages }: Plan, keys: readonly ('before' | 'during')[]): void {
-  const key = keys.find((one) => stages.some((stage) => stage[one]?.some(({ on }) => on === null)))
-  if (key === undefined) return
+export function refuseOwnCommands(plan: Plan, keys: readonly Key[]): void {
+  const key = keys.find((one) => hasOwnCommands(plan, one))
+  if (key !== undefined) throw usageError(describeOwnCommands(key))
+}
 
-  const advice = 'leave out --detach, or name an agent for each with "on"'
-  throw usageError(`--detach: nobody would run the commands in "${key}": ${advice}`)
+/** Warns of such commands in `during`. `run` can't refuse them, because released versions start that plan. */
+export function warnOfOwnCommands(plan: Plan): void {
+  if (hasOwnCommands(plan, 'during')) say(`warning: ${describeOwnCommands('during')}`)
+}
+
+function hasOwnCommands({ stages }: Plan, key: Key): boolean {
+  return stages.some((stage) => stage[key]?.some(({ on }) => on === null))
+}
+
+function describeOwnCommands(key: Key): string {
+  return `--detach: nobody would run the commands in "${key}": leave out --detach, or name an agent for each with "on"`
 }
