@@ -115,6 +115,8 @@ function writeConfig(): void {
     base: `/${flags.base}/`.replace(/\/+/g, '/'),
     title: 'Paceline',
     description: 'A distributed storage benchmark without a controller',
+    // A narrow column would break a flag after its dashes.
+    head: ['<style>td code { display: inline-block }</style>'],
     // A plain web server only finds a page by its whole name.
     route: { cleanUrls: false },
     markdown: { link: { checkDeadLinks: true, checkAnchors: true } },
