@@ -116,7 +116,7 @@ function writeConfig(): void {
     title: 'Paceline',
     description: 'A distributed storage benchmark without a controller',
     // A narrow column would break a flag after its dashes.
-    head: ['<style>td code { display: inline-block }</style>'],
+    head: ['<style>td code { display: inline-block; width: max-content; max-width: 14em }</style>'],
     // A plain web server only finds a page by its whole name.
     route: { cleanUrls: false },
     markdown: { link: { checkDeadLinks: true, checkAnchors: true } },
