@@ -39,7 +39,7 @@ export class Inbound {
   readonly #stream: Stream
   readonly #guard: Guard
   readonly #events: InboundEvents
-  readonly #reader = new FrameReader(limits.helloBytesMax)
+  #reader = new FrameReader(limits.helloBytesMax)
   #greeted = false
   #ended = false
   /** Looks since the stream was opened, or since its unfinished frame began. */
@@ -148,5 +148,7 @@ export class Inbound {
     if (this.#ended) return
     this.#ended = true
     this.#events.onEnd()
+    // Others may remember this stream. Its unfinished frame no longer counts toward `unfinishedBytesMax`, so it must not stay in memory.
+    this.#reader = new FrameReader(0)
   }
 }

@@ -11,11 +11,11 @@ import { Attacker, pour } from './attacker.ts'
 
 const MIB = 1024 * 1024
 /**
- * Limit for all attacks together: `limits.unfinishedBytesMax`, the few MiB that each connection may hold, and garbage. A node that
- * kept all unfinished frames would need over 1,000 MiB.
+ * Limit for all attacks together: a few times `limits.unfinishedBytesMax`, for copies and garbage. The attacks send
+ * much more than that.
  */
-const GROWTH_MAX = 650 * MIB
-const ATTACKERS = 28
+const GROWTH_MAX = 300 * MIB
+const ATTACKERS = 14
 
 async function residentBytes(pid: number): Promise<number> {
   const status = await readFile(`/proc/${pid}/status`, 'utf8')
