@@ -208,8 +208,9 @@ test.each([
 
     expect((await command.ended).code).toBe(word === 'abort' ? 1 : 130)
     const said = `${command.stdout} ${command.stderr}`.replace(/\s+/g, ' ')
-    // The abort comes at once, so h1 may stop before it misses h2.
-    expect(said).toMatch(/stopped by themselves|h2 .* can't go on alone\. Stopped by Ctrl-C/)
+    // If h1 knows of the death before it stops, the last screen names that instead.
+    const namesDeath = word === 'Ctrl-C' && fate === 'killed' && said.includes('h2 died during')
+    expect(said).toContain(namesDeath ? "can't go on alone. Stopped by Ctrl-C" : 'stopped by themselves')
     expect(/h2 (may go on|didn't confirm the abort)/.test(said)).toBe(fate === 'cut off')
 
     const run = await lab.summary()

@@ -68,7 +68,11 @@ await Promise.all(lanes)
 // Runs at once take the CPU from each other, so harmless seeds are repeated alone until enough have run calmly.
 for (const [at, one] of outcomes.entries()) {
   const wasDisturbed = one.isHarmless && one.isRight && !one.mustPass
-  if (wasDisturbed && values.kept === undefined && lacksCalm(outcomes)) outcomes[at] = await tell(one.seed)
+  if (!wasDisturbed || values.kept !== undefined || !lacksCalm(outcomes)) continue
+
+  // A repeat must not raise the number of seeds that are PASSED.
+  const again = await tell(one.seed)
+  outcomes[at] = { ...again, isPassed: one.isPassed && again.isPassed }
 }
 
 for (const { seed } of outcomes.filter(({ isRight }) => !isRight)) {
