@@ -19,8 +19,9 @@ import { runDisturbanceSchema } from './timeline-fields.ts'
  * 6: the work of lost processes is in the figures, and so are operations that were due and never sent. 7: reports say what a stage
  * has done to objects. 8: the label, and the settings of the hosts. 9: jobs, loads, and the typed line. 10: the maximum and a
  * coarse histogram in each row over time. 11: fine histograms and loads in those rows, whose percentiles are true ones.
+ * 12: only the plan for a resume has the values of `env` and `headers`, and the arguments of commands.
  */
-export const FORMAT = 11
+export const FORMAT = 12
 
 /**
  * Tells whether a result folder is judged by the rules of format 5 and later. In those, the worst of several runs counts for `max` and

@@ -6,7 +6,6 @@ import { cp, mkdir, mkdtemp, readdir, rename, rm, symlink, writeFile } from 'nod
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { PROGRAMS } from '../released/programs.ts'
 import { hasDeno, Program } from './cluster.ts'
 import { install, makeProject, run, VERSION } from './projects.ts'
 import { pack } from './shipped/forms.ts'
@@ -91,14 +90,13 @@ describe('programs of docs/reference/library.md', () => {
     run(project, process.execPath, ...tsc, '--target', 'es2024', '--typeRoots', types, '--types', 'node', ...names)
   })
 
-  // Each call of the compiler checks all declarations of the dependencies, so the programs share it.
-  it('the released programs compile and run', { timeout: 480_000 }, async () => {
-    await cp(path.join(root, 'test/released/programs'), project, { recursive: true })
+  it('a program that uses each documented export compiles and runs', { timeout: 480_000 }, async () => {
+    await cp(path.join(root, 'test/released/program.ts'), path.join(project, 'program.ts'))
     const tsc = [path.join(root, 'node_modules/typescript/bin/tsc'), '--strict', '--noEmit', '--target', 'esnext']
     const types = ['--typeRoots', path.join(root, 'node_modules/@types'), '--types', 'node']
     for (const module of ['nodenext', 'preserve'])
-      run(project, process.execPath, ...tsc, ...types, '--module', module, ...PROGRAMS)
-    for (const program of PROGRAMS) expect(run(project, process.execPath, program), program).toMatch(/^ok$/m)
+      run(project, process.execPath, ...tsc, ...types, '--module', module, 'program.ts')
+    expect(run(project, process.execPath, 'program.ts')).toMatch(/^ok$/m)
   })
 
   it.each(hasDeno ? (['node', 'deno'] as const) : (['node'] as const))(
