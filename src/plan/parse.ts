@@ -19,6 +19,7 @@ import { storeOptionsOf } from './language/object-storage.ts'
 import { groupByOwnSettings } from './language/places.ts'
 import { type ChangedFrom, PlanSource } from './language/source.ts'
 import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from './language/storage.ts'
+import { neededAgents } from './needed-agents.ts'
 import { objectFaults, reportFaults } from './object-faults.ts'
 import { noteFallingDedup, noteLargeCopies } from './pitfalls.ts'
 import { removalOf } from './removal.ts'
@@ -110,6 +111,7 @@ export function parsePlan(
       report: (faults) => reportFaults(faults, text, file),
     },
     wanted,
+    neededAgents: neededAgents(written, context, all),
     ...(stages.some(({ repeats }) => repeats.needsNames) ? { needsNames: true } : {}),
     alike: (members) => groupByOwnSettings(context, members),
     agentReadyTimeoutMs: distributed.agent_ready_timeout,

@@ -89,6 +89,15 @@ export interface PlanObjects {
   report(faults: readonly ObjectFault[]): readonly Notice[]
 }
 
+/** The number of agents that a command starts for a plan without `--agents`. */
+export interface NeededAgents {
+  readonly count: number
+  /** Continues "because". */
+  readonly why: string
+  /** False if it is only the least number that the plan needs. */
+  readonly isExact: boolean
+}
+
 export interface Plan {
   readonly yaml: string
   /** SHA-256 of the YAML text, hex. */
@@ -111,6 +120,8 @@ export interface Plan {
   readonly claimFor: (agentName: string) => Claim
   readonly objects?: PlanObjects
   readonly wanted: Wanted
+  /** Null if one agent is enough. */
+  readonly neededAgents: NeededAgents | null
   /** Its iterations depend on names that it doesn't have in `distributed.agents`: see `withAgents`. */
   readonly needsNames?: boolean
   /** Groups these members by equal work: `workFor` needs asking once for each group. */

@@ -3,7 +3,8 @@
 import type { Wanted } from '../barrier/mod.ts'
 import type { Plan } from './types.ts'
 
-const LOCAL_PEERS_DEFAULT = 3
+/** The fewest agents that keep a majority if one is lost. Pods, Slurm jobs and tests between agents have this many by default. */
+export const SEVERAL_AGENTS = 3
 
 /**
  * Returns which agents a run waits for: those that the plan names, else `agents`, else what the plan asks for. In the cleanup of an earlier
@@ -56,14 +57,19 @@ export function rejoinNotice(plan: Plan, agents: number | null): string | null {
   return `rejoin needs 3 or more agents, and this run has ${count}: if one is lost, no majority is left to let it back in`
 }
 
+/** Returns the number of agents for a command that starts several by default: three, unless the plan has its own number or needs more. */
+export function severalAgents({ neededAgents }: Plan): number {
+  return neededAgents?.isExact ? neededAgents.count : Math.max(neededAgents?.count ?? 0, SEVERAL_AGENTS)
+}
+
 /**
- * Returns names for the agents that start on this machine: first those in the plan, so that it can start, then agent-N up to the wanted
- * number. `agents`: from the command line; null for the plan's number, or 3.
+ * Returns names for the agents that a command starts: first those in the plan, so that it can start, then agent-N up to the wanted number.
+ * `agents`: from the command line; null for the number that the plan needs, or else one.
  */
-export function localPeerNames({ wanted }: Plan, agents: number | null): string[] {
+export function localPeerNames({ wanted, neededAgents }: Plan, agents: number | null): string[] {
   const names = wanted.kind === 'names' ? [...wanted.names] : []
-  const planned = wanted.kind === 'count' ? wanted.count : wanted.kind === 'names' ? names.length : LOCAL_PEERS_DEFAULT
-  for (let number = names.length + 1; names.length < (agents ?? planned); number += 1) {
+  const count = agents ?? neededAgents?.count ?? 1
+  for (let number = names.length + 1; names.length < count; number += 1) {
     const name = `agent-${number}`
     if (!names.includes(name)) names.push(name)
   }

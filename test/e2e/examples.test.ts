@@ -100,7 +100,7 @@ describe('run', () => {
   })
 
   it('failover.yaml meets its limits, and has no rate that a slow disk could miss', async () => {
-    const { summary } = await run('failover.yaml', [])
+    const { summary } = await run('failover.yaml', ['--agents', '3'])
     const results = Object.fromEntries(summary.checks.map(({ name, result }) => [name, result]))
     expect(results).toMatchObject({ pause_below: 'held', stale_below: 'held', no_loss: 'held' })
     expect(results).not.toHaveProperty('rate_reached')

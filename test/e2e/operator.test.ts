@@ -228,7 +228,7 @@ it('run announces only the agents that the plan names, whatever --agents says', 
   await run.says('on this machine')
   run.kill('SIGINT')
   await run.ended
-  expect(run.stderr).toContain('Starting 2 agents on this machine: a, b.')
+  expect(run.stderr).toContain('Starting 2 agents on this machine, because the plan lists them: a, b.')
 })
 
 it('the second Ctrl-C quits submit at once even if no peer answers', async () => {

@@ -100,7 +100,8 @@ describe.runIf(hasPrometheus)('rates, p99 and the dashboard', { timeout: 180_000
     await using cluster = await Cluster.create()
     await writeFile(path.join(cluster.folder, 'plan.yaml'), planOf(cluster))
     await hold(cluster, 'all')
-    const run = cluster.command(['run', 'plan.yaml', '--http', '127.0.0.1:0', '--linger', '600', '--json'])
+    const flags = ['--agents', '3', '--http', '127.0.0.1:0', '--linger', '600', '--json']
+    const run = cluster.command(['run', 'plan.yaml', ...flags])
     await run.says('live view: ')
     const query = await startPrometheus(cluster, [/^live view: (\S+)/m.exec(run.stderr)?.[1] ?? ''])
     await letGo(cluster, 'all')

@@ -168,7 +168,7 @@ describe('a plan as in the documentation of sai3-bench', () => {
     const third = parsePlan('target: null:///x/\nworkload: [{ op: list }]\ndistributed: { agents: [{ id: agent-3 }] }')
     expect(localPeerNames(third, 4)).toEqual(['agent-3', 'agent-2', 'agent-4', 'agent-5'])
     const unnamed = parsePlan('target: null:///x/\nworkload: [{ op: list }]')
-    expect(localPeerNames(unnamed, null)).toEqual(['agent-1', 'agent-2', 'agent-3'])
+    expect(localPeerNames(unnamed, null)).toEqual(['agent-1'])
   })
 
   it('expects a stage to take its warm-up and duration, if it has one', () => {

@@ -99,7 +99,9 @@ export const run = command({
       peerName,
       'reconnect to a run on other hosts, or fetch its results; needs no plan. If RUN is not found, Paceline lists the runs on those hosts',
     ),
-    agents: agents('total number of local agents or pods (default: as many as the plan lists, else 3)'),
+    agents: agents(
+      'number of local agents or pods (default: as many as the plan names, else 1 agent or 3 pods). --kill, rejoin, shift and a consistency stage get 3 agents',
+    ),
     ...skips,
     runId: optional('ID', peerName, 'name of the run (default: generated)'),
     cleanupRun,
@@ -160,7 +162,7 @@ const replay = command({
     ),
     ...hosts,
     port,
-    agents: agents('number of local agents or pods (default: 3)'),
+    agents: agents('number of local agents (default: 1) or pods (default: 3)'),
     secretFile,
     envFile,
     allow: allowOnly,
@@ -351,7 +353,13 @@ const abort = command({
 const validate = command({
   name: 'validate',
   summary: 'dry run: check a plan and show its stages, objects and bytes, without touching storage',
-  options: { plan: flag('PLAN.yaml', path), set, agents: agents('assume this many agents'), ...skips, json },
+  options: {
+    plan: flag('PLAN.yaml', path),
+    set,
+    agents: agents('assume this many agents (default: as many as "paceline run" would start)'),
+    ...skips,
+    json,
+  },
   rules: [skipsPrepare],
   notes: [planFile, 'Exit codes: 0 valid; 2 not valid.'],
 })

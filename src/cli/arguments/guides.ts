@@ -35,7 +35,7 @@ export const OVERVIEW: Readonly<Record<string, { readonly [Name in Command['name
 export const GUIDES: { readonly [Name in Command['name']]: Guide<Name> } = {
   run: {
     examples: [
-      ['A plan, with one agent on this machine', 'plan.yaml --agents 1'],
+      ['A plan, with one agent on this machine', 'plan.yaml'],
       ['The same plan on three hosts, over SSH', 'plan.yaml --hosts a,b,c'],
       ['The same plan for 10 s, on another bucket', 'plan.yaml --set duration=10s --set target=s3://other/test/'],
     ],

@@ -3,7 +3,15 @@
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { type Plan, PlanError, planInFolder, planOfText, readPlanFile, readPlanText } from '../../plan/mod.ts'
+import {
+  type Plan,
+  PlanError,
+  planInFolder,
+  planOfText,
+  readPlanFile,
+  readPlanText,
+  severalAgents,
+} from '../../plan/mod.ts'
 import { hasRequests, type RecordedRun } from '../../report/mod.ts'
 import { inputError, PacelineError, usageError } from '../../shared/errors.ts'
 import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
@@ -23,7 +31,7 @@ import type { SessionEnd } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
 import { printJson } from '../terminal/json.ts'
 import { say, wrapToStream } from '../terminal/say.ts'
-import { endpointsOf } from './own-target.ts'
+import { endpointsOf, withLocalAgents } from './own-target.ts'
 import { tellRecord } from './record.ts'
 
 /** A plan that is checked and ready to run. */
@@ -175,7 +183,7 @@ async function runOne({ name, runId, parents, plan }: Prepared, command: Options
 
   const folders = parents.map((parent) => ownFolderIn(parent, runId))
   const announcement = `It works in a new folder, which is deleted at the end: ${folders.join(' and ')}`
-  const own = { ...command, plan: `${name}.yaml`, runId }
+  const own = withLocalAgents({ ...command, plan: `${name}.yaml`, runId }, severalAgents(plan))
   const exit = await launchInOwnFolder(own, { text: plan.yaml, announcement }, parents, { show: keep })
   const end = ends.at(-1)
   const reason = end === undefined ? 'no results arrived' : whyOf(end)

@@ -1,11 +1,12 @@
 /** `paceline check`: tests the promises of a folder or a bucket with a generated plan, in a new subfolder that it always removes. */
 
 import { planOfCheck, promiseFault, timeOfCheck } from '../../plan/kinds/mod.ts'
+import { SEVERAL_AGENTS } from '../../plan/mod.ts'
 import { usageError } from '../../shared/errors.ts'
 import { isRemote } from '../../shared/uri.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
-import { endpointsOf } from './own-target.ts'
+import { endpointsOf, withLocalAgents } from './own-target.ts'
 
 /** Runs `paceline check`: tests what the target promises, with a generated plan in a temporary subfolder. Returns the exit code. */
 export async function checkTarget(given: Options<'check'>): Promise<number> {
@@ -17,5 +18,5 @@ export async function checkTarget(given: Options<'check'>): Promise<number> {
   const uris = parents.map((parent) => `${isObjects ? '' : 'file://'}${ownFolderIn(parent, command.runId)}/`)
   const announcement = `The check takes ${timeOfCheck(given.duration)}. Agents race for small ${isObjects ? 'objects' : 'files'} in a new folder, which is deleted at the end: ${uris.join(' and ')}`
   const text = planOfCheck(uris, given.duration, given.promises)
-  return await launchInOwnFolder(command, { text, announcement }, parents)
+  return await launchInOwnFolder(withLocalAgents(command, SEVERAL_AGENTS), { text, announcement }, parents)
 }

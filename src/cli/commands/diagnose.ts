@@ -1,12 +1,13 @@
 /** `paceline diagnose`: finds what limits a storage with a generated plan, in a new subfolder that it always removes. */
 
+import { SEVERAL_AGENTS } from '../../plan/mod.ts'
 import { formatBytes, formatSeconds, withoutZeros } from '../../shared/format.ts'
 import { isRemote } from '../../shared/uri.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { LARGE, ONE_STORAGE, PUT_BYTES_MAX, planOfDiagnosis } from './diagnose-plan.ts'
-import { badTarget, endpointsOf } from './own-target.ts'
+import { badTarget, endpointsOf, withLocalAgents } from './own-target.ts'
 
 /**
  * Runs `paceline diagnose`: looks for the bottleneck of the storage behind the targets, and returns the exit code. Throws if a folder has
@@ -29,7 +30,8 @@ export async function diagnoseTargets(given: Options<'diagnose'>): Promise<numbe
     ? `It stores about ${amount(LARGE.objects * given.blockSize)}, and each agent puts up to ${amount(PUT_BYTES_MAX)} in each turn of writes`
     : `Each agent stores about ${amount(LARGE.files * LARGE.blocksPerFile * given.blockSize)}, and overwrites and reads it`
   const announcement = `Hosts and endpoints take turns of ${withoutZeros(formatSeconds(given.time / 1000))} with three loads. ${data}. All is in a new folder, which is deleted at the end: ${uris.join(' and ')}`
-  return await launchInOwnFolder(command, { text, announcement }, parents, { advise: adviceOn, exitOf })
+  const own = withLocalAgents(command, SEVERAL_AGENTS)
+  return await launchInOwnFolder(own, { text, announcement }, parents, { advise: adviceOn, exitOf })
 }
 
 function adviceOn({ summary }: SessionEnd): string[] {

@@ -47,6 +47,11 @@ export async function endpointsOf(
   return { command: ownRun(verb, given, folders), parents, disks }
 }
 
+/** Returns the command with `count` agents, if they run on this machine and the user hasn't typed their number. */
+export function withLocalAgents<Command extends Options<'run'>>(command: Command, count: number): Command {
+  return runsHere(command) ? { ...command, agents: command.agents ?? count } : command
+}
+
 type Given = Partial<Options<'run'>> & Parameters<typeof hasLauncher>[0]
 
 /** `folders`: those that the run works in or below. */

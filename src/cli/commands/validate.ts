@@ -22,8 +22,9 @@ import { wrapToStream } from '../terminal/say.ts'
 export async function validatePlan(command: Options<'validate'>): Promise<number> {
   await checkAnswering(command.plan)
   const read = await readPlanFile(command.plan, skippedTypes(command), null, command.set)
-  const plan = withAgents(read, localPeerNames(read, command.agents))
-  const description = describePlan(plan, command.agents, ownAbout().memoryBytes, native() !== null)
+  const names = localPeerNames(read, command.agents)
+  const plan = withAgents(read, names)
+  const description = describePlan(plan, command.agents ?? names.length, ownAbout().memoryBytes, native() !== null)
   // Results and events call the position of a stage its sequence.
   const stages = description.stages.map((stage) => ({ sequence: stage.position, ...stage }))
   if (command.json) printJson({ ...description, stages, problems: [], exit: 0 })

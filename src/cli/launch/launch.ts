@@ -16,7 +16,7 @@ import { usageError } from '../../shared/errors.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { shellWord } from '../../shared/width.ts'
 import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
-import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
+import { hasLauncher, isSlurmTask, runsHere } from '../arguments/where.ts'
 import { type Launch, tellEnd } from '../session/ending.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
 import { checkAnswering } from '../session/mounts.ts'
@@ -62,7 +62,8 @@ export async function launch(
       ? await readPlanFile(command.plan, skipped, null, command.set)
       : await planOfText(own, line === undefined ? command.plan : NO_FILE, skipped, null, command.set)
   // `paceline load` has shown the notes already, with the keys as they were typed.
-  const plan = await withFactsFromResults(line === undefined ? read : { ...read, notices: [] }, command.plan, command)
+  const shown = line === undefined ? read : { ...read, notices: [] }
+  const plan = await withFactsFromResults(shown, command.plan, { ...command, isHere: runsHere(command) })
   const noted = { note: { origin: { ...originOf(command, plan, inputs, isResumable), line } } }
 
   const requests = requestSettingsOf(plan).join(', ')

@@ -41,6 +41,8 @@ type Facts = Partial<LeftBehind>
 interface CleanupFlags {
   readonly cleanupRun: string | null
   readonly out: string | null
+  /** The cleanup starts its agents on this machine. */
+  readonly isHere?: boolean
 }
 
 /**
@@ -73,9 +75,9 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
     }
 
     const worked = all.find((one) => hasWorked(one.plan, one.summary))
-    if (own !== null) facts = { ...(await namesOf(own, dir)), lacksNames: false, ...factsOf(own) }
+    if (own !== null) facts = { ...(await namesOf(own, dir)), lacksNames: false, ...factsOf(own, flags) }
     else if (!hasFacts && worked !== undefined) {
-      facts = { ...facts, ...factsOf(worked), ...(await otherPlanOf(worked, plan, out)) }
+      facts = { ...facts, ...factsOf(worked, flags), ...(await otherPlanOf(worked, plan, out)) }
     } else if (!hasFacts && all.length === 0) facts = { ...facts, otherRuns: await runIdsIn(out) }
   } catch (error) {
     if (describeFailure(error).code === 'STILL_RUNNING') throw error
@@ -132,13 +134,16 @@ function namesIn(plan: Plan, agent: string): object {
   return { ...puts, sets: [...objects, ...trees].map((set) => ({ ...set, size: null, data: null })) }
 }
 
-function factsOf({ plan, summary, past }: EarlierRun): Facts {
+function factsOf({ plan, summary, past, start }: EarlierRun, { isHere = false }: CleanupFlags): Facts {
   // A validation may have failed because a mount was missing.
   if (!hasWorked(plan, summary)) return {}
 
   const { objects, trees, sharing } = plan.claimFor(summary.agents[0] ?? '')
   const hasOwnFolders = sharing === 'isolated' && objects.length + trees.length > 0
+  // Local agents can't stand in for hosts, and one machine couldn't start hundreds of them.
+  const hasMoved = isHere && start.note?.origin?.agentsOn === 'hosts'
   return {
+    ...(!hasMoved && { agents: summary.agents.length }),
     mounts: past.mounts,
     ...(hasOwnFolders && { owners: summary.agents }),
     ...(usesOwnDisks(summary) && { onOwnDisks: agentsWithHosts(summary) }),

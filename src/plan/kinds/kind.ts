@@ -159,6 +159,8 @@ export interface StageDraft<Work extends StageWork = StageWork> {
   readonly mayPut?: readonly OpTemplate[]
   /** It reads those objects back, so `verify` has something to compare. */
   readonly readsItsPuts?: boolean
+  /** What it has that makes no sense with one agent, such as "shift". */
+  readonly needsSeveral?: string | undefined
   /** The variables that its work reads, if the kind can tell. */
   readonly variables?: readonly string[]
   /** It deletes what the other stages create. */

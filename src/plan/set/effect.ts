@@ -11,7 +11,7 @@ import { textsIn, valueAt, withValueAt } from '../language/plain-values.ts'
 import { choicesOf, type Path, schemaAt } from '../language/schema-walk.ts'
 import { parsePlan } from '../parse.ts'
 import type { Plan, PlanStage } from '../types.ts'
-import { localPeerNames } from '../wanted.ts'
+import { localPeerNames, severalAgents } from '../wanted.ts'
 import { type Setting, withSettings } from './settings.ts'
 
 export interface Experiment {
@@ -44,7 +44,7 @@ export function planWith({ original, jobFiles }: Experiment, settings: readonly 
 
 /** The work of an iteration, once for each group of agents with equal work. */
 export function worksIn(plan: Plan, { workFor }: PlanStage): ReturnType<PlanStage['workFor']>[] {
-  const members = localPeerNames(plan, null)
+  const members = localPeerNames(plan, severalAgents(plan))
   return plan.alike(members).map(([agent = '']) => workFor(agent, members, ANY_RATE))
 }
 

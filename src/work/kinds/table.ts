@@ -60,6 +60,8 @@ export const leftBehindSchema = z.object({
   lacksNames: z.boolean().exactOptional(),
   /** The plan.yaml in the run's result folder, if it has other objects than this plan. */
   otherPlan: z.string().exactOptional(),
+  /** The number of the run's agents. A cleanup starts as many, unless its command says otherwise. */
+  agents: z.int().min(1).max(1000).exactOptional(),
   /** The agents of the run, if each had objects of its own. */
   owners: z.array(z.string()).exactOptional(),
   /** The agents of the run in their order, if it has written to their hosts' own disks. */

@@ -43,7 +43,7 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
     paragraphs: [HEADLINES, PASSED],
   },
   curve: {
-    run: (demo) => runOnReference(demo, 'load.yaml', { ms: 10, slots: 16 }, '--agents', '1'),
+    run: (demo) => runOnReference(demo, 'load.yaml', { ms: 10, slots: 16 }),
     shows: /at io_rate 1000 per agent[\s\S]*^PASSED /m,
     paragraphs: [/<- best/, CHECKS, PASSED],
   },
@@ -89,7 +89,7 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
     paragraphs: [RECORD_ROWS, /^ +\(1\) /m, /^NOT ACCEPTED /m],
   },
   'three-agents': {
-    run: (demo) => runOnReference(demo, 'plan.yaml', { ms: 20, bytesPerSecond: 200 * 2 ** 20 }),
+    run: (demo) => runOnReference(demo, 'plan.yaml', { ms: 20, bytesPerSecond: 200 * 2 ** 20 }, '--agents', '3'),
     shows: PASSED,
     paragraphs: [HEADLINES, PASSED],
   },
@@ -133,7 +133,7 @@ async function compareRuns(demo: Demo, answersMs: readonly number[]): Promise<st
   for (const [at, ms] of answersMs.entries()) {
     // Each run has a server with another port. The label makes them one group, as one server would.
     const names = ['--run-id', `night-${at + 1}`, '--label', 'nightly']
-    await runOnReference(demo, 'bench.yaml', { ms, putMs: 0 }, '--agents', '1', ...names)
+    await runOnReference(demo, 'bench.yaml', { ms, putMs: 0 }, ...names)
   }
 
   return await demo.paceline('report', '--compare', ...globSync('results/night-*', { cwd: demo.folder }))
@@ -187,7 +187,7 @@ async function diagnoseSlowPath(): Promise<string> {
 }
 
 async function failOver(demo: Demo): Promise<string> {
-  const output = await demo.paceline('run', path.join(root, 'examples/failover.yaml'))
+  const output = await demo.paceline('run', path.join(root, 'examples/failover.yaml'), '--agents', '3')
 
   const report = /^PASSED +(\S+)/m.exec(output)?.[1]
   if (report !== undefined) await takePictures(path.join(demo.folder, report))

@@ -1,7 +1,7 @@
 /** Turns the flags of a command into the launcher for its pods. */
 
 import path from 'node:path'
-import { hasRejoin, localPeerNames, type Plan } from '../../../plan/mod.ts'
+import { hasRejoin, localPeerNames, type Plan, severalAgents } from '../../../plan/mod.ts'
 import { usageError } from '../../../shared/errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import type { Options } from '../../arguments/command-table.ts'
@@ -15,7 +15,7 @@ const USUAL_VOLUME_SIZE = '20Gi'
 
 export const kubernetes: LauncherMaker = {
   async forRun({ command, runId, plan, inputs }) {
-    const names = localPeerNames(plan, command.agents)
+    const names = localPeerNames(plan, command.agents ?? severalAgents(plan))
     const template = command.podTemplate === null ? {} : await readPodTemplate(command.podTemplate)
     const mounted = (peerOf(template).volumeMounts ?? []).map(({ mountPath }) => path.resolve(mountPath))
     const folders = foldersOf(plan, names, inputs).filter((folder) => !mounted.some((top) => isBelow(folder, top)))

@@ -9,7 +9,7 @@ import { someOf } from '../../../barrier/mod.ts'
 import { DIAGNOSIS } from '../../../criteria/mod.ts'
 import type { Mesh } from '../../../mesh/mod.ts'
 import { kinds } from '../../../plan/kinds/mod.ts'
-import { localPeerNames, type Plan, withAgents } from '../../../plan/mod.ts'
+import { localPeerNames, type Plan, severalAgents, withAgents } from '../../../plan/mod.ts'
 import { agentFolder, OWN_FILES } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { plural } from '../../../shared/format.ts'
@@ -44,7 +44,7 @@ interface LocalRun extends Omit<NewRun, 'inputs'> {
  */
 export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
   const { command } = given
-  const names = localPeerNames(given.plan, command.agents)
+  const names = namesFor(given)
   const plan = withAgents(given.plan, names)
   const run = { ...given, plan }
   const onKills = checkKills(command, plan, names)
@@ -64,11 +64,24 @@ export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
   return peers
 }
 
-/** The first line. Users of other benchmarks expect one load, so it says if the storage gets several. */
-function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, peers: readonly string[]): string {
+type Planned = Pick<LocalRun, 'command' | 'plan'>
+
+function namesFor({ command, plan }: Planned): string[] {
+  return localPeerNames(plan, command.agents ?? (command.kill.length > 0 ? severalAgents(plan) : null))
+}
+
+/** Says why there are `count` agents, as the end of a sentence. Empty for one agent, and if the user has typed the number. */
+function reasonFor({ command, plan: { neededAgents } }: Planned, count: number): string {
+  if (count < 2 || command.agents === count) return ''
+  const isOfPlan = neededAgents !== null && (neededAgents.isExact || neededAgents.count === count)
+  return `, because ${isOfPlan ? neededAgents.why : '--kill needs a majority that survives'}`
+}
+
+/** The first line. Users expect one agent and one load, so it says why there are more, and what the storage gets. */
+function describeStart({ command, plan }: Planned, peers: readonly string[]): string {
   // Further peers take no part in a plan that names its agents.
   const names = plan.wanted.kind === 'names' ? plan.wanted.names : peers
-  const start = `Starting ${plural(names.length, 'agent')} on this machine`
+  const start = `Starting ${plural(names.length, 'agent')} on this machine${reasonFor({ command, plan }, names.length)}`
   // Agents share the work of an epoch, for example, or `steps` says how many of them work.
   const isMultiplied = plan.outline.stages.some(
     ({ metrics, iterations }) =>
@@ -85,8 +98,7 @@ function describeStart({ command, plan }: Omit<LocalRun, 'runId'>, peers: readon
   )
   if (hasRoles || plan.stages.some(({ agents }) => agents !== undefined)) return `${start}. Their loads add up.`
 
-  const advice = command.agents === null && plan.wanted.kind === 'all' ? ' For one, use --agents 1.' : ''
-  return `${start}. Each runs the load, so the storage gets it ${names.length === 2 ? 'twice' : `${names.length} times`}.${advice}`
+  return `${start}. Each runs the load, so the storage gets it ${names.length === 2 ? 'twice' : `${names.length} times`}.`
 }
 
 /**
@@ -100,13 +112,13 @@ export async function runOnLocalPeers(
   caller: Caller & { readonly task?: SlurmTask },
 ): Promise<SessionEnd> {
   const runId = command.cleanupRun ?? command.runId ?? `local-${randomBytes(4).toString('hex')}`
-  const run = { command, runId, plan: withAgents(plan, caller.task?.all ?? localPeerNames(plan, command.agents)) }
+  const run = { command, runId, plan: withAgents(plan, caller.task?.all ?? namesFor({ command, plan })) }
   return await runOnPeers(localPeerSet(run, secret, caller.task), run, caller)
 }
 
 function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask): PeerSet {
   const { command, runId, plan } = run
-  const names = task === undefined ? localPeerNames(plan, command.agents) : [task.name]
+  const names = task === undefined ? namesFor(run) : [task.name]
   const peers = new LocalPeers({ runId, names, plan, command, task })
   let starting: Promise<void> | undefined
   return {

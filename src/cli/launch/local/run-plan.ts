@@ -15,7 +15,7 @@ import type { StopSignal } from '../../session/signals.ts'
 import { runOnLocalPeers } from './run-local.ts'
 
 export interface RunPlanOptions {
-  /** Number of local peers. Default: as in the plan, else 3. */
+  /** Number of local peers. Default: 1, or as many as the plan needs. */
   readonly agents?: number | undefined
   /** Parent of the result folder. Default: ./results. */
   readonly out?: string | undefined

@@ -1,6 +1,6 @@
 /** Turns the flags of a command into the launcher for its Slurm job. */
 
-import { hasRejoin, localPeerNames, type TimeNeeded, timeNeeded, withAgents } from '../../../plan/mod.ts'
+import { hasRejoin, localPeerNames, severalAgents, type TimeNeeded, timeNeeded, withAgents } from '../../../plan/mod.ts'
 import { say } from '../../terminal/say.ts'
 import type { LauncherMaker } from '../remote/launcher.ts'
 import { SlurmLauncher } from './slurm.ts'
@@ -12,7 +12,7 @@ export const slurm: LauncherMaker = {
     if (hasRejoin(plan)) {
       say("note: Slurm removes a failed node from its job, so its agent can't rejoin. To restart hosts, use --hosts")
     }
-    const usualNodes = localPeerNames(plan, null).length
+    const usualNodes = severalAgents(plan)
     const time = (nodes: number): TimeNeeded => {
       const names = localPeerNames(plan, nodes)
       return timeNeeded(withAgents(plan, names), names)

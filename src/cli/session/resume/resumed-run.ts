@@ -230,7 +230,8 @@ export function nextAttempt(unfinished: Unfinished, agentsOn?: Origin['agentsOn'
 
   const wanted = { kind: 'names', names: agents } as const
   const aboutResume = [...describeRestoring(unfinished.plan, summary, ended), describeBest(summary, ended)]
-  const plan = { ...unfinished.plan, wanted, needsNames: false, resumesAt: ended.sequence, aboutResume }
+  const neededAgents = { count: agents.length, why: `the run had ${agents.length}`, isExact: true }
+  const plan = { ...unfinished.plan, wanted, neededAgents, needsNames: false, resumesAt: ended.sequence, aboutResume }
   return { plan, note: { ...note, past: packed }, past }
 }
 

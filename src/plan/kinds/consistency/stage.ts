@@ -78,7 +78,8 @@ export const consistency = stageKind({
     })
     // An agent whose storage hangs ends late, and may have seen a broken promise.
     const part = { isUneven: true, isDelayed: true, time: { durationMs, warmupMs: 0, extraMs }, work }
-    return { metrics: ['broken_promises'], promises, parts: [part], mayPut: isOnObjects ? folder : [] }
+    const mayPut = isOnObjects ? folder : []
+    return { metrics: ['broken_promises'], promises, parts: [part], mayPut, needsSeveral: 'a consistency stage' }
   },
   describe({ promises, opsPerSecond, extraMs }) {
     const rate = opsPerSecond === null ? '' : `; ${formatCount(opsPerSecond)} ops/s`

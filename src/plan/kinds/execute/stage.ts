@@ -89,6 +89,7 @@ export const execute = stageKind({
       }),
     }
     return {
+      needsSeveral: written.shift ? 'shift' : undefined,
       metrics: written.setup ? [] : [...(pace === undefined ? [] : paceMetrics(at)), 'ops', 'throughput', 'p99'],
       parts: [part],
       ...opsOfAllSteps(written, ops),

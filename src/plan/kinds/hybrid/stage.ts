@@ -75,7 +75,7 @@ export const hybrid = stageKind({
       }),
     }
     const metrics = written.setup ? [] : (['ops', 'throughput', 'p99'] as const)
-    return { metrics, parts: [part], ...opsOfAllSteps(written, ops) }
+    return { metrics, parts: [part], needsSeveral: written.shift ? 'shift' : undefined, ...opsOfAllSteps(written, ops) }
   },
   describe: describeLoad,
   load: loadOfWorkload,
