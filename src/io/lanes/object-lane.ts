@@ -166,13 +166,14 @@ function sendToStore(op: Operation, store: HttpStore, lane: LaneContext, check: 
   }
 }
 
-/** Reads one range of an object, and first asks for the object's size if that is unknown. Returns the bytes read. */
-async function getRange(op: Operation, store: HttpStore, verify: Verify | null): Promise<number> {
-  const { ref } = op
-  const size = op.size >= 0 ? op.size : await store.findSize(ref)
+/** Reads one range of an object, and returns the bytes read. */
+function getRange(op: Operation, store: HttpStore, verify: Verify | null): Promise<number> {
+  const { ref, size, range } = op
+  if (size < 0) return store.getUnsizedRange(ref, (seen) => op.offsetIn(seen), range, verify, op)
+
   // Reading nothing would count as a very fast read.
   if (size === 0 && ref.size !== 0) throw new IoError('TRUNCATED', 'is empty: it has no range to read')
-  return await store.getRange(ref, op.offsetIn(size), Math.min(op.range, size), verify, op)
+  return store.getRange(ref, op.offsetIn(size), Math.min(range, size), verify, op)
 }
 
 /** Deletes the objects of `op.paths`, notes the failures in `op`, and returns how many were deleted. */

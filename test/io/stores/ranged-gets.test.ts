@@ -1,7 +1,7 @@
 /** Gets in parallel ranges, on a server whose object and answers the test changes. */
 
 import type { ServerResponse } from 'node:http'
-import { beforeEach, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { ContentPools, contentKey } from '../../../src/io/contents/content.ts'
 import { Comparison } from '../../../src/io/lanes/compare-contents.ts'
 import { Operation } from '../../../src/io/stores/operation.ts'
@@ -61,7 +61,10 @@ async function start(size: number, base = 's3://bucket/') {
     op.options = { partConcurrency }
     return store.getInParts(op.ref, PART, new Comparison(op, pools), op)
   }
-  return { object, hooks, requests, remote, op, get }
+  /** Reads the last whole part, as far as the store knows the size. */
+  const getLastPart = (): Promise<number> =>
+    store.getUnsizedRange(op.ref, (seen) => Math.max(0, seen - PART), PART, null, op)
+  return { object, hooks, requests, remote, op, get, getLastPart }
 }
 
 it.each([
@@ -172,4 +175,40 @@ it('the end of the stage ends all ranges', async () => {
   }
 
   await expect(get()).rejects.toMatchObject({ code: 'CANCELLED' })
+})
+
+describe('a range of an object whose size is unknown', () => {
+  const sent = (requests: Awaited<ReturnType<typeof start>>['requests']): string[] =>
+    requests.map(({ method, headers }) => `${method} ${headers.range}`)
+
+  it('takes one request, whose answer tells the size for the next one', async () => {
+    const { requests, getLastPart } = await start(5 * PART)
+
+    expect([await getLastPart(), await getLastPart()]).toEqual([PART, PART])
+    expect(sent(requests)).toEqual(['GET bytes=0-999', 'GET bytes=4000-4999'])
+  })
+
+  it('is read again if a smaller object has replaced the one that was seen', async () => {
+    const { object, requests, op, getLastPart } = await start(5 * PART)
+    await getLastPart()
+    object.contents = contentsOf(300)
+
+    expect([await getLastPart(), op.retries, await getLastPart()]).toEqual([300, 1, 300])
+    expect(sent(requests).slice(1)).toEqual(['GET bytes=4000-4999', 'GET bytes=0-999', 'GET bytes=0-999'])
+  })
+
+  it('fails if the object is empty', async () => {
+    const { getLastPart } = await start(0)
+    await expect(getLastPart()).rejects.toMatchObject({ code: 'TRUNCATED' })
+  })
+
+  it.each([
+    [PART, PART],
+    [PART + 1, 'STORE_REFUSED'],
+  ])('of %i bytes, from a server that ignores ranges, gives %s', async (size, outcome) => {
+    const { object, hooks, getLastPart } = await start(size)
+    hooks.send = (_, response) => response.writeHead(200, { etag: '"1"' }).end(object.contents)
+
+    expect(await getLastPart().catch(({ code }) => code)).toBe(outcome)
+  })
 })

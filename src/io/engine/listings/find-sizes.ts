@@ -29,7 +29,6 @@ export async function findSizes(
     for (const number of left) {
       if (names.sizeOf(number) >= 0) continue
       const store = reader.open(listing.bases[names.baseOf(number)] ?? '')
-      // By its name, because a store remembers the sizes of numbered objects, and two listings have the same numbers.
       names.locate(number, place)
       ref.name(place.dir, place.name)
       if (store instanceof FileStore) reader.blockUntilLeased()

@@ -2,14 +2,14 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
-import { codeOf, IoError } from '../../../shared/io-errors.ts'
+import { causeCodeOf, codeOf, IoError } from '../../../shared/io-errors.ts'
 import { AZURE_PUT_BYTES_MAX, SERVICES } from '../../../shared/schemes.ts'
 import { PAGE_BYTES, S3_PAGE_ENTRIES } from '../../../work/limits.ts'
 import type { Owned } from '../../../work/objects/ownership.ts'
 import type { OpOptions } from '../../../work/types.ts'
 import { deleteInBatch } from '../http/batch.ts'
 import { type Header, withValues } from '../http/checksum.ts'
-import { isMissingObject } from '../http/faults.ts'
+import { BLOCKS_ARE_GONE, isMissingObject } from '../http/faults.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'
 import { type ListedPage, type Listing, pageSize } from '../http/listing.ts'
 import { sendParts, type Upload } from '../http/parts.ts'
@@ -69,7 +69,38 @@ export class AzureStore extends HttpStore {
     return [['x-ms-blob-type', 'BlockBlob'], ...propertiesOf(options)]
   }
 
+  /**
+   * When a blob is written or deleted, Azure discards the blocks of all other uploads to it. Those uploads start again, as long as the
+   * blob's ETag shows that another writer has got through in the meantime.
+   */
   protected async upload(name: string, upload: Upload): Promise<void> {
+    const { deadline, call } = upload
+    let formerTag: string | undefined
+    for (;;) {
+      try {
+        return await this.#uploadOnce(name, upload)
+      } catch (error) {
+        // A caller with its own last request judges the answer itself.
+        if (causeCodeOf(error) !== BLOCKS_ARE_GONE || upload.complete !== undefined) throw error
+
+        const tag = await this.#etagOf(name, deadline)
+        if (tag === formerTag) throw error
+        formerTag = tag
+      }
+
+      if (call?.retries !== undefined) call.retries++
+      this.endpoint.onRepeat(false)
+    }
+  }
+
+  /** Empty if the blob is missing, or may not be read. */
+  async #etagOf(name: string, deadline: number): Promise<string> {
+    const tolerates = (status: number): boolean => status === 403 || status === 404
+    const request = { kind: 'head', method: 'HEAD', path: this.pathOf(name), query: '', deadline, tolerates } as const
+    return String((await this.endpoint.request(request)).headers.etag ?? '')
+  }
+
+  async #uploadOnce(name: string, upload: Upload): Promise<void> {
     const { deadline, call, complete = (request) => this.endpoint.request(request) } = upload
     const common = { method: 'PUT', path: this.pathOf(name), deadline, call } as const
     // IDs are base64 of one length. Two lanes may write the same blob, and their blocks must not mix.

@@ -37,8 +37,13 @@ const PASSING = new Set(['InternalError', 'ServiceUnavailable', 'RequestTimeout'
 /** S3 refuses these credentials with status 400. */
 const BAD_TOKENS = new Set(['ExpiredToken', 'InvalidToken'])
 
-/** These codes travel with the error, so that the last screen can name the variable with the key. */
-const WRONG_KEYS = new Set(['SignatureDoesNotMatch', 'InvalidAccessKeyId'])
+/** S3 makes one change to a bucket at a time, and answers another one with this code. */
+export const OTHER_CHANGE_UNDER_WAY = 'OperationAborted'
+/** Azure lacks some of the blocks that an upload has sent. */
+export const BLOCKS_ARE_GONE = 'InvalidBlockList'
+
+/** These codes travel with the error, so that a caller can try again, or the last screen can name the variable with the key. */
+const KEPT_CODES = new Set([OTHER_CHANGE_UNDER_WAY, BLOCKS_ARE_GONE, 'SignatureDoesNotMatch', 'InvalidAccessKeyId'])
 
 /** An HTTP status. S3 itself is never full, but other storage with this interface may be. */
 const INSUFFICIENT_STORAGE = 507
@@ -141,7 +146,7 @@ export function answerError(answer: FailedAnswer, redact: (text: string) => stri
   const told = hint === undefined && words !== '' ? `: ${words}` : advice
   const Class = kind === 'THROTTLED' ? Busy : IoError
   const error = new Class(kind, `${SENTENCES[kind]} (${what})${told}`, {
-    ...(WRONG_KEYS.has(code) && { cause: { code } }),
+    ...(KEPT_CODES.has(code) && { cause: { code } }),
     ...(kind !== 'THROTTLED' && code.includes('Quota') && { cause: { code: BUCKET_QUOTA } }),
     ...((status === 408 || status === 504 || code === 'RequestTimeout') && NO_ANSWER),
     ...(BAD_TOKENS.has(code) && { errorClass: 'denied' }),

@@ -7,15 +7,19 @@ import {
   IoError,
   type IoErrorCode,
   isRefusal,
+  messageOf,
 } from '../../../shared/io-errors.ts'
 import { serviceOf } from '../../../shared/schemes.ts'
 import type { AgentCause } from '../../../work/results/causes.ts'
 import { ObjectRef } from '../types.ts'
 import { BAD_CERTIFICATE } from './certificates.ts'
-import { HungUp, NOT_A_BUCKET } from './faults.ts'
+import { HungUp, NOT_A_BUCKET, OTHER_CHANGE_UNDER_WAY } from './faults.ts'
+import { Busy, Persistence } from './persistence.ts'
 import type { HttpStore } from './store.ts'
 
 const PROBE = Buffer.from('paceline')
+/** For how long an agent tries to create a bucket that others are changing, ms. */
+const BUCKET_RACE_MS = 60_000
 
 /** A probe that the storage refuses to delete. */
 export interface KeptProbe {
@@ -80,11 +84,25 @@ function keptBy(error: unknown, isVersion: boolean, read: Promise<void>): KeptPr
   return { error, isVersion, bytes: PROBE.length, read }
 }
 
-/** Creates the bucket if it is missing. One that exists stays as it is, and other problems show when it is used. */
+/**
+ * Creates the bucket if it is missing. One that exists stays as it is, and other problems show when it is used. All agents may do this at
+ * once, so an agent that meets the change of another one starts again after a pause.
+ */
 export async function provideBucket(store: HttpStore, note: (found: AgentCause) => void): Promise<void> {
   const isMissing = (error: unknown): boolean => codeOf(error) === 'NOT_FOUND' || causeCodeOf(error) === NOT_A_BUCKET
   if ((await store.glance().catch(isMissing)) !== true) return
-  await attempt('create the bucket of', store.base, 'NOT_WRITABLE', () => store.createBucket(note))
+
+  const create = (): Promise<void> => store.createBucket(note).catch(failAsBusyInRace)
+  const persistence = new Persistence({ limitMs: BUCKET_RACE_MS, isLimitFixed: true })
+  await attempt('create the bucket of', store.base, 'NOT_WRITABLE', () =>
+    persistence.persist(create, store.endpoint, false),
+  )
+}
+
+/** A setting can also find no bucket, if the one that was just created hasn't reached all servers yet. */
+function failAsBusyInRace(error: unknown): never {
+  const isRace = [OTHER_CHANGE_UNDER_WAY, 'NoSuchBucket'].includes(causeCodeOf(error))
+  throw isRace ? new Busy('THROTTLED', messageOf(error)) : error
 }
 
 function compare(data: Buffer | null): void {

@@ -10,7 +10,7 @@ import type { HttpRequest, HttpResponse } from './operation.ts'
 
 const PARTIAL_CONTENT = 206
 const PRECONDITION_FAILED = 412
-const RANGE_NOT_SATISFIABLE = 416
+export const RANGE_NOT_SATISFIABLE = 416
 
 const CONTENT_RANGE = /^bytes[ =](\d+)-(\d+)\/(\d+)$/i
 const ADVICE = 'leave part_size out of the get'
@@ -175,6 +175,11 @@ function sizeAfterRange({ headers }: HttpResponse, offset: number, length: numbe
   const wantedLast = Math.min(size, offset + length) - 1
   if (first === offset && last === wantedLast) return size
   throw refusal(`the storage sent the bytes ${first} to ${last} instead of ${offset} to ${wantedLast}`)
+}
+
+/** The object's size from Content-Range; 0 if the answer doesn't tell it. */
+export function sizeInRange({ headers }: HttpResponse): number {
+  return Number(CONTENT_RANGE.exec(String(headers['content-range']))?.[3] ?? 0)
 }
 
 /** Returns the error for a server that has answered a ranged get with the whole object. */

@@ -22,7 +22,8 @@ import { checkPath, encodeKey, encodePart } from './keys.ts'
 import { type ListedPage, type Listing, type ListQuery, pageBelow } from './listing.ts'
 import { type HttpRequest, type HttpResponse, sizeIn } from './operation.ts'
 import { bodyOf, type PartRules, partSize, payloadHashOf, SENT_BYTES, type Upload } from './parts.ts'
-import { getRanges, ignoredRange } from './ranges.ts'
+import { getRanges, ignoredRange, RANGE_NOT_SATISFIABLE, sizeInRange } from './ranges.ts'
+import { SeenSizes } from './seen-sizes.ts'
 
 /** If this many single deletes fail from the start, the rest of their batch isn't tried. */
 const TRIED_MAX = 20
@@ -80,8 +81,7 @@ export abstract class HttpStore implements Store {
   readonly #buffers: BodyBuffers
   /** The path of all objects starts with it; encoded. */
   readonly #root: string
-  /** Sizes of listed objects, which are limited in number. */
-  readonly #sizes = new Map<string, number>()
+  readonly #sizes = new SeenSizes()
   readonly #creating = new Map<OpOptions | undefined, readonly Header[]>()
 
   constructor({ base, endpoint, buffers, options, profile }: StoreParts, layout: Layout) {
@@ -148,6 +148,54 @@ export abstract class HttpStore implements Store {
     // An empty range can't be written as a header.
     if (length === 0) return this.get(ref, verify, call)
     return this.#read(ref, offset, length, `bytes=${offset}-${offset + length - 1}`, verify, call)
+  }
+
+  /**
+   * Reads up to `length` bytes of an object whose size is unknown. `offsetIn` chooses the place by the size that the object's last answer
+   * has told, which is 0 at first. A stat would tell it too, but would be measured with the get.
+   */
+  async getUnsizedRange(
+    ref: ObjectRef,
+    offsetIn: (size: number) => number,
+    length: number,
+    verify: Verify | null,
+    call?: Call,
+  ): Promise<number> {
+    const offset = offsetIn(this.#sizes.get(ref))
+    const { readHeaders: headers, getQuery: query = '' } = this.layout
+    const check = verify && new ChunkCheck(this.#buffers.take(Math.min(length, CHUNK_BYTES)), offset, verify)
+
+    try {
+      const answer = await this.endpoint.request({
+        kind: 'get',
+        method: 'GET',
+        path: this.pathOf(ref.dir + ref.file),
+        query,
+        range: `bytes=${offset}-${offset + length - 1}`,
+        headers,
+        onData: check?.add.bind(check),
+        tolerates: (status) => status === RANGE_NOT_SATISFIABLE,
+        call,
+      })
+      this.#sizes.set(ref, sizeInRange(answer))
+
+      if (answer.status !== RANGE_NOT_SATISFIABLE && answer.bytes > 0) {
+        // A server may answer 200 if the range covers all of the object.
+        if (answer.status !== 206 && (offset > 0 || answer.bytes > length)) throw ignoredRange(answer.status)
+        check?.end()
+        return answer.bytes
+      }
+    } finally {
+      if (check !== null) this.#buffers.giveBack(check.buffer)
+    }
+
+    // Reading nothing would count as a very fast read.
+    if (offset === 0) throw new IoError('TRUNCATED', 'is empty: it has no range to read')
+
+    // A smaller object has replaced it.
+    if (call?.retries !== undefined) call.retries++
+    this.endpoint.onRepeat(false)
+    return await this.getUnsizedRange(ref, () => 0, length, verify, call)
   }
 
   /** Like `get`, in ranges of `partBytes`. All of them are of one version. */
@@ -280,15 +328,10 @@ export abstract class HttpStore implements Store {
     return sizeIn(await this.endpoint.request({ kind: 'head', method: 'HEAD', path, query: '', headers, call }))
   }
 
-  /** Size of an object whose size the plan doesn't know, to choose a range. Listed objects are asked only once. */
+  /** Like `stat`, but throws if the storage doesn't tell the size. */
   async findSize(ref: ObjectRef): Promise<number> {
-    // Puts may have replaced objects of the plan by others of any size.
-    const key = ref.number < 0 || ref.collection !== null ? null : `${ref.collectionIndex} ${ref.number}`
-    const known = key === null ? undefined : this.#sizes.get(key)
-    if (known !== undefined) return known
     const size = await this.stat(ref)
     if (size < 0) throw new IoError('STORE_REFUSED', 'the answer has no size')
-    if (key !== null) this.#sizes.set(key, size)
     return size
   }
 

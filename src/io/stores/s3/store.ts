@@ -8,6 +8,7 @@ import type { Owned } from '../../../work/objects/ownership.ts'
 import type { AgentCause } from '../../../work/results/causes.ts'
 import type { OpOptions } from '../../../work/types.ts'
 import { type Header, md5Of, withValues } from '../http/checksum.ts'
+import { OTHER_CHANGE_UNDER_WAY } from '../http/faults.ts'
 import { encodeKey, queryOf } from '../http/keys.ts'
 import { type ListedPage, type Listing, pageSize } from '../http/listing.ts'
 import type { HttpResponse } from '../http/operation.ts'
@@ -216,13 +217,14 @@ export class S3Store extends HttpStore {
   async createBucket(_note: (found: AgentCause) => void): Promise<void> {
     const { region } = this.#settings
     const place = `<CreateBucketConfiguration ${NAMESPACE}><LocationConstraint>${escapeText(region)}</LocationConstraint></CreateBucketConfiguration>`
-    const tolerates = (status: number): boolean => status === 409
-    const request = { kind: 'set', method: 'PUT', path: this.#bucketPath, tolerates } as const
-    // AWS refuses the name of its default region.
+    const request = { kind: 'set', method: 'PUT', path: this.#bucketPath } as const
     await this.endpoint.request({
       ...request,
       query: '',
+      // AWS refuses the name of its default region.
       body: Buffer.from(['us-east-1', 'auto'].includes(region) ? '' : place),
+      // Another agent was faster.
+      tolerates: (status, code) => status === 409 && code !== OTHER_CHANGE_UNDER_WAY,
     })
     if (this.#settings.customerKey !== null) await this.#allowCustomerKeys()
     if (this.options.createBucket !== 'versioned') return
@@ -243,7 +245,7 @@ export class S3Store extends HttpStore {
     await this.endpoint.request({
       ...request,
       extra: md5Of(body),
-      tolerates: (status) => status < 500 || status === 501,
+      tolerates: (status, code) => (status < 500 || status === 501) && code !== OTHER_CHANGE_UNDER_WAY,
     })
   }
 }
