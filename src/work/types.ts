@@ -532,13 +532,10 @@ export interface Containment {
   readonly vmIdentity?: boolean
   /** `allow` only contains the folders of this plan, as they were when it first used them. */
   readonly ownOnly?: boolean
-  /** `allow` is the default, because the operator has named nothing. */
+  /** The operator has named nothing with `--allow`, so a plan may only destroy what it owns. */
   readonly isDefault?: boolean
-  /**
-   * The only places in which a plan may destroy what it didn't create, if `allow` also contains what the plan of a user names. Missing: all
-   * of `allow`.
-   */
-  readonly mayDestroyIn?: readonly string[]
+  /** Only without `--allow`: the places of a plan for which its user has started this node. They are in `allow` too. */
+  readonly planPlaces?: readonly string[]
   /** The folder in which a user has started the run on this machine. It allows nothing, but relative paths of jobs begin there. */
   readonly currentFolder?: string
 }

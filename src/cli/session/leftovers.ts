@@ -18,7 +18,6 @@ import { type Options, PORT_DEFAULT, run, verify } from '../arguments/command-ta
 import { hosts } from '../arguments/common-flags.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
-import { preparedByOthers } from './objects-so-far.ts'
 import { type Left, leavesOf, ownDataLeft, withOwnFolders } from './own-data.ts'
 import type { SessionEnd } from './session.ts'
 import { hasCleaned, isReached, lacksReports, unreachedAgents } from './unreached.ts'
@@ -52,8 +51,7 @@ export function describeLeftovers(end: SessionEnd, runId: string, command: Start
   const how = away.length === 0 ? usual : `To delete them, start ${someOf(away)} again, and run:`
   const mayMove = 'slurm' in command && command.slurm && !all.every(({ places }) => places.every(isRemote))
   const nodes = mayMove ? ' If these are disks of the nodes, the cleanup needs a job with the same nodes.' : ''
-  const also = alsoDeleted(plan, end)
-  const what = `${all.map(({ sentence }) => sentence).join(' ')}${also}${nodes}`
+  const what = `${all.map(({ sentence }) => sentence).join(' ')}${nodes}`
 
   // A command with the same hosts would fail in the same way.
   const unasked = 'hosts' in command && command.hosts !== null ? unaskedAgents(plan, summary) : []
@@ -154,26 +152,6 @@ function unaskedAgents({ outline, stages }: Plan, summary: RunSummary | null): s
 function agentsIn({ summary, source }: SessionEnd): readonly string[] | undefined {
   if (summary !== null) return summary.agents
   return source?.resumesAt !== undefined && source.wanted.kind === 'names' ? source.wanted.names : undefined
-}
-
-/** `--cleanup-run` deletes all objects that the plan's prepares name. Empty if this run has created them all. */
-function alsoDeleted(plan: Plan, end: SessionEnd): string {
-  if (plan.cleanupRun !== undefined) return ''
-
-  const stages = end.summary?.stages ?? []
-  const ranges = preparedByOthers(plan, stages, agentsIn(end) ?? [''])
-  if (ranges.length === 0) return ''
-
-  const objects = plural(
-    sum(ranges, ({ numbers }) => numbers.count),
-    'object',
-  )
-  const places = someOf([...new Set(ranges.flatMap(({ set }) => set.baseUris))])
-  const hasDeleted = stages.some(({ ops }) => ops.some(({ op }) => op === 'delete'))
-  if (!hasDeleted && ranges.every(({ state, author }) => state === 'there' && author === 'another')) {
-    return ` The command below also deletes the ${objects} that an earlier run has prepared in ${places}.`
-  }
-  return ` The command below also deletes up to ${objects} of the plan's prepare in ${places}, even if they were there before.`
 }
 
 /** The folders that `--cleanup-run` empties, except those that this run has only read. */

@@ -1,6 +1,5 @@
 /** Plays the results of a run on the inventory, so that the command can say which objects are there, and whose they are. Pure. */
 
-import { isStored } from '../../plan/kinds/mod.ts'
 import type { Plan, PlanStage } from '../../plan/mod.ts'
 import type { StageSummary } from '../../results/mod.ts'
 import { crewOf } from '../../work/crew.ts'
@@ -8,10 +7,8 @@ import { afterStage } from '../../work/inventory/after.ts'
 import type { Receipt } from '../../work/inventory/effects.ts'
 import { idealOutcome } from '../../work/inventory/foresight.ts'
 import type { StageEffects } from '../../work/inventory/interruption.ts'
-import { EMPTY_INVENTORY, type Inventory, isGone, type ObjectRange } from '../../work/inventory/inventory.ts'
-import { withAssumedSets } from '../../work/inventory/preparing.ts'
+import { EMPTY_INVENTORY, type Inventory } from '../../work/inventory/inventory.ts'
 import { effectsOf } from '../../work/kinds/effects.ts'
-import { setsIn } from '../../work/objects/collections.ts'
 
 /** An agent, whose inventory it is, and all agents of the run. */
 export interface Viewer {
@@ -52,37 +49,4 @@ function receiptsIn({ agents }: StageSummary): Map<string, Receipt> {
       { isFinished: true, hasKeptObjects: kept !== undefined, ...(kept && { forInventory: { kept } }) },
     ]),
   )
-}
-
-/**
- * Returns the ranges of prepared objects that a cleanup after these stages would delete, although this run isn't known to have created
- * them. Objects of prepare stages that the run hasn't reached have the state `unsure`: they may not exist.
- */
-export function preparedByOthers(
-  plan: Plan,
-  stages: readonly StageSummary[],
-  agents: readonly string[],
-): ObjectRange[] {
-  const isIsolated = plan.claimFor(agents[0] ?? '').sharing === 'isolated'
-  const viewers = isIsolated ? agents : plan.alike(agents).flatMap((same) => same.slice(0, 1))
-
-  // A workload may rewrite objects, but they were there before all the same.
-  const making = stages.filter(({ sequence }) => {
-    const { prepares, cleans } = effectsIn(plan, sequence, { agent: agents[0] ?? '', agents }).effects
-    return (prepares ?? cleans) !== undefined
-  })
-
-  const byPlace = new Map<string, ObjectRange[]>()
-  for (const agent of viewers) {
-    const inventory = inventoryAfter(plan, making, { agent, agents })
-    const { lots: ranges } = withAssumedSets(inventory, setsIn(plan.claimFor(agent)), 'unsure')
-    const left = ranges.filter(
-      (range) => (!isGone(range) || range.mayRemain) && range.set.baseUris.some(isStored) && range.set.isKept !== true,
-    )
-
-    const others = left.filter(({ author }) => author !== 'this run')
-    const placeOf = ({ set }: ObjectRange): string => `${isIsolated ? agent : ''} ${set.baseUris}`
-    for (const [place, same] of Map.groupBy(others, placeOf)) byPlace.set(place, same)
-  }
-  return [...byPlace.values()].flat()
 }

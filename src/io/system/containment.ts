@@ -26,12 +26,12 @@ function resolvePrefix(prefix: string): string {
 
 /**
  * Returns the permissions for the plan of a user who started this node for it. Commands are always allowed. Unless the user has named
- * places with `--allow`, the plan's places (`named`) are added too, but existing data may still only be destroyed in the default folders.
+ * places with `--allow`, the plan's places (`named`) are added too. The plan may still only destroy what it owns.
  */
 export function allowPlan(containment: Containment, named: readonly string[]): Containment {
   if (containment.isDefault !== true) return { ...containment, allowExec: true }
-  const { allow, isDefault: _, ...rest } = containment
-  return { ...rest, allow: [...allow, ...named.map(resolvePrefix)], allowExec: true, mayDestroyIn: allow }
+  const planPlaces = named.map(resolvePrefix)
+  return { ...containment, allow: [...containment.allow, ...planPlaces], allowExec: true, planPlaces }
 }
 
 /**
@@ -39,7 +39,7 @@ export function allowPlan(containment: Containment, named: readonly string[]): C
  * unchanged unless `allowPlan` has added the plan's places, because only then has the user allowed what the plan names.
  */
 export function allowReads(containment: Containment, uris: readonly string[]): Containment {
-  if (containment.mayDestroyIn === undefined) return containment
+  if (containment.planPlaces === undefined) return containment
   return { ...containment, allow: [...containment.allow, ...uris.map(resolvePrefix)] }
 }
 
@@ -154,12 +154,9 @@ export interface Loss {
   readonly needs?: string
 }
 
-/**
- * Tells whether the user has allowed a stage to destroy this data. Always true unless `allowPlan` has added the plan's places; then it is
- * only true in the places that were allowed before.
- */
-export function mayLose({ uri }: Loss, { mayDestroyIn }: Containment): boolean {
-  return mayDestroyIn === undefined || isAllowed(uri, { allow: mayDestroyIn, allowExec: false })
+/** Tells whether the user has allowed a stage to destroy this data. Only `--allow` does that, and it limits the stage to its places. */
+export function mayLose({ uri }: Loss, { isDefault }: Containment): boolean {
+  return isDefault !== true || kindOf(uri) === 'nothing'
 }
 
 /** Throws IoError NOT_ALLOWED, with the `--allow` flags to add, unless the user has allowed a stage to destroy this data. */
@@ -167,14 +164,15 @@ export function checkLoss(loss: Loss, containment: Containment): void {
   if (mayLose(loss, containment)) return
 
   const { uri, what, needs } = loss
-  const { allow, mayDestroyIn = [] } = containment
+  const { planPlaces } = containment
   if (kindOf(uri) === 'files') checkNotBelowDevice(uri)
   // With --allow, only the places named there may be used.
-  const named = allow.filter((place) => !mayDestroyIn.includes(place))
+  const named = planPlaces ?? containment.allow.filter((place) => isAllowed(uri, { allow: [place], allowExec: false }))
   const wanted = [...(needs === undefined ? [] : [needs]), ...named]
   const isWanted = isAllowed(uri, { allow: wanted, allowExec: false })
   const flags = [...new Set([...(isWanted ? [] : [resolveUri(uri)]), ...wanted])].map((place) => `--allow ${place}`)
-  throw new IoError('NOT_ALLOWED', `${what}. If that is what you want, add ${flags.join(' ')}`)
+  const how = planPlaces === undefined ? 'restart this node with' : 'add'
+  throw new IoError('NOT_ALLOWED', `${what}. If that is what you want, ${how} ${flags.join(' ')}`)
 }
 
 /** Returns the IoError NOT_ALLOWED for a URI outside the allowed places. `place`: where the URI leads, with links resolved. */

@@ -122,21 +122,6 @@ it.each([
   expect(lines.join().includes('--cleanup-run r')).toBe(isOffered)
 })
 
-it('says that the command also deletes what an earlier run has prepared', () => {
-  const sentenceOf = (yaml: string) => linesOf(yaml, summaryOf(yaml, [{ seconds: 1 }], STOPPED))[0]
-
-  expect(sentenceOf(`${FILLS}skip: [prepare]`)).toMatch(/also deletes the 200 objects .* in s3:\/\/bb\/data\/\./)
-  expect(sentenceOf(FILLS)).not.toContain('also deletes')
-})
-
-it.each([
-  [100, 'the 200 objects that an earlier run'],
-  [40, 'up to 200 objects'],
-])('says so too if the prepare of each agent has kept %i objects', (kept, words) => {
-  const summary = summaryOf(FILLS, [{ seconds: 1, result: { forInventory: { kept: [kept] } } }], STOPPED)
-  expect(linesOf(FILLS, summary)[0]).toContain(`also deletes ${words}`)
-})
-
 it.each([
   [true, 'about'],
   [false, 'at least'],

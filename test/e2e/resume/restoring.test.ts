@@ -187,7 +187,5 @@ it.each([
     planOf([both, spoil, back(folder), '{ name: stop, type: custom, command: "false" }'], targetOf(runs, site)),
   )
   await runs.end(run, exit)
-  expect(said(run)).toMatch(
-    /about 20 objects.* also deletes the 20 objects that an earlier run has prepared in \S+kept/,
-  )
+  expect(said(run)).toMatch(/about 20 objects/)
 })

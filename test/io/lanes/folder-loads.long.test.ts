@@ -34,7 +34,7 @@ function phases(base: string, mkdir: Partial<WorkloadOp> = {}, more: Partial<Exe
 }
 
 /** Two agents without `--allow`. `run` returns the successes of both; no operation may fail. */
-function startAgents(more: Partial<Containment> = { mayDestroyIn: [] }) {
+function startAgents(more: Partial<Containment> = { isDefault: true }) {
   const folder = tempFolder()
   const engines = AGENTS.map(() => startEngine({ ...allowing(folder), ...more }))
   let sequence = 0

@@ -1,7 +1,7 @@
 /** Whatever the kind of stage, a user's own plan needs --allow to destroy what it doesn't own, and only for that. */
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { AgentRuntime } from '../../../src/agent/agent-runtime.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan, toPlanSpec } from '../../../src/plan/mod.ts'
@@ -27,7 +27,7 @@ const validation = { type: 'validation' }
 /** Runs a plan as `paceline run` does, until a stage fails. Returns the last result of each agent. */
 async function run(
   stages: readonly object[],
-  { allow = [] as string[], agents = 1, keys = {} } = {},
+  { allow = [] as string[], agents = 1, keys = {}, isOwnPlan = true } = {},
 ): Promise<StageResult[]> {
   const listed = stages.map((stage, order) => ({ order, ...stage }))
   const plan = parsePlan(JSON.stringify({ concurrency: 1, ...keys, distributed: { stages: listed } }))
@@ -37,7 +37,8 @@ async function run(
   const times = { sequence: 0, startAt: 0, armMs: 10_000 }
   const start = { kind: 'start', plan: { number: 1, uid: '1' }, ballot, leader: 'a0', spec, members, ...times } as const
   const containment = resolveContainment(allow, false)
-  const common = { runId: 'r', containment, ownPlan: plan.hash, endpoint: null, start, versionOf: () => undefined }
+  const ownPlan = isOwnPlan ? plan.hash : null
+  const common = { runId: 'r', containment, ownPlan, endpoint: null, start, versionOf: () => undefined }
   const runtimes = members.map((self) => new AgentRuntime({ ...common, self }))
   try {
     let results: StageResult[] = []
@@ -267,4 +268,23 @@ describe.runIf(hasFio)('a fio job', () => {
     const stages = [validation, job(`${own} size=8k`), job(`${own} size=4k`)]
     for (const _ of [1, 2]) expect(await run(stages)).toMatchObject(OK)
   })
+})
+
+it.each([
+  ['its own plan', true, 'add'],
+  ['a submitted plan', false, 'restart this node with'],
+])('in its default folder, a node lets %s write, but destroy nothing foreign', async (_, isOwnPlan, how) => {
+  vi.stubEnv('TMPDIR', folder)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  mkdirSync(`${folder}/paceline/src`, { recursive: true })
+  writeFileSync(`${folder}/paceline/src/main.c`, 'precious')
+  const options = { keys: { target: `file://${folder}/paceline/` }, isOwnPlan }
+  const once = (entry: object) => ({ type: 'hybrid', expected_tasks: 1, workload: [entry] })
+
+  for (const path of ['src/', 'new/']) {
+    const stages = [validation, once({ op: 'put', path, size: 1 }), once({ op: 'delete', path: `${path}*` })]
+    const refusal = { code: 'NOT_ALLOWED', reason: expect.stringContaining(`${how} --allow file://${folder}/paceline`) }
+    expect(await run(stages, options)).toMatchObject([path === 'src/' ? refusal : { status: 'ok' }])
+  }
+  expect(readdirSync(`${folder}/paceline/src`)).toEqual(['main.c'])
 })

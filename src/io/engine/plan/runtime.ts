@@ -131,7 +131,7 @@ export interface EngineOptions extends InventoryOptions {
  * checks that a stage may destroy what it would.
  */
 export class PlanRuntime {
-  /** The places that this node may use, and those in which it may destroy data. */
+  /** The places that this node may use, and whether it may destroy foreign data there. */
   readonly containment: Containment
   readonly endpoint: string | null
   readonly channel: Channel
@@ -226,7 +226,7 @@ export class PlanRuntime {
    */
   async checkConsent(work: StageWork, context: StageContext, isAhead: boolean): Promise<void> {
     // An operator who names places with --allow has given consent for all of them.
-    if (this.containment.mayDestroyIn === undefined) return
+    if (this.containment.isDefault !== true) return
     this.claim(work)
     for await (const loss of this.runnerOf(work).losses(work, context, this, isAhead)) checkLoss(loss, this.containment)
   }

@@ -131,7 +131,7 @@ export class PlanDevices {
     writer: Writer = 'engine',
   ): Promise<Omit<HeldDevice, 'release'>> {
     // The fio job of a user's own plan may read any path, so its refusal may say what the device contains.
-    const mayRead = writer === 'fio' && this.#containment.mayDestroyIn !== undefined
+    const mayRead = writer === 'fio' && this.#containment.planPlaces !== undefined
     const device = mayRead ? this.#admit(uri, lookAtDevice(uri)) : this.look(uri)
     checkWritable(device, this.#containment, writer)
     const held = this.#held.get(device.number)?.held ?? (await holdDevice(device, this.#containment, run, writer))

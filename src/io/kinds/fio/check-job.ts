@@ -60,7 +60,7 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
     const { folders, files } = section
     const places = files.length > CHECKED_MAX ? new Set(files.map((file) => path.dirname(file))) : files
     // The job of a user's own plan may use any path; losses.ts finds what it would destroy there.
-    if (containment.mayDestroyIn === undefined)
+    if (containment.planPlaces === undefined)
       for (const one of [...folders, ...places]) checkAllowed(`file://${one}`, containment)
     // fio needs existing folders. Elsewhere, a missing one may be a forgotten mount.
     for (const one of folders) if (`${one}/`.startsWith(`${root}/`)) mkdirSync(one, { recursive: true })

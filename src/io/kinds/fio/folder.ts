@@ -20,9 +20,8 @@ export function allowedFolder({ allow }: Containment): string | undefined {
  * then the node's default.
  */
 export function workingFolder(containment: Containment): string {
-  const { currentFolder, isDefault, mayDestroyIn } = containment
-  const lacksAllow = isDefault === true || mayDestroyIn !== undefined
-  if (lacksAllow && currentFolder !== undefined) return currentFolder
+  const { currentFolder, isDefault } = containment
+  if (isDefault === true && currentFolder !== undefined) return currentFolder
 
   return allowedFolder(containment) ?? currentFolder ?? tmpdir()
 }

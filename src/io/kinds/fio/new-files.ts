@@ -88,7 +88,7 @@ export function reachedFiles(group: NewFiles, containment: Containment): string[
   // The same rules as for a job of its own. The files of a group have one parent, so that is checked only once.
   const allowed = ([parent, own]: [string, string[]]): string[] => {
     checkExecAllowed('fio', containment)
-    if (containment.mayDestroyIn === undefined) checkAllowed(`file://${parent}`, containment)
+    if (containment.planPlaces === undefined) checkAllowed(`file://${parent}`, containment)
     return isInside(folder, parent) ? own : []
   }
   return [...Map.groupBy(files, (file) => path.dirname(file))].flatMap((one) => orElse(() => allowed(one), []))

@@ -50,10 +50,9 @@ export type Writer = 'engine' | 'fio'
 
 /** The operator must name exactly this device. For fio, a folder above a device without signatures is enough. A plan's word never is. */
 function mayWrite({ path, signatures }: Device, containment: Containment, writer: Writer): boolean {
-  const { allow, mayDestroyIn, isDefault } = containment
-  if ((mayDestroyIn ?? allow).includes(`file://${path}`)) return true
-  const isChosen = mayDestroyIn === undefined && isDefault !== true
-  return writer === 'fio' && signatures.length === 0 && isChosen && allowedRoot(containment, path) !== null
+  if (containment.isDefault === true) return false
+  if (containment.allow.includes(`file://${path}`)) return true
+  return writer === 'fio' && signatures.length === 0 && allowedRoot(containment, path) !== null
 }
 
 /** Throws IoError IN_USE if the system shows that something uses the device. */

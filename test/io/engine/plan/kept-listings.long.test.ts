@@ -113,7 +113,7 @@ it('lists again until a late writer has caught up', async () => {
 it('consent looks at the listing that a delete would use', async () => {
   const { folder, base } = filledFolder()
   const work = operations([op('put', `${base}old/`), op('delete', `${base}old/*`)], 10)
-  const run = planOf(base, { ...allowing(folder), mayDestroyIn: [] }, [work])
+  const run = planOf(base, { ...allowing(folder), isDefault: true }, [work])
   expect(await run(1)).toMatchObject({ code: 'NOT_ALLOWED', listed: 1, stats: [] })
 })
 

@@ -34,7 +34,7 @@ it.skipIf(!isRoot || !existsSync('/dev/loop-control'))(
         const ran = await runStage(startEngine(containment), work)
         expect(ran).toMatchObject({ code: 'NOT_ALLOWED', reason: expect.stringMatching(advice) })
       }
-      expect(() => checkLoss({ uri, what: 'It overwrites' }, { ...containment, mayDestroyIn: [] })).toThrow(advice)
+      expect(() => checkLoss({ uri, what: 'It overwrites' }, { ...containment, isDefault: true })).toThrow(advice)
       expect(() => new Folders(containment, 1).hold(`${link}/more/`, true)).toThrow(advice)
     }
     expect(await runStage(startEngine(allowing(device)), validation(`direct://${link}`, true))).toMatchObject({
