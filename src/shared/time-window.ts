@@ -1,5 +1,6 @@
 /** Reads a part of a run's time, FROM..TO, as `paceline report --window` takes it. Pure. */
 
+import { parseDate } from './dates.ts'
 import { parseDuration } from './quantities.ts'
 
 /** `since`: ms after the first measured stage began. `date`: Unix time in ms. */
@@ -15,8 +16,6 @@ export interface TimeWindow {
   readonly from: WindowEnd | null
   readonly to: WindowEnd | null
 }
-
-const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ]+(\d\d:\d\d)(:\d\d(?:\.\d{1,9})?)?)? *(?:Z|UTC|([+-]\d\d)(?::?(\d\d))?)?$/i
 
 /** Parses FROM..TO. For other text, it returns a sentence that says what is wrong. */
 export function parseWindow(text: string): TimeWindow | string {
@@ -42,15 +41,4 @@ function parseEnd(text: string): WindowEnd | null | undefined {
 
   const ms = parseDuration(text)
   return ms === undefined || !Number.isFinite(ms) ? undefined : { kind: 'since', ms }
-}
-
-/** Returns Unix time in ms. Without an offset, the time is in UTC, whatever the zone of this machine is. */
-function parseDate(text: string): number | undefined {
-  const [, day, time = '00:00', seconds = ':00', hours = '+00', minutes = '00'] = DATE.exec(text) ?? []
-  if (day === undefined) return undefined
-
-  const ms = Date.parse(`${day}T${time}${seconds}${hours}:${minutes}`)
-  // The runtime would take February 30 for a day in March.
-  const isRealDay = !Number.isNaN(ms) && new Date(`${day}T00:00Z`).toISOString().startsWith(day)
-  return isRealDay ? ms : undefined
 }

@@ -9,7 +9,7 @@ import { COMMANDS, type CommandSpec } from '../arguments/command-table.ts'
 import { adviceOnKeyFlag } from '../arguments/set-keys.ts'
 import { whileAnswering } from '../session/mounts.ts'
 import { say } from '../terminal/say.ts'
-import { hintOnTypo, knownName } from './load/fio/options.ts'
+import { hintOnTypo, isFioOption, knownName } from './load/fio/options.ts'
 import { isValue } from './load/fio/words.ts'
 
 /**
@@ -53,7 +53,7 @@ export async function withFioOptions(argv: readonly string[]): Promise<readonly 
 
 /** Whether the parser has better advice on this unknown flag than fio would have. */
 function isMeantForUs(key: string, spec: CommandSpec): boolean {
-  if (knownName(key) !== undefined || key === 'section') return false
+  if (isFioOption(key) || key === 'section') return false
   if (key === 'h' || key === 'help' || key.includes('-') || adviceOnKeyFlag(spec, `--${key}`) !== undefined) return true
 
   const names = spec.flags.map(({ name }) => name)

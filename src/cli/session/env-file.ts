@@ -31,6 +31,8 @@ const FORMS: readonly (readonly [RegExp, (match: RegExpExecArray) => Variables])
 ]
 
 const QUOTED = /^(?:export +)?[\w.-]+[ \t]*=[ \t]*["'`]/
+/** sh sets two variables for `A=1 B=2`, and Docker sets one. */
+const SEVERAL = /^(?:export +)?[\w.-]+=(?!["'`])(?:[^ \t]|[ \t](?!#))*?[ \t][A-Za-z_]\w*=/
 /** A shell would replace `$NAME`, `${NAME}` and `$(command)`, except between single quotes. A secret may have a `$` further on. */
 const EXPANDED = /^[^=#]+=[ \t]*(?!['\s])(?:"?\$\w|[^#]*\$[{(])/
 
@@ -61,7 +63,13 @@ export async function readEnvironment(file: string): Promise<Variables> {
       throw inputError('ENV_FILE', `${place()}: ${fault}`)
     }
 
-    if (EXPANDED.test(text.slice(at, entry.end))) {
+    const line = text.slice(at, entry.end)
+    if (SEVERAL.test(line)) {
+      const advice = 'Give each a line of its own, or put quotes around the value'
+      throw inputError('ENV_FILE', `${place()}: this line seems to set several variables. ${advice}`)
+    }
+
+    if (EXPANDED.test(line)) {
       say(`note: ${place()}: Paceline replaces no variables or commands, so this value keeps its $`)
     }
     Object.assign(variables, entry.variables)

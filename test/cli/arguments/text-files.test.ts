@@ -114,6 +114,15 @@ describe.each(encodings)('%s', (_, encode) => {
     },
   )
 
+  it.each(['export B=1 C=hidden', 'B=1\tC=hidden', 'export B=; export C=hidden'])(
+    '--env-file refuses %s instead of making it one value',
+    async (line) => {
+      const file = fileWith('x.env', `A=-a --b=1 # C=2\n${line}\n`)
+      const message = expect.stringMatching(/^(?!.*hidden).*x\.env:2: this line seems to set several variables/)
+      await expect(readEnvironment(file)).rejects.toMatchObject({ code: 'ENV_FILE', message })
+    },
+  )
+
   it('--secret-file gives the key', async () => {
     const key = generateSecret()
     const read = await readSecret(fileWith('run.key', key.replaceAll('\n', '\r\n')))

@@ -1,5 +1,6 @@
 /** fio's options beside a job file. */
 
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -9,7 +10,9 @@ import type { Options } from '../../../src/cli/arguments/command-table.ts'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { runCommand } from '../../../src/cli/commands/dispatch.ts'
 import { withFioOptions } from '../../../src/cli/commands/fio-options.ts'
+import { hintOnTypo } from '../../../src/cli/commands/load/fio/options.ts'
 import { type Plan, readPlanFile } from '../../../src/plan/mod.ts'
+import { hasFio } from '../../io/kinds/fio/fio-program.ts'
 
 const JOB = '[global]\nbs=8k\n[reads]\nrw=read\n[writes]\nrw=write\niodepth=4\n'
 const folder = mkdtempSync(path.join(tmpdir(), 'pl-fio-options-'))
@@ -39,6 +42,7 @@ it.each([
   ],
   ['run JOB --iodepth=2 --bs=8k', 'iodepth=2\nbs=8k'],
   ['run JOB --set fio.size=1m', 'size=1m'],
+  ['run JOB --ss=iops:1% --ba=8k', 'ss=iops:1%\nba=8k'],
 ])('%s puts its options before the job', async (line, options) => {
   expect(await jobOf(line)).toBe(`[global]\n${options}\n${JOB}`)
 })
@@ -63,6 +67,21 @@ it("validate doesn't vouch for an option that it doesn't know, and load names th
   said.mockClear()
   expect(await runCommand(['load', '--name=a', '--rw=read', '--iodepht=2'])).toBe(2)
   expect(said.mock.calls.join()).toContain('If you mean --iodepth')
+})
+
+it.runIf(hasFio)('no option that fio lists is called a typo', () => {
+  const names = execFileSync('fio', ['--cmdhelp=all'], { encoding: 'utf8' }).match(/(?<=^ *)[\w-]+(?= *:)/gm) ?? []
+
+  expect(names.length).toBeGreaterThan(200)
+  expect(names.filter((name) => hintOnTypo(name) !== '')).toEqual([])
+})
+
+it("load points from fio's steady state to until_steady, once", async () => {
+  const said = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => said.mockRestore())
+
+  expect(await runCommand(['load', '--name=a', '--rw=read', '--ss=iops:1%', '--ss_dur=5', '--ba=8k'])).toBe(2)
+  expect(said.mock.calls.join().match(/until_steady|If you mean/g)).toEqual(['until_steady'])
 })
 
 it('--section leaves out the other sections', async () => {

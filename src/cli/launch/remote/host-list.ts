@@ -71,8 +71,19 @@ function faultOfLine(line: string): string | null {
     if (address !== undefined && name !== undefined) {
       return `the address ${address} stands beside the name ${name}; keep one of them, or put a comma between two hosts`
     }
+
+    const alias = columns.find((short) => columns.some((long) => isShortFor(short, long)))
+    if (alias !== undefined) {
+      return `${alias} stands beside its full name; keep one of them, or put a comma between two hosts`
+    }
   }
   return null
+}
+
+/** Whether one word is the other without its domain, as `node1` is for `node1.example.com`. */
+function isShortFor(short: string, long: string): boolean {
+  const hostOf = (word: string): string => destinationOf(word).host.toLowerCase()
+  return hostOf(long).startsWith(`${hostOf(short)}.`)
 }
 
 function withoutRemarks(text: string): string {

@@ -6,6 +6,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
+import { parseDate } from '../../../shared/dates.ts'
 import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
 import { schemeOf, shortUri } from '../../../shared/schemes.ts'
 import { asFolder } from '../../../shared/uri.ts'
@@ -250,6 +251,9 @@ function readRow(rows: ReplayRows, line: string, origin: Origin): boolean {
   return true
 }
 
+/** How logs, databases and data frames write that there was no error. */
+const NO_ERROR = /^(?:|-+|0|null|none|nil|<nil>|nan|n\/?a|\\N|false|ok)$/i
+
 /** Or why the row can't be repeated. */
 function operationIn(
   cells: readonly string[],
@@ -257,7 +261,7 @@ function operationIn(
 ): { readonly op: OpName; readonly object: string } | keyof ReplayRows['skipped'] {
   const op = REPLAYED.get((cells[columns.op] ?? '').trim().toUpperCase())
   if (cells.length < width) return 'other'
-  if ((cells[columns.error]?.trim() ?? '') !== '') return 'failed'
+  if (!NO_ERROR.test(cells[columns.error]?.trim() ?? '')) return 'failed'
   if (op === undefined) return 'other'
 
   const object = uriOf(cells[columns.endpoint]?.trim() ?? '', cells[columns.file] ?? '')
@@ -320,7 +324,7 @@ let lastMs = Number.NaN
 function timeOf(text: string): number {
   const [, second = '', fraction = '', zone = ''] = /^(\d{4}-.{14})(?:[.,](\d+))?(.*)$/.exec(text.trim()) ?? []
   if (second + zone !== lastSecond) {
-    lastMs = Date.parse(second + (zone === '' ? 'Z' : zone))
+    lastMs = parseDate(second + zone) ?? Number.NaN
     lastSecond = second + zone
   }
   return lastMs + 1000 * Number(`0.${fraction}`)

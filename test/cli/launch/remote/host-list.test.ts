@@ -36,6 +36,7 @@ describe('a hosts file', () => {
     ['ann@node1:2222', 'ann@node1:2222'],
     ['ssh://node1:222', 'ssh://node1:222'],
     ['node[1-2]:2222, other:2200', 'node1:2222 node2:2222 other:2200'],
+    ['n1.east n1.west n10, n1', 'n1.east n1.west n10 n1'],
     ['a b,c n[1,3]', 'a b c n1 n3'],
     ['10.0.0.1 10.0.0.2 ann@10.0.0.3', '10.0.0.1 10.0.0.2 ann@10.0.0.3'],
     ['10.0.0.1, node2 # rack 4', '10.0.0.1 node2'],
@@ -53,6 +54,8 @@ describe('a hosts file', () => {
   it.each([
     ['10.0.0.2 node2', 'the address 10.0.0.2 stands beside the name node2'],
     ['node2\tfd00::2', 'the address fd00::2 stands beside the name node2'],
+    ['node2.example.com node2', 'node2 stands beside its full name'],
+    ['ann@NODE2\tnode2.example.com', 'ann@NODE2 stands beside its full name'],
     ['node2 4', '4 is not the name of a host'],
     ['16', '16 is not the name of a host'],
     ['node2:abc', '"node2:abc" is not the name of a host'],

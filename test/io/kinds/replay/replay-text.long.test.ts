@@ -185,7 +185,19 @@ describe('a log from a spreadsheet', () => {
     ])
   })
 
+  it.each(['-', 'NULL', 'None', '\\N', '0'])('takes %s in the column of errors for a success', async (cell) => {
+    const rows = [cell, 'timeout'].map((error, at) => row('PUT', `/old/${at}`).replace('\t\t', `\t${error}\t`))
+    expect((await replayed([HEAD, ...rows, ''].join('\n'))).files).toEqual(['0'])
+  })
+
+  it.each(['+01', '+01:00', '.5 +0100 CET'])('orders its rows by times that end with %s', async (zone) => {
+    const earlier = row('PUT', '/old/a', 1).replace(/2026\S+/, `2026-01-01 00:59:59${zone}`)
+    const { sizeOf } = await replayed([HEAD, row('PUT', '/old/a', 2), earlier, ''].join('\n'))
+    expect(sizeOf('a')).toBe(2)
+  })
+
   it.each([
+    ['February 30', row('PUT', '/old/b').replace('01-01', '02-30'), "23: start isn't a time: 2026-02-30T00:00:00Z"],
     ['a rounded size', row('PUT', '/old/b', '1.05E+06'), "20: bytes isn't a whole number: 1.05E+06"],
     ['a put without a size', row('PUT', '/old/b', ''), '20: bytes is empty. A put needs its size, even if it is 0'],
     ['no time', row('PUT', '/old/b').replace(/2026\S+/, '1/1/26 0:00'), "23: start isn't a time: 1/1/26 0:00"],

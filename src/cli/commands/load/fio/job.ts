@@ -4,7 +4,7 @@ import { type PacelineError, usageError } from '../../../../shared/errors.ts'
 import { printable } from '../../../../shared/width.ts'
 import { msIn as fioMs, numberIn as fioNumber } from '../../../../work/kinds/fio/values.ts'
 import type { Direction } from '../../../arguments/block-sizes.ts'
-import { hintOnTypo, OFF_VALUES } from './options.ts'
+import { hintOnOther, OFF_VALUES } from './options.ts'
 import type { FioOption } from './words.ts'
 
 /**
@@ -13,7 +13,7 @@ import type { FioOption } from './words.ts'
  */
 export function noLineFor(what: string, hint = ''): PacelineError {
   return usageError(
-    `These are fio's flags, and no line of ours can stand for ${printable(what)}${hint && `.${hint}`}\n` +
+    `These are fio's flags, and Paceline can't translate ${printable(what)}${hint && `.${hint}`}\n` +
       'Leave that out, or save the options as a job file, which runs through fio itself: paceline run job.fio',
   )
 }
@@ -34,8 +34,8 @@ export class FioJob {
     this.#options = options
 
     const others = options.filter(({ name, value }) => !name || OFF_VALUES.get(name)?.includes(value) === false)
-    const hints = others.map(({ name, typed }) => (name ? '' : hintOnTypo(typed.replace(/^-+|=.*/gs, ''))))
-    if (others.length > 0) throw noLineFor(others.map(({ typed }) => typed).join(', '), hints.join(''))
+    const hints = others.map(({ name, typed }) => (name ? '' : hintOnOther(typed.replace(/^-+|=.*/gs, ''))))
+    if (others.length > 0) throw noLineFor(others.map(({ typed }) => typed).join(', '), [...new Set(hints)].join(''))
 
     const jobs = options.filter(startsJob)
     const ofJobs = options.slice(options.findIndex(startsJob))

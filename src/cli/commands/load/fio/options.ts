@@ -57,6 +57,15 @@ export const SWITCHES: readonly string[] = namesIn(`
   time_based direct buffered invalidate end_fsync fsync_on_close zero_buffers readonly minimal group_reporting new_group
   thread stonewall exitall exitall_on_error warnings-fatal norandommap refill_buffers`)
 
+/** Options of fio's steady state, for which Paceline has `until_steady`. */
+const OF_STEADY_STATE = namesIn(`
+  ss ss_dur ss_ramp ss_interval steadystate steadystate_duration steadystate_ramp_time steadystate_check_interval`)
+
+/** Other options that no line can stand for, and that would be taken for a typo of an option above, or of one of our flags. */
+const LOOKALIKES = namesIn(`
+  ba deac end_syncfs flow hugepage-size latency_percentile nowait ramp_size rate_iops_min sqthread_poll_cpu thp
+  verify_interval verify_state_load write_iolog`)
+
 const ALIASES: ReadonlyMap<string, string> = new Map([
   ['readwrite', 'rw'],
   ['blocksize', 'bs'],
@@ -87,8 +96,19 @@ export function knownName(typed: string): string | undefined {
   return longer.length === 1 && name.length >= ABBREVIATION_MIN ? longer[0] : undefined
 }
 
+/** Whether fio is known to have this option. It has many more. */
+export function isFioOption(typed: string): boolean {
+  return knownName(typed) !== undefined || OF_STEADY_STATE.includes(typed) || LOOKALIKES.includes(typed)
+}
+
 /** A sentence about an unknown option that looks like a known one; empty if none does. It may still be one of fio's many others. */
 export function hintOnTypo(typed: string): string {
-  const near = nearestWord(typed, KNOWN)
+  const near = isFioOption(typed) ? undefined : nearestWord(typed, KNOWN)
   return near === undefined ? '' : ` If you mean --${near}, write that.`
+}
+
+/** A sentence about an option that can't be translated: what to write instead. Empty if there is nothing. */
+export function hintOnOther(typed: string): string {
+  if (OF_STEADY_STATE.includes(typed)) return ' To run until the rate is steady, write --set until_steady=true instead.'
+  return hintOnTypo(typed)
 }
