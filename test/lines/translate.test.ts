@@ -225,3 +225,8 @@ it('each gateway gets its port', async () => {
     ['gw1:443', 'gw3:443', '[::1]:900', '[::1]:901'].map((host) => `s3://${host}/bucket/`),
   )
 })
+
+it('--count stays a number of objects if each gets several versions', async () => {
+  const { yaml } = await planOf('s3://bucket/x put get --once --count 20 --set versions=2')
+  expect(yaml).toContain('expected_tasks: 40')
+})

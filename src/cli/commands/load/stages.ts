@@ -364,7 +364,11 @@ export class StageWriter {
 
     const ops = opsIn(phase)
     const limit = duration !== null && { max_duration: durationText(duration) }
-    if (ops.every(makes)) return { type: 'hybrid', ...this.#tasks(this.#countOfAgent), ...limit, ...repeated }
+    if (ops.every(makes)) {
+      // --count is a number of objects, and each of their versions is an operation. The plan's check refuses a wrong value.
+      const versions = Math.max(1, Math.floor(Number(valueSet(this.#line, 'versions'))) || 1)
+      return { type: 'hybrid', ...this.#tasks(this.#countOfAgent * versions), ...limit, ...repeated }
+    }
     // One listing goes through all objects.
     if (ops.every(listsNames)) return { type: 'hybrid', ...this.#tasks(1), ...limit, ...repeated }
     return { type: 'execute', epochs: repeat ?? 1, ...limit }

@@ -6,7 +6,7 @@ import { givenTimeoutMs, patienceOf, type TimeLimits } from '../../../work/progr
 import { causeOf } from '../../../work/results/causes.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import { wrongSizeError } from '../../lanes/compare-contents.ts'
-import { takeOne } from '../../lanes/counters/allowances.ts'
+import { take } from '../../lanes/counters/allowances.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import { addToEntry } from '../../lanes/counters/entry-totals.ts'
 import { noteFailedWrite, noteWritten } from '../../lanes/counters/write-progress.ts'
@@ -77,6 +77,10 @@ export class ExecuteLane implements Script {
   readonly #picker: Picker
   /** The failed operations to repeat after the load. Null unless the work asks for that. */
   readonly #lastLook: LastLook | null
+  /** How many operations the lane takes from its allowance at once: all versions of an object, so that none is left half done. */
+  readonly #takesAtOnce: number
+  /** The operations that it has taken and not begun. */
+  #taken = 0
   /** The sum of the weights of `#actions`. */
   #weights = 0
   /** An operation that was chosen and waits for other lanes. */
@@ -109,6 +113,8 @@ export class ExecuteLane implements Script {
     this.#lastLook = work.takesLastLook === true ? new LastLook(lane, work) : null
     this.#actions = this.#replay === null ? buildActions(lane, work, this.#picker) : [...this.#replay.actions]
     this.#weigh()
+    const [position = -1, ...others] = lane.assignment.ops
+    this.#takesAtOnce = others.length === 0 ? (work.ops[position]?.versions ?? 1) : 1
   }
 
   begin(): void {
@@ -233,7 +239,12 @@ export class ExecuteLane implements Script {
     if (allowance === undefined) return true
 
     op.isWarm = this.#isInWarmup(dueAt ?? this.#pace?.nextDue ?? 0, performance.now())
-    return op.isWarm || takeOne(allowance)
+    if (op.isWarm) return true
+
+    if (this.#taken === 0) this.#taken = take(allowance, this.#takesAtOnce)
+    if (this.#taken === 0) return false
+    this.#taken--
+    return true
   }
 
   /** Undoes `#admit` for an operation that isn't performed. */

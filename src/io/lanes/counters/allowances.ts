@@ -31,11 +31,12 @@ export function newAllowances(entries: readonly WorkloadOp[], opsMax: number): M
   return allowances
 }
 
-/** Counts one more operation against the allowance. Returns false, and counts nothing, if the allowance is used up. */
-export function takeOne({ taken, most }: Allowance): boolean {
-  if (Atomics.add(taken, 0, 1n) < most) return true
-  Atomics.sub(taken, 0, 1n)
-  return false
+/** Counts `wanted` more operations against the allowance, or as many as it has left. Returns how many it has counted. */
+export function take({ taken, most }: Allowance, wanted: number): number {
+  const before = Number(Atomics.add(taken, 0, BigInt(wanted)))
+  const granted = Math.min(wanted, Math.max(0, most - before))
+  if (granted < wanted) Atomics.sub(taken, 0, BigInt(wanted - granted))
+  return granted
 }
 
 /** Returns how many operations these lanes together have counted against their allowances. */

@@ -308,3 +308,12 @@ it('parts below 5 MiB are refused', async () => {
   expect([countOf(ran, 'put').errors, server.requests.length]).toEqual([1, 0])
   expect(ran.errorSamples[0]?.message).toContain('part_size must be at least 5 MiB')
 })
+
+it('lanes that share a number of puts give each object all its versions', async () => {
+  const server = await startScript((_request, response) => response.end())
+  const put = op('put', server.base, { size: { kind: 'fixed', bytes: 1 }, versions: 3 })
+  await runStage(engine, operations([put], 60, { concurrency: 16 }))
+
+  const byObject = Map.groupBy(server.requests, ({ url }) => url)
+  expect([...byObject.values()].map(({ length }) => length)).toEqual(Array(20).fill(3))
+})
