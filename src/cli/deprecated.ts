@@ -127,8 +127,8 @@ export function compareRuns(
   const keys =
     plans &&
     comparedKeysOf([
-      { yaml: plans[0], agents: base.agents },
-      { yaml: plans[1], agents: other.agents },
+      { yaml: plan.planAsItRan(plans[0], base.format), agents: base.agents },
+      { yaml: plan.planAsItRan(plans[1], other.format), agents: other.agents },
     ])
   return report.compareRuns(base, other, more, keys)
 }

@@ -32,7 +32,7 @@ export function noteDoubtfulNumbers(source: PlanSource, values: readonly KnownKe
 }
 
 /** The schema takes the values of steps as texts. All but those of variables are read as numbers later. */
-function numbersOfSteps({ path, value }: KnownKey): KnownKey[] {
+export function numbersOfSteps({ path, value }: KnownKey): KnownKey[] {
   if (path.at(-1) !== 'steps' || typeof value !== 'object' || value === null) return []
   return Object.entries(value).flatMap(([setting, list]) => {
     if (setting.startsWith('env.') || !Array.isArray(list)) return []

@@ -3,6 +3,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { comparedKeysOf } from '../../plan/compared/keys.ts'
+import { planAsItRan } from '../../plan/former-sizes.ts'
 import {
   answersOfRun,
   identityOf,
@@ -132,7 +133,7 @@ async function readRun(dir: string): Promise<Folder> {
     ...run,
     dir,
     runId: summary.run,
-    yaml,
+    yaml: planAsItRan(yaml, summary.format),
     whyUntried: whyUntried(summary),
     answers: answersOfRun(summary),
     identity: identityOf(summary, start, log.length > 0),

@@ -3,12 +3,16 @@
  * This is the only file of results that loads the parser of plans, so mod.ts leaves it out.
  */
 
-import { NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
-import { describedOutline, readablePlan } from '../../plan/mod.ts'
+import { FORMAT, NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
+import { describedOutline, planAsItRan, readablePlan } from '../../plan/mod.ts'
 
-/** Parses the YAML of a plan, and returns its outline for these members. NO_OUTLINE if this version can't read the plan. */
-export function outlineIn(yaml: string, members: readonly { readonly name: string }[] = []): Outline {
-  const plan = readablePlan(yaml)
+/** Parses the YAML of a plan, and returns its outline for these members, in a folder of this `format`. NO_OUTLINE if this version can't read the plan. */
+export function outlineIn(
+  yaml: string,
+  members: readonly { readonly name: string }[] = [],
+  format: number = FORMAT,
+): Outline {
+  const plan = readablePlan(planAsItRan(yaml, format))
   return plan === null ? NO_OUTLINE : describedOutline(plan, members)
 }
 
@@ -27,7 +31,7 @@ export function withLoads(summary: RunSummary, yaml: string): RunSummary {
   const keepsLoads = format >= 9 && !mixesSizes
   const isOfLine = format < 9 && yaml.startsWith('# Made by "paceline load"')
   const members = agents.map((name) => ({ name }))
-  const today = outlineIn(yaml, members).stages.flatMap(({ iterations }) => iterations)
+  const today = outlineIn(yaml, members, format).stages.flatMap(({ iterations }) => iterations)
   const stages = outline.stages.map((stage) => ({
     ...stage,
     // `paceline load` called the stages of a sweep "put-4KiB-x8-run2", and no others had a dash.

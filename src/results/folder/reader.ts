@@ -185,7 +185,7 @@ export async function readSummary(dir: string): Promise<RunSummary> {
   const summary = checkDocument(dir, 'summary.json', summarySchema, document)
   if (format < 3) {
     const yaml = await readText(path.join(dir, 'plan.yaml'), '')
-    return upgradeSummary(summary, document, await outlineOfPlan(yaml, summary.agents))
+    return upgradeSummary(summary, document, await outlineOfPlan(yaml, summary.agents, format))
   }
   if (format > 3 && summary.checks.length === 0) throwDamaged(dir, 'summary.json', 'it has no checks')
   if (format < 5) return concludeAgain(withReturns(summary))
@@ -210,15 +210,20 @@ async function readSummaryDocument(dir: string): Promise<unknown> {
  */
 export async function readOutline(dir: string, yaml: string, members: readonly string[]): Promise<Outline> {
   const text = await readText(path.join(dir, 'outline.json'), '')
-  return text === '' ? await outlineOfPlan(yaml, members) : checkJson(dir, 'outline.json', outlineSchema, text)
+  return text === '' ? await outlineOfPlan(yaml, members, 2) : checkJson(dir, 'outline.json', outlineSchema, text)
 }
 
 /** Parses a plan, and returns its outline. It is only for a folder that has none, because it has to load the parser. */
-export async function outlineOfPlan(yaml: string, members: readonly string[]): Promise<Outline> {
+export async function outlineOfPlan(
+  yaml: string,
+  members: readonly string[],
+  format: number = FORMAT,
+): Promise<Outline> {
   const { outlineIn } = await import('./plan-outline.ts')
   return outlineIn(
     yaml,
     members.map((name) => ({ name })),
+    format,
   )
 }
 

@@ -1,0 +1,33 @@
+/** Old result folders and prepared objects have the sizes that `4k` meant before it became a power of two. */
+
+import { expect, it } from 'vitest'
+import { describePlan, parsePlan, planAsItRan } from '../../src/plan/mod.ts'
+import { outlineIn } from '../../src/results/folder/plan-outline.ts'
+
+const PLAN = `
+target: file:///mnt/bench/
+duration: 1m
+prepare: { ensure_objects: [{ base_uri: 4k/, count: 3, size: 4k }, { base_uri: b/, count: 1, size: 1 MiB }] }
+stages:
+  - { type: prepare }
+  - { type: execute, workload: [{ op: put, path: p/, size: { min: 1k, max: 1.5M } }], expect: { throughput_above: 2m/s } }
+  - { type: execute, workload: [{ op: read, path: b/* }], steps: { block_size: [8k] } }
+  - { type: custom, command: dd, args: [bs=4k, 4k] }
+`
+
+it('the plan of an old folder keeps its decimal sizes, and nothing else changes', () => {
+  const written = PLAN.replace('size: 4k', 'size: 4KB')
+    .replace('1k, max: 1.5M', '1KB, max: 1.5MB')
+    .replace('2m/s', '2MB/s')
+    .replace('[8k]', '[8KB]')
+  const former = parsePlan(planAsItRan(PLAN, 11))
+
+  expect(describePlan(former).stages).toEqual(describePlan(parsePlan(written)).stages)
+  expect(outlineIn(PLAN, [{ name: 'a' }], 11)).toEqual(outlineIn(written, [{ name: 'a' }]))
+  expect(former.yaml).toContain('"4k/"')
+})
+
+it("leaves the plans of today's folders, and those without such sizes, as they are", () => {
+  expect(planAsItRan(PLAN, 12)).toBe(PLAN)
+  for (const text of ['duration: 5m # a comment', 'size: [4k', '']) expect(planAsItRan(text, 3)).toBe(text)
+})
