@@ -23,7 +23,6 @@ const mesh = await createMesh({
   listen: [],
   join: [],
   secret: null,
-  insecure: false,
   mdns: false,
   rendezvousDir: path.join(tmpdir(), `paceline-bench-${group}`),
   role: 'agent',

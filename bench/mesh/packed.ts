@@ -118,7 +118,6 @@ async function start(pack: Pack, name: string): Promise<Agent> {
     listen: [`/ip4/${pack.host}/tcp/0`],
     join: [pack.join],
     secret: new TextEncoder().encode(pack.secret),
-    insecure: false,
     mdns: false,
     rendezvousDir: null,
     role: 'agent',

@@ -24,7 +24,7 @@ export async function recordAgent(): Promise<Recording> {
   cluster.start('real', { script: main })
   await cluster.until('the agent listens', () => cluster.of('node.listening').length > 0)
   const join = cluster.of('node.listening')[0]?.addrs as string[]
-  const options = { listen: [], secret: null, insecure: false, mdns: false, rendezvousDir: null } as const
+  const options = { listen: [], secret: null, mdns: false, rendezvousDir: null } as const
   const mesh = await createMesh({ ...options, runId: cluster.runId, name: 'ear', join, role: 'agent', version: '0' })
 
   const recording = { progress: {}, edition: {}, report: '' }

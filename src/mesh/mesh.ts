@@ -46,21 +46,26 @@ import { Gate } from './transport/connection-gate.ts'
 import { askListener, runToken } from './transport/echo.ts'
 import { type Node, startNode } from './transport/libp2p-node.ts'
 import { resolveListen } from './transport/listen.ts'
+import { normalizeSecret } from './transport/secret.ts'
+import { keepFresh, type UserKey, userKey } from './transport/user-key.ts'
 import type { ClientChannel, Mesh, MeshEvent, MeshOptions, PathTrial, PeerInfo, RefuseReason } from './types.ts'
 
-/** Joins the mesh of a run. Throws MeshError if an option is wrong or the node can't listen. */
+/** Joins the mesh of a run. Throws MeshError if an option is wrong, there is no key, or the node can't listen. */
 export async function createMesh(options: MeshOptions): Promise<Mesh> {
   checkOptions(options)
-  const gate = new Gate(options.secret !== null)
+  const key = options.secret === null ? userKey() : { secret: normalizeSecret(options.secret) }
+  const { secret } = key
+  const gate = new Gate(secret)
   const book = new AddressBook()
   const { addresses: listen, warning } = await resolveListen(options.listen)
   for (const address of listen) book.named.add(address)
 
-  const node = await startNode({ ...options, listen }, gate, book)
-  const { secret, isAfterCutOff = false } = options
+  const node = await startNode({ ...options, listen }, secret, gate, book)
+  const { isAfterCutOff = false } = options
   const mesh = new RunningMesh({ node, gate, book, secret, isAfterCutOff }, options)
   try {
     await mesh.open(warning)
+    if ('file' in key) mesh.keep(key)
   } catch (error) {
     await mesh.close()
     throw error
@@ -149,7 +154,7 @@ class RunningMesh implements Mesh {
     })
     this.posts = new PostOffice(this.#peers, this.#peers.directory.agents)
     this.#coreLinks = new CoreLinks(this.#peers.kept, () => this.#driver?.successors() ?? [])
-    this.#finder = new Finder({ node, book: parts.book, peers: this.#peers, closing: this.#closing.signal }, options, {
+    this.#finder = new Finder({ ...parts, peers: this.#peers, closing: this.#closing.signal }, options, {
       emit: (event) => this.#emit(event),
       onCrowd: (input) => this.#driver?.feed(input),
       onRefused: (...refusal) => this.#refused(...refusal),
@@ -168,6 +173,11 @@ class RunningMesh implements Mesh {
       fault: (error) => this.#emit({ type: 'fault', error }),
     }
     if (role === 'agent') this.#driver = new Driver(member, carrier)
+  }
+
+  /** Keeps the user's key from being removed as an old file while this peer runs. */
+  keep(key: UserKey): void {
+    keepFresh(key, this.#closing.signal)
   }
 
   /** Starts to accept and find peers, and in an agent starts the core. `warning` is reported as `trouble`. */

@@ -3,7 +3,7 @@
  *
  * @example
  * ```ts
- * const mesh = await createMesh({ runId: 'r1', name: 'a', listen: [], join: [], secret: null, insecure: false,
+ * const mesh = await createMesh({ runId: 'r1', name: 'a', listen: [], join: [], secret: null,
  *   mdns: false, rendezvousDir: '/tmp/r', role: 'agent', version: '0.1.0' })
  * mesh.onEvent((event) => console.log(event.type))
  * await mesh.leave()

@@ -20,14 +20,13 @@ export interface MeshOptions {
   readonly runId: string
   /** This peer's name. It becomes a folder in the results, so it must be a plain file name. */
   readonly name: string
-  /** Multiaddrs to listen on; empty: loopback port 0, or all interfaces when there is a secret or `insecure`. */
+  /** Multiaddrs to listen on; empty: loopback port 0, or all interfaces if `secret` is given. */
   readonly listen: readonly string[]
   /** A multiaddr whose port is in use now. The peer also listens there as soon as the port is free. */
   readonly listenLater?: string
   readonly join: readonly string[]
-  /** Pre-shared key file content (libp2p pnet, /key/swarm/psk/1.0.0/ format); null for none. */
+  /** Content of a key file. Null for the key of this user on this host, with which a peer only listens on loopback. */
   readonly secret: Uint8Array | null
-  readonly insecure: boolean
   readonly mdns: boolean
   /** Folder in which peers on one host find each other; null switches that off. */
   readonly rendezvousDir: string | null

@@ -3,7 +3,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parsePlan } from '../../src/plan/mod.ts'
-import { Cluster, type Ended, type LoggedEvent, type Program, type Runtime } from '../e2e/cluster.ts'
+import { Cluster, type Ended, type LoggedEvent, namedKey, type Program, type Runtime } from '../e2e/cluster.ts'
 import { type Host, HostNetwork } from '../hosts/netns.ts'
 import { type Client, type Cut, type Evidence, isFinal, type Peer, readFolders, type Trouble } from './evidence.ts'
 import type { History } from './history.ts'
@@ -310,6 +310,6 @@ export class Crew implements AsyncDisposable {
   #hostFlags(host: Host): string[] {
     const others = (this.#network?.hosts ?? []).filter((other) => other !== host)
     const joins = others.flatMap(({ prefix }) => ['--join', `${prefix}/tcp/${PORT}`])
-    return ['--insecure', '--listen', `${host.prefix}/tcp/${PORT}`, ...joins]
+    return [...namedKey(), '--listen', `${host.prefix}/tcp/${PORT}`, ...joins]
   }
 }

@@ -6,9 +6,9 @@ import { mkdir, readdir, truncate, writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { rendezvousDir } from '../../src/cli/session/mesh-options.ts'
 import { createMesh } from '../../src/mesh/mod.ts'
-import { Cluster } from './cluster.ts'
+import { rendezvousDir } from '../../src/shared/system/user-folder.ts'
+import { Cluster, namedKey } from './cluster.ts'
 import { COMPLETED } from './outputs.ts'
 
 const CLIENT = {
@@ -16,7 +16,6 @@ const CLIENT = {
   listen: [],
   join: [],
   secret: null,
-  insecure: false,
   mdns: false,
   role: 'client',
   version: '0.0.0',
@@ -119,8 +118,9 @@ describe('flags', () => {
     [['frobnicate'], /Unknown command "frobnicate"/],
     [['node', '--run-id', 'x', '--listen', 'banana'], /--listen: must be a multiaddr/],
     [['node', '--run-id', 'bad id!'], /--run-id: must be/],
-    [['node', '--run-id', 'x', '--listen', '0.0.0.0:0'], /--secret-file .*--insecure/],
-    [['node', '--run-id', 'x', '--insecure', '--listen', '192.0.2.1:4001'], /does not have that address/],
+    [['node', '--run-id', 'x', '--listen', '0.0.0.0:0'], /keygen .*--secret-file/],
+    [['node', '--run-id', 'x', '--insecure', '--listen', '0.0.0.0:0'], /keygen .*--secret-file/],
+    [['node', '--run-id', 'x', ...namedKey(), '--listen', '192.0.2.1:4001'], /does not have that address/],
     [['node', '--run-id', 'x', '--join', '/foo/bar'], /"\/foo\/bar" is not a multiaddr/],
     [['node', '--run-id', 'x', '--secret-file', 'good.yaml'], /good\.yaml is not a key file/],
     // Refused before a peer is started.

@@ -9,6 +9,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import { type LogEvent, logEventSchema, logLineFields } from '../../src/agent/events.ts'
+import { userKey } from '../../src/mesh/transport/user-key.ts'
 import { running } from './running.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -103,6 +104,11 @@ export function runtimeCommand({ runtime = 'node', denoFlags = ['-A'], script }:
 
 function noMdns({ mdns = false }: PeerOptions): string[] {
   return mdns ? [] : ['--no-mdns']
+}
+
+/** The flag with which a node may listen beyond loopback. It names the user's own key, so the test's commands need no flag. */
+export function namedKey(): string[] {
+  return ['--secret-file', userKey().file]
 }
 
 export const hasDeno = existsSync(path.join(root, 'node_modules/deno/deno'))

@@ -9,7 +9,7 @@ const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')
 const mesh = path.join(root, 'src/mesh/mod.ts')
 const PROGRAM = `
 import { createMesh } from ${JSON.stringify(mesh)}
-const options = { runId: 'r1', listen: [], join: [], secret: null, insecure: false, mdns: false, rendezvousDir: null }
+const options = { runId: 'r1', listen: [], join: [], secret: null, mdns: false, rendezvousDir: null }
 const mesh = await createMesh({ ...options, name: 'a', role: 'agent', version: '0.0.0' })
 await mesh.leave()
 console.log('left')

@@ -25,7 +25,7 @@ const status: CoreStatus = core.status(0)
 const plan = parsePlan(${JSON.stringify(PLAN)})
 const engine = createEngine(resolveContainment([], false))
 await engine.close()
-const mesh: Mesh = await createMesh({ runId: 'r1', name: 'b', listen: [], join: [], secret: null, insecure: false,
+const mesh: Mesh = await createMesh({ runId: 'r1', name: 'b', listen: [], join: [], secret: null,
   mdns: false, rendezvousDir: null, role: 'agent', version: '0.0.0' })
 const peers: readonly PeerInfo[] = mesh.peers()
 await mesh.leave()

@@ -1,7 +1,7 @@
 /** Hosts with a second address that no other host reaches, such as that of a management network. */
 
 import { expect, it } from 'vitest'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
 const PORT = 4001
@@ -35,7 +35,7 @@ for (const one of cases) {
         const unreachable = `10.78.0.${at + 1}`
         network.addUnreachable(host, unreachable)
         const join = host === first ? [] : ['--join', `${network.host(0).prefix}/tcp/${PORT}`]
-        const args = ['--insecure', '--no-rendezvous', ...listenFlags(host, unreachable, one), ...join]
+        const args = [...namedKey(), '--no-rendezvous', ...listenFlags(host, unreachable, one), ...join]
         cluster.start(host.name, { prefix: ['ip', 'netns', 'exec', host.namespace], args })
       }
       await cluster.until('all listen', () => cluster.of('node.listening').length === network.hosts.length, WAIT_MS)

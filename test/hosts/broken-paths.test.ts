@@ -1,7 +1,7 @@
 /** A path fails in the middle of a stage while its hosts go on: the run ends, and its reason names that path. */
 
 import { expect, it } from 'vitest'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
 const PORT = 4001
@@ -31,7 +31,7 @@ async function reasonAfter(fail: (network: HostNetwork, roles: Roles) => void): 
     const addresses = ['--listen', `${host.address}:${PORT}`, '--join', `${network.host(0).address}:${PORT}`]
     cluster.start(host.name, {
       prefix: ['ip', 'netns', 'exec', host.namespace],
-      args: ['--insecure', '--no-rendezvous', '--allow', 'null://', ...addresses],
+      args: [...namedKey(), '--no-rendezvous', '--allow', 'null://', ...addresses],
     })
   }
   await cluster.met()

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { CountingBucket, counted, PUTS_PER_SECOND, putStage } from '../e2e/counted-puts.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -19,7 +19,7 @@ async function runWithCut(
 ): Promise<{ bucket: CountingBucket; atCut: number }> {
   const on = ({ namespace }: Host) => ({ prefix: ['ip', 'netns', 'exec', namespace] })
   const bucket = await CountingBucket.start(cluster, network.hub.address, on(network.hub))
-  const mesh = ['--insecure', '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
+  const mesh = [...namedKey(), '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
   for (const host of network.hosts) cluster.start(host.name, { ...on(host), ...bucket.access(host.name, mesh) })
   await cluster.met()
   const text = JSON.stringify({ target: 's3://bucket/', ...plan })

@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { hold, letGo, untilWaiting } from '../e2e/plans.ts'
 import { HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -69,7 +69,7 @@ test(
     await using cluster = await Cluster.create()
     const on = (at: number) => ({ prefix: ['ip', 'netns', 'exec', network.host(at).namespace] })
     for (const [at, { name }] of network.hosts.entries()) {
-      const args = ['--once', '--insecure', '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
+      const args = ['--once', ...namedKey(), '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
       cluster.start(name, { ...on(at), args })
     }
     await cluster.met(undefined, WAIT_MS)

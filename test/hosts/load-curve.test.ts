@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { SHORT_CURVE } from '../e2e/plans.ts'
 import { HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -19,7 +19,7 @@ it.skipIf(whyNoNamespaces() !== null)('a short outage at the end of a step chang
     const join = ['--join', `${first.prefix}/tcp/${PORT}`]
     cluster.start(host.name, {
       prefix: ['ip', 'netns', 'exec', host.namespace],
-      args: ['--insecure', '--no-rendezvous', '--listen', `${host.prefix}/tcp/${PORT}`, '--once', ...join],
+      args: [...namedKey(), '--no-rendezvous', '--listen', `${host.prefix}/tcp/${PORT}`, '--once', ...join],
     })
   }
   await cluster.met()

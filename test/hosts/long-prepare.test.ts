@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { COMPLETED } from '../e2e/outputs.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -20,7 +20,7 @@ async function begin(network: HostNetwork, cluster: Cluster, policy: string, mod
   await bucket.says('listening')
 
   for (const host of network.hosts) {
-    const mesh = ['--insecure', '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
+    const mesh = [...namedKey(), '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
     const storage = ['--allow', 's3://bucket/', '--endpoint', `http://${network.hub.address}:9000`]
     const env = { AWS_ACCESS_KEY_ID: host.name, AWS_SECRET_ACCESS_KEY: 'made-up', AWS_REGION: 'us-east-1' }
     cluster.start(host.name, { ...on(host), args: [...mesh, ...storage], env })

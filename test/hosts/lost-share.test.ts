@@ -3,7 +3,7 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
 const OBJECTS = 90
@@ -34,7 +34,7 @@ async function begin(network: HostNetwork, cluster: Cluster, setting: Setting) {
   await bucket.says('listening')
 
   for (const host of hosts) {
-    const mesh = ['--insecure', '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
+    const mesh = [...namedKey(), '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
     const storage = ['--allow', 's3://bucket/', '--endpoint', `http://${network.hub.address}:9000`]
     const env = { AWS_ACCESS_KEY_ID: host.name, AWS_SECRET_ACCESS_KEY: 'made-up', AWS_EC2_METADATA_DISABLED: 'true' }
     cluster.start(host.name, { ...on(host), args: [...mesh, ...storage], env })

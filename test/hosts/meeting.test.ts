@@ -1,7 +1,7 @@
 /** Nodes that are started by hand meet on public addresses, by `--join` and by multicast DNS, and run a plan. */
 
 import { expect, it } from 'vitest'
-import { Cluster, hasDeno, type Runtime } from '../e2e/cluster.ts'
+import { Cluster, hasDeno, namedKey, type Runtime } from '../e2e/cluster.ts'
 import { HostNetwork, whyNoNamespaces } from './netns.ts'
 import { meetings, runVariant } from './variants.ts'
 
@@ -30,7 +30,7 @@ test.each(RUNTIMES)(
     network.addStorageNetwork(1)
     network.isolate(network.host(0), 'out')
     const prefix = ['ip', 'netns', 'exec', network.host(0).namespace]
-    cluster.start('h1', { runtime, prefix, mdns: true, args: ['--insecure', '--no-rendezvous'] })
+    cluster.start('h1', { runtime, prefix, mdns: true, args: [...namedKey(), '--no-rendezvous'] })
 
     await cluster.met(undefined, WAIT_MS)
     await cluster.until('it warns', () => cluster.of('node.warning').length > 0, WAIT_MS)

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { Cluster, type PeerOptions, type Program } from '../e2e/cluster.ts'
+import { Cluster, namedKey, type PeerOptions, type Program } from '../e2e/cluster.ts'
 import { putStage } from '../e2e/counted-puts.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -43,7 +43,7 @@ async function start(hosts: number, plan: object): Promise<Lab> {
   await server.says('is open')
   const endpoint = `http://${network.hub.address}:${/port (\d+)/.exec(server.stderr)?.[1]}`
 
-  const mesh = ['--insecure', '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
+  const mesh = [...namedKey(), '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
   for (const host of network.hosts) {
     const env = { AWS_ACCESS_KEY_ID: host.name, AWS_SECRET_ACCESS_KEY: 'made-up', AWS_EC2_METADATA_DISABLED: 'true' }
     cluster.start(host.name, { ...on(host), env, args: ['--allow', 's3://bucket/', '--endpoint', endpoint, ...mesh] })

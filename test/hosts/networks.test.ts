@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { HELD, heldPlan, hold, letGo, untilWaiting } from '../e2e/plans.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -23,7 +23,7 @@ function on({ namespace }: Host): string[] {
 function startAll(cluster: Cluster, network: HostNetwork, listen = (_: Host) => '0.0.0.0', first = 'host1'): void {
   for (const host of network.hosts) {
     const join = host === network.host(0) ? [] : ['--join', `${first}:${PORT}`]
-    const args = ['--insecure', '--no-rendezvous', '--listen', `${listen(host)}:${PORT}`, ...join]
+    const args = [...namedKey(), '--no-rendezvous', '--listen', `${listen(host)}:${PORT}`, ...join]
     cluster.start(host.name, { prefix: on(host), args })
   }
 }
@@ -162,7 +162,7 @@ test("a --join address behind a firewall isn't a problem once its node has diall
   const [h1, h2] = [network.host(0), network.host(1)]
   network.reject(h1, PORT)
   const start = (host: Host, other: Host) => {
-    const args = ['--insecure', '--no-rendezvous', '--listen', `0.0.0.0:${PORT}`, '--join', `${other.name}:${PORT}`]
+    const args = [...namedKey(), '--no-rendezvous', '--listen', `0.0.0.0:${PORT}`, '--join', `${other.name}:${PORT}`]
     cluster.start(host.name, { prefix: on(host), args })
   }
   start(h2, h1)

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { meshLimits } from '../../src/mesh/mod.ts'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { HELD, heldPlan, hold, letGo, untilWaiting } from '../e2e/plans.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -14,7 +14,7 @@ function start(cluster: Cluster, host: Host, joined: readonly Host[]): void {
   const join = joined.flatMap(({ prefix }) => ['--join', `${prefix}/tcp/${PORT}`])
   cluster.start(host.name, {
     prefix: ['ip', 'netns', 'exec', host.namespace],
-    args: ['--insecure', '--no-rendezvous', '--listen', `${host.prefix}/tcp/${PORT}`, ...join],
+    args: [...namedKey(), '--no-rendezvous', '--listen', `${host.prefix}/tcp/${PORT}`, ...join],
   })
 }
 

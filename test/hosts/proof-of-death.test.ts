@@ -2,12 +2,12 @@
 
 import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { rendezvousDir } from '../../src/cli/session/mesh-options.ts'
-import { Cluster, hasDeno, type PeerOptions } from '../e2e/cluster.ts'
+import { rendezvousDir } from '../../src/shared/system/user-folder.ts'
+import { Cluster, hasDeno, namedKey, type PeerOptions } from '../e2e/cluster.ts'
 import { CountingBucket, counted, PUTS_PER_SECOND, putStage } from '../e2e/counted-puts.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
-const MESH = ['--insecure', '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
+const MESH = [...namedKey(), '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
 const STAGE = { ...putStage('load', '25s'), expect: { max_below: '20s', p50_below: '20s' } }
 const PLAN = { target: 's3://bucket/', barrier: { type: 'majority', rejoin: '1m' }, stages: [STAGE] }
 

@@ -1,7 +1,7 @@
 /** Restarted hosts, and hosts whose list of addresses contains their own. */
 
 import { expect, it } from 'vitest'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
 const PORT = 4001
@@ -13,7 +13,7 @@ function start(cluster: Cluster, host: Host, joined: readonly string[]): void {
   const join = joined.flatMap((address) => ['--join', address])
   cluster.start(host.name, {
     prefix: ['ip', 'netns', 'exec', host.namespace],
-    args: ['--insecure', '--no-rendezvous', '--listen', `0.0.0.0:${PORT}`, ...join],
+    args: [...namedKey(), '--no-rendezvous', '--listen', `0.0.0.0:${PORT}`, ...join],
   })
 }
 

@@ -1,7 +1,7 @@
 /** A submitter that is cut off from the hosts while its plan runs. */
 
 import { expect, it } from 'vitest'
-import { Cluster } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { HELD, heldPlan, hold, letGo } from '../e2e/plans.ts'
 import { HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -16,7 +16,7 @@ async function finishWithoutSubmitter(network: HostNetwork, cluster: Cluster, fl
   const hosts = network.hosts.slice(0, 3)
   for (const { name, prefix, namespace } of hosts) {
     const join = name === first.name ? [] : ['--join', `${first.prefix}/tcp/${PORT}`]
-    const args = ['--insecure', '--no-rendezvous', '--listen', `${prefix}/tcp/${PORT}`, ...join, ...flags]
+    const args = [...namedKey(), '--no-rendezvous', '--listen', `${prefix}/tcp/${PORT}`, ...join, ...flags]
     cluster.start(name, { prefix: ['ip', 'netns', 'exec', namespace], args })
   }
   await cluster.met(undefined, WAIT_MS)

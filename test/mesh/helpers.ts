@@ -101,7 +101,6 @@ export class World implements AsyncDisposable {
       listen: [],
       join: [],
       secret: null,
-      insecure: false,
       mdns: false,
       rendezvousDir: this.rendezvousDir,
       role: 'agent',

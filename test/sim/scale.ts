@@ -1,7 +1,6 @@
 /** npm run sim:scale: messages, bytes and time of a barrier with up to 1,000 members, after a stage of one minute. */
 
 import { createCipheriv, randomBytes } from 'node:crypto'
-import { createRequire } from 'node:module'
 import { parseArgs } from 'node:util'
 import type { Decision, Message, Output } from '../../src/barrier/mod.ts'
 import { decodeBody, encodeFrame, headerBytes } from '../../src/mesh/messages/frames.ts'
@@ -146,15 +145,13 @@ const NOISE_BYTES = 65_519
 /** CPU time on this machine to encode, encrypt, decrypt, decode and check one copy of a message: the best of five, ms per byte. */
 function cpuMsPerByte(message: Message): number {
   const [key, nonce] = [randomBytes(32), randomBytes(12)]
-  // The cipher of the private network, which runs on top of Noise's.
-  const outer = createRequire(import.meta.url)('xsalsa20')(randomBytes(24), key)
   const tries = Array.from({ length: 5 }, () => {
     const before = process.cpuUsage()
     const frame = encodeFrame(message)
     for (const _ of ['encrypt', 'decrypt']) {
       for (let at = 0; at < frame.length; at += NOISE_BYTES) {
         const cipher = createCipheriv('chacha20-poly1305', key, nonce, { authTagLength: 16 })
-        outer.update(cipher.update(frame.subarray(at, at + NOISE_BYTES)))
+        cipher.update(frame.subarray(at, at + NOISE_BYTES))
         cipher.final()
       }
     }

@@ -191,9 +191,6 @@ export const node = command({
     ),
     join: repeatable('ADDRESS', address, 'address of an agent to join: a multiaddr or HOST:PORT; may be repeated'),
     secretFile,
-    insecure: toggle(
-      'listen on all interfaces without a secret key, so anyone who can connect can submit plans; unrelated to TLS',
-    ),
     envFile,
     allow: allow(
       'storage that plans may use; may be repeated (default: a "paceline" folder in the temp and working directories)',
@@ -208,10 +205,7 @@ export const node = command({
       'run fio in the current folder; needs --allow-plan. If --allow specifies a folder, fio runs there instead',
     ),
     endpoint,
-    // This command's --insecure is about the mesh, and neither flag may imply the other.
-    insecureTls: toggle(
-      'skip the TLS certificate check of object storage, like --insecure of "paceline run". Requests can then be intercepted, and the results carry a warning',
-    ),
+    insecure,
     proxy,
     vmIdentity,
     out,
@@ -383,7 +377,7 @@ const meet = command({
   },
   notes: [
     'A barrier for shell scripts. It prints one JSON object that maps each process\'s --name to its DATA. DATA is text. If DATA is "-", it is read ' +
-      'from standard input. The same GROUP works again for the next barrier. Processes on different hosts need the same --secret-file.',
+      'from standard input. The same GROUP works again for the next barrier. Processes of different hosts or users need the same --secret-file.',
     'Exit codes: 0 all have met; 2 bad usage, DATA too large, or name taken; 3 a process was lost; 4 too few came within ' +
       '--timeout; 5 the others continued without this process; 130 interrupted.',
   ],

@@ -99,9 +99,12 @@ export const OUT_DEFAULT = 'results'
 export const out = flag('DIR', path.default(OUT_DEFAULT), 'folder for the results (default: ./results)')
 /** Declares an optional flag whose value is a FILE. Without `help`, it is an operand. */
 export const file = (help?: string, traits?: Traits) => optional('FILE', path, help, traits)
-export const secretFile = file('secret key that the agents share, made by "paceline keygen"', {
-  env: 'PACELINE_SECRET_FILE',
-})
+export const secretFile = file(
+  'secret key that the agents share, made by "paceline keygen" (default: a key of this user on this host)',
+  {
+    env: 'PACELINE_SECRET_FILE',
+  },
+)
 export const noMdns = toggle('do not look for agents by multicast DNS')
 export const envFile = file(
   "give the agents this file's variables, such as credentials for S3; their fio jobs and commands don't get them",

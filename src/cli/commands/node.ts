@@ -1,6 +1,6 @@
 /** `paceline node`: one peer of a run. It runs until it is told to leave or, with --once, until its plan has ended. */
 
-import { hostname } from 'node:os'
+import { hostname, tmpdir } from 'node:os'
 import { type Agent, startAgent, warn } from '../../agent/agent.ts'
 import { PlanFeed } from '../../agent/control/feed.ts'
 import { isDecided } from '../../agent/control/follow.ts'
@@ -21,12 +21,13 @@ import { createMesh, type Mesh, runtimeName } from '../../mesh/mod.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../../shared/exit-codes.ts'
 import { wantsColor } from '../../shared/paint.ts'
 import { listenToParent, NO_PARENT, type Parent } from '../../shared/system/parent.ts'
+import { rendezvousDir, userFolderIn } from '../../shared/system/user-folder.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
 import type { Containment } from '../../work/types.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { setEnvironment } from '../session/env-file.ts'
-import { readSecret, rendezvousDir } from '../session/mesh-options.ts'
+import { readSecret } from '../session/mesh-options.ts'
 import { checkAllowedMounts, checkOut } from '../session/mounts.ts'
 import { isOwnFolder, removeOwnFolder } from '../session/own-folders.ts'
 import { type StopSignals, watchSignals } from '../session/signals.ts'
@@ -59,7 +60,7 @@ export async function runNode(command: Options<'node'>): Promise<number> {
   // Fail now rather than after an hour of work.
   await checkOut(command.out)
   await checkAllowedMounts(command.allow)
-  const { insecureTls: insecure, proxy, vmIdentity } = command
+  const { insecure, proxy, vmIdentity } = command
   const containment = {
     ...resolveContainment(command.allow, command.allowExec),
     insecure,
@@ -243,7 +244,7 @@ async function leaveRun(why: string, { command, mesh, observers, stopped, agent 
 /** Null if TMPDIR is read-only, or Deno may not use it. A former process couldn't leave a mark then, and counts as cut off. */
 async function openMark(runId: string, name: string, observers: Observers): Promise<CutOffMark | null> {
   try {
-    return await CutOffMark.open(rendezvousDir(), runId, name)
+    return await CutOffMark.open(userFolderIn(tmpdir()), runId, name)
   } catch (error) {
     warn(observers, CANNOT_MARK, error)
     return null
@@ -257,7 +258,6 @@ async function startMesh(command: Options<'node'>, name: string, isAfterCutOff: 
     listen: command.listen,
     join: command.join,
     secret: await readSecret(command.secretFile),
-    insecure: command.insecure,
     mdns: !command.noMdns,
     rendezvousDir: command.noRendezvous ? null : rendezvousDir(),
     role: 'agent',

@@ -1,29 +1,19 @@
 /** Shared by the commands that join a mesh. */
 
 import { stat } from 'node:fs/promises'
-import { tmpdir, userInfo } from 'node:os'
-import path from 'node:path'
 import { waitForAgent } from '../../agent/control/follow.ts'
 import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
 import { inputError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { readText } from '../../shared/system/text-files.ts'
+import { rendezvousDir } from '../../shared/system/user-folder.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import type { ClientFlags } from '../arguments/command-table.ts'
 import { say } from '../terminal/say.ts'
 import { noPeerError, type Search } from './no-peer.ts'
 
 /**
- * Returns the folder through which peers on one host find each other. Each user has their own, so that the peers of other users aren't
- * found.
- */
-export function rendezvousDir(): string {
-  // Not `userInfo`, which needs more of Deno's permissions.
-  return path.join(tmpdir(), `paceline-peers-${process.getuid?.() ?? userInfo().uid}`)
-}
-
-/**
- * Reads the key of a private mesh from a file; null if `file` is null. Warns about a file that everybody can read. Throws a PacelineError
+ * Reads the key of a mesh from a file; null if `file` is null. Warns about a file that everybody can read. Throws a PacelineError
  * `SECRET_UNREADABLE`, or a MeshError `MESH_SECRET` if the file doesn't contain a key.
  */
 export async function readSecret(file: string | null): Promise<Uint8Array | null> {
@@ -65,7 +55,6 @@ export async function joinAsClient(
     listen: [],
     join: flags.peer,
     secret: key,
-    insecure: false,
     mdns: !flags.noMdns,
     rendezvousDir: rendezvousDir(),
     role: 'client',

@@ -61,8 +61,8 @@ const remedies: Readonly<Record<Problem, (search: Search) => string>> = {
     'this is the address of the command itself, or of a peer with another ID. Check the port and the ID',
   handshake: ({ hasSecret }) =>
     hasSecret
-      ? 'the peer has another secret, or none. Use the same --secret-file everywhere'
-      : 'the peer needs a secret. Use its --secret-file',
+      ? 'the peer has another secret or version. Use the same --secret-file and version everywhere'
+      : 'the peer needs a secret: it has a --secret-file, or belongs to another user or host. Use the same --secret-file everywhere',
   unknown: () =>
     'it has not answered as a peer of this run yet, and may be overloaded. A longer --wait may show the cause',
 }

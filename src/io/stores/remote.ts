@@ -141,7 +141,7 @@ export async function connectionWarnings(
 ): Promise<AgentCause[]> {
   const remote = uris.filter(isRemote)
   if (remote.length === 0) return []
-  const setting = containment.insecure === true ? '--insecure or --insecure-tls' : 'NODE_TLS_REJECT_UNAUTHORIZED=0'
+  const setting = containment.insecure === true ? '--insecure' : 'NODE_TLS_REJECT_UNAUTHORIZED=0'
   const isUnchecked =
     containment.insecure === true || orElse(() => process.env.NODE_TLS_REJECT_UNAUTHORIZED, '') === '0'
   const { isUsed, variables } = readProxySettings(containment.proxy === true)

@@ -20,7 +20,7 @@ import type { Entry } from './rendezvous.ts'
 export interface DirectoryParts {
   readonly peerId: string
   readonly self: Identity
-  readonly secret: Uint8Array | null
+  readonly secret: Uint8Array
   readonly records: Records
   readonly dialer: Dialer
 }

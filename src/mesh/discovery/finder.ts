@@ -17,6 +17,7 @@ export interface FinderParts {
   readonly node: Node
   readonly book: AddressBook
   readonly peers: Peers
+  readonly secret: Uint8Array
   readonly closing: AbortSignal
 }
 
@@ -35,6 +36,7 @@ export class Finder {
   readonly #node: Node
   readonly #book: AddressBook
   readonly #peers: Peers
+  readonly #secret: Uint8Array
   readonly #closing: AbortSignal
   readonly #options: MeshOptions
   readonly #events: FinderEvents
@@ -42,10 +44,11 @@ export class Finder {
   #multicast: Multicast | undefined
   #joiner: Joiner | undefined
 
-  constructor({ node, book, peers, closing }: FinderParts, options: MeshOptions, events: FinderEvents) {
+  constructor({ node, book, peers, secret, closing }: FinderParts, options: MeshOptions, events: FinderEvents) {
     this.#node = node
     this.#book = book
     this.#peers = peers
+    this.#secret = secret
     this.#closing = closing
     this.#options = options
     this.#events = events
@@ -86,7 +89,7 @@ export class Finder {
   }
 
   async #openRendezvous(): Promise<void> {
-    const { rendezvousDir, runId, role, secret, group } = this.#options
+    const { rendezvousDir, runId, role, group } = this.#options
     if (rendezvousDir === null) return
     const peerId = this.#node.peerId.toString()
     // An entry never changes, and is reported again every few seconds.
@@ -94,7 +97,7 @@ export class Finder {
     this.#rendezvous = new Rendezvous(rendezvousDir, runId, peerId, {
       onFound: (entry, count) => {
         const { peer, addrs, who, seal } = entry
-        const isSealed = sealed.get(entry) ?? seal === sealOf(secret, peer)
+        const isSealed = sealed.get(entry) ?? seal === sealOf(this.#secret, peer)
         sealed.set(entry, isSealed)
         // Its handshake could hang, and keep a group from being founded.
         if (!isSealed && group !== undefined)
@@ -110,7 +113,7 @@ export class Finder {
     })
     const addrs = this.#peers.where.own().slice(0, limits.addressesMax)
     try {
-      const own = { peer: peerId, addrs, who: this.#peers.identity(), seal: sealOf(secret, peerId) }
+      const own = { peer: peerId, addrs, who: this.#peers.identity(), seal: sealOf(this.#secret, peerId) }
       await this.#rendezvous.open(role === 'agent' ? own : null)
     } catch (error) {
       const message =
@@ -120,10 +123,10 @@ export class Finder {
     }
   }
 
-  /** Only if others can reach this peer at all. */
+  /** Only with a named key, because other hosts can't have the user's own. */
   async #openMulticast(): Promise<void> {
-    const { mdns, secret, insecure, runId, role } = this.#options
-    if (!mdns || (secret === null && !insecure)) return
+    const { mdns, secret, runId, role } = this.#options
+    if (!mdns || secret === null) return
     const { directory, where } = this.#peers
     const self = { runId, peerId: this.#node.peerId.toString(), agents: directory.agents, isClient: role === 'client' }
     this.#multicast = new Multicast(self, {

@@ -32,14 +32,9 @@ export function parseEntry(text: string): Entry | undefined {
   }
 }
 
-/**
- * Returns an HMAC of the peer ID, which proves that the writer of a rendezvous entry knows the secret of the run. Without a secret, any
- * process on this host can make it.
- */
-export function sealOf(secret: Uint8Array | null, peer: string): string {
-  return createHmac('sha256', secret ?? '')
-    .update(peer)
-    .digest('hex')
+/** Returns an HMAC of the peer ID, which proves that the writer of a rendezvous entry knows the secret of the run. */
+export function sealOf(secret: Uint8Array, peer: string): string {
+  return createHmac('sha256', secret).update(peer).digest('hex')
 }
 
 export interface RendezvousEvents {

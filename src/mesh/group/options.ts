@@ -1,8 +1,9 @@
 /** Checks what a program passes to `joinGroup`, and names the field that is wrong. */
 
-import { hostname, tmpdir, userInfo } from 'node:os'
+import { hostname } from 'node:os'
 import path from 'node:path'
 import { barrierLimits, namePattern, type PlanSpec } from '../../barrier/mod.ts'
+import { rendezvousDir } from '../../shared/system/user-folder.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { toMultiaddr } from '../host-port.ts'
 import { normalizeSecret } from '../transport/secret.ts'
@@ -89,9 +90,8 @@ export function settingsOf(group: string, options: GroupOptions, isOpen: boolean
       listen: listen === undefined ? [] : [addressOf('listen', listen)],
       join: peers.map((peer) => addressOf('peers', peer)),
       secret: secret === undefined ? null : keyOf(secret),
-      insecure: false,
       mdns: false,
-      rendezvousDir: path.join(tmpdir(), `paceline-groups-${process.getuid?.() ?? userInfo().uid}`),
+      rendezvousDir: path.join(rendezvousDir(), 'groups'),
       role: 'agent',
       version: ownVersion(),
       group: spec,

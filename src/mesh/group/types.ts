@@ -9,7 +9,10 @@ export interface GroupOptions {
   readonly peers?: readonly string[] | undefined
   /** HOST:PORT at which other hosts can reach this member. Default: any free port. */
   readonly listen?: string | undefined
-  /** Content of a key file, the same for all members: needed between hosts. `paceline keygen FILE` makes one. */
+  /**
+   * Content of a key file, the same for all members: needed between hosts or users. `paceline keygen FILE` makes one. Default: the key of
+   * this user on this host.
+   */
   readonly secret?: string | Uint8Array | undefined
   /** `majority` (default): the others continue without a lost member. `all_or_nothing`: they get an error. */
   readonly policy?: 'majority' | 'all_or_nothing' | undefined

@@ -17,7 +17,7 @@ import type { PeersEvents } from './peers-types.ts'
 export interface PathsParts {
   readonly book: AddressBook
   readonly dialer: Dialer
-  readonly secret: Uint8Array | null
+  readonly secret: Uint8Array
   /** A client's links stay where they are, because its requests would end with the old connection. */
   readonly isAgent: boolean
 }

@@ -43,7 +43,7 @@ export interface PeersParts {
   readonly node: Node
   readonly gate: Gate
   readonly book: AddressBook
-  readonly secret: Uint8Array | null
+  readonly secret: Uint8Array
   /** As in `MeshOptions`. */
   readonly isAfterCutOff?: boolean
 }

@@ -1,11 +1,11 @@
 /** Decides who may connect: reports failed handshakes, keeps banned peers out, and limits connections per peer. */
 
 import type { Buffer } from 'node:buffer'
-import type { Connection, ConnectionGater, ConnectionProtector, MultiaddrConnection } from '@libp2p/interface'
+import type { Connection, ConnectionGater, MultiaddrConnection } from '@libp2p/interface'
 import { limits } from '../limits.ts'
 import type { RefuseReason } from '../types.ts'
 import { isHandshake } from './echo.ts'
-import { isGreeting, peek, senderOf } from './first-bytes.ts'
+import { hasAnotherSecret, openingOf, peek } from './first-bytes.ts'
 
 export interface GateEvents {
   /** The first bytes of a connection that only tries the path to this peer, or looks for its run. */
@@ -29,12 +29,15 @@ export class Gate {
     denyInboundConnection: async (raw) => {
       if (this.#events !== undefined && !(await isHandshake(raw, this.#events.echoTokens))) return true
       const first = await peek(raw)
-      const sender = first && senderOf(first)
-      if (sender === (this.#isPrivate ? 'without a secret' : 'with a secret')) {
-        this.#refuseSecret(hostOf(raw), `a peer ${sender}`)
+      if (first !== undefined && hasAnotherSecret(first, this.#opening)) {
+        this.#events?.onRefused(
+          'handshake',
+          hostOf(raw),
+          'a peer with the secret of this run',
+          'a peer with another secret',
+        )
         return true
       }
-      if (sender !== undefined) this.#peerHosts.set(raw, hostOf(raw))
       this.#watch(raw)
       return false
     },
@@ -45,37 +48,17 @@ export class Gate {
   }
   /** Connections whose handshake has ended well, or has been reported. */
   readonly #judged = new WeakSet<object>()
-  /** The hosts of the incoming connections that have begun as those of a peer do. */
-  readonly #peerHosts = new WeakMap<object, string>()
-  readonly #isPrivate: boolean
+  readonly #opening: Buffer
   #events: GateEvents | undefined
   /** Connections whose peer hasn't said hello yet, and for how many looks. */
   readonly #ungreeted = new Map<Connection, number>()
 
-  constructor(isPrivate: boolean) {
-    this.#isPrivate = isPrivate
+  constructor(secret: Uint8Array) {
+    this.#opening = openingOf(secret)
   }
 
   open(events: GateEvents): void {
     this.#events = events
-  }
-
-  /** Wraps the protector of a private network, and ends the incoming connections of peers with another secret. */
-  watched(protector: ConnectionProtector): ConnectionProtector {
-    return {
-      protect: async (raw, options) => {
-        const sealed = await protector.protect(raw, options)
-        const host = this.#peerHosts.get(raw)
-        if (host === undefined) return sealed
-
-        // libp2p would take random bytes for the start of a long message, and wait for the rest.
-        const first = await peek(sealed, options?.signal)
-        if (first === undefined || isGreeting(first)) return sealed
-        this.#judged.add(raw)
-        this.#refuseSecret(host, 'a peer with another secret')
-        throw new Error('another secret')
-      },
-    }
   }
 
   onConnection(connection: Connection, ofSamePeer: number): void {
@@ -102,11 +85,6 @@ export class Gate {
         connection.abort(new Error('no hello'))
       }
     }
-  }
-
-  #refuseSecret(host: string, got: string): void {
-    const expected = this.#isPrivate ? 'a peer with the secret of this run' : 'a peer without a secret'
-    this.#events?.onRefused('handshake', host, expected, got)
   }
 
   /** Reports a handshake that fails for another cause than the secret: it may be a port scan, or a peer that has stopped waiting. */

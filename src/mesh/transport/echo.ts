@@ -25,16 +25,15 @@ export type Listener = 'this_run' | 'stranger' | 'nobody'
 const TOKEN_BYTES = 32
 
 /**
- * Returns a SHA-256 hash of the peer ID and the run's secret, if any. A connection sends it to ask `peer` for an echo, which tests the
+ * Returns a SHA-256 hash of the peer ID and the run's secret. A connection sends it to ask `peer` for an echo, which tests the
  * network path. Only holders of the secret can make it, and only that peer answers it.
  */
-export function echoToken(secret: Uint8Array | null, peer: string): Buffer {
-  const key = secret === null ? '' : normalizeSecret(secret)
-  return createHash('sha256').update(`paceline echo ${peer}`).update(key).digest()
+export function echoToken(secret: Uint8Array, peer: string): Buffer {
+  return createHash('sha256').update(`paceline echo ${peer}`).update(normalizeSecret(secret)).digest()
 }
 
 /** Returns the token that each peer of a run answers, and no peer of another run. No peer ID contains a space. */
-export function runToken(secret: Uint8Array | null, runId: string): Buffer {
+export function runToken(secret: Uint8Array, runId: string): Buffer {
   return echoToken(secret, `run ${runId}`)
 }
 

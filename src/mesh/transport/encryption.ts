@@ -5,13 +5,11 @@
  */
 
 import { createCipheriv, createDecipheriv, createSecretKey, getFips, type KeyObject } from 'node:crypto'
-import { noise } from '@chainsafe/libp2p-noise'
 import type { ConnectionEncrypter } from '@libp2p/interface'
 import { Uint8ArrayList } from 'uint8arraylist'
 import { MeshError } from '../errors.ts'
 import { hasMembers } from '../members.ts'
-
-type Components = Parameters<ReturnType<typeof noise>>[0]
+import { type Components, keyedNoise } from './keyed-noise.ts'
 
 /** Bytes in one piece, or in several that are used as one. */
 type Parts = Uint8Array | Uint8ArrayList
@@ -36,11 +34,11 @@ export function checkCipher(): void {
 }
 
 /**
- * Returns libp2p's Noise encryption, patched to need less CPU time for each message. If a version of noise lacks the private members that
+ * Returns the mesh's Noise encryption, patched to need less CPU time for each message. If a version of noise lacks the private members that
  * this needs, it is used as shipped; a test then fails.
  */
-export function thriftyNoise(): (components: Components) => ConnectionEncrypter {
-  const create = noise()
+export function thriftyNoise(secret: Uint8Array): (components: Components) => ConnectionEncrypter {
+  const create = keyedNoise(secret)
   return (components) => {
     const encrypter = create(components)
     if (hasCiphers(encrypter)) {

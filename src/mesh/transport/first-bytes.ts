@@ -2,13 +2,13 @@
 
 import { Buffer } from 'node:buffer'
 import type { MessageStream, StreamMessageEvent } from '@libp2p/interface'
+import { protocolOf } from './keyed-noise.ts'
 
-/** Each handshake of libp2p begins with this. In a private network it is encrypted, and follows a nonce. */
+/** Each handshake of libp2p begins with this, and then names its encryption. */
 const GREETING = Buffer.from('\x13/multistream/1.0.0\n')
-const NONCE_BYTES = 24
 
-/** Resolves to the first bytes that arrive, and leaves them for the next reader. Undefined if the connection or the time ends first. */
-export function peek(connection: MessageStream, signal?: AbortSignal): Promise<Uint8Array | undefined> {
+/** Resolves to the first bytes that arrive, and leaves them for the next reader. Undefined if the connection ends first. */
+export function peek(connection: MessageStream): Promise<Uint8Array | undefined> {
   const { promise, resolve } = Promise.withResolvers<Uint8Array | undefined>()
   const giveUp = (): void => resolve(undefined)
   const onMessage = ({ data }: StreamMessageEvent): void => {
@@ -17,25 +17,26 @@ export function peek(connection: MessageStream, signal?: AbortSignal): Promise<U
     resolve(data.subarray())
   }
 
-  if (connection.status !== 'open' || signal?.aborted) giveUp()
+  if (connection.status !== 'open') giveUp()
   connection.addEventListener('message', onMessage)
   connection.addEventListener('close', giveUp)
-  signal?.addEventListener('abort', giveUp)
   return promise.finally(() => {
     connection.removeEventListener('message', onMessage)
     connection.removeEventListener('close', giveUp)
-    signal?.removeEventListener('abort', giveUp)
   })
 }
 
-/** Tells whether these bytes can be the start of a handshake. Decrypted with another secret, they are random. */
-export function isGreeting(bytes: Uint8Array): boolean {
-  const length = Math.min(bytes.length, GREETING.length)
-  return GREETING.subarray(0, length).equals(bytes.subarray(0, length))
+/** Returns the bytes with which a peer that has this secret begins a handshake. */
+export function openingOf(secret: Uint8Array): Buffer {
+  const line = Buffer.from(`${protocolOf(secret)}\n`)
+  return Buffer.concat([GREETING, Uint8Array.of(line.length), line])
 }
 
-/** Returns which kind of peer begins a connection with these bytes; undefined if it is another program. */
-export function senderOf(bytes: Uint8Array): 'with a secret' | 'without a secret' | undefined {
-  if (bytes.length >= GREETING.length && isGreeting(bytes)) return 'without a secret'
-  return bytes.length === NONCE_BYTES ? 'with a secret' : undefined
+/** Tells whether these first bytes are from a peer whose opening differs from `opening`, and not from another program. */
+export function hasAnotherSecret(bytes: Uint8Array, opening: Buffer): boolean {
+  const length = Math.min(bytes.length, opening.length)
+  return (
+    GREETING.equals(bytes.subarray(0, GREETING.length)) &&
+    !opening.subarray(0, length).equals(bytes.subarray(0, length))
+  )
 }

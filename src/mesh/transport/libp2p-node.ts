@@ -19,8 +19,6 @@ import type { Gate } from './connection-gate.ts'
 import { checkCipher, thriftyNoise } from './encryption.ts'
 import { thriftyYamux } from './muxer.ts'
 import { withWholePackets } from './packets.ts'
-import { privateNetwork } from './private-network.ts'
-import { normalizeSecret } from './secret.ts'
 
 export type Node = Libp2p<Services>
 type Settings = Libp2pOptions<Services>
@@ -48,12 +46,19 @@ export function listeningAt({ services, peerId }: Node): string[] {
   return [...new Set(addresses)]
 }
 
-/** Starts the libp2p node of this peer. Throws MeshError if it can't listen at an address, mustn't without a secret, or can't encrypt. */
-export async function startNode(options: NodeOptions, gate: Gate, book: AddressBook): Promise<Node> {
+/**
+ * Starts the libp2p node of this peer. `secret`: the key that `options` name, or else the user's. Throws MeshError if it can't listen at
+ * an address, mustn't without a named key, or can't encrypt.
+ */
+export async function startNode(
+  options: NodeOptions,
+  secret: Uint8Array,
+  gate: Gate,
+  book: AddressBook,
+): Promise<Node> {
   checkCipher()
   const listen = listenAddresses(options)
   const idle = 24 * 60 * 60 * 1000
-  const { secret } = options
   try {
     const settings: Settings = {
       ...(options.privateKey && { privateKey: options.privateKey }),
@@ -72,9 +77,8 @@ export async function startNode(options: NodeOptions, gate: Gate, book: AddressB
           book,
         ),
       ],
-      connectionEncrypters: [thriftyNoise()],
+      connectionEncrypters: [thriftyNoise(secret)],
       streamMuxers: [thriftyYamux()],
-      ...(secret === null ? {} : { connectionProtector: () => gate.watched(privateNetwork(normalizeSecret(secret))) }),
       connectionGater: gate.gater,
       connectionManager: {
         maxConnections: 2 * limits.peersMax,
@@ -159,16 +163,16 @@ function contentId({ from, seqno, topic, data }: Parameters<FastMsgIdFn>[0]): st
 
 function listenAddresses(options: MeshOptions): string[] {
   if (options.role === 'client') return []
-  const open = options.secret !== null || options.insecure
+  const isNamed = options.secret !== null
   if (options.listen.length === 0) {
-    return open ? ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0'] : ['/ip4/127.0.0.1/tcp/0']
+    return isNamed ? ['/ip4/0.0.0.0/tcp/0', '/ip6/::/tcp/0'] : ['/ip4/127.0.0.1/tcp/0']
   }
   const exposed = options.listen.find((address) => !isLoopback(address))
-  if (!open && exposed !== undefined) {
+  if (!isNamed && exposed !== undefined) {
     throw new MeshError(
       'MESH_NOT_PRIVATE',
-      `Cannot listen on ${exposed} without a secret: anybody who reaches it could take part. ` +
-        'Use --secret-file (made with "paceline keygen"), or --insecure if you trust this network',
+      `Cannot listen on ${exposed} without a key that other hosts can have too. ` +
+        'Make one with "paceline keygen FILE", copy it to each host, and name it with --secret-file',
     )
   }
   return [...options.listen]

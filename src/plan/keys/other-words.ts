@@ -35,7 +35,7 @@ const advice: Readonly<Record<string, string>> = {
   '--no-cleanup': 'noclear keep_data',
   '"agents" in distributed, or --hosts': 'hosts client clients warp_client',
   '--endpoint, or "multi_endpoint"': 'host endpoint s3endpoints',
-  '"paceline run --insecure" or "paceline node --insecure-tls"; a plan cannot turn off the check of certificates':
+  '"paceline run --insecure" or "paceline node --insecure"; a plan cannot turn off the check of certificates':
     'insecure no_verify_ssl',
   'one workload entry for each "block_size", each with its "weight"': 'bssplit bsrange',
   '"size: { type: log_uniform, min: 40KiB, max: 10MiB }"': 'obj_randsize randsize',

@@ -34,9 +34,9 @@ async function searchAt(address: string, options: Partial<MeshOptions> = {}): Pr
 const addressOf = (peer: TestPeer) => peer.address.split('/p2p/')[0] ?? ''
 
 it('a command reports a wrong, missing or unnecessary secret', async () => {
-  expect(await searchAt(addressOf(closed), { secret: otherSecret })).toMatch(/has another secret, or none/)
+  expect(await searchAt(addressOf(closed), { secret: otherSecret })).toMatch(/has another secret/)
   expect(await searchAt(addressOf(closed))).toMatch(/needs a secret/)
-  expect(await searchAt(addressOf(open), { secret })).toMatch(/has another secret, or none/)
+  expect(await searchAt(addressOf(open), { secret })).toMatch(/has another secret/)
 })
 
 it('a command reports that a peer has another run ID', async () => {

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { RunSummary } from '../../../src/cli/mod.ts'
-import { Cluster, type PeerOptions, type Program } from '../../e2e/cluster.ts'
+import { Cluster, namedKey, type PeerOptions, type Program } from '../../e2e/cluster.ts'
 import { KEYS, type Served } from '../../e2e/resume/bucket.ts'
 import { layCable } from '../cables.ts'
 import { type Host, HostNetwork } from '../netns.ts'
@@ -70,7 +70,7 @@ export async function play(story: Story): Promise<Played> {
   const args = [
     ...storage,
     '--once',
-    '--insecure',
+    ...namedKey(),
     '--no-rendezvous',
     '--listen',
     '0.0.0.0:4001',

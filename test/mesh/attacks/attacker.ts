@@ -1,10 +1,8 @@
 /** A raw libp2p peer that can send anything to nodes. */
 
 import { type GossipSub, gossipsub } from '@chainsafe/libp2p-gossipsub'
-import { noise } from '@chainsafe/libp2p-noise'
 import { identify } from '@libp2p/identify'
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
-import { preSharedKey } from '@libp2p/pnet'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -12,8 +10,11 @@ import { createLibp2p } from 'libp2p'
 import { protocols } from '../../../src/mesh/limits.ts'
 import { decodeBody, encodeFrame, FrameReader } from '../../../src/mesh/messages/frames.ts'
 import { type Hello, wireVersion } from '../../../src/mesh/messages/wire.ts'
+import { keyedNoise } from '../../../src/mesh/transport/keyed-noise.ts'
+import { userKey } from '../../../src/mesh/transport/user-key.ts'
 
 export interface AttackerOptions {
+  /** Default: the user's key, as for a node. */
   readonly secret?: Uint8Array
 }
 
@@ -31,13 +32,12 @@ export class Attacker implements AsyncDisposable {
     this.node = node
   }
 
-  static async create({ secret }: AttackerOptions = {}): Promise<Attacker> {
+  static async create({ secret = userKey().secret }: AttackerOptions = {}): Promise<Attacker> {
     const node = await createLibp2p({
       addresses: { listen: [] },
       transports: [tcp()],
-      connectionEncrypters: [noise()],
+      connectionEncrypters: [keyedNoise(secret)],
       streamMuxers: [yamux({ maxOutboundStreams: 100_000 })],
-      ...(secret === undefined ? {} : { connectionProtector: preSharedKey({ psk: secret }) }),
       connectionGater: { denyDialMultiaddr: () => false },
       connectionManager: { reconnectRetries: 0 },
       services: {

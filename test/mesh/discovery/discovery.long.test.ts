@@ -323,14 +323,14 @@ describe('privacy', () => {
     expect(a.connected()).toEqual(['b'])
   })
 
-  it('without a secret a node listens on loopback only, unless --insecure is given', async () => {
+  it('without a named key, a node listens on loopback only', async () => {
     await using world = await World.create()
     const a = await world.peer('a')
     expect(a.mesh.addrs().every((address) => address.startsWith('/ip4/127.0.0.1/'))).toBe(true)
     const open = { listen: ['/ip4/0.0.0.0/tcp/0'], rendezvousDir: null }
     await expect(world.peer('b', open)).rejects.toMatchObject({ code: 'MESH_NOT_PRIVATE' })
     await expect(world.peer('b', { listen: ['/ip6/::/tcp/0'] })).rejects.toMatchObject({ code: 'MESH_NOT_PRIVATE' })
-    const c = await world.peer('c', { ...open, insecure: true })
+    const c = await world.peer('c', { ...open, secret: new TextEncoder().encode(generateSecret()) })
     expect(c.mesh.addrs().length).toBeGreaterThan(0)
   })
 
@@ -350,7 +350,6 @@ describe('options', () => {
     listen: [],
     join: [],
     secret: null,
-    insecure: false,
     mdns: false,
     rendezvousDir: null,
     role: 'agent',

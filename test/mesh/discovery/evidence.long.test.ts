@@ -6,22 +6,23 @@ import { expect, it, onTestFinished } from 'vitest'
 import { endpointOf, withoutPeer } from '../../../src/mesh/discovery/addresses.ts'
 import { describeUnreached } from '../../../src/mesh/discovery/dial-errors.ts'
 import { Joiner, type Unjoined } from '../../../src/mesh/discovery/join.ts'
-import { generateSecret } from '../../../src/mesh/mod.ts'
+import { generateSecret, normalizeSecret } from '../../../src/mesh/mod.ts'
+import { openingOf } from '../../../src/mesh/transport/first-bytes.ts'
 import { met, World } from '../helpers.ts'
 
 const options = { rendezvousDir: null, listen: ['/ip4/127.0.0.1/tcp/0'] }
 const newSecret = (): Uint8Array => new TextEncoder().encode(generateSecret())
 
 it.each([
-  ['a peer with another secret', newSecret(), newSecret()],
-  ['a peer without a secret', newSecret(), null],
-  ['a peer with a secret', null, newSecret()],
-])('both sides learn at once of %s', async (got, own, other) => {
+  ['another named key', newSecret(), newSecret()],
+  ["the user's key at a named one", newSecret(), null],
+  ["a named key at the user's", null, newSecret()],
+])('both sides learn at once of %s', async (_, own, other) => {
   await using world = await World.create()
   const a = await world.peer('a', { ...options, secret: own })
   const b = await world.peer('b', { ...options, secret: other, join: [a.address] })
 
-  expect(await a.untilRefused('handshake')).toMatchObject({ got })
+  expect(await a.untilRefused('handshake')).toMatchObject({ got: 'a peer with another secret' })
   expect(await b.untilRefused('join')).toMatchObject({ problem: 'handshake' })
 })
 
@@ -37,9 +38,9 @@ it('a handshake that breaks off for another cause is not blamed on the secret', 
   const b = await world.peer('b', { ...options, secret, join: [`${withoutPeer(a.address)}/p2p/${former.mesh.peerId}`] })
   expect(await b.untilRefused('join')).toMatchObject({ problem: 'other_peer' })
 
-  // It has sent its nonce, and stops waiting.
+  // It has begun a handshake, and stops waiting.
   const impatient = connect(endpointOf(a.address) ?? { port: 0 })
-  impatient.write(Buffer.alloc(24, 7))
+  impatient.write(openingOf(normalizeSecret(secret)))
   await once(impatient, 'data')
   impatient.resetAndDestroy()
 

@@ -5,6 +5,7 @@ import { AddressBook } from '../../../src/mesh/discovery/address-book.ts'
 import type { Dialer } from '../../../src/mesh/discovery/dialer.ts'
 import { Paths } from '../../../src/mesh/links/paths.ts'
 import { PeerRecord } from '../../../src/mesh/links/peer-records.ts'
+import { userKey } from '../../../src/mesh/transport/user-key.ts'
 
 it('reports that a path carries large packets again, so that a later outage is not blamed on the MTU', async () => {
   await using server = createServer((socket) => socket.on('error', () => {}).pipe(socket))
@@ -16,7 +17,7 @@ it('reports that a path carries large packets again, so that a later outage is n
   const dialer = { targets: () => [address], hangUp: () => {}, dialSoon: () => {} } as unknown as Dialer
   const news: unknown[] = []
   const paths = new Paths(
-    { book, dialer, secret: null, isAgent: true },
+    { book, dialer, secret: userKey().secret, isAgent: true },
     { link: async () => {}, sayAlive: () => {}, onUnreached: () => {}, onPath: (one) => news.push(one) },
   )
 

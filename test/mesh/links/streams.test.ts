@@ -17,9 +17,12 @@ import { Peers } from '../../../src/mesh/links/peers.ts'
 import { encodeFrame } from '../../../src/mesh/messages/frames.ts'
 import { Gate } from '../../../src/mesh/transport/connection-gate.ts'
 import type { Node } from '../../../src/mesh/transport/libp2p-node.ts'
+import { userKey } from '../../../src/mesh/transport/user-key.ts'
 import { Attacker } from '../attacks/attacker.ts'
 import { World } from '../helpers.ts'
 import { hello } from '../samples.ts'
+
+const { secret } = userKey()
 
 /** The part of a stream that the code uses. */
 class FakeStream extends EventTarget {
@@ -115,7 +118,7 @@ it('a link is opened on the second connection if the first one closes', async ()
     const second = { status: 'open', newStream: async () => stream, close: async () => {} }
     const closing = Promise.withResolvers<FakeStream>()
     const { node, connect } = fakeNode(() => [first, second])
-    const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook(), secret: null }, self, quiet)
+    const peers = new Peers({ node, gate: new Gate(secret), book: new AddressBook(), secret }, self, quiet)
     await peers.open()
     connect(id)
     first.status = 'closed'
@@ -141,7 +144,7 @@ it('a busy peer on this host still counts as there, unlike one that has ended', 
     }
     Object.assign(node, { dial })
     const onDown = ({ peerId }: { peerId: string }) => void gone.push(peerId)
-    const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook(), secret: null }, self, {
+    const peers = new Peers({ node, gate: new Gate(secret), book: new AddressBook(), secret }, self, {
       ...quiet,
       onDown,
     })
@@ -171,7 +174,7 @@ it('a peer of this host whose process has ended counts as unreachable without a 
   const { node } = fakeNode(() => [])
   Object.assign(node, { dial: () => new Promise(() => {}) })
   const onUnreachable = vi.fn()
-  const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook(), secret: null }, self, {
+  const peers = new Peers({ node, gate: new Gate(secret), book: new AddressBook(), secret }, self, {
     ...quiet,
     onUnreachable,
   })
@@ -194,7 +197,7 @@ it('a peer dials only a few others of a crowded host at once, and drops the rest
     const dials: (() => void)[] = []
     const dial = () => new Promise<void>((resolve) => dials.push(resolve))
     const node = { peerId, dial, getConnections: () => [] } as unknown as Node
-    const peers = new Peers({ node, gate: new Gate(false), book: new AddressBook(), secret: null }, self, quiet)
+    const peers = new Peers({ node, gate: new Gate(secret), book: new AddressBook(), secret }, self, quiet)
     for (const id of others.map(String)) {
       peers.directory.meetHere(
         { peer: id, addrs: ['/ip4/127.0.0.1/tcp/4001'], who: peers.identity(), pid: process.pid },

@@ -14,7 +14,7 @@ vi.mock('../../../src/mesh/limits.ts', async (load) => {
   return { ...real, limits: { ...real.limits, echoAgainMs: 50 } }
 })
 
-const TOKEN = echoToken(null, 'peer')
+const TOKEN = echoToken(Buffer.from(generateSecret()), 'peer')
 const never = new AbortController().signal
 
 async function tryServer(answer: (socket: Socket, data: Buffer) => unknown): Promise<Echo> {
@@ -32,7 +32,7 @@ it('a peer answers only its own token with the secret, and logs no refusal for t
 
   expect(await tryEcho(a.address, echoToken(secret, a.mesh.peerId), never)).toBe('passed')
   expect(a.of('refused')).toEqual([])
-  expect(await tryEcho(a.address, echoToken(null, a.mesh.peerId), never)).not.toBe('passed')
+  expect(await tryEcho(a.address, echoToken(Buffer.from(generateSecret()), a.mesh.peerId), never)).not.toBe('passed')
   expect(await tryEcho(a.address, echoToken(secret, 'another'), never)).not.toBe('passed')
 })
 

@@ -14,6 +14,7 @@ import { gossipLinks } from '../../../src/mesh/messages/gossip-links.ts'
 import { watchGossip } from '../../../src/mesh/messages/gossip-watch.ts'
 import { Gate } from '../../../src/mesh/transport/connection-gate.ts'
 import { type Node, startNode, topicOf } from '../../../src/mesh/transport/libp2p-node.ts'
+import { userKey } from '../../../src/mesh/transport/user-key.ts'
 
 const RUN = 'replaced'
 const PROTOCOL = '/paceline/test/1'
@@ -26,13 +27,13 @@ async function openNode(): Promise<Node> {
     listen: [],
     join: [],
     secret: null,
-    insecure: false,
     mdns: false,
     rendezvousDir: null,
     role: 'agent',
     version: '0.0.0',
   } as const
-  return await startNode(options, new Gate(false), new AddressBook())
+  const { secret } = userKey()
+  return await startNode(options, secret, new Gate(secret), new AddressBook())
 }
 
 async function withPair(use: (a: Node, b: Node) => Promise<void>): Promise<void> {

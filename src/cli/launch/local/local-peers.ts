@@ -1,8 +1,9 @@
 /** The peers of `paceline run`: processes on this machine that end with the run. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { copyFile, open, readdir, readFile, rm } from 'node:fs/promises'
+import { copyFile, mkdir, open, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,9 +18,9 @@ import { atMost } from '../../../shared/system/at-most.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import { PARENT_OUT_VARIABLE } from '../../../shared/system/parent.ts'
 import { checkAddressSpace } from '../../../shared/system/process-limits.ts'
+import { keyPlaces, rendezvousDir } from '../../../shared/system/user-folder.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { nodeArguments } from '../../arguments/parse-arguments.ts'
-import { rendezvousDir } from '../../session/mesh-options.ts'
 import { say } from '../../terminal/say.ts'
 import { isStandalone, ownPermissions } from './deno-permissions.ts'
 
@@ -76,7 +77,7 @@ export const SCRATCH_PREFIX = 'paceline-run-'
  * the plan lets that agent come back.
  */
 export class LocalPeers {
-  /** Folder for the peers' logs and result folders. */
+  /** Private folder for the peers' logs and result folders, which contain the plan. */
   readonly scratch: string
   readonly #options: LocalPeersOptions
   readonly #peers: LocalPeer[] = []
@@ -89,10 +90,9 @@ export class LocalPeers {
 
   constructor(options: LocalPeersOptions) {
     this.#options = options
-    this.scratch = path.join(
-      tmpdir(),
-      `${SCRATCH_PREFIX}${options.runId}${options.task === undefined ? '' : `-${options.task.name}`}-${process.pid}`,
-    )
+    const task = options.task === undefined ? '' : `-${options.task.name}`
+    // Nobody can guess the name, and take it first.
+    this.scratch = path.join(tmpdir(), `${SCRATCH_PREFIX}${options.runId}${task}-${randomBytes(6).toString('hex')}`)
   }
 
   async start(): Promise<void> {
@@ -213,7 +213,7 @@ export class LocalPeers {
     const errors = await open(this.#wordsOf(name), 'w')
     const args = nodeArguments({
       ...{ runId, name, once: true, out: this.#outOf(name), secretFile, allow, allowPlan: plan.hash, endpoint },
-      insecureTls: command.insecure,
+      insecure: command.insecure,
       proxy: command.proxy,
       vmIdentity: command.vmIdentity,
       kill: command.kill,
@@ -253,7 +253,8 @@ export class LocalPeers {
 
 async function makeScratch(folder: string): Promise<void> {
   try {
-    await makeFolder(folder)
+    await makeFolder(path.dirname(folder))
+    await mkdir(folder, { mode: 0o700 })
   } catch (error) {
     const why = describeFailure(error).message
     throw inputError(
@@ -293,7 +294,7 @@ function ownProgram(
     scratch,
     ...defaults,
     ...storage,
-    ...(secretFile === null ? [] : [secretFile]),
+    ...(secretFile === null ? keyPlaces() : [secretFile]),
   ]
   // A package has no deno.json that tells Deno to use the dependencies that npm has installed.
   const main = import.meta.url.endsWith('.ts')

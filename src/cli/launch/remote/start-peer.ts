@@ -42,7 +42,7 @@ export function startPeer(ready: ReadyHost, settings: PeerSettings, { folder, ot
     kill,
     once: true,
     endpoint,
-    insecureTls: insecure,
+    insecure,
     proxy,
     vmIdentity,
   })

@@ -118,7 +118,7 @@ export const BAD_CERTIFICATE = 'BAD_CERTIFICATE'
 export function certificateError(error: unknown, trust?: Trust): IoError | null {
   const why = whyRefused(error, trust)
   if (why === null) return null
-  const message = `${why}; or skip the check with --insecure (for "paceline node": --insecure-tls)`
+  const message = `${why}; or skip the check with --insecure`
   return new IoError('CONNECTION_LOST', message, { cause: { code: BAD_CERTIFICATE }, errorClass: 'unreachable' })
 }
 

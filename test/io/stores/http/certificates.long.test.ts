@@ -166,9 +166,8 @@ it('names the file that lacks the CA, and suggests https for a port that hangs u
   expect(certificateError({ code: 'CERT_UNTRUSTED' })?.message).toContain(`${other} lacks`)
 })
 
-it('keeps the two insecure flags of a node apart, and lets no plan set either', () => {
+it('a node has --insecure too, and no plan can set it', () => {
   const optionsOf = (flags: object) => parseCommandLine(nodeArguments({ runId: 'r', ...flags }), {})
-  expect(optionsOf({ insecure: true })).toMatchObject({ options: { insecure: true, insecureTls: false } })
-  expect(optionsOf({ insecureTls: true })).toMatchObject({ options: { insecure: false, insecureTls: true } })
+  expect(optionsOf({ insecure: true })).toMatchObject({ options: { insecure: true } })
   expect(() => parsePlan('insecure: true')).toThrow('a plan cannot turn off the check')
 })
