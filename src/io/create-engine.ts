@@ -164,6 +164,8 @@ class PlanEngine implements AgentEngine {
       const { status, code, reason } = await armed.run({ startAt: now(), signal })
       if (status !== 'ok') throw new IoError(isIoErrorCode(code) ? code : 'FAILED', reason)
     }
+    // Restoring changes the objects of the interrupted stage before that stage is armed.
+    for (const next of later.slice(0, 1)) await this.#lock(next.work, next.context, signal)
     this.#restorer = new Restorer(runtime, this.#options, resumption, context)
     return await this.#restorer.check(signal)
   }
@@ -321,9 +323,26 @@ class PlanEngine implements AgentEngine {
 
     const armFor = async (part: StageWork): Promise<Armed> =>
       refusal ? failing(refusal) : await runner.arm(withCommonFolders(part, inventory), own, runtime, inventory)
-    const armed = own.agentIndex < own.agents.length ? await armFor(work) : idle
+    const armed = await this.#withLocks(stage, own.agentIndex < own.agents.length ? await armFor(work) : idle)
     this.#armed = armed
     return { ...stage, inventory, armed, armFor, proving, warnings: twins?.warnings ?? [] }
+  }
+
+  /** Returns the armed stage once its objects are locked, or a failing one. A prepare has only created its bucket when it is armed. */
+  async #withLocks({ work, context }: StageToArm, armed: Armed): Promise<Armed> {
+    try {
+      await this.#lock(work, context, this.#runtime.closing)
+      return armed
+    } catch (error) {
+      await armed.disarm?.()
+      return failing(error)
+    }
+  }
+
+  /** Takes the locks that a prepare or a workload still lacks. A cleanup waits for other runs itself. */
+  async #lock(work: StageWork, context: StageContext, signal: AbortSignal): Promise<void> {
+    const { prepares, loads } = this.#runtime.effectsOf(work)
+    if ((prepares ?? loads) !== undefined) await this.#runtime.locks.takeFor(work, context, signal)
   }
 
   #lacksMount(stage: StageToArm): boolean {

@@ -39,6 +39,8 @@ export interface SmallFiles {
   touch(name: string, text: string): Promise<void>
   remove(name: string): Promise<void>
   namesStartingWith(start: string): Promise<string[]>
+  /** Returns those of these names that exist, however large the folder is. They all begin with `start`. */
+  existingAmong(names: readonly string[], start: string): Promise<string[]>
   /** See `Store`. */
   removeBase(levels: number): Promise<void>
   close(): void
@@ -133,6 +135,16 @@ class OnFileSystem implements SmallFiles {
     return names
   }
 
+  async existingAmong(names: readonly string[]): Promise<string[]> {
+    const folder = await this.#pathOf('')
+    const found: string[] = []
+    // One after the other: a mount that hangs then holds only one of the runtime's threads for files.
+    for (const name of names) {
+      if ((await lstat(folder + name).catch(() => null)) !== null) found.push(name)
+    }
+    return found
+  }
+
   /** Throws at the first folder that isn't empty, or is a link: the folders above a link's destination aren't the plan's. */
   async removeBase(levels: number): Promise<void> {
     if (levels === 0 || (await realpath(this.#named)) !== this.#folder) return
@@ -218,6 +230,17 @@ class InBucket implements SmallFiles {
       for (const name of page) names.push(name)
     }
     return names
+  }
+
+  async existingAmong(names: readonly string[], start: string): Promise<string[]> {
+    try {
+      return (await this.namesStartingWith(start)).filter((name) => names.includes(name))
+    } catch (error) {
+      // The credentials may not allow a listing.
+      if (!isRefusal(error)) throw error
+      const files = await Promise.all(names.map((name) => this.read(name)))
+      return names.filter((_, at) => files[at] !== null)
+    }
   }
 
   removeBase(levels: number): Promise<void> {

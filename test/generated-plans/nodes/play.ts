@@ -23,7 +23,10 @@ import type { Site } from './site.ts'
 /** Called before each iteration, to plant faults. */
 export type Tamper = (site: Site, sequence: number) => void
 
-export async function play(given: Case, tamper?: Tamper): Promise<Evidence> {
+/** Called before the run, with the target and the endpoint of the first agent. */
+export type SetUp = (target: string, endpoint: string | null) => Promise<void>
+
+export async function play(given: Case, tamper?: Tamper, setUp?: SetUp): Promise<Evidence> {
   const world = await World.create()
   const site = isBucket(given.site)
     ? await startBucketSite(given)
@@ -32,6 +35,7 @@ export async function play(given: Case, tamper?: Tamper): Promise<Evidence> {
     const plan = validate(given, site.localize(yamlOf(given.plan)))
     if ('problems' in plan) return plan
     if (given.impossibleStage !== undefined) return { iterations: [], log: [], final: [] }
+    await setUp?.(plan.targetsFor('agent-1')[0] ?? '', site.endpointOf('agent-1'))
     return await run(given, plan, site, world, tamper)
   } finally {
     await site.close()

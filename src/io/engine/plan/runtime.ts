@@ -19,7 +19,8 @@ import { Channel } from '../channel/channel.ts'
 import { Handover } from '../channel/handover.ts'
 import { Markers } from '../same-storage/markers.ts'
 import { KnownMounts } from '../targets/known-mounts.ts'
-import { type LockRules, Locks } from '../targets/locks.ts'
+import type { LockRules } from '../targets/lock-rules.ts'
+import { Locks } from '../targets/locks.ts'
 import { MissingMounts } from '../targets/missing-mounts.ts'
 import { PlanDevices } from '../targets/plan-devices.ts'
 import { Retention } from '../targets/retention.ts'
@@ -187,7 +188,7 @@ export class PlanRuntime {
     keepCredentialsUntil(closing)
     // Engines without a common channel only know each other by the run ID.
     const signed = new SignedFiles(this, (base) => this.retention.keeps(base), options.channel?.id)
-    this.locks = new Locks(signed, runnerOf)
+    this.locks = new Locks(signed, runnerOf, options.stages)
     this.markers = new Markers(signed)
 
     const { stages, surroundings } = options

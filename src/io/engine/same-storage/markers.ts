@@ -56,7 +56,9 @@ export class Markers {
    * false proves nothing.
    */
   async findLocks({ agents }: StageContext): Promise<boolean> {
-    const folders = [...this.#signed.folders.values()].filter(({ lock }) => lock === LOCK)
+    const folders = [...this.#signed.folders.values()].filter(
+      ({ lock, isOptional }) => lock === LOCK && isOptional !== true,
+    )
     if (this.#hasLookedForLocks || folders.length === 0 || agents.length === 1) return false
     this.#hasLookedForLocks = true
 

@@ -1,8 +1,10 @@
 /** The small files by which a plan shows itself on its storage: locks and markers. Each has the plan's signature, and goes when it ends. */
 
-import { kindOf } from '../../../shared/schemes.ts'
+import { kindOf, localPath } from '../../../shared/schemes.ts'
+import { asFolder } from '../../../shared/uri.ts'
 import { hashHex } from '../../../work/random.ts'
 import type { StageContext, StoreOptions } from '../../../work/types.ts'
+import { Folders } from '../../stores/folders.ts'
 import type { StorageAccess } from '../../stores/remote.ts'
 import { openSmallFiles, type SmallFiles } from '../../stores/small-files.ts'
 import { within } from '../../system/clock.ts'
@@ -27,6 +29,8 @@ export interface WantedFolder {
   readonly lock?: string | null
   readonly sharers?: readonly string[] | undefined
   readonly store?: StoreOptions | undefined
+  /** The plan only uses objects that are there already, so it goes on without a lock if it can't write one. */
+  readonly isOptional?: boolean
 }
 
 export interface Folder extends WantedFolder {
@@ -71,6 +75,24 @@ export class SignedFiles {
     return folder
   }
 
+  /** Creates a missing folder on a file system. Throws IoError NOT_ALLOWED, or a system error. */
+  createFolder(base: string): void {
+    const path = localPath(base)
+    if (path === null) return
+
+    const folders = new Folders(this.#access.containment, 1)
+    try {
+      folders.hold(asFolder(path), true)
+    } finally {
+      folders.close()
+    }
+  }
+
+  /** Whether this plan or one of its earlier attempts has written this text. */
+  isOwn(text: string | null): boolean {
+    return text !== null && this.#signatures.includes(text)
+  }
+
   async write(folder: Folder, name: string): Promise<void> {
     if (this.isClosed) return
     folder.own.add(name)
@@ -97,7 +119,7 @@ export class SignedFiles {
     const names = own.has(ALL) ? await files.namesStartingWith(LOCK) : [...own]
     for (const name of names) {
       const text = (await files.read(name))?.text ?? ''
-      const isOwn = own.has(ALL) ? runIn(text) === runIn(this.signature) : this.#signatures.includes(text)
+      const isOwn = own.has(ALL) ? runIn(text) === runIn(this.signature) : this.isOwn(text)
       if (isOwn) await files.remove(name)
     }
     if (names.length > 0) await files.removeBase(levels)

@@ -4,7 +4,7 @@ import type { CheckpointStageWork } from '../../../work/kinds/checkpoint/effects
 import type { StageContext } from '../../../work/types.ts'
 import { LaneStage } from '../../engine/arming/lane-stage.ts'
 import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
-import { wantedFolder } from '../../engine/targets/locks.ts'
+import { wantedFolder } from '../../engine/targets/lock-rules.ts'
 import { armWorkload, workload } from '../execute/runner.ts'
 import { needsOfCheckpoint, scriptOfCheckpoint } from './parts.ts'
 

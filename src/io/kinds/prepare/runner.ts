@@ -13,7 +13,7 @@ import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
 import type { Runner } from '../../engine/plan/runtime.ts'
 import { withAmendedEditions } from '../../engine/running/editor.ts'
 import { checkOneStorage, reachedBy } from '../../engine/same-storage/helpers.ts'
-import { locksOfObjects } from '../../engine/targets/locks.ts'
+import { locksOfObjects } from '../../engine/targets/lock-rules.ts'
 import { newKeptCounts } from '../../lanes/counters/kept-objects.ts'
 import { fuseFoldersOf, needsOrder } from '../../stores/mounted-buckets.ts'
 import { whileAnswering } from '../../system/answering.ts'
@@ -26,7 +26,7 @@ import { watchPrepared } from './touches.ts'
 
 export const prepare: Runner<PrepareWork> = {
   ...onLanes,
-  locks: locksOfObjects,
+  locks: (work, context, isRead) => locksOfObjects(work, context, isRead).map((one) => ({ ...one, isCreated: true })),
   takeUp: (work) => work,
   // The others finish a lost share of common objects. Nobody else reaches an agent's own objects, so it creates them now.
   async recall({ work, context, isFinished }, runtime, later) {

@@ -40,8 +40,8 @@ export const validation: Runner<ValidationWork> = {
     // By now, the plan's own replays may have created what their logs name.
     if (isFinished) for (const one of works) if ('replay' in one) runtime.harmless.add(JSON.stringify(one.replay))
     // A storage that keeps all that is written has no locks.
-    if (ownResult()?.diagnostics?.some(({ code }) => code === 'PROBE_LEFT')) return
-    await runtime.locks.resume(work, context, runtime.closing)
+    if (ownResult()?.diagnostics?.some(({ code }) => code === 'PROBE_LEFT')) runtime.locks.forgo()
+    else await runtime.locks.resume(work, context, runtime.closing)
   },
   arm: (work, context, runtime) => ({
     run: (options) => runStage(options, (startedAt) => validate(work, context, runtime, startedAt, options.signal)),
