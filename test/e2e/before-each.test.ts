@@ -283,15 +283,15 @@ describe("the step doesn't run", () => {
   )
 })
 
-it('run --detach warns that nobody runs a command during the load', async () => {
+it('run --detach refuses a command that the submitter would run during the load', async () => {
   await using scene = await CommandScene.create()
   const plan = { ...GETS, duration: '5s', during: [{ ...scene.command, at: '1s' }] }
   await writeFile(`${scene.cluster.folder}/plan.yaml`, JSON.stringify(plan))
 
   const withoutSsh = { ...scene.env, PATH: scene.cluster.folder }
   const run = scene.cluster.command(['run', 'plan.yaml', '--hosts', '127.0.0.1', '--detach'], { env: withoutSsh })
-  await run.ended
-  expect(run.stderr).toContain('warning: --detach: nobody would run the commands in "during"')
+  expect((await run.ended).code).toBe(2)
+  expect(run.stderr).toContain('--detach: nobody would run the commands in "during"')
 })
 
 it('--detach refuses a command that the submitter would run', async () => {

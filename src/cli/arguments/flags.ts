@@ -34,13 +34,15 @@ export const GROUP_TITLES = [
 ] as const
 export type GroupTitle = (typeof GROUP_TITLES)[number]
 
-/** A key of a plan that a flag of `load` stands for. */
+/** A key of a plan that a flag stands for. `--set` can't change it if the flag is given. */
 export interface PlanKey {
   readonly key: string
   /** A second flag that the key takes, such as `once`. */
   readonly with?: string
-  /** Lets `--set` change the key if the flag isn't given. */
+  /** Lets `--set` of `load` change the key if the flag isn't given. Other commands always do. */
   readonly isSettable?: true
+  /** Only such values contradict the flag. Default: all. */
+  readonly against?: (value: string) => boolean
 }
 
 /** How `load` measures each value of a flag's list. */
@@ -72,9 +74,9 @@ export interface Traits {
   readonly decides?: 'measurement' | 'access'
   /** Makes `load` refuse the flag if every phase runs only once. */
   readonly needsTimedPhase?: true
-  /** The keys of the plan that `load` derives from the flag. `--set` refuses them, and names the flag. */
+  /** The keys of the plan that the flag decides. `--set` refuses them, and names the flag. */
   readonly planKeys?: readonly PlanKey[]
-  /** More keys that get the flag's value. `--set` may change them although the flag is given, and a note then says that it wins. */
+  /** More keys that get the value of a flag of `load`. A line is refused if its `--set` gives them another value. */
   readonly overridableKeys?: readonly string[]
   /** Makes a list of values a sweep of `load`. Only `sweepable` sets it. */
   readonly sweep?: Sweep

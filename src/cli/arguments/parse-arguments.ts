@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util'
 import { type PacelineError, usageError } from '../../shared/errors.ts'
 import { nearestWord } from '../../shared/nearest.ts'
 import { COMMANDS, type Command, type CommandSpec, type FlagSpec, type Options, type Rule } from './command-table.ts'
+import { checkSettingsAgree } from './contradictions.ts'
 import { flagName } from './flags.ts'
 import { adviceOnOtherFlag } from './load-command.ts'
 import { adviceOnKeyFlag, faultOfSetting } from './set-keys.ts'
@@ -86,6 +87,9 @@ function readCommand(spec: CommandSpec, argv: readonly string[], env: Environmen
   }
   const broken = spec.rules.find((rule) => isBroken(rule, values))
   if (broken !== undefined) throw usageError(broken.error)
+
+  const given = spec.flags.filter(({ key }) => values[key] !== undefined)
+  checkSettingsAgree(given, [values.set ?? []].flat().map(String))
   return parsed.data
 }
 

@@ -3,7 +3,6 @@
 import type { Mesh } from '../../mesh/mod.ts'
 import {
   localPeerNames,
-  type Plan,
   readPlanFile,
   skippedTypes,
   unfetchedRowsNotice,
@@ -13,9 +12,9 @@ import {
 import { usageError } from '../../shared/errors.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { type Options, OUT_DEFAULT } from '../arguments/command-table.ts'
+import { checkAgentsAgree } from '../arguments/contradictions.ts'
 import { startLiveView } from '../launch/live-view.ts'
 import { startServers } from '../launch/servers/start-servers.ts'
-import { refuseOwnCommands } from '../session/detach.ts'
 import { tellEnd, withMachineTable } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
 import { readLogsBeside } from '../session/kill-logs.ts'
@@ -26,6 +25,7 @@ import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/f
 import { nextAttempt, readUnfinished, type Unfinished } from '../session/resume/resumed-run.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
+import { checkDetachable } from '../session/unrun-commands.ts'
 import { withKillLogs } from '../session/with-kill-logs.ts'
 import { tellNotices } from '../terminal/notices.ts'
 import { say } from '../terminal/say.ts'
@@ -114,8 +114,9 @@ async function withLogsBeside(end: SessionEnd): Promise<SessionEnd> {
 async function readTask(file: string, command: Options<'submit'>): Promise<Task> {
   await checkAnswering(file)
   const read = await readPlanFile(file, skippedTypes(command), command.cleanupRun, command.set)
+  if (command.cleanupRun === null) checkAgentsAgree(command, read)
   const plan = await withFactsFromResults(read, file, command)
-  checkDetach(plan, command)
+  if (command.detach) checkDetachable(plan)
   if (plan.needsNames === true) {
     const advice = 'give each one an id in distributed.agents, or start the plan with "paceline run"'
     throw usageError(`The agents of this plan take turns, so it needs their names: ${advice}`)
@@ -130,13 +131,9 @@ async function readTask(file: string, command: Options<'submit'>): Promise<Task>
   return { plan, agents: command.agents, attachedTo: null, noted: { note: { origin } } }
 }
 
-function checkDetach(plan: Plan, { detach }: Options<'submit'>): void {
-  if (detach) refuseOwnCommands(plan, ['before', 'during'])
-}
-
 async function resumedTask(mesh: Mesh, unfinished: Unfinished, command: Options<'submit'>): Promise<Task> {
   const { agents } = unfinished.summary
-  checkDetach(unfinished.plan, command)
+  if (command.detach) checkDetachable(unfinished.plan)
   tellUnknown(unfinished, await checkNodes(mesh, unfinished))
 
   const { plan, ...noted } = nextAttempt(unfinished)

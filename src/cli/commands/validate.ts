@@ -11,6 +11,7 @@ import {
   withAgents,
 } from '../../plan/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
+import { checkAgentsAgree } from '../arguments/contradictions.ts'
 import { checkAnswering } from '../session/mounts.ts'
 import { printJson } from '../terminal/json.ts'
 import { wrapToStream } from '../terminal/say.ts'
@@ -22,6 +23,7 @@ import { wrapToStream } from '../terminal/say.ts'
 export async function validatePlan(command: Options<'validate'>): Promise<number> {
   await checkAnswering(command.plan)
   const read = await readPlanFile(command.plan, skippedTypes(command), null, command.set)
+  checkAgentsAgree(command, read)
   const names = localPeerNames(read, command.agents)
   const plan = withAgents(read, names)
   const description = describePlan(plan, command.agents ?? names.length, ownAbout().memoryBytes, native() !== null)

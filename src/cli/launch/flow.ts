@@ -7,6 +7,7 @@ import { readKillLogs } from '../session/kill-logs.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
 import { newAftermath } from '../session/session-end.ts'
 import type { StopSignals } from '../session/signals.ts'
+import { checkCommandsHaveAgents } from '../session/unrun-commands.ts'
 import { withKillLogs } from '../session/with-kill-logs.ts'
 import type { Leaving } from './leave.ts'
 import { leaveAndTell, sayAftermath } from './leave-and-tell.ts'
@@ -123,6 +124,8 @@ async function follow(
   caller: Caller,
   known: { started: Answer },
 ): Promise<SessionEnd> {
+  checkCommandsHaveAgents(peers.plan ?? plan, peers.names)
+
   const failed = new Promise<never>((_, reject) => {
     peers.failure.catch((error: unknown) => known.started !== 'yes' && reject(error))
   })

@@ -16,6 +16,7 @@ import { usageError } from '../../shared/errors.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { shellWord } from '../../shared/width.ts'
 import { type Options, PORT_DEFAULT } from '../arguments/command-table.ts'
+import { checkAgentsAgree } from '../arguments/contradictions.ts'
 import { hasLauncher, isSlurmTask, runsHere } from '../arguments/where.ts'
 import { type Launch, tellEnd } from '../session/ending.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
@@ -61,6 +62,7 @@ export async function launch(
     own === null
       ? await readPlanFile(command.plan, skipped, null, command.set)
       : await planOfText(own, line === undefined ? command.plan : NO_FILE, skipped, null, command.set)
+  if (command.cleanupRun === null) checkAgentsAgree(command, read)
   // `paceline load` has shown the notes already, with the keys as they were typed.
   const shown = line === undefined ? read : { ...read, notices: [] }
   const plan = await withFactsFromResults(shown, command.plan, { ...command, isHere: runsHere(command) })

@@ -3,11 +3,11 @@
 import { randomBytes } from 'node:crypto'
 import { PacelineError, withLines } from '../../shared/errors.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { refuseOwnCommands, warnOfOwnCommands } from '../session/detach.ts'
 import type { Launch } from '../session/ending.ts'
 import { checkOut } from '../session/mounts.ts'
 import { QUIT_BY_HAND, type SessionEnd } from '../session/session.ts'
 import { watchSignals } from '../session/signals.ts'
+import { checkDetachable } from '../session/unrun-commands.ts'
 import { type PeerSet, runOnPeers } from './flow.ts'
 import type { Launcher, LauncherMaker, NewRun, Site } from './remote/launcher.ts'
 import { loadOpenRuns, type RunState } from './remote/run-state.ts'
@@ -79,10 +79,7 @@ export async function runWithLauncher(
   { plan, inputs, tell, announcement, line, noted }: Launch,
   ownFolders: readonly string[],
 ): Promise<number> {
-  if (command.detach) {
-    refuseOwnCommands(plan, ['before'])
-    warnOfOwnCommands(plan)
-  }
+  if (command.detach) checkDetachable(plan)
 
   const { idPrefix, peersFor } = chosenBy(command) ?? LAUNCHERS.local
   const runId = command.cleanupRun ?? command.runId ?? `${idPrefix}-${randomBytes(4).toString('hex')}`

@@ -5,7 +5,7 @@ import { localPeerNames, NO_FILE, type Plan, PlanError, planOfText, withAgents }
 import { usageError } from '../../../shared/errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import { changesNothing, type LoadLine, opsIn, type Site } from './line.ts'
-import { notesOnOverrides } from './overrides.ts'
+import { checkNoOverrides } from './overrides.ts'
 import { settingsOf } from './settings.ts'
 import type { TranslatedStage } from './stages.ts'
 import { planOfLine } from './translate.ts'
@@ -20,8 +20,8 @@ export async function checkedPlan(line: LoadLine, site: Site, stages: readonly T
     const plan = await planOfText(text, NO_FILE, line.noCleanup ? ['cleanup'] : [], null, settingsOf(line, stages))
     const names = localPeerNames(plan, site.agents)
     checkPlaces(withAgents(plan, names), names, line, site)
-    const ofPlan = plan.notices.map(({ message }) => asTyped(message))
-    const notes = new Set([...notesOnOverrides(line, stages, text), ...ofPlan])
+    checkNoOverrides(line, stages, text)
+    const notes = new Set(plan.notices.map(({ message }) => asTyped(message)))
     return { ...plan, notices: [...notes].map((message) => ({ message })) }
   } catch (error) {
     if (!(error instanceof PlanError)) throw error

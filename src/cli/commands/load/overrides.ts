@@ -1,42 +1,39 @@
-/** Finds the flags of a line that its `--set` overrides. Pure. */
+/** Refuses a line whose `--set` changes what one of its flags says. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { valueAt } from '../../../plan/language/plain-values.ts'
 import { isRecord, type Path } from '../../../plan/language/schema-walk.ts'
 import { YamlText } from '../../../plan/language/yaml.ts'
 import { readSettings, withSettings } from '../../../plan/set/settings.ts'
-import { printable } from '../../../shared/width.ts'
+import { contradiction } from '../../arguments/contradictions.ts'
 import { load } from '../../arguments/load-command.ts'
 import { isGiven, type LoadLine } from './line.ts'
 import { settingsOf } from './settings.ts'
 import type { TranslatedStage } from './stages.ts'
 
 /**
- * Returns a note for each flag of the line whose value a `--set` changes, such as `--verify --set verify=false`. It compares the plan's
+ * Throws a usage error if a `--set` changes the value of a flag of the line, as in `--verify --set verify=false`. It compares the plan's
  * values before and after each setting, so it finds every spelling of a key. `text`: the plan without its settings, which must be valid.
  */
-export function notesOnOverrides(line: LoadLine, stages: readonly TranslatedStage[], text: string): string[] {
-  if (line.set.length === 0) return []
+export function checkNoOverrides(line: LoadLine, stages: readonly TranslatedStage[], text: string): void {
+  if (line.set.length === 0) return
 
   const given = load.flags.filter((flag) => isGiven(flag, line))
-  const notes: string[] = []
   let plan: unknown = new YamlText(text).value
 
   for (const word of line.set) {
     const before = plan
     plan = withSettings(before, readSettings(before, settingsOf(line, stages, [word])))
 
-    const key = printable(word.slice(0, word.indexOf('=')).trim())
+    const key = word.slice(0, word.indexOf('=')).trim()
     for (const { name, planKeys = [], overridableKeys = [] } of given) {
       const keys = [...planKeys.map((one) => one.key), ...overridableKeys]
       const paths = keys.flatMap((one) => pathsOfKey(one, stages))
       if (paths.every((path) => isDeepStrictEqual(plainValueAt(before, path), plainValueAt(plan, path)))) continue
 
-      const where = /^stages\.(?!\*)/.test(key) ? ' in that stage' : ''
-      notes.push(`--set ${key} overrides --${name}${where}`)
+      throw contradiction(key, name)
     }
   }
-  return notes
 }
 
 /** The places at which a key can stand for a flag. The lanes and times of a prepare aren't among them, but its objects are. */

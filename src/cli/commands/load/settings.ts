@@ -8,7 +8,7 @@ import { load } from '../../arguments/load-command.ts'
 import type { LoadOp } from '../../arguments/load-values.ts'
 import { ENTRY_KEYS } from '../../arguments/set-keys.ts'
 import type { Keys } from '../own-plan.ts'
-import { isGiven, type LoadLine, makes, opsIn, plainSetting, removes, valueSet } from './line.ts'
+import { type LoadLine, makes, opsIn, plainSetting, removes, valueSet } from './line.ts'
 import type { TranslatedStage } from './stages.ts'
 
 /** The keys that the operands stand for. The keys of the flags are `planKeys` in their rows. */
@@ -107,7 +107,7 @@ function checkSetting(key: string, word: string, line: LoadLine): void {
 
   // No flag says that hosts share a device which has no ID to prove it.
   const saysShared = key === 'distributed.shared_filesystem' && /=\s*true\s*$/.test(word) && !notShared
-  const conflict = saysShared ? null : conflictOf(key, line)
+  const conflict = saysShared ? null : conflictOf(key)
   if (conflict !== null) refuse(conflict)
   if (key === 'path' && !existing) refuse('needs --existing, whose objects it chooses')
   if (data !== null && CHANGES_DATA.test(key)) refuse('it could spoil the data set for later lines. Leave out --data')
@@ -115,13 +115,12 @@ function checkSetting(key: string, word: string, line: LoadLine): void {
 }
 
 /** Says why `--set` can't change a key that an operand or a flag stands for. Null if it can. */
-function conflictOf(key: string, line: LoadLine): string | null {
+function conflictOf(key: string): string | null {
   if (OPERAND_KEYS.has(key)) return `in paceline load, use ${OPERAND_KEYS.get(key)}`
 
   for (const flag of load.flags) {
     const planKey = flag.planKeys?.find((one) => one.key === key)
-    if (planKey === undefined) continue
-    if (planKey.isSettable) return isGiven(flag, line) ? `it would replace --${flag.name}. Leave one out` : null
+    if (planKey === undefined || planKey.isSettable) continue
 
     const second = planKey.with === undefined ? '' : ` with --${flagName(planKey.with)}`
     return `in paceline load, use --${flag.name}${second}`

@@ -24,6 +24,7 @@ import { checkAllowedMounts } from '../../session/mounts.ts'
 import { removeHere } from '../../session/own-folders.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { newAftermath } from '../../session/session-end.ts'
+import { checkCommandsHaveAgents } from '../../session/unrun-commands.ts'
 import { showSpinner } from '../../terminal/mod.ts'
 import { tellDevices, tellImpliedClouds, tellNotices, tellWorkingFolder } from '../../terminal/notices.ts'
 import { canRedraw, say } from '../../terminal/say.ts'
@@ -47,6 +48,7 @@ export async function localPeersFor(given: LocalRun): Promise<PeerSet> {
   const names = namesFor(given)
   const plan = withAgents(given.plan, names)
   const run = { ...given, plan }
+  checkCommandsHaveAgents(plan, names)
   const onKills = checkKills(command, plan, names)
   if (command.envFile !== null) await setEnvironment(command.envFile)
   const peers = localPeerSet(run, await readSecret(command.secretFile))
