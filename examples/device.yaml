@@ -1,6 +1,6 @@
 # Purpose: find out how fast a raw device is. This DESTROYS the data in its first 16 GiB.
 # Prerequisites: root, and a device that nothing uses; put its name into the target and the command.
-# Command: paceline run examples/device.yaml --agents 1 --allow /dev/disk/by-id/DEVICE
+# Command: paceline run examples/device.yaml --allow /dev/disk/by-id/DEVICE
 # Look for: the throughput of the sequential stages, and the knee of each curve: deeper queues mostly add latency.
 
 target: /dev/disk/by-id/DEVICE

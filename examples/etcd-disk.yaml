@@ -1,6 +1,6 @@
 # Purpose: find out whether a disk is fast enough for etcd, which waits for the disk at every write.
 # Prerequisites: a folder on that disk; put it into the target.
-# Command: paceline run examples/etcd-disk.yaml --agents 1
+# Command: paceline run examples/etcd-disk.yaml
 # Look for: the expectation at the end. If the disk is too slow, the command ends with exit code 7.
 
 target: file:///tmp/paceline/etcd-disk/

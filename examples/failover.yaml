@@ -1,6 +1,6 @@
 # Purpose: a failover test on one machine. The storage goes away for three seconds under load; did it keep what it acknowledged?
 # Prerequisites: none. For real storage, change the target, and let the command stop a server.
-# Command: paceline run examples/failover.yaml
+# Command: paceline run examples/failover.yaml --agents 3
 # Look for: "acknowledged writes: none lost, none corrupt, no stale read", and a pause of 3 s from second 4.
 
 name: Failover

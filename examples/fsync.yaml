@@ -1,6 +1,6 @@
 # Purpose: does this disk honour fsync? Cut the power of its host during the load, and check all that fsync had acknowledged.
 # Prerequisites: none to try it. For a real test, change the target, raise the duration, and run it from another machine with --hosts HOST.
-# Command: paceline run examples/fsync.yaml --agents 1; after the power cut, paceline verify results/RUN --hosts HOST
+# Command: paceline run examples/fsync.yaml; after the power cut, paceline verify results/RUN --hosts HOST
 # Look for: "acknowledged writes: none lost, none corrupt". With sync: false, the same cut must end with DATA LOST and exit code 8.
 
 name: fsync

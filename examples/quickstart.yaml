@@ -1,6 +1,6 @@
 # Purpose: run five stages in step: validate, create 200 small files per agent, read them, run a mixed load, clean up.
 # Prerequisites: none; works in /tmp, which nodes may use by default. If /tmp isn't on a disk, `run` uses /var/tmp.
-# Command: npm start     (or: paceline run examples/quickstart.yaml)
+# Command: npm start     (or: paceline run examples/quickstart.yaml --agents 3)
 # Look for: npm start adds --kill leader@mixed. Another agent takes over, and the totals still have the work of all three.
 
 target: direct:///tmp/paceline/quickstart/

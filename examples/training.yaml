@@ -1,6 +1,6 @@
 # Purpose: find out whether the storage keeps accelerators busy while they train a model.
 # Prerequisites: 100 MiB of free space. To find how many it can feed, use more samples and "steps: { accelerators: auto }".
-# Command: paceline run examples/training.yaml
+# Command: paceline run examples/training.yaml --agents 3
 # Look for: "accelerators busy", and the share of the data that came from the disk.
 
 target: file:///tmp/paceline/ai/

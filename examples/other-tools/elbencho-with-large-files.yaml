@@ -1,5 +1,5 @@
 # The job "elbencho with large files" in docs/guide/other-tools.md, as a plan. Put your own folder into it.
-# Command: paceline run examples/other-tools/elbencho-with-large-files.yaml --agents 1
+# Command: paceline run examples/other-tools/elbencho-with-large-files.yaml
 
 target: /mnt/bench
 concurrency: 4 # -t

@@ -1,5 +1,5 @@
 # The job "mdtest with folders and files" in docs/guide/other-tools.md, as a plan. Put your own folder into it.
-# Command: paceline run examples/other-tools/mdtest-with-folders-and-files.yaml --agents 1
+# Command: paceline run examples/other-tools/mdtest-with-folders-and-files.yaml
 
 target: file:///mnt/bench/
 concurrency: 4 # ranks on each host

@@ -1,5 +1,5 @@
 # The job "warp mixed" in docs/guide/other-tools.md, as a plan. Put your own bucket into it.
-# Command: paceline run examples/other-tools/warp-mixed.yaml --agents 1 --endpoint http://127.0.0.1:9000
+# Command: paceline run examples/other-tools/warp-mixed.yaml --endpoint http://127.0.0.1:9000
 
 target: s3://bench/mixed/
 create_bucket: true
