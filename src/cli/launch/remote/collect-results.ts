@@ -3,6 +3,7 @@
 import { mkdtemp, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { isDecided } from '../../../agent/control/follow.ts'
+import { witnessesOf } from '../../../agent/editions/witnesses.ts'
 import { agentFolder, newFolder, readDecisions } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
@@ -105,9 +106,32 @@ async function fetchInto(dir: string, most: Most, written: readonly Written[]): 
     if (alone === 0) await fetchFiles(at, [reports], placeIn(dir, at))
     else if (at !== most.at || most.known !== null) await fetchFiles(at, [reports, 'results/*/decisions.jsonl'], apart)
   }
-  // After a failure the caller removes the folder, so no fetch may still write into it.
+  await fetchEach(written, fetchOwn)
+  await fetchFromWitnesses(dir, most, written)
+}
+
+/** Fetches the last work of the agents whose hosts are gone. In a large plan only a few peers have it, and `most` may be none of them. */
+async function fetchFromWitnesses(dir: string, most: Most, written: readonly Written[]): Promise<void> {
+  const [start] = await readDecisions(dir).catch(() => [])
+  const roster = start?.members ?? []
+  const present = new Map(written.map((one) => [one.at.name, one]))
+  const gone = roster.filter((name) => !present.has(name))
+
+  await fetchEach(gone, async (agent) => {
+    const isFetched = most.known === null && witnessesOf(agent, roster, () => true).includes(most.at.name)
+    if (isFetched) return
+
+    const witnesses = witnessesOf(agent, roster, (name) => present.get(name)?.alone === 0)
+    for (const { at } of witnesses.flatMap((name) => present.get(name) ?? [])) {
+      await fetchFiles(at, [`results/*/${agentFolder(agent)}/[0-9]*`], placeIn(dir, at))
+    }
+  })
+}
+
+/** Waits for all fetches even if one fails: the caller then removes the folder, so none may still write into it. */
+async function fetchEach<T>(items: readonly T[], fetch: (item: T) => Promise<void>): Promise<void> {
   const inTurn = fewAtOnce(FETCHES_AT_ONCE)
-  const fetches = await Promise.allSettled(written.map((one) => inTurn(() => fetchOwn(one))))
+  const fetches = await Promise.allSettled(items.map((item) => inTurn(() => fetch(item))))
   for (const fetched of fetches) if (fetched.status === 'rejected') throw fetched.reason
 }
 
