@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib'
 
-/** The oldest first. Their result formats are 1, 2, 2, 2, 3, 4, 5, 6, 7, 8, 9 and 10. */
+/** The oldest first. Their result formats are 1, 2, 2, 2, 3, 4, 5, 6, 7, 8, 9, 10 and 11. */
 export const RELEASES = [
   '13608b9',
   'a088e70',
@@ -18,6 +18,7 @@ export const RELEASES = [
   '078be1d3',
   '5405b20a',
   '0efdf968',
+  'c35a97ac',
 ] as const
 
 export type Release = (typeof RELEASES)[number]

@@ -365,6 +365,18 @@ const SCENARIOS: readonly Scenario[] = [
     since: '0efdf968',
     plan: planOf([FILL, load('read', { duration: '2s' })], { perf_log: { interval: '200ms' } }),
   },
+  {
+    name: 'neighbour',
+    since: 'c35a97ac',
+    command: ['load', DATA, 'get', '--size=16k', '--count=12', '--io-rate=30', '--duration=2s'],
+    flags: ['--beside', 'put --io-rate 10', '--before-each', 'true'],
+  },
+  {
+    // That release read 4k as 4,000 bytes.
+    name: 'short-sizes',
+    since: 'c35a97ac',
+    plan: planOf([FILL, load('put', { workload: [{ ...PUT, size: '4k' }] }), CLEAN]),
+  },
 ]
 
 export function scenariosOf(release: Release): Scenario[] {
