@@ -63,20 +63,23 @@ it.skipIf(spawnSync('fio', ['--version']).status !== 0)('deletes the files of th
   expect(readdirSync(data)).toEqual(before)
 })
 
-it.skipIf(spawnSync('fio', ['--version']).status !== 0)("keeps a new file with the name of one of fio's", async () => {
-  await using runs = await Runs.create()
-  const data = path.join(runs.cluster.folder, 'data')
-  const job = JSON.stringify(`[new]\ndirectory=${data}\nsize=64k\n`)
-  const run = runs.start(planOf([`{ type: fio, job: ${job} }`, FAIL, CLEAN], `file://${data}/`))
-  await run.ended
+it.skipIf(spawnSync('fio', ['--version']).status !== 0).each(['a new file', 'a file that is written in place'])(
+  "keeps %s with the name and the size of one of fio's",
+  async (kind) => {
+    await using runs = await Runs.create()
+    const data = path.join(runs.cluster.folder, 'data')
+    const job = JSON.stringify(`[new]\ndirectory=${data}\nsize=64k\n`)
+    const run = runs.start(planOf([`{ type: fio, job: ${job} }`, FAIL, CLEAN], `file://${data}/`))
+    await run.ended
 
-  const [name = ''] = readdirSync(data).filter((one) => one.includes('new'))
-  rmSync(path.join(data, name))
-  writeFileSync(path.join(data, name), 'theirs')
+    const [name = ''] = readdirSync(data).filter((one) => one.includes('new'))
+    if (kind === 'a new file') rmSync(path.join(data, name))
+    writeFileSync(path.join(data, name), Buffer.alloc(65_536, 'theirs'))
 
-  await paste(runs, run, '--cleanup-run', 1)
-  expect(readdirSync(data)).toEqual([name])
-})
+    await paste(runs, run, '--cleanup-run', 1)
+    expect(readdirSync(data)).toEqual([name])
+  },
+)
 
 it.skipIf(process.getuid?.() !== 0)('deletes nothing on another volume, unless the user insists', async () => {
   await using runs = await Runs.create()

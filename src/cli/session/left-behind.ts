@@ -12,7 +12,8 @@ import { PacelineError, usageError } from '../../shared/errors.ts'
 import { sum } from '../../shared/numbers.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { shellWord } from '../../shared/width.ts'
-import { newFilesTopic } from '../../work/kinds/fio/topic.ts'
+import { endsByFolder } from '../../work/kinds/fio/ends.ts'
+import { fileEndsTopic, newFilesTopic } from '../../work/kinds/fio/topic.ts'
 import type { LeftBehind } from '../../work/kinds/table.ts'
 import { OUT_DEFAULT } from '../arguments/common-flags.ts'
 import { say } from '../terminal/say.ts'
@@ -168,11 +169,12 @@ async function namesOf({ plan: { stages }, summary, start }: EarlierRun, dir: st
   // Without an agreed end, the agents may have come further than the folder knows.
   const begun = summary.status === 'aborted' && !summary.unilateral ? stages.slice(0, summary.stages.length) : stages
   const folders = begun.flatMap((stage) => foldersOf(stage, { summary, planId: start.id }))
-  return { folders, files: await filesOfFio(dir, summary) }
+  return { folders, ...(await filesOfFio(dir, summary)) }
 }
 
-async function filesOfFio(dir: string, { stages }: RunSummary): Promise<LeftBehind['files']> {
-  const notes = (await readHeard(dir)).statesOf(newFilesTopic).filter(({ groups }) => groups.length > 0)
+async function filesOfFio(dir: string, { stages }: RunSummary): Promise<Pick<LeftBehind, 'files' | 'fileEnds'>> {
+  const heard = await readHeard(dir)
+  const notes = heard.statesOf(newFilesTopic).filter(({ groups }) => groups.length > 0)
   const cut = notes.find(({ isCut }) => isCut)
   if (cut !== undefined)
     say(
@@ -189,10 +191,12 @@ async function filesOfFio(dir: string, { stages }: RunSummary): Promise<LeftBehi
   })
 
   // Agents may share a file, and each may have created it again.
-  return [...Map.groupBy(all, ({ identity }) => identity).values()].flatMap((groups) => {
+  const files = [...Map.groupBy(all, ({ identity }) => identity).values()].flatMap((groups) => {
     const madeBefore = Math.max(...groups.map((group) => group.madeBefore))
     return groups.map((group) => ({ ...group, madeBefore }))
   })
+  const fileEnds = [...endsByFolder(heard.statesOf(fileEndsTopic))].map(([folder, end]) => ({ folder, end }))
+  return files.length === 0 ? { files } : { files, fileEnds }
 }
 
 async function lastChangeIn(dir: string): Promise<number> {

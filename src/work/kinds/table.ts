@@ -7,6 +7,7 @@ import { acceleratorsResult, type PacedWork } from './accelerators/data.ts'
 import { type CheckpointWork, checkpointCauses, checkpointResult } from './checkpoint/data.ts'
 import { type ConsistencyWork, consistencyResult } from './consistency/data.ts'
 import { type FioWork, fioCauses, fioResult, groupSchema } from './fio/data.ts'
+import { endSchema } from './fio/ends.ts'
 import { type IntegrityWork, integrityCauses, integrityResult } from './integrity/data.ts'
 import { type KvCacheWork, kvCacheCauses, kvCacheFolders, kvCacheResult } from './kv-cache/data.ts'
 
@@ -50,6 +51,8 @@ export const leftBehindSchema = z.object({
   folders: z.array(z.string().regex(/^(integrity|consistency)-[0-9a-f]{12}\/$/)),
   /** Those of fio. `madeBefore`: wall clock, ms. */
   files: z.array(groupSchema.extend({ agent: text(256), madeBefore: z.number() })),
+  /** How fio has left its files in each folder. A folder in which it was killed has no entry. */
+  fileEnds: z.array(z.object({ folder: z.string(), end: endSchema })).exactOptional(),
   /** Where each agent had its folders. Missing if no result folder says so. */
   mounts: z.array(z.object({ agent: z.string(), host: z.string(), all: z.array(mountSchema) })).exactOptional(),
   /** The run's ID, as the user has typed it. */

@@ -7,7 +7,7 @@ import { handoverTopic } from '../channel/handover.ts'
 import { mountsTopic } from '../channel/mounts.ts'
 import type { Post, Topic } from '../channel/topic.ts'
 import { brokenTopic, roundsTopic } from './consistency/topic.ts'
-import { newFilesTopic } from './fio/topic.ts'
+import { fileEndsTopic, newFilesTopic } from './fio/topic.ts'
 import { auditTopic } from './integrity/audit-topic.ts'
 import { secondReadsTopic } from './integrity/second-reads-topic.ts'
 import { checkedTopic, ledgerTopic } from './integrity/topic.ts'
@@ -24,12 +24,14 @@ export const TOPICS: readonly Topic[] = [
   commandsTopic,
   mountsTopic,
   newFilesTopic,
+  fileEndsTopic,
 ]
 
 /** The states that an agent gets when it comes back. Ledgers come last: if an answer is cut short, a run must not lack its evidence. */
 export const HANDED_OVER: readonly Topic[] = [
   mountsTopic,
   newFilesTopic,
+  fileEndsTopic,
   brokenTopic,
   checkedTopic,
   auditTopic,

@@ -1,6 +1,16 @@
 /** Whatever the kind of stage, a user's own plan needs --allow to destroy what it doesn't own, and only for that. */
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  symlinkSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { AgentRuntime } from '../../../src/agent/agent-runtime.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
@@ -9,7 +19,7 @@ import { laneTag } from '../../../src/work/objects/collections.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { tempFolder } from '../../io/helpers.ts'
 import { hasFio } from '../../io/kinds/fio/fio-program.ts'
-import { startStorage } from '../../io/stores/s3-servers.ts'
+import { setEnvironment, startStorage } from '../../io/stores/s3-servers.ts'
 
 let folder: string
 let target: string
@@ -20,6 +30,7 @@ beforeEach(() => {
   target = `file://${folder}/data/`
   precious = `${folder}/data/notes.txt`
   writeFileSync(precious, 'precious')
+  setEnvironment({ XDG_CACHE_HOME: `${folder}/cache` })
 })
 
 const validation = { type: 'validation' }
@@ -247,6 +258,7 @@ describe.runIf(hasFio)('a fio job', () => {
   it.each([
     ['filename=FILE rw=write size=4k', 'overwrites'],
     ['filename=FILE rw=randwrite bs=1', 'overwrites'],
+    ['filename=FILE rw=write bs=1 size=8', 'overwrites'],
     ['filename_format=FILE rw=write size=4k', 'overwrites'],
     ['filename=FILE rw=read bs=1 unlink=1', 'deletes'],
     ['filename=FILE ioengine=filedelete bs=1', 'deletes'],
@@ -267,6 +279,23 @@ describe.runIf(hasFio)('a fio job', () => {
     const own = `filename=${folder}/data/own rw=write`
     const stages = [validation, job(`${own} size=8k`), job(`${own} size=4k`)]
     for (const _ of [1, 2]) expect(await run(stages)).toMatchObject(OK)
+  })
+
+  it.each([
+    ['size', (file: string) => truncateSync(file, 100)],
+    ['time', (file: string) => utimesSync(file, 1e9, 1e9)],
+  ])("loses a file whose %s has changed since the run's end", async (_, change) => {
+    const stages = [validation, job(`filename=${folder}/data/own rw=write size=4k`)]
+    expect(await run(stages)).toMatchObject(OK)
+    change(`${folder}/data/own`)
+    expectRefusal(await run(stages), 'overwrites')
+  })
+
+  it('leaves a file that has changed since fio ended to the user, and cleans up the others', async () => {
+    const replace = { type: 'custom', command: 'cp', args: [precious, `${folder}/data/a.0.1`] }
+    const stages = [job(`directory=${folder}/data rw=write size=8k nrfiles=2`), replace, { type: 'cleanup' }]
+    expect(await run(stages)).toMatchObject([{ reason: expect.stringContaining('a.0.1 has changed since fio ended') }])
+    expect(readdirSync(`${folder}/data`).sort()).toEqual(['a.0.1', 'notes.txt'])
   })
 })
 

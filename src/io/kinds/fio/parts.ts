@@ -1,13 +1,13 @@
 /** The two stages of a fio job: all hosts create their files and stop at the gate, then start together. */
 
 import { randomUUID } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, type Stats, statSync } from 'node:fs'
 import path from 'node:path'
-import { IoError } from '../../../shared/io-errors.ts'
+import { IoError, orElse } from '../../../shared/io-errors.ts'
 import { asFolder } from '../../../shared/uri.ts'
 import type { NewFiles } from '../../../work/kinds/fio/data.ts'
 import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
-import { isReported, optionOf } from '../../../work/kinds/fio/job-file.ts'
+import { isReported, optionOf, writes } from '../../../work/kinds/fio/job-file.ts'
 import { newFilesTopic } from '../../../work/kinds/fio/topic.ts'
 import { patienceOf } from '../../../work/progress.ts'
 import { causeOf } from '../../../work/results/causes.ts'
@@ -17,14 +17,19 @@ import type { Channel } from '../../engine/channel/channel.ts'
 import type { HostMeter } from '../../engine/meters/host.ts'
 import type { LogFile, PlanRuntime } from '../../engine/plan/runtime.ts'
 import type { PlanDevices } from '../../engine/targets/plan-devices.ts'
+import { PATIENCE_MS, waitBriefly } from '../../engine/targets/signed-files.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
+import { creationTimeOf } from '../../system/creation-time.ts'
 import type { Lease } from '../../system/lease.ts'
 import { placeJob } from './check-job.ts'
 import { holdDevicesOf } from './devices.ts'
+import { FileEnds } from './file-ends.ts'
 import { checkWritable, describeFolder, workingFolder } from './folder.ts'
 import { JobClock, withDelayLeft } from './job-clock.ts'
+import { isKeptFile, keepFiles } from './kept-files.ts'
 import { deliverLogs, withOwnLogs } from './logs.ts'
+import { isNamedByFio } from './losses.ts'
 import { DelayedMeters, FioMeter, type MeteredJob, reasonIn, type StartMeters } from './meter.ts'
 import { describeNewFiles, filesIn, reachedFiles, withNewest } from './new-files.ts'
 import { namesDevice, type PlacedJob } from './paths.ts'
@@ -47,6 +52,11 @@ export class FioStages {
   /** Files that didn't exist before fio created them. */
   readonly #made = new Set<string>()
   readonly #madeFolders = new Set<string>()
+  /** Files that the user has named, and that fio has created in this run or an earlier one. */
+  readonly #named = new Set<string>()
+  readonly #ends: FileEnds
+  /** When the plan began here; wall clock, ms. */
+  readonly #since = Date.now()
   readonly #clock = new JobClock()
   #atGate: FioRun | null = null
   /** The last job that has passed the gate. */
@@ -64,6 +74,7 @@ export class FioStages {
     this.#logFile = logFile
     this.#lease = lease
     this.#channel = channel
+    this.#ends = new FileEnds(channel)
     this.#devices = devices
     this.#containment = containment
   }
@@ -71,6 +82,37 @@ export class FioStages {
   /** Files that fio has created in this plan, also for the former processes of this agent. */
   madeBy(agent: string): string[] {
     return [...this.#made, ...this.#leftBy([agent]).flatMap((group) => reachedFiles(group, this.#containment))]
+  }
+
+  /** Tells whether an earlier run has left this file, or another agent of this one has created it. */
+  isRecorded(file: string, stats: Stats): boolean {
+    // The other agent's note may still be on its way. A file system that doesn't know the time says 0.
+    const createdAt = creationTimeOf(stats)
+    if ((createdAt > this.#since && createdAt <= Date.now()) || isKeptFile(file, stats)) return true
+
+    const groups = this.#channel.snapshot(newFilesTopic).flatMap((note) => note.groups)
+    return groups.some((group) => filesIn(group).includes(file) && reachedFiles(group, this.#containment).length > 0)
+  }
+
+  /** Notes which files a job may change before it starts, and which of those with a user's names are fio's. */
+  #beginRecord({ sections }: PlacedJob, { agent }: StageContext): void {
+    const isOwn = (file: string): boolean =>
+      this.#made.has(file) || orElse(() => this.isRecorded(file, statSync(file)), false)
+    const named = sections.filter((section) => !isNamedByFio(section)).flatMap(({ files }) => files)
+    for (const file of new Set(named)) if (isOwn(file)) this.#named.add(file)
+
+    const changed = sections.flatMap((section) =>
+      section.files.filter((file) => this.#made.has(file) || this.#named.has(file) || writes(section)),
+    )
+    this.#ends.begin(
+      [...new Set(changed)].filter((file) => !namesDevice(file)),
+      agent,
+    )
+  }
+
+  /** Records how fio has left its files. After a failure or an abort, the storage gets little time for that. */
+  recordEnd(isHealthy: boolean): Promise<void> {
+    return this.#ends.end(isHealthy ? this.#patience.silenceMs : PATIENCE_MS)
   }
 
   /** What other processes with these names have laid out. */
@@ -144,9 +186,10 @@ export class FioStages {
    * Takes over the files of a job that a former process has laid out, so that a cleanup deletes them. That process's result only counts the
    * files that it `created`, so they must be all.
    */
-  adopt({ sections }: PlacedJob, created: number): void {
+  adopt({ sections }: PlacedJob, created: number, { agent }: StageContext): void {
     const files = new Set(sections.flatMap((section) => section.files).filter((file) => !namesDevice(file)))
     const unknown = [...files].filter((file) => !this.#made.has(file))
+    this.#ends.adopt([...files], agent)
     if (created === unknown.length) for (const file of unknown) this.#made.add(file)
   }
 
@@ -159,7 +202,7 @@ export class FioStages {
   /** Starts fio, which creates the job's files. Ends when every thread of the job waits at the gate. */
   layOut(work: FioWork, context: StageContext, options: RunOptions): Promise<StageResult> {
     return runStage(options, async (startedAt) => {
-      await this.close()
+      await this.#stop()
       const placed = placeJob(work, context, this.#containment)
       const spentMs = this.#clock.layOut(work.group, options.startAt)
       const sections = placed.sections.map((section) => withDelayLeft(section, spentMs))
@@ -173,6 +216,7 @@ export class FioStages {
       const missing = [...files].filter((file) => !namesDevice(file) && !existsSync(file))
       for (const file of missing) this.#made.add(file)
       this.#tellNew(missing, context)
+      this.#beginRecord(job, context)
       // fio creates them for names with a slash.
       for (const folder of new Set(missing.map((file) => path.dirname(file)))) {
         for (let one = folder; !existsSync(one); one = path.dirname(one)) this.#madeFolders.add(one)
@@ -209,7 +253,7 @@ export class FioStages {
       if (this.#job === null || this.#atGate === null) return AbortSignal.any([])
       return await holdDevicesOf(this.#job, context, this.#devices)
     } catch (error) {
-      await this.close()
+      await this.#stop()
       throw error
     }
   }
@@ -304,7 +348,7 @@ export class FioStages {
 
   /** Deletes the files that fio created in this plan. */
   remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
-    const removal = new FileRemoval(this.#containment, this.#lease, this.watchOf(signal))
+    const removal = new FileRemoval(this.#containment, this.#lease, this.watchOf(signal), this.#ends.known)
     const folders = [...this.#made].map((file) => path.dirname(file))
     return removal.watched(folders, () => this.#removeWithInherited(removal, context))
   }
@@ -341,10 +385,17 @@ export class FioStages {
   }
 
   /** Ends a job that created its files but was never started, and waits for one that still writes its logs. */
-  async close(): Promise<void> {
+  async #stop(): Promise<void> {
     const run = this.#atGate
     this.#atGate = null
     await run?.stop()
     await this.#started?.stop()
+    await this.recordEnd(false)
+  }
+
+  /** Ends fio, and remembers the files that stay for the next run. */
+  async close(): Promise<void> {
+    await this.#stop()
+    if (this.#named.size > 0) await waitBriefly(keepFiles(this.#named, this.#ends.known))
   }
 }

@@ -5,6 +5,7 @@ import { rmdir, stat, unlink } from 'node:fs/promises'
 import path from 'node:path'
 import { codeOf, messageOf } from '../../../shared/io-errors.ts'
 import type { NewFiles } from '../../../work/kinds/fio/data.ts'
+import { type FilesEnd, hasChanged } from '../../../work/kinds/fio/ends.ts'
 import type { Removed } from '../../../work/results/result.ts'
 import type { Containment } from '../../../work/types.ts'
 import { type Permit, permitOf, untilPermitted } from '../../engine/targets/permit.ts'
@@ -19,10 +20,18 @@ export class FileRemoval {
   readonly #lease: Lease
   readonly #watch: Omit<FioWatch, 'uris'>
   readonly #permit: Permit
+  readonly #ends: ReadonlyMap<string, FilesEnd>
   #deleted = 0
   #looks = 0
 
-  constructor(containment: Containment, lease: Lease, watch: Omit<FioWatch, 'uris'>) {
+  /** `ends`: how fio has left its files, by folder. Those that have changed since stay. */
+  constructor(
+    containment: Containment,
+    lease: Lease,
+    watch: Omit<FioWatch, 'uris'>,
+    ends: ReadonlyMap<string, FilesEnd> = new Map(),
+  ) {
+    this.#ends = ends
     this.#containment = containment
     this.#lease = lease
     this.#watch = watch
@@ -73,6 +82,11 @@ export class FileRemoval {
       // Some file systems, such as NFS, only tell the last change.
       if ((creationTimeOf(stats) || stats.mtimeMs) > madeBefore) {
         failures.push(`${file} is newer than the run. Check whose it is before you delete it`)
+        continue
+      }
+      const end = this.#ends.get(path.dirname(file))
+      if (end !== undefined && stats.isFile() && hasChanged(stats, end)) {
+        failures.push(`${file} has changed since fio ended. Check whose it is before you delete it`)
         continue
       }
 

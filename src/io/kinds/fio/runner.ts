@@ -23,11 +23,16 @@ import { watchSections } from './touches.ts'
 import { placesOf, watchJob } from './watch-job.ts'
 
 export const fio: Runner<FioWork> = {
+  // This notes when the plan has begun.
+  ahead: async (_, runtime) => runtime.stateOf(FioStages),
   losses(work, context, runtime, isAhead) {
     if (work.phase !== 'layout') return []
-    for (const file of runtime.stateOf(FioStages).madeBy(context.agent)) runtime.harmless.add(file)
+    const jobs = runtime.stateOf(FioStages)
+    for (const file of jobs.madeBy(context.agent)) runtime.harmless.add(file)
     try {
-      return lossesOfJob(placeJob(work, context, runtime.containment), runtime.harmless)
+      return lossesOfJob(placeJob(work, context, runtime.containment), runtime.harmless, (file, stats) =>
+        jobs.isRecorded(file, stats),
+      )
     } catch (error) {
       // The check of jobs reports it, unless the stage is optional.
       if (isAhead) return []
@@ -46,7 +51,7 @@ export const fio: Runner<FioWork> = {
     const jobs = runtime.stateOf(FioStages)
     const own = ownResult()
     if (own !== null)
-      orElse(() => jobs.adopt(placeJob(work, context, runtime.containment), own.objects.created), undefined)
+      orElse(() => jobs.adopt(placeJob(work, context, runtime.containment), own.objects.created, context), undefined)
     // The former process had the consent for the files that the job writes. They are older than this one, but not foreign.
     const sections = own?.status === 'ok' ? orElse(() => placeJob(work, context, runtime.containment).sections, []) : []
     for (const file of sections.filter(writes).flatMap(({ files }) => files)) runtime.harmless.add(file)
@@ -114,7 +119,10 @@ export const fio: Runner<FioWork> = {
           context,
         )
         const result = withCauses(addTouches(lost.aborted ? failResult(ran, lost.reason) : ran), [warning])
-        return (await evidence?.finish(result)) ?? result
+        const complete = (await evidence?.finish(result)) ?? result
+        // Only now, so that no meter counts these looks at the files.
+        await jobs.recordEnd(complete.status === 'ok')
+        return complete
       },
     }
   },

@@ -1,9 +1,10 @@
-/** The message in which an agent says which files its fio job creates. */
+/** The messages in which an agent says which files its fio job creates, and how fio has left them. */
 
 import { z } from 'zod'
 import type { Topic } from '../../channel/topic.ts'
 import { type Data, text } from '../../results/result-values.ts'
 import { groupSchema, NOTE_CHARS_MAX } from './data.ts'
+import { endSchema } from './ends.ts'
 
 /** The agent sends the note again after a layout, with `newestAt`, and after its cleanup, without groups. */
 const noteSchema = z.object({
@@ -25,6 +26,26 @@ export const newFilesTopic: Topic<Data<typeof noteSchema>> = {
     keyOf: ({ agent, id }) => `${agent} ${id}`,
     serialOf: ({ groups, serial = 1 }) => (groups.length === 0 ? serial + 1 : serial),
     keptAs: 'fioFiles',
+    isRare: true,
+  },
+}
+
+/** Each process sends its note again before fio starts, and when fio has ended. */
+const endsSchema = z.object({
+  agent: text(256),
+  id: text(64),
+  serial: z.number().int(),
+  folders: z.array(z.object({ folder: text(NOTE_CHARS_MAX), end: endSchema.exactOptional() })).max(NOTE_CHARS_MAX),
+})
+
+export const fileEndsTopic: Topic<Data<typeof endsSchema>> = {
+  name: 'fioEnds',
+  schema: endsSchema,
+  authorOf: ({ agent }) => agent,
+  state: {
+    keyOf: ({ agent, id }) => `${agent} ${id}`,
+    serialOf: ({ serial }) => serial,
+    keptAs: 'fioEnds',
     isRare: true,
   },
 }
