@@ -4,6 +4,8 @@ import { VERDICTS, type Verdict } from '../../criteria/mod.ts'
 import { tenantsOf } from '../../plan/mod.ts'
 import { describeEnd, describeStop, describeUnconfirmed, endOf, type PlanEndText } from '../../report/mod.ts'
 import { EXIT_DATA_LOST, EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { plural } from '../../shared/format.ts'
+import { sum } from '../../shared/numbers.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import { printable } from '../../shared/width.ts'
 import { describeLeftovers, type SavePlan, type Started } from './leftovers.ts'
@@ -113,11 +115,20 @@ function endOfFolder({ unwritten, aftermath }: SessionEnd): PlanEndText | null {
 function describeData(end: SessionEnd, leftovers: readonly string[]): string[] {
   const left = [...(end.aftermath?.data ?? []), ...leftovers]
   const isGood = end.status === 'accepted' || (end.status === 'completed' && VERDICTS[verdictOfEnd(end)].exit === 0)
-  if (left.length > 0 || isGood || end.mayGoOn) return left
+  if (left.length > 0 || isGood || end.mayGoOn) return [...describeDeleted(end), ...left]
 
   if (end.hasWrittenNothing) return ['Nothing was written.']
   if (end.aftermath?.isRemoved || hasCleanedLast(end)) return ['The test data was removed.']
   return keepsData(end) ? ['The plan has no cleanup, so its test data stays.'] : []
+}
+
+/** The result of a run that only deletes. Results don't count the data of fio and integrity stages, so this doesn't speak of it. */
+function describeDeleted({ summary }: SessionEnd): string[] {
+  if (summary?.outline.removal === undefined) return []
+
+  const deletes = summary.stages.flatMap(({ ops }) => ops.filter(({ op }) => op === 'delete'))
+  const deleted = sum(deletes, ({ count }) => count)
+  return deleted === 0 ? [] : [`The cleanup has deleted ${plural(deleted, 'prepared or put object')}.`]
 }
 
 function keepsData({ summary, source }: SessionEnd): boolean {
