@@ -74,10 +74,10 @@ const killSchema = z.object({
 export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
 
 export const summarySchema = z.object({
-  format: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, FORMAT]).describe('format version of the result folder'),
+  format: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, FORMAT]).describe('format version of the result folder'),
   run: text.describe('run ID'),
   label: text.optional().describe('from `--label`'),
-  line: text.optional().describe('the `paceline load` command as it was typed, without secrets'),
+  line: text.optional().describe('the `paceline load` command as it was typed, without [private texts](sharing.md)'),
   plan: number.describe('1 for the first plan submitted under this run ID, and so on'),
   hash: text.describe('SHA-256 of `plan.yaml`'),
   status: z

@@ -47,7 +47,8 @@ function edit(source: YamlText, path: Path, wanted: unknown): void {
   else source.append(own.slice(0, -1), pair)
 }
 
-function yamlOf(value: unknown, style: ToStringOptions = {}): string {
+/** Returns the YAML for the values of a plan, without anchors and comments. */
+export function yamlOf(value: unknown, style: ToStringOptions = {}): string {
   // This schema has no null for an empty item of a list.
   const texts: unknown = JSON.parse(JSON.stringify(value), (_, item) => item ?? '')
   const document = new Document(texts, { schema: 'failsafe' })

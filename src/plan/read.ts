@@ -4,6 +4,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { decoderFor, readWithin } from '../shared/system/text-files.ts'
 import { isJobFile } from '../work/kinds/fio/job-file.ts'
 import { withChanges } from './changes.ts'
+import { lackingVariables, withInherited } from './inherited.ts'
 import type { StageType } from './kinds/mod.ts'
 import { PlanError } from './language/errors.ts'
 import { PlanSource, planBytesMax } from './language/source.ts'
@@ -13,7 +14,7 @@ import { readJobFiles } from './read-jobs.ts'
 import { checkEffects } from './set/check-effects.ts'
 import { checkOtherPlaces } from './set/other-places.ts'
 import { readSettings } from './set/settings.ts'
-import { planOfJob } from './stages/one-stage.ts'
+import { planOfJob, unsetError } from './stages/one-stage.ts'
 import type { Plan } from './types.ts'
 
 /** Names of standard input. We read the stream, as opening /dev/stdin fails if it is a socket. */
@@ -33,7 +34,13 @@ export async function readPlanFile(
 ): Promise<Plan> {
   const shown = shownName(file)
   const text = await readPlanText(file, shown)
-  if (!isJobFile(text)) return await planOfText(text, file, skipped, cleanupRun, set)
+  if (!isJobFile(text)) {
+    const plan = await planOfText(withInherited(text, process.env), file, skipped, cleanupRun, set)
+    // A cleanup runs no job.
+    const unset = plan.cleanupRun === undefined ? lackingVariables(plan.yaml) : []
+    if (unset.length > 0) throw unsetError(shown, unset)
+    return plan
+  }
 
   const options = set.flatMap((word) => (word.startsWith(OF_FIO) ? word.slice(OF_FIO.length) : []))
   const others = set.filter((word) => !word.startsWith(OF_FIO))

@@ -4,8 +4,8 @@ import { settingText } from './language/set-flag.ts'
 import type { Plan } from './types.ts'
 
 /**
- * Lists what a plan adds to all its requests to object storage, such as ["encryption=sse-kms", "headers.x-team=a"]. Possible secrets are
- * hidden.
+ * Lists what a plan adds to all its requests to object storage, such as ["encryption=sse-kms", "headers.x-team=..."]. Headers and tags
+ * have no values.
  */
 export function requestSettingsOf({ store = {} }: Plan): string[] {
   const single = {

@@ -3,7 +3,7 @@
 import { someOf } from '../barrier/mod.ts'
 import { LATENCY_METRICS, metricOf, PERCENTILE_METRICS, rowOf, trendInWords } from '../criteria/mod.ts'
 import { medianRate } from '../results/checks/hosts/rates.ts'
-import { withLoads } from '../results/folder/plan-outline.ts'
+import { shownPlan, withLoads } from '../results/folder/plan-outline.ts'
 import type { RunSummary, StageSummary } from '../results/mod.ts'
 import { formatDate, formatSeconds, listed, plural, withoutZeros } from '../shared/format.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
@@ -103,7 +103,7 @@ export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = fals
     ...(machines && { machines }),
     curves,
     latencies: LATENCY_METRICS.map(latencyColumnOf),
-    yaml: plan,
+    yaml: shownPlan(plan),
     ...(unconfirmed.length > 0 && { unconfirmed }),
     ...(summary.resumed !== undefined && { resumes: summary.resumed.length }),
     notes: [...notes, ...overview.facts.map((line) => `${line}.`)],

@@ -2,6 +2,7 @@
 
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
+import { withoutOldTexts } from '../results/folder/old-texts.ts'
 import { type RunSummary, readForReport, readRemains, writeWhole } from '../results/mod.ts'
 import type { Progress } from '../shared/progress.ts'
 import { ownVersion } from '../shared/system/version.ts'
@@ -22,7 +23,8 @@ export async function writeReport(dir: string, rebuilt?: RunSummary, progress?: 
     rebuilt?.damaged === undefined
       ? await readForReport(dir, undefined, { inspected: rebuilt, progress })
       : await readRemains(dir, rebuilt)
-  await writeWhole(path.join(dir, 'report.html'), reportPage(await withMachines(dir, folder), files))
+  const shown = await withMachines(dir, await withoutOldTexts(dir, folder))
+  await writeWhole(path.join(dir, 'report.html'), reportPage(shown, files))
 }
 
 /** Returns the report of a run as one self-contained HTML page. `files`: the names of the files beside the page, which it links to. */

@@ -66,6 +66,7 @@ export {
   unpackJournal,
 } from './folder/journal.ts'
 export { OBSERVATIONS_MAX, type Observation, observationSchema } from './folder/observed.ts'
+export { OWNER_ONLY, PLAN, planFileIn, SHOWN_PLAN } from './folder/plan-files.ts'
 export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
 export { type ResultFolder, readDecisions } from './folder/reader.ts'
 export {
@@ -81,6 +82,7 @@ export { type ServerBatch, serverBatchesIn } from './folder/servers/read-servers
 export { type ClockComparison, SERVERS_FILE, type ServerGap, type ServerRecord } from './folder/servers/records.ts'
 export { ServerFile } from './folder/servers/server-file.ts'
 export { ResultsSoFar } from './folder/so-far.ts'
+export { readWholePlan } from './folder/stored-plan.ts'
 export { holdsSyncs } from './folder/sync-hold.ts'
 export type * from './folder/types.ts'
 export { openResults } from './folder/writer.ts'

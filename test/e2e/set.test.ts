@@ -72,5 +72,5 @@ it('accept names the cure for a denied put, sends it with each request, and reco
   await cured.ended
   expect(lacking).toEqual([])
   expect(bucket.asked.put, cured.stdout + cured.stderr).toBeGreaterThan(3)
-  expect(cured.stdout).toContain('requests with encryption=sse-kms, headers.x-team=a')
+  expect(cured.stdout).toContain('requests with encryption=sse-kms, headers.x-team=...')
 })

@@ -64,6 +64,8 @@ function timingNow({ start, ended }: CommandsOfStage): { start: LoadStart; ended
  * reports their outcomes to its watchers, which tell the agents.
  */
 export class TimedCommands {
+  /** Gets a sentence for the terminal with the output of a failed command, if the results hide a part of it. */
+  onHiddenOutput: (text: string) => void = () => {}
   readonly #plan: Plan
   readonly #runId: string
   readonly #contact: Pick<Contact, 'isCurrent' | 'confirm'>
@@ -127,7 +129,7 @@ export class TimedCommands {
       context: { ...where, agent: SUBMITTER, agentIndex: 0, agents, seed: 0 },
       containment: OWN_HOST,
       signal: this.#cancel.signal,
-      inherited: userEnvironment(),
+      host: { inherited: userEnvironment(), onHiddenOutput: (text: string) => this.onHiddenOutput(text) },
     }
     const note = (action: ToldAction, begunAt: number | null): void => {
       stage.told.set(action.name, { action, begunAt })

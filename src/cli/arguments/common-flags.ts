@@ -185,7 +185,7 @@ export const skips = {
   skipPrepare: toggle('use objects that an earlier run has created'),
   noCleanup: toggle('keep the objects'),
 }
-/** A KEY=VALUE. Its printed form hides a value that looks like a secret. */
+/** A KEY=VALUE. Its printed form hides a private text. */
 const setting = printedAs(z.string(), (word) =>
   word.replace(/^([^=]*)=(.*)$/s, (_, key, value) => settingText(key, value)),
 )

@@ -242,7 +242,11 @@ export const uriPrefix = place.refine(
     .map(({ form }) => form)
     .join(', ')}`,
 )
-export const url = z.url({ protocol: /^https?$/, error: 'must be a URL such as http://127.0.0.1:9000' }).max(4096)
+/** Of an endpoint. Results keep it, so it must not have a password or a signature. */
+export const url = z
+  .url({ protocol: /^https?$/, error: 'must be a URL such as http://127.0.0.1:9000' })
+  .max(4096)
+  .refine((text) => !/[@?]/.test(text), 'must be a URL without a login or a query')
 export const address = z
   .string()
   .refine((text) => toMultiaddr(text) !== null, {

@@ -88,7 +88,7 @@ export function adviceOnKeyFlag(spec: CommandSpec, flag: string, value = 'VALUE'
   const key = ENTRY_KEYS.includes(word) && spec.name !== 'load' ? `workload.*.${word}` : (OTHER_WORDS.get(word) ?? word)
   if (!setKeysOf(spec).includes(key.split('.')[0] ?? '')) return readsPlan(spec) ? undefined : flagInsteadOf(spec, key)
 
-  if (key === 'headers' || key === 'tags') return `use ${setFlag(`${key}.NAME`, 'VALUE')}`
+  if (key === 'headers' || key === 'tags') return `use --set ${key}.NAME=VALUE`
   const isUsualInStages = key === 'duration' || key.startsWith('workload.')
   const inStages = isUsualInStages ? `, or ${setFlag(`stages.*.${key}`, value)} for stages that have their own` : ''
   return `use ${setFlag(key, value)}${inStages}`

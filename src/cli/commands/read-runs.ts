@@ -16,8 +16,9 @@ import {
   readMeasuredRows,
   whyUntried,
 } from '../../report/mod.ts'
+import { withoutOldTexts } from '../../results/folder/old-texts.ts'
 import { withLoads } from '../../results/folder/plan-outline.ts'
-import { damageError, hasResultFiles, readDecisions, readInspected, readPerf } from '../../results/mod.ts'
+import { damageError, hasResultFiles, planFileIn, readDecisions, readInspected, readPerf } from '../../results/mod.ts'
 import { plural } from '../../shared/format.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
@@ -118,12 +119,13 @@ function withPlanKeys(runs: readonly Folder[]): ReadRun[] {
 }
 
 async function readRun(dir: string): Promise<Folder> {
-  const summary = await withProgress((progress) => readInspected(dir, progress))
+  const stored = await withProgress((progress) => readInspected(dir, progress))
+  const { summary } = await withoutOldTexts(dir, { summary: stored })
   if (summary.damaged !== undefined) throw damageError(dir, summary.damaged)
 
   const decisions = await readDecisions(dir)
   const [start] = decisions
-  const yaml = await readFile(path.join(dir, 'plan.yaml'), 'utf8')
+  const yaml = await readFile(planFileIn(dir), 'utf8')
   const log = await readPerf(dir, summary)
   const loaded = withLoads(summary, yaml)
   const machines = await readMeasuredRows(dir, { summary: loaded, decisions, perf: log })

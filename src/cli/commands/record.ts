@@ -12,7 +12,8 @@ import {
   recordPage,
   shownRecord,
 } from '../../report/mod.ts'
-import { readInspected, writeWhole } from '../../results/mod.ts'
+import { withoutOldTexts } from '../../results/folder/old-texts.ts'
+import { PLAN, readInspected, SHOWN_PLAN, writeWhole } from '../../results/mod.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { shortPath } from '../session/short-path.ts'
@@ -44,7 +45,7 @@ export async function recordFolders(dirs: readonly string[], options: Options<'r
 async function runsIn(dir: string): Promise<(string | RecordedRun)[]> {
   try {
     const entries = await readdir(dir, { withFileTypes: true })
-    if (entries.some(({ name }) => name === 'plan.yaml')) return [dir]
+    if (entries.some(({ name }) => name === PLAN || name === SHOWN_PLAN)) return [dir]
     const { runs, rows, exit } = plansSchema.parse(JSON.parse(await readFile(path.join(dir, 'record.json'), 'utf8')))
     const listed = runs.map(({ name, target, folder, notes }, at) => {
       if (folder !== null) return path.join(dir, path.basename(folder))
@@ -61,7 +62,7 @@ async function runsIn(dir: string): Promise<(string | RecordedRun)[]> {
 async function readRun(folder: string): Promise<RecordedRun> {
   const about = { name: path.basename(folder), folder }
   try {
-    const summary = await readInspected(folder)
+    const { summary } = await withoutOldTexts(folder, { summary: await readInspected(folder) })
     return { ...about, outline: summary.outline, summary, reason: '' }
   } catch (error) {
     const { expected, message } = describeFailure(error)

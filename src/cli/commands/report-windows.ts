@@ -10,6 +10,7 @@ import { WindowReader } from '../../report/window/windows.ts'
 import { ResultsError } from '../../results/folder/errors.ts'
 import { FILE_LIST, readFileList } from '../../results/folder/file-list.ts'
 import { JOURNAL } from '../../results/folder/journal.ts'
+import { withoutOldTexts } from '../../results/folder/old-texts.ts'
 import { readSummary, sizeOf } from '../../results/folder/reader.ts'
 import { stageRowsIn } from '../../results/folder/stage-rows.ts'
 import { describeDamage, hasResultFiles, readDecisions, writeWhole } from '../../results/mod.ts'
@@ -62,7 +63,7 @@ export async function readWindows(dir: string, windows: readonly TimeWindow[], p
   }
 
   try {
-    const summary = await readSummary(dir)
+    const { summary } = await withoutOldTexts(dir, { summary: await readSummary(dir) })
     const decisions = await readDecisions(dir)
     const reader = new WindowReader(summary, decisions, windows)
     await checkLogs(dir, names, summary)

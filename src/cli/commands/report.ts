@@ -12,8 +12,16 @@ import {
   writeReport,
 } from '../../report/mod.ts'
 import { copyKeptSamples } from '../../results/folder/kept-samples.ts'
+import { withoutOldTexts } from '../../results/folder/old-texts.ts'
 import { withLoads } from '../../results/folder/plan-outline.ts'
-import { describeDamage, type RunSummary, rebuildResults, reportsToJoin, tornEditionFiles } from '../../results/mod.ts'
+import {
+  describeDamage,
+  planFileIn,
+  type RunSummary,
+  rebuildResults,
+  reportsToJoin,
+  tornEditionFiles,
+} from '../../results/mod.ts'
 import { PacelineError, usageError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
@@ -42,7 +50,7 @@ export async function runReport(command: Options<'report'>, words: readonly stri
   if (isParent || command.csv !== null) return await listFolders(given, command)
 
   const [dir = command.dir, ...others] = new Set([...command.join, ...given])
-  const summary = await rebuild(dir, others)
+  const { summary } = await withoutOldTexts(dir, { summary: await rebuild(dir, others) })
   if (others.length > 0) say(`Joined the results of ${others.length + 1} folders in ${printable(dir)}`)
   if (command.json) printJson(summary)
   else {
@@ -53,7 +61,7 @@ export async function runReport(command: Options<'report'>, words: readonly stri
       : verdictLine(summary.verdict, besideVerdict(summary, page), look.color)
     const { line } = summary
     // A damaged folder may lack its plan. Rows then have the lanes that the agents have reported.
-    const shown = withLoads(summary, await readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => ''))
+    const shown = withLoads(summary, await readFile(planFileIn(dir), 'utf8').catch(() => ''))
     const overview = { ...overviewOf(shown), machines: await readShownMachines(dir, shown) }
     const table =
       line === undefined ? [renderOverview(overview, look)] : [printable(line), renderPhases(shown, overview, look)]

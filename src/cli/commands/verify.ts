@@ -5,7 +5,7 @@ import { checksFrom, type Damage, VERDICTS, verdictOf } from '../../criteria/mod
 import { asFolder } from '../../plan/language/storage.ts'
 import { type Plan, parsePlan } from '../../plan/mod.ts'
 import { checkLines, shownChecks, textLines } from '../../report/mod.ts'
-import { damageCause, damageError, inspect, readDecisions, readHeard } from '../../results/mod.ts'
+import { damageCause, damageError, inspect, readDecisions, readHeard, readWholePlan } from '../../results/mod.ts'
 import { usageError } from '../../shared/errors.ts'
 import { uriFault } from '../../shared/uri.ts'
 import type { Options } from '../arguments/command-table.ts'
@@ -70,7 +70,10 @@ async function readFolder(
   const found = await inspect(dir)
   const damaged = [...found.lost, ...found.restorable]
   if (found.lost.some(({ file }) => NEEDED.includes(file))) throw damageError(dir, damaged)
-  const plan = parsePlan(found.yaml, path.join(dir, 'plan.yaml'))
+  const plan = parsePlan(
+    await readWholePlan(dir, found.summary?.hash ?? found.lines[0]?.hash),
+    path.join(dir, 'plan.yaml'),
+  )
   const { statesOf, journalOf } = await readHeard(dir)
   const decisions = found.lost.some(({ file }) => file === 'journal.jsonl') ? await readDecisions(dir) : found.lines
   return { plan, run: { dir, iterations: plan.stages, decisions, statesOf, journalOf }, damaged }

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { exitOf } from '../../criteria/mod.ts'
 import { readablePlan } from '../../plan/mod.ts'
 import { writeReport } from '../../report/mod.ts'
-import { describeDamage, readDecisions, rebuildResults } from '../../results/mod.ts'
+import { describeDamage, planFileIn, readDecisions, rebuildResults } from '../../results/mod.ts'
 import type { SessionEnd } from './session-end.ts'
 
 /**
@@ -16,7 +16,7 @@ export async function endOfFolder(dir: string): Promise<SessionEnd> {
   const summary = await rebuildResults(dir)
   await writeReport(dir, summary)
   const { plan, status, reason, unilateral } = summary
-  const source = readablePlan(await readFile(path.join(dir, 'plan.yaml'), 'utf8').catch(() => ''))
+  const source = readablePlan(await readFile(planFileIn(dir), 'utf8').catch(() => ''))
   const [start] = await readDecisions(dir).catch(() => [])
   const end = {
     isGenerated: start?.note?.origin.isGenerated,

@@ -3,7 +3,7 @@
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { type Plan, readablePlan, readPlanText } from '../../plan/mod.ts'
-import { type ReadAttempt, type RunSummary, readAttempt, safeName } from '../../results/mod.ts'
+import { planFileIn, type ReadAttempt, type RunSummary, readAttempt, safeName } from '../../results/mod.ts'
 import { isOfOneHost } from '../../shared/file-systems.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { placeOf } from '../../shared/uri.ts'
@@ -32,14 +32,18 @@ export async function foldersIn(out: string): Promise<string[]> {
   return names.filter(timeIn).sort((a, b) => timeIn(b).localeCompare(timeIn(a)))
 }
 
-/** Returns the text of a result folder's plan.yaml; empty if the folder has none. */
+/** Returns the text of a result folder's plan, without its private texts if it is another user's. Empty if the folder has none. */
 export async function planTextIn(dir: string): Promise<string> {
-  return await readPlanText(path.join(dir, 'plan.yaml')).catch(() => '')
+  return await readPlanIn(dir).catch(() => '')
+}
+
+async function readPlanIn(dir: string): Promise<string> {
+  return await readPlanText(path.join(dir, 'plan.yaml')).catch(() => readPlanText(planFileIn(dir)))
 }
 
 /** Reads the plan and the results of the run `runId` from a result folder. Null if the folder is another run's, or that of a cleanup. */
 export async function runIn(dir: string, runId: string): Promise<EarlierRun | null> {
-  const plan = readablePlan(await readPlanText(path.join(dir, 'plan.yaml')))
+  const plan = readablePlan(await readPlanIn(dir))
   if (!plan || plan.stages.every(({ cleans }) => cleans)) return null
 
   const attempt = await readAttempt(dir)

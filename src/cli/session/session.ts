@@ -135,6 +135,7 @@ class Session {
     const isTerminal = canRedraw(process.stderr)
     const mode = options.quiet ? 'silent' : isTerminal ? 'live' : 'plain'
     this.#display = showProgress(process.stderr, this.#view, { mode, color: wantsColor(isTerminal, process.env) })
+    this.#commands.onHiddenOutput = (text) => this.#display.print(printable(text))
   }
 
   async run(): Promise<SessionEnd> {

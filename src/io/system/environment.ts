@@ -40,20 +40,3 @@ export function userEnvironment(): Record<string, string> {
     }),
   )
 }
-
-/** Shorter values, such as `1` or `root`, also occur in ordinary messages. */
-const HIDDEN_CHARS_MIN = 6
-
-/**
- * Replaces the values of `env` with their names in output that goes into the results: with TOKEN=abc123, "abc123 has expired" becomes
- * "$TOKEN has expired". Short values stay.
- */
-export function withoutValues(output: string, env: Readonly<Record<string, string>>): string {
-  const variables = Object.entries(env)
-    .map(([name, value]) => ({ name, value: value.trim() }))
-    .filter(({ value }) => value.length >= HIDDEN_CHARS_MIN)
-
-  // The longest first, because one value may contain another.
-  variables.sort((a, b) => b.value.length - a.value.length)
-  return variables.reduce((text, { name, value }) => text.replaceAll(value, () => `$${name}`), output)
-}

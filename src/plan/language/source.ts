@@ -138,7 +138,7 @@ export class PlanSource extends YamlText {
 }
 
 /** Keys whose values are free text. */
-const freeText = /^(name|command|args|env|job|job_file|tags|headers|from)$/
+const freeText = /^(name|command|args|env|inherited_env|job|job_file|tags|headers|from)$/
 
 /** All keys, the schemes of all URIs, and /dev/ for a device. A path as target or endpoint stands for direct://. */
 function wordsIn(value: unknown): string[] {

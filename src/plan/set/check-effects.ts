@@ -8,7 +8,7 @@ import { variablesOf } from '../kinds/mod.ts'
 import { servicesIn, storeKeys } from '../language/object-storage.ts'
 import { startsWith, valueAt } from '../language/plain-values.ts'
 import { knownKeysOf } from '../language/schema-walk.ts'
-import { looksSecret, setFlag } from '../language/set-flag.ts'
+import { setFlag } from '../language/set-flag.ts'
 import { PlanSource } from '../language/source.ts'
 import type { Notice, Plan } from '../types.ts'
 import { type Experiment, effectOf, planWith, worksIn } from './effect.ts'
@@ -52,7 +52,6 @@ export function checkEffects(experiment: Experiment): Notice[] {
       ...noteOnOverrides(changed, setting, settings),
       ...noteOnVariable(plan, setting),
       ...noteOnComma(changed, setting),
-      ...noteOnSecret(setting),
     ].map((note) => `--set ${setting.key}: ${note}`)
   })
   return notes.map((note) => ({ message: printable(note) }))
@@ -159,8 +158,4 @@ function noteOnComma(plan: unknown, { text, changes }: Setting): string[] {
   )
   const number = text.replaceAll(',', '')
   return isQuantity ? [`${text} is one value here, and not a list. Write ${number} to make that clear`] : []
-}
-
-function noteOnSecret({ key, text }: Pick<Setting, 'key' | 'text'>): string[] {
-  return looksSecret(key, text) ? ['if this is a secret: all agents get it, and the results contain it'] : []
 }

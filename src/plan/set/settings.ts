@@ -62,6 +62,8 @@ function typedOf(word: string): Typed {
   }
   // This is usually a variable of the shell that isn't set.
   if (text === '') throw refusal(key, 'the value is missing', 'Write KEY=VALUE, or KEY=null to remove the key')
+  // Printed commands have that in place of a private text.
+  if (text === '...') throw refusal(key, 'the value is missing', 'Write it in place of the dots')
   return { key, parts, text }
 }
 

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { durationText } from '../../shared/quantities.ts'
 import { shellWord } from '../../shared/width.ts'
+import { programOf } from '../../work/private-texts.ts'
 import { ACTIONS_MAX } from '../../work/timed-command.ts'
 import { commandKeys } from '../kinds/mod.ts'
 import { duration, peerName, text } from '../language/schema-values.ts'
@@ -22,7 +23,7 @@ const on = peerName()
 export const before = z
   .array(
     z.strictObject({
-      name: name.describe('Name in messages and results. Default: the command.'),
+      name: name.describe('Name in messages and results. Default: the program.'),
       on,
       ...commandKeys,
       timeout: commandKeys.timeout
@@ -41,7 +42,7 @@ export const during = z
   .array(
     z.strictObject({
       at: duration().describe('When to run the command, counted from the start of the load, including the warm-up.'),
-      name: name.describe('Name in results and in the chart. Default: the command.'),
+      name: name.describe('Name in results and in the chart. Default: the program.'),
       on,
       ...commandKeys,
     }),
@@ -83,7 +84,7 @@ export function readCommands(
   const names = new Set<string>()
   const read = (written: WrittenCommand): PlannedCommand => {
     const { at, name: given, command, args, env, timeout } = written
-    const wanted = given ?? commandLine({ command, args }).slice(0, NAME_CHARS_MAX)
+    const wanted = given ?? programOf(command).slice(0, NAME_CHARS_MAX)
     let name = wanted
     for (let number = 2; names.has(name); number++) name = `${wanted} (${number})`
     names.add(name)

@@ -6,6 +6,7 @@ import { IoError } from '../../shared/io-errors.ts'
 import { jobWithOptions } from '../../work/kinds/fio/given-options.ts'
 import { jobGroups } from '../../work/kinds/fio/groups.ts'
 import { JobLineError } from '../../work/kinds/fio/job-file.ts'
+import { knownVariables } from '../../work/kinds/fio/known-options.ts'
 import { nameFrom, variablesOf } from '../kinds/mod.ts'
 import { PlanError } from '../language/errors.ts'
 
@@ -44,20 +45,29 @@ export function planOfJob(
   const job = checkedJob(text.replace(/^\uFEFF/, ''), file, options)
   const names = variablesOf(job)
   const unset = names.filter((name) => environment[name] === undefined)
-  if (unset.length > 0) {
-    const settings = unset.map((name) => `${name}=...`).join(' ')
-    const what = unset.map((name) => `\${${name}}`).join(', ')
-    throw new PlanError('PLAN_INVALID', `${file} uses ${what}, which is not set: put ${settings} before the command`)
-  }
-  const env = Object.fromEntries(names.map((name) => [name, environment[name]]))
+  if (unset.length > 0) throw unsetError(file, unset)
+
+  const known = knownVariables(job)
+  const byKey = Map.groupBy(names, (name) => (known.includes(name) ? 'env' : 'inherited_env'))
+  const variables = [...byKey].map(([key, own]) => [
+    key,
+    Object.fromEntries(own.map((name) => [name, environment[name]])),
+  ])
   const name = nameFrom(path.basename(file).replace(/\.(fio|ini|job|txt)$/, '')).slice(0, 60)
   return planOfStage({
     name: /^[A-Za-z0-9]/.test(name) ? name : 'fio',
     order: 2,
     type: 'fio',
     job,
-    ...(names.length === 0 ? {} : { env }),
+    ...Object.fromEntries(variables),
   })
+}
+
+/** Returns the error for a job in `file` that uses these variables, which the user's shell doesn't have. */
+export function unsetError(file: string, names: readonly string[]): PlanError {
+  const settings = names.map((name) => `${name}=...`).join(' ')
+  const what = names.map((name) => `\${${name}}`).join(', ')
+  return new PlanError('PLAN_INVALID', `${file} uses ${what}, which is not set: put ${settings} before the command`)
 }
 
 /** The file is checked alone, so that a message has the number of its own line. */

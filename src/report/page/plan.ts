@@ -1,4 +1,4 @@
-/** The plan as submitted, and how the numbers were calculated. */
+/** The plan without its private texts, and how the numbers were calculated. */
 
 import type { ReportData } from '../types.ts'
 import { h, list, muted, section } from './dom.ts'
@@ -29,7 +29,8 @@ const CONTENTS: readonly (readonly [RegExp, string])[] = [
   [/^latency\.hlog$/, 'exact latency histograms, for HdrHistogram tools'],
   [/^servers\.jsonl$/, "the servers' counters, for programs"],
   [/^agents$/, 'the same for each agent, and its log'],
-  [/^plan\.yaml$/, 'the plan as submitted'],
+  [/^plan\.yaml$/, 'the plan, to run it again'],
+  [/^plan-shown\.yaml$/, 'the plan without its private texts'],
   [/^decisions\.jsonl$/, 'what the agents agreed on at each barrier'],
   [/^observed\.jsonl$/, 'lost connections and changes of the leader, as one agent saw them'],
 ]

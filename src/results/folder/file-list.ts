@@ -6,6 +6,7 @@ import { z } from 'zod'
 import { summarySchema } from '../../criteria/mod.ts'
 import { unwritableError, writeWhole } from './files/atomic-files.ts'
 import { keptSamplesIn } from './kept-samples.ts'
+import { PLAN, SHOWN_PLAN } from './plan-files.ts'
 import { checkJson, readText, sizeOf } from './reader.ts'
 
 export const FILE_LIST = 'files.json'
@@ -22,7 +23,7 @@ export type FileList = z.infer<typeof fileListSchema>
 
 /** Leaves out the user's own files, and the logs that a command copies from its peers later. */
 const LISTED =
-  /^(plan\.yaml|(outline|failover)\.json|(decisions|observed)\.jsonl|perf_log(_all)?\.tsv|latency\.hlog|(latency_over_time|events)\.tsv|\d+_.*_results\.tsv|agents\/[^/]+\/\d+_.*\.(tsv|json|txt))$/
+  /^(plan(-shown)?\.yaml|(outline|failover)\.json|(decisions|observed)\.jsonl|perf_log(_all)?\.tsv|latency\.hlog|(latency_over_time|events)\.tsv|\d+_.*_results\.tsv|agents\/[^/]+\/\d+_.*\.(tsv|json|txt))$/
 
 /**
  * Writes files.json, which says how the plan ended and how large each result file is. `sampleFiles`: the agents' files of samples that the
@@ -37,7 +38,9 @@ export async function writeFileList(
     throw unwritableError(dir, error)
   })
   const files: FileList['files'] = {}
-  for (const name of names.filter((one) => LISTED.test(one)).sort()) files[name] = await sizeOf(dir, name)
+  // Results are whole without a private plan.
+  const listed = names.filter((one) => LISTED.test(one) && !(one === PLAN && names.includes(SHOWN_PLAN)))
+  for (const name of listed.sort()) files[name] = await sizeOf(dir, name)
   const samples: FileList['files'] = {}
   for (const name of sampleFiles) samples[name] = await sizeOf(dir, name)
   const list = { end, files, ...(Object.keys(samples).length > 0 && { samples }) }

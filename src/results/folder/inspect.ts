@@ -17,6 +17,7 @@ import { FILE_LIST, type FileList, readFileList } from './file-list.ts'
 import { agentFolder, stagePrefix } from './files/atomic-files.ts'
 import { readHeard } from './heard-log.ts'
 import { decisionsInJournal, JOURNAL, lastDecided } from './journal.ts'
+import { PLAN, SHOWN_PLAN } from './plan-files.ts'
 import { thinnedPerf } from './read-thinned.ts'
 import {
   checkJson,
@@ -37,6 +38,7 @@ export interface Inspected {
   readonly list: FileList | null
   /** From the journal, if there is one. */
   readonly lines: readonly DecisionLine[]
+  /** The plan that reports use: see stored-plan.ts. */
   readonly yaml: string
   readonly outline: Outline
   readonly hasJournal: boolean
@@ -48,14 +50,13 @@ export interface Inspected {
   readonly restorable: readonly Damage[]
 }
 
-const PLAN = 'plan.yaml'
 const OUTLINE = 'outline.json'
 const SUMMARY = 'summary.json'
 const DECISIONS = 'decisions.jsonl'
 const OBSERVED = 'observed.jsonl'
 const HEARD = 'failover.json'
 /** All other files are made from these. */
-const SOURCE = /^(plan\.yaml|failover\.json|(decisions|observed|journal)\.jsonl)$|_(report|whole)\.json$/
+const SOURCE = /^(plan(-shown)?\.yaml|failover\.json|(decisions|observed|journal)\.jsonl)$|_(report|whole)\.json$/
 /** A folder with any of these is a result folder. */
 const TELLTALES = [SUMMARY, DECISIONS, JOURNAL, FILE_LIST, OUTLINE]
 
@@ -84,13 +85,14 @@ export async function inspect(dir: string, progress: Progress = () => {}): Promi
   const lacksLines = lines.length < logged.length && lines[0]?.note?.origin.isGenerated !== true
   if (lines.length === 0 || lacksLines) files.note(hasJournal ? JOURNAL : DECISIONS, 'cut short')
   if (lines.some(({ sequence }, at) => sequence !== at)) files.note(hasJournal ? JOURNAL : DECISIONS, 'damaged')
-  const yaml = (await files.read(PLAN, () => readText(path.join(dir, PLAN), null))) ?? ''
+  const plan = files.has(SHOWN_PLAN) || list?.files[SHOWN_PLAN] !== undefined ? SHOWN_PLAN : PLAN
+  const yaml = (await files.read(plan, () => readText(path.join(dir, plan), null))) ?? ''
   const all = await reportFilesIn(dir)
   const witnesses = { summary, list, lines }
   await files.compareWith(list?.files ?? {})
-  const hash = summary?.hash ?? lines[0]?.hash
+  const hash = plan === PLAN ? (summary?.hash ?? lines[0]?.hash) : undefined
   if (hash !== undefined && hash !== createHash('sha256').update(yaml).digest('hex')) files.note(PLAN, 'damaged')
-  const outline = await outlineOf(files, yaml, witnesses)
+  const outline = await outlineOf(files, files.isWhole(plan) ? yaml : null, witnesses)
   if (files.has(HEARD)) await files.read(HEARD, readHeard)
   if (hasJournal) await inspectReports(files, [...all.values()].flat())
   else await inspectUnpacked(files, all, outline, witnesses)
@@ -109,10 +111,10 @@ function hasEnded(summary: RunSummary | null): summary is RunSummary {
   return summary !== null && summary.status !== 'running'
 }
 
-/** NO_OUTLINE itself if no file says which stages the plan has. */
-async function outlineOf(files: Files, yaml: string, { summary, lines }: Witnesses): Promise<Outline> {
+/** NO_OUTLINE itself if no file says which stages the plan has. `yaml`: null if the plan isn't whole. */
+async function outlineOf(files: Files, yaml: string | null, { summary, lines }: Witnesses): Promise<Outline> {
   const ofPlan = async (): Promise<Outline> =>
-    files.isWhole(PLAN) ? await outlineOfPlan(yaml, lines[0]?.members ?? []) : NO_OUTLINE
+    yaml === null ? NO_OUTLINE : await outlineOfPlan(yaml, lines[0]?.members ?? [])
   // Formats 1 and 2 have no such file.
   if (summary !== null && summary.format < 3 && !files.has(OUTLINE)) return summary.outline
   const read = async (dir: string) =>

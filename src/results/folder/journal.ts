@@ -22,6 +22,7 @@ import { readEditions } from './editions/edition-journal.ts'
 import { writeWhole } from './files/atomic-files.ts'
 import { JsonLog } from './files/growing-file.ts'
 import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
+import { planFileIn } from './plan-files.ts'
 import {
   checkJson,
   linesIn,
@@ -244,7 +245,7 @@ export async function initOf(dir: string): Promise<ResultsInit | null> {
   for await (const { run, decision } of entriesIn(dir)) {
     runId = run ?? runId
     if (decision === undefined) continue
-    const yaml = await readText(path.join(dir, 'plan.yaml'), '')
+    const yaml = await readText(planFileIn(dir), '')
     const outline = await readOutline(dir, yaml, decision.members)
     // Without an outline, only the decisions name the stages.
     const spec = specOf(outline.stages.length === 0 ? await readDecisions(dir) : [], yaml, outline)

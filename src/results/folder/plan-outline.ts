@@ -1,10 +1,13 @@
 /**
  * Gets from a folder's plan what older formats lack: formats 1 and 2 have no outline, formats up to 8 no loads, and those up to 10 no depths.
- * This is the only file of results that loads the parser of plans, so mod.ts leaves it out.
+ * It loads the parser of plans, so mod.ts leaves it out, and all that results and reports need of the parser comes from here.
  */
 
 import { FORMAT, NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import { describedOutline, planAsItRan, readablePlan } from '../../plan/mod.ts'
+
+export { storedPlan } from '../../plan/inherited.ts'
+export { privatePartsOf, runsCommand, shownPlan, type WrittenCommand } from '../../plan/shown.ts'
 
 /** Parses the YAML of a plan, and returns its outline for these members, in a folder of this `format`. NO_OUTLINE if this version can't read the plan. */
 export function outlineIn(

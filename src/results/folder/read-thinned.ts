@@ -3,7 +3,6 @@
  * streams, rows are merged into the intervals that a page can show, and histograms are added up.
  */
 
-import path from 'node:path'
 import type { RunSummary } from '../../criteria/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
 import { joinMachineSamples } from '../../work/machines/join.ts'
@@ -12,6 +11,7 @@ import { addHistogram, encodeHistogram, scratchCounts } from '../../work/results
 import { sumOfLoads } from '../../work/results/load-samples.ts'
 import type { Latency } from '../tables/latency-log.ts'
 import { type PerfGroup, type PerfRow, rowHasOnlyPercentiles } from '../tables/perf-log.ts'
+import { planFileIn } from './plan-files.ts'
 import {
   collectBatches,
   latenciesIn,
@@ -66,7 +66,7 @@ export async function readRemains(dir: string, summary: RunSummary): Promise<Res
     summary,
     decisions: await readDecisions(dir).catch(() => []),
     observed: await readObserved(dir).catch(() => []),
-    plan: await readText(path.join(dir, 'plan.yaml'), '').catch(() => ''),
+    plan: await readText(planFileIn(dir), '').catch(() => ''),
     perf: await readPerf(dir, summary).catch(() => []),
     latencyRows: await readLatencyRows(dir, summary).catch(() => []),
     latencies: await (isLarge ? mergedLatencies(dir, summary) : collectBatches(latenciesIn(dir))).catch(() => []),

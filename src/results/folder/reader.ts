@@ -23,6 +23,7 @@ import { ResultsError } from './errors.ts'
 import { type Observation, observationSchema } from './observed.ts'
 import { concludeAgain, withOldCauses } from './old-causes.ts'
 import { upgradeSummary, withReturns } from './old-formats.ts'
+import { planFileIn } from './plan-files.ts'
 import { parseSummaryLines } from './summary-text.ts'
 
 /** Of files that are kept in memory. */
@@ -41,7 +42,7 @@ export interface ResultFolder {
   readonly latencyRows?: readonly LatencyRow[]
   /** What the clients and the servers did over time. Only a page needs it, so `readResults` leaves it out. */
   readonly machines?: MachineHistory
-  /** YAML as submitted. */
+  /** The YAML of the plan. It may have private texts, which a page must not show. */
   readonly plan: string
 }
 
@@ -67,7 +68,7 @@ export async function readRest(dir: string): Promise<Omit<ResultFolder, 'perf' |
     latencyRows: await readLatencyRows(dir, summary),
     decisions: await readDecisions(dir),
     observed: await readObserved(dir),
-    plan: await readText(path.join(dir, 'plan.yaml'), ''),
+    plan: await readText(planFileIn(dir), ''),
   }
 }
 
@@ -213,13 +214,16 @@ export async function readOutline(dir: string, yaml: string, members: readonly s
   return text === '' ? await outlineOfPlan(yaml, members, 2) : checkJson(dir, 'outline.json', outlineSchema, text)
 }
 
+/** Loads the functions that need the parser of plans. A program that only reads results of today's format does without. */
+export const loadParser = () => import('./plan-outline.ts')
+
 /** Parses a plan, and returns its outline. It is only for a folder that has none, because it has to load the parser. */
 export async function outlineOfPlan(
   yaml: string,
   members: readonly string[],
   format: number = FORMAT,
 ): Promise<Outline> {
-  const { outlineIn } = await import('./plan-outline.ts')
+  const { outlineIn } = await loadParser()
   return outlineIn(
     yaml,
     members.map((name) => ({ name })),

@@ -20,7 +20,9 @@ function membersOf(names: readonly string[]): Member[] {
 export function startOf(line: DecisionLine, spec: StartDecision['spec']): StartDecision {
   if (line.sequence !== 0) throw new ResultsError('RESULTS_DAMAGED', 'decisions.jsonl does not begin with the start')
 
-  const noted = line.note === undefined ? spec : { ...spec, note: JSON.stringify(line.note) }
+  // The folder may only have the plan without its private texts, whose hash is another one.
+  const { hash = spec.hash, note } = line
+  const noted = { ...spec, hash, ...(note !== undefined && { note: JSON.stringify(note) }) }
   return { ...baseOf(line), kind: 'start', sequence: 0, spec: noted, startAt: line.startAt ?? 0, armMs: 0 }
 }
 

@@ -44,6 +44,7 @@ import { HeardLog } from './heard-log.ts'
 import { finestSamples, keptSamplesIn } from './kept-samples.ts'
 import type { Observation } from './observed.ts'
 import { ResultsSoFar } from './so-far.ts'
+import { writePlan } from './stored-plan.ts'
 import { summaryText } from './summary-text.ts'
 import type { OpenFolder, PlanResults, ResultsEnd, ResultsInit } from './types.ts'
 
@@ -53,7 +54,7 @@ export async function openResults(init: ResultsInit): Promise<OpenFolder> {
   const name = `${safeName(init.runId)}-${init.start.plan.number}-${time}`
   const dir = await newFolder(path.resolve(init.out, name))
   try {
-    await writeWhole(path.join(dir, 'plan.yaml'), init.start.spec.yaml)
+    await writePlan(dir, init.start.spec.yaml)
     await writeOutline(dir, init.outline)
   } catch (error) {
     // The caller tries again with a new folder, so a full disk would collect empty ones. The first error is the one to tell.

@@ -122,7 +122,7 @@ export class PlanRecord {
   readonly start: StartDecision
   outline: Outline
   /** Results that are made again from the reports of formats 1 to 5 have format 5: they weren't measured by later rules. */
-  format: 5 | 6 | 7 | 8 | 9 | 10 | typeof FORMAT = FORMAT
+  format: 5 | 6 | 7 | 8 | 9 | 10 | 11 | typeof FORMAT = FORMAT
   readonly lines: DecisionLine[] = []
   /** By agent: what it runs on, from its first report. */
   readonly machines = new Map<string, About>()
@@ -259,7 +259,7 @@ export class PlanRecord {
       const report = read(payload)
       const { result } = report
       if (report.format === undefined) this.format = 5
-      this.format = ([6, 7, 8, 9, 10] as const).find((format) => format === report.format) ?? this.format
+      this.format = ([6, 7, 8, 9, 10, 11] as const).find((format) => format === report.format) ?? this.format
       stage.isBeforeEditions = this.format < 6
       this.#noteMachine(agent, report.about, sequence)
       if (report.kill !== undefined) this.formerKills.set(agent, report.kill)

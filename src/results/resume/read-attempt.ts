@@ -18,13 +18,12 @@ import type { Past } from './past.ts'
 
 export interface ReadAttempt {
   readonly summary: RunSummary
-  readonly yaml: string
   readonly start: DecisionLine
   readonly past: Past
 }
 
 /**
- * Reads from a result folder what is needed to resume its plan: the summary, the YAML, the start, and the finished iterations. `others`:
+ * Reads from a result folder what is needed to resume its plan: the summary, the start, and the finished iterations. `others`:
  * folders of the same plan that may have newer editions. Throws ResultsError.
  */
 export async function readAttempt(dir: string, others: readonly string[] = []): Promise<ReadAttempt> {
@@ -46,7 +45,7 @@ export async function readAttempt(dir: string, others: readonly string[] = []): 
   const removals = { seen: removalsSeen(summary), taken: takenIn(results, summary) }
   const past = { releases, states, servers, mounts: mountsIn(results), removals }
 
-  return { summary, yaml: found.yaml, start: found.lines[0] as DecisionLine, past }
+  return { summary, start: found.lines[0] as DecisionLine, past }
 }
 
 function mountsIn({ stages }: PlanRecord): Past['mounts'] {

@@ -22,8 +22,12 @@ const withoutTimeline = (key: string, value: unknown) =>
   ['disturbances', 'windows', 'causes'].includes(key) ? undefined : value
 const TIMELINE = /,\n( +)"(disturbances|windows|causes)": (\[\]|\[\n.*?\n\1\])/gs
 
-/** Formats 1 and 2 have no descriptions, so they get today's. The release said "get 100%", and sizes in bytes. */
+const SCRIPT = String.raw`echo "{\"op\":\"sync\",\"count\":3,\"latency_ns\":{\"90000\":3}}" > "$PACELINE_RESULTS"`
+
+/** Formats 1 and 2 have no descriptions, so they get today's. The release said "get 100%", sizes in bytes, and whole commands. */
 function inReleasedWords(description: string): string {
+  if (description === 'sh') return JSON.stringify(`sh -c '${SCRIPT}'`).slice(1, -1)
+
   const inBytes = (_: string, count: string, unit: string) =>
     ` of ${(Number(count) * 1024 ** (unit === 'K' ? 1 : 2)).toLocaleString('en')} bytes`
   return description.replace(/ of (\d+) ([KM])iB/g, inBytes).replace(/^(get|put|read|write)(?=,| of )/, '$1 100%')

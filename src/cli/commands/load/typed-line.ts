@@ -1,32 +1,29 @@
 /** The line as results keep it. They are passed on, so it has no secrets. Pure. */
 
-import { looksSecret } from '../../../plan/language/set-flag.ts'
+import { settingText } from '../../../plan/language/set-flag.ts'
 import { commandLine } from '../../session/leftovers.ts'
 
 const CHARS_MAX = 4000
-/** Their values may be passwords, whatever the key is called. */
-const FREE_TEXT = /\b(command|args|env|headers|tags|before|during)\b/
 
 /**
- * Returns the command line as results keep it: without passwords, signatures and other secrets, and cut if it is very long. `words`: all
+ * Returns the command line as results keep it: without private texts and logins, and cut if it is very long. `words`: all
  * arguments after "paceline".
  */
 export function typedLine(words: readonly string[]): string {
   const shown = words.map((word, at) => {
     if (word.startsWith('--before-each=')) return '--before-each=...'
     if (words[at - 1] === '--before-each') return '...'
-    if (word.startsWith('--set=')) return `--set=${withoutSecret(word.slice('--set='.length))}`
-    return words[at - 1] === '--set' ? withoutSecret(word) : withoutLogin(word)
+    if (word.startsWith('--set=')) return `--set=${shownSetting(word.slice('--set='.length))}`
+    return words[at - 1] === '--set' ? shownSetting(word) : withoutLogin(word)
   })
 
   const line = commandLine(['paceline', ...shown]).trim()
   return line.length > CHARS_MAX ? `${line.slice(0, CHARS_MAX).toWellFormed()}...` : line
 }
 
-function withoutSecret(setting: string): string {
+function shownSetting(setting: string): string {
   const [key = '', ...rest] = setting.split('=')
-  const value = rest.join('=')
-  return FREE_TEXT.test(setting) || looksSecret(key, value) ? `${key}=...` : setting
+  return rest.length === 0 ? setting : withoutLogin(settingText(key, rest.join('=')))
 }
 
 /** Without "user:password@", and without the query of a URL, which may be a signature. */

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, open, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
+import { OWNER_ONLY } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { jsonIn } from '../../../shared/json-in.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
@@ -159,7 +160,10 @@ find_in() {
 each_home find_in
 `
 
-/** Each file: a line with its length and name, then its content. `$1`: folder of the peer, others: patterns of names. */
+/**
+ * Each file: a line with its length and name, then its content. The line of a plan with private texts begins with "private". `$1`: folder of
+ * the peer, others: patterns of names.
+ */
 const FETCH = `
 cd "$1" || exit 3
 shift
@@ -167,6 +171,7 @@ for pattern; do
   for file in $pattern; do
     [ -f "$file" ] || continue
     size=$(wc -c < "$file") || exit 4
+    case $file in */plan.yaml) [ ! -f "\${file%.yaml}-shown.yaml" ] || printf 'private ' ;; esac
     echo "$((size)) $file"
     head -c "$((size))" < "$file"
   done
@@ -421,13 +426,13 @@ export async function fetchFiles(
   child.stdin?.on('error', () => {}).end()
   const parcel = new Parcel(host, printedBy(child))
   for (let line = await parcel.line(); line !== 'end'; line = await parcel.line()) {
-    const [, size, name = '..'] = /^(\d+) (.+)$/.exec(line) ?? []
+    const [, isPrivate, size, name = '..'] = /^(private )?(\d+) (.+)$/.exec(line) ?? []
     if (name.split('/').includes('..')) throw notFetched(host)
     const file = placeOf(name)
     const draft = `${file}.part`
     await mkdir(path.dirname(file), { recursive: true })
     try {
-      const handle = await open(draft, 'w')
+      const handle = await open(draft, 'w', isPrivate ? OWNER_ONLY : 0o666)
       try {
         for await (const piece of parcel.content(Number(size))) await handle.writeFile(piece)
       } finally {

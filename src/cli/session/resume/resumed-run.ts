@@ -5,6 +5,7 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { barrierLimits } from '../../../barrier/mod.ts'
 import { type EndedAttempt, inCapitals, type RunSummary, sentenceOf } from '../../../criteria/mod.ts'
+import { lackingVariables, withInherited } from '../../../plan/inherited.ts'
 import { kinds } from '../../../plan/kinds/mod.ts'
 import { type Plan, type PlanStage, parsePlan } from '../../../plan/mod.ts'
 import {
@@ -20,12 +21,13 @@ import {
   type ReadAttempt,
   readAttempt,
   readDecisions,
+  readWholePlan,
   reportsToJoin,
   safeName,
   standingCauses,
   withoutFigures,
 } from '../../../results/mod.ts'
-import { plural } from '../../../shared/format.ts'
+import { listed, plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { ownVersion } from '../../../shared/system/version.ts'
 import { shellWord } from '../../../shared/width.ts'
@@ -84,7 +86,7 @@ export async function readUnfinished(dir: string, { runId, agents }: Flags): Pro
     throw cannotResume(dir, `its agent was excluded or has left, so the others may have gone on. ${advice}`)
   }
 
-  const plan = parsePlan(read.yaml, path.join(dir, 'plan.yaml'))
+  const plan = await planToResume(dir, start.hash)
   const unfinished = { ...read, dir, id: start.id, origin, plan }
   checkRepeatable(unfinished)
 
@@ -95,6 +97,18 @@ export async function readUnfinished(dir: string, { runId, agents }: Flags): Pro
 
   await tellLaterAttempt(unfinished)
   return unfinished
+}
+
+/** All attempts must run the same plan, so the variables that fio got from the user's shell must have their former values. */
+async function planToResume(dir: string, hash: string | undefined): Promise<Plan> {
+  const stored = await readWholePlan(dir, hash)
+  const lacking = lackingVariables(stored, process.env)
+  if (lacking.length > 0) {
+    const why = `its fio job took ${listed(lacking)} from your shell, which now has another value or none`
+    const settings = lacking.map((name) => `${name}=...`).join(' ')
+    throw cannotResume(dir, `${why}. Put ${settings} with the former value before the command, or start a new run`)
+  }
+  return parsePlan(withInherited(stored, process.env), path.join(dir, 'plan.yaml'))
 }
 
 /** Somebody who repeats the same command after a second interruption would lose the second attempt. */
@@ -219,7 +233,7 @@ export function nextAttempt(unfinished: Unfinished, agentsOn?: Origin['agentsOn'
   tellUnrepeatableNext(unfinished.plan, ended)
   const note = { origin, attempts: [...resumed, ended], agents }
 
-  const room = barrierLimits.noteCharsMax - 2 * JSON.stringify(note).length - Buffer.byteLength(unfinished.yaml)
+  const room = barrierLimits.noteCharsMax - 2 * JSON.stringify(note).length - Buffer.byteLength(unfinished.plan.yaml)
   const whole = packPast(past, Math.min(room, COPIES_CHARS_MAX / agents.length))
   const packed = whole ?? packPast(withoutFigures(past), room)
   if (packed === null) {

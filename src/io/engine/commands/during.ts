@@ -4,9 +4,8 @@ import { withSoFar } from '../../../work/results/editions.ts'
 import type { Action, TimedCommand } from '../../../work/timed-command.ts'
 import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { now, sleep } from '../../system/clock.ts'
-import { withoutValues } from '../../system/environment.ts'
 import { withAmendedEditions, withEditions } from '../running/editor.ts'
-import { runCommand } from './run-command.ts'
+import { runCommand, type UsersHost } from './run-command.ts'
 
 /** The end of a failed command's output that its reason quotes. */
 const OUTPUT_CHARS = 300
@@ -69,8 +68,8 @@ export interface ActionOptions {
   readonly ended: AbortSignal
   /** Ends commands that are running. */
   readonly signal: AbortSignal
-  /** Variables that the plan doesn't name. They may be secret, so the outcome doesn't quote them. */
-  readonly inherited?: Readonly<Record<string, string>>
+  /** Missing on an agent. */
+  readonly host?: UsersHost
   /** The command begins now. */
   readonly onBegun?: () => void
 }
@@ -81,7 +80,7 @@ export interface ActionOptions {
  */
 export async function runAction(timed: TimedCommand, options: ActionOptions): Promise<Action> {
   const { name, atMs, ...command } = timed
-  const { context, containment, start, ended, signal, inherited = {} } = options
+  const { context, containment, start, ended, signal, host } = options
   try {
     const over = AbortSignal.any([ended, signal])
     const leftMs = (): number => start.at + atMs - now()
@@ -91,9 +90,10 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
     return { name, atMs, ms: 0, exitCode: null, reason: 'it never ran, because the stage ended first' }
   }
   options.onBegun?.()
-  const env = { ...inherited, ...command.env }
-  const result = await runCommand({ ...command, env }, context, containment, { startAt: now(), signal })
-  const output = withoutValues(result.output, inherited).trim().replace(/\s+/g, ' ').slice(-OUTPUT_CHARS)
+  const onHiddenOutput = (output: string): void => host?.onHiddenOutput(`${name} printed: ${quoteOf(output)}`)
+  const timing = { startAt: now(), signal }
+  const result = await runCommand(command, context, containment, timing, host && { ...host, onHiddenOutput })
+  const output = quoteOf(result.output)
   const reason = result.status === 'ok' ? '' : `${result.reason}${output === '' ? '' : `: ${output}`}`
   return {
     name,
@@ -102,6 +102,10 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
     exitCode: result.exitCode,
     reason: reason.slice(0, 1000),
   }
+}
+
+function quoteOf(output: string): string {
+  return output.trim().replace(/\s+/g, ' ').slice(-OUTPUT_CHARS)
 }
 
 /** Runs a command of `before`, which has no time to wait for, and returns its outcome. */

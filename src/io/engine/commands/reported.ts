@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { z } from 'zod'
-import { IoError, messageOf, orElse } from '../../../shared/io-errors.ts'
+import { IoError, orElse } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { meanBucket } from '../../../work/objects/sizes.ts'
 import { MEASURED_OPS, OPERATIONS } from '../../../work/operations.ts'
@@ -70,8 +70,9 @@ function parseLine(text: string, number: number): OpStats {
   let value: unknown
   try {
     value = JSON.parse(text)
-  } catch (error) {
-    throw fail(messageOf(error))
+  } catch {
+    // The parser's message quotes the line, which may have a private text.
+    throw fail("it isn't JSON")
   }
   const parsed = line.safeParse(value)
   if (!parsed.success) {

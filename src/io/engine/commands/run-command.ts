@@ -1,8 +1,9 @@
 /** Runs a command of a plan: without a shell, in a fixed environment, and in a process group that ends with the stage. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
+import { codeOf, IoError } from '../../../shared/io-errors.ts'
 import { COMMAND_KILL_MS, OUTPUT_BYTES_MAX } from '../../../work/limits.ts'
+import { masked, masksOf, masksOfShell, programOf } from '../../../work/private-texts.ts'
 import { failResult } from '../../../work/results/result.ts'
 import type { Containment, CustomWork, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { resultSince, runStage } from '../../system/begin.ts'
@@ -17,21 +18,47 @@ const OUTPUT_GRACE_MS = 200
 
 type Command = Omit<CustomWork, 'type'>
 
+/** What a command on the user's own host gets in addition. */
+export interface UsersHost {
+  /** The variables of the user's shell. The command's own override them. */
+  readonly inherited: Readonly<Record<string, string>>
+  /** Gets the output of a failed command with its arguments, if the result hides any. The user has seen them before the start. */
+  readonly onHiddenOutput: (output: string) => void
+}
+
 /**
  * Runs a plan's command at the start time, if this node allows it. Returns a stage result with the exit code, the end of the output and the
- * figures that the command reports. A command that fails or times out gives a failed result.
+ * figures that the command reports. The output has no values of variables, and no arguments. A command that fails or times out gives a
+ * failed result.
  */
 export function runCommand(
   work: Command,
   context: StageContext,
   containment: Containment,
   options: RunOptions,
+  host?: UsersHost,
 ): Promise<StageResult> {
-  return runStage(options, (startedAt) => {
-    checkExecAllowed(work.command, containment)
-    const env = commandEnvironment(work.env, context)
-    return withReported((more) => runProcess({ ...work, env: { ...env, ...more } }, startedAt, options.signal))
+  return runStage(options, async (startedAt) => {
+    checkExecAllowed(programOf(work.command), containment)
+    const env = commandEnvironment({ ...host?.inherited, ...work.env }, context)
+    const result = await withReported((more) =>
+      runProcess({ ...work, env: { ...env, ...more } }, startedAt, options.signal),
+    )
+
+    const without = (args: readonly string[]): string =>
+      masked(result.output, new Map([...masksOfShell(host?.inherited ?? {}), ...masksOf(work.env, args)]))
+    const output = without(work.args)
+    if (host !== undefined && result.status !== 'ok' && without([]) !== output) host.onHiddenOutput(without([]))
+
+    // A mask may be longer than its text.
+    return { ...result, output: textOf(Buffer.from(output)) }
   })
+}
+
+/** Returns the end of an output that fits into a result. It drops a word that may be cut, because no mask would match the rest of it. */
+function textOf(output: Buffer): string {
+  const text = output.subarray(-OUTPUT_BYTES_MAX).toString('utf8')
+  return output.length <= OUTPUT_BYTES_MAX ? text : text.replace(/^\S*\s/, '').replace(/^\uFFFD+/, '')
 }
 
 async function runProcess(
@@ -51,7 +78,7 @@ async function runProcess(
   let tail = Buffer.alloc(0)
   for (const pipe of [child.stdout, child.stderr]) {
     pipe.on('data', (chunk: Buffer) => {
-      tail = Buffer.concat([tail, chunk]).subarray(-OUTPUT_BYTES_MAX)
+      tail = Buffer.concat([tail, chunk]).subarray(-OUTPUT_BYTES_MAX - 1)
     })
   }
   const [late, ended] = [new AbortController(), new AbortController()]
@@ -66,20 +93,19 @@ async function runProcess(
   // This process may end before it has ended the whole group.
   endGuard(!stop.aborted)
   ended.abort()
-  // The tail may begin within a character.
-  const result = { ...resultSince(startedAt), output: tail.toString('utf8').replace(/^\uFFFD+/, '') }
+  const result = { ...resultSince(startedAt), output: textOf(tail) }
+  const program = programOf(command)
   if (late.signal.aborted)
-    return failResult(result, new IoError('TIMED_OUT', `${command} was stopped after ${timeoutMs} ms (its timeout)`))
+    return failResult(result, new IoError('TIMED_OUT', `${program} was stopped after ${timeoutMs} ms (its timeout)`))
   if (exitCode === 0) return { ...result, exitCode }
-  return failResult({ ...result, exitCode }, new IoError('COMMAND_FAILED', `${command} ${fault}`))
+  return failResult({ ...result, exitCode }, new IoError('COMMAND_FAILED', `${program} ${fault}`))
 }
 
 /** `fault` says what happened, in case the exit code isn't 0. */
 function exitOf(child: ChildProcess): Promise<{ exitCode: number | null; fault: string }> {
   return new Promise((resolve) => {
     child.once('error', (error) => {
-      const hint =
-        codeOf(error) === 'ENOENT' ? 'program not found; give its full path, or check PATH' : messageOf(error)
+      const hint = codeOf(error) === 'ENOENT' ? 'program not found; give its full path, or check PATH' : codeOf(error)
       resolve({ exitCode: null, fault: `could not be started: ${hint}` })
     })
     child.once('exit', (exitCode, killedBy) => {

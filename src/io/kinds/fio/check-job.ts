@@ -10,6 +10,7 @@ import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
 import { resolvePath } from '../../../shared/system/paths.ts'
 import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
 import { type JobSection, jobVariables, optionIn, optionOf, readJobFile } from '../../../work/kinds/fio/job-file.ts'
+import { masked } from '../../../work/private-texts.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { Containment, FioWork, StageContext } from '../../../work/types.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
@@ -22,6 +23,7 @@ import { gatedJob, gateVariables } from './gate.ts'
 import { withOwnLogs } from './logs.ts'
 import { sharedFileNotes, withFiles } from './own-names.ts'
 import { jobsIn, namesDevice, type PlacedJob, type SectionFiles } from './paths.ts'
+import { masksOfJob } from './private-output.ts'
 import { spaceOfEach } from './space.ts'
 
 const run = promisify(execFile)
@@ -197,7 +199,9 @@ async function checkOptions(job: PlacedJob): Promise<void> {
   } catch (error) {
     const output = ['stderr', 'stdout'].map((name) => String((error as Record<string, unknown>)[name] ?? '')).join('\n')
     if (output.includes(UNKNOWN_OPTION)) return
-    const lines = output.split('\n').filter((line) => line.trim() !== '' && !/^note:|dropped$/.test(line))
+    const lines = masked(output, masksOfJob(job))
+      .split('\n')
+      .filter((line) => line.trim() !== '' && !/^note:|dropped$/.test(line))
     throw new IoError('BAD_JOB', `fio refuses the job: ${lines.slice(0, 3).join('; ') || messageOf(error)}`, {
       cause: error,
     })

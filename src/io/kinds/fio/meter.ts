@@ -19,6 +19,7 @@ import { loadsOf } from './loads.ts'
 import { originIn } from './origins.ts'
 import type { FioDocument } from './output.ts'
 import { FioPauses } from './pauses.ts'
+import { shownJson } from './private-output.ts'
 import type { FioEnd, FioRun } from './process.ts'
 import { secondsOfSpans, spansOf, trafficOfSpans } from './timing.ts'
 
@@ -81,7 +82,7 @@ export class FioMeter {
 
   finish(end: FioEnd): StageResult {
     clearInterval(this.#ticker)
-    return { ...this.#result(resultSince(this.#job.startedAt), end, 0), fioJson: compact(end.json) }
+    return { ...this.#result(resultSince(this.#job.startedAt), end, 0), fioJson: shownJson(end.json) }
   }
 
   /** Its age says how much work may be missing. */
@@ -246,8 +247,4 @@ export function reasonIn(messages: readonly string[]): string {
   return (
     messages.find((line) => /error|fail|bad |cannot|not |need to/i.test(line)) ?? messages[0] ?? 'it gave no reason'
   )
-}
-
-function compact(json: string): string {
-  return json === '' ? '' : JSON.stringify(JSON.parse(json))
 }

@@ -17,6 +17,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { codeOf, IoError, messageOf, orElse } from '../../../shared/io-errors.ts'
 import { isOn, type JobSection, logsOf } from '../../../work/kinds/fio/job-file.ts'
+import { type Masks, masked } from '../../../work/private-texts.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { endProcesses, MARK_VARIABLE, newMark, signalTo, startGuarded } from '../../system/processes.ts'
 import {
@@ -31,6 +32,7 @@ import {
 } from './gate.ts'
 import { type FioDocument, FioOutput, withOptions } from './output.ts'
 import type { PlacedJob } from './paths.ts'
+import { masksOfJob } from './private-output.ts'
 import { OWN_THREADS } from './silence.ts'
 
 /** How often arrivals at the gate are counted, ms. */
@@ -70,6 +72,7 @@ export class FioRun {
   readonly #mark = newMark()
   readonly #sections: readonly JobSection[]
   readonly #passages: readonly Passage[]
+  readonly #masks: Masks
   readonly #output = new FioOutput()
   readonly #errors = new FioOutput()
   readonly #fifos: number[] = []
@@ -90,6 +93,7 @@ export class FioRun {
     this.#folder = mkdtempSync(path.join(tmpdir(), 'paceline-fio-'))
     this.isSlow = sections.some(isSlow)
     this.#sections = sections
+    this.#masks = masksOfJob(job)
     this.#passages = passagesOf(sections)
     try {
       execFileSync(
@@ -165,7 +169,7 @@ export class FioRun {
       signal: signalCode,
       document: this.#document,
       json: this.#output.last,
-      messages: this.#messages(),
+      messages: this.#messages().map((line) => masked(line, this.#masks)),
       departures: this.#departed,
     }
   }

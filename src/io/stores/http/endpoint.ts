@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { IoError } from '../../../shared/io-errors.ts'
+import { masked, masksOf } from '../../../work/private-texts.ts'
 import { patienceOf, type TimeLimits } from '../../../work/progress.ts'
 import { type Trust, tlsOptionsFor } from './certificates.ts'
 import type { Header } from './checksum.ts'
@@ -292,9 +293,17 @@ export class Endpoint implements OperationHost {
     this.#silence.hasAnswered = true
   }
 
-  redact(text: string): string {
+  redact(text: string, request?: HttpRequest): string {
+    const headers = [...this.#options.headers, ...Object.entries(request?.call?.options?.headers ?? {})]
     const secrets = [...this.authorizer.secrets, ...this.#formerSecrets]
-    return secrets.reduce((rest, secret) => (secret === '' ? rest : rest.replaceAll(secret, '***')), text)
+    const shown = secrets.reduce((rest, secret) => (secret === '' ? rest : rest.replaceAll(secret, '***')), text)
+    return masked(
+      shown,
+      masksOf(
+        {},
+        headers.map(([, value]) => value),
+      ),
+    )
   }
 
   payRepeat(isTimeout: boolean): number {

@@ -117,8 +117,8 @@ export interface OperationHost {
   onAnswer(isThrottle: boolean): void
   /** Signs the request. Throws IoError BAD_WORK. */
   headFor(request: HttpRequest): string
-  /** Removes credentials from a server's message. */
-  redact(text: string): string
+  /** Removes credentials and the values of the plan's headers from a server's message. */
+  redact(text: string, request: HttpRequest): string
   /** Returns what a repetition costs; 0 if there were too many lately. */
   payRepeat(isTimeout: boolean): number
   onRepeat(isThrottle: boolean): void
@@ -316,7 +316,7 @@ export class Operation implements Receiver {
     const wrong = (isRefused ? null : falseSuccess(this.request.kind, answer)) ?? this.#wrong
     if (isRefused && this.request.tolerates?.(status, code) !== true) {
       if (isPassing(answer, code) && this.#repeat(isThrottle, false, pauseAsked(answer))) return
-      const error = answerError(answer, (words) => this.#host.redact(words))
+      const error = answerError(answer, (words) => this.#host.redact(words, this.request))
       if (refusesCredentials(status, code) && !this.#hasRenewed) void this.#repeatIfRenewed(error)
       else this.#fail(error)
     } else if (text !== '' && answer.bytes > TEXT_BYTES_MAX) {

@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { shellWord } from '../../../shared/width.ts'
+import { programOf } from '../../../work/private-texts.ts'
 import type { CustomWork } from '../../../work/types.ts'
 import { commandTextSchema } from '../../language/schema-values.ts'
 import { environment, expectOf, length, programOps, repeat, steppedProgram, workloadOps } from '../keys.ts'
@@ -41,11 +42,8 @@ export const custom = stageKind({
     const work = (on: Scene): CustomWork => ({ type: 'custom', command, args, env: environmentOf(on, env), timeoutMs })
     return { metrics: ['ops', 'throughput', 'p99'], parts: [{ work }] }
   },
-  describe({ command, args, env }) {
-    const settings = Object.entries(env).map(([name, value]) => `${name}=${value === '' ? '' : shellWord(value)}`)
-    return [...settings, ...[command, ...args].map(shellWord)].join(' ')
-  },
-  needs: ({ command }) => ({ commands: [command] }),
+  describe: ({ command }) => shellWord(programOf(command)),
+  needs: ({ command }) => ({ commands: [programOf(command)] }),
   estimate: ({ timeoutMs }) => (timeoutMs === null ? null : timeoutMs / 1000),
   effects: () => ({ sentences: ['This plan runs commands on each agent.'] }),
 })

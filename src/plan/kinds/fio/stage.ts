@@ -13,6 +13,7 @@ import {
   jobOptions,
 } from '../../../work/kinds/fio/groups.ts'
 import { jobVariables } from '../../../work/kinds/fio/job-file.ts'
+import { isChecksum } from '../../../work/private-texts.ts'
 import { limitsOfUnmeasuredWork } from '../../../work/progress.ts'
 import type { FioWork } from '../../../work/types.ts'
 import { scalarOf } from '../../language/job-files.ts'
@@ -42,6 +43,9 @@ const keys = {
   env: environment.describe(
     'Variables for the job file. To override them for one agent, set env under distributed.agents.',
   ),
+  inherited_env: environment.describe(
+    'Variables that "paceline run job.fio" has taken from your shell. Result folders only keep their checksums, so a stored plan takes them from your shell again.',
+  ),
   cache,
   ...steppedProgram,
   ...repeat,
@@ -64,6 +68,9 @@ export const fio = stageKind({
       at.source.problem([...at.keys, 'until_steady', 'round'], 'has no effect on fio: set runtime in the job')
     }
     const groups = readGroups(written, at)
+    // An agent refuses a job that lacks a variable, so fio never gets a checksum in its place.
+    const inherited = Object.entries(written.inherited_env).filter(([, value]) => !isChecksum(value))
+    const variables = { ...Object.fromEntries(inherited), ...written.env }
     const dropsCache = written.cache === 'drop'
     const hasDelays = groups.some(({ job }) => job.includes('startdelay'))
     const numjobs = groups.map(({ job }) => jobNumjobs(job))
@@ -80,10 +87,10 @@ export const fio = stageKind({
           phase: on.isSetup ? 'layout' : 'run',
           job: group.job,
           ...(hasDelays &&
-            position > 0 && { group: groupAfter(groups.slice(0, position), environmentOf(on, written.env)) }),
+            position > 0 && { group: groupAfter(groups.slice(0, position), environmentOf(on, variables)) }),
           ...(position > 0 && jobHasLogs(group.job) && { earlierNumjobs: numjobs.slice(0, position).flat() }),
           ...limitsOfUnmeasuredWork(on.plan.settings),
-          env: environmentOf(on, written.env),
+          env: environmentOf(on, variables),
           ...(dropsCache && !on.isSetup ? { dropsCache } : {}),
         }),
       }),
@@ -153,7 +160,9 @@ function readGroups(written: Written<typeof keys>, at: Reading): ReturnType<type
   // Other hosts don't have the file.
   if (written.job === undefined) source.replace(key, (before) => `job: ${scalarOf(job, before)}`)
   const isSet = (name: string): boolean =>
-    at.varied.includes(`env.${name}`) || [written, ...at.plan.agents].some(({ env }) => Object.hasOwn(env, name))
+    at.varied.includes(`env.${name}`) ||
+    Object.hasOwn(written.inherited_env, name) ||
+    [written, ...at.plan.agents].some(({ env }) => Object.hasOwn(env, name))
   const unset = variablesOf(job).flatMap((name) => (isSet(name) ? [] : `\${${name}}`))
   if (unset.length > 0) source.problem(key, `: ${unset.join(', ')} is not set; add it to env`)
   try {

@@ -36,7 +36,7 @@ export function isOfHosts(key: string): boolean {
  */
 export function settingsOf({ run, agents, storage, machines }: RunSummary, plan: Settings['plan']): Settings {
   const onFiles = storage.filter(({ uri }) => !isRemote(uri))
-  const sources = onFiles.map(({ device }) => device)
+  const sources = onFiles.map(({ device }) => withoutOptions(device))
   const all: Readonly<Record<string, readonly (string | undefined)[]>> = {
     agents: [`${agents.length}`],
     endpoint: storage.filter(({ uri }) => isRemote(uri)).flatMap(({ device }) => device.split(', ')),
@@ -79,13 +79,17 @@ function withoutPort(mountOptions: string): string {
     .join(',')
 }
 
-/** Without "user:password@", the query of a URL, and options such as "secret=…" in the source of a mount. */
+/** The source of a FUSE mount may have options, as in ":s3,secret=abc:bucket". Any of them may be a password. */
+function withoutOptions(source: string): string {
+  return source.replace(/(\w=)[^,\s/]+/g, '$1hidden')
+}
+
+/** Without "user:password@", and without the query of a URL. */
 function withoutLogin(text: string): string {
   return text
     .replace(/\/\/[^/\s]*@/g, '//')
     .replace(/^[^/\s:@]+:[^/\s@]*@/, '')
     .replace(/\?[\w-]+=\S*/g, '')
-    .replace(/((?:pass|secret|token|key)\w{0,20}=)[^,\s/]*/gi, '$1hidden')
 }
 
 /** Returns the settings that differ among these runs or groups, with the value of each. An unknown value (null) is no difference. */

@@ -9,13 +9,13 @@ import { ResultsError } from '../errors.ts'
 
 /**
  * Writes a file atomically: it syncs a temporary file, and renames it. It creates missing folders. `text`: all of it, or parts, between
- * which other work can run. Throws ResultsError.
+ * which other work can run. `mode`: of the file from its creation on, before the umask. Throws ResultsError.
  */
-export async function writeWhole(file: string, text: string | Iterable<string>): Promise<void> {
+export async function writeWhole(file: string, text: string | Iterable<string>, mode = 0o666): Promise<void> {
   const temporary = `${file}.${randomBytes(4).toString('hex')}.tmp`
   try {
     await makeFolder(path.dirname(file))
-    const handle = await open(temporary, 'wx')
+    const handle = await open(temporary, 'wx', mode)
     try {
       if (typeof text === 'string') await handle.writeFile(text)
       else await writeParts(handle, text)

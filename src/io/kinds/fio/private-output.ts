@@ -1,0 +1,35 @@
+/** Keeps the private texts of a job out of fio's messages and its JSON, which go into the results. Pure. */
+
+import { isKnownOption, knownVariables } from '../../../work/kinds/fio/known-options.ts'
+import { type Masks, masksOf } from '../../../work/private-texts.ts'
+import type { PlacedJob } from './paths.ts'
+
+/** Variables that Paceline sets, and not the plan; see `commandEnvironment`. */
+const OWN_VARIABLE = /^(PATH|HOME|TMPDIR|PACELINE_\w+)$/
+const HIDDEN = '...'
+
+/** Returns the masks for fio's messages. Words of known options stay, such as a folder that `exec_postrun` names too. */
+export function masksOfJob({ text, sections, env }: PlacedJob): Masks {
+  const variables = knownVariables(text)
+  const given = Object.entries(env).filter(([name]) => !OWN_VARIABLE.test(name) && !variables.includes(name))
+
+  const options = sections.flatMap((section) => section.options)
+  const { known = [], others = [] } = Object.groupBy(options, ({ name }) => (isKnownOption(name) ? 'known' : 'others'))
+  const masks = masksOf(Object.fromEntries(given), [...new Set(others.flatMap(({ value }) => value ?? []))])
+
+  const shown = [...new Set(known.map(({ value }) => value))].join('\n')
+  return new Map([...masks].filter(([word]) => !shown.includes(word)))
+}
+
+/** Returns fio's JSON on one line, with values only for the known options. fio repeats all options there, with their variables filled in. */
+export function shownJson(json: string): string {
+  if (json === '') return ''
+
+  return JSON.stringify(JSON.parse(json), (key, value: unknown) => {
+    if (key === 'desc') return HIDDEN
+    if (key !== 'global options' && key !== 'job options') return value
+
+    const options = Object.entries(value ?? {})
+    return Object.fromEntries(options.map(([name, text]) => [name, isKnownOption(name) || text === '' ? text : HIDDEN]))
+  })
+}

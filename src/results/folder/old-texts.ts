@@ -1,0 +1,118 @@
+/**
+ * Takes the private texts of a plan out of results up to format 11. Those have them in the descriptions of custom stages, in the names of
+ * commands, in the list of headers, and in the quoted output of programs. It loads the parser of plans, so mod.ts leaves it out.
+ */
+
+import type { Outline, RunSummary } from '../../criteria/mod.ts'
+import { shellWord } from '../../shared/width.ts'
+import { masked, masksOf, programOf } from '../../work/private-texts.ts'
+import { planFileIn } from './plan-files.ts'
+import { privatePartsOf, runsCommand, type WrittenCommand } from './plan-outline.ts'
+import { readText } from './reader.ts'
+
+/** A command without a name was called after this much of its line. */
+const NAME_CHARS = 200
+/** Fields that may quote a program or a server. */
+const QUOTING = ['reason', 'message']
+
+/**
+ * Returns what was read from a result folder without the private texts of its plan. The files stay as they are. Results of format 12 and
+ * later are returned unchanged, because the plan that reports use has no such texts.
+ */
+export async function withoutOldTexts<Read extends { readonly summary: RunSummary }>(
+  dir: string,
+  read: Read,
+): Promise<Read> {
+  const { outline, format } = read.summary
+  const parts = privatePartsOf(await readText(planFileIn(dir), '').catch(() => ''))
+  if (parts === null) return format < 12 ? withoutAnyCommands(read) : read
+
+  const { texts, commands } = parts
+  if (texts.length === 0) return read
+
+  const names = newNames(commands)
+  const summary = { ...read.summary, outline: shownOutline(outline, commands) }
+
+  // A word of a script may be one of ours too, such as "storage". So other sentences only lose the words that they may have quoted.
+  const quotes = [...quotesIn(summary), ...names.map(([former]) => former)]
+  const quoted = new Map([...masksOf({}, texts)].filter(([word]) => quotes.some((quote) => quote.includes(word))))
+  return withTexts({ ...read, summary }, (text, key) =>
+    key === 'plan' || !text.includes(' ') ? text : masked(withNames(text, names), quoted),
+  )
+}
+
+function quotesIn(summary: RunSummary): string[] {
+  const quotes = new Set<string>()
+  withTexts(summary, (text, key) => {
+    if (QUOTING.includes(key)) quotes.add(text)
+    return text
+  })
+  return [...quotes]
+}
+
+/**
+ * Without the plan, which a user may have removed on purpose, nobody knows the private texts. So this hides all reasons, and cuts the names
+ * of commands to their first word.
+ */
+function withoutAnyCommands<Read extends { readonly summary: RunSummary }>(read: Read): Read {
+  const { outline } = read.summary
+  const iterations = outline.stages.flatMap((stage) => stage.iterations)
+  const lines = new Set(iterations.flatMap(({ actions = [] }) => actions.map(({ name }) => name)))
+  const names = [...lines].map((line, at): [string, string] => [line, `${programOf(line)} #${at + 1}`])
+  const reasons = quotesIn(read.summary).map((quote): [string, string] => [
+    quote,
+    'hidden, because the plan is missing',
+  ])
+
+  const all = [...names, ...reasons].filter(([text]) => text.includes(' ')).sort(([a], [b]) => b.length - a.length)
+  const summary = { ...read.summary, outline: shownOutline(outline, []) }
+  return withTexts({ ...read, summary }, (text) => withNames(text, all))
+}
+
+/** Returns a new name for each command that was called after its line. Names must stay different, because they identify commands. */
+function newNames(commands: readonly WrittenCommand[]): [string, string][] {
+  const names = new Map<string, string>()
+  const unnamed = commands.filter(
+    ({ command, args, hasName }) => !hasName && (args.length > 0 || programOf(command) !== command),
+  )
+
+  for (const [program, own] of Map.groupBy(unnamed, ({ command }) => programOf(command))) {
+    for (const [at, { command, args }] of own.entries()) {
+      const words = [command, ...args]
+      const lines = [words.map(shellWord), words].map((all) => all.join(' ').slice(0, NAME_CHARS))
+      // Some sentences quote a name as JSON.
+      const forms = lines.flatMap((line) => [line, JSON.stringify(line).slice(1, -1)])
+      for (const form of forms) if (!names.has(form)) names.set(form, at === 0 ? program : `${program} #${at + 1}`)
+    }
+  }
+  // One line may begin with another.
+  return [...names].sort(([a], [b]) => b.length - a.length)
+}
+
+function withNames(text: string, names: readonly (readonly [string, string])[]): string {
+  return names.reduce((rest, [former, name]) => rest.replaceAll(former, () => name), text)
+}
+
+function shownOutline(outline: Outline, commands: readonly WrittenCommand[]): Outline {
+  const programIn = (description: string): string =>
+    programOf(commands.find(({ command }) => ` ${description} `.includes(` ${shellWord(command)} `))?.command ?? '')
+
+  const stages = outline.stages.map((stage) =>
+    runsCommand(stage.type)
+      ? withTexts(stage, (text, key) => (key.startsWith('description') ? programIn(text) : text))
+      : stage,
+  )
+  const requests = outline.requests?.map((one) => one.replace(/^((?:headers|tags)\.[^=]*)=.*/s, '$1=...'))
+  return { ...outline, stages, ...(requests && { requests }) }
+}
+
+/** Returns a copy of plain data with each text changed. `change` gets the name of the field that has the text, or its list. */
+function withTexts<Data>(data: Data, change: (text: string, key: string) => string): Data {
+  const copy = (value: unknown, key: string): unknown => {
+    if (typeof value === 'string') return change(value, key)
+    if (Array.isArray(value)) return value.map((item) => copy(item, key))
+    if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value
+    return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, copy(item, name)]))
+  }
+  return copy(data, '') as Data
+}
