@@ -32,6 +32,7 @@ import { PARENT_OUT_VARIABLE } from '../shared/system/parent.ts'
 import { uriFault } from '../shared/uri.ts'
 import type { Attempt } from '../work/attempts.ts'
 import type { Interruption } from '../work/inventory/interruption.ts'
+import type { DirectUnits } from '../work/paths.ts'
 import { patienceOf } from '../work/progress.ts'
 import type { Action } from '../work/timed-command.ts'
 import type {
@@ -49,7 +50,7 @@ import { ChannelEnd, type Wires } from './channel-end.ts'
 import { attemptsOf, formerStorageOf, interruptionOf, validationForRest } from './earlier-attempts.ts'
 import { makeUpStage } from './make-up.ts'
 import { ownAbout } from './own-about.ts'
-import { findNoDirect, type NoDirect, withNoDirect } from './path-target.ts'
+import { findDirectUnits, planWithUnits, withBufferedNamed } from './path-target.ts'
 import { Releases } from './releases.ts'
 import { checkVersionOfRun, withSameVersion } from './same-version.ts'
 import { StepWatch, skippedStage } from './step-watch.ts'
@@ -97,9 +98,9 @@ interface OwnStage {
 interface Prepared {
   /** The plan as all members read it. */
   readonly agreed: Plan
-  /** The plan that this agent runs. It is `agreed`, unless this agent's target is a path without direct I/O. */
+  /** The plan that this agent runs. It is `agreed`, unless a load can't use direct I/O in a path of this agent. */
   readonly plan: Plan
-  readonly noDirect: NoDirect | null
+  readonly units: DirectUnits
   readonly engine: AgentEngine
   readonly containment: Containment
 }
@@ -184,8 +185,8 @@ export class AgentRuntime {
     const logFile = async (name: string): Promise<string | null> => await (await this.#logFile.promise)(name)
     const opLog = plan.opLog === null ? null : logFile(plan.opLog)
     const { channel } = this.channelEnd
-    const noDirect = await findNoDirect(plan, this.agent, containment, answerMs)
-    const own = noDirect === null ? plan : parsePlan(plan.yaml, 'the plan', new Map(), [], null, noDirect.path)
+    const units = await findDirectUnits(plan, this.agent, containment, answerMs)
+    const own = planWithUnits(plan, units)
     const stages = own.stages.map((stage) => stage.workFor(this.agent))
     this.#attempts = attemptsOf(this.start, stages)
     const engine = createAgentEngine(containment, {
@@ -214,7 +215,7 @@ export class AgentRuntime {
       mayBeReplaced: plan.stages.some(({ spec }) => spec.barrier.rejoinMs !== undefined),
     })
     engine.checkAllowed(this.#unvalidatedIn(own))
-    return { agreed: plan, plan: own, noDirect, containment, engine }
+    return { agreed: plan, plan: own, units, containment, engine }
   }
 
   /** The stages whose missing `--allow` can be known at the start, but would only show when they begin. */
@@ -489,14 +490,14 @@ export class AgentRuntime {
     const incarnations = (lateByMs === undefined && this.#incarnationsAt.get(sequence)) || this.#incarnations
     const key = JSON.stringify([this.#inOrder(members).map(({ name }) => name), unfinished, incarnations, lateByMs])
     if (this.#armed?.sequence === sequence && this.#armed.members === key) return this.#armed.stage
-    const stage = this.#prepared.then(async ({ plan, noDirect, engine, containment }) => {
+    const stage = this.#prepared.then(async ({ plan, units, engine, containment }) => {
       await this.#resumed
       await this.#recalled
       const { agent, start } = this
       const { planned, work, context: whole } = this.#partIn(plan, sequence, members, incarnations)
       const context = lateByMs === undefined ? whole : { ...whole, lateByMs }
       const plain = await engine.arm(work, context)
-      const armed = this.#withRestarts(withNoDirect(plain, noDirect), context, planned)
+      const armed = this.#withRestarts(withBufferedNamed(plain, work, context, units), context, planned)
       const commands = planned.during?.filter(({ on }) => on === agent) ?? []
       const timed = planned.during?.length ? withCommands(armed, commands, { context, containment }) : armed
       const limited = withTimeLimit({ ...plain, run: timed.run }, planned.timeoutMs, this.lease)

@@ -1,50 +1,83 @@
-/** A folder that is written as a path means direct I/O where it is possible. Each agent finds that out on its own host. */
+/** A folder that is written as a path means direct I/O for each load that can use it. Each agent finds that out on its own host. */
 
-import { untilAnswering, whyNotDirect } from '../io/mod.ts'
-import type { Plan } from '../plan/mod.ts'
-import { causeOf, withCauses } from '../work/results/causes.ts'
-import type { ArmedStage, Containment } from '../work/types.ts'
-
-export type NoDirect = { readonly path: string; readonly reason: string }
+import { directUnitIn, untilAnswering } from '../io/mod.ts'
+import { type Plan, parsePlan } from '../plan/mod.ts'
+import { asFolder } from '../shared/uri.ts'
+import { isLaneWork, isOwnOp, isWorkload, urisOf } from '../work/lanes/lane-plan.ts'
+import { loadNamesOf } from '../work/lanes/stage-loads.ts'
+import { movesData } from '../work/operations.ts'
+import { type DirectUnits, whyNotDirect } from '../work/paths.ts'
+import { type AgentCause, causeOf, withCauses } from '../work/results/causes.ts'
+import type { ArmedStage, Containment, StageContext, StageWork } from '../work/types.ts'
 
 /**
- * Returns the first of an agent's target paths that doesn't support direct I/O, with the reason. Null if all support it, or if a mount
- * doesn't answer within `ms`.
+ * Tries direct I/O in an agent's paths, and returns their units. Empty if all loads can use it, or if a mount doesn't answer within `ms`:
+ * the first stage that uses that mount says so.
  */
-export async function findNoDirect(
+export async function findDirectUnits(
   plan: Plan,
   agent: string,
   containment: Containment,
   ms: number,
-): Promise<NoDirect | null> {
+): Promise<DirectUnits> {
   const paths = plan.pathsFor?.(agent) ?? []
+  const units = new Map<string, number>()
+  // The sizes of a replay are only known when its log is read.
+  let mayBuffer = paths.length > 0 && plan.stages.some(({ workFor }) => 'replay' in workFor(agent))
 
   for (const place of plan.placesFor(agent)) {
-    const path = paths.find((one) => place.uri.startsWith(`direct://${one.replace(/\/?$/, '/')}`))
-    if (path === undefined) continue
+    const around = paths.filter((path) => place.uri.startsWith(`direct://${asFolder(path)}`))
+    if (around.length === 0) continue
 
-    // If the mount hangs, the first stage that uses it says so.
     const isAnswering = await untilAnswering([place.uri], ms).then(
       () => true,
       () => false,
     )
-    if (!isAnswering) return null
-    const reason = whyNotDirect(place, containment)
-    if (reason !== null) return { path, reason }
+    if (!isAnswering) return new Map()
+
+    const unit = directUnitIn(place, containment)
+    for (const path of around) units.set(path, stricterOf(unit, units.get(path) ?? unit))
+    mayBuffer ||= whyNotDirect(place.uri, unit, [...(place.blocks ?? []), ...(place.ranges ?? [])]) !== null
   }
-  return null
+  return mayBuffer ? units : new Map()
 }
 
-/**
- * Wraps a stage so that its result says that it ran without direct I/O (DIRECT_NOT_USED), if it worked on files. Returns the stage
- * unchanged if `found` is null.
- */
-export function withNoDirect(stage: ArmedStage, found: NoDirect | null): ArmedStage {
-  if (found === null) return stage
-  return {
-    run: async (options) => {
-      const result = await stage.run(options)
-      return result.reach?.on === 'files' ? withCauses(result, [causeOf('DIRECT_NOT_USED', found)]) : result
-    },
+function stricterOf(unit: number, other: number): number {
+  return unit === 0 || other === 0 ? 0 : Math.max(unit, other)
+}
+
+/** Returns the plan as this host runs it: the loads that can't use direct I/O with these units are buffered. */
+export function planWithUnits(plan: Plan, units: DirectUnits): Plan {
+  return units.size === 0 ? plan : parsePlan(plan.yaml, 'the plan', new Map(), [], null, units)
+}
+
+/** Wraps a stage so that its result names the loads that were buffered, although their target is a path. Their rows then say so. */
+export function withBufferedNamed(
+  stage: ArmedStage,
+  work: StageWork,
+  context: StageContext,
+  units: DirectUnits,
+): ArmedStage {
+  const causes = units.size === 0 ? [] : bufferedIn(work, context, units)
+  return causes.length === 0 ? stage : { run: async (options) => withCauses(await stage.run(options), causes) }
+}
+
+function bufferedIn(work: StageWork, context: StageContext, units: DirectUnits): AgentCause[] {
+  // Stages without lanes have their own evidence, and a cleanup moves no data.
+  if (!isLaneWork(work) || 'putUris' in work) return []
+
+  if (isWorkload(work)) {
+    const names = loadNamesOf(work, context)
+    return work.ops.flatMap((op, position) => {
+      if (op.notDirect === undefined || !movesData(op.op) || !isOwnOp(op, context)) return []
+      const load = names.get(position)
+      return causeOf('DIRECT_NOT_USED', { ...op.notDirect, ...(load !== undefined && { load }) })
+    })
   }
+
+  // A prepare puts whole files, which may have any size.
+  const used = [...units].filter(([path]) => urisOf(work).some((uri) => uri.startsWith(`file://${asFolder(path)}`)))
+  return used
+    .flatMap(([path, unit]) => whyNotDirect(path, unit, []) ?? [])
+    .map((why) => causeOf('DIRECT_NOT_USED', why))
 }

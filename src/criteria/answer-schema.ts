@@ -66,6 +66,8 @@ const pointSchema = z.object({
   provesRate: z.boolean().optional(),
   /** From this step on, more load mostly raises the latency. */
   isKnee: z.boolean(),
+  /** The agents whose work this step of a sweep lacks. It is never chosen. Since format 12. */
+  lacksAgents: z.array(text).optional(),
   /** Only in the chosen step of a curve with `answer: peak`. `depth`: the rate still grew with the last step. */
   limitedBy: z.enum(['storage', 'client', 'depth', 'space', 'unknown']).optional(),
   /** A step of such a curve in which operations failed, all with "busy" answers. */
@@ -122,6 +124,7 @@ export const answerSchema = z.object({
         'one item for each step or part of the stage, so three for `concurrency: [1, 8, 64]`. The main fields of a step are:',
         "`counted`: the repeats from which the step's metrics were calculated, as values of `stages[].sequence`",
         "`isChosen`: true if the stage's overall result is taken from the step",
+        '`lacksAgents`: agents whose work a step of a sweep lacks',
         '`limitedBy`: the bottleneck in a search for the [peak rate](peaks.md)',
         '`outside`: why a step of a sweep was rejected: it missed the latency limit, or overloaded the storage',
         '`scaling`: `speedUp` and `efficiency`, relative to the step with the fewest agents',

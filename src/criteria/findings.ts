@@ -97,6 +97,8 @@ export interface Findings<Own = object> {
   givesUpOnFiles?(stage: Own): boolean
   /** Stages of this type don't report single failures, so nobody finds the outages that they make. */
   hidesFailures?(type: string): boolean
+  /** An iteration of this type and load may end without an operation. Other measured ones then fail. */
+  mayBeEmpty?(type: string, load: Load): boolean
   /** Some agents got more work than others, so a lower rate doesn't mean a slow agent. */
   isUneven?(stage: Own): boolean
   /** For a kind whose reads feed consumers. A load curve can end when they wait too much. Shares are 0..1 of the time. */

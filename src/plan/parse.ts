@@ -6,12 +6,13 @@ import type { PlanSpec, Wanted } from '../barrier/mod.ts'
 import { orElse } from '../shared/io-errors.ts'
 import { effectsOf } from '../work/kinds/effects.ts'
 import { type LeftBehind, leftBehindSchema } from '../work/kinds/table.ts'
+import type { DirectUnits } from '../work/paths.ts'
 import { onlySilence } from '../work/progress.ts'
 import type { ErrorLimitSpec, RetrySpec, SharingMode } from '../work/types.ts'
 import { checkBuckets } from './buckets.ts'
 import { noteCuts } from './cuts.ts'
 import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
-import { foldersAmong, pathsOfAgent } from './keys/full-paths.ts'
+import { foldersAmong, pathsOfAgent, withRootsAlike } from './keys/full-paths.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
 import { checkDevices, claimOf, cleanupOf, kinds, type PlanContext, type StageType, usedPlaces } from './kinds/mod.ts'
 import type { JobFiles } from './language/job-files.ts'
@@ -40,7 +41,7 @@ import { mostAgents, wantedAgents } from './wanted.ts'
  * file:line:column.
  * `file`: how messages name the text. `jobFiles`: texts of the fio jobs it names. `skipped`: types of stages to leave out. `cleanupRun`:
  * replaces `cleanup_run`. The YAML of the result includes all three.
- * `buffered`: a path of the plan in which this host can't use direct I/O. All its paths then mean file://.
+ * `units`: what this host has found out about direct I/O in the plan's paths.
  */
 export function parsePlan(
   text: string,
@@ -48,12 +49,12 @@ export function parsePlan(
   jobFiles: JobFiles = new Map(),
   skipped: readonly StageType[] = [],
   cleanupRun: string | null = null,
-  buffered: string | null = null,
+  units: DirectUnits = new Map(),
 ): Plan {
   const source = new PlanSource(text, file)
-  const { written, paths } = checkPlanWithUris(source, buffered !== null)
+  const { written, paths } = checkPlanWithUris(source, units)
   const { distributed } = written
-  const context = contextOf(source, written, buffered === null ? [] : foldersAmong(paths))
+  const context = contextOf(source, written, withRootsAlike(units, paths))
   const all = readStages(source, written, context, jobFiles)
   const cleaned = cleanupRun ?? written.cleanup_run ?? null
   const { skip, implied } = skipOf(written.skip, skipped, cleaned)
@@ -221,13 +222,13 @@ function sshOf({ ssh }: WrittenDistributed): Plan['ssh'] {
 }
 
 /** Reads the settings of a plan outside its stages, and reports their problems to `source`. */
-function contextOf(source: PlanSource, written: WrittenPlan, bufferedPaths: readonly string[]): PlanContext {
+function contextOf(source: PlanSource, written: WrittenPlan, directUnits: DirectUnits): PlanContext {
   const { distributed, multi_endpoint, io_rate, error_handling } = written
   const prepare = written.prepare === undefined ? null : readPrepare(source, written.prepare, ['prepare'])
   const workload = readWorkload(source, written.workload, ['workload'], prepare?.prefixShards ?? 1)
   const store = storeOptionsOf(source, written)
   return {
-    bufferedPaths,
+    directUnits,
     region: regionOf(source, written),
     prepare,
     workload,

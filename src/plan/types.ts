@@ -110,7 +110,7 @@ export interface Plan {
   readonly outline: Outline
   /** URIs at which an agent's paths begin; none if each path of the plan is absolute. */
   readonly targetsFor: (agentName: string) => readonly string[]
-  /** The agent's folders that are written as paths. Their URIs begin with direct://, unless the agent finds that impossible. */
+  /** The agent's folders that are written as paths. Their URIs begin with direct://, except in loads that can't use it. */
   readonly pathsFor?: (agentName: string) => readonly string[]
   /** @deprecated The first of `pathsFor`, or null. */
   readonly pathFor?: (agentName: string) => string | null

@@ -59,6 +59,9 @@ export function fastestAmong(steps: readonly Point[], { points, chosen, main }: 
   // Curves with a latency limit, peaks and accelerators have no knee.
   if (!points.some(({ isKnee }) => isKnee) || turnsIn(chosen.steps).length > 0) return undefined
 
+  // A step that lacks an agent might have been the fastest.
+  if (points.some(({ lacksAgents }) => lacksAgents !== undefined)) return undefined
+
   const carried = steps.filter(
     ({ repeat, isWhole, outside, results }) =>
       repeat === chosen.repeat && isWhole && outside === undefined && !wasOverloaded(results),

@@ -17,6 +17,7 @@ import {
   speedOf,
   turnsIn,
   VERDICTS,
+  wasBuffered,
 } from '../criteria/mod.ts'
 import { formatPercent, formatSeconds, formatShare, plural } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
@@ -256,7 +257,7 @@ function tableOf(part: ChartedPart): Table {
         labels: [...point.steps.map(({ value }) => value), ...repeats],
         stages: point.results,
         metrics: point.metrics,
-        note: mark ? `<- ${mark}` : '',
+        note: [...(wasBuffered(point.results) ? ['buffered'] : []), ...(mark ? [`<- ${mark}`] : [])].join(' '),
         more:
           scaling === undefined
             ? {}

@@ -96,9 +96,16 @@ export function withEachScheme(uri: string): string[] {
   return path === null ? [uri] : FILE_SCHEMES.map((scheme) => scheme + path)
 }
 
+/** Tells whether a URI is in the folder of an endpoint. Files count with both schemes, because each load chooses its own. */
+export function isOnEndpoint(uri: string, endpoint: string): boolean {
+  return withEachScheme(asFolder(endpoint)).some((folder) => uri.startsWith(folder))
+}
+
 /** Takes the URIs that are below one of the endpoints, and returns their paths below every endpoint. Other URIs are left out. */
 export function belowAllEndpoints(uris: readonly string[], endpoints: readonly string[] = []): string[] {
   const roots = endpoints.map(asFolder)
-  const paths = uris.flatMap((uri) => roots.flatMap((root) => (uri.startsWith(root) ? uri.slice(root.length) : [])))
+  const paths = uris.flatMap((uri) =>
+    roots.flatMap(withEachScheme).flatMap((root) => (uri.startsWith(root) ? uri.slice(root.length) : [])),
+  )
   return [...new Set(paths)].flatMap((path) => roots.map((root) => root + path))
 }

@@ -5,6 +5,7 @@ import type { FioWork, KindWork, KindWorks, LeftBehind } from './kinds/table.ts'
 import type { MachineSample } from './machines/sample.ts'
 import type { SkewSpec } from './objects/skew.ts'
 import type { OpName } from './operations.ts'
+import type { NotDirect } from './paths.ts'
 import type { TimeLimits } from './progress.ts'
 import type { RateSpec } from './rates.ts'
 import type { Failing, Throttling } from './results/failing.ts'
@@ -147,6 +148,8 @@ export interface WorkloadOp {
   readonly laneGroup?: string
   /** It belongs to the stage's neighbour. All such entries have the same `name`, `concurrency` and `rate`, and share those lanes and that rate. */
   readonly isNeighbour?: true
+  /** Its place is a path, but its load can't use direct I/O on this host. */
+  readonly notDirect?: NotDirect
   /** How many objects a delete removes with one request. */
   readonly batch?: number
   /** How many times a put writes each object. */
@@ -267,6 +270,8 @@ export interface ReplaySpec {
   readonly target: string | null
   /** The folder in the log that `target` replaces. Null: the folder that all objects have in common. */
   readonly from: string | null
+  /** Only if `target` is written as a path: what the sizes of direct reads must be multiples of there. 0: it has no direct I/O. */
+  readonly directUnit?: number
 }
 
 export interface ExecuteWork extends TimeLimits, KindWork, OnStores {

@@ -92,6 +92,31 @@ it('a neighbour with a target of its own gets a folder there, which the cleanup 
 })
 
 it.each([
+  ['/mnt/x', '/mnt/y', ['direct:///mnt/x', 'direct:///mnt/y']],
+  ['/mnt/x', 'file:///mnt/y', ['direct:///mnt/x', 'file:///mnt/y']],
+  ['/mnt/x', 'file:///mnt/x', ['direct:///mnt/x', 'file:///mnt/x']],
+  ['file:///mnt/x', '/mnt/x', ['file:///mnt/x', 'direct:///mnt/x']],
+  ['file:///mnt/x --data set', '/mnt/y', ['file:///mnt/x', 'direct:///mnt/y']],
+  ['/mnt/w /mnt/x', 'file:///mnt/y', ['direct:///mnt/w', 'direct:///mnt/x', 'file:///mnt/y']],
+])(
+  '%s beside a neighbour on %s: each load works in its own target, with its own scheme',
+  async (own, other, places) => {
+    const { ops } = await workOf(`${own.replace(/ --|$/, ' read$&')} --beside '${other} read'`, 'read-beside')
+    expect(
+      ops.map(({ uris }) => uris.join().replace(/\/(paceline-load-\w+|set)\/(data|[\w-]+)[\w-]*\/\*$/, '')),
+    ).toEqual(places)
+  },
+)
+
+it.each([
+  ['--sync', true],
+  ['--sync end', 'end'],
+])('only the neighbour gets its %s', async (flag, syncs) => {
+  const { ops } = await workOf(`/mnt/x write --beside 'write ${flag} --io-rate 5'`, 'write-beside')
+  expect(ops.map((op) => op.syncs)).toEqual([undefined, syncs])
+})
+
+it.each([
   ["/mnt/x get --beside ' '", 'needs a phase'],
   ["/mnt/x get --beside 'put get'", 'takes one phase'],
   ["/mnt/x get --beside 'put --duration 1s'", 'a neighbour has no flag --duration'],
@@ -100,7 +125,8 @@ it.each([
   ["/mnt/x get --beside 'put --io-rate fast'", '--beside: --io-rate: must be'],
   ["/mnt/x get --beside 's3://bucket put'", 'must be of one kind'],
   ["/mnt/x get --beside '/dev/none write'", 'must be of one kind'],
-  ["/mnt/x get --beside 'file:///mnt/y put'", 'must have one scheme'],
+  ["s3://bucket get --beside 'gs://other put'", 'must have one scheme'],
+  ["/mnt/x get --beside 'get --sync'", '--beside: --sync has no effect'],
   ['/mnt/x get --beside put --set expect.put.p99_below=1s', 'its workload has none'],
   ['/mnt/x get --beside put --set expect.each_agent.p99_below=1s', 'both loads together'],
   ['/mnt/x get --beside put --set expect.pause_below=5s', 'both loads together'],

@@ -5,6 +5,7 @@ import { describePlan, parsePlan, renderPlanDescription } from '../../src/plan/m
 
 const LOAD = 'target: null://x/\nworkload: [{ op: get, path: o }]\n'
 const namesOf = (text: string): string[] => parsePlan(LOAD + text).stages.map(({ name }) => name)
+const without = (path: string) => new Map([[path, 0]])
 
 describe('stages at the top', () => {
   it('run in the order of the list, and get different names', () => {
@@ -64,8 +65,7 @@ describe('a path as target', () => {
   })
 
   it('syncs writes and drops the cache on a host without direct I/O', () => {
-    const [, stage] = parsePlan(`target: /mnt/a\n${WRITES}`, 'plan.yaml', new Map(), [], null, '/mnt/a').stages
-    expect(stage?.dropsCache).toBe(true)
+    const [, stage] = parsePlan(`target: /mnt/a\n${WRITES}`, 'plan.yaml', new Map(), [], null, without('/mnt/a')).stages
     expect(stage?.workFor('a')).toMatchObject({
       dropsCache: true,
       ops: [{ uris: ['file:///mnt/a/n/'], syncs: true }, { syncs: 'end' }],
@@ -73,10 +73,43 @@ describe('a path as target', () => {
   })
 })
 
+describe('each load in a path decides for itself', () => {
+  const ODD = 'op: write, path: "a/*", block_size: 2300'
+  const EVEN = 'op: write, path: "b/*", block_size: 4KiB'
+  const planOf = (keys: string, unit = 512) =>
+    parsePlan(`target: /mnt/a\n${keys}`, 'plan.yaml', new Map(), [], null, new Map([['/mnt/a', unit]]))
+  const schemesOf = (keys: string, unit?: number): string[] =>
+    planOf(keys, unit).stages.flatMap(({ workFor }) => {
+      const work = workFor('a')
+      return 'ops' in work ? work.ops.map(({ uris }) => uris.join().split(':')[0]).join() : []
+    })
+
+  it.each([
+    ['a neighbour', `workload: [{ ${ODD} }, { ${EVEN}, neighbour: true }]`, ['file,direct']],
+    ['an entry with its own rate', `workload: [{ ${ODD}, io_rate: 5 }, { ${EVEN} }]`, ['file,direct']],
+    ['a mix', `workload: [{ ${ODD} }, { ${EVEN} }]`, ['file,file']],
+    ['a step', `workload: [{ ${EVEN} }]\nsteps: { block_size: [2300, 4KiB] }`, ['file', 'direct']],
+    ['a URI', 'workload: [{ op: write, path: "direct:///mnt/a/*", block_size: 2300 }]', ['direct']],
+  ])('%s', (_, keys, schemes) => {
+    expect(schemesOf(keys)).toEqual(schemes)
+  })
+
+  it("goes by the sectors of this host's disk", () => {
+    const small = 'workload: [{ op: read, path: "*", block_size: 512 }]'
+    expect([512, 4096].flatMap((unit) => schemesOf(small, unit))).toEqual(['direct', 'file'])
+  })
+
+  it('lets the validation refuse only the sizes of direct://', () => {
+    const entries = `[{ ${ODD} }, { op: write, path: "direct:///mnt/a/c/*", block_size: 1000 }]`
+    const places = planOf(`workload: ${entries}`).placesFor('a')
+    expect(places.flatMap(({ blocks }) => blocks ?? [])).toEqual([1000])
+  })
+})
+
 describe('a path in place of another URI', () => {
   const PUT = 'workload: [{ op: put, size: 1 }]'
-  const worksOf = (text: string, buffered: string | null = null) =>
-    parsePlan(text, 'plan.yaml', new Map(), [], null, buffered).stages.map((stage) => stage.workFor('a'))
+  const worksOf = (text: string, units = new Map<string, number>()) =>
+    parsePlan(text, 'plan.yaml', new Map(), [], null, units).stages.map((stage) => stage.workFor('a'))
 
   it.each([
     [`multi_endpoint: { endpoints: [/mnt/a/, /mnt/b/] }\n${PUT}`, ['/mnt/a/', '/mnt/b/']],
@@ -98,11 +131,11 @@ describe('a path in place of another URI', () => {
   ])('means direct I/O where it is possible: %s', (text, paths) => {
     expect(worksOf(text)).toEqual(worksOf(text.replaceAll('/mnt', 'direct:///mnt')))
     expect(parsePlan(text).pathsFor?.('a')).toEqual(paths)
-    expect(JSON.stringify(worksOf(text, '/mnt/a/'))).not.toContain('direct://')
+    expect(JSON.stringify(worksOf(text, without('/mnt/a/')))).not.toContain('direct://')
   })
 
   it('syncs the puts to a full path on a host without direct I/O', () => {
-    const works = worksOf('workload: [{ op: put, path: /mnt/a/, size: 1 }]', '/mnt/a/')
+    const works = worksOf('workload: [{ op: put, path: /mnt/a/, size: 1 }]', without('/mnt/a/'))
     expect(works.at(-1)).toMatchObject({ ops: [{ uris: ['file:///mnt/a/'], syncs: true }] })
   })
 

@@ -61,11 +61,11 @@ describe('a load curve', () => {
     expect(meaningOf([100, 10], [200, 10], [390, 11], [400, 20], [400, 40])).toMatch(/^knee at concurrency 3/)
   })
 
-  it('has none while the last step is the best, or only because an agent was lost', () => {
+  it('has none while the last step is the best, or if a step lacks an agent', () => {
     const open = /^best at concurrency \d, the last step/
     expect(meaningOf([100, 10], [200, 11], [400, 10])).toMatch(open)
     expect(meaningOf([100, 10], [110, 15], [400, 16])).toMatch(open)
-    expect(meaningOf([100, 10], [200, 10], [250, 10, 'a', 'b'], [400, 10, 'a', 'b'])).toMatch(open)
+    expect(meaningOf([100, 10], [200, 10], [250, 10, 'a', 'b'], [400, 10, 'a', 'b'])).toBeUndefined()
     expect(meaningOf([200, 10], [100, 20])).toBe('best at concurrency 1')
   })
 })

@@ -141,7 +141,7 @@ const replay = command({
     speed: optional('FACTOR', speed, '2 is twice the logged speed, and max is as fast as possible (default: 1)'),
     target: optional(
       'URI',
-      uriPrefix.transform((uri) => uri.replace(/^(?=\/)/, 'file://')),
+      uriPrefix,
       'the folder or bucket to replay on (default: the paths recorded in the log). Writing to the recorded paths needs --allow',
     ),
     from: optional(

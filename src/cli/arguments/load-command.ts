@@ -175,7 +175,7 @@ const options = {
   beside: optional(
     'LOAD',
     neighbour,
-    "measure each phase alone, and then beside a neighbour such as 'write --block-size 1m --io-rate 200MiB/s,800MiB/s'. It has one phase, perhaps after its own target, and takes --size, --count, --block-size, --concurrency and --io-rate",
+    "measure each phase alone, and then beside a neighbour such as 'write --block-size 1m --io-rate 200MiB/s,800MiB/s'. It has one phase, perhaps after its own target, and takes --size, --count, --block-size, --concurrency, --io-rate and --sync",
     { group: 'Around the load', decides: 'measurement', planKeys: [{ key: 'neighbour' }] },
   ),
   beforeEach: optional(

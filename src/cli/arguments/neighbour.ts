@@ -15,6 +15,7 @@ export interface Neighbour {
   readonly blockSize: readonly BlockSize[] | null
   readonly concurrency: readonly number[] | null
   readonly ioRate: readonly (string | number)[] | null
+  readonly sync: boolean | 'end'
 }
 
 const flags = {
@@ -23,6 +24,7 @@ const flags = {
   blockSize: blockSizes.nullable().default(null),
   concurrency: concurrencies.nullable().default(null),
   ioRate: rates.nullable().default(null),
+  sync: z.union([z.literal('end'), z.stringbool()], { error: 'takes no value, or "end"' }).default(false),
 }
 
 /** The keys of the flags that a neighbour takes. */
@@ -61,7 +63,8 @@ function readNeighbour(text: string): Neighbour | string {
     if (key === undefined) {
       return `a neighbour has no flag ${name}. It takes only ${NEIGHBOUR_FLAGS.map((one) => `--${flagName(one)}`).join(', ')}`
     }
-    const value = joined ?? words.shift() ?? ''
+    const isToggle = key === 'sync' && !/^(end|true|false)$/.test(words[0] ?? '')
+    const value = joined ?? (isToggle ? 'true' : words.shift()) ?? ''
     if (value === '' || value.startsWith('--')) return `${name} needs a value`
     if (values.has(key)) return `${name} was given twice`
     values.set(key, value)
@@ -82,15 +85,16 @@ function readNeighbour(text: string): Neighbour | string {
 }
 
 /** Returns a neighbour as `--beside` takes it. */
-function neighbourText({ target, phase, size, count, blockSize, concurrency, ioRate }: Neighbour): string {
+function neighbourText({ target, phase, size, count, blockSize, concurrency, ioRate, sync }: Neighbour): string {
   const texts = {
     size: size?.map(shortSizeText).join(),
     count,
     blockSize: blockSize?.map(blockSizeText).join(),
     concurrency: concurrency?.join(),
     ioRate: ioRate?.join(),
+    sync: sync === false ? null : sync === 'end' ? sync : '',
   }
-  const given = NEIGHBOUR_FLAGS.flatMap((key) => (texts[key] == null ? [] : `--${flagName(key)} ${texts[key]}`))
+  const given = NEIGHBOUR_FLAGS.flatMap((key) => (texts[key] == null ? [] : `--${flagName(key)} ${texts[key]}`.trim()))
   return [...(target === null ? [] : [quoted(target)]), phaseText(phase), ...given].join(' ')
 }
 

@@ -65,9 +65,7 @@ export const profile = command({
       size.refine((bytes) => bytes >= 1 && bytes <= 2 ** 30, 'must be between 1 byte and 1GiB'),
       'size of each read and write; on object storage, the object size',
     ),
-    buffered: toggle(
-      'use buffered I/O; needed if a folder on other hosts lacks direct I/O. Writes are synced, and the cache is dropped before reads',
-    ),
+    buffered: toggle('use buffered I/O, as with file://. Writes are synced, and the cache is dropped before reads'),
     allow: allow('for a raw device: also write to it, which destroys its data. Name exactly that device'),
     set: setForRequests,
     ...hosts,

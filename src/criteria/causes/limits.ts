@@ -307,6 +307,13 @@ export const LIMIT_CAUSES = {
     when: 'At least one step of the load curve met the latency limit',
     text: bestStep,
   },
+  STEP_LACKS_AGENTS: {
+    ...curve.unchecked,
+    verdict: 'doubtful',
+    when: "A step lacks the work of an agent ({missing}), so the steps can't be compared",
+    text: ({ missing, ...where }: Where & { missing: string }) =>
+      `no best step: ${stepsText(where)} lacks the work of ${missing}, so the steps can't be compared`,
+  },
   NO_STEP_WITHIN: { ...curve.broken, when: 'All steps ran, and none met the latency limit', text: noStep },
   NO_STEP_YET: {
     ...curve.unchecked,

@@ -76,6 +76,12 @@ export const WORK_CAUSES = {
     text: 'The stage was aborted',
   },
   STAGE_FAILED: { ...complete.broken, verdict: 'failed', explainedBy: ['AGENT_FAILED'], text: 'The stage failed' },
+  NOTHING_MEASURED: {
+    ...complete.broken,
+    verdict: 'failed',
+    when: 'A measured stage, or one of its steps, ended without a successful operation in its measured time',
+    text: 'No operation succeeded in the measured time of {iteration}, so there is no result',
+  },
   STORAGE_HAD_FAILED: {
     ...complete.broken,
     verdict: 'failed',

@@ -4,12 +4,13 @@ import type { AgentResult, Findings, ValuesIn } from '../findings.ts'
 import { accelerators } from './accelerators/findings.ts'
 import { checkpoint } from './checkpoint/findings.ts'
 import { consistency } from './consistency/findings.ts'
+import { custom } from './custom/findings.ts'
 import { fio } from './fio/findings.ts'
 import { integrity } from './integrity/findings.ts'
 import { kvCache } from './kv-cache/findings.ts'
 import { replay } from './replay/findings.ts'
 
-const table = [integrity, consistency, checkpoint, accelerators, kvCache, fio, replay] as const
+const table = [integrity, consistency, checkpoint, accelerators, kvCache, fio, replay, custom] as const
 
 /** The intersection of one member of all findings that have it. */
 type Merged<Key extends string, List = typeof table> = List extends readonly [infer First, ...infer Rest]

@@ -7,6 +7,7 @@ import { parseUri } from '../../shared/uri.ts'
 import { type JobPosition, jobPositions } from '../../work/lanes/job-positions.ts'
 import type { LaneWork } from '../../work/lanes/lane-plan.ts'
 import { isPaced, isWorkload, transferBytes, urisOf } from '../../work/lanes/lane-plan.ts'
+import { withoutNeighbour } from '../../work/lanes/neighbour.ts'
 import { CHUNK_BYTES, LANES_MAX } from '../../work/limits.ts'
 import { blockOf } from '../../work/objects/amounts.ts'
 import type { ExecuteWork } from '../../work/types.ts'
@@ -44,7 +45,8 @@ export function ringsOf(work: LaneWork, assignments: readonly Pick<LaneAssignmen
     const groups = assignments.filter(({ peers }) => peers.index === 0).map(({ peers }) => peers.count)
     return sharedRings(work, groups)
   }
-  if (work.jobs === undefined || !urisOf(work).every((uri) => supports(uri, 'direct'))) return []
+  // Each lane of a neighbour has its own thread, so it may block there.
+  if (work.jobs === undefined || !urisOf(withoutNeighbour(work)).every((uri) => supports(uri, 'direct'))) return []
   // A blocking write may hold the lock of its file until it ends, so jobs that share a file would take turns.
   if (!hasDepth && work.ops.every(({ op }) => op === 'read')) return []
 

@@ -21,18 +21,16 @@ type Target = ValidationWork['targets'][number]
 const O_TMPFILE = 0o20000000 | constants.O_DIRECTORY
 
 /**
- * Why direct I/O is impossible in a folder of a plan; null if nothing speaks against it. The folder needn't exist yet, and nothing
- * stays there. It blocks the thread, so the mount must have answered.
+ * Returns what the sizes of direct requests must be multiples of in a folder of a plan, or 0 if it has no direct I/O. The folder needn't
+ * exist yet, and nothing stays there. It blocks the thread, so the mount must have answered.
  */
-export function whyNotDirect(target: Target, containment: Containment): string | null {
-  if (constants.O_DIRECT === undefined) return 'this system has none'
+export function directUnitIn(target: Target, containment: Containment): number {
+  if (constants.O_DIRECT === undefined) return 0
+
   const sizes = [...(target.blocks ?? []), ...(target.ranges ?? [])]
   // The stage that uses a forbidden or broken folder says what is wrong with it.
-  const unit =
-    orElse(() => (isAllowed(target.uri, containment) ? unitIn(target, sizes, containment) : null), null) ?? SECTOR_MIN
-  if (unit === 0) return 'its file system has none'
-  const odd = sizes.find((bytes) => bytes % unit !== 0)
-  return odd === undefined ? null : `blocks of ${odd} bytes aren't a multiple of ${unit}`
+  const unit = orElse(() => (isAllowed(target.uri, containment) ? unitIn(target, sizes, containment) : null), null)
+  return unit ?? SECTOR_MIN
 }
 
 /** Asks a file that is there, else one without a name, else a new one. For a missing folder, the nearest above it counts. */

@@ -4,6 +4,7 @@ import type { z } from 'zod'
 import { nearestWord } from '../../shared/nearest.ts'
 import { listSchemes, schemeOf, serviceOf } from '../../shared/schemes.ts'
 import { uriFault } from '../../shared/uri.ts'
+import type { DirectUnits } from '../../work/paths.ts'
 import { execute } from '../kinds/mod.ts'
 import { expandEndpoints } from '../language/endpoints.ts'
 import { withValueAt } from '../language/plain-values.ts'
@@ -13,7 +14,7 @@ import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } f
 import { type PlanSource, pathText } from '../language/source.ts'
 import { isRelative } from '../language/storage.ts'
 import { noteDecimalSizes, noteDoubtfulNumbers, notePastedCharacters, noteUselessLimits } from '../pitfalls.ts'
-import { type FullPath, fullPathsAmong, withUris } from './full-paths.ts'
+import { type FullPath, fullPathsAmong, withRootsAlike, withUris } from './full-paths.ts'
 import { hintForStageKey, hintForValue, hintForWord } from './other-words.ts'
 import { planSchema, type WrittenPlan } from './schema.ts'
 
@@ -48,19 +49,16 @@ export function checkPlan(source: PlanSource): WrittenPlan {
 
 /**
  * Validates a plan like `checkPlan`, expands its ranges of endpoints, and replaces its full paths with URIs. Also returns those paths.
- * `lacksDirect`: this host can't use direct I/O in them, so they become file:// instead of direct://.
+ * A path becomes direct://, or file:// if its unit says that this host has no direct I/O there.
  */
-export function checkPlanWithUris(
-  source: PlanSource,
-  lacksDirect: boolean,
-): { written: WrittenPlan; paths: FullPath[] } {
+export function checkPlanWithUris(source: PlanSource, units: DirectUnits): { written: WrittenPlan; paths: FullPath[] } {
   const written = checkPlan(source)
   const lists = endpointLists(source, written)
   const expand = (plan: unknown): unknown =>
     lists.reduce((whole, { path, names }) => withValueAt(whole, path, names), plan)
 
   const paths = fullPathsAmong(knownKeysOf(planSchema, expand(source.value)))
-  return { written: withUris(expand(written), paths, lacksDirect) as WrittenPlan, paths }
+  return { written: withUris(expand(written), paths, withRootsAlike(units, paths)) as WrittenPlan, paths }
 }
 
 /** Each `multi_endpoint.endpoints`, with its ranges written out. Throws PlanError. */

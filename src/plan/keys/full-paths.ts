@@ -2,6 +2,7 @@
 
 import { devicePath } from '../../shared/system/paths.ts'
 import { parsePattern } from '../../work/objects/glob.ts'
+import type { DirectUnits } from '../../work/paths.ts'
 import type { KnownKey, Path } from '../language/schema-walk.ts'
 import { asFolder, isRelative } from '../language/storage.ts'
 import type { WrittenAgent } from './schema.ts'
@@ -33,19 +34,27 @@ export function fullPathsAmong(known: readonly KnownKey[]): FullPath[] {
 
 const isDevice = ({ text }: FullPath): boolean => devicePath(`file://${text}`) !== null
 
-/**
- * Returns a copy of a plan's values with direct:// URIs in place of `paths`. `lacksDirect`: this host must use the page cache, so all but
- * raw devices get file://.
- */
-export function withUris(plan: unknown, paths: readonly FullPath[], lacksDirect: boolean): unknown {
-  return paths.reduce((value, path) => replaced(value, path.key, uriOf(path, lacksDirect)), plan)
+/** Returns a copy of a plan's values with direct:// URIs in place of `paths`. Folders without direct I/O get file://. */
+export function withUris(plan: unknown, paths: readonly FullPath[], units: DirectUnits): unknown {
+  return paths.reduce((value, path) => replaced(value, path.key, uriOf(path, units)), plan)
 }
 
-function uriOf(path: FullPath, lacksDirect: boolean): string {
+function uriOf(path: FullPath, units: DirectUnits): string {
   if (isDevice(path)) return `direct://${path.text.replace(/\/+$/, '')}`
 
-  const uri = `${lacksDirect ? 'file' : 'direct'}://${path.text}`
+  const uri = `${units.get(folderOf(path)) === 0 ? 'file' : 'direct'}://${path.text}`
   return path.isFolder ? asFolder(uri) : uri
+}
+
+/**
+ * Returns the units with 0 for the plan's target and all its endpoints, if one of them has no direct I/O. Each load uses them all, and paths
+ * are only recognized below an endpoint with the same scheme.
+ */
+export function withRootsAlike(units: DirectUnits, paths: readonly FullPath[]): DirectUnits {
+  const roots = foldersAmong(paths.filter(({ key, isFolder }) => isFolder && !key.includes('stages')))
+  if (!roots.some((root) => units.get(root) === 0)) return units
+
+  return new Map([...units, ...roots.map((root) => [root, 0] as const)])
 }
 
 function replaced(value: unknown, [key, ...rest]: Path, uri: string): unknown {
@@ -61,12 +70,11 @@ function replaced(value: unknown, [key, ...rest]: Path, uri: string): unknown {
  * always use it.
  */
 export function foldersAmong(paths: readonly FullPath[]): string[] {
-  const folders = paths
-    .filter((path) => !isDevice(path))
-    .map(({ key, text }) =>
-      key.at(-1) === 'path' ? parsePattern(`file://${text}`).folder.slice('file://'.length) : text,
-    )
-  return [...new Set(folders)]
+  return [...new Set(paths.filter((path) => !isDevice(path)).map(folderOf))]
+}
+
+function folderOf({ key, text }: FullPath): string {
+  return key.at(-1) === 'path' ? parsePattern(`file://${text}`).folder.slice('file://'.length) : text
 }
 
 /**

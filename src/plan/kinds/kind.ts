@@ -3,6 +3,7 @@
 import type { z } from 'zod'
 import type { Depth, Load, MetricName, StageSummary } from '../../criteria/mod.ts'
 import type { LeftBehind } from '../../work/kinds/table.ts'
+import type { DirectUnits } from '../../work/paths.ts'
 import type { DeviceRegion, ExecuteWork, FioWork, ObjectSet, StageWork, TreeSpec } from '../../work/types.ts'
 import type { JobFiles } from '../language/job-files.ts'
 import type { AgentPlace, PlacesContext } from '../language/places.ts'
@@ -90,8 +91,8 @@ export function stageKind<Keys extends z.ZodRawShape, Work extends StageWork>(
 
 /** The settings of a plan outside its stages. */
 export interface PlanContext extends PlacesContext {
-  /** The folders that the plan names by their paths, if this host can't use direct I/O in one of them. Otherwise none. */
-  readonly bufferedPaths: readonly string[]
+  /** Empty unless an agent has found that a load may not be able to use direct I/O in its paths. */
+  readonly directUnits: DirectUnits
   /** `offset` and `size`: the part of a raw device that stages may use. */
   readonly region: DeviceRegion
   /** From `agent_names`; null until a launcher has set it. */

@@ -19,6 +19,7 @@ import {
   type OpTemplate,
   type PrepareTemplate,
 } from '../language/storage.ts'
+import { withBufferedLoads } from './direct.ts'
 import type { PlanContext, Reading, Scene, Shares, Whole } from './kind.ts'
 import { ownersOf } from './owners.ts'
 
@@ -151,7 +152,7 @@ function opsOf(on: Scene, templates: readonly OpTemplate[]): WorkloadOp[] {
 export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: number, threads?: number): ExecuteWork {
   const { place } = on
   const { objects, trees } = markedSetsOf(on, on.prepared)
-  return {
+  const work: ExecuteWork = {
     type: 'execute',
     ops: opsOf(on, ops),
     concurrency,
@@ -168,6 +169,7 @@ export function workloadOf(on: Scene, ops: readonly OpTemplate[], concurrency: n
     endpointStrategy: place.endpointStrategy,
     ...(place.endpoints !== null && place.endpoints.length > 1 ? { endpoints: place.endpoints } : {}),
   }
+  return withBufferedLoads(work, ops, on)
 }
 
 /** Equal for sets of which the largest contains the others. */

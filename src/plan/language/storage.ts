@@ -11,6 +11,7 @@ import type { DataSpec, DeviceRegion, ObjectSet, SizeSpec, TreeSpec, WorkloadOp 
 import { noteOtherContents } from './content-notes.ts'
 import { checkTenant, entryOptionsOf, noteCaveat, servicesIn } from './object-storage.ts'
 import type { AgentPlace, Place } from './places.ts'
+import { valueAt } from './plain-values.ts'
 import {
   entryNameCharsMax,
   opsOfKey,
@@ -53,6 +54,8 @@ export interface OpTemplate {
   readonly byteRateAt?: Path
   /** A put without a size. Only a stage with `steps: { size }` can run it. */
   readonly needsSize?: true
+  /** The plan writes its path as a URI, so no host may choose between direct and buffered I/O. */
+  readonly hasOwnScheme?: true
   readonly op: Omit<WorkloadOp, 'uris' | 'pattern'>
 }
 
@@ -247,6 +250,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
       ...(hasRegion ? { region: regionOf(source, written, path) } : {}),
       ...(written.skew === undefined ? {} : { skewAt: [...path, 'skew'] }),
       ...(needsSize && { needsSize }),
+      ...(!isRelative(String(valueAt(source.value, [...path, 'path']) ?? '')) && { hasOwnScheme: true }),
       ...(rate?.throughput && { byteRateAt: [...path, 'io_rate'] }),
       op: {
         op: op === 'multi_delete' ? 'delete' : (op satisfies OpName),

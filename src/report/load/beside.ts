@@ -2,6 +2,7 @@
 
 import {
   hasNeighbourIn,
+  isNeighbourBelowRate,
   type Load,
   type Outline,
   type Reading,
@@ -105,17 +106,21 @@ function ratioOf(point: LoadedPoint, alone: LoadedPoint | undefined): Cell {
 function missesRate(reached: Reading | undefined, load: Load, point: LoadedPoint): boolean {
   if (load.io_rate === undefined) return false
 
+  // A lost agent takes its share of the rate with it. Then only the agents know whether they have kept theirs.
+  if (point.results.some(({ missing, partial }) => missing.length + partial.length > 0)) {
+    return point.results.some(isNeighbourBelowRate)
+  }
+
   const inBytes = parseByteRate(load.io_rate)
   const ofAgent = inBytes === undefined ? Number(load.io_rate) : bytesPerSecondOf(inBytes) / MIB
   return (reached?.value ?? 0) < RATE_SHARE_MIN * ofAgent * agentsOfNeighbour(point)
 }
 
-/** A plan may give the neighbour only some agents. An agent without a report may have been one of them. */
+/** A plan may give the neighbour only some agents. */
 function agentsOfNeighbour({ results }: LoadedPoint): number {
-  const counts = results.map(({ agents, missing }) => {
-    const working = agents.filter(({ loads }) => loads?.some(({ name }) => name === NEIGHBOUR_NAME))
-    return new Set([...working.map(({ name }) => name), ...missing]).size
-  })
+  const counts = results.map(
+    ({ agents }) => agents.filter(({ loads }) => loads?.some(({ name }) => name === NEIGHBOUR_NAME)).length,
+  )
   return Math.max(1, ...counts)
 }
 

@@ -137,7 +137,8 @@ function rowsOf(part: ChartedPart, point: LoadedPoint, varying: readonly string[
     if (neighbour === null) return rowsOfLoad(own, varying, name)
     if (name !== NEIGHBOUR_NAME) return rowsOfLoad(own, varying, loads.length > 2 ? name : undefined)
     // The row above has the phase.
-    return rowsOfLoad({ ...own, phase: `  ${name}`, load: neighbour }, [], undefined, '    ')
+    const differs = neighbour.buffered !== undefined && point.load.buffered === undefined
+    return rowsOfLoad({ ...own, phase: `  ${name}`, load: neighbour }, differs ? ['buffered'] : [], undefined, '    ')
   }
   const rows = loads.length === 0 ? rowsOfLoad(point, varying) : loads.flatMap(rowsOfOne)
   return rows.map((row) => (row === rows.at(-1) ? { ...row, notes: [...row.notes, ...notes] } : row))
@@ -150,7 +151,10 @@ function rowsOfLoad(point: LoadedPoint, varying: readonly string[], name?: strin
 
   const words = varying.toReversed().flatMap((key) => {
     const value = point.load[key]
-    const isInLoad = LANES.includes(key) || (key.endsWith('size') && load.replace(' ', '').startsWith(`${value}`))
+    const isInLoad =
+      LANES.includes(key) ||
+      load.endsWith(key) ||
+      (key.endsWith('size') && load.replace(' ', '').startsWith(`${value}`))
     if (value === undefined || isInLoad) return []
     return key in SHORT_WORDS ? SHORT_WORDS[key] + value : partInWords(key, value)
   })

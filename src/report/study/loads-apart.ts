@@ -1,6 +1,13 @@
 /** Takes a measurement of several loads apart, so that each can be shown as if it had run alone. Pure. */
 
-import { type AnswerPoint, type Depth, type Figures, readingsOfOps, type StageSummary } from '../../criteria/mod.ts'
+import {
+  type AnswerPoint,
+  causesOfLoad,
+  type Depth,
+  type Figures,
+  readingsOfOps,
+  type StageSummary,
+} from '../../criteria/mod.ts'
 import { joinReadings } from '../../results/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 
@@ -67,5 +74,6 @@ function withOnly({ name, seconds, entries, ops, metrics }: LoadFigures, stage: 
     const { lanes = 0, jobs, latencyFrom } = loads.find((one) => one.name === name) ?? {}
     return { ...agent, lanes, jobs, latencyFrom, ops: lanes === 0 ? [] : agent.ops }
   })
-  return { ...whole, seconds, ops, metrics, agents, jobs: stage.jobs.filter((job) => entries.includes(job.name)) }
+  const jobs = stage.jobs.filter((job) => entries.includes(job.name))
+  return { ...whole, seconds, ops, metrics, agents, jobs, causes: causesOfLoad(stage, name) }
 }

@@ -3,6 +3,7 @@
 import {
   type Answer,
   type AnswerPoint,
+  causesOfMainLoad,
   countsWaiting,
   type Depth,
   FINDINGS,
@@ -14,6 +15,7 @@ import {
   type RunSummary,
   type StageOutline,
   type StageSummary,
+  wasBuffered,
   withoutParts,
 } from '../../criteria/mod.ts'
 import { joinReadings } from '../../results/mod.ts'
@@ -153,6 +155,7 @@ function loadOfPoint({ steps }: AnswerPoint, planned: Load, results: readonly St
     ...load,
     io_rate: load.io_rate?.replace(/^[\d.]+/, (amount) => `${ofEachTarget(Number(amount), load)}`),
     size: load.size ?? (load.op === 'get' && load.range_size === undefined ? sizeFound(results.map(ofMainLoad)) : null),
+    buffered: load.buffered ?? wasBuffered(results.map((one) => ({ causes: causesOfMainLoad(one) }))),
     jobs,
     depth: jobs && load.concurrency && Number((Number(load.concurrency) / jobs).toPrecision(6)),
   })

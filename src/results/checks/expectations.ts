@@ -50,6 +50,8 @@ export interface Gaps extends MissingWork {
   readonly iterations: readonly Iteration[]
   /** No step of the curve was within its limit. */
   readonly isUnanswered?: boolean
+  /** The agents whose work is missing from a step, if the sweep has no answer because of that. */
+  readonly lackedByStep?: string | undefined
   /** Its agents have looked for outages of a small share of the operations. */
   readonly seesSmallShares?: boolean
   /** All steps with `agents` that the plan has. */
@@ -195,10 +197,11 @@ function judgeUnmeasured(expectation: MetricExpectation, chosen: readonly Chosen
   return { ...judged, into: hasEnded ? chosen.at(-1)?.results.at(-1) : undefined }
 }
 
-function whyUnmeasured(expectation: MetricExpectation, { lacking, isUnanswered }: Gaps): LimitCause {
+function whyUnmeasured(expectation: MetricExpectation, { lacking, isUnanswered, lackedByStep }: Gaps): LimitCause {
   const [iteration] = lacking
   if (iteration !== undefined) return { code: 'LIMIT_NOT_RUN', values: { iteration } }
   if (isUnanswered) return { code: 'LIMIT_NO_STEP' }
+  if (lackedByStep !== undefined) return { code: 'LIMIT_LACKS_AGENTS', values: { missing: lackedByStep } }
   return whyNoValue(expectation)
 }
 

@@ -35,7 +35,7 @@ export interface StageEvidence {
   readonly iterations: readonly Checked[]
   /** Names of the iterations that the plan has, and the results don't. */
   readonly lacking: readonly string[]
-  /** The causes of its expectations, and of the limit of its curve. */
+  /** The causes about the stage as a whole, such as those of its expectations and of the limit of its curve. */
   readonly expected: readonly Cause[]
 }
 

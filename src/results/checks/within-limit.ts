@@ -9,6 +9,7 @@ import {
   type StageOutline,
   stepValues,
 } from '../../criteria/mod.ts'
+import { listed } from '../../shared/format.ts'
 
 /** A search narrows its answer to 5 %, and rounds its rates. */
 const NARROW = 1.06
@@ -43,8 +44,21 @@ export function withinLimitCauses(
     const question = { ...ofStage, part: parts.size > 1 ? name : undefined }
     const best = steps.find(({ isChosen, isWhole }) => isChosen && isWhole)
 
-    return best === undefined ? noStepWithin(steps, question) : bestStep(best, steps, question)
+    if (best !== undefined) return bestStep(best, steps, question)
+    return lackingStepIn(steps) ?? noStepWithin(steps, question)
   })
+}
+
+/**
+ * Returns why a sweep has no answer, if a step that lacks an agent is the reason. Undefined if it has one, or if all its steps are outside
+ * the limit.
+ */
+export function lackingStepIn(points: readonly AnswerPoint[]): Cause | undefined {
+  const lacking = points.find(({ lacksAgents }) => lacksAgents !== undefined)
+  const isOpen = !points.some(({ isChosen }) => isChosen) && points.some((one) => one.isWhole && !isOutside(one))
+  if (lacking?.lacksAgents === undefined || !isOpen) return undefined
+
+  return causeOf('STEP_LACKS_AGENTS', { ...stepValues(lacking.steps), missing: listed(lacking.lacksAgents) })
 }
 
 function noStepWithin(points: readonly AnswerPoint[], { p99Us, part, isCutShort }: Question): Cause {

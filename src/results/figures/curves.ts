@@ -15,6 +15,7 @@ import {
 } from '../../criteria/mod.ts'
 import { areBusyAnswers } from './busy.ts'
 import { isOnlyBusy } from './failures.ts'
+import { isConfirmed, markLackingSteps } from './lacking-steps.ts'
 import {
   exceedsErrorShare,
   isBelowRate,
@@ -41,6 +42,8 @@ export interface CurveRules {
   readonly stepKind: StageOutline['stepKind']
   readonly isPeak: boolean
   readonly acceptsBusy: StageOutline['acceptsBusy']
+  /** Older formats keep the answers that they chose among steps with different agents. */
+  readonly needsAllAgents: boolean
   /** The metric by which the knee judges the latency. */
   readonly latency: 'p99' | 'mean'
   /** Agents whose work nobody expects in an iteration. Null for older formats, which judge a step by the agents that reported. */
@@ -226,34 +229,40 @@ function loadFactsOf(result: StageSummary): Omit<StepRun, 'workers'> {
   }
 }
 
-/** Each curve has a candidate, and the best of them is the answer. There is none if all steps are outside the limit. */
+/**
+ * Each curve has a candidate, and the best of them is the answer. There is none if all steps are outside the limit, or if a step that lacks
+ * an agent might have been the answer.
+ */
 function markAnswer(points: readonly Point[], headline: string, rules: CurveRules): void {
   const steps = points.filter(({ role }) => role === 'answer')
-  const whole = steps.filter(({ isWhole }) => isWhole)
-  // A step that was cut short only answers if there is nothing else.
-  const usable = (whole.length > 0 ? whole : steps).filter(({ outsideBy }) => outsideBy === undefined)
+  // A search for a rate measures its answer again, with the agents that it has then.
+  if (rules.needsAllAgents && !endsWithAnswer(rules)) markLackingSteps(steps, (step) => agentsOfStep(step.steps))
 
-  const candidates = curvesIn(usable).flatMap((curve) => candidateOf(curve, headline, rules) ?? [])
+  const hasWhole = steps.some(({ isWhole }) => isWhole)
+  // A step that was cut short only answers if there is nothing else.
+  const isUsable = ({ isWhole, outsideBy, lacksAgents }: Point): boolean =>
+    (isWhole || !hasWhole) && outsideBy === undefined && lacksAgents === undefined
+
+  const curves = curvesIn(steps).map((curve) => {
+    const usable = curve.filter(isUsable)
+    const knee = kneeIn(usable, headline, rules)
+    const candidate = knee ?? (endsWithAnswer(rules) ? usable.at(-1) : bestOf(usable, headline))
+    return { knee, candidate, isConfirmed: isConfirmed(candidate, curve) }
+  })
+  for (const { knee, isConfirmed } of curves) if (knee !== undefined && isConfirmed) knee.isKnee = true
+  if (!curves.every(({ isConfirmed }) => isConfirmed)) return
+
+  const candidates = curves.flatMap(({ candidate }) => candidate ?? [])
   const answer = bestOf(candidates, headline)
   if (answer !== undefined) answer.isChosen = true
 }
 
-/** It also marks the knee. */
-function candidateOf(curve: readonly Point[], headline: string, rules: CurveRules): Point | undefined {
-  if (endsWithAnswer(rules)) return curve.at(-1)
-
-  if (rules.isPeak) return bestOf(curve, headline)
-
-  // The plan says which latency is acceptable, and all these steps have it.
-  if (rules.limit !== undefined) return bestOf(curve, headline)
+/** A peak is the highest rate. With a limit, the plan says which latency is acceptable, and all usable steps have it. */
+function kneeIn(curve: readonly Point[], headline: string, rules: CurveRules): Point | undefined {
+  if (rules.isPeak || rules.limit !== undefined) return undefined
 
   // A knee weighs rate against latency, which says nothing about other headlines.
-  const isRate = headline === 'ops' || headline === 'throughput'
-  const knee = isRate ? kneeOf(curve, headline, rules.latency) : undefined
-  if (knee === undefined) return bestOf(curve, headline)
-
-  knee.isKnee = true
-  return knee
+  return headline === 'ops' || headline === 'throughput' ? kneeOf(curve, headline, rules.latency) : undefined
 }
 
 /** The first point if none has the metric. */
@@ -274,7 +283,7 @@ function kneeOf(curve: readonly Point[], rateMetric: string, latencyMetric: stri
     const latency = valueAt(point, latencyMetric)
     if (rate === undefined || latency === undefined) return []
 
-    // A lost agent takes its load with it, so rates are those of one agent, unless their number is the setting.
+    // Older formats have steps that lack an agent. So rates are those of one agent, unless their number is the setting.
     const { counted = [], partial = [] } = point.results.at(-1) ?? {}
     const agents = point.steps[0]?.setting === 'agents' ? 1 : Math.max(1, counted.length + partial.length)
     return [{ point, rate: rate / agents, latency }]

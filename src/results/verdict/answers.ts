@@ -30,8 +30,8 @@ interface Concluded {
   readonly wanted: readonly string[]
   /** The iterations that ran. */
   readonly results: readonly StageSummary[]
-  /** The causes about the limit of its curve. */
-  readonly limited: readonly Cause[]
+  /** The causes that name the best step of its curve, or say why there is none. */
+  readonly stated: readonly Cause[]
   readonly verdict: Verdict
 }
 
@@ -94,9 +94,9 @@ function headlineOfStage(
 }
 
 /** "8 promises: 8 held", or the best step within the limit of a curve. Empty if the figures say all. */
-function answerInWords({ results, limited }: Concluded): string {
+function answerInWords({ results, stated }: Concluded): string {
   const ofKind = FINDINGS.map((kind) => kind.answer?.(results) ?? '').join('')
-  return ofKind || limited.map((cause) => describeCause(cause)).join('. ')
+  return ofKind || stated.map((cause) => describeCause(cause)).join('. ')
 }
 
 /** One point for each part. Only a part with turns has several chosen points. */

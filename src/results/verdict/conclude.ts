@@ -25,10 +25,11 @@ import type { Checked } from '../checks/iteration.ts'
 import { wasRateHeldUp } from '../checks/lease-waits.ts'
 import type { Scaled } from '../checks/limit-evidence.ts'
 import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured.ts'
+import { nothingMeasured } from '../checks/nothing-measured.ts'
 import { markRateSteps } from '../checks/rate-steps.ts'
 import { removalCauses } from '../checks/removal.ts'
 import { checksOfStage, concernsAnswer, isToldByPeak } from '../checks/stage-checks.ts'
-import { withinLimitCauses } from '../checks/within-limit.ts'
+import { lackingStepIn, withinLimitCauses } from '../checks/within-limit.ts'
 import { bottlenecksOf } from '../diagnosis/bottlenecks.ts'
 import { wasThrottled } from '../figures/busy.ts'
 import {
@@ -65,6 +66,8 @@ interface Run extends AnswerRules, Pick<CurveRules, 'latency'> {
   readonly isRecorded: boolean
   /** Whether its agents looked for outages of less than a tenth of the operations, as they do from format 8 on. */
   readonly seesSmallShares: boolean
+  /** Whether a measurement needs an operation, and a sweep all its agents, as they do from format 12 on. */
+  readonly needsEvidence: boolean
   /** The URIs of the plan's storage. */
   readonly targets: readonly string[]
   /** The earlier attempts of a resumed run. */
@@ -86,6 +89,7 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
     hostCauses: hostCausesIn(run),
     isRecorded: run.format < 3,
     seesSmallShares: run.format >= 8,
+    needsEvidence: run.format >= 12,
     hasHeadlines: run.format >= 4,
     countsWaiting: countsWaiting(run.format),
     latency: run.format < 4 ? 'mean' : 'p99',
@@ -145,6 +149,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     isPeak,
     acceptsBusy: stage.acceptsBusy,
     latency: run.latency,
+    needsAllAgents: run.needsEvidence,
     excusedIn: run.countsWaiting ? excusedIn : null,
   })
   if (isPeak) markPeaks(points, run.hostCauses)
@@ -153,12 +158,15 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   const isHeldUp = points.some(({ outsideBy, results }) => outsideBy !== undefined && results.some(wasRateHeldUp))
   const limited = limit === undefined ? [] : withinLimitCauses(limit, points, wanted, lacking.length > 0 || isHeldUp)
   const isUnanswered = limited.some((cause) => resultOf(cause) === 'broken')
+  const parts = Map.groupBy(points, ({ part }) => part).values()
+  const lackingSteps = [...parts].flatMap((steps) => lackingStepIn(steps) ?? [])
   const gaps = {
     planned: stage.iterations,
     iterations,
     lacking,
     excusedIn,
     isUnanswered,
+    lackedByStep: lackingSteps[0]?.values.missing?.toString(),
     seesSmallShares: run.seesSmallShares && !FINDINGS.some((kind) => kind.hidesFailures?.(stage.type)),
     scaled: scaledIn(stage, points),
   }
@@ -181,9 +189,10 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     stage,
     iterations: excused,
     lacking,
-    expected: [...expected, ...limited, ...standing],
+    expected: [...expected, ...limited, ...standing, ...(run.needsEvidence ? nothingMeasured(excused) : [])],
   })
-  const answers = answerOf(stage, { points, wanted, results, limited, verdict: verdictOf(checks) }, run)
+  const stated = limit === undefined ? lackingSteps : limited
+  const answers = answerOf(stage, { points, wanted, results, stated, verdict: verdictOf(checks) }, run)
 
   return { answers, checks, disturbances: excused.flatMap(({ disturbances }) => disturbances) }
 }

@@ -70,7 +70,7 @@ function hasOwnTarget({ laneGroup, uris, pattern = uris[0] }: WorkloadOp): boole
  * `s3://b/small/*` and of `s3://b/large/*` are different loads, although their entries are equal otherwise.
  */
 function withoutTarget(entry: WorkloadOp): object {
-  const { uris, pattern, name, laneGroup, sharers, device, leadsToDevice, ...load } = entry
+  const { uris, pattern, name, laneGroup, sharers, device, leadsToDevice, notDirect, ...load } = entry
   const isTarget = isOnRawDevice(entry) || laneGroup?.includes('/')
   return isTarget ? load : { ...load, path: fromLastFolder(uris[0] ?? '') }
 }

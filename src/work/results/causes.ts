@@ -327,10 +327,10 @@ export const IO_CAUSES = {
     severity: 'note',
     text: 'The page cache was dropped, but the program behind this mount ({fileSystem}) may have a cache of its own',
   },
+  // Rows say "buffered" because of this cause. It has the value `load` if its stage has several loads.
   DIRECT_NOT_USED: {
-    severity: 'warning',
-    when: 'Direct I/O was not used in {path}, because {reason}. Instead, Paceline synced writes, and dropped the page cache before reading',
-    text: 'Direct I/O was not used in {path}, because {reason}. Workloads synced their writes, and dropped the cache before they read',
+    severity: 'note',
+    text: 'Direct I/O was not used in {path}, because {reason}',
   },
   SOFT_DELETE: {
     severity: 'warning',

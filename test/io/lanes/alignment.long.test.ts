@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { describe, expect, it, vi } from 'vitest'
 import { errorOf } from '../../../src/io/lanes/request-errors.ts'
-import { whyNotDirect } from '../../../src/io/stores/direct.ts'
+import { directUnitIn } from '../../../src/io/stores/direct.ts'
 import { Operation } from '../../../src/io/stores/operation.ts'
 import { FLAG, KIND, REQUEST, REQUEST_WORD, RESULT, UPPER_HALF } from '../../../src/io/system/queue-layout.ts'
 import { openWorkers } from '../../../src/io/system/queue-workers.ts'
@@ -33,12 +33,11 @@ function blockInWorker(folder: string, kind: number, offset: number): number[] {
 describe.skipIf(!isRoot).each([512, 4096])('without the C module, sectors of %i bytes (needs root)', (sector) => {
   it('are found by the check of a folder and by workers', () => {
     const folder = mountDisk(sector)
-    const why = (): string | null =>
-      whyNotDirect({ uri: `direct://${folder}/`, writes: true, blocks: [512] }, allowing(folder))
-    const reason = sector === 512 ? null : "blocks of 512 bytes aren't a multiple of 4096"
-    expect(why()).toBe(reason)
+    const unit = (): number =>
+      directUnitIn({ uri: `direct://${folder}/`, writes: true, blocks: [512] }, allowing(folder))
+    expect(unit()).toBe(sector)
     writeFileSync(`${folder}/file`, Buffer.alloc(8192, 1), { flush: true })
-    expect(why()).toBe(reason)
+    expect(unit()).toBe(sector)
     const outcome = sector === 512 ? [512, 0] : [RESULT.MISALIGNED, 4096]
     expect(blockInWorker(folder, KIND.RANGE, 512)).toEqual(outcome)
     expect(blockInWorker(folder, KIND.WRITE, 0)).toEqual(outcome)

@@ -43,8 +43,8 @@ it('the command makes a plan that checks the log first', () => {
   const { log, speed, target, from, concurrency } = command.options
   const plan = parsePlan(planOfLog(log, { speed, target, from, concurrency }))
   expect(plan.stages.map((stage) => stage.workFor('a'))).toMatchObject([
-    { type: 'validation', logs: ['/a b/l'], targets: [{ uri: 'file:///new/', writes: true }] },
-    { concurrency: 4, replay: { log: '/a b/l', speed: null, target: 'file:///new/', from: null } },
+    { type: 'validation', logs: ['/a b/l'], targets: [{ uri: 'direct:///new/', writes: true }] },
+    { concurrency: 4, replay: { log: '/a b/l', speed: null, target: 'direct:///new/', from: null } },
   ])
 })
 

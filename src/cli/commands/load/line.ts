@@ -27,6 +27,8 @@ export interface Site {
   readonly agents: number
   /** Where the neighbour of `--beside` works. It has one place. */
   readonly neighbour?: Site
+  /** The neighbour has its own target, and some entries have full paths. A plan with a target would take them for paths below it. */
+  readonly hasFullPaths?: true
 }
 
 /** How the plan names what is in one target. Each start is empty, or ends with a slash. */

@@ -87,11 +87,17 @@ export function stagesWithNeighbour(
       return [
         ...alone.prepares,
         ...besides.flatMap(({ ofNeighbour }) => ofNeighbour),
-        alone.measured,
+        asAlone(alone.measured, besides[0]?.stages.at(-1)),
         ...besides.flatMap(({ stages }) => stages),
       ]
     })
   })
+}
+
+/** Only a stage can drop the cache. If it does for the neighbour, the phase alone must too, or it would count as another load. */
+function asAlone(stage: TranslatedStage, beside: TranslatedStage | undefined): TranslatedStage {
+  const cache = beside?.keys.cache
+  return cache === undefined ? stage : { ...stage, keys: { ...stage.keys, cache } }
 }
 
 /** `own`: the stage in which the neighbour would work alone. Its lanes and its rate move into its entries. */

@@ -44,26 +44,36 @@ export async function checkTargets(line: LoadLine, targets: readonly [Target, ..
 /** Throws PacelineError USAGE unless the target of `--beside` fits the line's `first` target. `typed`: as the neighbour names it. */
 export function checkNeighbourTarget(line: LoadLine, first: Target, typed: string, target: Target): void {
   const isFirst = target.place.replace(/\/+$/, '') === first.place.replace(/\/+$/, '')
-  if (isFirst) checkKind(line, first, typed, target)
-  else checkAlike({ ...line, otherTargets: [typed] }, [first, target])
+  checkKind(line, first, typed, target)
+  // A neighbour is a load of its own, so it may choose between direct and buffered I/O.
+  if (target.kind !== 'files') checkScheme(line, typed)
+  if (!isFirst) checkApartInPlan(line, [first, target])
 }
 
 function checkAlike(line: LoadLine, [first, ...others]: readonly [Target, ...Target[]]): void {
-  for (const [at, other] of others.entries()) checkKind(line, first, line.otherTargets[at] ?? '', other)
+  for (const [at, other] of others.entries()) {
+    checkKind(line, first, line.otherTargets[at] ?? '', other)
+    checkScheme(line, line.otherTargets[at] ?? '')
+  }
+  checkApartInPlan(line, [first, ...others])
+}
 
-  // The plan has them in the paths of its entries.
-  const odd = [first, ...others].find(({ place }) => /[*?]/.test(place))
+/** The plan has several targets in the paths of its entries, and so has neither wildcards nor endpoints for them. */
+function checkApartInPlan(line: LoadLine, targets: readonly Target[]): void {
+  const odd = targets.find(({ place }) => /[*?]/.test(place))
   if (odd !== undefined) throw usageError(`One of several targets can't have * or ? in its name: ${odd.place}`)
   if ((line.endpoint?.length ?? 0) > 1) throw usageError('--endpoint: several gateways need a line with one target')
 }
 
 function checkKind(line: LoadLine, first: Target, typed: string, { kind }: Target): void {
-  const schemeOf = (text: string): string => /^\w+:\/\//.exec(text)?.[0] ?? ''
-
   if (kind !== first.kind) {
     const kinds = `${line.target} is ${KIND_WORDS[first.kind]}, and ${typed} is ${KIND_WORDS[kind]}`
     throw usageError(`The targets of a line must be of one kind, but ${kinds}`)
   }
+}
+
+function checkScheme(line: LoadLine, typed: string): void {
+  const schemeOf = (text: string): string => /^\w+:\/\//.exec(text)?.[0] ?? ''
   if (schemeOf(typed) !== schemeOf(line.target)) {
     throw usageError(`The targets of a line must have one scheme, or none, but ${line.target} and ${typed} differ`)
   }

@@ -136,12 +136,20 @@ export function siteOf(line: LoadLine, targets: Targets, agents: number, neighbo
   if (line.beside === null) return site
 
   if (neighbour.kind === 'objects') checkBucket(neighbour)
-  const folder = ownPlace(line, neighbour)
+  const folder = ownPlace(line.beside.target === null ? line : lineOfNeighbour(line, line.beside), neighbour)
   const isInTarget = targets.length === 1 && folder === ownPlace(line, targets[0])
   const own = isInTarget ? (site.places[0]?.own ?? '') : folder
 
   const places = [{ name: null, own, kept: '' }]
-  return { ...site, neighbour: { ...site, places, uris: isInTarget ? site.uris : [folder] } }
+  const hasPaths =
+    !isInTarget && [own, ...site.places.map((place) => place.name && place.own)].some((one) => one?.startsWith('/'))
+  const main = hasPaths ? withFullPaths(site, line, targets) : site
+  return { ...main, neighbour: { ...main, places, uris: isInTarget ? site.uris : [folder] } }
+}
+
+function withFullPaths(site: Site, line: LoadLine, [first, ...others]: Targets): Site {
+  const only = { name: null, own: ownPlace(line, first), kept: dataSetIn(line, first) }
+  return { ...site, hasFullPaths: true, ...(others.length === 0 && { places: [only] }) }
 }
 
 function siteOfTargets(line: LoadLine, targets: Targets, agents: number): Site {

@@ -3,6 +3,7 @@
 import type { Amount } from '../../../plan/kinds/kind.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { durationText, parseByteRate, shortSizeText } from '../../../shared/quantities.ts'
+import { localPath } from '../../../shared/schemes.ts'
 import { meanBytes } from '../../../work/objects/amounts.ts'
 import { listsNames } from '../../../work/operations.ts'
 import { type BlockShare, blockSizeText, sizesFor } from '../../arguments/block-sizes.ts'
@@ -220,13 +221,19 @@ export class StageWriter {
         ...(isKept && { keep: true }),
         ...this.#setupLanes.ofPrepare(count, this.#line),
         ...(places.length > 1 && { prepare_strategy: 'parallel' }),
-        ensure_objects: places.map((place) => ({ base_uri: pathIn(place, stock), ...set })),
+        ensure_objects: places.map((place) => ({ base_uri: this.#baseOf(place, stock), ...set })),
       },
       stores: this.#amountOf((count - (earlier?.count ?? 0)) * (notShared ? agents : 1)),
       mayStoreLess: isSparse && duration !== null && !wantsEmptyFiles(this.#line),
       isKept,
     })
     return stock
+  }
+
+  /** A URI in a `base_uri` would make the plan's full paths relative to it. */
+  #baseOf(place: Place, stock: Stock): string {
+    const uri = pathIn(place, stock)
+    return this.#site.hasFullPaths ? (localPath(uri) ?? uri) : uri
   }
 
   /**

@@ -3,6 +3,7 @@
 import type { Amount } from '../../../plan/kinds/kind.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { durationText, sizeText } from '../../../shared/quantities.ts'
+import { localPath } from '../../../shared/schemes.ts'
 import { listsNames } from '../../../work/operations.ts'
 import { bytesIn } from '../../arguments/block-sizes.ts'
 import type { ListFlag } from '../../arguments/load-command.ts'
@@ -90,7 +91,7 @@ export function planOfLine(line: LoadLine, site: Site, stages: readonly Translat
   const { kind, uris, places } = site
 
   const keys = {
-    ...(places.length === 1 && { target: uris[0] }),
+    ...(places.length === 1 && !site.hasFullPaths && { target: uris[0] }),
     ...(places.length === 1 && uris.length > 1 && { multi_endpoint: { endpoints: uris } }),
     ...(usesStartOfDevice(line, site) && { max_size: sizeText(USUAL_DEVICE_BYTES) }),
     ...(verify && { verify }),
@@ -136,7 +137,7 @@ function cleanupOf(line: LoadLine, site: Site, stages: readonly TranslatedStage[
   const isCounted = !deleteData && !opsIn(...phases, beside?.phase ?? []).some((op) => makes(op) || op === 'copy')
   const objects = isCounted ? storedBy(stages.filter(({ isKept }) => !isKept)).objects : Number.POSITIVE_INFINITY
   // With a data set, the plan's target is the user's folder, which must stay. With several targets, it has none.
-  const removesFolders = data === null && (foldersOf(site).length === 1 || foldersOf(site))
+  const removesFolders = data === null && ((foldersOf(site).length === 1 && !site.hasFullPaths) || foldersOf(site))
 
   return [
     {
@@ -150,7 +151,8 @@ function cleanupOf(line: LoadLine, site: Site, stages: readonly TranslatedStage[
 
 /** The line's own folders: one in each target, also in that of the neighbour. All gateways lead to the same folder. */
 function foldersOf({ places, uris, neighbour }: Site): string[] {
-  return [...new Set([...uris.slice(0, places.length), ...(neighbour?.uris.slice(0, 1) ?? [])])]
+  const all = [...uris.slice(0, places.length), ...(neighbour?.uris.slice(0, 1) ?? [])]
+  return [...new Map(all.map((uri) => [localPath(uri) ?? uri, uri])).values()]
 }
 
 /**

@@ -24,8 +24,7 @@ export async function profileTarget(given: Options<'profile'>): Promise<number> 
   const { agents } = command
   const isFolder = chosen.kind === 'files'
   const disk = isFolder && isHere ? await checkedDisk(place) : null
-  const scheme = given.buffered || disk?.hasDirect === false ? 'file' : 'direct'
-  const target = `${isFolder ? `${scheme}://` : ''}${ownFolderIn(place, command.runId)}/`
+  const target = `${isFolder ? schemeFor(given, disk) : ''}${ownFolderIn(place, command.runId)}/`
 
   const bytes = bytesOf(given, disk, agents ?? 1, isHere || !isFolder)
   const files = disk?.freeFiles == null ? null : disk.freeFiles / (agents ?? 1)
@@ -41,6 +40,13 @@ export async function profileTarget(given: Options<'profile'>): Promise<number> 
       ...adviceOnProfile(end, command, bytes),
     ],
   })
+}
+
+/** Empty for a path, so that each agent finds out whether it can use direct I/O. If this host can't, the plan is made for the page cache. */
+function schemeFor({ target, buffered }: Options<'profile'>, disk: Disk | null): string {
+  const typed = /^(file|direct):\/\//.exec(target)?.[0]
+  if (buffered && typed === 'direct://') throw badTarget('profile', target, 'it contradicts --buffered. Leave one out')
+  return typed ?? (buffered || disk?.hasDirect === false ? 'file://' : '')
 }
 
 async function checkedDisk(folder: string): Promise<Disk> {

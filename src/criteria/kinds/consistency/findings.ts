@@ -39,6 +39,8 @@ export const consistency = {
   table: examplesTable,
   isNoMeasurement: ({ consistency }) => consistency !== undefined,
   givesUpOnFiles: ({ consistency }) => consistency !== undefined,
+  // Its own checks say what it couldn't test.
+  mayBeEmpty: (type) => type === 'consistency',
 } as const satisfies Findings<Own>
 
 function brokenIn({ promises }: Consistency): number {

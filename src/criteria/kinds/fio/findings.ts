@@ -48,6 +48,7 @@ export const fio = {
   },
   respelled: (type, load) => (type === 'fio' ? sizesIn(load) : {}),
   hidesFailures: (type) => type === 'fio',
+  mayBeEmpty: (type, { operations }) => type === 'fio' && operations === 'none',
   isAfterPauses: true,
   files: [{ field: 'fioJson', ending: 'fio.json' }],
 } as const satisfies Findings

@@ -289,6 +289,8 @@ export const integrity = {
   table: (stages: readonly Own[]) => examplesTable(stages.flatMap((one) => one.integrity?.examples ?? [])),
   isAfterPauses: true,
   waitedForLastAnswer: ({ type }) => type === 'integrity',
+  // Its own checks say what it couldn't test.
+  mayBeEmpty: (type) => type === 'integrity',
 } as const satisfies Findings<Own>
 
 /** Returns the number of objects that an audit found lost, corrupt or diverged. */

@@ -2,6 +2,7 @@
 
 import { kindOf, supports } from '../../../shared/schemes.ts'
 import { isPaced, urisOf } from '../../../work/lanes/lane-plan.ts'
+import { withoutNeighbour } from '../../../work/lanes/neighbour.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import { JUDGED_SECONDS_MIN } from '../../../work/results/evidence.ts'
 import type { ExecuteWork, StageResult } from '../../../work/types.ts'
@@ -31,7 +32,7 @@ function depthNote(
   haveEndedApart: boolean,
 ): AgentCause | null {
   const { stats, seconds, measuring, status } = result
-  const uris = urisOf(work).filter((uri) => kindOf(uri) === 'files')
+  const uris = urisOf(withoutNeighbour(work)).filter((uri) => kindOf(uri) === 'files')
   if (work.jobs === undefined || uris.length === 0 || stats.every(({ count }) => count === 0)) return null
 
   if (assignments.some(({ inJob }, lane) => inJob.depth > 1 && boards[lane]?.head[HEAD.IN_RING] !== 1)) {

@@ -58,6 +58,7 @@ import { now, sleep } from '../../system/clock.ts'
 import { allowReads } from '../../system/containment.ts'
 import { untilComputed, withAccelerators } from '../accelerators/measure.ts'
 import { acceleratorMemory } from '../accelerators/pace.ts'
+import { asBuffered, whyLogIsBuffered } from '../replay/buffered-log.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 import { loggedChanges } from '../replay/logged-changes.ts'
 import { emptyListings } from './empty-listings.ts'
@@ -310,8 +311,12 @@ class Workload {
     const [stage, work] = [this.#stage, this.#work]
     const { context, runtime } = stage
     if (work.replay == null) return
-    const log = await runtime.stateOf(ReplayLogs).read(work.replay, stage.containment, work)
-    if ('arrivals' in log) return this.#follow(await log.script(work, stage))
+    const read = await runtime.stateOf(ReplayLogs).read(work.replay, stage.containment, work)
+    if ('arrivals' in read) return this.#follow(await read.script(work, stage))
+
+    const notDirect = whyLogIsBuffered(read, work.replay)
+    if (notDirect !== null) stage.warnings.push(causeOf('DIRECT_NOT_USED', notDirect))
+    const log = notDirect === null ? read : asBuffered(read)
     this.#replay = partOf(log, context.agentIndex, context.agents.length)
     this.#work = workOfLog(work, log, context.agents.length)
     this.#loggedChanges = await loggedChanges(log, work)

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { plural } from '../../../shared/format.ts'
 import { supports } from '../../../shared/schemes.ts'
 import { jobsFault } from '../../../work/lanes/job-positions.ts'
+import { isNeighbour } from '../../../work/lanes/neighbour.ts'
 import { DEPTH_MAX } from '../../../work/limits.ts'
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import { lanesMax, objectsMax } from '../../language/schema-storage.ts'
@@ -124,8 +125,8 @@ export function jobsIn(
 
   if (jobs === 'auto') {
     if (ops.some((op) => jobsFault(op) !== null || op.skew !== undefined)) return {}
-    // A plain path may have direct I/O on only some hosts.
-    return ops.every(isDirect) ? { jobs } : { sharesAsJobs: true }
+    // A plain path may have direct I/O on only some hosts. A neighbour has no jobs, and must not change those of the main load.
+    return ops.every((op) => isNeighbour(op) || isDirect(op)) ? { jobs } : { sharesAsJobs: true }
   }
   if (depth === undefined) {
     return jobs === undefined ? {} : { jobs: Math.min(jobs, lanes ?? plan.concurrency), ...files }

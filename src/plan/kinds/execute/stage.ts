@@ -24,7 +24,6 @@ import { spaceOfWorkload } from './paced-writes.ts'
 import { opsOfAllSteps } from './sizes.ts'
 import {
   describeLoad,
-  dropsCache,
   lastLookOf,
   loadEffects,
   readOps,
@@ -80,7 +79,7 @@ export const execute = stageKind({
     const part: StagePart<ExecuteWork> = {
       ...(epochs === undefined ? { time } : { times: { word: 'epoch', count: epochs }, isUneven: true }),
       ...(limitMs !== undefined && { time: { durationMs: limitMs, warmupMs: 0 }, isCounted: true }),
-      dropsCache: dropsCache(written, at.plan),
+      dropsCache: written.cache !== 'keep',
       work: (on) => ({
         ...loadIn(on),
         ...lastLook,

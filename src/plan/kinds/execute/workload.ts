@@ -13,9 +13,9 @@ import { isFixedRate } from '../../../work/rates.ts'
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
 import { ioRate, workload } from '../../language/schema-storage.ts'
 import { count, duration, flag, oneOf } from '../../language/schema-values.ts'
-import { asFolder, isBelow, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
+import { asFolder, isRelative, type OpTemplate, readWorkload } from '../../language/storage.ts'
 import { answered, expectationsIn, expectOf, lanes, repeat, stepped, threads, workloadOps } from '../keys.ts'
-import type { Effects, PlanContext, Reading, Scene, Shares, StageWorks, Written } from '../kind.ts'
+import type { Effects, Reading, Scene, Shares, StageWorks, Written } from '../kind.ts'
 import {
   isStored,
   lanesOf,
@@ -164,14 +164,6 @@ function placeFault({ op: { op }, path }: OpTemplate, target: string | null): st
 }
 
 /**
- * Tells whether a stage evicts its files from the page cache before it starts: if its `cache` says so, or if this host lacks direct I/O in
- * a path of the plan.
- */
-export function dropsCache({ cache }: WrittenLoad, plan: PlanContext): boolean {
-  return cache !== 'keep' || plan.bufferedPaths.length > 0
-}
-
-/**
  * Returns `{ takesLastLook: true }` if a stage has commands in `during` or a barrier with `rejoin`; otherwise an empty object. Such a stage
  * retries failed operations after its load, because an injected fault only excuses errors that stop. `type`: the type of the stage.
  */
@@ -180,17 +172,6 @@ export function lastLookOf({ source, path }: Reading, type: string): Pick<Execut
   const barriers = [[...path, 'barrier'], ['barrier'], sync, [...sync, type]]
   const faults = [[...path, 'during'], ...barriers.map((barrier) => [...barrier, 'rejoin'])]
   return faults.some((key) => source.has(key)) ? { takesLastLook: true } : {}
-}
-
-/** Whether an entry uses the page cache only because this host lacks direct I/O. */
-function isBuffered({ path }: OpTemplate, { bufferedPaths }: PlanContext): boolean {
-  return bufferedPaths.some((folder) => isRelative(path) || isBelow(path, `file://${folder}`))
-}
-
-/** Without direct I/O, only a sync brings data to the storage: after each put, and at the end for blocks. */
-function withSync(one: OpTemplate): OpTemplate {
-  const syncs = one.op.op === 'put' ? true : one.op.op === 'write' ? 'end' : undefined
-  return syncs === undefined ? one : { ...one, op: { syncs, ...one.op } }
 }
 
 /**
@@ -203,13 +184,7 @@ export function timedWorkloadOf(
   ops: readonly OpTemplate[],
   ownLanes?: number,
 ): ExecuteWork {
-  const sized = withSizes(ops, on.steps)
-  const work = workloadOf(
-    on,
-    sized.map((one) => (isBuffered(one, on.plan) ? withSync(one) : one)),
-    lanesOf(on, written.concurrency ?? ownLanes),
-    written.threads,
-  )
+  const work = workloadOf(on, withSizes(ops, on.steps), lanesOf(on, written.concurrency ?? ownLanes), written.threads)
   return {
     ...work,
     ...jobsIn(on, written, work.ops),
@@ -221,7 +196,7 @@ export function timedWorkloadOf(
     ...(written.only_own_files === true && { onlyOwnFiles: true }),
     ...(on.isPeak && { connectsAhead: true }),
     ...(written.shift === undefined ? {} : { shift: written.shift }),
-    ...(dropsCache(written, on.plan) ? { dropsCache: true } : {}),
+    ...(written.cache !== 'keep' ? { dropsCache: true } : {}),
     ...(written.cache === 'drop_each_pass' && { dropsEachPass: true }),
     ...(on.whole.ops.some(({ op }) => op.blocks === 'written') && { tracksWrites: true }),
   }

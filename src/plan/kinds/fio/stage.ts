@@ -11,6 +11,7 @@ import {
   jobNames,
   jobNumjobs,
   jobOptions,
+  measuresNothing,
 } from '../../../work/kinds/fio/groups.ts'
 import { jobVariables } from '../../../work/kinds/fio/job-file.ts'
 import { isChecksum } from '../../../work/private-texts.ts'
@@ -101,7 +102,10 @@ export const fio = stageKind({
     phase === 'layout'
       ? 'creates the files of the next stage'
       : `fio ${jobNames(job).join(', ')}: ${[...new Set(describeJobs(job, env))].join('; ')}`,
-  load: ({ job, env }) => joinedLoads(jobOptions(job, env, LOAD_OPTIONS).map(loadFrom)),
+  load: ({ job, env }) => ({
+    ...joinedLoads(jobOptions(job, env, LOAD_OPTIONS).map(loadFrom)),
+    ...(measuresNothing(job, env) && { operations: 'none' }),
+  }),
   needs: (work) => (work.phase === 'layout' ? { jobs: [work] } : {}),
   leaves: { what: 'Files that fio created', places: ({ job, env }) => jobLeaves(job, env), causes: ['FIO_FILES_LEFT'] },
   estimate({ phase, job, env, group }, agents) {

@@ -11,7 +11,6 @@ import { spaceOfWorkload } from '../execute/paced-writes.ts'
 import { opsOfAllSteps } from '../execute/sizes.ts'
 import {
   describeLoad,
-  dropsCache,
   lastLookOf,
   loadEffects,
   readOps,
@@ -63,7 +62,7 @@ export const hybrid = stageKind({
     const part: StagePart<ExecuteWork> = {
       ...(durationMs === null ? {} : { time: { durationMs, warmupMs } }),
       isCounted,
-      dropsCache: dropsCache(written, at.plan),
+      dropsCache: written.cache !== 'keep',
       work: (on) => ({
         ...timedWorkloadOf(on, written, ops),
         ...lastLook,

@@ -1,9 +1,11 @@
 /** Replay stages repeat the operations of a log. Only the agents can look into it. */
 
 import { plural } from '../../../shared/format.ts'
-import type { ExecuteWork } from '../../../work/types.ts'
+import type { ExecuteWork, ReplaySpec } from '../../../work/types.ts'
+import { valueAt } from '../../language/plain-values.ts'
 import { target as place, speed, text } from '../../language/schema-values.ts'
 import { asFolder } from '../../language/storage.ts'
+import { pathAround } from '../direct.ts'
 import { expectOf, lanes, threads, workloadOps } from '../keys.ts'
 import { type Effects, type Scene, type StageWorks, stageKind } from '../kind.ts'
 import { isStored, lanesOf, workloadOf } from '../work.ts'
@@ -36,10 +38,11 @@ export const replay = stageKind({
     const { log, target = null, from = null } = written
     if (!log.startsWith('/')) source.problem([...keys, 'log'], `must be a full path, such as /data/${log}`)
     if (from !== null && target === null) source.problem([...keys, 'from'], 'needs a target')
+    const isPath = target !== null && String(valueAt(source.value, [...keys, 'target'])).startsWith('/')
     const work = (on: Scene): ExecuteWork => ({
       ...workloadOf(on, [], lanesOf(on, written.concurrency), written.threads),
       type: 'hybrid',
-      replay: { log, speed: written.speed, target, from },
+      replay: { log, speed: written.speed, target, from, ...(isPath && unitOf(target, on)) },
     })
     return { metrics: ['ops', 'throughput', 'p99'], parts: [{ work }] }
   },
@@ -55,6 +58,11 @@ export const replay = stageKind({
   }),
   effects: effectsOf,
 })
+
+function unitOf(target: string, { plan }: Scene): Pick<ReplaySpec, 'directUnit'> {
+  const around = pathAround(target, plan)
+  return around === undefined ? {} : { directUnit: around.unit }
+}
 
 function effectsOf({ iterations, isCleaned }: StageWorks<ExecuteWork>): Effects {
   const { log = '', target = null } = iterations.flat()[0]?.work.replay ?? {}

@@ -13,6 +13,7 @@ import { credentialsIn } from '../../../work/store-options.ts'
 import type { ValidationWork, WorkloadOp } from '../../../work/types.ts'
 import type { AgentPlace, Place } from '../../language/places.ts'
 import { asFolder, expandOps, isBelow } from '../../language/storage.ts'
+import { pathAround } from '../direct.ts'
 import { timeoutSecs, uncounted } from '../keys.ts'
 import { type PlanContext, type Scene, stageKind, type Whole } from '../kind.ts'
 import { ownersOf } from '../owners.ts'
@@ -94,6 +95,8 @@ interface Target {
   readonly blocks: Set<number>
 }
 
+type Entry = WorkloadOp & { readonly hasOwnScheme: boolean }
+
 /** A folder of a tree or a shard, such as `tree/d1_1/`, only exists after the prepare. So the base of its set is checked instead. */
 function foldersToRead(op: WorkloadOp, sets: readonly PreparedSet[]): string[] {
   return placesOf(op).map((folder) => {
@@ -112,14 +115,19 @@ function foldersToRead(op: WorkloadOp, sets: readonly PreparedSet[]): string[] {
 function targetsOf(plan: PlanContext, whole: Whole, place: AgentPlace): ValidationWork['targets'] {
   const targets = new Map<string, Target>()
   const keyOf = (uri: string, credentials: Target['credentials']): string => JSON.stringify([uri, credentials])
-  const add = (uri: string, credentials: Target['credentials'], writes: boolean, op?: WorkloadOp): void => {
+  const add = (uri: string, credentials: Target['credentials'], writes: boolean, op?: Entry): void => {
     const key = keyOf(uri, credentials)
     const target = targets.get(key) ?? { uri, credentials, writes, ranges: new Set(), blocks: new Set() }
     targets.set(key, target)
     target.writes ||= writes
-    if (op?.op === 'get' && op.rangeBytes !== null) target.ranges.add(op.rangeBytes)
-    if (op?.blockBytes !== undefined) target.blocks.add(op.blockBytes)
-    if (op?.callBytes !== undefined) target.blocks.add(op.callBytes)
+    if (op === undefined) return
+
+    // In a path, a load with other sizes is buffered, so they aren't checked.
+    const unit = (!op.hasOwnScheme && pathAround(uri, plan)?.unit) || 1
+    if (op.op === 'get' && op.rangeBytes !== null && op.rangeBytes % unit === 0) target.ranges.add(op.rangeBytes)
+    for (const bytes of [op.blockBytes, op.callBytes]) {
+      if (bytes !== undefined && bytes % unit === 0) target.blocks.add(bytes)
+    }
   }
   const owners = ownersOf(plan, whole, place)
   const addOwned = (uri: string): void => add(uri, credentialsIn({ owners }, uri), true)
@@ -130,7 +138,11 @@ function targetsOf(plan: PlanContext, whole: Whole, place: AgentPlace): Validati
   for (const { folders = [] } of whole.needs(place)) for (const uri of folders) add(uri, undefined, true)
 
   const made = Object.values<PreparedSet[]>(setsOf(whole.prepares, place)).flat()
-  for (const op of expandOps(whole.ops, place)) {
+  const entries = expandOps(whole.ops, place).map((op, at) => ({
+    ...op,
+    hasOwnScheme: whole.ops[at]?.hasOwnScheme === true,
+  }))
+  for (const op of entries) {
     const folders = OPERATIONS[op.op].does === 'read' ? foldersToRead(op, made) : placesOf(op)
     // A folder that prepare creates through one endpoint doesn't exist yet on the others either.
     const isMade = folders.some((folder) => targets.get(keyOf(folder, op.credentials))?.writes === true)

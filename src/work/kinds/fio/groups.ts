@@ -49,6 +49,14 @@ export function jobOptions(
   return readJobFile(text).map((section) => Object.fromEntries(names.map((name) => [name, writtenIn(section, name)])))
 }
 
+/** Tells whether all sections of a job only create files, or have an engine without operations, such as `exec`. */
+export function measuresNothing(text: string, env: Readonly<Record<string, string>>): boolean {
+  const writtenIn = optionsWith(env)
+  return readJobFile(text).every(
+    (section) => isOn(section, 'create_only') || datalessEngine(writtenIn(section, 'ioengine'))?.hasNoOps === true,
+  )
+}
+
 /** Describes where each writing section of a job writes, as the job names it: see `placesOf`. */
 export function jobWrites(text: string, env: Readonly<Record<string, string>>): string[] {
   return placesOf(writersIn(text, env), env)

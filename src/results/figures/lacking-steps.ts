@@ -1,0 +1,36 @@
+/** A step that lacks an agent had less load than the others, so a sweep can't compare it with them. Pure. */
+
+import type { AnswerPoint, StageSummary } from '../../criteria/mod.ts'
+
+interface Step extends Pick<AnswerPoint, 'steps' | 'isWhole' | 'lacksAgents'> {
+  readonly results: readonly StageSummary[]
+}
+
+/**
+ * Sets `lacksAgents` in the steps of one sweep that lack the whole work of an agent. An agent that was lost before the sweep is in none of
+ * its steps, so they can still be compared. `workersOf`: the number of agents that a step asks for, if it has that setting.
+ */
+export function markLackingSteps(sweep: readonly Step[], workersOf: (step: Step) => number | undefined): void {
+  if (sweep.length < 2) return
+
+  const everybody = [...new Set(sweep.flatMap(({ results }) => results.flatMap(({ members }) => members)))]
+  for (const step of sweep) {
+    const wanted = workersOf(step)
+    const lacking = step.results.flatMap((result) => {
+      // A person has stopped this step, for all agents.
+      if (!step.isWhole && result.excluded.length === 0) return []
+
+      const expected = wanted === undefined ? everybody : [...result.members, ...result.absent].slice(0, wanted)
+      return expected.filter((name) => !result.counted.includes(name))
+    })
+    if (lacking.length > 0) step.lacksAgents = [...new Set(lacking)]
+  }
+}
+
+/** Tells whether a curve may name this candidate: no step lacks an agent, or a complete later step has shown that it is the answer. */
+export function isConfirmed(candidate: Step | undefined, curve: readonly Step[]): boolean {
+  if (curve.every(({ lacksAgents }) => lacksAgents === undefined)) return true
+
+  const later = candidate === undefined ? [] : curve.slice(curve.indexOf(candidate) + 1)
+  return later.some(({ isWhole, lacksAgents }) => isWhole && lacksAgents === undefined)
+}
