@@ -44,6 +44,7 @@ import type { Armed, Runner } from '../../engine/plan/runtime.ts'
 import { withAmendedEditions } from '../../engine/running/editor.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../../engine/scripts/scripts.ts'
+import { locksOfListing, locksOfWorkload } from '../../engine/targets/lock-rules.ts'
 import { readsCached } from '../../engine/tasks/read-files.ts'
 import { compute, inThread } from '../../engine/tasks/run-task.ts'
 import { takenBy } from '../../lanes/counters/allowances.ts'
@@ -93,6 +94,7 @@ export const workload: Runner<ExecuteWork> = {
     if (work.ops.some((op) => needsObjectStorage(op) || namesFolders(op))) checkOps(work)
   },
   losses: lossesOfWorkload,
+  locks: locksOfWorkload,
   readsShared: ({ pathSelection, isEpoch, shift, ops }) =>
     (pathSelection !== 'exclusive' || isEpoch === true || shift !== undefined) &&
     ops.some(({ op }) => !OPERATIONS[op].makesNames && op !== 'rmdir'),
@@ -256,7 +258,11 @@ class Workload {
       const all = listed.objects.get(listingKey(wanted, work))?.listing
       if (all === undefined) continue
       const folders = foldersFor(wanted, work, listed.objects)
-      if (!('set' in wanted)) await checkListed(op, { listing: all, ...(folders && { folders }) }, context, runtime)
+      if ('set' in wanted) continue
+
+      await checkListed(op, { listing: all, ...(folders && { folders }) }, context, runtime)
+      const locks = locksOfListing(all, op, work, runtime.ownership(context))
+      await runtime.locks.takeFor(work, context, options.signal, locks)
     }
 
     if (this.#dropsFiles) {

@@ -1,0 +1,53 @@
+/** Runs a plan on real agents without a mesh, one stage at a time, so that a test can act between two stages. */
+
+import { AgentRuntime } from '../../src/agent/agent-runtime.ts'
+import { resolveContainment } from '../../src/io/mod.ts'
+import { parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
+import type { StageResult } from '../../src/work/types.ts'
+
+export interface SteppedPlan extends AsyncDisposable {
+  /** Runs the next stage, and returns each agent's result. */
+  step(): Promise<StageResult[]>
+  /** Runs the remaining stages. Returns the code of the first failure, or `ok`. */
+  rest(): Promise<string>
+}
+
+/** Starts a plan as `paceline run` does without `--allow`. Its locks stay until it is disposed of. */
+export function startPlan(
+  runId: string,
+  written: object,
+  { agents = 1, endpoint = null as string | null } = {},
+): SteppedPlan {
+  const plan = parsePlan(JSON.stringify({ concurrency: 1, ...written }))
+  const members = Array.from({ length: agents }, (_, at) => ({ peer: `peer-${at}`, name: `a${at}`, incarnation: '1' }))
+  const decision = {
+    kind: 'start',
+    plan: { number: 1, uid: '1' },
+    ballot: { term: 1, peer: 'peer-0' },
+    leader: 'a0',
+  } as const
+  const start = { ...decision, spec: toPlanSpec(plan, 's'), members, sequence: 0, startAt: 0, armMs: 10_000 }
+  const containment = resolveContainment([], false)
+  const common = { runId, containment, ownPlan: plan.hash, endpoint, start, versionOf: () => undefined }
+  const runtimes = members.map((self) => new AgentRuntime({ ...common, self }))
+
+  let done = 0
+  const step = async (): Promise<StageResult[]> => {
+    const position = plan.stages[done++]?.position ?? -1
+    const options = { startAt: 0, signal: new AbortController().signal }
+    return await Promise.all(runtimes.map(async (runtime) => (await runtime.arm(position, members)).run(options)))
+  }
+  return {
+    step,
+    async rest() {
+      while (done < plan.stages.length) {
+        const failed = (await step()).find(({ status }) => status !== 'ok')
+        if (failed !== undefined) return failed.code ?? failed.status
+      }
+      return 'ok'
+    },
+    async [Symbol.asyncDispose]() {
+      await Promise.all(runtimes.map((runtime) => runtime.close()))
+    },
+  }
+}
