@@ -9,7 +9,7 @@ const long = ['test/{e2e,hosts,clusters}/**/*.test.ts', 'test/**/*.long.test.ts'
 const smoke = ['test/e2e/policies.test.ts']
 /** Linux shares the CPUs equally among login sessions, so the many sessions of these would starve all suites but each other. */
 const launchers = [
-  'test/hosts/{ssh,ssh-aborts,ssh-follow,ssh-outages,ssh-restarts,ssh-resume,ssh-table,readme,untidy-site,site-traits,site-networks}.test.ts',
+  'test/hosts/{ssh,ssh-aborts,ssh-follow,ssh-outages,ssh-restarts,ssh-resume,ssh-table,readme,untidy-site,site-traits,site-networks,two-users}.test.ts',
   'test/hosts/{beside,dead-host-cleanup,install-guide,load,many-hosts,old-node,servers,ssh-addresses,watching}.test.ts',
   'test/clusters/{kubernetes,slurm}.test.ts',
 ]

@@ -9,6 +9,8 @@
 # eth0 is 10.1.0.N, and eth1 is 10.2.0.N. N is 100 for the laptop, 200 for "jump", and 250 for "store", which is for servers and is used like the laptop.
 set -eu
 SYSTEM_PATH=/usr/sbin:/usr/bin:/sbin:/bin
+# Hosts have it at /mnt/checkout, for commands that a user starts there.
+CHECKOUT=$(cd "$(dirname "$0")/../.." && pwd)
 
 # Traits of a host. $1: the host, $2: the value.
 host_firewall() { # admits only SSH, and the port VALUE; rejects the rest, as firewalld does
@@ -172,10 +174,11 @@ machine() {
   plug "$1" eth0 "$2"
   on "$1" sh -ec 'cp --remove-destination -r "$0/etc/." /etc; tr -d - < "$0/$1/boot" > /etc/machine-id; ip route add default via 10.1.0.254' "$SITE" "$1"
   case $1 in laptop | store) return ;; esac
-  on "$1" bash -ec 'mkdir -p /run/sshd /run/mnt/{site,bench}; mount --bind "$0" /run/mnt/site; mount --bind "$0/bench" /run/mnt/bench
+  on "$1" bash -ec 'mkdir -p /run/sshd /run/mnt/{site,bench,checkout}; mount --bind "$0" /run/mnt/site; mount --bind "$0/bench" /run/mnt/bench
+    mount --bind -o ro "$2" /run/mnt/checkout
     mount --rbind /run/mnt /mnt; mount --bind "/mnt/site/$1/home" /home
     for folder in /tmp /var/tmp /dev/shm; do mount -t tmpfs temp $folder; done
-    for user in ann bob; do install -d -m 700 -o $user -g $user /home/$user; done' "$SITE" "$1"
+    for user in ann bob; do install -d -m 700 -o $user -g $user /home/$user; done' "$SITE" "$1" "$CHECKOUT"
 }
 
 write_files() {
