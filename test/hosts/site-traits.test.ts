@@ -1,6 +1,6 @@
 /** The traits of untidy sites, one by one: a run passes, or is refused with the cause and a cure. */
 
-import { chmodSync, chownSync, readdirSync, statSync } from 'node:fs'
+import { chmodSync, chownSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { buildExecutable } from '../e2e/executable.ts'
@@ -226,6 +226,33 @@ describe.skipIf(skipped !== null)('an untidy site', () => {
       const { code, text } = await run(site, 'h1,h2', keepsData)
       expect(code, text).toBe(0)
       expect(statSync(path.join(site.bench, 'data')).mode & 0o777).toBe(0o775)
+    })
+
+    it("opens only test data, also fio's, and not what agents and commands write", async () => {
+      await using site = await Site.create(2, ['uid=41002@h2', 'bashrc=umask 027'])
+      // The agent's working folder has its results so far.
+      const look = 'umask; find . -perm /027; find . -name decisions.jsonl'
+      const plan = `
+target: file:///mnt/bench/data/
+stages:
+  - { type: execute, duration: 1s, io_rate: { iops: 5 }, workload: [{ op: put, path: own/, object_size: 4KiB }] }
+  - type: fio
+    job: |
+      [job]
+      directory=/mnt/bench/data
+      size=64k
+      rw=write
+      exec_postrun=umask > /mnt/bench/postrun; true
+  - { type: custom, command: sh, args: [-c, '(${look}) > /mnt/bench/$PACELINE_PEER'] }
+`
+      const { code, text } = await run(site, 'h1,h2', plan)
+      expect(code, text).toBe(0)
+
+      const data = (await site.run('root@h1', 'find /mnt/bench/data -printf "%m %y\\n" | sort -u')).text
+      expect(data).toMatch(/^(6[46][46] f\n)+777 d\n$/)
+      const written = (name: string): string => readFileSync(path.join(site.bench, name), 'utf8')
+      expect(written('postrun')).toBe('0027\n')
+      for (const host of ['h1', 'h2']) expect(written(host)).toMatch(/^0027\n\S+\/decisions.jsonl\n$/)
     })
 
     it('keeps the umask if each host has its own disk', async () => {

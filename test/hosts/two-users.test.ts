@@ -106,7 +106,7 @@ describe.skipIf(skipped !== null)('a second user of a host', { timeout: 300_000 
 
   it.for([
     ['run', '/mnt/bench/plan.yaml', '--agents', '2'],
-    ['load', 'null://', 'put', '--duration', '10m', '--io-rate', '5'],
+    ['load', '/mnt/bench', 'put', '--size', '4k', '--duration', '10m', '--io-rate', '5'],
   ])("can't stop %s, and its owner can", async (words) => {
     await using site = await newSite()
     const run = site.startOn('h1', [...PACELINE, ...words])

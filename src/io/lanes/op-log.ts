@@ -4,6 +4,7 @@ import { createWriteStream } from 'node:fs'
 import { finished, pipeline } from 'node:stream/promises'
 import { constants, createZstdCompress } from 'node:zlib'
 import { messageOf } from '../../shared/io-errors.ts'
+import { ownFileMode } from '../../shared/system/user-umask.ts'
 import { type AgentCause, causeOf } from '../../work/results/causes.ts'
 import { OP_COLUMNS } from './counters/op-rows.ts'
 import type { OpLogLink } from './jobs.ts'
@@ -31,7 +32,7 @@ export class OpLog {
     const file = await given
     if (file !== null) {
       this.#file = file
-      await pipeline(this.#compress, createWriteStream(file, { flags: 'wx' }))
+      await pipeline(this.#compress, createWriteStream(file, { flags: 'wx', mode: ownFileMode() }))
     } else await finished(this.#compress.resume())
   }
 

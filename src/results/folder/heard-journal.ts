@@ -8,6 +8,7 @@ import { appendFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { jsonIn } from '../../shared/json-in.ts'
 import { Packer, Unpacker } from '../../shared/system/differences.ts'
+import { ownFileMode } from '../../shared/system/user-umask.ts'
 import type { Post } from '../../work/channel/topic.ts'
 import { postSchema } from '../../work/kinds/topics.ts'
 import { SyncedFile, syncFolder } from './files/synced-file.ts'
@@ -66,7 +67,10 @@ export class HeardJournal {
     if (!this.#wasUsed) return false
     const lines = posts.map((post) => JSON.stringify(new Packer().pack('', post)))
     // The file may end with a torn line.
-    const written = appendFile(path.join(this.#dir, ARCHIVE), `\n${lines.join('\n')}\n`, { flush: true })
+    const written = appendFile(path.join(this.#dir, ARCHIVE), `\n${lines.join('\n')}\n`, {
+      flush: true,
+      mode: ownFileMode(),
+    })
     return await written
       .then(() => syncFolder(this.#dir))
       .then(

@@ -7,6 +7,7 @@ import { closeSync, openSync, readSync } from 'node:fs'
 import { appendFile, copyFile, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { describeReason } from '../../shared/io-errors.ts'
+import { ownFileMode } from '../../shared/system/user-umask.ts'
 import type { PerfSample } from '../../work/results/measuring.ts'
 import { SAMPLE_LINE_CELLS, sampleInLine, sampleLine } from '../../work/results/sample-cells.ts'
 import type { ToldSample } from '../../work/results/so-far.ts'
@@ -69,7 +70,7 @@ export class SampleFile {
       this.#path ??= this.#file()
       const file = await this.#path
       if (file === null) this.#loss ??= 'the result folder could not be created'
-      else await appendFile(file, head + text)
+      else await appendFile(file, head + text, { mode: ownFileMode() })
     } catch (error) {
       this.#loss ??= describeReason(error instanceof ResultsError ? (error.cause ?? error) : error)
       if (this.#hasFailed) return

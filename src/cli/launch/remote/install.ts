@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { plural } from '../../../shared/format.ts'
+import { USER_UMASK_VARIABLE } from '../../../shared/system/user-umask.ts'
 import { say } from '../../terminal/say.ts'
 import { hostsNotReady, problemIn, type ReadyHost } from './check-hosts.ts'
 import { chooseHome } from './home.ts'
@@ -108,12 +109,16 @@ export function programWords({ facts: { home }, program }: ReadyHost): string[] 
 }
 
 /** `$0`: a grant, or nothing. It stays in the peer's folder, so that a peer that replaces this one gets it too. */
-const WITH_GRANT = '[ -z "$0" ] || echo "$0" > grant; [ ! -s grant ] || umask "$(cat grant)"; exec "$@"'
+const WITH_GRANT = [
+  '[ -z "$0" ] || echo "$0" > grant',
+  `[ ! -s grant ] || { export ${USER_UMASK_VARIABLE}="$(umask)"; umask "$(cat grant)"; }`,
+  'exec "$@"',
+].join('; ')
 
 /**
  * Returns the command, before its arguments, that runs the installed program as an agent. The caller must run it in the peer's folder.
  * If `ready.grant` is set (permissions such as `g+rwx`, for agents with different uids), the command saves it there in the file `grant`.
- * Whenever that file exists, the umask is widened by it, so a peer that replaces this one gets the same permissions.
+ * Whenever that file exists, test data gets these permissions, so a peer that replaces this one gives the same.
  */
 export function agentWords(ready: ReadyHost): string[] {
   return ['sh', '-c', WITH_GRANT, ready.grant ?? '', ...programWords(ready)]

@@ -123,11 +123,11 @@ function someOfEachUid(writers: readonly Writer[]): readonly Writer[] {
   return rounds.flat().slice(0, MAKERS_MAX)
 }
 
-/** Returns the note that tells the user why the agents make their files writable for the group or for all users. */
+/** Returns the note that tells the user why the agents make their test data writable for the group or for all users. */
 export function describeGrant(grant: Grant, hosts: readonly SurveyedHost[]): string {
   const uids = someOf([...new Set(hosts.map(({ facts }) => facts.uid))])
   const who = grant === 'g+rwx' ? 'the group' : 'all users'
-  return `the agents have different uids (${uids}), so ${who} may write to the files that they create, as to the folder above them`
+  return `the agents have different uids (${uids}), so ${who} may write to their test data, as to the folder above it`
 }
 
 function offer({ ready: { host }, places, trial }: Writer): { made: Promise<Problem[]>; remove: () => Promise<void> } {

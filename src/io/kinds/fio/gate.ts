@@ -4,6 +4,7 @@
  * delays count from the common start, and fio would count them from its own.
  */
 
+import { lineWithUserUmask } from '../../../shared/system/user-umask.ts'
 import { isOn, type JobSection, jobWithLines, optionOf } from '../../../work/kinds/fio/job-file.ts'
 import { msIn, numbersOf } from '../../../work/kinds/fio/values.ts'
 import { jobsOf, type PlacedJob } from './paths.ts'
@@ -33,13 +34,14 @@ export const gateVariables = (folder: string, { sections, env }: PlacedJob): Rec
 /** The values reach fio in variables, because a path may contain a sign that begins a comment. */
 function overridesOf(section: JobSection): { name: string; variable: string; value: string }[] {
   const { from } = section
-  const overrides = { ...postrunWithUsersTemp(section), ...section.overrides }
+  const overrides = { ...postrunAsUser(section), ...section.overrides }
   return Object.entries(overrides).map(([name, value]) => ({ name, value, variable: `PACELINE_${name}_${from}` }))
 }
 
-function postrunWithUsersTemp(section: JobSection): Record<string, string> {
+/** The job's own command gets the user's temp folder and umask, and not those of fio. */
+function postrunAsUser(section: JobSection): Record<string, string> {
   const postrun = optionOf(section, 'exec_postrun')
-  return postrun ? { exec_postrun: `TMPDIR=$PACELINE_TMPDIR; ${postrun}` } : {}
+  return postrun ? { exec_postrun: lineWithUserUmask(`TMPDIR=$PACELINE_TMPDIR; ${postrun}`) } : {}
 }
 
 /**

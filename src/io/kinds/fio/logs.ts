@@ -4,6 +4,7 @@ import { createReadStream, createWriteStream, existsSync, readdirSync, statSync 
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { describeReason, IoError } from '../../../shared/io-errors.ts'
+import { ownFileMode } from '../../../shared/system/user-umask.ts'
 import { type JobSection, logsOf, optionOf, withOverrides } from '../../../work/kinds/fio/job-file.ts'
 import type { FioWork, StageContext } from '../../../work/types.ts'
 import type { LogFile } from '../../engine/plan/runtime.ts'
@@ -93,7 +94,7 @@ function endingsOf(own: string): string[] {
 }
 
 async function copyLog(from: string, to: string, flags: 'a' | 'w', watch: FioWatch): Promise<void> {
-  const target = createWriteStream(to, { flags })
+  const target = createWriteStream(to, { flags, mode: ownFileMode() })
   const copy = (signal: AbortSignal): Promise<void> => pipeline(createReadStream(from), target, { signal })
   await whileWorking("Copying fio's log", watch, () => target.bytesWritten, copy)
 }

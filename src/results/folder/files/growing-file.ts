@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { constants } from 'node:fs'
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
+import { ownFileMode } from '../../../shared/system/user-umask.ts'
 import { Yielder } from '../../../shared/system/yielding.ts'
 import { unwritableError } from './atomic-files.ts'
 
@@ -68,7 +69,7 @@ export class GrowingFile {
   }
 
   async #begin(): Promise<Append> {
-    const handle = await open(this.#temporary ?? this.#file, constants.O_WRONLY | constants.O_CREAT)
+    const handle = await open(this.#temporary ?? this.#file, constants.O_WRONLY | constants.O_CREAT, ownFileMode())
     return { file: this, handle, length: this.#length ?? 0, text: this.#length === null ? this.#head : '' }
   }
 

@@ -3,6 +3,7 @@
 import * as fs from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
+import { ownFileMode } from '../../../shared/system/user-umask.ts'
 
 /** A sync is followed by a rest of this many times its duration, because the folder may be on the storage under test. */
 const REST_PER_SYNC = 4
@@ -61,7 +62,7 @@ export class SyncedFile {
 
   /** Opens a file for appending, or creates it. It keeps what the file has. */
   static async open(file: string, rules: SyncRules = AT_ONCE): Promise<SyncedFile> {
-    return new SyncedFile(await open(file, 'a'), path.dirname(file), rules)
+    return new SyncedFile(await open(file, 'a', ownFileMode()), path.dirname(file), rules)
   }
 
   private constructor(descriptor: number, dir: string, rules: SyncRules) {
