@@ -148,7 +148,7 @@ function describeRejected({ reason, from, expected, got }: Extract<LogEvent, { e
   }
   if (reason === 'handshake') {
     const host = from.replace(/^\/ip[46]\//, '')
-    return `refused ${host}, because the secrets differ. Give all nodes the same --secret-file`
+    return `refused ${host}, because the secrets or versions differ. Give all nodes the same --secret-file and version`
   }
   return `rejected a message from ${from}: ${reason} (expected ${expected}, got ${got})`
 }

@@ -14,6 +14,6 @@ it('a failed --join is told as that, and not as a rejected message', () => {
 it('both sides of a wrong secret name the flag', () => {
   expect(rejected('join', '/ip4/10.0.0.1/tcp/4001', HANDSHAKE_ENDED)).toMatch(/^cannot join .*same --secret-file/)
   expect(rejected('handshake', '/ip4/10.0.0.2', 'a peer with another secret')).toBe(
-    'refused 10.0.0.2, because the secrets differ. Give all nodes the same --secret-file',
+    'refused 10.0.0.2, because the secrets or versions differ. Give all nodes the same --secret-file and version',
   )
 })

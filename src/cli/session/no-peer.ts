@@ -37,9 +37,9 @@ export function describeSearch(search: Search): string {
     return `No agent on ${someOf(search.hosts)} has answered ${within}. Check the connection, and whether this machine or the hosts are overloaded`
   }
   if (peers.length === 0) {
-    const where = noMdns ? 'on this host' : 'on this host or by multicast DNS'
+    const where = noMdns || !search.hasSecret ? 'on this host' : 'on this host or by multicast DNS'
     return (
-      `No peer of run "${runId}" found ${where} ${within}. Is a "paceline node --run-id ${runId}" running, by the same user? ` +
+      `No peer of run "${runId}" found ${where} ${within}. Is a "paceline node --run-id ${runId}" running, by the same user and with the same --secret-file? ` +
       'Name a peer on another host with --peer HOST:PORT'
     )
   }
@@ -62,7 +62,7 @@ const remedies: Readonly<Record<Problem, (search: Search) => string>> = {
   handshake: ({ hasSecret }) =>
     hasSecret
       ? 'the peer has another secret or version. Use the same --secret-file and version everywhere'
-      : 'the peer needs a secret: it has a --secret-file, or belongs to another user or host. Use the same --secret-file everywhere',
+      : 'the peer needs a secret: it has a --secret-file, or belongs to another user or host. Use the same --secret-file and version everywhere',
   unknown: () =>
     'it has not answered as a peer of this run yet, and may be overloaded. A longer --wait may show the cause',
 }

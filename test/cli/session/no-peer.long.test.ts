@@ -50,8 +50,10 @@ it('a command reports a port on which nothing listens, and an unknown host name'
 })
 
 it('a command suggests a firewall, or an address if it had none', () => {
-  const search: Search = { runId: 'demo', peer: [], wait: 5000, noMdns: false, hasSecret: false, refused: [] }
+  const search: Search = { runId: 'demo', peer: [], wait: 5000, noMdns: false, hasSecret: true, refused: [] }
   expect(describeSearch(search)).toMatch(/on this host or by multicast DNS within 5 s.*--peer HOST:PORT$/)
+  // Other hosts can't have the user's own key.
+  expect(describeSearch({ ...search, hasSecret: false })).toContain('found on this host within 5 s')
   const address = '/ip4/10.0.0.7/tcp/4001'
   const silent = {
     type: 'refused',

@@ -18,7 +18,7 @@ import { atMost } from '../../../shared/system/at-most.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import { PARENT_OUT_VARIABLE } from '../../../shared/system/parent.ts'
 import { checkAddressSpace } from '../../../shared/system/process-limits.ts'
-import { keyPlaces, rendezvousDir } from '../../../shared/system/user-folder.ts'
+import { keyPlaces, rendezvousDir, userFolderIn } from '../../../shared/system/user-folder.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { nodeArguments } from '../../arguments/parse-arguments.ts'
 import { say } from '../../terminal/say.ts'
@@ -267,6 +267,10 @@ async function makeScratch(folder: string): Promise<void> {
 
 const warning = z.object({ event: z.literal('node.warning'), code: z.string(), message: z.string() })
 
+function canHoldKey(place: string): boolean {
+  return orElse(() => userFolderIn(place), null) !== null
+}
+
 /** This program on this runtime, as a command line. */
 function ownProgram(
   { names, plan, command: { secretFile } }: LocalPeersOptions,
@@ -294,7 +298,7 @@ function ownProgram(
     scratch,
     ...defaults,
     ...storage,
-    ...(secretFile === null ? keyPlaces() : [secretFile]),
+    ...(secretFile === null ? keyPlaces().filter(canHoldKey).slice(0, 1) : [secretFile]),
   ]
   // A package has no deno.json that tells Deno to use the dependencies that npm has installed.
   const main = import.meta.url.endsWith('.ts')
