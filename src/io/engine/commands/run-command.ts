@@ -2,6 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { codeOf, IoError } from '../../../shared/io-errors.ts'
+import { commandWithUserUmask } from '../../../shared/system/user-umask.ts'
 import { COMMAND_KILL_MS, OUTPUT_BYTES_MAX } from '../../../work/limits.ts'
 import { masked, masksOf, masksOfShell, programOf } from '../../../work/private-texts.ts'
 import { failResult } from '../../../work/results/result.ts'
@@ -69,7 +70,7 @@ async function runProcess(
   const mark = newMark()
   const { child, endGuard } = startGuarded(mark, () =>
     // Its own process group, so that everything it starts can be ended with it.
-    spawn(command, [...args], {
+    spawn(...commandWithUserUmask(command, args), {
       env: { ...env, [MARK_VARIABLE]: mark },
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { ownFileMode, ownFolderMode } from '../../../shared/system/user-umask.ts'
 import { Yielder } from '../../../shared/system/yielding.ts'
 import { safeName } from '../../tables/safe-name.ts'
 import { ResultsError } from '../errors.ts'
@@ -11,7 +12,7 @@ import { ResultsError } from '../errors.ts'
  * Writes a file atomically: it syncs a temporary file, and renames it. It creates missing folders. `text`: all of it, or parts, between
  * which other work can run. `mode`: of the file from its creation on, before the umask. Throws ResultsError.
  */
-export async function writeWhole(file: string, text: string | Iterable<string>, mode = 0o666): Promise<void> {
+export async function writeWhole(file: string, text: string | Iterable<string>, mode = ownFileMode()): Promise<void> {
   const temporary = `${file}.${randomBytes(4).toString('hex')}.tmp`
   try {
     await makeFolder(path.dirname(file))
@@ -83,7 +84,7 @@ export async function newFolder(base: string): Promise<string> {
   for (let number = 1; ; number += 1) {
     const folder = number === 1 ? base : `${base}-${number}`
     try {
-      await mkdir(folder)
+      await mkdir(folder, ownFolderMode())
       return folder
     } catch (error) {
       if (!(error instanceof Error && 'code' in error && error.code === 'EEXIST')) throw unwritableError(folder, error)
@@ -97,7 +98,7 @@ export async function checkWritable(out: string): Promise<void> {
   const probe = path.join(dir, `.paceline-${randomBytes(4).toString('hex')}.tmp`)
   try {
     await makeFolder(dir)
-    await (await open(probe, 'wx')).close()
+    await (await open(probe, 'wx', ownFileMode())).close()
     await rm(probe)
   } catch (error) {
     throw unwritableError(dir, error)
@@ -112,7 +113,7 @@ export async function makeFolder(dir: string): Promise<void> {
   if (await isFolder(dir)) return
   await makeFolder(path.dirname(dir))
   try {
-    await mkdir(dir)
+    await mkdir(dir, ownFolderMode())
   } catch (error) {
     // Another peer of this host may have made it at the same time.
     if (!(await isFolder(dir))) throw error
