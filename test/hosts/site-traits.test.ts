@@ -242,14 +242,15 @@ stages:
       directory=/mnt/bench/data
       size=64k
       rw=write
-      exec_postrun=umask > /mnt/bench/postrun; true
+      filename_format=sub/$jobnum
+      exec_postrun=umask | tee /mnt/bench/postrun
   - { type: custom, command: sh, args: [-c, '(${look}) > /mnt/bench/$PACELINE_PEER'] }
 `
       const { code, text } = await run(site, 'h1,h2', plan)
       expect(code, text).toBe(0)
 
-      const data = (await site.run('root@h1', 'find /mnt/bench/data -printf "%m %y\\n" | sort -u')).text
-      expect(data).toMatch(/^(6[46][46] f\n)+777 d\n$/)
+      const data = (await site.run('root@h1', 'find /mnt/bench/data ! -name "*.txt" -printf "%m %y\\n" | sort -u')).text
+      expect(data).toBe('666 f\n777 d\n')
       const written = (name: string): string => readFileSync(path.join(site.bench, name), 'utf8')
       expect(written('postrun')).toBe('0027\n')
       for (const host of ['h1', 'h2']) expect(written(host)).toMatch(/^0027\n\S+\/decisions.jsonl\n$/)

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { plural } from '../../../shared/format.ts'
-import { USER_UMASK_VARIABLE } from '../../../shared/system/user-umask.ts'
+import { DATA_UMASK_VARIABLE, USER_UMASK_VARIABLE } from '../../../shared/system/user-umask.ts'
 import { say } from '../../terminal/say.ts'
 import { hostsNotReady, problemIn, type ReadyHost } from './check-hosts.ts'
 import { chooseHome } from './home.ts'
@@ -111,7 +111,7 @@ export function programWords({ facts: { home }, program }: ReadyHost): string[] 
 /** `$0`: a grant, or nothing. It stays in the peer's folder, so that a peer that replaces this one gets it too. */
 const WITH_GRANT = [
   '[ -z "$0" ] || echo "$0" > grant',
-  `[ ! -s grant ] || { export ${USER_UMASK_VARIABLE}="$(umask)"; umask "$(cat grant)"; }`,
+  `[ ! -s grant ] || { export ${USER_UMASK_VARIABLE}="$(umask)"; umask "$(cat grant)"; export ${DATA_UMASK_VARIABLE}="$(umask)"; }`,
   'exec "$@"',
 ].join('; ')
 

@@ -39,7 +39,7 @@ export async function keepFiles(files: Iterable<string>, ends: ReadonlyMap<strin
     if (end === undefined || !stats?.isFile() || hasChanged(stats, end)) continue
 
     await mkdir(recordFolder(), { recursive: true, mode: 0o700 })
-    await writeFile(recordOf(file), `${stats.size} ${stats.mtimeMs}`)
+    await writeFile(recordOf(file), `${stats.size} ${stats.mtimeMs}`, { mode: 0o600 })
     hasRecords = true
   }
   if (hasRecords) await forgetOld()

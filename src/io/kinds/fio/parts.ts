@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, type Stats, statSync } from 'node:fs'
 import path from 'node:path'
 import { IoError, orElse } from '../../../shared/io-errors.ts'
+import { widenModes } from '../../../shared/system/user-umask.ts'
 import { asFolder } from '../../../shared/uri.ts'
 import type { NewFiles } from '../../../work/kinds/fio/data.ts'
 import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
@@ -235,6 +236,7 @@ export class FioStages {
         throw new IoError('COMMAND_FAILED', `fio could not start the job: ${reasonIn((await run.stop()).messages)}`)
       }
       this.#atGate = run
+      widenModes([...this.#madeFolders, ...missing])
       this.#tellNewest(job, context)
       const result = resultSince(startedAt)
       return { ...result, objects: { ...result.objects, created: missing.filter(existsSync).length } }
