@@ -50,7 +50,7 @@ async function profile(behavior: Behavior): Promise<RunSummary> {
   const env = { PATH: process.env.PATH, HOME: folder, ...BUCKET_ENVIRONMENT }
 
   try {
-    const args = [program, 'profile', 's3://bucket/', '--endpoint', endpoint, ...flags]
+    const args = [program, 'profile', 's3://bucket/', '--endpoint', endpoint, '--set', 'check_puts=false', ...flags]
     const { stdout } = await promisify(execFile)(process.execPath, args, { env, maxBuffer: 64 * MIB })
     return JSON.parse(stdout).summary
   } finally {

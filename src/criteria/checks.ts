@@ -3,6 +3,7 @@
 import { listed } from '../shared/format.ts'
 import { type Verdict, verdictSchema, worstOf } from './answer-schema.ts'
 import type { Cause } from './causes/cause.ts'
+import { isRoutinePutCheck } from './causes/puts.ts'
 import { checksOf, describeCause, resultOf, rowOf } from './causes/table.ts'
 import { type Check, type CheckRule, checkResultSchema } from './check-schema.ts'
 import { KIND_CHECKS } from './kinds/table.ts'
@@ -59,9 +60,11 @@ export function isExpectation({ name }: Pick<Check, 'name'>): boolean {
 
 /**
  * Tells whether a check is about something that the user asked for: a limit of `expect`, or a guarantee of the storage. Breaking it gives
- * `not_met` or `data_lost`. The other checks are conditions of a valid measurement.
+ * `not_met` or `data_lost`. The other checks are conditions of a valid measurement. Nobody has asked a cleanup to check
+ * the puts, so that counts as a condition unless it finds a fault.
  */
-export function isRequirement({ name }: Pick<Check, 'name'>): boolean {
+export function isRequirement({ name, causes = [] }: Pick<Check, 'name'> & Partial<Pick<Check, 'causes'>>): boolean {
+  if (causes.some(isRoutinePutCheck)) return false
   return ['not_met', 'data_lost'].includes(checkRuleOf(name).broken)
 }
 

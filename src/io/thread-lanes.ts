@@ -16,6 +16,7 @@ import { ContentPools } from './contents/content.ts'
 import { removeFolders } from './kinds/cleanup/empty-folders.ts'
 import { finishCleanup } from './kinds/cleanup/hidden-objects.ts'
 import { CleanupLane, describeCleanup } from './kinds/cleanup/lane.ts'
+import { rollOf } from './kinds/cleanup/roll.ts'
 import { ExecuteLane } from './kinds/execute/lane.ts'
 import { describePrepare, PrepareLane } from './kinds/prepare/lane.ts'
 import { persistenceFor } from './lanes/bulk-work.ts'
@@ -87,7 +88,17 @@ interface Outcome {
 }
 
 type Common =
-  'job' | 'control' | 'cursors' | 'outages' | 'walks' | 'timing' | 'rows' | 'endpoints' | 'firstBytes' | 'pools'
+  | 'job'
+  | 'control'
+  | 'cursors'
+  | 'outages'
+  | 'walks'
+  | 'timing'
+  | 'rows'
+  | 'endpoints'
+  | 'firstBytes'
+  | 'pools'
+  | 'putNotes'
 
 /** What the lanes of a job share on this thread. */
 interface JobState extends Pick<LaneContext, Common> {
@@ -195,6 +206,7 @@ function factsOf(state: JobState, addresses: AddressCounts, isDone: boolean): Th
     firstByte: state.firstBytes?.totals() ?? [],
     failing: state.outages.finish(performance.now() - state.timing.startAt),
     streaks: state.outages.streaks(performance.now() - state.timing.startAt),
+    ...(isDone && { putNotes: state.putNotes }),
     failure,
   }
 }
@@ -235,6 +247,7 @@ function openJob(job: Job, stores: Stores): JobState {
     endpoints: isWorkload(job.work) && job.work.endpoints !== undefined ? new EndpointCounts(job.work.endpoints) : null,
     firstBytes: job.remote === null ? null : new FirstBytes(),
     pools: new ContentPools(nativeFill()),
+    putNotes: { suspects: [], reads: [], hasListedAll: false },
   }
 }
 
@@ -369,6 +382,8 @@ async function runTogether(state: JobState, lanes: readonly CreatedLane[], threa
 /** Removes folders if this is the last thread: until then, others may still delete files in them. */
 async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, notes: AgentCause[]): Promise<void> {
   if (Atomics.add(lane.control, CONTROL.ENDED_LANES, lanes) + lanes !== lane.job.lanes) return
+  await rollOf(lane)?.confirmAbsent()
+
   const owned = new Ownership([work], lane.job.context)
   removeFolders(lane, work, owned)
   notes.push(...(await finishCleanup(lane, work, owned)))
@@ -396,6 +411,7 @@ function createLane(state: JobState, assignment: LaneAssignment, board: Board): 
     endpoints: state.endpoints,
     firstBytes: state.firstBytes,
     timing: state.timing,
+    putNotes: state.putNotes,
     openStore: (base) => stores.open(base, profileOfLane(job, assignment, base)),
     alternativesTo: (store) => stores.alternativesTo(store),
     warn: (found) => outcome.diagnostics.push(found),

@@ -249,6 +249,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, directUnits: Direct
       ...(written.checksum === undefined ? {} : { checksum: written.checksum }),
       ...(store === undefined ? {} : { store }),
       ...(!written.huge_pages && { hugePages: false }),
+      ...(!written.check_puts && { checksPuts: false }),
       dynamicPutPool: written.dynamic_put_pool,
       ...(written.op_timeout === undefined ? onlySilence() : { opTimeoutMs: written.op_timeout }),
       errorLimits: errorLimitsOf(error_handling),

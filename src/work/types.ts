@@ -319,6 +319,8 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly hugePages?: boolean
   /** Compare the data that gets return with what was written. */
   readonly verify: boolean
+  /** False: the storage may discard what is put. Default: it must have it. */
+  readonly checksPuts?: false
   readonly opTimeoutMs: number
   /** The errors that end or slow down the load. Default: errors are only counted. */
   readonly errorLimits?: ErrorLimitSpec | null
@@ -369,6 +371,10 @@ export interface CleanupWork extends TimeLimits, OnStores {
   readonly onlyStages?: readonly string[]
   /** Agents that put into the same folders, including this one. Default: all. */
   readonly putSharers?: readonly string[]
+  /** Agents that have put in this plan. Each deletes its own objects, also if it isn't among `putSharers`. The engine sets it. */
+  readonly putWriters?: readonly string[]
+  /** See `ExecuteWork`. */
+  readonly checksPuts?: false
   /** The plan says that all agents reach the same storage. Default: unknown. */
   readonly isShared?: boolean
   /** Also remove the folders of the objects, up to the targets and with them, if they are empty. */

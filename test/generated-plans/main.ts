@@ -1,11 +1,13 @@
-/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses] [--before]: plays generated plans, by default through real nodes. */
+/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses] [--before] [--fault F [--every N] | --trouble]: plays generated plans, by default through real nodes. */
 
 import { parseArgs } from 'node:util'
 import type { Case } from './case.ts'
 import { describeCase, describeFinding, describeRun } from './describe.ts'
 import { generate } from './generator/generate.ts'
+import { checksAllPuts, playWithFault, playWithTrouble } from './nodes/lost-puts.ts'
 import { play } from './nodes/play.ts'
 import { useProfiles } from './nodes/profiles.ts'
+import { FAULTS } from './nodes/site.ts'
 import type { Finding } from './oracle/evidence.ts'
 import { judge } from './oracle/judge.ts'
 import { playPure } from './pure/play.ts'
@@ -25,15 +27,23 @@ const { values: flags } = parseArgs({
     losses: { type: 'boolean', default: false },
     // Leaves out the seeds without commands of `before`.
     before: { type: 'boolean', default: false },
+    // Damages puts, which must be noticed. It leaves out the plans that can't be sure to.
+    fault: { type: 'string' },
+    every: { type: 'string', default: '1' },
+    // Lets buckets fail, lag or refuse reads, and only looks for a false loss.
+    trouble: { type: 'boolean', default: false },
     shrink: { type: 'boolean', default: false },
   },
 })
+
+const fault = FAULTS.find((one) => one === flags.fault)
+if (fault !== flags.fault) throw new Error(`--fault must be one of ${FAULTS.join(', ')}`)
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 
-function numberOf(flag: 'seed' | 'from' | 'count' | 'jobs'): number {
+function numberOf(flag: 'seed' | 'from' | 'count' | 'jobs' | 'every'): number {
   const number = Number(flags[flag])
   if (!Number.isSafeInteger(number) || number < 1) throw new Error(`--${flag} must be a whole number above 0`)
   return number
@@ -41,6 +51,13 @@ function numberOf(flag: 'seed' | 'from' | 'count' | 'jobs'): number {
 
 async function examine(given: Case): Promise<{ first: Finding | undefined; details: string }> {
   try {
+    if (fault !== undefined || flags.trouble) {
+      const [first] = await (fault === undefined
+        ? playWithTrouble(given)
+        : playWithFault(given, fault, numberOf('every')))
+      return { first, details: describeCase(given) }
+    }
+
     const evidence = await (flags.pure ? playPure(given) : play(given))
     const findings = judge(given, evidence)
     const run = 'problems' in evidence ? 'validate has refused the plan' : describeRun(evidence)
@@ -77,6 +94,7 @@ const chosen =
     ? Array.from({ length: numberOf('count') }, (_, at) => numberOf('from') + at)
     : [numberOf('seed')]
 const seeds = chosen
+  .filter((seed) => fault === undefined || checksAllPuts(generate(seed)))
   .filter((seed) => !flags.losses || generate(seed).loss !== undefined)
   .filter((seed) => !flags.before || generate(seed).plan.stages.some(({ before }) => before !== undefined))
 const jobs = numberOf('jobs')

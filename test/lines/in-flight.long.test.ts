@@ -30,7 +30,8 @@ async function play(on: 'bucket' | 'folder', targets: number, line: string, op: 
     for (const name of bucket === null ? names : []) await mkdir(path.join(folder, name))
     const places = names.map((name) => (bucket === null ? path.join(folder, name) : `s3://bucket/${name}`))
     const env = { ...BUCKET_ENVIRONMENT, ...(bucket && { AWS_ENDPOINT_URL: bucket.endpoint }) }
-    const program = cluster.command(['load', ...places, ...line.split(' '), '--duration', '2s', '--json'], { env })
+    const flags = ['--duration', '2s', '--set', 'check_puts=false', '--json']
+    const program = cluster.command(['load', ...places, ...line.split(' '), ...flags], { env })
     expect((await program.ended).code, program.stderr).toBe(0)
 
     const { summary }: { summary: RunSummary } = JSON.parse(program.stdout)

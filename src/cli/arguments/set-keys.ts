@@ -18,7 +18,7 @@ export const PLAN_KEYS = [
     stop_when repeat expect until_steady pace epochs max_duration expected_tasks requirement barrier optional timeout_secs before during
     multi_endpoint verify part_size part_concurrency versioning dynamic_put_pool op_timeout error_handling perf_log
     op_log op_log_path skip distributed answer versioned_tasks huge_pages max_size jobs depth files_per_job
-    only_own_files`),
+    only_own_files check_puts`),
 ]
 
 /** Of workload entries. */
@@ -46,9 +46,9 @@ const readsPlan = ({ operand }: CommandSpec): boolean => operand?.key === 'plan'
 export function setKeysOf(spec: CommandSpec): readonly string[] {
   if (spec.name === 'load') return [...new Set([...PLAN_KEYS, ...ENTRY_KEYS, 'reserve'])]
   // Their last screen may name these keys.
-  if (spec.name === 'profile') return [...REQUEST_KEYS, 'huge_pages', 'barrier']
-  if (spec.name === 'diagnose') return [...REQUEST_KEYS, 'huge_pages']
-  return readsPlan(spec) ? PLAN_KEYS : REQUEST_KEYS
+  if (spec.name === 'profile') return [...REQUEST_KEYS, 'check_puts', 'huge_pages', 'barrier']
+  if (spec.name === 'diagnose') return [...REQUEST_KEYS, 'check_puts', 'huge_pages']
+  return readsPlan(spec) ? PLAN_KEYS : [...REQUEST_KEYS, 'check_puts']
 }
 
 /** Returns why the command refuses this `--set` KEY=VALUE whatever its plan is; null if it doesn't. */

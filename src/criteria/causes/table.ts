@@ -10,6 +10,7 @@ import { CLIENT_CAUSES } from './client.ts'
 import { HOST_CAUSES } from './hosts.ts'
 import { LIMIT_CAUSES } from './limits.ts'
 import { LOAD_CAUSES } from './load.ts'
+import { PUT_CAUSES } from './puts.ts'
 import { REMOVAL_CAUSES } from './removal.ts'
 import { STORAGE_CAUSES } from './storage.ts'
 import { WORK_CAUSES } from './work.ts'
@@ -22,6 +23,7 @@ const ROWS = {
   ...CLIENT_CAUSES,
   ...HOST_CAUSES,
   ...LIMIT_CAUSES,
+  ...PUT_CAUSES,
   ...REMOVAL_CAUSES,
   ...KIND_CAUSES,
 } as const

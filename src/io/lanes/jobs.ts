@@ -1,5 +1,6 @@
 /** Messages between the engine and its lane threads. */
 
+import type { Acknowledged } from '../../work/inventory/acknowledged.ts'
 import type { Leftovers, Source } from '../../work/inventory/sources.ts'
 import type { JobPosition } from '../../work/lanes/job-positions.ts'
 import type { LaneWork } from '../../work/lanes/lane-plan.ts'
@@ -7,17 +8,20 @@ import type { SetShare } from '../../work/objects/selection.ts'
 import type { AgentCause } from '../../work/results/causes.ts'
 import type { TlsUse } from '../../work/results/evidence.ts'
 import type { Suspected } from '../../work/results/outages.ts'
+import type { ReadBack } from '../../work/results/put-check.ts'
 import type { Pause } from '../../work/results/spans.ts'
 import type { Containment, Failure, StageContext } from '../../work/types.ts'
 import type { Ends } from '../stores/http/connections.ts'
 import type { Access } from '../stores/http/endpoint.ts'
 import type { DeviceFile } from '../stores/operation.ts'
 import type { Identity, RemoteSettings } from '../stores/remote.ts'
+import type { SharedLease } from '../system/lease.ts'
 import type { LaneSizes, RingPlan } from '../system/queue.ts'
 import type { SharedSchedule } from '../system/schedule.ts'
 import type { Allowance } from './counters/allowances.ts'
 import type { BoardMemory } from './counters/board.ts'
 import type { CountedEndpoint, CountedFirstByte } from './counters/details.ts'
+import type { PutProgress } from './counters/put-progress.ts'
 import type { WriteProgress } from './counters/write-progress.ts'
 
 /** Names that a listing found, in shared memory: their paths below a base, as UTF-8, one after another. */
@@ -113,6 +117,29 @@ export interface GatewayLoads {
   readonly tickets: Int32Array
 }
 
+/** What the lanes of a cleanup need to check the agent's puts. */
+export interface PutRoll {
+  readonly acknowledged: Acknowledged
+  /** See `RollCall`. */
+  readonly memory: Int32Array
+  /** With the credentials of the writers, which may differ from those of the cleanup. */
+  readonly remote: RemoteSettings | null
+  readonly lease: SharedLease
+  /** The sample has confirmed such a fault already, so the lanes needn't wait for another one. */
+  readonly hasLost: boolean
+  readonly hasDamaged: boolean
+}
+
+/** What the lanes of a thread have found out about written objects. */
+export interface PutNotes {
+  /** The URIs of the first objects that gets found missing, or of a wrong size. */
+  readonly suspects: string[]
+  /** What a cleanup has read back. */
+  readonly reads: ReadBack[]
+  /** All lanes of a cleanup have come to the end of their listings. */
+  hasListedAll: boolean
+}
+
 /** What lanes on files may use. */
 export interface KeptFiles extends Pick<LaneSizes, 'hugePages' | 'isOnFuse' | 'isOnBucket'> {
   /** Operations that are written ahead, and files that stay open, for each lane: powers of two. */
@@ -163,6 +190,10 @@ export interface Job {
   readonly cursors: SharedArrayBuffer
   /** In shared memory, for each op of a workload: see counters/entry-totals.ts. */
   readonly entryTotals?: BigInt64Array
+  /** Undefined unless a workload puts. */
+  readonly putProgress?: PutProgress | undefined
+  /** Undefined unless a cleanup checks the agent's puts. */
+  readonly putRoll?: PutRoll | undefined
   readonly writeProgress?: WriteProgress | undefined
   /** Only with `least_connections`. */
   readonly gateways?: GatewayLoads | undefined
@@ -248,6 +279,8 @@ export interface ThreadFacts {
   readonly firstByte: readonly CountedFirstByte[]
   readonly failing: readonly Suspected[]
   readonly streaks: readonly Pause[]
+  /** Only at the end. */
+  readonly putNotes?: PutNotes
   /** Set if the stage must fail. The code is that of an IoError or a system error. */
   readonly failure: { readonly code: string; readonly message: string } | null
 }

@@ -14,7 +14,7 @@ import { type Board, CONTROL, HEAD, type Recorder } from './counters/board.ts'
 import type { EndpointCounts, FirstBytes } from './counters/details.ts'
 import type { ErrorCounter } from './counters/error-counts.ts'
 import type { OpRows } from './counters/op-rows.ts'
-import type { Job, LaneAssignment, Timing } from './jobs.ts'
+import type { Job, LaneAssignment, PutNotes, Timing } from './jobs.ts'
 import type { LoadEntry } from './load/load.ts'
 import type { CollectionStores } from './load/parts.ts'
 import type { SharedWalks } from './shared-walk.ts'
@@ -26,6 +26,8 @@ export type Next = 'ready' | 'later' | 'over'
 export interface LoadEnd {
   /** Items of each entry's stretch. */
   readonly made: readonly number[]
+  /** The new objects of each entry that the lane's own deletes have taken. */
+  readonly removed: readonly number[]
   readonly ranOut: readonly LoadEntry[]
 }
 
@@ -89,6 +91,8 @@ export interface LaneContext {
   /** Null if there are only files. */
   readonly firstBytes: FirstBytes | null
   readonly timing: Timing
+  /** Of all lanes of this thread. */
+  readonly putNotes: PutNotes
   openStore(base: string): Store
   /** Stores that show the same objects through other hosts, and the store itself. Complete when the lane is set up. */
   alternativesTo(store: Store): readonly Store[]

@@ -2,7 +2,7 @@
 
 import { now } from '../system/clock.ts'
 import { type Board, CONTROL, openBoard } from './counters/board.ts'
-import type { ErrorCount, Job, LaneAssignment, ThreadFacts } from './jobs.ts'
+import type { ErrorCount, Job, LaneAssignment, PutNotes, ThreadFacts } from './jobs.ts'
 import type { OpLog } from './op-log.ts'
 import type { LaneThread } from './pool.ts'
 import { noteStop } from './stop-time.ts'
@@ -17,6 +17,8 @@ export class Launched {
   readonly boards: readonly Board[]
   readonly control: Int32Array
   readonly done: readonly ReturnType<LaneThread['begin']>['done'][]
+  /** Of the threads that have ended. */
+  readonly putNotes: PutNotes[] = []
   readonly #ready: readonly Promise<void>[]
   onError: (lane: number, error: ErrorCount) => void = () => {}
   onNews: (thread: number, facts: ThreadFacts) => void = () => {}
@@ -46,6 +48,8 @@ export class Launched {
     })
     this.#ready = begun.map(({ ready }) => ready)
     this.done = begun.map(({ done }) => done)
+    // Whoever awaits `done` reports a lost thread.
+    for (const done of this.done) done.then(({ putNotes }) => putNotes && this.putNotes.push(putNotes)).catch(() => {})
   }
 
   async ready(): Promise<void> {

@@ -29,7 +29,7 @@ export function storeUsesOf(work: LaneWork): StoreUse[] {
 
 /** The profile with which a lane works in a folder; null for the agent's usual credentials. */
 export function profileOfLane(
-  { work }: Job,
+  { work }: Pick<Job, 'work'>,
   { ops, numberInTenant = 0 }: LaneAssignment,
   folder: string,
 ): string | null {

@@ -1,12 +1,23 @@
 /** Files. `direct:` bypasses the page cache (O_DIRECT). */
 
-import { closeSync, constants, lstatSync, openSync, readSync, renameSync, rmdirSync, unlinkSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readSync,
+  renameSync,
+  rmdirSync,
+  unlinkSync,
+} from 'node:fs'
 import { codeOf, IoError, isFolderGone, orElse } from '../../shared/io-errors.ts'
 import { supports } from '../../shared/schemes.ts'
 import { asFolder, parseUri } from '../../shared/uri.ts'
 import { UNKNOWN_VARIANT } from '../../work/contents/variants.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../../work/limits.ts'
 import { OPERATIONS, OPS } from '../../work/operations.ts'
+import { pageAligned } from '../system/direct-io.ts'
 import { fsPath, showName } from '../system/names.ts'
 import type { RequestQueue } from '../system/queue.ts'
 import { FLAG, KIND, REQUEST, REQUEST_WORD, UPPER_HALF } from '../system/queue-layout.ts'
@@ -41,6 +52,14 @@ export function flagsOf({
 }: Pick<Operation, 'verifies' | 'keeps' | 'syncs' | 'callBytes'>): number {
   const sync = syncs === 'end' ? FLAG.SYNC_END : syncs ? FLAG.SYNC : 0
   return sync | (verifies ? FLAG.VERIFY : 0) | (keeps ? FLAG.KEEP : 0) | (callBytes > 0 ? FLAG.IN_BLOCKS : 0)
+}
+
+let aligned: Buffer | undefined
+
+/** Each aligned buffer reserves much address space, so a thread has only one. */
+function directBuffer(): Buffer {
+  aligned ??= pageAligned(CHUNK_BYTES)
+  return aligned
 }
 
 /** Counts the kinds of files that lanes of this thread keep open. */
@@ -184,13 +203,20 @@ export class FileStore implements QueueStore {
     }
   }
 
-  /** Reads `length` bytes at `offset` on this thread, in parts; an infinite length is the whole object. */
-  *read(ref: ObjectRef, offset: number, length: number): Iterable<Buffer> {
-    const fd = openSync(this.#pathOf(ref), constants.O_RDONLY | constants.O_NOFOLLOW)
-    const buffer = Buffer.alloc(CHUNK_BYTES)
+  /** Reads `length` bytes at `offset` on this thread, in parts; an infinite length is the whole object. `isDirect`: past the page cache, from the start of a page. */
+  *read(ref: ObjectRef, offset: number, length: number, isDirect = false): Iterable<Buffer> {
+    const fd = openSync(
+      this.#pathOf(ref),
+      constants.O_RDONLY | constants.O_NOFOLLOW | (isDirect ? constants.O_DIRECT : 0),
+    )
+    const buffer = isDirect ? directBuffer() : Buffer.alloc(CHUNK_BYTES)
     try {
-      for (let at = 0; at < length; ) {
-        const got = readSync(fd, buffer, 0, Math.min(CHUNK_BYTES, length - at), offset + at)
+      // A direct read at the end of a file isn't aligned, and may fail for that.
+      const end = isDirect ? Math.min(length, fstatSync(fd).size - offset) : length
+      for (let at = 0; at < end; ) {
+        const wanted = Math.min(CHUNK_BYTES, end - at)
+        const asked = isDirect ? Math.ceil(wanted / PAGE_BYTES) * PAGE_BYTES : wanted
+        const got = Math.min(wanted, readSync(fd, buffer, 0, asked, offset + at))
         if (got === 0) return
         yield buffer.subarray(0, got)
         at += got

@@ -116,6 +116,8 @@ export interface StorageAccess {
    * A cleanup needs it if it may not list uploads.
    */
   readonly openUploads?: Int32Array
+  /** One flag in shared memory, which is set if an answer announces that its object expires. A missing object then proves no loss. */
+  readonly expiries?: Int32Array
   /** Ends the wait for credentials. */
   readonly closing?: AbortSignal
 }
@@ -126,11 +128,11 @@ export interface StorageAccess {
  */
 export async function settingsFor(
   uris: readonly string[],
-  { containment, endpoint, openUploads, closing }: StorageAccess,
+  { containment, endpoint, openUploads, expiries, closing }: StorageAccess,
   options: StoreOptions = {},
 ): Promise<RemoteSettings> {
   const settings = await readSettings(uris, endpoint, options, containment, closing)
-  return settings.map((one) => ({ ...one, access: { ...one.access, openUploads } }))
+  return settings.map((one) => ({ ...one, access: { ...one.access, openUploads, expiries } }))
 }
 
 /** Warnings about the connections to the servers of these URIs: certificates that this node doesn't check, and proxies. */

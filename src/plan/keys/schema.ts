@@ -202,6 +202,11 @@ export const planSchema = z.strictObject({
     .optional()
     .describe('Checksum that S3 puts are sent with: crc32 like AWS clients, md5 for older servers, or none.'),
   ...storeKeys,
+  check_puts: flag()
+    .prefault(true)
+    .describe(
+      'Check that the storage still has what the run has put; see objects.md. Set false for a server that discards data on purpose.',
+    ),
   huge_pages: flag()
     .prefault(true)
     .describe('Use huge pages for the buffers of direct I/O. Set false to use normal pages, as fio does.'),

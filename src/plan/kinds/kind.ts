@@ -112,6 +112,7 @@ export interface PlanContext extends PlacesContext {
     | 'partitionOverlap'
     | 'sharing'
     | 'verify'
+    | 'checksPuts'
     | 'dynamicPutPool'
     | 'hugePages'
     | 'opTimeoutMs'

@@ -38,6 +38,7 @@ import { deviceShares, serverShares } from './device-shares.ts'
 import { failuresOf } from './failures.ts'
 import { killedAt, missedUpToFormat9 } from './kills.ts'
 import { mergedStats } from './merged.ts'
+import { putCheckIn } from './put-check.ts'
 import { trendsIn } from './rates/rate-note.ts'
 import { reportedCauses } from './reported-causes.ts'
 import { outagesOf, silencesOf } from './silences.ts'
@@ -188,6 +189,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
       record.stages.find(({ sequence }) => sequence === stage.sequence - 1),
     ),
     ...wrongDataIn(stage, record),
+    ...putCheckIn(stage),
     ...(onlySetsUp ? [] : trendsIn(stage, facts, outlined?.type ?? '', planned)),
     ...(facts.killed === undefined ? missedUpToFormat9(stage) : []),
   ]

@@ -5,7 +5,7 @@ import { withUnknownFileAuthors } from './authors.ts'
 import { afterDeviceIds } from './common-devices.ts'
 import { afterMarkers, withCommonFolders } from './common-folders.ts'
 import type { Effects, Outcome } from './effects.ts'
-import { type Inventory, isGone, joinRanges } from './inventory.ts'
+import { type Inventory, isGone, joinRanges, withPutDoubt } from './inventory.ts'
 import { afterLoad } from './loading.ts'
 import { afterCleanup, afterPrepare } from './preparing.ts'
 import { afterRefill, withWritten } from './puts.ts'
@@ -23,8 +23,11 @@ export function afterStage(inventory: Inventory, effects: Effects, outcome: Outc
   const next = afterRefill(worked, isUnknown || loads?.replay != null ? null : fills.map(placeOf), crew)
   const seeing = crew.agents.filter((agent) => receipts.get(agent)?.forInventory?.seesLocks === true)
 
+  const hasAbsence = late.length > 0 || crew.agents.some((agent) => !receipts.has(agent))
+  const attended = hasAbsence ? withPutDoubt(next, 'agent') : next
+
   return {
-    ...(isUnknown ? afterCommand(next) : next),
+    ...(isUnknown ? afterCommand(withPutDoubt(attended, 'command')) : attended),
     seeingLocks: [...new Set([...inventory.seeingLocks, ...seeing])],
     late,
   }
@@ -41,7 +44,8 @@ function afterWork(inventory: Inventory, effects: Effects, outcome: Outcome): In
   if (hasOwnContents) return withUnknownFileAuthors(inventory)
   if (prepares !== undefined) return afterPrepare(inventory, withCommonFolders(prepares, inventory), outcome)
   if (loads !== undefined) return afterLoad(inventory, withCommonFolders(loads, inventory), outcome)
-  if (cleans !== undefined) return afterCleanup(inventory, cleans, outcome)
+  if (cleans !== undefined)
+    return { ...afterCleanup(inventory, cleans, outcome), cleanedAt: outcome.crew.sequence ?? 0 }
 
   const puts = scripts?.ops.filter(({ op }) => op === 'put') ?? []
   return puts.reduce((known, op) => withWritten(known, op, outcome.crew.agents, false), inventory)

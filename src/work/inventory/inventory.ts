@@ -6,6 +6,7 @@
 import { oncePer } from '../../shared/once-per.ts'
 import type { PreparedSet } from '../objects/collections.ts'
 import { intersection, type Selection, union, without } from '../objects/selection.ts'
+import type { PutDoubt } from '../results/put-check.ts'
 import type { Reached } from '../results/result-schema.ts'
 import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../types.ts'
 
@@ -89,6 +90,8 @@ export interface Removal {
   readonly isEmptied: boolean
   /** The speed of the storage has decided how many it took. */
   readonly isTimed: boolean
+  /** Its listing may have had the puts of the stages up to this sequence. */
+  readonly putsUpTo: number
 }
 
 /** By the sequence of a stage, for each of its entries. Null if the sizes are unknown, or some objects may be incomplete. */
@@ -141,6 +144,10 @@ export interface Inventory {
   readonly openWrites: readonly WorkloadOp[]
   /** The variant of the objects that puts have named. */
   readonly putsVariant: number
+  /** The first thing that may have removed or changed any object of the run. Missing if nothing has. */
+  readonly putDoubt?: PutDoubt
+  /** The sequence of the last cleanup. Missing before the first one. */
+  readonly cleanedAt?: number
   /** `variant` null: the plan hasn't written to a device yet. */
   readonly devices: {
     readonly fills: readonly DeviceFill[]
@@ -177,6 +184,11 @@ export const EMPTY_INVENTORY: Inventory = {
 /** The agent whose inventory it is, and the agents that work in a stage. It needn't be one of them. */
 export type Crew = Pick<StageContext, 'agent' | 'agents' | 'targets' | 'agentsOnHost' | 'incarnation'> &
   Partial<Pick<StageContext, 'sequence' | 'makeUp' | 'gone' | 'incarnations'>>
+
+/** Returns the inventory in which a missing or changed object no longer proves that the storage has lost it. */
+export function withPutDoubt(inventory: Inventory, doubt: PutDoubt): Inventory {
+  return { ...inventory, putDoubt: inventory.putDoubt ?? doubt }
+}
 
 /** Tells whether a workload or a cleanup has deleted the objects of a range. */
 export function isGone({ state }: ObjectRange): boolean {

@@ -16,7 +16,16 @@ import { type Choice, choicesOf, matchesOf, setsInUse, takesAway } from './choic
 import { commonDeviceOf } from './common-devices.ts'
 import { dealsOf, firstOf, takeFrom } from './deals.ts'
 import { haveWrittenAll, type Outcome, troubledAmong } from './effects.ts'
-import { changePiece, distinct, type Inventory, isGone, joinRanges, NO_TALLY, type ObjectRange } from './inventory.ts'
+import {
+  changePiece,
+  distinct,
+  type Inventory,
+  isGone,
+  joinRanges,
+  NO_TALLY,
+  type ObjectRange,
+  withPutDoubt,
+} from './inventory.ts'
 import {
   alsoIn,
   areNear,
@@ -30,7 +39,7 @@ import {
 import { withAssumedSets } from './preparing.ts'
 import { distinctForms, mayTear, putForms, withRemoval, withWritten } from './puts.ts'
 import { rewrittenBy, withoutVariants, writesOnce } from './rewrites.ts'
-import { tallyAfter, withTallies } from './tallies.ts'
+import { hasFailedTaker, tallyAfter, withTallies } from './tallies.ts'
 
 /** Something that has happened to some objects of a range. */
 interface Change {
@@ -60,7 +69,7 @@ const toDeleted = (): Partial<ObjectRange> => ({
 /** Returns the inventory after a workload or a replay, with the objects that it has put, rewritten, renamed or deleted. */
 export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
   const inventory = withAssumedSets(before, setsInUse(work))
-  if (work.replay != null) return afterReplay(inventory, work, outcome)
+  if (work.replay != null) return afterReplay(withPutDoubt(inventory, 'replay'), work, outcome)
   if (work.ops.every(({ op }) => OPERATIONS[op].does === 'read')) return inventory
   if (work.ops.some(isOnRawDevice)) return afterDeviceWrites(inventory, work, outcome)
 
@@ -92,7 +101,10 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
   const openWrites = distinct([...inventory.openWrites, ...open])
   const next: Inventory = { ...inventory, lots: joinRanges(ranges), putsVariant, openWrites }
   const noted = entries.reduce((known, entry) => withEntry(known, entry, entries), next)
-  return withTallies(noted, (one) => tallyAfter(one, work, choices, outcome))
+  const hasFailed = noted.written.some(({ op }) => op.op === 'put' && hasFailedTaker(op, work, choices, outcome))
+  return withTallies(hasFailed ? withPutDoubt(noted, 'deletes') : noted, (one) =>
+    tallyAfter(one, work, choices, outcome),
+  )
 }
 
 function changesOf(entry: Ended, inventory: Inventory): Iterable<Change> {
@@ -214,7 +226,9 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
   const sharers = performersAmong(sharersIn(crew, work.sharing, op.sharers), op)
   const isComplete = isWholeEpoch(work) && sharers.length > 0 && troubledAmong(sharers, outcome).length === 0
   const isEmptied = isComplete && neighbours.every((other) => other.op.op === op.op)
-  return withRemoval(inventory, { op, isEmptied, isTimed: work.durationMs !== null }, performers)
+  // An agent that begins late may list what the others have put in this stage.
+  const putsUpTo = (crew.sequence ?? 0) - (crew.agents.length > 1 ? 0 : 1)
+  return withRemoval(inventory, { op, isEmptied, isTimed: work.durationMs !== null, putsUpTo }, performers)
 }
 
 /** Object storage shows an object only when its put is complete. */

@@ -181,9 +181,9 @@ export function withRemoval(inventory: Inventory, removal: Removal, agents: read
  * longer counts as empty if its folder is one of them, or inside or above one.
  */
 export function afterRefill(inventory: Inventory, folders: readonly string[] | null, crew: Crew): Inventory {
-  const removals = inventory.removals.map(({ op, isEmptied, isTimed }) => ({
+  const removals = inventory.removals.map(({ op, isEmptied, ...rest }) => ({
+    ...rest,
     op,
-    isTimed,
     isEmptied: isEmptied && folders !== null && !areNear(folders, foldersOfOp(onAllEndpoints(op, crew))),
   }))
   return { ...inventory, removals }

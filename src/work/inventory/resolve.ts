@@ -152,7 +152,7 @@ class Resolver {
 
   /** A lane may read its own puts. A put that has failed may have left a part of a file. */
   #newNames({ size, uris }: WorkloadOp): Source {
-    const knowsSizes = this.#work.verify && size !== null && uris.every(isRemote)
+    const knowsSizes = (this.#work.verify || this.#work.checksPuts !== false) && size !== null && uris.every(isRemote)
     return { kind: 'fresh', variant: this.#putsVariant, ...(knowsSizes && { possibleSizes: [size] }) }
   }
 
@@ -200,7 +200,7 @@ class Resolver {
       forms: distinctForms([...range.forms, ...puts.map((put) => put.data)]),
       variant,
       ...(knowsSizes && { possibleSizes: sizes }),
-      ...(this.#work.verify && range.author === 'this run' && { isOwn: true }),
+      ...(range.author === 'this run' && { isOwn: true }),
     }
   }
 

@@ -72,21 +72,42 @@ export function tallyAfter(
   })
   const made = sumByAgent([tally.made, ...makers.map((entry) => countsOf(entry, 0))])
 
-  const takers = entries.filter(({ op, at }) => {
-    const takesOnlyPrepared = choices[at]?.some(({ range }) => range.state === 'there') === true && !isFed(op, work)
-    return takesAway(op) && !takesOnlyPrepared && mayReach(op, put, crew)
-  })
-  if (takers.some(({ op }) => troubledAmong(performersAmong(agents, op), outcome).length > 0)) return NO_TALLY
+  if (hasFailedTaker(put, work, choices, outcome)) return NO_TALLY
 
   const deleted = new Map(tally.deleted)
   let inAll = tally.deletedMax
-  for (const entry of takers.filter(({ op }) => effectOf(op) === 'remove')) {
+  for (const entry of takersOf(put, work, choices, crew).filter(({ op }) => effectOf(op) === 'remove')) {
     const counts = countsOf(entry, Number.POSITIVE_INFINITY)
     const path = entry.op.uris.join()
     deleted.set(path, sumByAgent([deleted.get(path) ?? new Map(), counts]))
     inAll += totalOf(counts)
   }
   return Number.isFinite(inAll) ? { ...tally, made, deleted, deletedMax: Math.min(inAll, totalOf(made)) } : NO_TALLY
+}
+
+/** Tells whether an entry that may delete or rename the objects of `put` had errors, or has lost an agent. */
+export function hasFailedTaker(
+  put: WorkloadOp,
+  work: ExecuteWork,
+  choices: readonly (readonly Choice[])[],
+  outcome: Outcome,
+): boolean {
+  const agents = sharersIn(outcome.crew, work.sharing, undefined)
+  return takersOf(put, work, choices, outcome.crew).some(
+    ({ op }) => troubledAmong(performersAmong(agents, op), outcome).length > 0,
+  )
+}
+
+function takersOf(
+  put: WorkloadOp,
+  work: ExecuteWork,
+  choices: readonly (readonly Choice[])[],
+  crew: Crew,
+): { op: WorkloadOp; at: number }[] {
+  return work.ops.flatMap((op, at) => {
+    const takesOnlyPrepared = choices[at]?.some(({ range }) => range.state === 'there') === true && !isFed(op, work)
+    return takesAway(op) && !takesOnlyPrepared && mayReach(op, put, crew) ? { op, at } : []
+  })
 }
 
 /** Adds up several counts, agent by agent. */

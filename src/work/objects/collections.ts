@@ -16,6 +16,7 @@ import type {
   SizeSpec,
   StageContext,
   TreeSpec,
+  WorkloadOp,
 } from '../types.ts'
 import { writerNumber } from '../writers.ts'
 import { sizeOf } from './sizes.ts'
@@ -277,6 +278,20 @@ export function stageTag(context: Tagged): string {
 /** Returns the start of the names of the objects that one lane puts in one stage of one plan. A number follows. */
 export function laneTag(context: Tagged, lane: number): string {
   return `${stageTag(context)}${lane}_`
+}
+
+/** Returns the path of a lane's put below its folder. `start`: the entry's prefix and the `laneTag`. */
+export function putPath(
+  start: string,
+  number: number,
+  op: Pick<WorkloadOp, 'prefixShards' | 'hasLaneFolders'>,
+): string {
+  return putFolder(start, number, op.prefixShards ?? 1, op.hasLaneFolders === true) + start + number
+}
+
+/** Returns the subfolder of that path: the lane's own folder, and then the shard. */
+export function putFolder(start: string, number: number, shards: number, hasLaneFolders: boolean): string {
+  return (hasLaneFolders ? `${start}d/` : '') + shardFolder(number, shards)
 }
 
 /** Returns the start of the names that a rename gives files for a moment. The numbers of the entry and of the item follow. */

@@ -19,6 +19,7 @@ import {
 import { LOAD_NAME_CHARS_MAX, LOADS_READ_MAX } from './load-samples.ts'
 import { isPerfSample, type PerfSample } from './measuring.ts'
 import { classOfOldText } from './old-errors.ts'
+import { putCheckSchema } from './put-check.ts'
 import { amount, count, type Data, histogram, share, text } from './result-values.ts'
 import { quotaSchema, soFarSchema } from './so-far.ts'
 
@@ -271,6 +272,8 @@ export const resultSchema = z.object({
   firstByte: z.array(firstByte).max(2).exactOptional(),
   /** Only with `verify`: measured reads whose data was compared and right, and their bytes. */
   verified: z.object({ reads: count, bytes: count }).exactOptional(),
+  /** Only of a cleanup after puts, or if a workload has confirmed a lost or damaged object. From format 12. */
+  putCheck: putCheckSchema.exactOptional(),
   /** Only if throttling is a result: the requests that object storage has answered, with retries, parts and the warm-up. */
   requests: z.object({ answered: count, throttled: count }).exactOptional(),
   /** Only with deletes: how many objects each op has taken, so that all agents know which ones are gone. */

@@ -55,7 +55,7 @@ describe.each([
 ])('$name', ({ limit }) => {
   it.each(LINES)('paceline %s', async (line) => {
     const objects = { count: 50, bytes: 4096 }
-    const service = new Service({ ms: 50, forgets: '/', rights: FOUR_RIGHTS, objects, ...limit })
+    const service = new Service({ ms: 50, rights: FOUR_RIGHTS, objects, ...limit })
     const network = await closedNetwork()
     const env = { ...BUCKET_ENVIRONMENT, AWS_ENDPOINT_URL: await network.serve(answerAsBucket(service)) }
     const args = line.split(' ').map((word) => word.replaceAll(INNER_SPACE, ' '))

@@ -8,7 +8,7 @@ import { isBookkeeping } from '../names.ts'
 import type { Span } from '../oracle/evidence.ts'
 import { keyOf, MemoryStorage, objectsBefore } from '../storage.ts'
 import { type Origin, S3 } from './s3.ts'
-import type { Site } from './site.ts'
+import { damaged, type Site } from './site.ts'
 
 const REQUESTS_UNDER_WAY = 10
 /** Each answer waits this long. Otherwise the server would never have two requests at once. */
@@ -49,8 +49,14 @@ export async function startBucketSite(given: Case): Promise<Site> {
     readLog: () => storage.log,
     readSpans: () => spans,
     damage(object, fault) {
-      if (fault === 'lose') storage.objects.delete(keyOf(object))
-      else s3.setContents(object, Buffer.from(s3.contentsOf(object)).fill('wrong', 2000, 2100))
+      if (fault === 'lose') return void storage.objects.delete(keyOf(object))
+
+      const contents = damaged(s3.contentsOf(object), fault)
+      s3.setContents(object, contents)
+      storage.objects.set(keyOf(object), { ...object, size: contents.length })
+    },
+    makeTrouble(trouble) {
+      s3.trouble = trouble
     },
     async close() {
       for (const server of servers.values()) {

@@ -10,7 +10,7 @@ import { zstdDecompressSync } from 'node:zlib'
 import { agentsOf, allPlacesOf, type Case, MKDIR_FOLDER, placesOf, ROOT } from '../case.ts'
 import { belowTarget } from '../names.ts'
 import { type Address, type LoggedRequest, loggedOpOf, objectsBefore, type StoredObject } from '../storage.ts'
-import type { ResultFolder, Site } from './site.ts'
+import { damaged, type ResultFolder, type Site } from './site.ts'
 
 export function createFolderSite(given: Case, root: string): Site {
   const places = allPlacesOf(given)
@@ -58,8 +58,9 @@ export function createFolderSite(given: Case, root: string): Site {
       })),
     damage(object, fault) {
       if (fault === 'lose') rmSync(fileOf(object))
-      else writeFileSync(fileOf(object), readFileSync(fileOf(object)).fill('wrong', 2000, 2100))
+      else writeFileSync(fileOf(object), damaged(readFileSync(fileOf(object)), fault))
     },
+    makeTrouble() {},
     async close() {},
   }
 }

@@ -3,8 +3,12 @@
 import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { type Address, keyOf, type MemoryStorage, type Request, type StoredObject } from '../storage.ts'
+import type { Trouble } from './site.ts'
 
 const PREFIX = 'bench/'
+/** For `Trouble`. */
+const FAILING_EVERY = 7
+const LAG_MS = 1500
 
 export interface Answer {
   readonly status: number
@@ -31,6 +35,9 @@ const NOT_FOUND = failure(404, 'NoSuchKey')
 export class S3 {
   readonly #storage: MemoryStorage
   readonly #contents = new Map<string, Buffer>()
+  readonly #putAt = new Map<string, number>()
+  #requests = 0
+  trouble: Trouble | null = null
 
   constructor(storage: MemoryStorage) {
     this.#storage = storage
@@ -45,7 +52,19 @@ export class S3 {
     this.#contents.set(keyOf(address), contents)
   }
 
-  answer({ method, url = '', headers }: IncomingMessage, body: Buffer, origin: Origin): Answer {
+  answer(request: IncomingMessage, body: Buffer, origin: Origin): Answer {
+    const { method, url = '' } = request
+    const isForData = /\/(obj_|prepared-)[^?]*$/.test(url) || url.includes('?delete')
+    if (!isForData) return this.#answer(request, body, origin)
+    if (this.trouble === 'write only' && (method === 'GET' || method === 'HEAD')) return failure(403, 'AccessDenied')
+    if (this.trouble !== 'errors' || ++this.#requests % FAILING_EVERY !== 0) return this.#answer(request, body, origin)
+
+    // Every second failure comes after the work was done. Clients don't repeat such a request.
+    if (this.#requests % (2 * FAILING_EVERY) === 0) this.#answer(request, body, origin)
+    return url.includes('prepared-') ? failure(500, 'InternalError') : failure(400, 'InvalidRequest')
+  }
+
+  #answer({ method, url = '', headers }: IncomingMessage, body: Buffer, origin: Origin): Answer {
     const { pathname, searchParams: query } = new URL(url, 'http://127.0.0.1')
     const tenant = /Credential=([^/]+)/.exec(headers.authorization ?? '')?.[1]
     const asked = { ...origin, tenant, name: nameIn(pathname) }
@@ -71,6 +90,7 @@ export class S3 {
   #put(asked: Asked, body: Buffer): Answer {
     this.#storage.perform({ ...asked, op: 'put', size: body.length })
     this.setContents(asked, body)
+    this.#putAt.set(keyOf(asked), performance.now())
     return success()
   }
 
@@ -117,6 +137,8 @@ export class S3 {
       const folder = query.get('delimiter') ? key.slice(0, key.indexOf('/', prefix.length) + 1) : ''
       const fields = tag('Key', key) + tag('Size', size)
 
+      const ageMs = performance.now() - (this.#putAt.get(keyOf({ ...asked, name })) ?? Number.NEGATIVE_INFINITY)
+      if (this.trouble === 'lagging listings' && !hasVersions && name.includes('obj_') && ageMs < LAG_MS) continue
       if (key <= after || (folder !== '' && folder === after)) continue
       if (folder !== '') rows.set(folder, tag('CommonPrefixes', tag('Prefix', folder)))
       else if (hasVersions) rows.set(key, tag('Version', fields, tag('VersionId', 'null'), tag('IsLatest', 'true')))

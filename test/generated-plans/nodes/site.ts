@@ -8,6 +8,17 @@ export interface ResultFolder {
   readonly folder: string
 }
 
+export const FAULTS = ['lose', 'corrupt', 'shorten', 'zero'] as const
+export type Fault = (typeof FAULTS)[number]
+
+export type Trouble = 'errors' | 'lagging listings' | 'write only'
+
+/** Returns what an object contains after a fault that doesn't lose it. */
+export function damaged(contents: Buffer, fault: Exclude<Fault, 'lose'>): Buffer {
+  if (fault === 'shorten') return contents.subarray(0, Math.floor(contents.length / 2))
+  return fault === 'zero' ? Buffer.alloc(contents.length) : Buffer.from(contents).fill('wrong', 2000, 2100)
+}
+
 export interface Site {
   /** Replaces the made-up folder and gateways in a plan's text, and keeps its lines. */
   localize(yaml: string): string
@@ -22,6 +33,8 @@ export interface Site {
   /** When each request was in flight. */
   readSpans(results: readonly ResultFolder[], iterations: readonly string[]): readonly Span[]
   /** Plants a fault, which no log shows. */
-  damage(object: StoredObject, fault: 'lose' | 'corrupt'): void
+  damage(object: StoredObject, fault: Fault): void
+  /** From now on, a bucket misbehaves without losing anything. A folder stays as it is. */
+  makeTrouble(trouble: Trouble): void
   close(): Promise<void>
 }

@@ -103,6 +103,7 @@ function laneFor(job: Job, work: ExecuteWork, assignment: LaneAssignment): LaneC
     timing: { startAt: START, toEngineClock: 0 },
     endpoints: null,
     firstBytes: null,
+    putNotes: { suspects: [], reads: [], hasListedAll: false },
     openStore: () => store,
     alternativesTo: () => [store],
     warn: () => {},

@@ -1,11 +1,11 @@
 /** Compares a listing with what the plan's puts have reported. */
 
-import { isRemote } from '../../../shared/uri.ts'
 import { isTrustedPut, planTagOf } from '../../../work/attempts.ts'
+import { type Acknowledged, OwnPuts } from '../../../work/inventory/acknowledged.ts'
 import { agentsAt } from '../../../work/inventory/common-folders.ts'
 import type { PutSizes, Tally } from '../../../work/inventory/inventory.ts'
 import { joinedSizes, makersFor } from '../../../work/inventory/puts.ts'
-import { type KnownPuts, sumByAgent, tallyFor, totalOf } from '../../../work/inventory/tallies.ts'
+import { findsAll, type KnownPuts, sumByAgent, tallyFor, totalOf } from '../../../work/inventory/tallies.ts'
 import { blockOf } from '../../../work/objects/amounts.ts'
 import { putNames } from '../../../work/objects/collections.ts'
 import { putSizeOf, sizeSeedOf } from '../../../work/objects/put-sizes.ts'
@@ -13,12 +13,15 @@ import type { ExecuteWork, StageContext, WorkloadOp } from '../../../work/types.
 import type { Listing } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import type { Reader } from './listing.ts'
+import { ASKED_MAX } from './read-back.ts'
+import { type Absent, RollCall } from './roll-call.ts'
 import type { Matches } from './survey.ts'
 
 interface ListingStage extends KnownPuts {
   readonly work: ExecuteWork
   readonly context: StageContext
   readonly reader: Reader
+  readonly acknowledged?: Acknowledged
 }
 
 /** How many objects one agent has reported, and how many of its names the listing has. */
@@ -108,6 +111,23 @@ export class ListedPuts {
     return unlisted - this.#deletedHere() - (found - listing.count)
   }
 
+  /** Names the puts of this agent that the listing lacks. A listing that is only a sample can't tell. */
+  absent(): Absent {
+    const { acknowledged, reader } = this.#stage
+    const { found, listing } = this.#all
+    const entries = [...new Set(acknowledged?.lanes.map(({ op }) => op))].filter((put) => findsAll(this.#op, put))
+    if (acknowledged === undefined || entries.length === 0 || found > listing.count) return { count: 0, examples: [] }
+
+    const lanes = acknowledged.lanes.filter(({ op }) => entries.includes(op))
+    const call = new RollCall(new OwnPuts({ ...acknowledged, lanes }))
+    const names = new ListedNames(listing)
+    for (let at = 0; at < listing.count; at++) {
+      call.note(names.pathOf(at))
+      reader.beat()
+    }
+    return call.absent(ASKED_MAX)
+  }
+
   /**
    * The most that deletes explain. If another agent has put 20 and deleted 5, and none is to be seen, those 5 explain nothing here: it
    * has another storage, or its own objects have used up 20 deletes.
@@ -130,15 +150,17 @@ export class ListedPuts {
   }
 
   /**
-   * Adds the sizes of whole files to a part of the listing. Without them, each get needs one more request to find the end of its file.
-   * A command may change files on purpose. Those are in no tally without `verify`, so their sizes stay unknown.
+   * Adds the sizes that gets of whole objects must find to a part of the listing. They also save the request that finds the end of a file.
+   * A command may change objects on purpose. Those are in no tally without `verify`, so their sizes stay unknown.
    */
   withSizes(share: Listing): Listing {
     const op = this.#op
-    const getsFiles = op.op === 'get' && blockOf(op) === 0 && !op.uris.some(isRemote)
-    if (!getsFiles || share.sizes !== undefined || this.#makers.size === 0) return share
+    const { work, context, acknowledged } = this.#stage
+    const trustsNames = acknowledged !== undefined && context.isNewRun === true
+    const isKnown = work.checksPuts !== false && (trustsNames || this.#makers.size > 0)
+    if (op.op !== 'get' || blockOf(op) > 0 || !isKnown) return share
 
-    const { sizes } = this.#expectedIn(share, false)
+    const { sizes } = this.#expectedIn(share, trustsNames)
     return { ...share, ...(sizes && { sizes }) }
   }
 

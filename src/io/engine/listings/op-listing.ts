@@ -2,6 +2,7 @@
 
 import { codeOf, IoError } from '../../../shared/io-errors.ts'
 import { isRemote } from '../../../shared/uri.ts'
+import type { Acknowledged } from '../../../work/inventory/acknowledged.ts'
 import { takesAway } from '../../../work/inventory/choices.ts'
 import { allNumbers, dealByNames, type Found, listedShare, rivalsOf } from '../../../work/inventory/listed-shares.ts'
 import { performersAmong } from '../../../work/inventory/places.ts'
@@ -29,6 +30,7 @@ import { outerFolders, sideOf } from './folder-shares.ts'
 import { ListedPuts } from './listed-puts.ts'
 import { type ListAccess, openReader, type Reader, withProfile } from './listing.ts'
 import { NameSample } from './name-sample.ts'
+import type { Absent } from './roll-call.ts'
 import { type ListedObjects, type Matches, type Query, type Survey, survey } from './survey.ts'
 
 export interface ListJob extends Pick<Resolved, 'toList' | 'putShards'>, KnownPuts {
@@ -38,6 +40,8 @@ export interface ListJob extends Pick<Resolved, 'toList' | 'putShards'>, KnownPu
   readonly context: StageContext
   readonly containment: Containment
   readonly remote: RemoteSettings | null
+  /** This agent's puts, if nothing but the storage can have removed or changed those of the run. */
+  readonly acknowledged?: Acknowledged
 }
 
 export interface ListTask {
@@ -55,9 +59,11 @@ export interface Listed {
   /** By `listingKey`: what all agents work on. */
   readonly objects: ReadonlyMap<string, ListedObjects>
   readonly warnings: AgentCause[]
+  /** For each listing that lacks puts of this agent. */
+  readonly absent: Absent[]
 }
 
-interface Lister extends ListJob, Pick<Listed, 'objects' | 'warnings'> {
+interface Lister extends ListJob, Pick<Listed, 'objects' | 'warnings' | 'absent'> {
   readonly reader: Reader
 }
 
@@ -176,8 +182,8 @@ export async function listAll(task: ListTask): Promise<Listed> {
  */
 export async function listWith(reader: Reader, task: Omit<ListTask, 'access'>): Promise<Listed> {
   const objects = new Map([...task.known, ...(await survey(task.survey, reader))])
-  const listed: Listed = { listings: [], haveMatches: [], warnings: [], objects }
-  const lister = { ...task.job, reader, objects, warnings: listed.warnings }
+  const listed: Listed = { listings: [], haveMatches: [], warnings: [], absent: [], objects }
+  const lister = { ...task.job, reader, objects, warnings: listed.warnings, absent: listed.absent }
 
   for (const wanted of task.job.toList) {
     const all = matchesFor(wanted, lister)
@@ -207,6 +213,8 @@ function checked(share: Listing, wanted: ToList, lister: Lister): Listing {
 
   const puts = new ListedPuts(op, all, lister)
   noteMissing(puts.countMissing())
+  const absent = puts.absent()
+  if (absent.count > 0) lister.absent.push(absent)
   return work.verify ? puts.withExpected(share) : puts.withSizes(share)
 }
 

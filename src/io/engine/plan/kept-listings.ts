@@ -4,6 +4,7 @@ import { orElse } from '../../../shared/io-errors.ts'
 import { type Changes, mayAffect } from '../../../work/inventory/changes.ts'
 import { rivalsOf } from '../../../work/inventory/listed-shares.ts'
 import { mayNeedListing } from '../../../work/inventory/outlook.ts'
+import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
 import { isOwnOp } from '../../../work/lanes/lane-plan.ts'
 import { KEPT_LISTINGS_BYTES } from '../../../work/limits.ts'
 import { patternsOf } from '../../../work/objects/glob.ts'
@@ -248,7 +249,7 @@ function joinQueries(queries: readonly Query[]): Query[] {
  */
 export function watchListing(
   folders: readonly string[],
-  { work, containment, remote }: Pick<ListJob, 'work' | 'containment' | 'remote'>,
+  { work, containment, remote }: Pick<ListJob, 'containment' | 'remote'> & { readonly work: LaneWork },
   signal: AbortSignal,
   lease: Lease | null,
 ): { watched: Watched; access: ListAccess } {

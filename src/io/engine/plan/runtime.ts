@@ -152,6 +152,8 @@ export class PlanRuntime {
   readonly retention = new Retention((work) => this.effectsOf(work).cleans !== undefined)
   /** A counter of unfinished multipart uploads, in shared memory: see `StorageAccess`. */
   readonly openUploads: Int32Array = new Int32Array(new SharedArrayBuffer(4))
+  /** A flag in shared memory: see `StorageAccess`. */
+  readonly expiries: Int32Array = new Int32Array(new SharedArrayBuffer(4))
   readonly pool = newPool()
   readonly mounts = new MissingMounts()
   readonly attendance = new Attendance()

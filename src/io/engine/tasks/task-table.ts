@@ -13,6 +13,7 @@ import { foreignBases, hasForeignMatch, hasForeignObject } from '../listings/for
 import { makeLaneFolders } from '../listings/lane-folders.ts'
 import { listAll } from '../listings/op-listing.ts'
 import { checkOwnFiles } from '../listings/own-files.ts'
+import { readBack, readBackListed } from '../listings/read-back.ts'
 import { writeLayouts } from '../meters/reached-blocks.ts'
 import { fileGroups } from '../meters/touches/load-groups.ts'
 import { syncFileSystems } from './file-system-sync.ts'
@@ -32,6 +33,8 @@ export const TASKS = {
   makeLaneFolders,
   measureEpoch,
   fileGroups,
+  readBack,
+  readBackListed,
   readFiles,
   syncFileSystems,
   renewAccess,

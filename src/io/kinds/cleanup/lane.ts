@@ -40,6 +40,7 @@ import { LaneFolders } from './lane-folders.ts'
 import { filesIn, noteFound, objectsOf, wasRemoved } from './listing.ts'
 import { type PreparedShare, preparedShareOf } from './prepared-share.ts'
 import { type PutPlace, type PutRange, PutShare } from './put-share.ts'
+import { rollOf } from './roll.ts'
 import { unsureObjects } from './unsure-objects.ts'
 
 /** Objects that a lane takes at once if JavaScript chooses them. */
@@ -306,10 +307,11 @@ export class CleanupLane implements Script {
     const laneFolders = this.#deletes.laneFolders.get(range) ?? new LaneFolders()
     this.#deletes.laneFolders.set(range, laneFolders)
 
-    let hasFound = yield* this.#removeListed(store, identity, () => objectsOf(lane, store, range, laneFolders))
+    const called = { ...range, onBatch: rollOf(lane)?.note }
+    let hasFound = yield* this.#removeListed(store, identity, () => objectsOf(lane, store, called, laneFolders))
     for (const dir of laneFolders.forOneLane()) {
       if (isStopped(lane)) break
-      if (yield* this.#removeListed(store, [...identity, dir], () => filesIn(lane, store, range, dir))) hasFound = true
+      if (yield* this.#removeListed(store, [...identity, dir], () => filesIn(lane, store, called, dir))) hasFound = true
     }
     if (hasFound) noteFound(lane, range)
   }

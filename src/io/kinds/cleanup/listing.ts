@@ -61,7 +61,10 @@ export function wasRemoved(error: unknown, folder: string): boolean {
 
 type Batches = Iterable<readonly string[]>
 
-export type Listed = Pick<PutRange, 'start' | 'hasObject' | 'skips'>
+export interface Listed extends Pick<PutRange, 'start' | 'hasObject' | 'skips'> {
+  /** Gets each batch before the caller does, with its sizes if the storage lists them. Only then may it hold the batch back. */
+  readonly onBatch?: ((names: readonly string[], sizes: readonly number[]) => Promise<void> | undefined) | undefined
+}
 
 /**
  * Lists the names in a store that the filter `range` accepts, in batches that may be empty. Ends early if the lane is stopped. With
@@ -96,10 +99,12 @@ export function* filesIn(lane: LaneContext, store: Store, range: Listed, dir: st
   }
 }
 
-function* listFiles(lane: LaneContext, all: Batches, { hasObject }: Listed): Batches {
+function* listFiles(lane: LaneContext, all: Batches, { hasObject, onBatch }: Listed): Batches {
   for (const names of all) {
     countListed(lane, names.length)
-    yield names.filter(hasObject)
+    const own = names.filter(hasObject)
+    void onBatch?.(own, [])
+    yield own
     if (isStopped(lane)) return
   }
 }
@@ -108,7 +113,7 @@ function* listFiles(lane: LaneContext, all: Batches, { hasObject }: Listed): Bat
 async function* listObjects(
   lane: LaneContext,
   store: HttpStore,
-  { start, hasObject, skips }: Listed,
+  { start, hasObject, skips, onBatch }: Listed,
 ): AsyncIterable<readonly string[]> {
   let canJump = skips !== undefined
 
@@ -116,9 +121,16 @@ async function* listObjects(
     const after: string = next
     next = null
 
-    for await (const { names } of store.entries({ start, after, ...(canJump && { firstMax: GLANCE_NAMES }) })) {
+    const query = { start, after, hasSizes: onBatch !== undefined, ...(canJump && { firstMax: GLANCE_NAMES }) }
+    for await (const { names, sizes } of store.entries(query)) {
       countListed(lane, names.length)
-      yield names.filter((name) => name > after && hasObject(name))
+      const isOwn = names.map((name) => name > after && hasObject(name))
+      const own = names.filter((_, at) => isOwn[at])
+      await onBatch?.(
+        own,
+        sizes.filter((_, at) => isOwn[at]),
+      )
+      yield own
       if (isStopped(lane)) return
 
       // Azure ignores `after`, and some gateways don't sort their listings. These are read to their end.

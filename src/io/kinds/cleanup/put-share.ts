@@ -49,6 +49,8 @@ export class PutShare {
   readonly #ownTag: string
   /** The same for all members that put into these folders, and for the lost agents whose puts those delete. */
   readonly #tags: ReadonlySet<string>
+  /** Those of them whose agents put into other folders. */
+  readonly #tagsOfStrangers: ReadonlySet<string>
   /** This agent's position among those that see the same puts. */
   readonly #rank: Rank
   /** The folders in which each agent lists its own tag. */
@@ -64,7 +66,10 @@ export class PutShare {
 
     const sharers = new Set(work.putSharers ?? context.agents)
     const members = context.agents.filter((agent) => sharers.has(agent))
-    const skipped = [...members, ...inheritedByOthers(work, context)]
+    // An agent with another target or endpoint may have this storage all the same, and must find its puts there.
+    const strangers = context.agents.filter((agent) => !sharers.has(agent) && work.putWriters?.includes(agent))
+    const skipped = [...members, ...strangers, ...inheritedByOthers(work, context)]
+    this.#tagsOfStrangers = new Set(strangers.map((agent) => putNames(context, agent).agentTag))
     this.#tags = new Set([this.#ownTag, ...skipped.map((agent) => putNames(context, agent).agentTag)])
     this.#rank = work.sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : rankAmong(work.putSharers, context)
 
@@ -140,6 +145,7 @@ export class PutShare {
 
         const tag = this.#tagAt(nameIn(path), puts.prefix.length)
         if (tag === this.#ownTag) return true
+        if (this.#tagsOfStrangers.has(tag) && !this.#hasManyShards) return false
         return isDealt && !(this.#work.sharing === 'isolated' && this.#tags.has(tag))
       })
     })
@@ -179,6 +185,11 @@ export class PutShare {
       hasObject: (path) => path.startsWith(range.start) && puts.hasObject(path) && includes(path),
     }
   }
+}
+
+/** Tells whether an agent of this cleanup may delete the puts of another member, which then can't check them. */
+export function deletesPutsOfOthers({ putShards = 1, putUris }: CleanupWork, { agents }: StageContext): boolean {
+  return agents.length > 1 && putShards > LISTED_SHARDS_MAX && putUris.some(isRemote)
 }
 
 /**

@@ -1,12 +1,13 @@
 /** Runs cleanup stages. Their lanes are in kinds/cleanup/lane.ts; other kinds delete the data whose names only they know. */
 
+import { storedPutsIn } from '../../../work/inventory/checkable.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
 import { leftoversOf } from '../../../work/inventory/leftovers.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
 import { withCauses } from '../../../work/results/causes.ts'
 import { asMadeUp, withRemoved } from '../../../work/results/result.ts'
 import type { CleanupWork, StageResult } from '../../../work/types.ts'
-import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
+import { LaneStage, onLanes, type SetUp } from '../../engine/arming/lane-stage.ts'
 import { objectsDone } from '../../engine/meters/gauge.ts'
 import { areFew } from '../../engine/plan/inventory-keeper.ts'
 import type { Armed, RemoveLeft, Runner } from '../../engine/plan/runtime.ts'
@@ -18,6 +19,7 @@ import { checkAllowed, narrowed } from '../../system/containment.ts'
 import { checkFormerMounts } from './former-mounts.ts'
 import { cursorsFor } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
+import { CleanupCheck } from './put-check.ts'
 import { PutShare } from './put-share.ts'
 import { lookForDataSets, runFoundBy } from './typed-names.ts'
 
@@ -43,7 +45,7 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
     const own =
       work.dataSets === undefined ? work : { ...work, dataSets: await runtime.locks.ownDataSets(work, context) }
     const stage = new LaneStage(context, runtime)
-    const { disarm, run } = await stage.arm(() => setUpLanes(stage, own, inventory))
+    const { disarm, run } = await stage.arm(() => setUp(stage, own, inventory))
     const untilFree = await runtime.locks.guard(work, context)
     return {
       disarm,
@@ -74,11 +76,26 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
   },
 })
 
+/** The check of the puts needs the reports of the stage before, and the lanes' thread. So the lanes are then only launched after it. */
+async function setUp(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<SetUp> {
+  const check = CleanupCheck.of(stage, work, inventory)
+  if (check === null) return await setUpLanes(stage, work, inventory)
+
+  const putWriters = [...new Set(storedPutsIn(inventory).flatMap(({ agents }) => agents))]
+  await confine(stage, work)
+  return { finish: ({ signal }) => launchLanes(stage, { ...work, putWriters }, inventory, check, signal) }
+}
+
 /**
  * Gets the lanes of a cleanup ready, and returns the function that runs them. It changes `stage.containment`, so that they can only delete
  * in the plan's own places. Throws IoError if a place isn't allowed.
  */
 export async function setUpLanes(stage: LaneStage, work: CleanupWork, inventory: Inventory): Promise<Armed['run']> {
+  await confine(stage, work)
+  return await launchLanes(stage, work, inventory, null, stage.runtime.closing)
+}
+
+async function confine(stage: LaneStage, work: CleanupWork): Promise<void> {
   const { context, runtime } = stage
   await stage.connect(work, { createsBuckets: false })
   if (work.removesFolders === true)
@@ -87,17 +104,33 @@ export async function setUpLanes(stage: LaneStage, work: CleanupWork, inventory:
   const own = uris.flatMap((uri) => runtime.places.get(uri) ?? [])
   stage.containment = narrowed(stage.containment, own)
   for (const uri of uris) checkAllowed(uri, stage.containment)
+}
 
+async function launchLanes(
+  stage: LaneStage,
+  work: CleanupWork,
+  inventory: Inventory,
+  check: CleanupCheck | null,
+  signal: AbortSignal,
+): Promise<Armed['run']> {
+  const { context, runtime } = stage
+  const putRoll = await check?.begin(signal)
   const leftovers = areFew(inventory, work)
     ? leftoversOf(inventory, work, context)
     : await compute(runtime, 'leftoversOf', inventory, work, context)
-  const launched = await stage.launch(work, () => ({ leftovers, cursors: cursorsFor(new PutShare(work, context)) }))
+  const launched = await stage.launch(work, () => ({
+    leftovers,
+    putRoll,
+    cursors: cursorsFor(new PutShare(work, context)),
+  }))
 
   const { count } = preparedShareOf(work, launched.job)
-  return (options) =>
-    stage.watch(launched, options, {
+  return async (options) => {
+    const result = await stage.watch(launched, options, {
       // The number of puts and of kept objects is only known when their listings have ended.
       done: () => (work.putUris.length > 0 || work.dataSets !== undefined ? null : objectsDone(launched.boards, count)),
       usualOp: 'delete',
     })
+    return check?.addTo(result, launched, options) ?? result
+  }
 }

@@ -9,6 +9,7 @@ import { wrongSizeError } from '../../lanes/compare-contents.ts'
 import { take } from '../../lanes/counters/allowances.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import { addToEntry } from '../../lanes/counters/entry-totals.ts'
+import { noteAcknowledged, noteEndOfPuts, noteFailedPut } from '../../lanes/counters/put-progress.ts'
 import { noteFailedWrite, noteWritten } from '../../lanes/counters/write-progress.ts'
 import {
   beat,
@@ -34,7 +35,7 @@ import { ErrorLimits } from './error-limits.ts'
 import { LanePace } from './lane-pace.ts'
 import { LastLook } from './last-look.ts'
 import { buildActions } from './op-actions.ts'
-import { hasWrongData, originOf } from './origins.ts'
+import { hasWrongData, noteSuspect, originOf, ownTooLongError } from './origins.ts'
 import { noteOutcome } from './outcomes.ts'
 import { retryPause } from './retries.ts'
 
@@ -256,15 +257,16 @@ export class ExecuteLane implements Script {
   drop(op: Operation): void {
     op.action?.gate?.leave(op)
     this.#pace?.noteUnsent(op)
+    if (op.step === 'put') noteFailedPut(this.#lane, op.action?.position, op.ref.file)
     // Other lanes of its job may have written later blocks.
     if (op.step === 'write' && this.#lane.assignment.inJob.depth > 1)
       noteFailedWrite(this.#lane, op.action?.position, op.item)
     this.#giveBack(op)
   }
 
-  endLoad({ made, ranOut }: LoadEnd): void {
-    this.#picker.noteMade(made)
-    for (const entry of ranOut) this.#warnRanOut(entry)
+  endLoad(ended: LoadEnd): void {
+    this.#picker.noteLoad(ended)
+    for (const entry of ended.ranOut) this.#warnRanOut(entry)
     this.#actions.length = 0
   }
 
@@ -342,6 +344,7 @@ export class ExecuteLane implements Script {
     // A write that has only taken too long has reached its block.
     const isPerformed = op.error === undefined
     op.error ??= wrongSizeError(op)
+    if (op.answer > op.ref.size && op.ref.size >= 0) op.error ??= ownTooLongError(op, this.#lane.job)
     if (op.error === undefined && op.isOverdue(this.#work)) op.error = timedOut(op, this.#work)
     if (op.error !== undefined || this.#lane.outages.isWatching) noteOutcome(this.#lane, op, action)
     const again = op.error === undefined ? 0 : this.#repeatAt(op)
@@ -385,6 +388,7 @@ export class ExecuteLane implements Script {
         this.#delayMeasuring(op)
       }
       if (action.op === DELETE) recorder.add(HEAD.DELETED, 1)
+      if (op.step === 'put') noteAcknowledged(this.#lane, action.position, 1)
       if (action.op === DELETE || op.step === 'put') addToEntry(this.#lane.job, action, 1)
     }
     this.#replay?.noteEnd(op)
@@ -422,6 +426,8 @@ export class ExecuteLane implements Script {
   #fail(op: Operation, action: Purpose, from = op.begunAt): void {
     const { row, name } = action
     if (!hasWrongData(op)) this.#lastLook?.keep(op, action)
+    if (op.step === 'put') noteFailedPut(this.#lane, action.position, op.ref.file)
+    if (op.step === 'get') noteSuspect(this.#lane, op)
     op.answer = 0
     const measured = !this.#isWarm(op)
     if (!measured) this.#delayMeasuring(op)
@@ -470,6 +476,8 @@ export class ExecuteLane implements Script {
   finish(lastEnd: number): void {
     const { recorder, timing } = this.#lane
     const at = Math.max(lastEnd, this.#syncedAt)
+    for (const position of this.#lane.assignment.ops)
+      noteEndOfPuts(this.#lane, position, this.#picker.removedOf(position))
     // At a fixed rate, a slow operation only costs work if the lanes haven't caught up by the end.
     const behindMs =
       this.#pace === null ? Number.POSITIVE_INFINITY : Math.max(0, Math.min(at, this.#pace.endsAt) - this.#pace.nextDue)

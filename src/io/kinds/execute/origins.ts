@@ -1,14 +1,32 @@
-/** What Paceline knows about an object in which `verify` has found wrong data. Only some answers prove that the storage has changed it. */
+/** What Paceline knows about an object in which a get has found wrong data. Only some answers prove that the storage has changed it. */
 
-import { classOf } from '../../../shared/io-errors.ts'
+import { classOf, type IoError } from '../../../shared/io-errors.ts'
 import { isTrustedPut } from '../../../work/attempts.ts'
 import type { Source } from '../../../work/inventory/sources.ts'
 import { isRenamed, putNames } from '../../../work/objects/collections.ts'
 import type { Failure } from '../../../work/types.ts'
 import { contentKey, copySuffix } from '../../contents/content-key.ts'
-import { WrongByte } from '../../lanes/compare-contents.ts'
+import { tooLongError, WrongByte } from '../../lanes/compare-contents.ts'
 import type { Job } from '../../lanes/jobs.ts'
+import { isMissing, type LaneContext } from '../../lanes/lane.ts'
 import type { Operation } from '../../stores/operation.ts'
+
+/** The objects that a thread keeps for a second look. With many agents, few of them are this one's. */
+const SUSPECTS_MAX = 256
+
+/** Keeps the object of a failed get if it was missing or had wrong data, so that its writer can confirm that after the load. */
+export function noteSuspect({ putNotes: { suspects } }: LaneContext, { error, at: store, ref }: Operation): void {
+  if (suspects.length === SUSPECTS_MAX || !(isMissing(error) || classOf(error) === 'wrong_data')) return
+
+  const uri = store.describe(ref)
+  if (!suspects.includes(uri)) suspects.push(uri)
+}
+
+/** Returns the error for an operation that has answered more than its object's size, if it is a get, and this run has written the object. */
+export function ownTooLongError(op: Operation, job: Job): IoError | undefined {
+  const isChecked = op.step === 'get' && job.replay === null && !('checksPuts' in job.work)
+  return isChecked && originOf(op, job) !== 'unknown' ? tooLongError(op.answer, op.ref.size) : undefined
+}
 
 /** Tells whether an operation has failed because `verify` found wrong data. */
 export function hasWrongData({ verifies, error }: Operation): boolean {

@@ -50,6 +50,7 @@ import { compute, inThread } from '../../engine/tasks/run-task.ts'
 import { takenBy } from '../../lanes/counters/allowances.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
+import { newPutProgress } from '../../lanes/counters/put-progress.ts'
 import { newWriteProgress } from '../../lanes/counters/write-progress.ts'
 import type { Listing, ReplayPart } from '../../lanes/jobs.ts'
 import type { Launched, LaunchedJob } from '../../lanes/launched.ts'
@@ -67,6 +68,7 @@ import { withEndWarnings } from './ends.ts'
 import { newGatewayLoads } from './least-connections.ts'
 import { loadPathOf } from './load-path.ts'
 import { checkListed, lossesOfWorkload } from './losses.ts'
+import { MissedObjects } from './missed-objects.ts'
 import { checkDeviceOps, type DeviceLoad, loadOnDevices } from './on-devices.ts'
 import { jobsOfAgent, reopenNotes } from './open-files.ts'
 import { checkOps, needsObjectStorage } from './possible-ops.ts'
@@ -132,9 +134,9 @@ export async function armWorkload(
 
   const shorten = async (left: ExecuteWork): Promise<Armed> => {
     const relaunch = load.shorten(left)
-    return relaunch === null ? armed : await stage.arm(relaunch)
+    return load.withFindings(relaunch === null ? armed : await stage.arm(relaunch))
   }
-  return { ...armed, shorten }
+  return { ...load.withFindings(armed), shorten }
 }
 
 class Workload {
@@ -158,10 +160,12 @@ class Workload {
   #cacheEvidence: CacheEvidenceWatch | undefined
   #addTouches = (result: StageResult): StageResult => result
   #launched: Launched | null = null
+  readonly #missed: MissedObjects
 
   constructor(stage: LaneStage, work: ExecuteWork, inventory: Inventory) {
     this.#inventory = inventory
     this.#stage = stage
+    this.#missed = new MissedObjects(stage, work, inventory)
     this.#work = withVersionsBounded(work, stage.runtime.retention)
     if (this.#work.warmupMs < work.warmupMs) stage.warnings.push(causeOf('VERSIONS_PREVENT_WARMUP', {}))
   }
@@ -212,6 +216,11 @@ class Workload {
     return { finish: (options) => this.#listAndLaunch(resolved, laneFolders, options) }
   }
 
+  /** Adds the lost and damaged objects to the stage's result, also if it fails before its load because they are gone. */
+  withFindings(armed: Armed): Armed {
+    return { ...armed, run: async (options) => this.#missed.addTo(await armed.run(options), options) }
+  }
+
   /** Lanes that wait for their start have the old times. Returns how to replace them, or null if there are none. */
   shorten({ durationMs, warmupMs }: ExecuteWork): (() => Promise<SetUp>) | null {
     this.#work = withVersionsBounded({ ...this.#work, durationMs, warmupMs }, this.#stage.runtime.retention)
@@ -247,10 +256,12 @@ class Workload {
     const startsTogether =
       context.agents.length === 1 || (runtime.inventory.isAgreed && this.#inventory.late.length === 0)
     // Only the reports say how much the other agents have put.
-    const puts = knownPutsOf(await runtime.inventory.before(context), work, context)
+    const inventory = await runtime.inventory.before(context)
+    const puts = { ...knownPutsOf(inventory, work, context), ...this.#missed.forListing(inventory) }
     const job = { toList, putShards, startsTogether, ...puts, work, context, containment, remote }
     const listed = await runtime.listings.list(job, options)
     options.onAllListed?.()
+    if (startsTogether) await this.#missed.confirmUnlisted(listed, options.signal)
     warnings.push(...listed.warnings, ...checkSupply(work, context, resolved, listed))
 
     for (const wanted of toList.filter(({ op }) => isOwnOp(op, context))) {
@@ -381,6 +392,7 @@ class Workload {
       cursors: newCursors(work.ops.length, lanes),
       gateways: newGatewayLoads(work),
       entryTotals: newEntryTotals(work.ops.length),
+      putProgress: newPutProgress(work, lanes),
       writeProgress: newWriteProgress(work, Math.min(lanes, jobs?.most ?? lanes)),
       sources,
       readsMixedFiles: (this.#resolved ?? this.#devices)?.readsMixedFiles === true,
@@ -431,6 +443,7 @@ class Workload {
       await this.#stage.watch(launched, withAmendedEditions({ ...options, signal }, complete), rules),
     )
     await untilComputed(result, options.signal)
+    if (this.#resolved !== null) await this.#missed.afterLoad(launched, options)
     return withReached(withEndWarnings(result, work, job), this.#writeLayouts, work, job)
   }
 

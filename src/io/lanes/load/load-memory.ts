@@ -141,7 +141,7 @@ export class LoadMemory {
   }
 
   /** Returns one field of a lane's progress, with a value for each entry. Call it only after the lane's load has ended. */
-  progressOf(lane: number, field: 'made' | 'ran_out'): number[] {
+  progressOf(lane: number, field: 'made' | 'removed' | 'ran_out'): number[] {
     const at = (this.#progressAt[lane] ?? 0) + offsetOf('Progress', field)
     return this.entries.map((_, entry) => this.#read(at + 8 * entry * LAYOUT.Progress.length))
   }

@@ -2,7 +2,7 @@
 
 import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
 import { blockAt } from '../../../work/inventory/blocks/block-runs.ts'
-import { laneTag, renameTag, shardFolder } from '../../../work/objects/collections.ts'
+import { laneTag, putFolder, renameTag } from '../../../work/objects/collections.ts'
 import { Permutation } from '../../../work/objects/permutation.ts'
 import { putSizeOf, sizeSeedOf } from '../../../work/objects/put-sizes.ts'
 import { numberAt } from '../../../work/objects/selection.ts'
@@ -12,7 +12,7 @@ import type { SizeSpec } from '../../../work/types.ts'
 import type { Operation } from '../../stores/operation.ts'
 import type { ObjectRef, Store } from '../../stores/types.ts'
 import { noteStretch } from '../counters/write-progress.ts'
-import type { LaneContext } from '../lane.ts'
+import type { LaneContext, LoadEnd } from '../lane.ts'
 import {
   basesOf,
   fileIndexOf,
@@ -240,7 +240,7 @@ export class Picker {
     }
     const base = (this.laneNumber(naming.maker) + number) % stores.length
     const start = (naming.places[base]?.prefix ?? '') + this.#tagOf(naming.maker)
-    ref.name((naming.hasLaneFolders ? `${start}d/` : '') + shardFolder(number, naming.shards), start + number)
+    ref.name(putFolder(start, number, naming.shards, naming.hasLaneFolders), start + number)
     return stores[base] ?? null
   }
 
@@ -281,6 +281,12 @@ export class Picker {
     return sizes?.map((spec) => ({ kind: 'fixed', bytes: this.putSize(spec) }))
   }
 
+  /** A get of the lane's own put must find its size. */
+  #expectSize(ref: ObjectRef): void {
+    const spec = this.#part?.possibleSizes?.[0]
+    if (spec !== undefined) ref.size = this.putSize(spec)
+  }
+
   /** Fills in what to do with the object that was chosen last. */
   complete(position: number, op: Operation): void {
     const own = this.#at(position)
@@ -296,6 +302,8 @@ export class Picker {
     op.verifies = entry.verifies
     op.forms = this.#part?.forms ?? []
     op.possibleSizes = entry.verifies && entry.block === 0 ? this.#possibleSizes() : undefined
+    if (step === 'get' && entry.block === 0 && !entry.verifies && this.#part?.naming.kind === 'new')
+      this.#expectSize(op.ref)
     op.data = op.forms[0] ?? null
     op.variant = entry.verifies ? (this.#part?.variant ?? UNKNOWN_VARIANT) : variantAt(own.rewrites, own.written++)
     op.keeps = entry.keeps
@@ -323,9 +331,15 @@ export class Picker {
     if (this.#at(told.entry).cursor !== null) op.item = told.pick
   }
 
-  /** Notes how many items the C module has taken from the lane's stretch of each entry. */
-  noteMade(made: readonly number[]): void {
+  /** Notes how far the C module has come in each entry. */
+  noteLoad({ made, removed }: LoadEnd): void {
     for (const [position, count] of made.entries()) if (count > 0) this.#at(position).made = count
+    for (const [position, count] of removed.entries()) if (count > 0) this.#at(position).removed = count
+  }
+
+  /** Returns how many of the lane's first new objects of an entry its deletes have taken. */
+  removedOf(position: number): number {
+    return this.#progress[position]?.removed ?? 0
   }
 
   /** Points `op` to each file that a rename may have left with its other name. */

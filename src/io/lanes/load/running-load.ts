@@ -11,6 +11,7 @@ import { FLAG, MARK_TIME, REQUEST, REQUEST_WORD, UPPER_HALF } from '../../system
 import { HEAD } from '../counters/board.ts'
 import { addToEntry } from '../counters/entry-totals.ts'
 import { addKept } from '../counters/kept-objects.ts'
+import { noteAcknowledged } from '../counters/put-progress.ts'
 import { noteWritten } from '../counters/write-progress.ts'
 import type { LaneContext, LoadEnd } from '../lane.ts'
 import type { LoadEntry } from './load.ts'
@@ -88,6 +89,7 @@ export class RunningLoad {
       if (entry.step === 'write') noteWritten(lane, entry.position, counted.count)
       if (entry.step === 'delete') recorder.add(HEAD.DELETED, counted.count)
       if (entry.step === 'put' && entry.spec === null) recorder.add(HEAD.CREATED, counted.count)
+      if (entry.step === 'put') noteAcknowledged(lane, entry.position, counted.count)
       if (entry.step === 'put' || entry.step === 'delete') addToEntry(job, entry, counted.count)
       if (bucket === null) continue
       if (entry.verifies) recorder.verified(counted.count, counted.bytes)
@@ -198,6 +200,7 @@ export class LoadReader {
     const ranOut = memory.progressOf(index, 'ran_out')
     return {
       made: memory.progressOf(index, 'made'),
+      removed: memory.progressOf(index, 'removed'),
       ranOut: memory.entries.filter((_, at) => ranOut[at] === 1),
     }
   }

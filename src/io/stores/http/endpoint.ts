@@ -8,7 +8,14 @@ import { type Trust, tlsOptionsFor } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type AddressWatch, Connections } from './connections.ts'
 import { bucketError } from './faults.ts'
-import { type HttpRequest, type HttpResponse, Operation, type OperationHost, type RepeatRules } from './operation.ts'
+import {
+  announcesExpiry,
+  type HttpRequest,
+  type HttpResponse,
+  Operation,
+  type OperationHost,
+  type RepeatRules,
+} from './operation.ts'
 import type { Persistence } from './persistence.ts'
 import { type ProxySettings, type Route, routeTo } from './proxy.ts'
 import { HeadWriter } from './request-head.ts'
@@ -35,6 +42,7 @@ export interface Access extends RepeatRules, Trust {
   readonly proxy?: ProxySettings
   /** See `StorageAccess`. */
   readonly openUploads?: Int32Array | undefined
+  readonly expiries?: Int32Array | undefined
 }
 
 export interface Authorizer {
@@ -173,7 +181,11 @@ export class Endpoint implements OperationHost {
       }
       const deadline =
         request.isLast === true ? performance.now() + LAST_WORDS_MS : (request.deadline ?? this.deadline())
-      const operation = new Operation(request, deadline, this, (answer) => resolve(conclude(answer)), reject)
+      const end = (answer: HttpResponse): void => {
+        if (request.method !== 'GET' && announcesExpiry(answer)) this.#options.access.expiries?.fill(1)
+        resolve(conclude(answer))
+      }
+      const operation = new Operation(request, deadline, this, end, reject)
       operation.position = this.#underWay.push(operation) - 1
       this.#silence.hasAsked = true
       this.#sweep ??= this.#startSweep()

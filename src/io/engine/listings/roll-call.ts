@@ -1,0 +1,80 @@
+/** Finds the puts of an agent that a listing lacks, without keeping any names. */
+
+import type { CheckedPuts, NumberedPut, OwnPuts, WrittenObject } from '../../../work/inventory/acknowledged.ts'
+
+/** Puts that get a bit, which takes 8 MiB. Further ones are only counted. */
+const BITS_MAX = 2 ** 26
+/** The first word of the memory counts the agent's names. The bits follow. */
+const LISTED = 0
+const FIRST_WORD = 1
+
+/** The objects that must exist and weren't listed. */
+export interface Absent {
+  readonly count: number
+  readonly examples: readonly WrittenObject[]
+}
+
+/** Ticks off the names of a listing. The threads that share its `memory` may each list a part. */
+export class RollCall {
+  readonly memory: Int32Array
+  readonly #puts: OwnPuts
+  /** The bit of each lane's first put. */
+  readonly #starts = new Map<CheckedPuts, number>()
+
+  /** `memory`: that of another roll call of the same puts. Default: a new one. */
+  constructor(puts: OwnPuts, memory?: Int32Array) {
+    let bits = 0
+    for (const lane of puts.sure) {
+      this.#starts.set(lane, bits)
+      bits += lane.end - lane.first
+    }
+
+    const words = FIRST_WORD + Math.ceil(Math.min(bits, BITS_MAX) / 32)
+    this.memory = memory ?? new Int32Array(new SharedArrayBuffer(4 * words))
+    this.#puts = puts
+  }
+
+  /** How many names of this agent were listed. Failed puts count too, and so does an object that two endpoints have shown. */
+  get listed(): number {
+    return Atomics.load(this.memory, LISTED) >>> 0
+  }
+
+  /** Notes that a listing has this path. Returns its put, or null if it isn't one of the successful ones. */
+  note(path: string): NumberedPut | null {
+    if (!path.includes(this.#puts.agentTag)) return null
+    Atomics.add(this.memory, LISTED, 1)
+
+    const put = this.#puts.find(path)
+    const bit = put === null ? BITS_MAX : this.#bitOf(put.lane, put.number)
+    if (bit < BITS_MAX) Atomics.or(this.memory, FIRST_WORD + (bit >>> 5), 1 << (bit & 31))
+    return put
+  }
+
+  /** Returns the number of objects that must exist and weren't listed, and up to `most` of them, spread over all. */
+  absent(most: number): Absent {
+    let count = 0
+    this.#forEachAbsent(() => count++)
+    if (count === 0 || most === 0) return { count, examples: [] }
+
+    const examples: WrittenObject[] = []
+    let seen = 0
+    this.#forEachAbsent((lane, number) => {
+      if (seen++ >= (examples.length * count) / most) examples.push(this.#puts.objectOf({ lane, number }))
+    })
+    return { count, examples }
+  }
+
+  #bitOf(lane: CheckedPuts, number: number): number {
+    return (this.#starts.get(lane) ?? BITS_MAX) + number - lane.first
+  }
+
+  #forEachAbsent(visit: (lane: CheckedPuts, number: number) => void): void {
+    for (const lane of this.#puts.sure) {
+      let bit = this.#bitOf(lane, lane.first)
+      for (let number = lane.first; number < lane.end && bit < BITS_MAX; number++, bit++) {
+        const word = this.memory[FIRST_WORD + (bit >>> 5)] ?? 0
+        if ((word & (1 << (bit & 31))) === 0 && !lane.failed.includes(number)) visit(lane, number)
+      }
+    }
+  }
+}

@@ -1,0 +1,152 @@
+/** Remembers the puts that this process has seen succeed, and reads objects back for the stages that check them. */
+
+import { describeReason } from '../../../shared/io-errors.ts'
+import { kindOf } from '../../../shared/schemes.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import type { Acknowledged, LanePuts } from '../../../work/inventory/acknowledged.ts'
+import { checkablePuts, doubtAboutPuts } from '../../../work/inventory/checkable.ts'
+import type { Inventory } from '../../../work/inventory/inventory.ts'
+import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
+import { laneTag } from '../../../work/objects/collections.ts'
+import { placesOf } from '../../../work/objects/glob.ts'
+import type { PutDoubt, ReadBack } from '../../../work/results/put-check.ts'
+import { signedBy } from '../../../work/store-options.ts'
+import type { CleanupWork, Containment, ExecuteWork, StageContext } from '../../../work/types.ts'
+import { acknowledgedBy } from '../../lanes/counters/put-progress.ts'
+import type { Launched } from '../../lanes/launched.ts'
+import { profileOfLane } from '../../lanes/tenants.ts'
+import { type RemoteSettings, settingsFor } from '../../stores/remote.ts'
+import type { Question } from '../listings/read-back.ts'
+import { inThread } from '../tasks/run-task.ts'
+import { watchListing } from './kept-listings.ts'
+import type { KindState, PlanRuntime } from './runtime.ts'
+
+/** The most lanes whose puts are remembered, over all stages. The puts of the others are only counted, by the inventory. */
+const LANES_MAX = 8192
+
+/** Request headers of Azure and Swift that give a new object an end. */
+const SETS_EXPIRY = /^x-(ms-expiry-|delete-(at|after)$)/i
+
+/** The stage that checks. */
+export interface Checking {
+  readonly work: LaneWork
+  readonly containment: Containment
+  readonly signal: AbortSignal
+}
+
+type Place = Pick<Question['object'], 'folders' | 'profile'>
+
+/** One for each plan: see `PlanRuntime.stateOf`. Its memory is bounded, however much and in however many stages the plan puts. */
+export class PutChecker implements KindState {
+  readonly #runtime: PlanRuntime
+  #lanes: LanePuts[] = []
+  #hasSetExpiry = false
+
+  constructor(runtime: PlanRuntime) {
+    this.#runtime = runtime
+  }
+
+  /** Whether a stage checks at all. Without their reports, nobody knows what the other agents have deleted. */
+  isOn({ checksPuts }: ExecuteWork | CleanupWork): boolean {
+    return checksPuts !== false && this.#runtime.inventory.isAgreed
+  }
+
+  /** Notes the successful puts of a workload whose lanes have ended. */
+  note(work: ExecuteWork, { job, assignments }: Launched): void {
+    const { context, sources } = job
+    for (const [position, op] of work.ops.entries()) {
+      if (op.op !== 'put' || sources[position]?.kind !== 'fresh' || op.uris.some((uri) => kindOf(uri) === 'nothing'))
+        continue
+
+      const hasMoved = work.endpointStrategy === 'least_connections'
+      const headers = Object.keys({ ...work.store?.headers, ...op.options?.headers })
+      this.#hasSetExpiry ||= headers.some((name) => SETS_EXPIRY.test(name))
+
+      for (const assignment of assignments) {
+        const numbers = acknowledgedBy({ job, assignment }, position, op.versions)
+        if (numbers === null) continue
+
+        const lane = assignment.index * work.ops.length + position
+        const profile = profileOfLane(job, assignment, op.uris[0] ?? '')
+        this.#lanes.push({
+          op,
+          sequence: context.sequence,
+          lane,
+          tag: laneTag(context, lane),
+          profile,
+          hasMoved,
+          ...numbers,
+        })
+      }
+    }
+    while (this.#lanes.length > LANES_MAX) this.#lanes = this.#lanes.filter((_, at) => at % 2 === 0)
+  }
+
+  /** Returns why a missing or changed object may not be the storage's fault; null if nothing else can explain it. */
+  doubt(inventory: Inventory, context: StageContext): PutDoubt | null {
+    const mayExpire = this.#hasSetExpiry || Atomics.load(this.#runtime.expiries, 0) !== 0
+    return doubtAboutPuts(inventory, context) ?? (mayExpire ? 'expiry' : null)
+  }
+
+  /** Returns the puts of this process that the plan hasn't cleaned up. */
+  acknowledged(inventory: Inventory, context: StageContext): Acknowledged {
+    return checkablePuts(this.#lanes, inventory, context)
+  }
+
+  /** Returns the settings with which the writers of these puts reach them; null if all are files. Throws IoError NO_CREDENTIALS. */
+  settingsOf({ lanes }: Acknowledged, work: LaneWork): Promise<RemoteSettings | null> {
+    return this.#settingsOf(placesIn(lanes), work)
+  }
+
+  /** Reads objects back in a thread of the pool, which must have no job. See `readBack`; an error makes them `unreadable`. */
+  async readBack(questions: readonly Question[], checking: Checking): Promise<ReadBack[]> {
+    if (questions.length === 0) return []
+
+    const places = questions.map(({ object }) => object)
+    return await this.#watch(places, checking, ({ watched, access }) =>
+      inThread(this.#runtime.pool, watched, 'readBack', questions, access),
+    )
+  }
+
+  /** The same for a few of the objects that deletes have left. */
+  readBackListed(all: Acknowledged, checking: Checking): Promise<ReadBack[]> {
+    return this.#watch(placesIn(all.lanes), checking, ({ watched, access }) =>
+      inThread(this.#runtime.pool, watched, 'readBackListed', all, access),
+    )
+  }
+
+  async #watch(
+    places: readonly Place[],
+    { work, containment, signal }: Checking,
+    read: (watch: ReturnType<typeof watchListing>) => Promise<ReadBack[]>,
+  ): Promise<ReadBack[]> {
+    const folders = [...new Set(places.flatMap((place) => place.folders))]
+    try {
+      const remote = await this.#settingsOf(places, work)
+      const { watched, access } = watchListing(folders, { work, containment, remote }, signal, this.#runtime.lease)
+      return await read({ watched: { ...watched, what: 'The check of the puts' }, access })
+    } catch (error) {
+      return [{ uri: folders[0] ?? '', outcome: 'unreadable', reason: describeReason(error) }]
+    }
+  }
+
+  async #settingsOf(places: readonly Place[], { store }: LaneWork): Promise<RemoteSettings | null> {
+    const settings: RemoteSettings[] = []
+    for (const [profile, own] of Map.groupBy(places, (place) => place.profile)) {
+      const uris = [...new Set(own.flatMap(({ folders }) => folders))].filter(isRemote)
+      const options = signedBy(store, profile === null ? undefined : [profile])
+      if (uris.length > 0) settings.push(await settingsFor(uris, this.#runtime, options))
+    }
+    return settings.length === 0 ? null : settings.flat()
+  }
+
+  async close(): Promise<void> {
+    this.#lanes = []
+  }
+}
+
+function placesIn(lanes: readonly LanePuts[]): Place[] {
+  return [...Map.groupBy(lanes, ({ op }) => op)].flatMap(([op, own]) =>
+    [...new Set(own.map(({ profile }) => profile))].map((profile) => ({ folders: placesOf(op), profile })),
+  )
+}

@@ -1,0 +1,104 @@
+/** Runs lines of `paceline load` on a bucket or a folder that doesn't keep all that is put. */
+
+import { once } from 'node:events'
+import { existsSync, globSync, mkdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import path from 'node:path'
+import { answerAsBucket, BUCKET_ENVIRONMENT } from '../../bench/calibration/storage/bucket.ts'
+import { Service } from '../../bench/calibration/storage/service.ts'
+import type { RunSummary } from '../../src/cli/mod.ts'
+import { Cluster } from './cluster.ts'
+
+export const FAULTS = ['drop', 'shorten', 'zero'] as const
+export type Fault = (typeof FAULTS)[number]
+
+/** The size of all objects. */
+const BYTES = 8192
+
+export interface Storage {
+  /** What happens to each `every`th new object. */
+  readonly fault?: Fault
+  readonly every?: number
+  /** Sees each request to a bucket first. True if it has answered. */
+  readonly intercept?: (request: IncomingMessage, response: ServerResponse, service: Service) => boolean | undefined
+}
+
+export interface Outcome {
+  readonly code: number | null
+  readonly summary: RunSummary
+  /** The codes of the causes of `no_loss` and `no_corruption`. */
+  readonly codes: string[]
+  readonly left: string[]
+  /** Of a bucket: the method and the URL of each request. */
+  readonly requests: string[]
+}
+
+export function isData({ url = '' }: IncomingMessage): boolean {
+  return /\/(obj_|prepared-)[^?]*$/.test(url)
+}
+
+export async function loadOnBucket(line: string, { fault, every = 1, intercept }: Storage = {}): Promise<Outcome> {
+  const service = new Service({ ms: 0 })
+  const { objects } = service
+  const keep = objects.set.bind(objects)
+  let puts = 0
+  objects.set = (key, body) => {
+    if (fault === undefined || key.includes('.paceline') || ++puts % every !== 0) return keep(key, body)
+    if (fault === 'drop') return objects
+    return keep(key, fault === 'zero' ? Buffer.alloc(body.length) : body.subarray(0, body.length / 2))
+  }
+
+  const requests: string[] = []
+  const answer = answerAsBucket(service)
+  const server = createServer((request, response) => {
+    requests.push(`${request.method} ${request.url}`)
+    if (intercept?.(request, response, service) !== true) answer(request, response)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  try {
+    await using cluster = await Cluster.create()
+    const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+    const ran = await load(cluster, `s3://bucket ${line} --endpoint ${endpoint}`)
+    return { ...ran, left: [...objects.keys()], requests }
+  } finally {
+    server.close().closeAllConnections()
+  }
+}
+
+/** A timer damages the files soon after they are complete. The start of the next phase leaves it time for the last ones. */
+export async function loadOnFolder(line: string, { fault, every = 1 }: Storage = {}): Promise<Outcome> {
+  await using cluster = await Cluster.create()
+  const folder = path.join(cluster.folder, 'data')
+  mkdirSync(folder, { recursive: true })
+
+  const seen = new Set<string>()
+  const damageNew = (): void => {
+    for (const file of globSync(`${folder}/**/obj_*`)) {
+      if (seen.has(file) || statSync(file, { throwIfNoEntry: false })?.size !== BYTES) continue
+      if (seen.add(file).size % every !== 0 || !existsSync(file)) continue
+
+      if (fault === 'drop') rmSync(file, { force: true })
+      if (fault === 'shorten') truncateSync(file, BYTES / 2)
+      if (fault === 'zero') writeFileSync(file, Buffer.alloc(BYTES), { flag: 'r+' })
+    }
+  }
+  const timer = setInterval(damageNew, 5)
+  try {
+    return { ...(await load(cluster, `${folder} ${line}`)), left: globSync(`${folder}/**/obj_*`), requests: [] }
+  } finally {
+    clearInterval(timer)
+  }
+}
+
+async function load(cluster: Cluster, line: string): Promise<Pick<Outcome, 'code' | 'summary' | 'codes'>> {
+  const program = cluster.command(['load', ...line.split(' '), '--size', `${BYTES}`, '--json'], {
+    env: BUCKET_ENVIRONMENT,
+  })
+  const { code } = await program.ended
+  if (program.stdout === '') throw new Error(program.stderr)
+
+  const { summary }: { summary: RunSummary } = JSON.parse(program.stdout)
+  const checks = summary.checks.filter(({ name }) => name === 'no_loss' || name === 'no_corruption')
+  return { code, summary, codes: [...new Set(checks.flatMap(({ causes }) => causes.map((cause) => cause.code)))] }
+}

@@ -1,0 +1,173 @@
+/** What was put must be there: faulty storage gets DATA LOST, and storage that only looks faulty doesn't. */
+
+import type { ServerResponse } from 'node:http'
+import { describe, expect, it } from 'vitest'
+import { FAULTS, type Fault, isData, loadOnBucket, loadOnFolder, type Outcome } from './faulty-puts.ts'
+
+const EXIT_DATA_LOST = 8
+const CODES: Readonly<Record<Fault, string>> = { drop: 'PUTS_LOST', shorten: 'PUTS_DAMAGED', zero: 'PUTS_DAMAGED' }
+
+function refuse(response: ServerResponse, status: number, code: string): true {
+  response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`)
+  return true
+}
+
+function expectLoss({ code, summary, codes, left }: Outcome, cause: string): void {
+  expect({ code, verdict: summary.verdict, codes, left }).toEqual({
+    code: EXIT_DATA_LOST,
+    verdict: 'data_lost',
+    codes: [cause],
+    left: [],
+  })
+}
+
+it('a bucket that drops one put in ten has lost data, and the cleanup goes on', async () => {
+  const outcome = await loadOnBucket('put --once --count 200', { fault: 'drop', every: 10 })
+  expectLoss(outcome, 'PUTS_LOST')
+  expect(outcome.summary.checks.find(({ name }) => name === 'no_loss')?.text).toMatch(
+    /lacks 20\): s3:\/\/bucket\/.*obj_/,
+  )
+})
+
+describe('faulty storage', { tags: ['soak'] }, () => {
+  const cases = FAULTS.flatMap((fault) =>
+    [1, 10].flatMap((every) => ['put', 'put get'].map((phases) => ({ fault, every, phases }))),
+  )
+  // Only the sample sees contents, so it must have all objects to be sure of a rare fault.
+  const countOf = (fault: Fault, every: number): number => (fault === 'zero' && every > 1 ? 16 : 60)
+
+  it.each(cases)('$phases on a bucket that does $fault to 1 put in $every', async ({ fault, every, phases }) => {
+    expectLoss(await loadOnBucket(`${phases} --once --count ${countOf(fault, every)}`, { fault, every }), CODES[fault])
+  })
+
+  it.each(cases)('$phases in a folder that does $fault to 1 put in $every', async ({ fault, every, phases }) => {
+    const line = `${phases} --once --count ${countOf(fault, every)} --io-rate 20`
+    expectLoss(await loadOnFolder(line, { fault, every }), CODES[fault])
+  })
+
+  it.each([
+    'put --once --count 300 --agents 3',
+    'put get delete --once --count 300 --agents 2',
+    'put:3,get:1 --duration 2s --io-rate 150 --concurrency 2',
+    'put --once --count 300 --set versions=2',
+  ])('%s notices rare drops', async (line) => {
+    const dropped = /_(3|7)$/
+    const outcome = await loadOnBucket(line, {
+      intercept(request, response) {
+        if (request.method !== 'PUT' || !dropped.test(request.url ?? '')) return false
+        request.resume().on('end', () => response.writeHead(200, { etag: '"0"' }).end())
+        return true
+      },
+    })
+    expectLoss(outcome, 'PUTS_LOST')
+  })
+
+  it.each(['put get', 'get', 'put get --agents 2 --set shift=1'])(
+    '%s notices gets that return half',
+    async (phases) => {
+      const outcome = await loadOnBucket(`${phases} --once --count 20`, {
+        intercept(request, response, { objects }) {
+          const body = objects.get(request.url?.replace('/bucket/', '') ?? '')
+          if (request.method !== 'GET' || !isData(request) || body === undefined) return false
+          response.end(body.subarray(0, body.length / 2))
+          return true
+        },
+      })
+      expectLoss(outcome, 'PUTS_DAMAGED')
+    },
+  )
+})
+
+describe('no false loss', { tags: ['soak'] }, () => {
+  const verdictOf = ({ summary }: Outcome): string[] =>
+    summary.checks.filter(({ name }) => /no_loss|no_corruption/.test(name)).map(({ verdict }) => verdict)
+
+  it('the check adds the same requests, however many objects there are', async () => {
+    const outcomes = await Promise.all([30, 900].map((count) => loadOnBucket(`put --once --count ${count}`)))
+    for (const { codes, requests } of outcomes) {
+      expect(codes).toEqual(['PUTS_FOUND'])
+      expect(requests.filter((one) => /^(GET|HEAD) [^?]*obj_/.test(one))).toHaveLength(16)
+    }
+  })
+
+  it.each([
+    'put get delete --once --count 60',
+    'put:3,get:2,delete:2 --duration 1s --io-rate 200',
+    'put --once --count 40 --set versions=3',
+  ])('%s on healthy storage', async (line) => {
+    const outcomes = [await loadOnBucket(line), ...(line.includes('versions') ? [] : [await loadOnFolder(line)])]
+    for (const { code, codes } of outcomes) expect([code, codes.filter((one) => one !== 'PUTS_FOUND')]).toEqual([0, []])
+  })
+
+  it('check_puts: false asks for nothing', async () => {
+    const { code, codes, requests } = await loadOnBucket('put --once --count 20 --set check_puts=false', {
+      fault: 'drop',
+    })
+    expect({ code, codes }).toEqual({ code: 0, codes: [] })
+    expect(requests.filter((one) => /^(GET|HEAD) [^?]*obj_/.test(one))).toEqual([])
+  })
+
+  it('objects that appear two seconds late are not lost', async () => {
+    const putAt = new Map<string | undefined, number>()
+    const { codes } = await loadOnBucket('put --once --count 20', {
+      intercept(request, response) {
+        if (request.method === 'PUT') putAt.set(request.url, performance.now())
+        const isHidden =
+          request.method !== 'PUT' && isData(request) && performance.now() < (putAt.get(request.url) ?? 0) + 2000
+        return isHidden && refuse(response, 404, 'NoSuchKey')
+      },
+    })
+    expect(codes).toEqual(['PUTS_FOUND'])
+  })
+
+  it('a get that is short once is only an error', async () => {
+    let isFirst = true
+    const { summary } = await loadOnBucket('put get --once --count 20', {
+      intercept(request, response) {
+        if (request.method !== 'GET' || !isData(request) || !isFirst) return false
+        isFirst = false
+        response.end('short')
+        return true
+      },
+    })
+    expect(summary.verdict).not.toBe('data_lost')
+    expect(summary.stages.flatMap(({ failures }) => failures)).toMatchObject([{ op: 'get', failed: 1 }])
+  })
+
+  it('failed puts are not expected', async () => {
+    const { codes } = await loadOnBucket(
+      'put --once --count 100 --concurrency 2 --set error_handling.max_error_share=0.5',
+      {
+        intercept: (request, response) =>
+          request.method === 'PUT' &&
+          /[05]$/.test(request.url ?? '') &&
+          isData(request) &&
+          refuse(response, 400, 'InvalidRequest'),
+      },
+    )
+    expect(codes).toEqual(['PUTS_FOUND'])
+  })
+
+  it.each([
+    ['an archive class', 'InvalidObjectState'],
+    ['credentials that only write', 'AccessDenied'],
+  ])('%s leaves the check open, and the verdict as it is', async (_, code) => {
+    const outcome = await loadOnBucket('put --once --count 20', {
+      intercept: (request, response) => request.method === 'GET' && isData(request) && refuse(response, 403, code),
+    })
+    expect([outcome.code, outcome.codes, verdictOf(outcome)]).toEqual([0, ['PUTS_UNCHECKED'], ['passed', 'passed']])
+  })
+
+  it('objects with an announced expiry may be gone', async () => {
+    const outcome = await loadOnBucket('put --once --count 20', {
+      fault: 'drop',
+      intercept: (request, response) => void (isData(request) && response.setHeader('X-Amz-Expiration', 'rule-id="1"')),
+    })
+    expect([outcome.code, outcome.codes]).toEqual([0, ['PUTS_UNCHECKED']])
+  })
+
+  it('a command may have removed them', async () => {
+    const outcome = await loadOnBucket('put --once --count 20 --repeat 2 --before-each true', { fault: 'drop' })
+    expect([outcome.code, outcome.codes]).toEqual([0, ['PUTS_UNCHECKED']])
+  })
+})

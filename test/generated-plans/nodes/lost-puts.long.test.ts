@@ -1,0 +1,35 @@
+/** A few generated plans for each fault. `npm run plans -- --fault` and `--trouble` play more. */
+
+import { beforeAll, describe, expect, it } from 'vitest'
+import { isBucket } from '../case.ts'
+import { generate } from '../generator/generate.ts'
+import { checksAllPuts, playWithFault, playWithTrouble } from './lost-puts.ts'
+import { useProfiles } from './profiles.ts'
+
+beforeAll(useProfiles)
+
+const cases = Array.from({ length: 300 }, (_, at) => generate(at + 1))
+
+describe.concurrent.each([true, false])('on buckets: %s', (isOnBucket) => {
+  const plans = cases.filter((given) => checksAllPuts(given) && isBucket(given.site) === isOnBucket)
+  const faults = [
+    ['lose', 1],
+    ['lose', 10],
+    ['shorten', 1],
+    ['shorten', 10],
+    ['zero', 1],
+  ] as const
+
+  it.each(faults.map(([fault, every], at) => ({ fault, every, at })))(
+    '$fault, for 1 put in $every, is lost data',
+    async ({ fault, every, at }) => {
+      const given = plans[at]
+      expect(given && (await playWithFault(given, fault, every))).toEqual([])
+    },
+  )
+})
+
+it.concurrent.each([0, 1, 2])('trouble %i is no loss', async (kind) => {
+  const given = cases.find((one) => one.seed % 3 === kind && isBucket(one.site) && checksAllPuts(one))
+  expect(given && (await playWithTrouble(given))).toEqual([])
+})
