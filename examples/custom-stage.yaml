@@ -25,7 +25,7 @@ stages:
         "-c",
         'echo "$GREETING $PACELINE_PEER, stage $PACELINE_SEQUENCE of $PACELINE_RUN_ID"; echo "with $PACELINE_MEMBERS"',
       ]
-    env: { GREETING: hello }
+    env: { GREETING: hi } # results mask longer values in the output, because they may be passwords
     timeout: 10s
   # If it fails, the stage is marked as degraded and the plan continues.
   - name: perhaps

@@ -242,7 +242,7 @@ function describeIteration(stage: PlanStage, shares: Shares): Omit<StageDescript
     barrier: spec.barrier,
     seconds: first !== undefined && 'durationMs' in first && first.durationMs !== null ? first.durationMs / 1000 : null,
     ...sumOf(writes.map(({ amount }) => amount)),
-    work: first === undefined ? '' : kinds[type].describe(first, shares),
+    work: first === undefined ? '' : (kinds[type].describeWhole ?? kinds[type].describe)(first, shares),
   }
 }
 

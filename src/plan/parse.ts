@@ -11,6 +11,7 @@ import { onlySilence } from '../work/progress.ts'
 import type { ErrorLimitSpec, RetrySpec, SharingMode } from '../work/types.ts'
 import { checkBuckets } from './buckets.ts'
 import { noteCuts } from './cuts.ts'
+import { storedPlan } from './inherited.ts'
 import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
 import { foldersAmong, pathsOfAgent, withRootsAlike } from './keys/full-paths.ts'
 import type { WrittenAgent, WrittenDistributed, WrittenErrorHandling, WrittenPlan } from './keys/schema.ts'
@@ -93,7 +94,7 @@ export function parsePlan(
   const removal = removalOf(iterations, { isOfRun: cleaned !== null, left, wanted, unnamed })
   const plan: Plan = {
     yaml,
-    hash: createHash('sha256').update(yaml).digest('hex'),
+    hash: createHash('sha256').update(storedPlan(yaml)).digest('hex'),
     stages: iterations,
     outline: { ...schedule.outline(written), ...(verifies && { mustVerify: true }), ...removal },
     targetsFor: (agentName) => {

@@ -51,7 +51,7 @@ it('a plan with failing commands is private, can be resumed, and has reports wit
   }
 
   writeFileSync(broken, '')
-  const first = runs.start(JSON.stringify(plan), '--set', `headers.x-set=${MARK}-set`)
+  const first = runs.start(JSON.stringify(plan), '--run-id', 'a', '--set', `headers.x-set=${MARK}-set`)
   const failed = await runs.end(first, 1)
   const former = runs.newest
   expect(failed.stages[1]?.actions.map(({ name, reason }) => [name, reason])).toEqual([
@@ -68,7 +68,7 @@ it('a plan with failing commands is private, can be resumed, and has reports wit
   const [one, other] = [path.join(sent, 'one'), path.join(sent, 'other')]
   const filter = (file: string): boolean => !/\/(plan\.yaml|report\.html)$/.test(file)
   cpSync(former, one, { recursive: true, filter })
-  await runs.end(runs.start(JSON.stringify(plan), '--set', `headers.x-set=${MARK}-other`), 0)
+  await runs.end(runs.start(JSON.stringify(plan), '--run-id', 'b', '--set', `headers.x-set=${MARK}-other`), 0)
   cpSync(runs.newest, other, { recursive: true, filter })
 
   const report = runs.command(['report', one, '--json'])

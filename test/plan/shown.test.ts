@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { lackingVariables, storedPlan, withInherited } from '../../src/plan/inherited.ts'
 import { settingText } from '../../src/plan/language/set-flag.ts'
-import { describedOutline, parsePlan } from '../../src/plan/mod.ts'
+import { describedOutline, describePlan, parsePlan } from '../../src/plan/mod.ts'
 import { shownPlan } from '../../src/plan/shown.ts'
 import { planOfJob } from '../../src/plan/stages/one-stage.ts'
 
@@ -60,6 +60,11 @@ it('a text that is no YAML is not shown', () => {
   expect(shownPlan('env: { A: m4rk')).toBe('')
 })
 
+it('validate shows the whole command, because its user must know what will run', () => {
+  const { stages } = describePlan(parsePlan(stage('type: custom, command: login, args: [m4rk], env: { A: b }')))
+  expect(stages.at(-1)?.work).toBe('A=b login m4rk')
+})
+
 it.each([
   ['headers.x-team', 'm4rk', '...'],
   ['stages.a.env.A', 'm4rk', '...'],
@@ -87,6 +92,7 @@ describe.each(['m4rk', 'm4rk: "a" #\n b\n', 'null'])("the variable %j of a user'
   it('comes from the shell again, and gives the same plan', () => {
     const again = withInherited(stored, { A, QD: '1' })
     expect(workOf(again)).toEqual(workOf(plan.yaml))
+    expect(parsePlan(again).hash).toBe(plan.hash)
     expect([{ A }, { A: 'other' }, {}].map((shell) => lackingVariables(stored, shell))).toEqual([[], ['A'], ['A']])
   })
 })

@@ -43,8 +43,10 @@ export interface StageKind<Keys extends z.ZodRawShape = z.ZodRawShape, Work exte
   keepsWrites?(iteration: StageSummary): boolean
   /** Reports problems to `at.source`. */
   read(written: Written<Keys>, at: Reading): StageDraft<Work>
-  /** Its line in `paceline validate`. `shares`: the work of all agents in this iteration. */
+  /** Its line in `paceline validate` and in results, without private texts. `shares`: the work of all agents in this iteration. */
   describe(work: Work, shares: Shares<Work>): string
+  /** Its line in `paceline validate`, if that has private texts. */
+  describeWhole?(work: Work, shares: Shares<Work>): string
   /**
    * What makes its measurements equal or different, besides the agents and `steps`. `earlierPuts`: those of the stages before it.
    * Default: nothing.

@@ -324,10 +324,11 @@ describe('custom commands', () => {
     const lied = (await runStage(allowed(), custom('env', [], { env: lies }))).output.split('\n')
     expect(lied).toContain(`PACELINE_PEER=${context().agent}`)
     expect(lied).toContain(`PACELINE_RUN_ID=${context().run}`)
-    expect(lied).toContain('TMPDIR=/elsewhere')
+    expect(lied).toContain('TMPDIR=$TMPDIR')
     const shell = ['$HOME; echo `id` > x && y', '$(touch /tmp/x)', '| cat', "'", '"', '*', '~', '-n', '']
-    const echoed = await runStage(allowed(), custom('printf', ['%s\n', ...shell]))
-    expect(echoed.output).toBe(`${shell.join('\n')}\n`)
+    // Results mask the arguments, so the command prints them in another form.
+    const echoed = await runStage(allowed(), custom('sh', ['-c', 'printf "%s\\n" "$@" | base64', 'sh', ...shell]))
+    expect(atob(echoed.output)).toBe(`${shell.join('\n')}\n`)
     const missing = await runStage(allowed(), custom('true; touch x', []))
     expect(missing).toMatchObject({ status: 'failed', code: 'COMMAND_FAILED', exitCode: null })
   })

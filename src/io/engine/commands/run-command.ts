@@ -16,6 +16,8 @@ import { withReported } from './reported.ts'
 
 /** How long to wait for the rest of a command's output, ms: child processes that it left behind may keep the pipe open. */
 const OUTPUT_GRACE_MS = 200
+/** More than a result keeps: no mask matches a private text that this cut goes through, so the beginning must be dropped later. */
+const TAIL_BYTES = 2 * OUTPUT_BYTES_MAX
 
 type Command = Omit<CustomWork, 'type'>
 
@@ -51,15 +53,10 @@ export function runCommand(
     const output = without(work.args)
     if (host !== undefined && result.status !== 'ok' && without([]) !== output) host.onHiddenOutput(without([]))
 
-    // A mask may be longer than its text.
-    return { ...result, output: textOf(Buffer.from(output)) }
+    // The end may begin within a character.
+    const end = Buffer.from(output).subarray(-OUTPUT_BYTES_MAX).toString('utf8')
+    return { ...result, output: end.replace(/^\uFFFD+/, '') }
   })
-}
-
-/** Returns the end of an output that fits into a result. It drops a word that may be cut, because no mask would match the rest of it. */
-function textOf(output: Buffer): string {
-  const text = output.subarray(-OUTPUT_BYTES_MAX).toString('utf8')
-  return output.length <= OUTPUT_BYTES_MAX ? text : text.replace(/^\S*\s/, '').replace(/^\uFFFD+/, '')
 }
 
 async function runProcess(
@@ -79,7 +76,7 @@ async function runProcess(
   let tail = Buffer.alloc(0)
   for (const pipe of [child.stdout, child.stderr]) {
     pipe.on('data', (chunk: Buffer) => {
-      tail = Buffer.concat([tail, chunk]).subarray(-OUTPUT_BYTES_MAX - 1)
+      tail = Buffer.concat([tail, chunk]).subarray(-TAIL_BYTES)
     })
   }
   const [late, ended] = [new AbortController(), new AbortController()]
@@ -94,7 +91,7 @@ async function runProcess(
   // This process may end before it has ended the whole group.
   endGuard(!stop.aborted)
   ended.abort()
-  const result = { ...resultSince(startedAt), output: textOf(tail) }
+  const result = { ...resultSince(startedAt), output: tail.toString('utf8') }
   const program = programOf(command)
   if (late.signal.aborted)
     return failResult(result, new IoError('TIMED_OUT', `${program} was stopped after ${timeoutMs} ms (its timeout)`))

@@ -43,6 +43,10 @@ export const custom = stageKind({
     return { metrics: ['ops', 'throughput', 'p99'], parts: [{ work }] }
   },
   describe: ({ command }) => shellWord(programOf(command)),
+  describeWhole({ command, args, env }) {
+    const settings = Object.entries(env).map(([name, value]) => `${name}=${value === '' ? '' : shellWord(value)}`)
+    return [...settings, ...[command, ...args].map(shellWord)].join(' ')
+  },
   needs: ({ command }) => ({ commands: [programOf(command)] }),
   estimate: ({ timeoutMs }) => (timeoutMs === null ? null : timeoutMs / 1000),
   effects: () => ({ sentences: ['This plan runs commands on each agent.'] }),
