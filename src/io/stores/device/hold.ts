@@ -81,7 +81,7 @@ function busy({ path }: Device, more = ''): IoError {
 }
 
 /**
- * Checks that a device may be overwritten: nothing uses it, it isn't part of a volume group, array or pool, its signatures could be read,
+ * Checks that a device may be overwritten: nothing uses it, as far as this host and its file system say, it isn't part of a volume group, array or pool, its signatures could be read,
  * and `--allow` names exactly this device. Throws IoError IN_USE, NOT_WRITABLE or NOT_ALLOWED. Pure.
  * `writer`: the program that will write. For `fio`, it is also enough that `--allow` names a folder above a device without signatures.
  */
@@ -98,6 +98,14 @@ export function checkWritable(device: Device, containment: Containment, writer: 
       'IN_USE',
       `${describeDevice(device)}. Paceline never writes to a part of a volume group, array or pool, which another host may be using. ${UNTOUCHED}. ` +
         `If nobody needs it any more, remove that signature with "wipefs --all ${place}"${other}`,
+    )
+  }
+  const mounted = device.signatures.find(({ isInUse }) => isInUse)
+  if (mounted !== undefined) {
+    throw new IoError(
+      'IN_USE',
+      `${describeDevice(device)}. That file system says that it is in use: another host has mounted it, or it wasn't unmounted cleanly. ${UNTOUCHED}. ` +
+        `Unmount it there. If nobody needs it any more, remove its signature with "wipefs --all ${mounted.on ?? device.path}"`,
     )
   }
   if (device.probeFailure !== undefined) {

@@ -1,18 +1,21 @@
 /** Recognizes the common signatures by their marks at fixed places, and joins them with those that blkid has found. Pure. */
 
+import { isExfatInUse, isExtInUse, isFatInUse, type ReadAt } from './in-use.ts'
+
+export type { ReadAt }
+
 export interface Signature {
   /** "an ext2, ext3 or ext4 file system". */
   readonly what: string
   /** The device is a part of something that may span other devices, which a write would destroy too. */
   readonly isMember: boolean
+  /** The file system says that it is mounted, here or on another host. */
+  readonly isInUse?: true
   /** blkid hasn't found it, so wipefs may not remove it. */
   readonly isUnconfirmed?: boolean
   /** The partition or disk that has it, if that isn't the device itself. */
   readonly on?: string
 }
-
-/** Returns the bytes at `offset`, or fewer at the end of the device. */
-export type ReadAt = (offset: number, length: number) => Uint8Array
 
 interface Mark {
   readonly what: string
@@ -23,6 +26,8 @@ interface Mark {
   /** Offsets in bytes, for a device of this size. */
   places(bytes: number): readonly number[]
   readonly isMember?: true
+  /** Missing if the file system has no flag for that. */
+  isInUse?(read: ReadAt): boolean
 }
 
 const KIB = 1024
@@ -84,13 +89,19 @@ const MARKS: readonly Mark[] = [
   },
   at('a LUKS encrypted volume', 'crypto_LUKS', 'LUKS\xba\xbe', 0),
   at('a BitLocker encrypted volume', 'BitLocker', '-FVE-FS-', 3),
-  at('an ext2, ext3 or ext4 file system', 'ext2 ext3 ext4 ext4dev', '\x53\xef', 1080),
+  { ...at('an ext2, ext3 or ext4 file system', 'ext2 ext3 ext4 ext4dev', '\x53\xef', 1080), isInUse: isExtInUse },
   at('an XFS file system', 'xfs', 'XFSB', 0),
   at('a Btrfs file system', 'btrfs', '_BHRfS_M', 64 * KIB + 64),
   at('an F2FS file system', 'f2fs', '\x10\x20\xf5\xf2', KIB),
   at('an NTFS file system', 'ntfs', 'NTFS    ', 3),
-  at('an exFAT file system', 'exfat dos', 'EXFAT   ', 3),
-  { what: 'a FAT file system', types: 'vfat', magics: ['FAT12   ', 'FAT16   ', 'FAT32   '], places: () => [54, 82] },
+  { ...at('an exFAT file system', 'exfat dos', 'EXFAT   ', 3), isInUse: isExfatInUse },
+  {
+    what: 'a FAT file system',
+    types: 'vfat',
+    magics: ['FAT12   ', 'FAT16   ', 'FAT32   '],
+    places: () => [54, 82],
+    isInUse: isFatInUse,
+  },
   at('an ISO 9660 file system', 'iso9660', 'CD001', 32 * KIB + 1),
   at('a SquashFS file system', 'squashfs squashfs3', 'hsqs', 0),
   at('an EROFS file system', 'erofs', '\xe2\xe1\xf5\xe0', KIB),
@@ -139,6 +150,7 @@ export function signaturesOf(read: ReadAt, bytes: number, probed: readonly Probe
       ...(mark.types === 'btrfs' && (read(BTRFS_DEVICES_AT, 1)[0] ?? 0) > 1
         ? { what: 'a member of a Btrfs file system on several devices', isMember: true }
         : { what: mark.what, isMember: mark.isMember === true }),
+      ...(mark.isInUse?.(read) === true && { isInUse: true as const }),
       isUnconfirmed: !isConfirmed(mark),
     }))
   return [...own, ...(probed ?? []).filter((one) => !found.some((mark) => isSame(mark, one)))]

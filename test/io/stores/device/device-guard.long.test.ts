@@ -73,6 +73,20 @@ function mounted(device: string): string {
   return device
 }
 
+/** Gives the device the contents that another host sees while this file system is mounted. */
+function mountedElsewhere(device: string, journal: 'has_journal' | '^has_journal'): string {
+  const [folder, copy] = [tempFolder(), `${tempFolder()}/copy`]
+  run('mkfs.ext4', '-qF', '-O', journal, device)
+  run('mount', device, folder)
+  try {
+    run('dd', `if=${device}`, `of=${copy}`, 'bs=1M', 'iflag=direct', 'status=none')
+  } finally {
+    run('umount', folder)
+  }
+  run('dd', `if=${copy}`, `of=${device}`, 'bs=1M', 'conv=fsync', 'status=none')
+  return device
+}
+
 function swap(device: string): string {
   run('mkswap', device)
   return device
@@ -109,6 +123,13 @@ const DEVICES: readonly (readonly [string, (disk: string) => string, RegExp | nu
   ['unused swap', swap, null],
   ['mounted', mounted, /is mounted at/],
   ['partition mounted', (disk) => mounted(mapped(withTable(disk))).slice(0, -2), /p1 is mounted at/],
+  ['mounted on another host', (disk) => mountedElsewhere(disk, 'has_journal'), /says that it is in use.*wipefs --all/],
+  [
+    'partition without a journal mounted on another host',
+    (disk) => mountedElsewhere(mapped(withTable(disk)), '^has_journal').slice(0, -2),
+    /says that it is in use.*wipefs --all \/dev\/loop\d+p1/,
+  ],
+  ['wiped after a crash', (disk) => (run('wipefs', '-a', mountedElsewhere(disk, 'has_journal')) ? disk : ''), null],
   ['member', intelRaid, /firmware RAID.*wipefs/],
   ['member with large sectors', (disk) => intelRaid(disk, 4096), /firmware RAID/, 4096],
   ['member that only util-linux knows', drbdControl, /member of type drbdmanage/],

@@ -10,11 +10,16 @@ import { devicePath } from '../../../../src/shared/system/paths.ts'
 const [KIB, MIB] = [1024, 2 ** 20]
 const BYTES = 4 * MIB
 
-function found(marks: readonly (readonly [number, string])[]): string[] {
+type Marks = readonly (readonly [number, string])[]
+
+function signaturesIn(marks: Marks): ReturnType<typeof signaturesOf> {
   const image = Buffer.alloc(BYTES)
   for (const [offset, magic] of marks) image.write(magic, offset, 'latin1')
-  const all = signaturesOf((offset, length) => image.subarray(offset, offset + length), BYTES)
-  return all.map(({ what, isMember }) => `${what}${isMember ? '!' : ''}`)
+  return signaturesOf((offset, length) => image.subarray(offset, offset + length), BYTES)
+}
+
+function found(marks: Marks): string[] {
+  return signaturesIn(marks).map(({ what, isMember }) => `${what}${isMember ? '!' : ''}`)
 }
 
 describe('signatures', () => {
@@ -31,6 +36,72 @@ describe('signatures', () => {
     [BYTES - 64 * KIB, '\xfc\x4e\x2b\xa9', 'a member of an md RAID array!'],
     [BYTES - 3 * KIB, '\x0c\xb1\xba', 'a member of a ZFS pool!'],
   ])('finds the mark at %i', (offset, magic, what) => expect(found([[offset, magic]])).toEqual([what]))
+
+  it.each<[string, boolean, Marks]>([
+    ['a clean ext4', false, [[1080, '\x53\xef\x01']]],
+    ['a mounted ext2', true, [[1080, '\x53\xef\x00']]],
+    [
+      'a mounted ext4',
+      true,
+      [
+        [1080, '\x53\xef\x01'],
+        [1120, '\x06'],
+      ],
+    ],
+    [
+      'random data with the magic of ext4',
+      false,
+      [
+        [1080, '\x53\xef\x00'],
+        [1048, 'data'],
+      ],
+    ],
+    [
+      'a clean FAT16',
+      false,
+      [
+        [22, '\x20'],
+        [54, 'FAT16   '],
+        [65, '\x01'],
+      ],
+    ],
+    [
+      'a mounted FAT16',
+      true,
+      [
+        [22, '\x20'],
+        [54, 'FAT16   '],
+        [37, '\x01'],
+      ],
+    ],
+    [
+      'a clean FAT32',
+      false,
+      [
+        [82, 'FAT32   '],
+        [37, '\x01'],
+      ],
+    ],
+    [
+      'a mounted FAT32',
+      true,
+      [
+        [82, 'FAT32   '],
+        [65, '\x01'],
+      ],
+    ],
+    ['a clean exFAT', false, [[3, 'EXFAT   ']]],
+    [
+      'a mounted exFAT',
+      true,
+      [
+        [3, 'EXFAT   '],
+        [106, '\x02'],
+      ],
+    ],
+  ])('%s says that it is in use: %s', (_, isInUse, marks) => {
+    expect(signaturesIn(marks).map((one) => one.isInUse === true)).toEqual([isInUse])
+  })
 
   it('finds nothing on an empty device', () => expect(found([])).toEqual([]))
 
