@@ -181,7 +181,8 @@ export class AgentRuntime {
     const timeouts = works.flatMap((work) => ('opTimeoutMs' in work ? patienceOf(work).silenceMs : []))
     const answerMs = Math.min(plan.agentReadyTimeoutMs / 2, ...new Set(timeouts))
     if (plan.hash === ownPlan) await untilAnswering(named, answerMs)
-    const containment = plan.hash === ownPlan ? allowPlan(general, named) : general
+    const allowed = plan.hash === ownPlan ? allowPlan(general, named) : general
+    const containment = { ...allowed, safeguards: plan.safeguards }
     const logFile = async (name: string): Promise<string | null> => await (await this.#logFile.promise)(name)
     const opLog = plan.opLog === null ? null : logFile(plan.opLog)
     const { channel } = this.channelEnd

@@ -37,6 +37,7 @@ import { onStageClock } from './engine/running/late-start.ts'
 import { withLease } from './engine/running/leased-stage.ts'
 import { compareTwins, findDoubleRemoval, withProofs } from './engine/same-storage/stage-proofs.ts'
 import { targetsOfGroups } from './engine/targets/group-targets.ts'
+import { unmountedAmong } from './engine/targets/missing-mounts.ts'
 import { TargetLog } from './engine/targets/target-log.ts'
 import { runnerOf } from './kinds/table.ts'
 import { Restorer } from './restorer.ts'
@@ -56,6 +57,8 @@ interface StageToArm {
   readonly context: StageContext
   readonly effects: ReturnType<PlanRuntime['effectsOf']>
   readonly targets: readonly string[]
+  /** Its places whose mount was missing when it was armed, although fstab lists it. */
+  readonly unmounted: readonly string[]
 }
 
 interface CheckedStage extends StageToArm {
@@ -220,7 +223,8 @@ class PlanEngine implements AgentEngine {
   }
 
   /** Arms the stage anew when its volumes are mounted, and fails if they aren't in time. */
-  async #runIfMounted({ whole: work, context, targets }: StageToArm, options: RunOptions): Promise<StageResult> {
+  async #runIfMounted(stage: StageToArm, options: RunOptions): Promise<StageResult> {
+    const { whole: work, context, targets } = stage
     const fault = (): IoError | null => this.#runtime.knownMounts.fault(targets)
     const until = Math.max(now(), options.startAt) + (runnerOf(work).mountWaitMs?.(work) ?? MOUNT_WAIT_MS)
     await this.#disarm()
@@ -231,7 +235,7 @@ class PlanEngine implements AgentEngine {
       await untilAnswering(targets, 0, options.signal).catch(() => {})
       await sleep(MOUNT_LOOK_MS, options.signal).catch(() => {})
     }
-    const error = fault()
+    const error = this.#mountFault(stage)
     if (error !== null) return await runStage(options, () => Promise.reject(error))
     const startAt = options.hasMissedStart === true ? options.startAt : Math.max(now(), options.startAt)
     const late = context.lateByMs === undefined ? {} : { lateByMs: context.lateByMs + startAt - options.startAt }
@@ -242,15 +246,16 @@ class PlanEngine implements AgentEngine {
   async #arm(whole: StageWork, context: StageContext): Promise<ArmedStage> {
     const runtime = this.#runtime
     const left = workLeftOf(whole, context)
-    const work = left ?? whole
-    const effects = runtime.effectsOf(work)
 
     let checked: CheckedStage
     try {
       await this.#disarm()
-      const targets = await this.#reachTargets(work, context)
-      const stage = { whole, work, context, effects, targets }
-      const isMounted = runtime.knownMounts.fault(targets) === null
+      const targets = await this.#reachTargets(left ?? whole, context)
+      const work = this.#beforeMounts(left ?? whole)
+      const places = runnerOf(work).needsAnswer?.(work).uris ?? targets
+      const unmounted = await runtime.mounts.findUnmounted(places, runtime.containment.safeguards)
+      const stage = { whole, work, context, effects: runtime.effectsOf(work), targets, unmounted }
+      const isMounted = this.#mountFault(stage) === null
       if (!isMounted && needsMounts(stage)) return { run: (options) => this.#runIfMounted(stage, options) }
 
       await this.#recallBefore(work, isMounted)
@@ -346,7 +351,27 @@ class PlanEngine implements AgentEngine {
   }
 
   #lacksMount(stage: StageToArm): boolean {
-    return needsMounts(stage) && this.#runtime.knownMounts.fault(stage.targets) !== null
+    return needsMounts(stage) && this.#mountFault(stage) !== null
+  }
+
+  /** Returns an error if a volume of the stage is no longer mounted, or if fstab lists one that never was. Otherwise null. */
+  #mountFault({ targets, unmounted }: StageToArm): IoError | null {
+    const { knownMounts, containment } = this.#runtime
+    const [stillUnmounted = null] = unmountedAmong(unmounted, containment.safeguards).values()
+    return knownMounts.fault(targets) ?? stillUnmounted
+  }
+
+  /** In a plan with commands, a stage that only looks ahead leaves out the places that aren't mounted yet. */
+  #beforeMounts(work: StageWork): StageWork {
+    const runtime = this.#runtime
+    const runner = runnerOf(work)
+    const { stages = [], surroundings } = this.#options
+    const isCommand = (one: StageWork): boolean =>
+      runtime.effectsOf(one).isUnknown === true && runnerOf(one).mountWaitMs?.(one) === null
+    if (runner.beforeMounts === undefined || !(stages.some(isCommand) || surroundings?.commandsIn.length)) return work
+
+    const isUnmounted = (uri: string): boolean => unmountedAmong([uri], runtime.containment.safeguards).size > 0
+    return runner.beforeMounts(work, isUnmounted, runtime)
   }
 
   /** Does what had to wait for the end of the stage before, such as a listing. False if the stage has failed or was replaced. */

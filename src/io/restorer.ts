@@ -156,7 +156,14 @@ export class Restorer {
     }
     const watched = { what: 'The check of free space', uris, signal, ...limits }
     const folder = agentFolder(cleanup.sharing, this.#context.agent)
-    await inThread(this.#runtime.pool, watched, 'checkSpaceForRepairs', repairs, folder)
+    await inThread(
+      this.#runtime.pool,
+      watched,
+      'checkSpaceForRepairs',
+      repairs,
+      folder,
+      this.#runtime.containment.safeguards,
+    )
   }
 
   /** Returns a prepare of only this set, with the lanes, credentials and headers of the stage that has prepared it. */

@@ -30,7 +30,7 @@ import { FileLane } from './lanes/file-lane.ts'
 import { hasHugeBuffers } from './lanes/huge-pages.ts'
 import type { FromThread, Job, LaneAssignment, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
 import { beat, type LaneContext, type Script } from './lanes/lane.ts'
-import { blockUntilLeased, lacksLease } from './lanes/lane-lease.ts'
+import { blockUntilLeased, lacksLease, untilRenewal } from './lanes/lane-lease.ts'
 import type { LoadEntry } from './lanes/load/load.ts'
 import { fitsInMemory, LoadMemory } from './lanes/load/load-memory.ts'
 import { laneSeed } from './lanes/load/parts.ts'
@@ -335,7 +335,7 @@ function runFileLanes(state: JobState, all: readonly FileLane[], threads: LaneTh
   native()?.urgency(1)
   let isFlowing = false
   while (open.length > 0 && Atomics.load(control, CONTROL.STOP) !== GIVE_UP) {
-    let ms = untilBeat(performance.now() - timing.startAt, job.work, isFlowing)
+    let ms = Math.min(untilBeat(performance.now() - timing.startAt, job.work, isFlowing), untilRenewal(state))
     for (const { pollInMs } of open) ms = Math.min(ms, pollInMs)
     threads.poll(ms)
     load?.memory.copySchedules(performance.now() - timing.startAt)

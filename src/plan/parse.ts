@@ -19,6 +19,7 @@ import { checkDevices, claimOf, cleanupOf, kinds, type PlanContext, type StageTy
 import type { JobFiles } from './language/job-files.ts'
 import { storeOptionsOf } from './language/object-storage.ts'
 import { groupByOwnSettings } from './language/places.ts'
+import { safeguardsOf } from './language/safeguards.ts'
 import { type ChangedFrom, PlanSource } from './language/source.ts'
 import { isRelative, type PrepareTemplate, readPrepare, readWorkload } from './language/storage.ts'
 import { neededAgents } from './needed-agents.ts'
@@ -122,6 +123,7 @@ export function parsePlan(
     ...(cleaned === null ? {} : { cleanupRun: cleaned }),
     ...(onlyPrepares(skip) && { onlyPrepares: true }),
     store: context.settings.store ?? {},
+    safeguards: safeguardsOf(written),
     // sai3-bench's addresses have the port of its own agent.
     hosts: distributed.agents.flatMap(({ address }) => address?.replace(/:\d+$/, '') ?? []),
     ssh: sshOf(distributed),

@@ -4,6 +4,7 @@ import type { StageSpec, Wanted } from '../barrier/mod.ts'
 import type { Outline } from '../criteria/mod.ts'
 import type { Inventory } from '../work/inventory/inventory.ts'
 import type { Claim } from '../work/objects/ownership.ts'
+import type { Safeguards } from '../work/safeguards.ts'
 import type { StoreOptions } from '../work/store-options.ts'
 import type { TimedCommand } from '../work/timed-command.ts'
 import type { CleanupWork, StageWork, ValidationWork } from '../work/types.ts'
@@ -104,6 +105,8 @@ export interface Plan {
   readonly hash: string
   /** What it says about requests to object storage. */
   readonly store?: StoreOptions
+  /** Its keys `keep_free` and `require_mount`. */
+  readonly safeguards: Safeguards
   /** All iterations, in order. */
   readonly stages: readonly PlanStage[]
   /** The stages as the user wrote them, with their iterations. Result folders store it. */

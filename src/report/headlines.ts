@@ -232,9 +232,10 @@ export function valueText(reading: Omit<Reading, 'op'>, results: readonly StageS
   return isUnknown ? 'unknown' : describeValue(reading)
 }
 
-/** Tells whether a cause is shown as a note below its stage's headline, instead of among the checks and warnings. */
+/** Tells whether a cause is shown below its stage's headline. Unless it is a warning, it then isn't among the checks and warnings. */
 export function isNoteOfStage({ code }: Cause): boolean {
   const row = rowOf(code)
+  if (row?.shown === 'below_row') return true
   return row?.severity === 'note' && (row.shown === 'as_answer' || row.shown === 'with_figures')
 }
 

@@ -15,6 +15,7 @@ export const IO_ERROR_CODES = {
   OTHER_STORAGE: 'a resumed plan or a later cleanup would use another file system than before',
   NOT_RESTORABLE: 'a resumed plan cannot get back the objects with which its interrupted stage began',
   NOT_REACHABLE: 'a target does not exist or does not answer',
+  NOT_MOUNTED: "a target is below a mount point that /etc/fstab lists, and that isn't mounted",
   NOT_WRITABLE: 'a target refuses to be written',
   NOT_DELETABLE: 'a bucket keeps what is written, but the plan promises a cleanup or deletes objects',
   NOT_SHARED: 'an agent has another storage than the others, but the plan says that they share the objects',

@@ -16,6 +16,7 @@ import type { Waiting } from './results/pauses.ts'
 import type { CommonResults } from './results/result-schema.ts'
 import type { DraftOf, EditionOf, ToldSample } from './results/so-far.ts'
 import type { Pause } from './results/spans.ts'
+import type { Safeguards } from './safeguards.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
 import type { Action } from './timed-command.ts'
 
@@ -225,8 +226,7 @@ export interface ValidationWork extends TimeLimits, OnStores {
   readonly bytesNeeded: number
   /** Where these bytes go: objects to prepare, which may exist already, and other data. If omitted, each writable target needs all. */
   readonly space?: Pick<PrepareWork, 'objects' | 'trees' | 'sharing'> & {
-    /** `isTimed`: a slow storage gets fewer of them, so a lack of space is only a warning. */
-    readonly others: readonly { readonly uris: readonly string[]; readonly bytes: number; readonly isTimed?: boolean }[]
+    readonly others: readonly { readonly uris: readonly string[]; readonly bytes: number }[]
   }
   /** The commands that this agent runs in the plan. */
   readonly commands: readonly string[]
@@ -238,6 +238,8 @@ export interface ValidationWork extends TimeLimits, OnStores {
   readonly logs?: readonly string[]
   /** All stages of the plan. */
   readonly works?: readonly StageWork[]
+  /** A command of the plan may still mount what its stages need, so a missing mount is no failure yet. Default: no. */
+  readonly mayMountLater?: boolean
   /** Don't wait for a sign that other agents have the same storage. Default: no. */
   readonly isAlone?: boolean
 }
@@ -549,6 +551,8 @@ export interface Containment {
   readonly planPlaces?: readonly string[]
   /** The folder in which a user has started the run on this machine. It allows nothing, but relative paths of jobs begin there. */
   readonly currentFolder?: string
+  /** What the plan spares within those places. Default: as in a plan that says nothing. */
+  readonly safeguards?: Safeguards
 }
 
 export interface RunOptions {

@@ -263,6 +263,7 @@ distributed:
       const stages = `
 target: ${target}
 concurrency: 2
+keep_free: 0
 distributed:
   stages:
     - { name: listing, order: 1, type: execute, duration: 1s, workload: [{ op: list, path: '', weight: 1 }] }

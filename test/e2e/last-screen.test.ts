@@ -143,7 +143,7 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
     const onSmall = (line: string) =>
       typeLine(folder, `mount -t tmpfs -o size=4m none data && ${line}`, ['unshare', '--mount']).ended
 
-    const { lines } = await onSmall('paceline load data put --size 1m --duration 2s')
+    const { lines } = await onSmall('paceline load data put --size 1m --duration 2s --set keep_free=0')
     expectEnd(lines.join('\n').replace('\n  [', ' [').replace('\n  (E', ' (E').split('\n'), [
       `The file system at ${folder}/data ran out of space during put (ENOSPC). [TOO_MANY_ERRORS]`,
       'Free some space (df -h) or inodes (df -i).',

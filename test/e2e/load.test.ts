@@ -125,18 +125,6 @@ it('says that the time limit has ended a pass, and leaves existing data alone', 
   expect(namesIn(cluster)).toHaveLength(101)
 })
 
-it('warns before the first phase if a later one would write more than is free', async () => {
-  await using cluster = await Cluster.create()
-  const program = cluster.command('load data stat put --size 16m --count 1 --io-rate 100 --duration 7d'.split(' '))
-  await program.says('(stat): started')
-  program.kill('SIGINT')
-
-  const [before] = program.stderr.split('(stat): started')
-  expect(before).toContain('and about 60,480,000 more (923 TiB)')
-  expect(before).toMatch(/^warning: .* of free space, but the plan may need 92\d/m)
-  await program.ended
-})
-
 it('leaves nothing after Ctrl-C, a refusal or --print-plan', async () => {
   await using cluster = await Cluster.create()
   const program = cluster.command('load data get --size 4k --count 20 --io-rate 10 --duration 5m'.split(' '))

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { realpath, rm, writeFile } from 'node:fs/promises'
+import { realpath, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -279,35 +279,6 @@ it('submit writes to ./results by default, and nowhere with --detach', async () 
   expect(document).toMatchObject({ status: 'completed', plan: 2, summary: { status: 'completed' } })
   expect(path.dirname(document.results)).toBe(path.join(await realpath(cluster.folder), 'results'))
   expect(await readSummary(document.results)).toEqual(document.summary)
-})
-
-it('--detach stays for the validation if a fixed rate may fill the storage', async () => {
-  await using cluster = await Cluster.of(['a'])
-  const file = path.join(cluster.folder, 'plan.yaml')
-  const results = path.join(cluster.folder, 'results')
-  const detachFrom = async (target: string) => {
-    const later =
-      "{ name: week, type: execute, duration: 7d, io_rate: { iops: 100 }, workload: [{ op: put, path: 'a/', size: 16MiB }] }"
-    const first =
-      "{ name: calm, type: execute, duration: 1h, io_rate: { iops: 1 }, workload: [{ op: put, path: 'b/', size: 1 }] }"
-    await writeFile(
-      file,
-      `target: file://${target}/\nstages: [{ name: check, type: validation }, ${first}, ${later}]\n`,
-    )
-    const submit = cluster.command(['submit', file, '--run-id', cluster.runId, '--no-mdns', '--detach'])
-    return { ...(await submit.ended), stdout: submit.stdout, stderr: submit.stderr }
-  }
-
-  // Nobody can make a folder in a file.
-  const failed = await detachFrom(path.join(file, 'data'))
-  expect(failed.code, failed.stderr).toBe(1)
-  expect(failed.stdout).toContain('FAILED')
-  await rm(results, { recursive: true })
-
-  const started = await detachFrom(path.join(cluster.folder, 'data'))
-  expect(started).toMatchObject({ code: 0, stdout: 'plan 2 accepted\n' })
-  expect(started.stderr).toMatch(/^warning: .* of free space, but the plan may need 92\d/m)
-  expect(existsSync(results)).toBe(false)
 })
 
 it('a straggler is excluded after the grace period and exits with 5, and the others complete', async () => {

@@ -90,9 +90,8 @@ describe.each([
       writing('write', {}, { io_rate: undefined, duration: '2s', optional: true }),
       reading('read'),
     ]
-    const { figures, stage } = run({ target: `file://${target}/`, stages }, ['--agents', '1'], nodeOptions)
+    const { figures } = run({ target: `file://${target}/`, keep_free: 0, stages }, ['--agents', '1'], nodeOptions)
 
-    expect(stage('validation')?.causes.map(({ code }) => code)).toContain('SPACE_MAY_RUN_OUT')
     expect(figures('write')?.errors).toBeGreaterThan(0)
     expect(figures('read')).toMatchObject({ bytes: bytesIn(...filesIn(target)), errors: 0 })
   })

@@ -57,11 +57,11 @@ stages: [{ type: validation }, { type: execute, duration: 2s, io_rate: { iops: $
     }
 
     const before = await run(50)
-    expect(before.printed).toContain('lower their rate')
-    expect(before.load.failures.some(({ isFull }) => isFull)).toBe(true)
+    expect(before.printed).toContain('lower the duration or the rate')
+    expect(before.load.failures).toEqual([])
 
     const after = await run(1)
-    expect(after.printed).not.toContain('lower their rate')
+    expect(after.printed).not.toContain('ended early')
     expect(after.load.failures).toEqual([])
   },
 )

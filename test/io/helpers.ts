@@ -27,6 +27,13 @@ export function allowing(...folders: readonly string[]): Containment {
   )
 }
 
+/** As `onFiles`, on a file system of this size that the engine may fill. Needs root. */
+export function onDiskToFill(scheme: string, bytes: number): ReturnType<typeof onFiles> {
+  const folder = mountSmall(bytes)
+  const engine = startEngine({ ...allowing(folder), safeguards: { keepFree: { bytes: 0 } } })
+  return { folder, base: `${scheme}://${folder}/data/`, engine }
+}
+
 /** A separate folder as a base, which may not exist yet, and an engine that may use it. */
 export function onFiles(
   scheme = 'file',

@@ -7,11 +7,8 @@ import type { LoadLine } from '../../src/cli/commands/load/line.ts'
 import { announcementOf } from '../../src/cli/commands/load/sentences.ts'
 import { chooseTargets, siteOf } from '../../src/cli/commands/load/site.ts'
 import { stagesOfLine } from '../../src/cli/commands/load/translate.ts'
-import { describePlan, localPeerNames, type Plan, parsePlan } from '../../src/plan/mod.ts'
-import { sum } from '../../src/shared/numbers.ts'
-import { planOf } from './translate.ts'
+import { describePlan, parsePlan } from '../../src/plan/mod.ts'
 
-const MIB = 2 ** 20
 const TIMED = '--size 1m --io-rate 10 --duration 1000s'
 
 async function announced(words: string): Promise<string> {
@@ -20,14 +17,6 @@ async function announced(words: string): Promise<string> {
   const site = siteOf(line, targets, agents)
   const stages = stagesOfLine(line, site)
   return announcementOf(line, targets, site, stages, await checkedPlan(line, site, stages))
-}
-
-/** The MiB that the first agent's validation compares with its free space, besides the prepared objects. */
-function timedMibOf(plan: Plan, agents: number): number {
-  const names = localPeerNames(plan, agents)
-  const work = plan.stages[0]?.workFor(names[0] ?? '', names)
-  const others = work?.type === 'validation' ? (work.space?.others ?? []) : []
-  return Math.round(sum(others, ({ bytes, isTimed }) => (isTimed ? bytes : Number.NaN)) / MIB)
 }
 
 describe('a line says before its start', () => {
@@ -49,19 +38,6 @@ describe('a line says before its start', () => {
   })
 })
 
-it.each([
-  [`put ${TIMED}`, 1, 10_000],
-  [`put ${TIMED} --repeat 2`, 1, 20_000],
-  [`put ${TIMED} --agents 3`, 3, 30_000],
-  [`put ${TIMED} --agents 3 --not-shared`, 3, 10_000],
-  [`put:60,delete:40 ${TIMED}`, 1, 2000],
-  [`put:50,delete:50 ${TIMED}`, 1, 0],
-  [`write ${TIMED}`, 1, 0],
-  ['put --duration 1h', 1, 0],
-])('the space that %s needs on %i agents is %i MiB', async (words, agents, mib) => {
-  expect(timedMibOf(await planOf(`/mnt/x ${words}`), agents)).toBe(mib)
-})
-
 it('puts into a prepared tree need no more space, and a plan says so', () => {
   const plan = parsePlan(
     `
@@ -73,6 +49,5 @@ stages:
 `,
     'plan.yaml',
   )
-  expect(timedMibOf(plan, 1)).toBe(0)
   expect(describePlan(plan).effects).toContain('At its rate, the workload writes about 2.00 GiB in place.')
 })

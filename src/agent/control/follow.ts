@@ -27,8 +27,6 @@ export interface FollowOptions {
   readonly neverGivesUp?: boolean
   /** Whether to return as soon as the plan is accepted. */
   readonly detach: boolean
-  /** With `detach`: returns only when the first stage is over. If that stage fails, the plan is followed to its end. */
-  readonly staysForFirstStage?: boolean
   /** Gets each decision once, in order, and other documents as they arrive. Must not throw. */
   readonly onDocument: (document: NodeDocument, from: PeerInfo) => void
   /** Called when the decisions after `sequence` must be discarded, because one peer made them alone. Those of the group follow. */
@@ -487,7 +485,7 @@ class PlanFollower {
         if (document.outcome.status !== 'accepted') return { kind: 'rejected', outcome: document.outcome }
         if (!this.#accepted) this.#passOn(document, peer)
         this.#accepted = true
-        return this.#options.detach && this.#options.staysForFirstStage !== true ? { kind: 'accepted' } : 'more'
+        return this.#options.detach ? { kind: 'accepted' } : 'more'
       case 'decision':
         if (document.decision.sequence <= this.#after) return 'more'
         if (document.unilateral && peer.peerId !== this.#only?.peer) return { kind: 'alone' }
@@ -496,7 +494,7 @@ class PlanFollower {
         this.#keepMember()
         this.#noteEnd(document)
         this.#passOn(document, peer)
-        return this.#options.detach && document.decision.kind === 'release' ? { kind: 'accepted' } : 'more'
+        return 'more'
       case 'members':
         if (document.sequence !== this.#after + 1) return 'more'
         // A peer that was excluded may be back.

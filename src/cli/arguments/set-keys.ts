@@ -11,8 +11,12 @@ export const REQUEST_KEYS = words(
   'encryption kms_key_id headers tags storage_class checksum sign_payload addressing credentials create_bucket',
 )
 
+/** Every command that measures takes these too. */
+const SAFEGUARD_KEYS = words('keep_free require_mount')
+
 export const PLAN_KEYS = [
   ...REQUEST_KEYS,
+  ...SAFEGUARD_KEYS,
   ...words(`
     name source target offset size duration concurrency threads warmup_period prepare workload io_rate stages shift cache steps
     stop_when repeat expect until_steady pace epochs max_duration expected_tasks requirement barrier optional timeout_secs before during
@@ -45,10 +49,11 @@ const readsPlan = ({ operand }: CommandSpec): boolean => operand?.key === 'plan'
 /** Returns the top-level keys that the command's `--set` takes, such as `barrier` for `--set barrier.type=majority`. */
 export function setKeysOf(spec: CommandSpec): readonly string[] {
   if (spec.name === 'load') return [...new Set([...PLAN_KEYS, ...ENTRY_KEYS, 'reserve'])]
+  const common = [...REQUEST_KEYS, ...SAFEGUARD_KEYS, 'check_puts']
   // Their last screen may name these keys.
-  if (spec.name === 'profile') return [...REQUEST_KEYS, 'check_puts', 'huge_pages', 'barrier']
-  if (spec.name === 'diagnose') return [...REQUEST_KEYS, 'check_puts', 'huge_pages']
-  return readsPlan(spec) ? PLAN_KEYS : [...REQUEST_KEYS, 'check_puts']
+  if (spec.name === 'profile') return [...common, 'huge_pages', 'barrier']
+  if (spec.name === 'diagnose') return [...common, 'huge_pages']
+  return readsPlan(spec) ? PLAN_KEYS : common
 }
 
 /** Returns why the command refuses this `--set` KEY=VALUE whatever its plan is; null if it doesn't. */
@@ -61,7 +66,7 @@ export function faultOfSetting(spec: CommandSpec, word: string): string | null {
   const [first = '', ...rest] = key.split('.')
   if (readsPlan(spec) || spec.name === 'load' || setKeysOf(spec).includes(first)) return null
 
-  const near = PLAN_KEYS.includes(first) ? undefined : nearestWord(first, REQUEST_KEYS)
+  const near = PLAN_KEYS.includes(first) ? undefined : nearestWord(first, setKeysOf(spec))
   const advice =
     flagInsteadOf(spec, rest.at(-1) ?? first) ??
     (near === undefined ? 'for other changes, give its plan to "paceline run"' : `did you mean ${near}?`)

@@ -3,6 +3,7 @@
 import { realpath } from 'node:fs/promises'
 import path from 'node:path'
 import { checkUnclaimed, checkWritable, lacksBucket, lookAtDevice, resolveContainment } from '../../io/mod.ts'
+import { safeguardsIn } from '../../plan/language/safeguards.ts'
 import { inputError, type PacelineError } from '../../shared/errors.ts'
 import { IoError } from '../../shared/io-errors.ts'
 import { sizeText } from '../../shared/quantities.ts'
@@ -43,7 +44,8 @@ export async function endpointsOf(
     throw badTarget(verb, targets.join(' and '), `name ${count} folders, or ${count} endpoints of one bucket`)
   }
   const disks: Disk[] = []
-  if (isHere) for (const one of folders) disks.push(await writableDisk(verb, one, 'Name the folder that it is in'))
+  if (isHere)
+    for (const one of folders) disks.push(await writableDisk(verb, one, 'Name the folder that it is in', given.set))
   return { command: ownRun(verb, given, folders), parents, disks }
 }
 
@@ -170,12 +172,18 @@ export function folderOf(verb: string, target: string, isHere: boolean): string 
 
 /**
  * Probes a folder of this machine with a small file, and returns what its file system offers. Throws BAD_TARGET if no file can be created
- * there. `ofFile`: the advice to give if the path is a file.
+ * there, or if its mount is missing. `ofFile`: the advice to give if the path is a file. `settings`: the words of `--set`.
  */
-export async function writableDisk(verb: string, folder: string, ofFile: string): Promise<Disk> {
-  const looking = lookAtDisk(folder).catch(({ code = '' }: NodeJS.ErrnoException) => {
+export async function writableDisk(
+  verb: string,
+  folder: string,
+  ofFile: string,
+  settings: readonly string[],
+): Promise<Disk> {
+  const looking = lookAtDisk(folder, safeguardsIn(settings)).catch(({ code = '', message }: NodeJS.ErrnoException) => {
     const whys: Record<string, string> = {
       ENOENT: 'this folder does not exist. Create it, or mount its file system',
+      NOT_MOUNTED: message,
       ENOTDIR: `it isn't a folder. ${ofFile}`,
     }
     const why = whys[code] ?? `no file can be created there (${code}). Choose a folder that you can write to`

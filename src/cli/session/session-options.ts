@@ -26,7 +26,7 @@ export interface SessionOptions {
   /** The submission of a plan that was submitted before, and is only followed; null: submit this one. */
   readonly attachedTo: string | null
   readonly detach: boolean
-  /** Parent of the result folder. With `detach`, only a plan that ends before the command returns gets one. */
+  /** Parent of the result folder. Unused with `detach`. */
   readonly out: string
   /** Show no progress: the caller prints one document at the end. */
   readonly quiet: boolean

@@ -62,7 +62,6 @@ import { hasWorked } from './resume/resumed-run.ts'
 import { takeOverServerRows } from './server-reading.ts'
 import { QUIT_BY_HAND, type SessionEnd } from './session-end.ts'
 import type { SessionOptions, Watcher } from './session-options.ts'
-import { checksSpaceOfRate, spaceWarningOf } from './space-warning.ts'
 import { describeAwaitedStop, stillAtWork, TELL_AWAITED_MS } from './unconfirmed.ts'
 import { describeUnwritten, type Unwritten, unwrittenOf } from './unwritten.ts'
 
@@ -105,8 +104,6 @@ class Session {
   readonly #peers = new FollowedPeers()
   readonly #commands: TimedCommands
   #decisions: Decided[] = []
-  /** The decisions that have come while `detach` waits for the validation. */
-  readonly #unrecorded: Decided[] = []
   readonly #resumeCheck: ResumeCheck
   readonly #submission: string
   /** No stage will start any more. */
@@ -164,7 +161,6 @@ class Session {
       ...(isPatient ? { patienceMs: longestRunMs(plan) } : {}),
       neverGivesUp: onHeard !== undefined,
       detach,
-      staysForFirstStage: detach && checksSpaceOfRate(plan, agents),
       abortPlan: abort.signal,
       watchCommands: (tell) => this.#commands.watch(tell),
       isUnwanted: () => hasEnded,
@@ -264,7 +260,7 @@ class Session {
         }
         return
       case 'decision':
-        return this.#options.detach ? this.#takeBeforeDetaching(document, now) : this.#takeDecision(document, now)
+        return this.#takeDecision(document, now)
       case 'members':
         return this.#show(withMembers(this.#view, document))
       case 'other_release':
@@ -312,13 +308,6 @@ class Session {
     this.#show(withProgress(this.#view, peer, sequence, progress))
   }
 
-  /** Passes on the validation's warning, and writes no results, unless the plan is aborted before the command returns. */
-  #takeBeforeDetaching(decided: Decided, now: number): void {
-    this.#unrecorded.push(decided)
-    if (decided.decision.kind !== 'abort') this.#tell(spaceWarningOf(this.#options.plan, decided.decision))
-    else for (const one of this.#unrecorded) this.#takeDecision(one, now)
-  }
-
   #takeDecision(decided: Decided, now: number): void {
     const { decision, unilateral } = decided
     const toRecord = this.#resumeCheck.take(decided)
@@ -338,7 +327,6 @@ class Session {
     // The process that submitted the plan may have run some of them already.
     if (this.#options.attachedTo === null) this.#commands.decided(decision)
     if (!this.#options.quiet) this.#printRow()
-    this.#tell(spaceWarningOf(this.#options.plan, decision))
     this.#show(withDecision(this.#view, decision, unilateral, now))
     for (const one of toRecord) this.#write(one)
   }

@@ -130,6 +130,7 @@ const NOT_MEASURED = {
   stage: open('this stage did not measure it'),
   range: open('latencies are only told apart up to one hour. Limit the mean instead'),
   lease: open("{iteration} waited for a lease, which isn't the storage's doing. Check the network between the agents"),
+  space: open('{iteration} ended early, to keep space free. Free some, or write less'),
   rate: open(
     '{iteration} missed its io_rate, so the load was lighter than planned. Raise concurrency, or lower io_rate',
   ),
@@ -204,7 +205,7 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_NOT_MEASURED: {
     ...expected.unchecked,
-    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `lease`: the figures are distorted, because a [cut-off agent](cut-off-agents.md#leases) paused its I/O",
+    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `space`: the load [ended early](space.md#timed-writes), because the disk was nearly full\n  - `lease`: the figures are distorted, because a [cut-off agent](cut-off-agents.md#leases) paused its I/O",
     text: (values: LimitValues & { why?: keyof typeof NOT_MEASURED }) =>
       (NOT_MEASURED[values.why ?? 'stage'] ?? NOT_MEASURED.stage).text(values),
   },

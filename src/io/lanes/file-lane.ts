@@ -10,7 +10,7 @@ import type { RequestQueue } from '../system/queue.ts'
 import { HALT, MARK, MARK_TIME, REQUEST, RESULT } from '../system/queue-layout.ts'
 import { hasOtherContents } from './compare-contents.ts'
 import { HEAD } from './counters/board.ts'
-import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
+import { isFinishing, isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { lacksLease, leaseEnd } from './lane-lease.ts'
 import { clearProgress, showFileProgress } from './lane-progress.ts'
 import { LoadReader, type RunningLoad } from './load/running-load.ts'
@@ -77,21 +77,19 @@ export class FileLane {
     const script = this.#script
     script.begin()
     if (this.#reader === null) this.#write()
-    this.#queue.begin(this.lane.timing.startAt, script, leaseEnd(this.lane))
+    const until = leaseEnd(this.lane)
+    if (isFinishing(this.lane)) this.#queue.stop()
+    this.#queue.begin(this.lane.timing.startAt, script, until)
   }
 
   /** Records what has ended and writes more. False once the lane is done. */
   serve(): boolean {
-    this.#queue.renew(leaseEnd(this.lane))
+    this.#renew()
     if (!this.#hasBegun) this.#noteBegin()
     if (this.#reader !== null) this.#readLoad(this.#reader)
     this.#recordAll()
     this.#noteActivity()
-    if (isStopped(this.lane)) {
-      // The lease may have ended with the stop.
-      this.#queue.renew(leaseEnd(this.lane))
-      this.#queue.stop()
-    }
+    if (isStopped(this.lane)) this.#stop()
     if (this.#reader !== null) return true
     if (!this.#isOver) this.#write()
     if (!this.#isOver || this.#read !== this.#written || this.#again !== null || this.#writeLast()) return true
@@ -101,6 +99,21 @@ export class FileLane {
     clearProgress(this.lane)
     this.#script.finish(Math.max(this.#lastEnd, this.#queue.time(MARK_TIME.BEGUN)))
     return false
+  }
+
+  /** Copies the lease to the lane's thread, and the end of a load that finishes early. */
+  #renew(): void {
+    const until = leaseEnd(this.lane)
+    // The lease for free space ends with the load, so the thread must learn of the end first.
+    if (isFinishing(this.lane) && !this.#isAfterEnd) this.#queue.times[MARK_TIME.DEADLINE] = 0
+    this.#queue.renew(until)
+  }
+
+  #stop(): void {
+    // The lease may have ended with the stop.
+    this.#renew()
+    // A stop wakes a thread that waits for its next operation, but would cancel a large one in flight.
+    if (!isFinishing(this.lane) || this.#queue.time(MARK_TIME.BUSY) === 0) this.#queue.stop()
   }
 
   /** Copies the idle and busy times of the lane's thread to its board. Only results need them, so this isn't done at each poll. */

@@ -181,6 +181,8 @@ export interface Job {
   readonly control: SharedArrayBuffer
   /** See `Lease.end`. Default: the lanes need none. */
   readonly lease?: Float64Array
+  /** See `SPACE_LEASE`. Default: the lanes take no space, or nobody knows how much is free. */
+  readonly spaceLease?: Float64Array | undefined
   /**
    * Float64. [0]: start time by the engine's clock, ms. [1 + lane]: the engine's clock minus the thread's clock, ms.
    * [1 + lanes]: see stop-time.ts.

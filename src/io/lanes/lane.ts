@@ -10,7 +10,7 @@ import type { Failure, OpName } from '../../work/types.ts'
 import type { ContentPools } from '../contents/content.ts'
 import type { Operation, Purpose } from '../stores/operation.ts'
 import type { Store } from '../stores/types.ts'
-import { type Board, CONTROL, HEAD, type Recorder } from './counters/board.ts'
+import { type Board, CONTROL, FINISH, HEAD, type Recorder } from './counters/board.ts'
 import type { EndpointCounts, FirstBytes } from './counters/details.ts'
 import type { ErrorCounter } from './counters/error-counts.ts'
 import type { OpRows } from './counters/op-rows.ts'
@@ -122,6 +122,11 @@ export function beat({ control }: Pick<LaneContext, 'control'>): void {
 
 export function isStopped(lane: LaneContext): boolean {
   return Atomics.load(lane.control, CONTROL.STOP) !== 0
+}
+
+/** Tells whether the stage was stopped in a way that lets the operations in flight end. */
+export function isFinishing(lane: LaneContext): boolean {
+  return Atomics.load(lane.control, CONTROL.STOP) === FINISH
 }
 
 /**

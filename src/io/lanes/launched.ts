@@ -1,7 +1,7 @@
 /** Controls lanes that have received their job: start, stop, or cancel. */
 
 import { now } from '../system/clock.ts'
-import { type Board, CONTROL, openBoard } from './counters/board.ts'
+import { type Board, CONTROL, FINISH, openBoard } from './counters/board.ts'
 import type { ErrorCount, Job, LaneAssignment, PutNotes, ThreadFacts } from './jobs.ts'
 import type { OpLog } from './op-log.ts'
 import type { LaneThread } from './pool.ts'
@@ -76,6 +76,13 @@ export class Launched {
     Atomics.store(this.control, CONTROL.STOP, 1)
     Atomics.notify(this.control, CONTROL.STOP)
     for (const thread of this.threads) thread.stop(this.job.id)
+  }
+
+  /** Ends the load as if its time were up: the lanes finish their operations, and begin no more. */
+  finish(): void {
+    noteStop(this.job, now())
+    Atomics.compareExchange(this.control, CONTROL.STOP, 0, FINISH)
+    Atomics.notify(this.control, CONTROL.STOP)
   }
 
   /** Ends the lanes before they have done anything, and waits for their threads. Does nothing after the start. */

@@ -12,6 +12,8 @@ import { SILENCE_MS, Stillness } from '../../work/progress.ts'
 import { sleep } from './clock.ts'
 
 const LOOK_MS = 200
+/** A look that can be left out waits this long for an answer, ms. */
+const SOON_MS = 2000
 /** How often a mount must answer while something works on it, ms. */
 const ASK_MS = 500
 
@@ -44,6 +46,15 @@ export async function untilAnswering(
       answered.abort()
     }
   }
+}
+
+/** Runs `look`, which blocks on these folders, if their file systems answer soon. Otherwise it returns undefined. */
+export async function ifAnswering<T>(uris: readonly string[], look: () => T): Promise<T | undefined> {
+  const isAnswering = await untilAnswering(uris, SOON_MS).then(
+    () => true,
+    () => false,
+  )
+  return isAnswering ? look() : undefined
 }
 
 export interface Watched {

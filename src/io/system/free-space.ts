@@ -1,62 +1,101 @@
-/** Checks that file systems have room for what a plan will write. */
+/** Checks that file systems have room for what a plan will write, beside the reserve that it must leave. */
 
-import { closeSync, existsSync, openSync, statfsSync, statSync } from 'node:fs'
+import { closeSync, existsSync, openSync, type StatsFs, statfsSync, statSync } from 'node:fs'
 import path from 'node:path'
+import { formatCount } from '../../shared/format.ts'
 import { IoError, messageOf, orElse } from '../../shared/io-errors.ts'
+import { sum } from '../../shared/numbers.ts'
 import { binaryBytesText } from '../../work/objects/sizes.ts'
 import { type AgentCause, causeOf } from '../../work/results/causes.ts'
+import {
+  lackOf,
+  type Resource,
+  type Room,
+  roomOf,
+  type Safeguards,
+  type Space,
+  spaceOf,
+  usableIn,
+} from '../../work/safeguards.ts'
 import { native } from './native.ts'
 
 export interface SpaceNeed {
   /** An absolute path, which may not exist yet. */
   readonly folder: string
   readonly bytes: number
-  /** How many of these bytes are there already. It is only called if the space would otherwise be short. */
-  existing?(): number
-  /** The speed of the storage decides how many of them are written. A lack of space is then only a warning. */
-  readonly isTimed?: boolean
+  /** Default: 0. */
+  readonly inodes?: number
+  /** The share of both that is there already, 0..1. It is only called if the space would otherwise be short. */
+  existingShare?(): number
 }
 
+export const SMALLER_OBJECTS = 'free some space, or use fewer or smaller objects'
+
 /**
- * Checks that each file system has room for the sum of its needs. Throws IoError NO_SPACE with `advice` if one hasn't. Returns warnings
- * about what is uncertain.
+ * Checks that each file system has room for the sum of its needs, and keeps its reserve. Throws IoError NO_SPACE with `advice` if one
+ * hasn't. Returns a note for each whose free space is unknown.
  */
-export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string): AgentCause[] {
-  const placed = needs.filter(({ bytes }) => bytes > 0).map((need) => ({ need, folder: nearestExisting(need.folder) }))
-  const warnings: AgentCause[] = []
+export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string, safeguards?: Safeguards): AgentCause[] {
+  const placed = needs
+    .filter(({ bytes, inodes = 0 }) => bytes > 0 || inodes > 0)
+    .map((need) => ({ need, folder: nearestExisting(need.folder) }))
+  const notes: AgentCause[] = []
   for (const together of Map.groupBy(placed, ({ folder }) => statSync(folder).dev).values()) {
     const [first] = together
     if (first === undefined) continue
     const uri = first.need.folder
-    let free: number
+    let room: Room
     try {
-      free = freeBytes(first.folder)
+      const counts = statfsSync(first.folder)
+      if (counts.blocks === 0) throw new Error('the file system reports no size')
+      room = roomOf(counts, unitOf(counts, first.folder), safeguards)
     } catch (error) {
-      warnings.push(causeOf('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
+      notes.push(causeOf('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
       continue
     }
-    if (together.reduce((sum, { need }) => sum + need.bytes, 0) <= free) continue
 
-    const lacking = together.map(({ need }) => ({ ...need, bytes: need.bytes - (need.existing?.() ?? 0) }))
-    const atMost = lacking.reduce((sum, { bytes }) => sum + bytes, 0)
-    const missing = lacking.reduce((sum, { bytes, isTimed }) => sum + (isTimed ? 0 : bytes), 0)
-    if (atMost > free)
-      warnings.push(causeOf('SPACE_MAY_RUN_OUT', { uri, free: binaryBytesText(free), needed: binaryBytesText(atMost) }))
-    if (missing <= free) continue
-    throw new IoError(
-      'NO_SPACE',
-      `${uri} has ${binaryBytesText(free)} free, but the plan needs up to ${binaryBytesText(missing)}: ${advice}`,
-    )
+    const own = together.map(({ need }) => need)
+    if (lackOf(totalOf(own), usableIn(room)) !== undefined) checkRoom(uri, room, totalOf(own.map(missingOf)), advice)
   }
-  return warnings
+  return notes
 }
 
-function freeBytes(folder: string): number {
-  const stats: { blocks: number; bavail: number; bsize: number; frsize?: number } = statfsSync(folder)
-  // Mounts of object stores, and a tmpfs without a limit.
-  if (stats.blocks === 0) throw new Error('the file system reports no size')
-  // Blocks are counted in `frsize`. `bsize` is the preferred size of a transfer, which can be 256 times as large.
-  return stats.bavail * (stats.frsize || blockUnit(folder) || stats.bsize)
+/** Returns the part of a need that isn't on the storage yet. It looks at files, and blocks the thread. */
+export function missingOf({
+  folder,
+  bytes,
+  inodes = 0,
+  existingShare,
+}: SpaceNeed): Required<Omit<SpaceNeed, 'existingShare'>> {
+  const share = 1 - (existingShare?.() ?? 0)
+  return { folder, bytes: share * bytes, inodes: share * inodes }
+}
+
+function totalOf(needs: readonly SpaceNeed[]): Space {
+  return spaceOf((resource) => sum(needs, (need) => need[resource] ?? 0))
+}
+
+/** Throws IoError NO_SPACE with `advice` if the file system of `folder` can't take `needed` and keep its reserve. Pure. */
+export function checkRoom(folder: string, room: Room, needed: Space, advice: string): void {
+  const resource = lackOf(needed, usableIn(room))
+  if (resource === undefined) return
+
+  const [free, kept, wanted] = [room.free, room.kept, needed].map((space) => amountText(space, resource))
+  const isReserved = needed[resource] <= room.free[resource]
+  const lower = resource === 'bytes' ? 'lower keep_free' : 'set keep_free to 0'
+  const end = isReserved ? `, and ${kept} must stay free: ${advice}, or ${lower}` : `: ${advice}`
+  throw new IoError('NO_SPACE', `${folder} has ${free} free, but the plan needs up to ${wanted}${end}`)
+}
+
+/** Returns one resource of a space as a text, such as "10 MiB" or "2,560 inodes". */
+export function amountText(space: Space, resource: Resource): string {
+  const amount = Math.ceil(space[resource])
+  return resource === 'bytes' ? binaryBytesText(amount) : `${formatCount(amount)} inodes`
+}
+
+/** Returns the bytes of the blocks that statfs counts. `bsize` is the preferred size of a transfer, which can be 256 times as large. */
+export function unitOf(counts: StatsFs & { frsize?: number }, folder: string): number {
+  return counts.frsize || blockUnit(folder) || counts.bsize
 }
 
 /** For runtimes that don't report `frsize`. 0 without the C module. */

@@ -8,6 +8,7 @@ import { barrierLimits } from '../../barrier/mod.ts'
 import { plainName } from '../../shared/names.ts'
 import { acceleratorsMax, agentsMax, environment, execute, hybrid, stageTypes, threads } from '../kinds/mod.ts'
 import { storeKeys } from '../language/object-storage.ts'
+import { safeguardKeys } from '../language/safeguards.ts'
 import { ioRate, lanesMax, multiEndpoint, prepareSection, workload } from '../language/schema-storage.ts'
 import {
   amount,
@@ -207,6 +208,7 @@ export const planSchema = z.strictObject({
     .describe(
       'Check that the storage still has what the run has put; see objects.md. Set false for a server that discards data on purpose.',
     ),
+  ...safeguardKeys,
   huge_pages: flag()
     .prefault(true)
     .describe('Use huge pages for the buffers of direct I/O. Set false to use normal pages, as fio does.'),

@@ -259,8 +259,6 @@ export interface Needs {
   readonly folders?: readonly string[]
   /** Bytes that it stores on this agent's storage, spread over these folders. */
   readonly stores?: { readonly uris: readonly string[]; readonly bytes: number }
-  /** More such bytes, which it only stores if the storage keeps up with its fixed rates. A lack of space is then a warning. */
-  readonly mayStore?: readonly NonNullable<Needs['stores']>[]
   readonly commands?: readonly string[]
   readonly jobs?: readonly FioWork[]
   readonly logs?: readonly string[]

@@ -104,6 +104,16 @@ export function size(min = 0) {
   return quantity('size', 'a size such as 4KiB', parseSize, bounded(min, sizeBytesMax, sizeText))
 }
 
+/** Returns the schema of a size such as 4KiB, or of a percentage of some whole such as 5%. */
+export function sizeOrShare() {
+  const read = (text: string): { bytes: number } | { share: number } | undefined => {
+    const [share, bytes] = [parsePercentage(text), parseSize(text)]
+    if (share !== undefined) return share <= 1 ? { share } : undefined
+    return bytes !== undefined && bytes <= sizeBytesMax ? { bytes } : undefined
+  }
+  return quantity('size', 'a size such as 1GiB, or a percentage up to 100%', read)
+}
+
 /**
  * Returns the schema of a throughput such as 500MiB/s, which it parses to bytes per second. The unit is required, because results are in
  * MiB/s and a plain size is in bytes.

@@ -130,10 +130,14 @@ function judgeLimit(expectation: MetricExpectation, chosen: readonly Chosen[], g
 
 /** A pause of 2 s under a tenth of the planned load says nothing about the whole load. Neither does the audit that follows it. */
 function lighterLoad(iterations: readonly Iteration[]): LimitCause | undefined {
-  const lighter = iterations.find(({ result }) =>
-    result.causes.some(({ code, values }) => rowOf(code)?.voidsLimits && values.fault === undefined),
-  )
-  return lighter && { code: 'LIMIT_NOT_MEASURED', values: { why: 'rate', iteration: lighter.name } }
+  for (const { name, result } of iterations) {
+    for (const { code, values } of result.causes) {
+      const why = rowOf(code)?.voidsLimits
+      if (why !== undefined && values.fault === undefined)
+        return { code: 'LIMIT_NOT_MEASURED', values: { why, iteration: name } }
+    }
+  }
+  return undefined
 }
 
 /** Tells whether a point (the figures of one step) has the limit's metric or operation, even if all those operations failed. */

@@ -158,7 +158,7 @@ function excuseOfSlowness({ code, values }: Cause, stage: StageSummary, given: C
   if (given.isOverloaded) return 'overload'
 
   // missed-rates.ts has looked at the samples.
-  if (rowOf(code)?.voidsLimits) return values.fault === undefined ? undefined : 'fault'
+  if (rowOf(code)?.voidsLimits === 'rate') return values.fault === undefined ? undefined : 'fault'
 
   const { disturbances = [], windows = [] } = stage
   const hasRecovered = windows.length > 0 && windows.every(({ untilMs }) => untilMs !== null)

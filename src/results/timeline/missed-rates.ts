@@ -34,7 +34,7 @@ export function withFaultsOfRates(
   }
 
   return causes.map((cause) => {
-    if (!rowOf(cause.code)?.voidsLimits) return cause
+    if (rowOf(cause.code)?.voidsLimits !== 'rate') return cause
 
     const own = agents.filter(({ agent }) => cause.agents.includes(agent))
     const isOfFault = own.length > 0 && own.every((agent) => hadRate(agent, Number(cause.values.planned)))

@@ -22,8 +22,11 @@ interface Meaning {
   readonly effect?: 'degraded' | 'failed'
   /** The kind of disturbance that it is about. Only such a cause can be the result of a fault that the user asked for. */
   readonly tells?: 'pause' | 'errors' | 'slow' | 'absence'
-  /** For a missed rate: all limits of the stage are unchecked, unless the rate was only missed in a fault. */
-  readonly voidsLimits?: true
+  /**
+   * The load was lighter than planned, so all limits of the stage are unchecked. `rate`: it has missed its rate, and not only in a fault.
+   * `space`: it has ended early.
+   */
+  readonly voidsLimits?: 'rate' | 'space'
 }
 
 interface Wording {
@@ -51,12 +54,13 @@ interface Display {
   readonly severity?: 'error' | 'warning' | 'limit' | 'note'
   /**
    * - `as_answer`: the user asked for it, so a warning stands among the checks, and a note below its stage.
+   * - `below_row`: a warning that changes what the figures of its row stand for, so it also stands below that row.
    * - `for_run`: it isn't about the speed of its own stage, so it is shown even if that stage only sets up.
    * - `in_comparisons`: a figure means something else than usual, so a comparison with other runs says it.
    * - `with_figures`: the figures of its iteration hide something, so a note stands below every row and comparison that has them.
    * - `in_events`: the list of events tells it, so it only gets a line as a reason for the verdict.
    */
-  readonly shown?: 'as_answer' | 'for_run' | 'in_comparisons' | 'with_figures' | 'in_events'
+  readonly shown?: 'as_answer' | 'below_row' | 'for_run' | 'in_comparisons' | 'with_figures' | 'in_events'
   /**
    * How the causes of several agents or iterations share a line. Default: a number that differs becomes a range, "2 to 9 s".
    * - `never`: each has its own line.

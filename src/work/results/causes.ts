@@ -302,10 +302,24 @@ export const IO_CAUSES = {
     when: 'A replay skipped some rows of its log: {rows}',
     text: 'Not repeated: {rows}',
   },
+  SPACE_ENDS_LOAD: {
+    ...missing,
+    shown: 'below_row',
+    voidsLimits: 'space',
+    merge: {
+      same: ['folder', 'kept'],
+      total: (all) => ({ ...all[0], seconds: Math.max(...numbersOf(all, 'seconds')) }),
+    },
+    when: 'A timed write [ended early](space.md#timed-writes), after {seconds} of {duration} s, to leave {kept} free in {folder}',
+    text: 'The load ended early, after {seconds} of {duration} s, to leave {kept} of free space in {folder}',
+    brief: 'ended early, to keep space free',
+    advice: 'Free some space, lower the duration or the rate, or lower keep_free',
+  },
+  // Only in results up to format 11.
   SPACE_MAY_RUN_OUT: {
     severity: 'warning',
     shown: 'for_run',
-    when: '{uri} has {free} free, but the plan may write up to {needed}',
+    when: 'An older Paceline version found that {uri} had {free} free, while the plan might write up to {needed}',
     text: '{uri} has {free} of free space, but the plan may need {needed} by the end of its timed writes',
     advice: 'If the storage can write that much in their time, shorten them, lower their rate, or use smaller files',
   },

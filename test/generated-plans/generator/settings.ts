@@ -46,6 +46,8 @@ export function drawSettings(random: Prng, seed: number): Case {
   }
   if (isBucket(site) && seed % 7 === 0) plan.sign_payload = true
   if (!isBucket(site) && seed % 7 === 0) plan.huge_pages = false
+  if (seed % 5 === 0) plan.keep_free = seed % 10 === 0 ? 0 : '1MiB'
+  if (seed % 11 === 0) plan.require_mount = false
   if (random.chance(0.5)) plan.verify = true
   if (random.chance(0.12)) plan.dynamic_put_pool = true
   if (random.chance(0.06)) plan.warmup_period = 0.05

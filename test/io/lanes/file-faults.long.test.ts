@@ -17,6 +17,7 @@ import {
   MANY_LANES,
   mountSmall,
   objectSet,
+  onDiskToFill,
   onFiles,
   op,
   operations,
@@ -123,7 +124,7 @@ describe.each(SCHEMES)('%s:// with %i lanes', (scheme, concurrency) => {
   it.skipIf(!isRoot)(
     'a full file system fails a prepare, with what was made; a workload counts it (needs root)',
     async () => {
-      const { folder, base, engine } = onFiles(scheme, mountSmall(4 << 20))
+      const { folder, base, engine } = onDiskToFill(scheme, 4 << 20)
       const size = { kind: 'fixed', bytes: 65_536 } as const
       const set = objectSet(base, { count: 100, size })
       const checked = await runStage(engine, validation(base, true, 100 * size.bytes))

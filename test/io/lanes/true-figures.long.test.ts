@@ -10,8 +10,8 @@ import {
   isRoot,
   MANY_LANES,
   mountDisk,
-  mountSmall,
   objectSet,
+  onDiskToFill,
   onFiles,
   op,
   operations,
@@ -31,7 +31,7 @@ describe.each(LANES)('lanes on %s', (_name, concurrency) => {
     'leave no object behind when a put fails, so the next stage reads only whole ones (needs root)',
     async () => {
       const size = { kind: 'fixed', bytes: MIB / 4 } as const
-      const { folder, base, engine } = onFiles('file', mountSmall(4 * MIB))
+      const { folder, base, engine } = onDiskToFill('file', 4 * MIB)
       const puts = await runStage(engine, operations([op('put', base, { size })], 60, { concurrency }))
       const { count, errors } = countOf(puts, 'put')
       const left = readdirSync(`${folder}/data`)

@@ -14,6 +14,7 @@ import { bytesIn } from '../../arguments/block-sizes.ts'
 import { flagName } from '../../arguments/flags.ts'
 import { load } from '../../arguments/load-command.ts'
 import { type LoadOp, type Phase, phaseText } from '../../arguments/load-values.ts'
+import { usableText } from '../../launch/disk.ts'
 import { ofBlockMix, ofBlocks, PAGE_BYTES } from './block-faults.ts'
 import { LOAD_FLAGS, lineToDeleteData } from './data-set.ts'
 import {
@@ -51,8 +52,9 @@ import { hasFileForEachJob, stagesOfLine, storedBy, withDefaults } from './trans
 
 /** What is known about a storage of this machine, for each target. */
 export interface Room {
-  /** The free space of a folder, or the size of a device. */
+  /** The free space of a folder without its reserve, or the size of a device. */
   readonly bytes?: number | null
+  readonly keptBytes?: number
   readonly files?: number | null
   readonly sectorBytes?: number
   /** The operations that its file system refuses. */
@@ -529,11 +531,11 @@ function* ofSpace(line: LoadLine, site: Site, room: Room): Iterable<Fault> {
     const share = room.bytes / bytes
     const smaller = size.map((one) => 2 ** Math.max(0, Math.floor(Math.log2((share * one) / 2))))
     if (hasFileForEachJob(line, site) && !isSizeSet) {
-      const why = `A file for each job needs ${formatBytes(bytes)}, but only ${formatBytes(room.bytes)} are free`
+      const why = `A file for each job needs ${formatBytes(bytes)}, but ${usableText(room.bytes, room.keptBytes)}`
       yield { why, cure: { size: [...new Set(smaller)] } }
     }
 
-    const why = `--size and --count need ${formatBytes(bytes)}, but only ${formatBytes(room.bytes)} are free`
+    const why = `--size and --count need ${formatBytes(bytes)}, but ${usableText(room.bytes, room.keptBytes)}`
     yield {
       why,
       cure: isSizeSet || share * count >= 2 * site.agents ? fewer(share) : { count, size: [...new Set(smaller)] },

@@ -225,6 +225,7 @@ export async function roomOf(line: LoadLine, targets: Targets, neighbour: Target
   return {
     bytes: leastOf('bytes'),
     files: leastOf('files'),
+    keptBytes: Math.max(0, ...rooms.map(({ keptBytes = 0 }) => keptBytes)),
     sectorBytes: Math.max(SECTOR_BYTES_MIN, ...rooms.map(({ sectorBytes = 0 }) => sectorBytes)),
     lacks: rooms.flatMap(({ lacks = [] }) => lacks),
     hasDataSet: rooms.some(({ hasDataSet }) => hasDataSet),
@@ -248,12 +249,13 @@ async function roomIn(line: LoadLine, { kind, place, isHere }: Target): Promise<
     if (valueSet(line, 'path') === undefined) await whileAnswering(place, checkFirstFiles(line, place))
   }
 
-  const disk = await writableDisk('load', place, 'Name a folder, or read this file with --existing')
+  const disk = await writableDisk('load', place, 'Name a folder, or read this file with --existing', line.set)
   // If no file can be written, the validation says why.
   const trying = unsupportedOps(place, opsIn(...line.phases).map(plainOp)).catch(() => [])
   return {
-    bytes: disk.freeBytes,
-    files: disk.freeFiles,
+    bytes: disk.usableBytes,
+    files: disk.usableFiles,
+    keptBytes: disk.keptBytes,
     lacks: await whileAnswering(place, trying),
     volume: (await whileAnswering(place, stat(place))).dev,
     hasDataSet: await hasDataSet(line, place),

@@ -2,7 +2,7 @@
 
 import { formatBytes, formatSeconds, withoutZeros } from '../../../shared/format.ts'
 import type { Options } from '../../arguments/command-table.ts'
-import type { Disk } from '../../launch/disk.ts'
+import { type Disk, usableText } from '../../launch/disk.ts'
 import { launchInOwnFolder, ownFolderIn } from '../../launch/own-folder.ts'
 import { say } from '../../terminal/say.ts'
 import { badTarget, chooseTarget, writableDisk } from '../own-target.ts'
@@ -23,11 +23,11 @@ export async function profileTarget(given: Options<'profile'>): Promise<number> 
   const { place, isHere, command } = chosen
   const { agents } = command
   const isFolder = chosen.kind === 'files'
-  const disk = isFolder && isHere ? await checkedDisk(place) : null
+  const disk = isFolder && isHere ? await checkedDisk(place, given.set) : null
   const target = `${isFolder ? schemeFor(given, disk) : ''}${ownFolderIn(place, command.runId)}/`
 
   const bytes = bytesOf(given, disk, agents ?? 1, isHere || !isFolder)
-  const files = disk?.freeFiles == null ? null : disk.freeFiles / (agents ?? 1)
+  const files = disk?.usableFiles == null ? null : disk.usableFiles / (agents ?? 1)
   const { text, notes } = planOfProfile({ ...profileLoadOf(given, disk !== null), target, bytes, files })
   for (const note of notes) say(`note: ${note}`)
 
@@ -49,8 +49,8 @@ function schemeFor({ target, buffered }: Options<'profile'>, disk: Disk | null):
   return typed ?? (buffered || disk?.hasDirect === false ? 'file://' : '')
 }
 
-async function checkedDisk(folder: string): Promise<Disk> {
-  const disk = await writableDisk('profile', folder, 'For a single file, use a plan with read and write')
+async function checkedDisk(folder: string, settings: readonly string[]): Promise<Disk> {
+  const disk = await writableDisk('profile', folder, 'For a single file, use a plan with read and write', settings)
   if (disk.isMemory) say(`note: ${folder} is in memory, not on a disk`)
   else if (!disk.hasDirect) {
     say(`note: ${folder} has no direct I/O, so writes are synced, and the cache is dropped before reads`)
@@ -60,10 +60,10 @@ async function checkedDisk(folder: string): Promise<Disk> {
 
 /** Without `--size`, all agents together use at most half of the free space. */
 function bytesOf({ size, target }: Options<'profile'>, disk: Disk | null, agents: number, isRoomy: boolean): number {
-  const free = disk?.freeBytes ?? Number.POSITIVE_INFINITY
+  const free = disk?.usableBytes ?? Number.POSITIVE_INFINITY
   const bytes = size ?? Math.min(isRoomy ? USUAL_BYTES.here : USUAL_BYTES.elsewhere, free / agents / 2)
   if (bytes >= BYTES_MIN && bytes * agents <= free) return bytes
   const needed = formatBytes(agents * (size ?? 2 * BYTES_MIN))
   const advice = size === null ? 'Free some space' : 'Use a smaller --size'
-  throw badTarget('profile', target, `${needed} are needed, but only ${formatBytes(free)} are free. ${advice}`)
+  throw badTarget('profile', target, `${needed} are needed, but ${usableText(free, disk?.keptBytes)}. ${advice}`)
 }

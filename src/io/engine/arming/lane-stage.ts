@@ -35,7 +35,9 @@ import { addressBytesMax, openFilesMax } from '../../system/open-files.ts'
 import { type Device, devicesOf } from '../meters/devices.ts'
 import type { Armed, PlanRuntime, Runner } from '../plan/runtime.ts'
 import { beforeLoad, withAmendedEditions } from '../running/editor.ts'
+import { checkMounted } from '../targets/missing-mounts.ts'
 import { LaneWatch, type WatchRules } from './lane-watch.ts'
+import { SpaceWatch, type Writes } from './space-watch.ts'
 
 /** The parts of a runner that are the same for all kinds on lanes. */
 export const onLanes = {
@@ -63,6 +65,8 @@ export class LaneStage {
   /** Null if some objects aren't files. */
   #devices: readonly Device[] | null = null
   #launched: Launched | null = null
+  /** Null if the stage takes no space, or nobody knows how much is free. */
+  #space: SpaceWatch | null = null
 
   constructor(context: StageContext, runtime: PlanRuntime) {
     this.context = context
@@ -119,6 +123,8 @@ export class LaneStage {
     const uris = [...new Set(urisOf(work))]
     const unused = uris.filter((uri) => !places.has(uri))
     for (const uri of uris) checkAllowed(uri, this.containment)
+    // Only a log names its folders this late.
+    checkMounted(unused, this.containment.safeguards)
     for (const uri of new Set(changedFolders(work))) checkOutsideDev(uri)
     for (const uri of unused) places.set(uri, resolveUri(uri))
     const paths = uris.flatMap((uri) => localPath(uri) ?? [])
@@ -135,6 +141,11 @@ export class LaneStage {
     // The plan may have no validation stage.
     const probe = new RemoteProbe(this.runtime, work.store ?? {}, closing)
     if (createsBuckets) for (const uri of unused.filter(isRemote)) await probe.createBucket(uri)
+  }
+
+  /** Says what the lanes will add to their file systems, so that they leave the reserve there. Call it before `launch`. */
+  async expect(writes: Writes): Promise<void> {
+    this.#space = await SpaceWatch.arm(writes, this.context, this.containment.safeguards, this.runtime.closing)
   }
 
   /** Gives the lanes their job, so that they only wait for the start. `own` returns the parts of the job that only some kinds have. */
@@ -186,6 +197,7 @@ export class LaneStage {
       remote: this.remote,
       control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
       lease: this.runtime.lease.end,
+      spaceLease: this.#space?.lease,
       clock: new SharedArrayBuffer(8 * (2 + lanes.length)),
       cursors: new SharedArrayBuffer(4 * 2),
       sources: [],
@@ -208,9 +220,19 @@ export class LaneStage {
     return launched
   }
 
-  /** Starts the lanes, and resolves when they have ended. */
+  /** Starts the lanes, and resolves when they have ended. Throws IoError NO_SPACE if their writes don't fit. */
   async watch(launched: Launched, options: RunOptions, rules: WatchRules): Promise<StageResult> {
-    const warned = (result: StageResult): StageResult => withCauses(result, this.warnings)
-    return warned(await new LaneWatch(launched, this.#devices, rules).run(withAmendedEditions(options, warned)))
+    const space = this.#space
+    const warned = (result: StageResult): StageResult =>
+      withCauses(space?.describeIn(result, launched) ?? result, this.warnings)
+
+    if (space !== null) await space.admit(options.signal)
+    const ended = new AbortController()
+    space?.follow(launched, Math.max(options.startAt, now()), ended.signal)
+    try {
+      return warned(await new LaneWatch(launched, this.#devices, rules).run(withAmendedEditions(options, warned)))
+    } finally {
+      ended.abort()
+    }
   }
 }

@@ -78,6 +78,11 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   loadAfterMs?(work: Work, context: StageContext, runtime: PlanRuntime): number
   /** How long the stage waits for a target's mount that has gone, ms. Null: it runs without the mount, and writes nothing there. */
   mountWaitMs?(work: Work, lateByMs?: number): number | null
+  /**
+   * For a stage that only looks ahead: returns its work without the places that a later command of the plan may still mount. Default: the
+   * stage is refused if one of its places isn't mounted.
+   */
+  beforeMounts?(work: Work, isUnmounted: (uri: string) => boolean, runtime: PlanRuntime): StageWork
   /** Gets the stage ready, so that only its start is missing. If it can't run, the result of `run` says why. */
   arm(work: Work, context: StageContext, runtime: PlanRuntime, inventory: Inventory): Armed | Promise<Armed>
 }

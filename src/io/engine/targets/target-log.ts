@@ -7,14 +7,12 @@ import type { StoreOptions, TargetStorage } from '../../../work/types.ts'
 import { hostSettingsOf } from '../../stores/host-settings.ts'
 import { mountOf, rawNumberOf } from '../../stores/mounts.ts'
 import { serversOf } from '../../stores/remote.ts'
-import { untilAnswering } from '../../system/answering.ts'
+import { ifAnswering } from '../../system/answering.ts'
 import type { KnownMounts } from './known-mounts.ts'
 import type { MissingMounts } from './missing-mounts.ts'
 
 /** Targets of one result, at most. */
 const TARGETS_MAX = 32
-/** A target that takes longer to answer is left for a later stage, ms. */
-const PATIENCE_MS = 2000
 
 /** Finds out which file system, device or server each target of a plan is on, once for each target. */
 export class TargetLog {
@@ -37,13 +35,13 @@ export class TargetLog {
     options?: StoreOptions,
   ): Promise<() => Promise<readonly TargetStorage[]>> {
     const fresh = [...new Set(uris)].filter((uri) => !this.#known.has(uri)).slice(0, TARGETS_MAX)
-    const onFiles = await ifAnswering(fresh.filter((uri) => isLocal(parseUri(uri).scheme)))
+    const onFiles = await answeringAmong(fresh.filter((uri) => isLocal(parseUri(uri).scheme)))
     this.#missingMounts.look(onFiles.map(pathOf))
     for (const uri of onFiles) this.#knownMounts.note(uri, pathOf(uri))
     const missing = new Set(onFiles.filter((uri) => !existsSync(pathOf(uri))))
     const onServers = await Promise.all(fresh.filter(isRemote).map((uri) => onServer(uri, endpoint, options)))
     return async () => {
-      const there = (await ifAnswering(onFiles)).filter((uri) => existsSync(pathOf(uri)))
+      const there = (await answeringAmong(onFiles)).filter((uri) => existsSync(pathOf(uri)))
       const found = there.map((uri) => onFileSystem(uri, missing.has(uri)))
       const news = [...onServers.flat(), ...found].filter(({ uri }) => !this.#known.has(uri))
       for (const { uri } of news) this.#known.add(uri)
@@ -53,11 +51,8 @@ export class TargetLog {
 }
 
 /** Returns no URIs if one of their mounts hangs, because a synchronous call on it would block this thread. */
-function ifAnswering(uris: readonly string[]): Promise<readonly string[]> {
-  return untilAnswering(uris, PATIENCE_MS).then(
-    () => uris,
-    () => [],
-  )
+async function answeringAmong(uris: readonly string[]): Promise<readonly string[]> {
+  return (await ifAnswering(uris, () => uris)) ?? []
 }
 
 function onFileSystem(uri: string, created: boolean): TargetStorage {

@@ -19,7 +19,7 @@ import { fileGroups } from '../meters/touches/load-groups.ts'
 import { syncFileSystems } from './file-system-sync.ts'
 import { checkFolder } from './folder-check.ts'
 import { readFiles } from './read-files.ts'
-import { checkSpace, checkSpaceForRepairs } from './space.ts'
+import { checkSpace, checkSpaceForRepairs, growthOfLog, growthOfPrepare } from './space.ts'
 
 /** A task is cancelled by ending its thread. */
 export const TASKS = {
@@ -27,6 +27,8 @@ export const TASKS = {
   checkOwnFiles,
   checkSpace,
   checkSpaceForRepairs,
+  growthOfLog,
+  growthOfPrepare,
   foreignBases,
   hasForeignMatch,
   hasForeignObject,

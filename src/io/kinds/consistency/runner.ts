@@ -9,12 +9,14 @@ import { putNames } from '../../../work/objects/collections.ts'
 import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
 import { withSoFar } from '../../../work/results/editions.ts'
 import { failResult, type Removed } from '../../../work/results/result.ts'
-import type { RunOptions, StageContext, StageResult } from '../../../work/types.ts'
+import { mayFill } from '../../../work/safeguards.ts'
+import type { Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { writerNumber } from '../../../work/writers.ts'
 import { CallMeter, UNCOUNTED } from '../../engine/meters/call-meter.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { AFTER_SAMPLE_MS } from '../../engine/running/editor.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
+import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { connectionWarnings } from '../../stores/remote.ts'
 import { failedNow, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
@@ -32,11 +34,20 @@ const CANCELLED_MS = 600
 
 export const consistency: Runner<ConsistencyWork> = {
   losses: () => [],
+  check: (work, _, { containment }) => checkRoomForRounds(work, containment),
   takeUp: forTimeLeft,
   timeLeft: forTimeLeft,
   recall: ({ work, context }, runtime) => runtime.stateOf(ConsistencyStages).recall(work, context),
   noteInterrupted: (work, context, runtime) => runtime.stateOf(ConsistencyStages).recall(work, context),
   arm: (work, context, runtime) => runtime.stateOf(ConsistencyStages).arm(work, context),
+}
+
+/** The rounds write files of a few KiB, and delete them again. This is enough for all that exist at one time. */
+const ROUND_BYTES = 2 ** 20
+
+/** Throws IoError NO_SPACE if the rounds would take the reserve of their file system. */
+function checkRoomForRounds({ bases }: ConsistencyWork, { safeguards }: Containment): void {
+  if (!mayFill(safeguards)) checkSpaceIn(bases, ROUND_BYTES, safeguards)
 }
 
 interface Running {
@@ -99,7 +110,8 @@ class ConsistencyStages {
     startedAt: number,
   ): Promise<StageResult> {
     const { agent, agents, lateByMs } = context
-    const { channel } = this.#runtime
+    const { channel, containment } = this.#runtime
+    if (lateByMs === undefined) checkRoomForRounds(work, containment)
     const { signal, draft } = options
     // Nobody knows how much of the extra time the rounds will need.
     const done = (seconds: number): number | null =>

@@ -15,6 +15,7 @@ import {
   beat,
   endLane,
   forEachDeleted,
+  isFinishing,
   isStopped,
   type LaneAction,
   type LaneContext,
@@ -487,7 +488,8 @@ export class ExecuteLane implements Script {
     if (lastEnd < this.deadline && !isStopped(this.#lane)) recorder.set(HEAD.RAN_OUT, 1)
     else if (this.#syncedAt > 0 || isStopped(this.#lane)) {
       // A lane without an end counts until the last one has ended, which may still sync this lane's writes.
-      const awaitsSync = this.#syncedAt > 0 && this.#work.jobs !== undefined && !isStopped(this.#lane)
+      const isCancelled = isStopped(this.#lane) && !isFinishing(this.#lane)
+      const awaitsSync = this.#syncedAt > 0 && this.#work.jobs !== undefined && !isCancelled
       if (!awaitsSync) recorder.set(HEAD.MEASURED_UNTIL, at + timing.toEngineClock)
     } else {
       if (behindMs > 0) recorder.set(HEAD.LATE_SHARE, this.#lateShare)

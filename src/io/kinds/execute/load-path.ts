@@ -1,6 +1,7 @@
 /** Says how the operations of a workload go to the storage, for `watchCacheEvidence`. */
 
 import { localPath, supports } from '../../../shared/schemes.ts'
+import type { Source } from '../../../work/inventory/sources.ts'
 import { agentFolder, collectionOf } from '../../../work/objects/collections.ts'
 import { placesOf } from '../../../work/objects/glob.ts'
 import { isOnRawDevice } from '../../../work/objects/raw-devices.ts'
@@ -41,34 +42,58 @@ function syncOf({ syncs }: WorkloadOp, { syncsScripted }: ExecuteWork): WriteMod
   return syncs === 'end' ? 'later' : 'never'
 }
 
-/** Up to SAMPLES_MAX numbers below `count`, evenly spread. */
-function spread(count: number): number[] {
-  const length = Math.min(count, SAMPLES_MAX)
+/** Up to `most` numbers below `count`, evenly spread. */
+function spread(count: number, most: number): number[] {
+  const length = Math.min(count, most)
   return Array.from({ length }, (_, at) => Math.floor((at * count) / length))
 }
 
 /** URIs of a few objects of each entry that reads. */
-function samplesOf({ ops, sharing }: ExecuteWork, { sources, listings, context }: Objects): string[] {
-  const uris = sources.flatMap((source, position) => {
+function samplesOf(work: ExecuteWork, objects: Objects): string[] {
+  const { ops } = work
+  const samples = objects.sources.flatMap((source, position) => {
     if (!isRead(ops[position]) || source.kind !== 'objects') return []
     // Its files have holes, but it reads none.
     if (ops[position]?.blocks === 'written') return []
 
-    const prepared = source.prepared.slice(0, SAMPLES_MAX).flatMap(({ set, numbers }) => {
-      const all = collectionOf(set, agentFolder(sharing, context.agent))
-      return spread(numbers.count).map((at) => {
-        const number = numberAt(numbers, at)
-        return all.bases[all.baseOf(number)] + all.pathOf(number)
-      })
-    })
-    return [...prepared, ...source.listed.flatMap(({ listing }) => listedIn(listings[listing]))]
+    return samplesIn({ ...source, prepared: source.prepared.slice(0, SAMPLES_MAX) }, work, objects, SAMPLES_MAX)
   })
-  return [...new Set(uris)].slice(0, 4 * SAMPLES_MAX)
+  return [...new Set(samples.map(({ uri }) => uri))].slice(0, 4 * SAMPLES_MAX)
 }
 
-function listedIn(listing: Listing | undefined): string[] {
+export interface Sample {
+  readonly uri: string
+  /** The size that a prepare gives it. 0 for a listed object. */
+  readonly bytes: number
+  /** The number of objects that it stands for. */
+  readonly standsFor: number
+}
+
+/** Returns up to `most` objects of each of a source's prepared sets and listings. */
+export function samplesIn(
+  source: Extract<Source, { kind: 'objects' }>,
+  { sharing }: ExecuteWork,
+  { listings, context }: Objects,
+  most: number,
+): Sample[] {
+  const prepared = source.prepared.flatMap(({ set, numbers }) => {
+    const all = collectionOf(set, agentFolder(sharing, context.agent))
+    return spread(numbers.count, most).map((at, _, { length }) => {
+      const number = numberAt(numbers, at)
+      const uri = all.bases[all.baseOf(number)] + all.pathOf(number)
+      return { uri, bytes: all.sizeOf(number), standsFor: numbers.count / length }
+    })
+  })
+  return [...prepared, ...source.listed.flatMap(({ listing }) => listedIn(listings[listing], most))]
+}
+
+function listedIn(listing: Listing | undefined, most: number): Sample[] {
   if (listing === undefined) return []
   const [offsets, baseOf] = [new Uint32Array(listing.offsets), new Uint16Array(listing.baseOf)]
   const nameAt = (at: number): string => Buffer.from(listing.text).toString('utf8', offsets[at], offsets[at + 1])
-  return spread(listing.count).map((at) => listing.bases[baseOf[at] ?? 0] + nameAt(at))
+  return spread(listing.count, most).map((at, _, { length }) => ({
+    uri: listing.bases[baseOf[at] ?? 0] + nameAt(at),
+    bytes: 0,
+    standsFor: listing.count / length,
+  }))
 }

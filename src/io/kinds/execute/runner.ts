@@ -76,6 +76,7 @@ import { quotaOf } from './quota.ts'
 import { stripeNotes } from './stripes.ts'
 import { checkSupply, withCounts } from './supply.ts'
 import { noteOnVersions, withVersionsBounded } from './versions.ts'
+import { writesOf } from './writes.ts'
 
 /** After a pause, lanes learn of their start this long before it, ms. */
 const START_AHEAD_MS = 50
@@ -386,6 +387,7 @@ class Workload {
     if (work.ops.some((op) => leavesTrail(op, work)))
       this.#writeLayouts = await compute(runtime, 'writeLayouts', load, work)
 
+    await stage.expect(await writesOf(work, load))
     const jobs = jobsOfAgent(load, work)
     const ownParts = (lanes: number): Partial<LaunchedJob> => ({
       variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,

@@ -9,11 +9,20 @@ import { isOfOneHost } from '../../../shared/file-systems.ts'
 import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
 import { resolvePath } from '../../../shared/system/paths.ts'
 import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
-import { type JobSection, jobVariables, optionIn, optionOf, readJobFile } from '../../../work/kinds/fio/job-file.ts'
+import {
+  isOn,
+  type JobSection,
+  jobVariables,
+  optionIn,
+  optionOf,
+  readJobFile,
+} from '../../../work/kinds/fio/job-file.ts'
 import { masked } from '../../../work/private-texts.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
+import { mayFill, type Safeguards } from '../../../work/safeguards.ts'
 import type { Containment, FioWork, StageContext } from '../../../work/types.ts'
 import type { PlanRuntime } from '../../engine/plan/runtime.ts'
+import { checkMounted } from '../../engine/targets/missing-mounts.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { checkAllowed, checkExecAllowed } from '../../system/containment.ts'
 import { commandEnvironment } from '../../system/environment.ts'
@@ -48,7 +57,7 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
   }
   const root = allowedFolder(containment)
   const folder = workingFolder(containment)
-  if (folder === root) mkdirSync(root, { recursive: true })
+  if (folder === root) makeFolder(root, containment)
   const text = work.job
   const written = readJobFile(text).map((section) => {
     // fio replaces variables in the whole line, so they may also stand for the name of an option.
@@ -64,11 +73,17 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
     // The job of a user's own plan may use any path; losses.ts finds what it would destroy there.
     if (containment.planPlaces === undefined)
       for (const one of [...folders, ...places]) checkAllowed(`file://${one}`, containment)
+    checkMounted([...folders, ...places], containment.safeguards)
     // fio needs existing folders. Elsewhere, a missing one may be a forgotten mount.
     for (const one of folders) if (`${one}/`.startsWith(`${root}/`)) mkdirSync(one, { recursive: true })
   }
   const threadsBefore = (work.earlierNumjobs ?? []).reduce((sum, value) => sum + jobsIn(expanded(value, env)), 0)
   return { text, sections, threadsBefore, env, folder, isCurrentFolder: folder === containment.currentFolder }
+}
+
+function makeFolder(folder: string, { safeguards }: Containment): void {
+  checkMounted([folder], safeguards)
+  mkdirSync(folder, { recursive: true })
 }
 
 /** A line as fio reads it. */
@@ -111,11 +126,7 @@ export async function checkJob(
     }
   }
   if (job.isCurrentFolder) checkWritable(job.sections, job.folder)
-  const warnings = [
-    ...checkSpace(job, () => 1),
-    ...checkSpaceOfAll(job, context, containment),
-    ...sharedFileNotes(job, context),
-  ]
+  const warnings = [...checkSpaceOfJob(job, context, containment), ...sharedFileNotes(job, context)]
   await checkOptions(job)
   return { version, warnings }
 }
@@ -139,11 +150,22 @@ async function versionOf(env: PlacedJob['env']): Promise<string> {
   return version
 }
 
+/** Checks that a job's files fit, beside the reserve of their file systems. Returns notes, or throws IoError NO_SPACE. */
+export function checkSpaceOfJob(job: PlacedJob, context: StageContext, containment: Containment): AgentCause[] {
+  const { safeguards } = containment
+  const filling = job.sections.find((section) => isOn(section, 'fill_device') && !section.files.every(namesDevice))
+  if (filling !== undefined && !mayFill(safeguards)) {
+    const what = `fio job ${filling.name} has fill_device, so it would take all free space`
+    throw new IoError('NO_SPACE', `${what}: give it a "size" instead, or add --set keep_free=0`)
+  }
+  return [...checkSpace(job, safeguards, () => 1), ...checkSpaceOfAll(job, context, containment)]
+}
+
 /** Agents on one file system each need space for their own files. Throws IoError NO_SPACE only if it is certain that they share it. */
 function checkSpaceOfAll(
   job: PlacedJob,
   { agents, agentsOnHost = 1 }: StageContext,
-  { currentFolder }: Containment,
+  { currentFolder, safeguards }: Containment,
 ): AgentCause[] {
   if (agents.length === 1) return []
 
@@ -152,7 +174,9 @@ function checkSpaceOfAll(
     return fileSystem === undefined || isOfOneHost(fileSystem) ? agentsOnHost : agents.length
   }
   try {
-    checkSpace(job, ({ overrides, files: [file] }) => (overrides?.filename_format && file ? agentsAt(file) : 1))
+    checkSpace(job, safeguards, ({ overrides, files: [file] }) =>
+      overrides?.filename_format && file ? agentsAt(file) : 1,
+    )
     return []
   } catch (error) {
     // Elsewhere, one path may lead to several storages. Variables may differ between agents.
@@ -164,7 +188,11 @@ function checkSpaceOfAll(
 }
 
 /** Throws IoError NO_SPACE if there isn't enough space for fio's files. `copiesOf`: how many agents have files like those of a section. */
-function checkSpace({ sections }: PlacedJob, copiesOf: (section: JobSection & SectionFiles) => number): AgentCause[] {
+function checkSpace(
+  { sections }: PlacedJob,
+  safeguards: Safeguards | undefined,
+  copiesOf: (section: JobSection & SectionFiles) => number,
+): AgentCause[] {
   const sizes = new Map<string, { size: number; copies: number }>()
   const open: AgentCause[] = []
   for (const section of sections) {
@@ -177,12 +205,13 @@ function checkSpace({ sections }: PlacedJob, copiesOf: (section: JobSection & Se
       sizes.set(file, { size: Math.max(sizes.get(file)?.size ?? 0, bytes ?? 0), copies })
   }
   const files = [...sizes].filter(([file]) => !namesDevice(file))
-  const needs = [...Map.groupBy(files, ([file]) => path.dirname(file))].map(([folder, own]) => ({
-    folder,
-    bytes: own.reduce((sum, [, { size, copies }]) => sum + copies * size, 0),
-    existing: () => own.reduce((sum, [file, { size, copies }]) => sum + copies * Math.min(size, sizeOfFile(file)), 0),
-  }))
-  return [...open, ...checkFreeSpace(needs, 'free some space, or lower "size" in the fio job')]
+  const needs = [...Map.groupBy(files, ([file]) => path.dirname(file))].map(([folder, own]) => {
+    const bytes = own.reduce((sum, [, { size, copies }]) => sum + copies * size, 0)
+    const existing = (): number =>
+      own.reduce((sum, [file, { size, copies }]) => sum + copies * Math.min(size, sizeOfFile(file)), 0)
+    return { folder, bytes, existingShare: () => existing() / bytes }
+  })
+  return [...open, ...checkFreeSpace(needs, 'free some space, or lower "size" in the fio job', safeguards)]
 }
 
 /** fio doesn't know it, so it ends after it has accepted all sections before, and starts nothing. */

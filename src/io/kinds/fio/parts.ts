@@ -23,7 +23,7 @@ import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { creationTimeOf } from '../../system/creation-time.ts'
 import type { Lease } from '../../system/lease.ts'
-import { placeJob } from './check-job.ts'
+import { checkSpaceOfJob, placeJob } from './check-job.ts'
 import { holdDevicesOf } from './devices.ts'
 import { FileEnds } from './file-ends.ts'
 import { checkWritable, describeFolder, workingFolder } from './folder.ts'
@@ -210,6 +210,8 @@ export class FioStages {
       const job = await withOwnLogs({ ...placed, sections }, work, context, this.#logFile)
       this.tellFolder(context)
       if (job.isCurrentFolder) checkWritable(job.sections, job.folder)
+      // The plan may have no validation, and its stages may have taken space since. Other agents have begun, so only this one's files count.
+      checkSpaceOfJob(job, { ...context, agents: [context.agent] }, this.#containment)
 
       await holdDevicesOf(job, context, this.#devices)
       this.#devices.tell(context.agent)

@@ -18,7 +18,8 @@ import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../../work/progress.t
 import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
 import { withSoFar } from '../../../work/results/editions.ts'
 import { failResult, type Removed } from '../../../work/results/result.ts'
-import type { RunOptions, StageContext, StageResult } from '../../../work/types.ts'
+import { mayFill } from '../../../work/safeguards.ts'
+import type { Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { writerName, writerNumber } from '../../../work/writers.ts'
 import type { Channel } from '../../engine/channel/channel.ts'
 import { armCacheEvidence } from '../../engine/meters/cache-evidence.ts'
@@ -26,9 +27,10 @@ import { CallMeter } from '../../engine/meters/call-meter.ts'
 import type { Armed, PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { AFTER_SAMPLE_MS, beforeLoad, withAmendedEditions } from '../../engine/running/editor.ts'
 import { forTimeLeft, onStageClock } from '../../engine/running/late-start.ts'
+import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { regionIn } from '../../stores/device/device.ts'
 import { connectionWarnings } from '../../stores/remote.ts'
-import { whileMoving } from '../../system/answering.ts'
+import { ifAnswering, whileMoving } from '../../system/answering.ts'
 import { failedNow, resultSince, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { onAnyEndpoint, openPlace, type Place } from './access.ts'
@@ -68,6 +70,7 @@ interface Held {
 export const integrity: Runner<IntegrityWork> = {
   recall: ({ work, context }, runtime) => runtime.stateOf(IntegrityStages).recall(work, context),
   losses: () => [],
+  check: (work, context, { containment }) => checkRoomForLoad(work, context, containment),
   takeUp: (work, lateByMs) => (work.phase === 'load' ? forTimeLeft(work, lateByMs) : work),
   loadAfterMs: (work, { sequence }, { channel }) => (work.phase === 'load' ? heardLoadAfterMs(channel, sequence) : 0),
   // An audit waits by itself, and says which objects it couldn't read.
@@ -75,6 +78,13 @@ export const integrity: Runner<IntegrityWork> = {
     work.phase === 'load' && forTimeLeft(work, lateByMs) !== null ? Math.min(work.patienceMs, work.durationMs) : null,
   ahead: async (work, runtime) => runtime.stateOf(IntegrityStages).expect(work),
   arm: (work, context, runtime) => runtime.stateOf(IntegrityStages).arm(work, context),
+}
+
+/** Throws IoError NO_SPACE unless the hot and the cold objects of this host's agents fit. */
+function checkRoomForLoad(work: IntegrityWork, { agentsOnHost = 1 }: StageContext, { safeguards }: Containment): void {
+  const { phase, device, bases, objects, size } = work
+  if (phase === 'load' && device === undefined && !mayFill(safeguards))
+    checkSpaceIn(bases, 2 * objects * size * agentsOnHost, safeguards)
 }
 
 class IntegrityStages {
@@ -143,6 +153,8 @@ class IntegrityStages {
     let held: Held | null | undefined
     if (context.lateByMs !== undefined) this.recall(work, context)
     try {
+      if (context.lateByMs === undefined)
+        await ifAnswering(work.bases, () => checkRoomForLoad(work, context, this.#runtime.containment))
       held = await this.#hold(work, context)
       if (held === null)
         return {

@@ -9,6 +9,7 @@ import { laneTag } from '../../../work/objects/collections.ts'
 import { OPS } from '../../../work/operations.ts'
 import { causeOf } from '../../../work/results/causes.ts'
 import { editionBits, isUnderWay } from '../../../work/results/editions.ts'
+import type { Safeguards } from '../../../work/safeguards.ts'
 import type { ExecuteWork, StageContext } from '../../../work/types.ts'
 import { forEachInSlices } from '../../engine/listings/listing.ts'
 import { ReplayRows } from '../../engine/scripts/log-rows.ts'
@@ -37,7 +38,7 @@ export const kvCacheTraces: TraceFormat = {
       arrivals,
       script(work, { context, containment }) {
         for (const uri of work.kvCache?.folders ?? []) checkAllowed(uri, containment)
-        return scriptOfTrace(work, trace, context)
+        return scriptOfTrace(work, trace, context, containment.safeguards)
       },
     }
   },
@@ -47,7 +48,12 @@ export const kvCacheTraces: TraceFormat = {
  * Simulates the cache for a KV cache trace, and returns the script of this agent's operations: a put for each new block, and a get for each
  * hit that isn't in memory. Throws IoError if the blocks have no place, or don't fit there.
  */
-export async function scriptOfTrace(work: ExecuteWork, trace: KvTrace, context: StageContext): Promise<Scripted> {
+export async function scriptOfTrace(
+  work: ExecuteWork,
+  trace: KvTrace,
+  context: StageContext,
+  safeguards?: Safeguards,
+): Promise<Scripted> {
   const spec = work.kvCache
   if (spec === undefined || spec.folders.length === 0) {
     const advice = 'add a target, such as file:///mnt/bench/, or null://x/ to count only the hits'
@@ -60,7 +66,7 @@ export async function scriptOfTrace(work: ExecuteWork, trace: KvTrace, context: 
   const warnings = [...trace.warnings]
   if (cache.all.every((size) => size === -1)) warnings.push(causeOf('TRACE_ALL_IN_MEMORY', {}))
   const bytes = (work.sharing === 'isolated' ? cache.own : cache.all).reduce((sum, size) => sum + Math.max(0, size), 0)
-  warnings.push(...checkSpaceIn(spec.folders, bytes))
+  warnings.push(...checkSpaceIn(spec.folders, bytes, safeguards))
   const log = { ...(await ownLog(cache.rows, spec.folders)), warnings }
   const { counts, prefixes } = cache
   const speed = work.replay?.speed ?? null

@@ -8,12 +8,15 @@ import { objectsIn } from '../../../work/objects/shares.ts'
 import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import { asMadeUp, failResult } from '../../../work/results/result.ts'
-import type { PrepareWork, StageResult } from '../../../work/types.ts'
+import type { PrepareWork, StageContext, StageResult } from '../../../work/types.ts'
 import { LaneStage, onLanes } from '../../engine/arming/lane-stage.ts'
+import type { Writes } from '../../engine/arming/space-watch.ts'
 import type { Runner } from '../../engine/plan/runtime.ts'
 import { withAmendedEditions } from '../../engine/running/editor.ts'
 import { checkOneStorage, reachedBy } from '../../engine/same-storage/helpers.ts'
 import { locksOfObjects } from '../../engine/targets/lock-rules.ts'
+import { inOwnThread } from '../../engine/tasks/run-task.ts'
+import { growthOfPrepare } from '../../engine/tasks/space.ts'
 import { newKeptCounts } from '../../lanes/counters/kept-objects.ts'
 import { fuseFoldersOf, needsOrder } from '../../stores/mounted-buckets.ts'
 import { whileAnswering } from '../../system/answering.ts'
@@ -54,6 +57,7 @@ export const prepare: Runner<PrepareWork> = {
       const keptCounts = newKeptCounts(setsIn(work).length)
       const syncsFiles = needsFileSyncs(work)
       const writesInOrder = await mustWriteInOrder(work, shares, stage)
+      if (count > 0) await stage.expect(writesOf(work, context))
       const launched = await stage.launch(work, () => ({
         variant,
         cursors,
@@ -77,6 +81,13 @@ export const prepare: Runner<PrepareWork> = {
       }
     })
   },
+}
+
+function writesOf(work: PrepareWork, context: StageContext): Writes {
+  const growths = growthOfPrepare(work, context, false)
+  const { silenceMs } = patienceOf(limitsOfUnmeasuredWork(work))
+  const watched = { what: 'The check of free space', uris: growths.map(({ uri }) => uri), ms: silenceMs }
+  return { growths, exactly: (signal) => inOwnThread({ ...watched, signal }, 'growthOfPrepare', work, context, true) }
 }
 
 /** Whether a file that several lanes would write together is on a mounted bucket. Throws IoError LANE_LOST if a mount hangs. */

@@ -13,7 +13,7 @@ import { givenTimeoutMs, limitsOfUnmeasuredWork, patienceOf } from '../../../wor
 import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
 import { failResult } from '../../../work/results/result.ts'
 import { signedBy } from '../../../work/store-options.ts'
-import type { StageContext, StageResult, ValidationWork } from '../../../work/types.ts'
+import type { StageContext, StageResult, StageWork, ValidationWork } from '../../../work/types.ts'
 import type { PlanRuntime, Runner } from '../../engine/plan/runtime.ts'
 import { probeName } from '../../engine/targets/retention.ts'
 import { inThread } from '../../engine/tasks/run-task.ts'
@@ -34,6 +34,7 @@ const REASONS_MAX = 5
 export const validation: Runner<ValidationWork> = {
   needsAnswer: (work) => ({ uris: work.targets.map(({ uri }) => uri), ms: patienceOf(work).silenceMs }),
   losses: () => [],
+  beforeMounts: withoutPlaces,
   async recall({ work, context, isFinished, ownResult }, runtime) {
     const { works = [] } = work
     runtime.retention.expect(works)
@@ -46,6 +47,35 @@ export const validation: Runner<ValidationWork> = {
   arm: (work, context, runtime) => ({
     run: (options) => runStage(options, (startedAt) => validate(work, context, runtime, startedAt, options.signal)),
   }),
+}
+
+/** Returns a validation without these places, and without the stages that use them. Those stages check them before their first write. */
+function withoutPlaces(
+  work: ValidationWork,
+  isLeftOut: (uri: string) => boolean,
+  runtime: PlanRuntime,
+): ValidationWork {
+  const { targets, marked = [], space, works = [] } = work
+  const mayUse = (one: StageWork): boolean => {
+    const uris = runtime.runnerOf(one).needsAnswer?.(one).uris ?? runtime.effectsOf(one).fills ?? []
+    return !uris.some(isLeftOut)
+  }
+  const isKept = ({ baseUris }: { readonly baseUris: readonly string[] }): boolean => !baseUris.some(isLeftOut)
+  return {
+    ...work,
+    targets: targets.filter(({ uri }) => !isLeftOut(uri)),
+    marked: marked.filter((uri) => !isLeftOut(uri)),
+    works: works.filter(mayUse),
+    mayMountLater: true,
+    ...(space && {
+      space: {
+        ...space,
+        objects: space.objects.filter(isKept),
+        trees: space.trees.filter(isKept),
+        others: space.others.filter(({ uris }) => !uris.some(isLeftOut)),
+      },
+    }),
+  }
 }
 
 async function validate(
@@ -70,6 +100,8 @@ async function validate(
       signal.throwIfAborted()
       await check()
     } catch (error) {
+      // A fio job only shows its folders when it is checked.
+      if (work.mayMountLater === true && codeOf(error) === 'NOT_MOUNTED') return
       // What lies in a folder that has failed for the same reason isn't another place.
       const reason = rootReasonOf(error)
       if (failedFolders.some((one) => one.reason === reason && uri?.startsWith(one.folder))) return
@@ -131,7 +163,9 @@ async function validate(
   const stillMs = patienceOf(limitsOfUnmeasuredWork(work)).longCallMs
   if (failures.length === 0 && uris.length > 0) {
     const watched = { what: 'The check of free space', uris, ms, stillMs, signal }
-    await attempt(async () => warnings.push(...(await inThread(pool, watched, 'checkSpace', work, context))))
+    await attempt(async () =>
+      warnings.push(...(await inThread(pool, watched, 'checkSpace', work, context, containment.safeguards))),
+    )
   }
   if (failures.length === 0) {
     const watched = { what: 'Locking the folders', uris, ms, stillMs, signal: runtime.closing }

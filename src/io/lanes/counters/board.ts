@@ -41,7 +41,7 @@ export const WARM = { OPS: 0, BYTES: 1, NS: 2, LENGTH: 3 } as const
 export const CONTROL = {
   /** 0: wait. 1: start at `clock[0]`. 2: don't start. */
   GO: 0,
-  /** If not 0: stop before the next operation. GIVE_UP: don't wait for lanes that hang. */
+  /** If not 0: stop before the next operation. GIVE_UP: don't wait for lanes that hang. FINISH: cancel no operation in flight. */
   STOP: 1,
   /** The lanes of a cleanup that have ended. */
   ENDED_LANES: 2,
@@ -69,6 +69,7 @@ export const CONTROL = {
 } as const
 
 export const GIVE_UP = 2
+export const FINISH = 3
 
 /** Values of HEAD.FILE_CALL. A LONG one can't show progress. */
 export const FILE_CALL = { NONE: 0, USUAL: 1, LONG: 2 } as const

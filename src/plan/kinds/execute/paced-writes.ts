@@ -6,11 +6,9 @@ import { canUse, setsInUse } from '../../../work/inventory/choices.ts'
 import { mayMatch } from '../../../work/objects/amounts.ts'
 import { patternsOf } from '../../../work/objects/glob.ts'
 import { effectOf } from '../../../work/operations.ts'
-import { isFixedRate } from '../../../work/rates.ts'
 import type { ExecuteWork, WorkloadOp } from '../../../work/types.ts'
-import type { AgentPlace, Place } from '../../language/places.ts'
 import { isBelow } from '../../language/storage.ts'
-import type { Amount, Needs, Shares, StageWorks } from '../kind.ts'
+import type { Amount, Shares, StageWorks } from '../kind.ts'
 import { amountAtRates, creates } from './created.ts'
 import { type Role, rolesIn } from './roles.ts'
 
@@ -30,7 +28,7 @@ export function pacedWritesOf(iterations: readonly Shares<ExecuteWork>[]): Paced
   const roles = ofIterations.flat()
   return {
     created: amountAtRates(roles, makesNewName),
-    keptBytes: sum(ofIterations.flatMap(growthByFolder), ({ bytes }) => bytes),
+    keptBytes: sum(ofIterations.flatMap(growthByFolder)),
     overwrittenBytes: amountAtRates(roles, overwrites).bytes,
   }
 }
@@ -62,19 +60,6 @@ export function isMuchLess(bytes: number, than: number): boolean {
   return bytes < 0.999 * than
 }
 
-/** Returns the space that one iteration's new objects take on an agent's storage, with those of the agents that share that storage. */
-export function spaceOfWorkload(work: ExecuteWork, place: AgentPlace): Needs {
-  if (!work.ops.some((op) => creates(op) && isFixedRate(op.rate ?? work.rate))) return {}
-
-  const rootsAt = ({ endpoints, target }: Place): readonly string[] => endpoints ?? (target === null ? [] : [target])
-  const { members } = place
-  const sharers = members.sharersOf(place, 'roots', rootsAt) ?? members.names
-  const names = work.sharing === 'isolated' ? [place.name] : sharers
-
-  const growth = growthByFolder(rolesIn([{ work, agents: names.length, names }]))
-  return { mayStore: growth.filter(({ bytes }) => isKnown(bytes)) }
-}
-
 /** A put into a prepared tree replaces its files. */
 function replacesFiles(op: WorkloadOp, work: ExecuteWork): boolean {
   return op.op === 'put' && setsInUse(work).some((set) => canUse(op, set) && mayMatch(op, set))
@@ -94,7 +79,7 @@ function foldersOf(op: WorkloadOp): string[] {
 }
 
 /** The bytes by which each folder grows in one iteration: those of its new objects, less the share that the deletes take again. */
-function growthByFolder(roles: readonly Role[]): NonNullable<Needs['mayStore']> {
+function growthByFolder(roles: readonly Role[]): number[] {
   const makers = roles.flatMap(({ work }) => work.ops.filter((op) => op.op !== 'mkdir' && makesNewName(op, work)))
   const places = new Map(makers.map(foldersOf).map((uris) => [uris.join('\n'), uris]))
 
@@ -106,8 +91,8 @@ function growthByFolder(roles: readonly Role[]): NonNullable<Needs['mayStore']> 
     )
     const deleted = amountAtRates(roles, (op) => op.op === 'delete' && foldersOf(op).some(isInside))
 
-    if (!isKnown(made.objects)) return { uris, bytes: made.bytes }
+    if (!isKnown(made.objects)) return made.bytes
     const keptShare = isMuchLess(deleted.objects, made.objects) ? 1 - deleted.objects / made.objects : 0
-    return { uris, bytes: made.bytes * keptShare }
+    return made.bytes * keptShare
   })
 }

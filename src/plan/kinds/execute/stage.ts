@@ -20,7 +20,6 @@ import { secondsOfLoad } from '../slow-storage.ts'
 import { placeOfStage } from '../work.ts'
 import { depthsOfWorkload } from './depths.ts'
 import { loadOfWorkload } from './load.ts'
-import { spaceOfWorkload } from './paced-writes.ts'
 import { opsOfAllSteps } from './sizes.ts'
 import {
   describeLoad,
@@ -98,7 +97,6 @@ export const execute = stageKind({
     work.pace === undefined ? describeLoad(work, shares) : describePace(work.pace, work.concurrency, shares),
   load: loadOfWorkload,
   depths: depthsOfWorkload,
-  needs: spaceOfWorkload,
   estimate: secondsOfLoad,
   effects: loadEffects,
 })

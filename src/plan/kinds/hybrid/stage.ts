@@ -7,7 +7,6 @@ import { count } from '../../language/schema-values.ts'
 import type { OpTemplate } from '../../language/storage.ts'
 import { depthsOfWorkload } from '../execute/depths.ts'
 import { loadOfWorkload } from '../execute/load.ts'
-import { spaceOfWorkload } from '../execute/paced-writes.ts'
 import { opsOfAllSteps } from '../execute/sizes.ts'
 import {
   describeLoad,
@@ -79,7 +78,6 @@ export const hybrid = stageKind({
   describe: describeLoad,
   load: loadOfWorkload,
   depths: depthsOfWorkload,
-  needs: spaceOfWorkload,
   estimate: secondsOfLoad,
   effects: loadEffects,
 })

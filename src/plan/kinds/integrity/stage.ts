@@ -106,13 +106,7 @@ export const integrity = stageKind({
     const rate = opsPerSecond === null ? '' : `, ${formatCount(opsPerSecond)} ops/s`
     return `overwrites and reads ${plural(objects, 'object')} of ${formatBytes(size)} per agent${rate}; reads as many cold ones`
   },
-  needs({ phase, bases, objects, size, device }, { members }) {
-    if (phase === 'audit') return {}
-    return {
-      folders: bases.map(withoutDeviceSlash),
-      ...(device === undefined && { bytes: 2 * objects * size * members.count }),
-    }
-  },
+  needs: ({ phase, bases }) => (phase === 'audit' ? {} : { folders: bases.map(withoutDeviceSlash) }),
   isUnrepeatable: true,
   leaves: {
     what: 'Objects of the integrity stage',

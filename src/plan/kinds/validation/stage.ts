@@ -47,7 +47,6 @@ function workAt({ plan, whole, place }: Scene): ValidationWork {
   const firstCommand = needs.findIndex(({ commands }) => commands !== undefined)
   const { objects, trees } = setsOf(whole.prepares, place)
   const others = needs.flatMap(({ stores }) => stores ?? [])
-  const paced = needs.flatMap(({ mayStore = [] }) => mayStore).map((one) => ({ ...one, isTimed: true }))
   const bytes = [
     ...objects.map((set) => set.count * meanBytes(set)),
     ...trees.map((tree) => treeFiles(tree) * meanBytes(tree)),
@@ -63,7 +62,7 @@ function workAt({ plan, whole, place }: Scene): ValidationWork {
     targets: targetsOf(plan, whole, place),
     ...(marked.length === 0 ? {} : { marked }),
     bytesNeeded: Math.round(sum(bytes)),
-    space: { objects, trees, sharing: plan.settings.sharing, others: [...others, ...paced] },
+    space: { objects, trees, sharing: plan.settings.sharing, others },
     opTimeoutMs: plan.settings.opTimeoutMs,
     silenceMs: plan.settings.silenceMs,
     commands: [...required.flatMap(({ commands }) => commands ?? []), ...own],

@@ -247,7 +247,7 @@ const missedRate = {
   severity: 'warning',
   checks: ['rate_reached'],
   result: 'broken',
-  voidsLimits: true,
+  voidsLimits: 'rate',
   tells: 'slow',
   explainedBy: ['PAUSED', 'OUTAGE'],
   advice: 'Raise concurrency, or lower io_rate',

@@ -15,8 +15,9 @@ import { tempFolder } from '../../helpers.ts'
 describe('a missing mount', () => {
   const folders = ['/mnt/empty', '/mnt/used/file', '/mnt/nas', '/scratch', '/srv/db/file', '/srv/new', '/tmp', '/job']
   const host = {
+    resolved: (place: string) => (place === '/db' ? '/srv/linked' : place),
     fstab:
-      '# /dev/x /srv/new ext4\nUUID=1 / ext4 rw\nnas:/a /mnt/nas nfs rw\n/dev/sdb\t/srv/db/ xfs rw\n/f none swap sw',
+      '# /dev/x /srv/new ext4\nUUID=1 / ext4 rw\nnas:/a /mnt/nas nfs rw\n/dev/sdb\t/srv/db/ xfs rw\n/f none swap sw\n/dev/sdc /db xfs rw',
     usual: ['/tmp', '/job'],
     mountPointOf: (place: string) => (place.startsWith('/mnt/nas') ? '/mnt/nas' : '/'),
     exists: (place: string) => folders.some((one) => `${one}/`.startsWith(`${place}/`)),
@@ -25,6 +26,7 @@ describe('a missing mount', () => {
 
   it.each([
     ['/srv/db/bench', 'fstab', '/srv/db'],
+    ['/srv/linked/bench', 'fstab', '/srv/linked'],
     ['/mnt/bench/a', 'created', '/mnt/bench'],
     ['/mnt/empty/a', 'created', '/mnt/empty'],
     ['/scratch/a', 'created', '/scratch'],

@@ -359,6 +359,7 @@ runtime=1h
       ['a variable that is not set', 'bs=${SIZE}', 'BAD_JOB', '${SIZE} in the fio job is not set'],
       ['a folder in place of a file', 'filename=.', 'BAD_JOB', 'is a folder, so fio job a cannot use it'],
       ['a missing device', 'filename=/dev/paceline-none', 'NOT_REACHABLE', 'does not exist on this host'],
+      ['a job that fills the disk', 'fill_device=1', 'NO_SPACE', 'keep_free=0'],
       ['too little space', 'size=4000t', 'NO_SPACE', 'free some space'],
       ['a contradiction', 'rate=1m\nrate_iops=100', 'BAD_JOB', 'rate and rate_iops are mutually exclusive'],
       ['a job that waits for nothing', 'wait_for=b', 'BAD_JOB', 'waitee job b unknown'],

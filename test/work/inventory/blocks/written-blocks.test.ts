@@ -226,7 +226,7 @@ describe('validate', () => {
   })
 })
 
-it('only warns about the space of sparse files if all their writes are timed', () => {
+it('sparse files need no space if all their writes are timed', () => {
   const base = `file://${tempFolder()}/`
   const timed = execute([op('write', `${base}*`)])
   const check = (isHollow: boolean, ...works: ExecuteWork[]) => {
@@ -235,7 +235,7 @@ it('only warns about the space of sparse files if all their writes are timed', (
     return checkSpace({ ...validation(base, true), space, works }, context())
   }
 
-  expect(check(true, timed)).toMatchObject([{ code: 'SPACE_MAY_RUN_OUT' }])
+  expect(check(true, timed)).toEqual([])
   expect(() => check(false, timed)).toThrow('the plan needs up to')
   expect(() => check(true, timed, { ...timed, durationMs: null, isEpoch: true })).toThrow('the plan needs up to')
 })

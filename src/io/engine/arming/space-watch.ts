@@ -1,0 +1,265 @@
+/** Keeps the lanes of a stage from taking the last free space of their file systems. */
+
+import { stat, statfs } from 'node:fs/promises'
+import path from 'node:path'
+import { isOfOneHost } from '../../../shared/file-systems.ts'
+import { codeOf, IoError } from '../../../shared/io-errors.ts'
+import { sum } from '../../../shared/numbers.ts'
+import { resolvePath } from '../../../shared/system/paths.ts'
+import { parseUri } from '../../../shared/uri.ts'
+import { type Growth, removesAny, speedOf } from '../../../work/lanes/growth.ts'
+import { isWorkload, UNTIMED } from '../../../work/lanes/lane-plan.ts'
+import { causeOf, withCauses } from '../../../work/results/causes.ts'
+import { failResult } from '../../../work/results/result.ts'
+import {
+  lackOf,
+  mayFill,
+  type Room,
+  roomOf,
+  type Safeguards,
+  type Space,
+  spaceOf,
+  usableIn,
+} from '../../../work/safeguards.ts'
+import type { StageContext, StageResult } from '../../../work/types.ts'
+import { HEAD } from '../../lanes/counters/board.ts'
+import { newSpaceLease, SPACE_LEASE } from '../../lanes/lane-lease.ts'
+import type { Launched } from '../../lanes/launched.ts'
+import { mountOf } from '../../stores/mounts.ts'
+import { now, sleep, within } from '../../system/clock.ts'
+import { usableCpus } from '../../system/cpu.ts'
+import { amountText, checkRoom, SMALLER_OBJECTS, unitOf } from '../../system/free-space.ts'
+import { type Grant, SpaceBudget } from './space-budget.ts'
+
+/** The free space of a file system that takes longer to answer before the start counts as unknown, ms. */
+const ANSWER_MS = 10_000
+/** Waits for late readings count as a stall if they add up to this many ms, and to this share of the stage. */
+const STALL = { ms: 500, share: 0.1 }
+
+/** What a stage writes. */
+export interface Writes {
+  readonly growths: readonly Growth[]
+  /** Returns the same growths without what exists already. It may be slow, so it is only called if the room seems to be short. */
+  exactly?(signal: AbortSignal): Promise<readonly Growth[]>
+}
+
+/** A file system that the stage writes to. */
+interface Volume {
+  /** An existing folder on it. */
+  readonly folder: string
+  /** The positions of its growths in `Writes`. */
+  readonly positions: readonly number[]
+  /** The agents that may write to it: those of this host, or all. */
+  readonly sharers: number
+  readonly unit: number
+  /** Its last reading before the start. */
+  room: Room
+}
+
+/**
+ * Refuses writes of a known size that don't fit, and ends the others before they take the reserve. It reads the free space, so the deletes
+ * of a mix and the writes of other agents and programs count by themselves. The lanes do nothing for it but keep to a lease.
+ */
+export class SpaceWatch {
+  /** For the job of the lanes. */
+  readonly lease = newSpaceLease()
+  readonly #writes: Writes
+  readonly #volumes: readonly Volume[]
+  readonly #safeguards: Safeguards | undefined
+  readonly #agentsOnHost: number
+  readonly #speedOfHost = speedOf(usableCpus())
+  readonly #grants = new Map<SpaceBudget, Grant>()
+  #growths: readonly Growth[]
+  /** The reserve for which the load was ended. Null until then. */
+  #reached: { readonly folder: string; readonly kept: string } | null = null
+
+  private constructor(writes: Writes, volumes: readonly Volume[], context: StageContext, safeguards?: Safeguards) {
+    this.#writes = writes
+    this.#growths = writes.growths
+    this.#volumes = volumes
+    this.#safeguards = safeguards
+    this.#agentsOnHost = context.agentsOnHost ?? 1
+  }
+
+  /** Takes a first reading of each file system. Null if nothing needs to be watched. Call it when the stage is armed. */
+  static async arm(
+    writes: Writes,
+    context: StageContext,
+    safeguards: Safeguards | undefined,
+    signal: AbortSignal,
+  ): Promise<SpaceWatch | null> {
+    if (writes.growths.length === 0 || mayFill(safeguards)) return null
+
+    const volumes = await within(ANSWER_MS, volumesOf(writes.growths, context, safeguards), signal).catch(() => [])
+    return volumes.length === 0 ? null : new SpaceWatch(writes, volumes, context, safeguards)
+  }
+
+  /** Throws IoError NO_SPACE if writes of a known size don't fit. It only takes time if they didn't fit when the stage was armed. */
+  async admit(signal: AbortSignal): Promise<void> {
+    if (this.#volumes.every((volume) => this.#fits(volume))) return
+    this.#growths = (await this.#writes.exactly?.(signal)) ?? this.#growths
+
+    for (const volume of this.#volumes) {
+      const needed = this.#total(volume, ({ least, others }) => [least, others === 'alike' ? this.#agentsOnHost : 1])
+      if (lackOf(needed, usableIn(volume.room)) === undefined) continue
+
+      // Other agents may still have been deleting then.
+      volume.room = await within(ANSWER_MS, this.#read(volume), signal).catch(() => volume.room)
+      checkRoom(volume.folder, volume.room, needed, SMALLER_OBJECTS)
+    }
+  }
+
+  /** Reads the free space until `signal`, renews the lease of the lanes, and ends their load when its room is used up. */
+  follow(launched: Launched, startAt: number, signal: AbortSignal): void {
+    const { work } = launched.job
+    const { warmupMs, durationMs } = isWorkload(work) ? work : UNTIMED
+    const endAt = startAt + warmupMs + (durationMs ?? Number.POSITIVE_INFINITY)
+
+    for (const volume of this.#volumes) {
+      if (
+        lackOf(
+          this.#total(volume, ({ most }) => [most, 1]),
+          spaceOf(() => 0),
+        ) === undefined
+      )
+        continue
+
+      const [ofLanes, ofCpus] = [
+        this.#total(volume, ({ perSecond }) => [perSecond, this.#agentsOnHost]),
+        this.#speedOfHost,
+      ]
+      const demand = {
+        atOnce: this.#total(volume, ({ atOnce }) => [atOnce, volume.sharers]),
+        perMs: spaceOf((resource) => Math.min(ofLanes[resource], ofCpus[resource]) / 1000),
+        fits: this.#fits(volume),
+        mayShrink: isWorkload(work) && removesAny(work),
+      }
+      const budget = new SpaceBudget(demand, usableIn(volume.room), startAt, endAt)
+      // The start doesn't wait for a new reading.
+      this.#grant(budget, budget.take(usableIn(volume.room), startAt))
+      this.#followOne(volume, budget, launched, endAt, signal)
+        // Unknown free space holds up nothing.
+        .catch(() => {})
+        .finally(() => this.#grant(budget, { until: Number.POSITIVE_INFINITY, lookInMs: ANSWER_MS, lack: undefined }))
+    }
+  }
+
+  async #followOne(
+    volume: Volume,
+    budget: SpaceBudget,
+    launched: Launched,
+    endAt: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    while (!signal.aborted) {
+      const askedAt = now()
+      const room = await this.#read(volume).catch(() => null)
+      if (signal.aborted || askedAt >= endAt) return
+
+      // A server may fail to answer during a failover, and be back afterwards.
+      const usable = room === null ? spaceOf(() => Number.POSITIVE_INFINITY) : this.#usableIn(room, volume, launched)
+      const grant = budget.take(usable, askedAt, now())
+      if (grant.lack !== undefined && room !== null) {
+        this.#reached ??= { folder: volume.folder, kept: amountText(room.kept, grant.lack) }
+        return launched.finish()
+      }
+      this.#grant(budget, grant)
+      await sleep(Math.min(grant.lookInMs, endAt - now()), signal)
+    }
+  }
+
+  /** What the load may still take. The budget knows the usual writes in flight, so only those of a backlog count here. */
+  #usableIn(room: Room, volume: Volume, { boards }: Launched): Space {
+    const usable = usableIn(room)
+    if (this.#fits(volume)) return usable
+
+    const busyShare = boards.filter(({ head }) => head[HEAD.BUSY_SINCE] !== 0).length / boards.length
+    const backlog = this.#total(volume, ({ atOnce, inBacklog = atOnce }) => [
+      spaceOf((resource) => Math.max(0, busyShare * inBacklog[resource] - atOnce[resource])),
+      volume.sharers,
+    ])
+    return spaceOf((resource) => usable[resource] - backlog[resource])
+  }
+
+  #grant(budget: SpaceBudget, grant: Grant): void {
+    const all = [...this.#grants.set(budget, grant).values()]
+    this.lease[SPACE_LEASE.UNTIL] = Math.min(...all.map(({ until }) => until))
+    this.lease[SPACE_LEASE.LOOK_MS] = Math.min(...all.map(({ lookInMs }) => lookInMs))
+  }
+
+  /** Says in a result that the load was ended for the reserve. A load without a duration has then failed, because its work is undone. */
+  describeIn(result: StageResult, { job: { work } }: Launched): StageResult {
+    const waitedMs = Math.max(0, ...[...this.#grants.keys()].map((budget) => budget.waitedMs))
+    if (this.#reached === null) {
+      const hasStalled = waitedMs > Math.max(STALL.ms, STALL.share * 1000 * result.seconds)
+      return hasStalled
+        ? withCauses(result, [causeOf('STALLED', { seconds: Math.round(waitedMs / 100) / 10 })])
+        : result
+    }
+
+    const { folder, kept } = this.#reached
+    if (isWorkload(work) && work.durationMs !== null) {
+      const times = { seconds: Number(result.seconds.toPrecision(2)), duration: work.durationMs / 1000 }
+      return withCauses(result, [causeOf('SPACE_ENDS_LOAD', { ...times, folder, kept })])
+    }
+    const why = `The writes were stopped, because ${kept} must stay free in ${folder}`
+    return failResult(result, new IoError('NO_SPACE', `${why}: ${SMALLER_OBJECTS}, or lower keep_free`))
+  }
+
+  /** Whether all that the agents may write to a volume has room there. */
+  #fits(volume: Volume): boolean {
+    const most = this.#total(volume, ({ most, others }) => [most, others === 'together' ? 1 : volume.sharers])
+    return lackOf(most, usableIn(volume.room)) === undefined
+  }
+
+  /** Adds up one amount of each of a volume's growths, times its factor. */
+  #total({ positions }: Volume, amountOf: (growth: Growth) => readonly [Space, number]): Space {
+    const amounts = positions.flatMap((position) => this.#growths[position] ?? []).map(amountOf)
+    return spaceOf((resource) => sum(amounts, ([space, factor]) => factor * space[resource]))
+  }
+
+  async #read({ folder, unit }: Volume): Promise<Room> {
+    return roomOf(await statfs(folder), unit, this.#safeguards)
+  }
+}
+
+/** Groups the growths by their file systems. Those that report no size are left out. */
+async function volumesOf(
+  growths: readonly Growth[],
+  context: StageContext,
+  safeguards?: Safeguards,
+): Promise<Volume[]> {
+  const places = new Map<string, Place>()
+  for (const { uri } of growths) if (!places.has(uri)) places.set(uri, await nearestFolder(parseUri(uri).path))
+
+  const volumes: Volume[] = []
+  const placed = growths.map(({ uri }, position) => ({ ...places.get(uri), position }))
+  for (const together of Map.groupBy(placed, ({ device }) => device).values()) {
+    const { folder = '/' } = together[0] ?? {}
+    const counts = await statfs(folder).catch(() => null)
+    if (counts === null || counts.blocks === 0) continue
+
+    const unit = unitOf(counts, folder)
+    const isOfHost = isOfOneHost(mountOf(resolvePath(folder))?.fileSystem ?? '')
+    const sharers = isOfHost ? (context.agentsOnHost ?? 1) : context.agents.length
+    const positions = together.map(({ position }) => position)
+    volumes.push({ folder, positions, sharers, unit, room: roomOf(counts, unit, safeguards) })
+  }
+  return volumes
+}
+
+interface Place {
+  readonly folder: string
+  readonly device: number
+}
+
+/** Lanes create the missing folders. */
+async function nearestFolder(place: string): Promise<Place> {
+  try {
+    const stats = await stat(place)
+    if (stats.isDirectory()) return { folder: path.resolve(place), device: stats.dev }
+  } catch (error) {
+    if (codeOf(error) !== 'ENOENT' || place === '/') throw error
+  }
+  return await nearestFolder(path.dirname(place))
+}
