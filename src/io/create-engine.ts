@@ -333,15 +333,22 @@ class PlanEngine implements AgentEngine {
     return { ...stage, inventory, armed, armFor, proving, warnings: twins?.warnings ?? [] }
   }
 
-  /** Returns the armed stage once its objects are locked, or a failing one. A prepare has only created its bucket when it is armed. */
-  async #withLocks({ work, context }: StageToArm, armed: Armed): Promise<Armed> {
-    try {
-      await this.#lock(work, context, this.#runtime.closing)
-      return armed
-    } catch (error) {
-      await armed.disarm?.()
-      return failing(error)
+  /**
+   * Makes a stage fail if another run uses its objects. A workload is locked now, so that its start isn't delayed. A prepare is locked when
+   * it runs, because its folder must not be created before that.
+   */
+  async #withLocks({ work, context, effects }: StageToArm, armed: Armed): Promise<Armed> {
+    const locked = async (signal: AbortSignal): Promise<Armed> => {
+      try {
+        await this.#lock(work, context, signal)
+        return armed
+      } catch (error) {
+        await armed.disarm?.()
+        return failing(error)
+      }
     }
+    if (effects.prepares === undefined || armed === idle) return await locked(this.#runtime.closing)
+    return { ...armed, run: async (options) => await (await locked(options.signal)).run(options) }
   }
 
   /** Takes the locks that a prepare or a workload still lacks. A cleanup waits for other runs itself. */

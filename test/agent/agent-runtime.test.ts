@@ -89,7 +89,7 @@ it.each(['late', 'failed'])('reads no objects of a member whose prepare was %s',
   const read = "{ name: read, order: 2, type: hybrid, expected_tasks: 200, workload: [{ op: get, path: '*' }] }"
   const runtime = runtimeOf(yaml.replace('}] }] }', `}] }, ${read}] }`))
   await (await runtime.arm(1, members)).run(options)
-  expect(readdirSync(`${folder}/data`)).toHaveLength(2)
+  expect(readdirSync(`${folder}/data`).filter((name) => name !== '.paceline-in-use')).toHaveLength(2)
   // Armed ahead, before it is known who was ready.
   await runtime.arm(2, members)
   runtime.note(releaseOf(how === 'late' ? ['peer-a'] : ['peer-a', 'peer-b'], how === 'failed' ? ['peer-b'] : []))
