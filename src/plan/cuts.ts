@@ -1,11 +1,12 @@
-/** Announces the values of a plan that its stages will cut or round, because they don't fit its objects, its service or its time. */
+/** Refuses the values of a plan that its stages would have to cut or round, because they don't fit its objects, its service or its time. */
 
 import { plural } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { shortSizeText } from '../shared/quantities.ts'
 import { isRemote } from '../shared/uri.ts'
-import { effectsOf } from '../work/kinds/effects.ts'
+import { areNear, foldersOfOp } from '../work/inventory/places.ts'
 import { isWorkload, laneGroups, TRANSFER_BYTES_MAX } from '../work/lanes/lane-plan.ts'
+import { PAGE_BYTES } from '../work/limits.ts'
 import { blockOf, bytesOfMix, setsOfOp, treeFiles } from '../work/objects/amounts.ts'
 import { largestOf } from '../work/objects/sizes.ts'
 import { OPERATIONS } from '../work/operations.ts'
@@ -15,41 +16,46 @@ import type { PlanContext } from './kinds/mod.ts'
 import { isFarFrom } from './language/content-notes.ts'
 import { largerParts } from './language/part-size.ts'
 import type { PlanSource } from './language/source.ts'
+import { expandOps } from './language/storage.ts'
 import type { ParsedStage } from './stages/read-stages.ts'
 import type { Schedule } from './stages/schedule.ts'
 
-/** Returns a sentence about the first value of a work that is cut in one way, or null. */
-type CutFinder = (work: StageWork) => string | null
+/** Returns a sentence about the first value of a work that is cut in one way, or null. `puts`: the folders that the plan puts into. */
+type CutFinder = (work: StageWork, puts: readonly string[]) => string | null
 
-const FINDERS: readonly CutFinder[] = [
+const REFUSED: readonly CutFinder[] = [
   inEntries(shortBlocks),
-  inEntries(splitCalls),
   inEntries(fewHotObjects),
   inEntries(largerPartsOfPut),
-  largerPartsOfPrepare,
-  rareEntry,
+  rareLoad,
 ]
 
-/**
- * Adds at most one notice for each stage and each way to cut a value. Stages with the same cut share one. It looks at the work of the first
- * agent.
- */
-export function noteCuts(
+/** With these, each operation still has the size and the weight that the plan writes. */
+const NOTED: readonly CutFinder[] = [inEntries(splitCalls), rareEntry]
+
+/** Reports each way to cut a value at most once for each stage. Stages with the same cut share a line. It looks at the work of the first agent. */
+export function checkCuts(
   source: PlanSource,
   plan: PlanContext,
   stages: readonly ParsedStage[],
   schedule: Schedule,
 ): void {
-  const withObjects = stages.filter(({ ops, prepares }) => (ops ?? prepares) !== undefined)
-  const cuts = withObjects.flatMap((stage) => {
-    const works = schedule.worksOf(stage, plan.agents[0]?.name ?? '')
-    return FINDERS.flatMap((find) => firstOf(works, find) ?? []).map((cut) => ({ cut, stage: stage.name }))
-  })
+  const loads = stages
+    .filter(({ ops }) => ops !== undefined)
+    .map((stage) => ({ name: stage.name, works: schedule.worksOf(stage, plan.agents[0]?.name ?? '') }))
+  const puts = expandOps(schedule.whole.puts, schedule.placeOf(plan.agents[0]?.name ?? '')).flatMap(foldersOfOp)
 
-  for (const [cut, [first, ...others]] of Map.groupBy(cuts, ({ cut }) => cut)) {
-    const more = others.length === 0 ? '' : ` and ${others.length} more`
-    source.notice([], `in stage "${first?.stage}"${more}, ${cut}`)
+  const linesOf = (finders: readonly CutFinder[]): string[] => {
+    const cuts = loads.flatMap(({ name, works }) =>
+      finders.flatMap((find) => firstOf(works, (work) => find(work, puts)) ?? []).map((cut) => ({ cut, name })),
+    )
+    return [...Map.groupBy(cuts, ({ cut }) => cut)].map(([cut, [first, ...others]]) => {
+      const more = others.length === 0 ? '' : ` and ${others.length} more`
+      return `in stage "${first?.name}"${more}, ${cut}`
+    })
   }
+  for (const line of linesOf(REFUSED)) source.refuse([], line)
+  for (const line of linesOf(NOTED)) source.notice([], line)
 }
 
 function firstOf<Item>(items: readonly Item[], find: (item: Item) => string | null): string | null {
@@ -60,21 +66,24 @@ function firstOf<Item>(items: readonly Item[], find: (item: Item) => string | nu
   return null
 }
 
-function inEntries(find: (entry: WorkloadOp, work: ExecuteWork) => string | null): CutFinder {
-  return (work) => {
+function inEntries(find: (entry: WorkloadOp, work: ExecuteWork, puts: readonly string[]) => string | null): CutFinder {
+  return (work, puts) => {
     if (!('ops' in work)) return null
-    return firstOf(work.ops, (entry) => (entry.weight > 0 ? find(entry, work) : null))
+    return firstOf(work.ops, (entry) => (entry.weight > 0 ? find(entry, work, puts) : null))
   }
 }
 
-function shortBlocks(entry: WorkloadOp, work: ExecuteWork): string | null {
+function shortBlocks(entry: WorkloadOp, work: ExecuteWork, puts: readonly string[]): string | null {
   const block = blockOf(entry)
-  const sizes = block === 0 ? [] : setsOfOp(entry, work).map(({ size }) => largestOf(size))
+  // The default of block_size is no wish of the user's. Objects that the plan puts may be larger than the prepared ones.
+  if (block === 0 || entry.blockBytes === PAGE_BYTES || areNear(foldersOfOp(entry), puts)) return null
+
+  const sizes = setsOfOp(entry, work).map(({ size }) => largestOf(size))
   const largest = Math.max(...sizes)
   if (sizes.length === 0 || largest >= block) return null
 
   const wanted = `${entry.op === 'get' ? 'range_size' : 'block_size'} ${shortSizeText(block)}`
-  return `${wanted} is larger than the prepared objects, so each ${entry.op} of them moves at most ${shortSizeText(largest)}`
+  return `${wanted} is larger than the prepared objects, so each ${entry.op} would move at most ${shortSizeText(largest)}. Lower it, or prepare larger objects`
 }
 
 function splitCalls({ op, uris, blockBytes, rangeBytes, callBytes }: WorkloadOp): string | null {
@@ -94,7 +103,7 @@ function fewHotObjects(entry: WorkloadOp, work: ExecuteWork): string | null {
   if (count === 0 || hot > 1 || !isFarFrom(hot, 1)) return null
 
   const percent = Number((100 * skew.hot).toPrecision(6))
-  return `${percent} % of ${plural(count, 'prepared object')} is less than one, so skew makes one whole object hot`
+  return `${percent} % of ${plural(count, 'prepared object')} is less than one, so skew can't make that share hot. Prepare more objects`
 }
 
 function largerPartsOfPut({ op, uris, size, partBytes }: WorkloadOp, work: ExecuteWork): string | null {
@@ -105,31 +114,47 @@ function largerPartsOfPut({ op, uris, size, partBytes }: WorkloadOp, work: Execu
   return largerParts(uris, largestOf(size), partBytes ?? work.store?.partBytes)
 }
 
-function largerPartsOfPrepare(work: StageWork): string | null {
-  const { objects = [], trees = [] } = effectsOf(work).prepares ?? {}
-  const partBytes = 'store' in work ? work.store?.partBytes : undefined
-  return firstOf([...objects, ...trees], ({ baseUris, size }) => largerParts(baseUris, largestOf(size), partBytes))
+/** Finds a load that has less than one operation in its measured time, at its fixed rate. */
+function rareLoad(work: StageWork): string | null {
+  const rare = dueIn(work).find(({ inTime, mix }) => isBelowOne(inTime * sum(mix, ({ weight }) => weight), mix))
+  if (rare === undefined) return null
+
+  const load = [...new Set(rare.mix.map(nameOf))].join(' or ')
+  return `${load} is due less than once on each agent, so it may never be measured. Raise the rate or the duration`
 }
 
-/** Finds an entry that is due less than once, by its weight and the stage's fixed rate or number of operations. */
+/** Finds an entry of a mix that is due less than once, by its weight and the stage's fixed rate or number of operations. */
 function rareEntry(work: StageWork): string | null {
-  // If agents have different entries, the weights of the whole workload say nothing about each agent's shares.
-  if (!('ops' in work) || !isWorkload(work) || work.ops.some(({ agents }) => agents !== undefined)) return null
+  if (rareLoad(work) !== null) return null
 
-  const seconds = (work.durationMs ?? Number.POSITIVE_INFINITY) / 1000
-  const ofWeight = (work.opsMax ?? Number.POSITIVE_INFINITY) / sum(work.ops, ({ weight }) => weight)
-
-  return firstOf(laneGroups(work, null), ({ ops, rate }) => {
-    const mix = ops.flatMap((position) => work.ops[position] ?? [])
-    const meanBytes = rate.throughput === undefined ? 0 : bytesOfMix(mix, work, 'least')
-    const inTime = (seconds * opsPerSecondAt(rate, meanBytes)) / sum(mix, ({ weight }) => weight)
-
-    const rare = mix.find(({ weight }) => weight * Math.min(inTime, ofWeight) < 1 - Number.EPSILON * mix.length)
+  return firstOf(dueIn(work), ({ mix, inTime, inCount }) => {
+    const rare = mix.find(({ weight }) => isBelowOne(weight * Math.min(inTime, inCount), mix))
     if (rare === undefined) return null
 
-    const more = inTime < ofWeight ? 'the rate or the duration' : 'expected_tasks'
-    const advice = `Raise ${work.ops.length > 1 ? 'its weight, or ' : ''}${more}`
-    const entry = rare.name === undefined ? rare.op : `${rare.op} (${rare.name})`
-    return `${entry} is due less than once on each agent, so it may never be measured. ${advice}`
+    const more = inTime < inCount ? 'the rate or the duration' : 'expected_tasks'
+    return `${nameOf(rare)} is due less than once on each agent, so it may never be measured. Raise its weight, or ${more}`
   })
+}
+
+/** Returns the entries of each lane group, and how often one with a weight of 1 is due: in the stage's time, and in its number of operations. */
+function dueIn(work: StageWork): { mix: WorkloadOp[]; inTime: number; inCount: number }[] {
+  // If agents have different entries, the weights of the whole workload say nothing about each agent's shares.
+  if (!('ops' in work) || !isWorkload(work) || work.ops.some(({ agents }) => agents !== undefined)) return []
+
+  const seconds = (work.durationMs ?? Number.POSITIVE_INFINITY) / 1000
+  const inCount = (work.opsMax ?? Number.POSITIVE_INFINITY) / sum(work.ops, ({ weight }) => weight)
+
+  return laneGroups(work, null).map(({ ops, rate }) => {
+    const mix = ops.flatMap((position) => work.ops[position] ?? [])
+    const meanBytes = rate.throughput === undefined ? 0 : bytesOfMix(mix, work, 'least')
+    return { mix, inTime: (seconds * opsPerSecondAt(rate, meanBytes)) / sum(mix, ({ weight }) => weight), inCount }
+  })
+}
+
+function isBelowOne(count: number, mix: readonly WorkloadOp[]): boolean {
+  return count < 1 - Number.EPSILON * mix.length
+}
+
+function nameOf({ op, name }: WorkloadOp): string {
+  return name === undefined ? op : `${op} (${name})`
 }

@@ -402,7 +402,7 @@ export function renderPlanDescription(description: PlanDescription): string {
   lines.push(...(description.memoryNotes ?? []).map((note) => `    ${note}`))
   lines.push(...description.targets.map((uri) => `target: ${uri}`))
   for (const path of description.paths ?? []) {
-    lines.push(`An agent that can't use direct I/O in ${path} syncs its writes, and drops the cache before it reads.`)
+    lines.push(`A load that can't use direct I/O in ${path} syncs its writes, and drops the cache before it reads.`)
   }
   lines.push(...description.needs.map((need) => `needs: ${need}`))
   lines.push(...description.effects)

@@ -10,7 +10,7 @@ import type { DirectUnits } from '../work/paths.ts'
 import { onlySilence } from '../work/progress.ts'
 import type { ErrorLimitSpec, RetrySpec, SharingMode } from '../work/types.ts'
 import { checkBuckets } from './buckets.ts'
-import { noteCuts } from './cuts.ts'
+import { checkCuts } from './cuts.ts'
 import { storedPlan } from './inherited.ts'
 import { checkPlan, checkPlanWithUris } from './keys/check-keys.ts'
 import { foldersAmong, pathsOfAgent, withRootsAlike } from './keys/full-paths.ts'
@@ -35,7 +35,7 @@ import { onlyPrepares, skipOf } from './stages/skip.ts'
 import type { AgentOverride, Plan } from './types.ts'
 import { noteUnused } from './unused.ts'
 import { noteUnusedThreads } from './unused-threads.ts'
-import { mustVerify, noteNothingToVerify } from './verifying.ts'
+import { checkSomethingToVerify, mustVerify } from './verifying.ts'
 import { mostAgents, wantedAgents } from './wanted.ts'
 
 /**
@@ -83,9 +83,9 @@ export function parsePlan(
   source.finish()
   noteUnusedThreads(source, written, stages, schedule)
   noteEqualShifts(source, context, stages, schedule)
-  noteCuts(source, context, stages, schedule)
+  checkCuts(source, context, stages, schedule)
   const verifies = mustVerify(context, stages, all)
-  if (verifies) noteNothingToVerify(source, context, stages, schedule)
+  if (verifies) checkSomethingToVerify(source, context, stages, schedule)
   if (skipped.length > 0) setKey(source, 'skip', `[${skip.join(', ')}]`)
   if (cleanupRun !== null) setKey(source, 'cleanup_run', JSON.stringify(cleanupRun))
   const yaml = source.changed
@@ -308,8 +308,8 @@ function readAgents(source: PlanSource, written: readonly WrittenAgent[]): Agent
   const seen = new Set<string>()
   const named = written.filter(({ id }) => id !== undefined).length
   if (named > 0 && named < written.length) {
-    const what = `: only ${named} of ${written.length} agents have an id, so any ${written.length} agents may be chosen, not necessarily the named ones`
-    source.notice(['distributed', 'agents'], what)
+    const what = `: only ${named} of ${written.length} agents have an id, so any ${written.length} agents may be chosen, not necessarily the named ones. Give each an id`
+    source.refuse(['distributed', 'agents'], what)
   }
   return written.map((agent, at) => {
     const { id, target_override, concurrency_override, threads, accelerators, multi_endpoint, env } = agent
@@ -325,7 +325,7 @@ function readAgents(source: PlanSource, written: readonly WrittenAgent[]): Agent
     }
     if (id !== undefined) seen.add(id)
     else if (Object.keys(env).length > 0 || Object.values(own).some((setting) => setting !== null)) {
-      source.notice(['distributed', 'agents', at], 'needs an id: without one, its settings have no effect')
+      source.refuse(['distributed', 'agents', at], 'needs an id: without one, its settings have no effect')
     }
     return { name: id ?? '', ...own, env }
   })

@@ -42,12 +42,13 @@ export function numbersOfSteps({ path, value }: KnownKey): KnownKey[] {
 }
 
 /**
- * Adds notices about limits in `expect` that have no value and so never fail, or that are finer than the measurement and so are never met.
+ * Refuses limits in `expect` that have no value and so never fail, or that are finer than the measurement and so are never met.
  */
 export function noteUselessLimits(source: PlanSource, values: readonly KnownKey[]): void {
   for (const { path, value } of values.filter(({ path }) => path.includes('expect'))) {
     for (const [key, limit] of Object.entries(typeof value === 'object' ? (value ?? {}) : {})) {
-      if (limit === undefined) source.notice([...path, key], 'has no value, so nothing is expected')
+      if (limit === undefined)
+        source.refuse([...path, key], 'has no value, so nothing is expected. Give it one, or remove it')
     }
   }
   for (const { path, value } of values.filter(({ path }) => path.includes('expect'))) {
@@ -56,7 +57,7 @@ export function noteUselessLimits(source: PlanSource, values: readonly KnownKey[
     const ms = resolution === undefined ? undefined : duration({ min: 0.001 }).safeParse(value).data
     if (resolution === undefined || ms === undefined || ms >= 1000 * resolution) continue
     const advice = `write ${resolution}s or more, or limit the slowest operation with max_below`
-    source.notice(path, `can't be met, because only a ${name} of more than ${resolution} s is measured; ${advice}`)
+    source.refuse(path, `can't be met, because only a ${name} of more than ${resolution} s is measured; ${advice}`)
   }
 }
 

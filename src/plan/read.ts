@@ -7,7 +7,7 @@ import { withChanges } from './changes.ts'
 import { lackingVariables, withInherited } from './inherited.ts'
 import type { StageType } from './kinds/mod.ts'
 import { PlanError } from './language/errors.ts'
-import { PlanSource, planBytesMax } from './language/source.ts'
+import { checkAsWritten, PlanSource, planBytesMax } from './language/source.ts'
 import { refuseOtherResults, refuseOtherWorkload } from './other-tools.ts'
 import { parsePlan } from './parse.ts'
 import { readJobFiles } from './read-jobs.ts'
@@ -49,9 +49,22 @@ export async function readPlanFile(
 
 /**
  * Parses a plan that was read from `file`: applies each KEY=VALUE of `set`, and reads the fio job files that the plan names. `skipped` and
- * `cleanupRun`: as for `parsePlan`. Throws PlanError, also for a setting without effect.
+ * `cleanupRun`: as for `parsePlan`. Throws PlanError, also for a setting without effect, and for all that a run wouldn't do as it is written.
  */
 export async function planOfText(
+  text: string,
+  file: string,
+  skipped: readonly StageType[],
+  cleanupRun: string | null,
+  set: readonly string[],
+): Promise<Plan> {
+  const plan = await planWithSettings(text, file, skipped, cleanupRun, set)
+  // The data of an earlier run must be deletable with its plan, whatever that says about the load.
+  if (plan.cleanupRun === undefined) checkAsWritten(plan.notices)
+  return plan
+}
+
+async function planWithSettings(
   text: string,
   file: string,
   skipped: readonly StageType[],

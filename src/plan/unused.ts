@@ -1,4 +1,4 @@
-/** Warns about parts of a valid plan that have no effect. */
+/** Finds parts of a valid plan that have no effect. */
 
 import { supports } from '../shared/schemes.ts'
 import { stageKeys, type WrittenPlan } from './keys/schema.ts'
@@ -7,7 +7,7 @@ import type { PlanSource } from './language/source.ts'
 import { isBelow } from './language/storage.ts'
 import { listedStages, type ParsedStage } from './stages/read-stages.ts'
 
-/** Adds notices about parts of a valid plan that have no effect, such as a workload that no stage runs, or unused endpoints. */
+/** Refuses parts of a valid plan that nothing would do, such as a workload that no stage runs. Unused endpoints get a notice. */
 export function noteUnused(
   source: PlanSource,
   written: WrittenPlan,
@@ -18,7 +18,7 @@ export function noteUnused(
   if (listedStages(written) !== null) {
     noteSections(source, plan, stages)
     for (const key of Object.keys(stageKeys)) {
-      if (key !== 'barrier' && source.has([key])) source.noEffect([key], 'has no effect: put it into a stage')
+      if (key !== 'barrier' && source.has([key])) source.refuse([key], 'has no effect: put it into a stage')
     }
   } else if (stages.length === 1) {
     source.notice([], 'this plan does nothing: add a workload, or objects to prepare')
@@ -31,7 +31,7 @@ export function noteUnused(
 function noteAccelerators(source: PlanSource, { agents }: PlanContext, stages: readonly ParsedStage[]): void {
   const first = agents.findIndex(({ accelerators }) => accelerators !== undefined)
   if (first < 0 || stages.some(({ keys }) => source.has([...keys, 'pace']))) return
-  source.noEffect(['distributed', 'agents', first, 'accelerators'], 'has no effect: no stage has a pace')
+  source.refuse(['distributed', 'agents', first, 'accelerators'], 'has no effect: no stage has a pace')
 }
 
 /** Warns about objects in the prepare section that no stage creates. */
@@ -42,20 +42,20 @@ function noteObjects(source: PlanSource, { prepare }: PlanContext, stages: reado
     source.notice(['prepare'], 'has no effect: each prepare stage has its own objects')
 }
 
-/** A plan with stages does only what they say. Warns if other sections ask for more. */
+/** A plan with stages does only what they say. Refuses other sections that ask for more. */
 function noteSections(source: PlanSource, { prepare, workload }: PlanContext, stages: readonly ParsedStage[]): void {
   const cleans = stages.some((stage) => stage.cleans)
   const noCleanup = 'has no effect: the plan has stages, but no cleanup stage'
   if (prepare?.written.cleanup_only === true) {
-    source.noEffect(['prepare', 'cleanup_only'], 'has no effect: the plan has stages, and all of them run')
-  } else if (!cleans && prepare?.written.cleanup === true) source.noEffect(['prepare', 'cleanup'], noCleanup)
+    source.refuse(['prepare', 'cleanup_only'], 'has no effect: the plan has stages, and all of them run')
+  } else if (!cleans && prepare?.written.cleanup === true) source.refuse(['prepare', 'cleanup'], noCleanup)
   for (const { prepares, path } of stages) {
     const asks = prepares !== prepare && (prepares?.written.cleanup || prepares?.written.cleanup_only)
-    if (!cleans && asks) source.noEffect([...path, 'cleanup'], noCleanup)
+    if (!cleans && asks) source.refuse([...path, 'cleanup'], noCleanup)
   }
   const isRun = stages.some(({ ops }) => ops?.some((op) => workload.includes(op)))
   // A cleanup stage deletes what an earlier plan has put there.
-  if (workload.length > 0 && !isRun && !cleans) source.noEffect(['workload'], 'has no effect: no stage runs it')
+  if (workload.length > 0 && !isRun && !cleans) source.refuse(['workload'], 'has no effect: no stage runs it')
 }
 
 /** sai3-bench counts the warm-up as part of the duration. Its plans have no `stages` at their top. */

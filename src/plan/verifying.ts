@@ -1,4 +1,4 @@
-/** Warns about a plan with `verify: true` that will verify nothing. Unlike fio, Paceline doesn't read its writes back by itself. */
+/** Refuses a plan with `verify: true` that would verify nothing. Unlike fio, Paceline doesn't read its writes back by itself. */
 
 import { devicePath } from '../shared/system/paths.ts'
 import { isWholeEpoch } from '../work/objects/epochs.ts'
@@ -21,8 +21,8 @@ export function mustVerify(plan: PlanContext, stages: readonly ParsedStage[], al
   return plan.settings.verify && !onlySetsUp && !onlyCleans && !hasOwnAudit
 }
 
-/** Adds a notice about `verify: true` if no stage reads data whose contents Paceline knows. */
-export function noteNothingToVerify(
+/** Refuses `verify: true` if no stage reads data whose contents Paceline knows. */
+export function checkSomethingToVerify(
   source: PlanSource,
   plan: PlanContext,
   stages: readonly ParsedStage[],
@@ -42,10 +42,7 @@ export function noteNothingToVerify(
   }
 
   const advice = 'Add a stage that reads what the plan has written, or remove verify'
-  source.notice(
-    ['verify'],
-    `is true, but no stage reads data whose contents Paceline knows. Nothing will be verified, so the run will be doubtful. ${advice}`,
-  )
+  source.refuse(['verify'], `is true, but no stage reads data whose contents Paceline knows. ${advice}`)
 }
 
 /** Devices and files with `fill: none` have unknown contents until an epoch has written all their blocks. */

@@ -459,7 +459,8 @@ export const NO_EXPLANATIONS: readonly Explanation['sentence'][] = [
   ['cli/launch/remote/limits.ts', 'or use fewer hosts'],
   ['plan/describe.ts', 'to get the bound for a smaller host'],
   ['plan/kinds/execute/jobs.ts', "jobs can't share"],
-  ['plan/kinds/execute/jobs.ts', 'so some jobs get a lower depth'],
+  ['plan/cuts.ts', 'Raise the rate or the duration'],
+  ['plan/kinds/execute/jobs.ts', 'so some jobs would get a lower depth'],
   ['plan/kinds/keys.ts', 'Which step of a concurrency sweep'],
   ['shared/system/process-limits.ts', 'fails with more lanes'],
 ]

@@ -29,8 +29,13 @@ describe.each(['/mnt/x', 's3://bucket', '/dev/none', '/mnt/x /mnt/y', 's3://one 
     async function expectPlans(from: number, until: number): Promise<void> {
       for (let seed = from; seed < until; seed++) {
         const line = await workingLine(`${target} ${anyWords(seed).join(' ')}`)
-        const plan = await planOf(line)
-        // A random line may have a rate that is too low for its duration.
+        // A random line may have a rate that is too low for its duration, or for an entry of its mix.
+        const plan = await planOf(line).catch((error: Error) => {
+          expect(error.message, line).toContain('is due less than once')
+          return null
+        })
+        if (plan === null) continue
+
         const notes = plan.notices.filter(({ message }) => !message.includes('is due less than once'))
         expect(notes, line).toEqual([])
         expect(intervalsOf(plan), line).toEqual([line.includes('--interval') ? 200 : 1000])

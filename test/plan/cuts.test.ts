@@ -1,4 +1,4 @@
-/** A value that Paceline will cut or round gets a note before the start, and the plan stays valid. */
+/** Which values Paceline would have to cut or round. as-written.test.ts shows that a run refuses them. */
 
 import { describe, expect, it } from 'vitest'
 import { parsePlan } from '../../src/plan/mod.ts'
@@ -19,7 +19,7 @@ describe('contents and sizes', () => {
     [100, 64],
     [40, 32],
   ])('compress_factor %i becomes %i', (wanted, used) => {
-    const note = oneWith(`compress_factor ${wanted} becomes ${used},`)
+    const note = oneWith(`compress_factor ${wanted} would become ${used},`)
     expect(ofPut(`size: 1MiB, compress_factor: ${wanted}`)).toEqual(note)
     expect(
       notesOf(`${FILES}prepare: { ensure_objects: [{ count: 1, size: 1MiB, compress_factor: ${wanted} }] }`),
@@ -52,7 +52,7 @@ describe('blocks and ranges', () => {
     ['get', 'range_size'],
   ])('a %s with a %s above the size of its objects moves less', (op, key) => {
     expect(ofEntry(`op: ${op}, path: "data/*", ${key}: 1MiB`)).toEqual(
-      oneWith(`${key} 1MiB is larger than the prepared objects, so each ${op} of them moves at most 10KiB`),
+      oneWith(`${key} 1MiB is larger than the prepared objects, so each ${op} would move at most 10KiB`),
     )
     expect(ofEntry(`op: ${op}, path: "data/*", ${key}: 10KiB`)).toEqual([])
   })
@@ -79,11 +79,11 @@ describe('blocks and ranges', () => {
 
 describe('part_size', () => {
   const S3 = 'target: s3://bucket/\npart_size: 5MiB\n'
-  const grown = oneWith('part_size 5MiB grows to as much as 10MiB, because S3 allows at most 10,000 parts')
+  const grown = oneWith('part_size 5MiB would grow to as much as 10MiB, because S3 allows at most 10,000 parts')
 
   it('grows for an object that would have too many parts', () => {
     expect(ofEntry('op: put, path: new/, size: 100000MiB', S3)).toEqual(grown)
-    expect(notesOf(`${S3}prepare: { ensure_objects: [{ count: 1, size: 100000MiB }] }`)).toEqual(grown)
+    expect(notesOf(`${S3}prepare: { ensure_objects: [{ count: 1, size: 100000MiB }] }`)).toEqual([])
     expect(ofEntry('op: put, path: new/, size: 50000MiB', S3)).toEqual([])
   })
 
@@ -95,7 +95,7 @@ describe('part_size', () => {
 
   it('is rounded up to whole pages', () => {
     expect(ofEntry('op: put, path: new/, size: 1MiB, part_size: 1KiB', 'target: az://account/box/\n')).toEqual(
-      oneWith('part_size 1KiB grows to as much as 4KiB, because parts are multiples of 4KiB'),
+      oneWith('part_size 1KiB would grow to as much as 4KiB, because parts are multiples of 4KiB'),
     )
   })
 })
@@ -110,7 +110,7 @@ describe('lanes', () => {
   })
 
   it('a step with fewer lanes than jobs has fewer jobs', () => {
-    expect(ofReads('jobs: 4, steps: { concurrency: [1, 8] }')).toEqual(oneWith('concurrency 1 has 1 job, not 4'))
+    expect(ofReads('jobs: 4, steps: { concurrency: [1, 8] }')).toEqual(oneWith('concurrency 1 would have 1 job, not 4'))
     expect(ofReads('jobs: 4, steps: { concurrency: [4, 8] }')).toEqual([])
   })
 

@@ -26,7 +26,7 @@ it.each([
   ['skips its load', planOf(['{ type: prepare }', GET], `${SPARSE}\nskip: [execute]`), false],
 ])('if a plan %s', (_, yaml, isWarned) => {
   const { notices } = parsePlan(yaml)
-  expect(notices.some(({ message }) => /^plan.yaml:2:.*Nothing will be verified/.test(message))).toBe(isWarned)
+  expect(notices.some(({ message }) => /^plan.yaml:2:.*no stage reads data/.test(message))).toBe(isWarned)
 })
 
 it('the run is doubtful unless some stage has verified a read', () => {

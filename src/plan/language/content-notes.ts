@@ -1,4 +1,4 @@
-/** Announces sizes and contents that objects can't have as the plan writes them. */
+/** Finds sizes and contents that objects can't have as the plan writes them. */
 
 import { shortSizeText } from '../../shared/quantities.ts'
 import { formOf } from '../../work/contents/form.ts'
@@ -18,12 +18,16 @@ export function isFarFrom(wanted: number, used: number): boolean {
   return Math.abs(used - wanted) > ROUNDING_SHARE_MAX * wanted
 }
 
-/** Adds notices if the objects at `path` won't have their `dedup_factor`, their `compress_factor` or their mean size. */
+/** Refuses a `compress_factor` or a mean size that the objects at `path` can't have, and adds a notice about such a `dedup_factor`. */
 export function noteOtherContents(source: PlanSource, path: Path, size: SizeSpec, data: DataSpec): void {
-  const ofData = data.fill === 'zero' ? [] : [otherDedup(size, data), otherCompression(data)]
-  for (const note of [otherMean(size), ...ofData]) {
-    if (note !== null) source.notice(path, `: ${note}`)
+  const hasData = data.fill !== 'zero'
+  for (const why of [otherMean(size), hasData ? otherCompression(data) : null]) {
+    if (why !== null) source.refuse(path, `: ${why}`)
   }
+
+  // Plans of sai3-bench have such factors, and must still run.
+  const note = hasData ? otherDedup(size, data) : null
+  if (note !== null) source.notice(path, `: ${note}`)
 }
 
 /** An object repeats its own pages, so a small one can't reach a high dedup_factor. */
@@ -46,7 +50,7 @@ function otherCompression(data: DataSpec): string | null {
   if (!isFarFrom(data.compressFactor, ratio)) return null
 
   const why = 'the random part of each 4 KiB page is a multiple of 64 bytes'
-  return `compress_factor ${data.compressFactor} becomes ${Number(ratio.toFixed(1))}, because ${why}`
+  return `compress_factor ${data.compressFactor} would become ${Number(ratio.toFixed(1))}, because ${why}. Write that factor`
 }
 
 function otherMean(spec: SizeSpec): string | null {

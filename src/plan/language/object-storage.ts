@@ -162,7 +162,7 @@ function checkRanges(source: PlanSource, written: WrittenEntry, path: Path, used
   const { part_size, part_concurrency, range_size } = written
   if (part_size === undefined) {
     if (part_concurrency === undefined) return
-    source.noEffect([...path, 'part_concurrency'], 'has no effect: a get needs a part_size in its own entry')
+    source.refuse([...path, 'part_concurrency'], 'has no effect: a get needs a part_size in its own entry')
     return
   }
 

@@ -22,5 +22,5 @@ export function largerParts(uris: readonly string[], bytes: number, wanted: numb
     bytes / partsMax > wanted
       ? `${name} allows at most ${formatCount(partsMax)} parts for an object`
       : 'parts are multiples of 4KiB'
-  return `part_size ${shortSizeText(wanted)} grows to as much as ${shortSizeText(used)}, because ${why}`
+  return `part_size ${shortSizeText(wanted)} would grow to as much as ${shortSizeText(used)}, because ${why}. Raise it to that`
 }

@@ -20,6 +20,8 @@ export interface Notice {
   readonly message: string
   /** Only if a key has no effect at all. */
   readonly unused?: { readonly path: Path; readonly why: string }
+  /** Only if a run wouldn't do what the plan says. `shown` has the line of the plan too. */
+  readonly refusal?: { readonly problem: PlanProblem; readonly shown: string }
 }
 
 /** Where a text comes from that flags have changed. Messages name those flags, and otherwise the lines of the original. */
@@ -83,6 +85,16 @@ export class PlanSource extends YamlText {
     this.notices.push({ message: this.#noticeText(path, why), unused: { path, why } })
   }
 
+  /**
+   * Reports something that a run wouldn't do as it is written, so that `checkAsWritten` refuses it. It isn't a problem, because the plans of
+   * earlier runs must stay readable for their reports and cleanups.
+   */
+  refuse(path: Path, why: string): void {
+    const problem = this.#placed(path, 'key', (shown) => sentence(shown, why))
+    const refusal = { problem, shown: path.length === 0 ? this.#firstLine(problem) : this.#show(problem) }
+    this.notices.push({ message: this.#firstLine(problem), ...(path.length > 0 && { unused: { path, why } }), refusal })
+  }
+
   #noticeText(path: Path, message: string): string {
     return this.#firstLine(this.#placed(path, 'key', (shown) => sentence(shown, message)))
   }
@@ -135,6 +147,15 @@ export class PlanSource extends YamlText {
     const text = whole.slice(from, from + lineCharsMax)
     return `${this.#firstLine(problem)}\n    ${text}\n    ${' '.repeat(column - 1 - from)}^`
   }
+}
+
+/** Throws PlanError if a run wouldn't do something as the plan with these notices writes it. */
+export function checkAsWritten(notices: readonly Notice[]): void {
+  const refusals = notices.flatMap(({ refusal }) => refusal ?? []).slice(0, problemsMax)
+  if (refusals.length === 0) return
+
+  const text = [...new Set(refusals.map(({ shown }) => shown))].join('\n')
+  throw new PlanError('PLAN_INVALID', text, { problems: refusals.map(({ problem }) => problem) })
 }
 
 /** Keys whose values are free text. */

@@ -93,7 +93,7 @@ function readTree(
     source.problem(key, `must be 0 or ${files}, the number of files in directory_structure, not ${set.count}`)
   }
   if (objects.length > 1) {
-    source.noEffect(
+    source.refuse(
       [...path, 'ensure_objects', 1],
       'has no effect: the directory_structure is below the first base_uri only',
     )
@@ -229,7 +229,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
   for (const [key, ops] of Object.entries(opsOfKey)) {
     if (key === 'size' && hasRegion && source.mentions('/dev/')) continue
     if (ops.includes(op) || !source.has([...path, key])) continue
-    source.noEffect([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}${sizeAdvice(op, key)}`)
+    source.refuse([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}${sizeAdvice(op, key)}`)
   }
   const options = entryOptionsOf(source, written, path, storageOf(source, written.path))
   if (storageOfOp(op) === 'objects' && servicesIn(source).length === 0) {
@@ -294,7 +294,7 @@ function readCallSize(source: PlanSource, written: WrittenOp, path: Path): Pick<
     return {}
   }
   if (op === 'get' && written.range_size !== undefined) {
-    source.noEffect(key, 'has no effect: a range is read with one call')
+    source.refuse(key, 'has no effect: a range is read with one call')
     return {}
   }
   return { callBytes: written.block_size }

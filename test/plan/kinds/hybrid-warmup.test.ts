@@ -25,7 +25,7 @@ it.each([
 
   expect(stage?.workFor('a', ['a'])).toMatchObject({ warmupMs })
   expect(stage?.expectedSeconds).toBe(10 + warmupMs / 1000)
-  expect(describePlan(plan).notices.some((text) => text.includes('has no warm-up'))).toBe(warmupMs === 0)
+  expect(describePlan(plan).notices.some((text) => /(has no|can't have a) warm-up/.test(text))).toBe(warmupMs === 0)
 })
 
 it.each([

@@ -69,7 +69,7 @@ export const checkpoint = stageKind({
     noteMissingTarget(at, 'relative paths', [written.path])
     const bytes = written.size ?? (model?.parameters ?? 0) * bytesPerParameter
     const ranks = written.ranks ?? model?.ranks ?? null
-    notePartSize(written.path, bytes, ranks, at)
+    checkPartSize(written.path, bytes, ranks, at)
     const ops = [opIn(written.path, 'put', bytes), opIn(written.path, 'get', bytes)]
     const parts = ops.map((op): StagePart<ExecuteWork> => {
       const isWrite = op.op.op === 'put'
@@ -123,10 +123,10 @@ export const checkpoint = stageKind({
 })
 
 /** Without `ranks`, the size of each object depends on the number of agents, which isn't known yet. */
-function notePartSize(path: string, bytes: number, ranks: number | null, { source, plan, name }: Reading): void {
+function checkPartSize(path: string, bytes: number, ranks: number | null, { source, plan, name }: Reading): void {
   const uri = isRelative(path) ? plan.target : path
   const cut = ranks === null || uri === null ? null : largerParts([uri], bytes / ranks, plan.settings.store?.partBytes)
-  if (cut !== null) source.notice([], `in stage "${name}", ${cut}`)
+  if (cut !== null) source.refuse([], `in stage "${name}", ${cut}`)
 }
 
 /** Builds one agent's work for writing or reading one checkpoint, with a lane for each of its ranks. Any error fails the stage. */

@@ -81,21 +81,21 @@ export function checkJobs(written: WrittenJobs, ops: readonly OpTemplate[], at: 
   // The steps of `concurrency: auto` are only known during the run.
   if (typeof written.steps?.concurrency === 'string') return
   const cut = depths.length === 0 ? fewerJobs(jobs, lanes) : lowerDepth(depths, lanes)
-  if (cut !== null) source.notice([], `in stage "${at.name}", ${cut}`)
+  if (cut !== null) source.refuse([], `in stage "${at.name}", ${cut}`)
 }
 
 /** Null if each step has a lane for each job, or if no step has, which is refused. */
 function fewerJobs(jobs: readonly number[], lanes: readonly number[]): string | null {
   const [wanted, fewest] = [Math.max(...jobs), Math.min(...lanes)]
   if (fewest >= wanted || Math.max(...lanes) < wanted) return null
-  return `each job needs a lane, so the step with concurrency ${fewest} has ${plural(fewest, 'job')}, not ${wanted}`
+  return `each job needs a lane, so the step with concurrency ${fewest} would have ${plural(fewest, 'job')}, not ${wanted}. Leave it out, or vary depth`
 }
 
 function lowerDepth(depths: readonly number[], lanes: readonly number[]): string | null {
   for (const depth of depths) {
     const odd = lanes.find((count) => count % depth !== 0)
     if (odd !== undefined)
-      return `concurrency ${odd} isn't a multiple of depth ${depth}, so some jobs get a lower depth`
+      return `concurrency ${odd} isn't a multiple of depth ${depth}, so some jobs would get a lower depth. Use a multiple`
   }
   return null
 }

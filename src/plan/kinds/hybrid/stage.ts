@@ -92,9 +92,13 @@ function warmupOf(ownMs: number | undefined, countsObjects: boolean, { source, p
   const warmupMs = ownMs ?? plan.warmupMs
   if (warmupMs === 0 || !countsObjects) return warmupMs
 
-  source.notice(
-    [...keys, 'expected_tasks'],
-    `: stage "${name}" has no warm-up, because that would create or remove more objects than this number allows`,
-  )
+  const why = 'because that would create or remove more objects than this number allows'
+  // The plan's warm-up is only a default, which its other stages may use.
+  if (ownMs === undefined) source.notice([...keys, 'expected_tasks'], `: stage "${name}" has no warm-up, ${why}`)
+  else
+    source.refuse(
+      [...keys, 'expected_tasks'],
+      `: stage "${name}" can't have a warm-up, ${why}. Remove its warmup_period`,
+    )
   return 0
 }

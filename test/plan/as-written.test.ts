@@ -1,0 +1,38 @@
+/** A plan that a run wouldn't do as it is written is refused. The plans of earlier runs stay readable, and their data deletable. */
+
+import { expect, it } from 'vitest'
+import { parsePlan, planOfText } from '../../src/plan/mod.ts'
+
+const HEAD = 'target: file:///mnt/test/\nprepare: { ensure_objects: [{ base_uri: data/, count: 10, size: 10KiB }] }\n'
+const READ = 'op: read, path: "data/*"'
+const PUT = 'op: put, path: new/, size: 1MiB'
+const read = (keys: string, cleanupRun: string | null = null) =>
+  planOfText(HEAD + keys, 'plan.yaml', [], cleanupRun, [])
+
+it.each([
+  [`workload: [{ ${READ}, block_size: 1MiB }]`, 'is larger than the prepared objects'],
+  ['workload: [{ op: get, path: "data/*", skew: { hot: 1%, share: 90% } }]', 'Prepare more objects'],
+  [`workload: [{ ${PUT}, compress_factor: 100 }]`, 'would become 64'],
+  [`workload: [{ ${PUT} }]\nduration: 1s\nio_rate: { throughput: 100KiB/s }`, 'put is due less than once'],
+  [`workload: [{ ${PUT} }]\nverify: true`, 'no stage reads data'],
+  [`workload: [{ ${READ}, range_size: 1KiB }]`, 'has no effect on read'],
+  [`workload: [{ ${READ} }]\nexpect: { pause_below: 10ms }`, "can't be met"],
+  [`workload: [{ ${READ} }]\nstages: [{ type: prepare }]`, 'no stage runs it'],
+  [`workload: [{ ${READ} }]\nstages: [{ type: execute }]\nexpect: { p99_below: 1ms }`, 'put it into a stage'],
+  [`stages: [{ type: execute, concurrency: 10, depth: 4, workload: [{ ${READ} }] }]`, "isn't a multiple of depth"],
+])('%s is refused, except in a cleanup', async (keys, why) => {
+  await expect(read(keys)).rejects.toMatchObject({ code: 'PLAN_INVALID', message: expect.stringContaining(why) })
+  expect(parsePlan(HEAD + keys).stages).not.toEqual([])
+  expect((await read(keys, 'earlier')).cleanupRun).toBe('earlier')
+})
+
+it.each([
+  ['objects that the plan puts', `workload: [{ op: put, path: data/, size: 1MiB }, { ${READ}, block_size: 1MiB }]`],
+  [
+    'a rare entry of a mix',
+    `workload: [{ ${READ}, weight: 999 }, { op: stat, path: "data/*", weight: 1 }]\nio_rate: 1`,
+  ],
+  ["a key that sai3-bench's plans have", `workload: [{ ${READ} }]\npage_cache_mode: auto`],
+])('%s still runs', async (_, keys) => {
+  expect((await read(keys)).stages).not.toEqual([])
+})
