@@ -166,13 +166,9 @@ describe.skipIf(!isRoot)('on a small file system (needs root)', () => {
     ['a prepare', [prepare(39, '1MiB')], {}],
     ['a prepare for each agent', [prepare(13, '1MiB')], { distributed: { shared_filesystem: false } }],
     ['counted puts', [{ type: 'hybrid', expected_tasks: 13, workload: [PUT] }], {}],
-    [
-      'a timed put whose writes in flight have no room',
-      [{ type: 'validation' }, timed('put', [{ ...PUT, size: '7MiB' }])],
-      {},
-    ],
+    ['the writes in flight of a timed put', [{ type: 'validation' }, timed('put', [{ ...PUT, size: '7MiB' }])], {}],
     ['an integrity stage', [{ type: 'integrity', duration: '1s', objects: 13, size: '512KiB' }], {}],
-  ])('%s that would take the reserve is refused, and writes nothing', async (_, stages, keys) => {
+  ])('refuses %s, which would take the reserve, and writes nothing', async (_, stages, keys) => {
     const disk = tmpfs('size=40m')
     const { code, text } = await run(disk, stages, keys, 3)
     expect(code, text).not.toBe(0)
@@ -200,6 +196,14 @@ describe.skipIf(!isRoot)('on a small file system (needs root)', () => {
     expect(code, text).toBe(0)
     expect(codesIn('mix')).not.toContain('SPACE_ENDS_LOAD')
     expect(filesIn(disk)).toEqual([`${disk}/other`])
+  })
+
+  it('a sweep whose first step takes all room still reaches its cleanup', async () => {
+    const disk = tmpfs('size=40m')
+    const puts = timed('put', [PUT], { steps: { concurrency: [1, 8] } })
+    const { text, summary } = await run(disk, [{ type: 'validation' }, puts, { type: 'cleanup' }])
+    expect(summary?.verdict, text).not.toBe('passed')
+    expect(filesIn(disk), text).toEqual([])
   })
 
   it('keep_free: 0 lets a load fill the disk', async () => {

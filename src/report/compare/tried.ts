@@ -7,6 +7,7 @@ import { hasOnlyExpiryFailures } from '../../results/resume/expiry.ts'
 /** An agent that fails with one of these says nothing about the storage. */
 const NOT_OF_STORAGE: readonly string[] = [
   'NOT_ALLOWED',
+  'NOT_MOUNTED',
   'BAD_URI',
   'BAD_WORK',
   'BAD_JOB',

@@ -5,6 +5,7 @@ import { type CauseRow, type CauseRows, type CauseValues, fillIn, type ValuesOf 
 import { DEPTH_CAUSES } from './depth-causes.ts'
 import { NAME_CAUSES } from './name-causes.ts'
 import { SETUP_CAUSES } from './setup-causes.ts'
+import { SPACE_CAUSES } from './space-causes.ts'
 
 const missing = { severity: 'warning', effect: 'degraded', checks: ['complete'], result: 'broken' } as const
 const afterPause = { explainedBy: ['PAUSED', 'OUTAGE'] } as const
@@ -302,28 +303,7 @@ export const IO_CAUSES = {
     when: 'A replay skipped some rows of its log: {rows}',
     text: 'Not repeated: {rows}',
   },
-  SPACE_ENDS_LOAD: {
-    ...missing,
-    shown: 'below_row',
-    voidsLimits: 'space',
-    merge: {
-      same: ['folder', 'kept'],
-      total: (all) => ({ ...all[0], seconds: Math.max(...numbersOf(all, 'seconds')) }),
-    },
-    when: 'A timed write [ended early](space.md#timed-writes), after {seconds} of {duration} s, to leave {kept} free in {folder}',
-    text: 'The load ended early, after {seconds} of {duration} s, to leave {kept} of free space in {folder}',
-    brief: 'ended early, to keep space free',
-    advice: 'Free some space, lower the duration or the rate, or lower keep_free',
-  },
-  // Only in results up to format 11.
-  SPACE_MAY_RUN_OUT: {
-    severity: 'warning',
-    shown: 'for_run',
-    when: 'An older Paceline version found that {uri} had {free} free, while the plan might write up to {needed}',
-    text: '{uri} has {free} of free space, but the plan may need {needed} by the end of its timed writes',
-    advice: 'If the storage can write that much in their time, shorten them, lower their rate, or use smaller files',
-  },
-  SPACE_UNKNOWN: { severity: 'note', text: 'Could not read the free space of {uri}: {reason}' },
+  ...SPACE_CAUSES,
   LINKS_SKIPPED: {
     severity: 'warning',
     when: '{count} symbolic links in {uri} were skipped, such as {example}. Only `get` and `stat` operations follow links, and only into folders that the run may access',
