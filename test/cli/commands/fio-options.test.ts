@@ -33,6 +33,12 @@ async function jobOf(line: string): Promise<string> {
   return parse((await planOf(line)).yaml).distributed.stages[1].job
 }
 
+it('refuses two values for one option, also under its other name', async () => {
+  await expect(jobOf('run JOB --size=1m --size=2m')).rejects.toThrow('--size=2m contradicts --size=1m')
+  await expect(jobOf('run JOB --ba=4k --blockalign=8k')).rejects.toThrow('contradicts')
+  expect(await jobOf('run JOB --size=1m --size=1m --filename=a --filename=b')).toContain('filename=a\nfilename=b')
+})
+
 it.each([
   ['run JOB --filename=/mnt/x/f --agents 2', 'filename=/mnt/x/f'],
   ['run --filename /mnt/x/f --label a JOB', 'filename=/mnt/x/f'],

@@ -19,6 +19,7 @@ export function jobWithOptions(text: string, given: readonly string[]): string {
   const chosen = withOnly(text, valuesOf('section'))
   const sections = readJobFile(chosen)
   for (const word of options) checkOption(word, sections)
+  checkOneValueEach(options)
 
   const job = options.length === 0 ? chosen : ['[global]', ...options, chosen].join('\n')
   const writer = valuesOf('readonly').length > 0 ? readJobFile(job).find(writes) : undefined
@@ -39,6 +40,13 @@ function withOnly(text: string, headings: readonly string[]): string {
 
   const chosen = sections.filter(({ heading }) => headings.includes(heading))
   return jobOfGroup(text, sections, chosen)
+}
+
+/** fio would take the last value without a word. Only `filename` adds up. */
+function checkOneValueEach(words: readonly string[]): void {
+  const byName = Map.groupBy(new Set(words), (word) => optionIn(word, 0).name)
+  const [first, second] = [...byName].find(([name, same]) => name !== 'filename' && same.length > 1)?.[1] ?? []
+  if (second !== undefined) throw new IoError('BAD_JOB', `--${second} contradicts --${first}. Leave one out`)
 }
 
 function checkOption(word: string, sections: readonly JobSection[]): void {
