@@ -48,6 +48,7 @@ import type {
 } from '../work/types.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
 import { attemptsOf, formerStorageOf, interruptionOf, validationForRest } from './earlier-attempts.ts'
+import { refuseFormerObjects } from './former-objects.ts'
 import { makeUpStage } from './make-up.ts'
 import { ownAbout } from './own-about.ts'
 import { findDirectUnits, planWithUnits, withBufferedNamed } from './path-target.ts'
@@ -183,6 +184,8 @@ export class AgentRuntime {
     if (plan.hash === ownPlan) await untilAnswering(named, answerMs)
     const allowed = plan.hash === ownPlan ? allowPlan(general, named) : general
     const containment = { ...allowed, safeguards: plan.safeguards }
+    if (!this.isReturned && !this.isResumed)
+      await refuseFormerObjects(plan, this.agent, { containment, endpoint }, answerMs)
     const logFile = async (name: string): Promise<string | null> => await (await this.#logFile.promise)(name)
     const opLog = plan.opLog === null ? null : logFile(plan.opLog)
     const { channel } = this.channelEnd

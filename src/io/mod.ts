@@ -27,6 +27,7 @@ export { describeDevice, lookAtDevice, numberOf } from './stores/device/device.t
 export { checkUnclaimed, checkWritable } from './stores/device/hold.ts'
 export { directUnitIn } from './stores/direct.ts'
 export { CHANGES_OF_FILES, unsupportedOps } from './stores/mounted-buckets.ts'
+export { sizeOfObject } from './stores/object-size.ts'
 export { serversOf } from './stores/remote.ts'
 export { lacksBucket } from './stores/s3/place.ts'
 export { untilAnswering } from './system/answering.ts'

@@ -1,8 +1,7 @@
 /** Warns about valid plans that probably don't say what their author meant. */
 
 import { metricOf } from '../criteria/mod.ts'
-import { formatCount } from '../shared/format.ts'
-import { ambiguousReadings, binarySpelling, parseNumber, parseSize, withoutPerSecond } from '../shared/quantities.ts'
+import { ambiguousReadings, parseNumber } from '../shared/quantities.ts'
 import { describeCharacter } from '../shared/width.ts'
 import { largestOf } from '../work/objects/sizes.ts'
 import type { Whole } from './kinds/kind.ts'
@@ -76,26 +75,6 @@ export function notePastedCharacters(source: PlanSource, value: unknown, path: P
     for (const [key, item] of Object.entries(value)) {
       notePastedCharacters(source, item, [...path, Array.isArray(value) ? Number(key) : key])
     }
-  }
-}
-
-/**
- * Adds notices that a size such as `4k` is decimal in a plan, while fio and our flags read it as 4096. There is at most one for the sizes
- * of blocks, one for other sizes, and one for rates.
- */
-export function noteDecimalSizes(source: PlanSource, values: readonly KnownKey[]): void {
-  const told = new Set<string>()
-  for (const { path, value, meta } of [...values, ...values.flatMap(numbersOfSteps)]) {
-    if (typeof value !== 'string' || (meta.kind !== 'size' && meta.kind !== 'throughput')) continue
-    const group = path.findLast((part) => typeof part === 'string') === 'block_size' ? 'block' : meta.kind
-    const size = withoutPerSecond(value.trim())
-    const binary = binarySpelling(size)
-    if (binary === undefined || told.has(group)) continue
-
-    const [here, fio] = [size, binary].map((text) => formatCount(parseSize(text) ?? 0))
-    const unit = meta.kind === 'size' ? 'bytes' : 'bytes per second'
-    source.notice(path, `is ${here} ${unit}, as in sai3-bench; fio reads ${size} as ${fio}, which is ${binary} here`)
-    told.add(group)
   }
 }
 

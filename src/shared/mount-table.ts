@@ -18,6 +18,20 @@ export interface Mount {
   readonly flags?: readonly string[]
 }
 
+/**
+ * Returns the mount that a path is on, from the text of a mount table; null if none matches. The last of the longest matches hides the
+ * others.
+ */
+export function findMount(path: string, table: string): Mount | null {
+  let found: Mount | null = null
+  for (const mount of mountsIn(table)) {
+    const { mountPoint } = mount
+    const isAbove = mountPoint === '/' || path === mountPoint || path.startsWith(`${mountPoint}/`)
+    if (isAbove && mountPoint.length >= (found?.mountPoint.length ?? 0)) found = mount
+  }
+  return found
+}
+
 /** Parses the text of /proc/self/mountinfo into mounts. */
 export function mountsIn(table: string): Mount[] {
   return table.split('\n').flatMap((line) => {

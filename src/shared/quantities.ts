@@ -16,21 +16,17 @@ const timeUnits: Readonly<Record<string, number>> = Object.fromEntries(
   ).flatMap(([milliseconds, words]) => words.split(' ').map((word) => [word, milliseconds])),
 )
 
-/** Parses a size into bytes: `4KiB`, `1 MB`, `64k` (decimal, as in sai3-bench), `1.5 GiB`, `10,000`. Undefined if the text isn't a size. */
+/**
+ * Parses a size into bytes: `4KiB`, `1.5 GiB`, `10,000`. `64k` is 64KiB, as in fio and elbencho, and only `64KB` is decimal. Undefined if the
+ * text isn't a size.
+ */
 export function parseSize(text: string): number | undefined {
   const plain = parseNumber(text)
   if (plain !== undefined) return Number.isInteger(plain) ? plain : undefined
-  const [, amount = '', prefix = '', binary = ''] = /^(.*\d)\s*(?:([kmgtp])(i?))?b?$/.exec(text.toLowerCase()) ?? []
+  const [, amount = '', prefix = '', ending = ''] = /^(.*\d)\s*(?:([kmgtp])(i?b?)|b?)$/.exec(text.toLowerCase()) ?? []
   const number = parseNumber(amount)
-  const unit = (binary === '' ? 1000 : 1024) ** ' kmgtp'.indexOf(prefix)
+  const unit = (ending === 'b' ? 1000 : 1024) ** ' kmgtp'.indexOf(prefix)
   return number === undefined ? undefined : Math.round(number * unit)
-}
-
-/**
- * Parses the size in a flag into bytes. Unlike in `parseSize`, `64k` is 64KiB, as in fio and elbencho. Undefined if the text isn't a size.
- */
-export function parseSizeOfFlag(text: string): number | undefined {
-  return parseSize(binarySpelling(text) ?? text)
 }
 
 /** Networks are rated in `Gb/s`. Someone who writes everything in small letters means bytes. */
@@ -60,11 +56,12 @@ export interface ByteRate {
 }
 
 /**
- * Parses a rate in bytes, such as `200MiB/s` or `1.5 GB/s`, into its amount and unit. Undefined for other texts, including `10Gb/s`, which
+ * Parses a rate in bytes, such as `200MiB/s`, `200m/s` or `1.5 GB/s`, into its amount and unit. Undefined for other texts, including `10Gb/s`, which
  * means bits, and `5k/s`, which may mean operations.
  */
 export function parseByteRate(text: string): ByteRate | undefined {
-  const [, number = '', prefix = ''] = /^(.{0,40}\d)\s*([kmgt]i?)?b\s*\/\s*s$/i.exec(text.trim()) ?? []
+  const spelled = text.trim().replace(/(?<=\d\s*[mgt])(?=\s*\/\s*s$)/i, 'iB')
+  const [, number = '', prefix = ''] = /^(.{0,40}\d)\s*([kmgt]i?)?b\s*\/\s*s$/i.exec(spelled) ?? []
   const amount = parseNumber(number)
   const unitBytes = parseSize(`1${prefix}B`)
   if (amount === undefined || unitBytes === undefined || meansBits(text)) return undefined
@@ -165,12 +162,6 @@ export function ambiguousReadings(text: string): Readings | undefined {
  */
 export function mayBeList(text: string): boolean {
   return /^\d{1,3}(?:,[1-9]\d\d)+\s*[^\d.,]*$/.test(text)
-}
-
-/** Rewrites a size such as `64k`, which fio and elbencho read as a power of two, as `64KiB`. Undefined for other texts. */
-export function binarySpelling(text: string): string | undefined {
-  const [, amount, unit] = /^\s*([\d.]+)\s*([kmgtp])$/i.exec(text) ?? []
-  return unit === undefined ? undefined : `${amount}${unit.toUpperCase()}iB`
 }
 
 /** Returns the value if it is from `min` to `max`, and undefined otherwise. */

@@ -2,9 +2,12 @@
 
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
+import { planOfCheck } from '../../src/plan/kinds/mod.ts'
 import { promisesOn } from '../../src/work/kinds/consistency/data.ts'
+import { tempFolder } from '../io/helpers.ts'
+import { bindfs, hasBindfs } from '../io/kinds/consistency/bindfs.ts'
 import { Cluster } from './cluster.ts'
 import { expectPassed } from './outputs.ts'
 
@@ -42,4 +45,49 @@ it.each([
   await using cluster = await Cluster.create()
   const program = cluster.command(['check', ...args])
   expect([(await program.ended).code, program.stderr]).toEqual([2, expect.stringContaining(advice)])
+})
+
+describe.skipIf(!hasBindfs)('one FUSE mount on one host (needs root)', () => {
+  const FLAGS = ['--promises', 'range_lock', '--duration', '2s']
+
+  async function mountIn({ folder }: Cluster): Promise<string> {
+    const mount = path.join(tempFolder(), 'mount')
+    await bindfs(path.join(folder, 'data'), mount)
+    return mount
+  }
+
+  it('is refused before an agent starts, also under two names', async () => {
+    await using cluster = await Cluster.create()
+    const mount = await mountIn(cluster)
+    symlinkSync(mount, path.join(cluster.folder, 'link'))
+
+    for (const targets of [[mount], [mount, 'link']]) {
+      const program = cluster.command(['check', ...targets, ...FLAGS])
+      expect((await program.ended).code, program.stderr).toBe(2)
+      expect(program.stderr).toMatch(/^paceline: Cannot check .* one fuse\S* mount .*--one-mount \[ONE_MOUNT_ONLY\]\n$/)
+    }
+    expect(namesIn(cluster, 'data')).toEqual([])
+  })
+
+  it('is refused by the agents too, as it must be on another host', async () => {
+    await using cluster = await Cluster.create()
+    writeFileSync(
+      path.join(cluster.folder, 'plan.yaml'),
+      planOfCheck([`file://${await mountIn(cluster)}/`], 2000, null, false),
+    )
+
+    for (const agents of ['1', '2']) {
+      const program = cluster.command(['run', 'plan.yaml', '--agents', agents])
+      expect((await program.ended).code, program.stderr).toBe(1)
+      expect(program.stdout + program.stderr).toContain('[ONE_MOUNT_ONLY]')
+    }
+  })
+
+  it('is checked with --one-mount', async () => {
+    await using cluster = await Cluster.create()
+    const program = cluster.command(['check', await mountIn(cluster), '--one-mount', '--json', ...FLAGS])
+    await program.ended
+    const { stages }: RunSummary = JSON.parse(program.stdout).summary
+    expect(stages[1]?.consistency).toMatchObject({ ways: 1, promises: [{ name: 'range_lock', broken: 0 }] })
+  })
 })

@@ -63,7 +63,7 @@ describe.skipIf(!hasBindfs)('a dead mount (needs root)', () => {
   it('lets the second Ctrl-C end a run, which names the folder that it leaves', async () => {
     await using cluster = await Cluster.create()
     const { mount, server } = await mountIn(cluster)
-    const program = cluster.command(['check', mount, '--agents', '2', '--duration', '50s'])
+    const program = cluster.command(['check', mount, '--one-mount', '--agents', '2', '--duration', '50s'])
     const folders = () => readdirSync(path.join(cluster.folder, 'data')).filter((name) => name.startsWith('paceline-'))
     await program.says('(consistency): started')
     await cluster.until('the check has its folder', () => folders().length > 0)

@@ -59,9 +59,10 @@ it('max_duration limits an epoch, which then may leave holes', () => {
   expect(() => parsePlan(stages.replace('epochs: 1, max', 'max'))).toThrow('needs epochs')
 })
 
-it('a block size of 64k gets a note that names 64KiB', () => {
+it('a block size of 64k is 64KiB, and keeps direct I/O', () => {
   const plan =
     'target: /mnt/x\nprepare: { ensure_objects: [{ count: 1, size: 1g }] }\nworkload: [{ op: read }]\nsteps: { block_size: [64k] }'
 
-  expect(notesOf(plan)).toContain('64KiB')
+  const work = parsePlan(plan).stages.at(-1)?.workFor('a')
+  expect(work).toMatchObject({ ops: [{ blockBytes: 65_536, uris: [expect.stringMatching(/^direct:/)] }] })
 })

@@ -43,7 +43,7 @@ prepare:
   ensure_objects:
     - { base_uri: "file:///tmp/paceline/x/data/", count: "1,000", min_size: "1,048,576", max_size: 2_097_152, fill: prand }
     - { base_uri: "file:///tmp/paceline/x/kilo/", count: 250 000, size_spec: { fixed: 32KB } }
-    - { base_uri: "file:///tmp/paceline/x/even/", count: 10, size_spec: { uniform: { min: 1k, max: 1Ki } } }
+    - { base_uri: "file:///tmp/paceline/x/even/", count: 10, size_spec: { uniform: { min: 1KB, max: 1k } } }
     - base_uri: "file:///tmp/paceline/x/log/"
       count: 10
       size_distribution: { type: lognormal, mean: 8MB, std_dev: 1MB, min: 1MiB, max: 16MiB }

@@ -22,19 +22,11 @@ describe('sizes', () => {
 workload: [{ op: get, path: a }, { op: put, path: b/, min_size: 1, max_size: 1M }]
 `)
     const [, prepare, execute] = describePlan(plan).stages
-    expect(prepare?.work).toMatch(/^4 objects of 4,000 to 65,536 bytes, /)
-    expect(execute?.work).toMatch(/^get 50%, put 50% of 1 to 1,000,000 bytes, /)
+    expect(prepare?.work).toMatch(/^4 objects of 4,096 to 65,536 bytes, /)
+    expect(execute?.work).toMatch(/^get 50%, put 50% of 1 to 1,048,576 bytes, /)
   })
 
-  it.each([
-    ['4k', '4,000 bytes, as in sai3-bench; fio reads 4k as 4,096, which is 4KiB here'],
-    ['1.5M', '1,500,000 bytes, as in sai3-bench; fio reads 1.5M as 1,572,864, which is 1.5MiB here'],
-  ])('%s is 1000-based, which one note says', (size, words) => {
-    const put = `{ op: put, path: a/, size: ${size} }`
-    expect(notices(parsePlan(`${HEAD}workload: [${put}, ${put}]\n`))).toEqual([`2:33: workload[0].size is ${words}`])
-  })
-
-  it.each(['4KiB', '4KB', '4096'])('%s needs no note', (size) => {
+  it.each(['4k', '1.5M', '4KiB', '4KB', '4096'])('%s needs no note', (size) => {
     expect(notices(parsePlan(`${HEAD}workload: [{ op: put, path: a/, size: ${size} }]\n`))).toEqual([])
   })
 })

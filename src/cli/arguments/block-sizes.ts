@@ -1,6 +1,6 @@
 /** The values of `--block-size` in `paceline load`: a list of sizes for a sweep, or one mix of sizes. Pure. */
 
-import { parseSizeOfFlag, shortSizeText, within } from '../../shared/quantities.ts'
+import { parseSize, shortSizeText, within } from '../../shared/quantities.ts'
 
 export type Direction = 'read' | 'write'
 
@@ -19,7 +19,7 @@ export type BlockSize = number | readonly BlockShare[]
 export const MIX_SIZES_MAX = 32
 const MIX_PART = /^(?:(read|write)=)?([^:=]+)(?::(\d{1,6}(?:\.\d{1,3})?)%?)?$/i
 
-export const blockBytesIn = (text: string): number | undefined => within(parseSizeOfFlag(text), 1, 2 ** 30)
+export const blockBytesIn = (text: string): number | undefined => within(parseSize(text), 1, 2 ** 30)
 
 /** Tells whether the text is meant as a mix, and not as a list: it has weights or directions, or fio's slash. */
 export const isMixText = (text: string): boolean => /[:=/]/.test(text)

@@ -60,6 +60,7 @@ import {
   uriPrefix,
 } from './flags.ts'
 import { load } from './load-command.ts'
+import { shellText } from './load-values.ts'
 import { check, diagnose, profile } from './planless-commands.ts'
 import { accept, report } from './record-commands.ts'
 
@@ -78,6 +79,12 @@ const setsNewPlan = {
   given: ['set'],
   with: ['attach'],
   error: '--set: cannot be combined with --attach, which follows a plan that was submitted before',
+} as const
+const followsAsItIs = {
+  given: ['attach'],
+  with: ['cleanupRun', 'prepareOnly', 'skipPrepare', 'noCleanup'],
+  error:
+    '--attach: follows a plan that was submitted before, so it takes no --cleanup-run or flags that leave out stages',
 } as const
 const keepsLabel = {
   given: ['label'],
@@ -103,6 +110,19 @@ export const run = command({
       'number of local agents or pods (default: as many as the plan names, else 1 agent or 3 pods). --kill, rejoin, shift and a consistency stage get 3 agents',
     ),
     ...skips,
+    beforeEach: optional(
+      'TEXT',
+      shellText,
+      'run this shell command on this machine before each measured step and repeat, and before each stonewall group of a fio job, such as a script that drops caches. If it fails, the run ends',
+      {
+        group: 'Around the load',
+        excludes: [
+          { flag: 'detach', advice: 'This command runs it, so it has to stay' },
+          { flag: 'attach' },
+          { flag: 'resume', advice: 'The folder has the plan, with its commands' },
+        ],
+      },
+    ),
     runId: optional('ID', peerName, 'name of the run (default: generated)'),
     cleanupRun,
     resume,
@@ -126,6 +146,8 @@ export const run = command({
       error: '--cleanup-run: cannot be combined with --run-id or flags that leave out stages',
     },
     { given: ['attach'], with: ['plan'], error: '--attach: needs no plan: it follows the one that was submitted' },
+    followsAsItIs,
+    { given: ['attach'], with: ['runId'], error: '--attach: names the run itself. Leave out --run-id' },
     ...killRules,
     { given: ['kill'], with: ['attach'], error: '--kill: cannot be combined with --attach or --detach' },
     ...hostRules(['ssh'], ['attach']),
@@ -286,9 +308,10 @@ const submit = command({
     },
     {
       given: ['cleanupRun'],
-      with: ['attach', 'prepareOnly', 'skipPrepare', 'noCleanup'],
-      error: '--cleanup-run: cannot be combined with --attach or flags that leave out stages',
+      with: ['prepareOnly', 'skipPrepare', 'noCleanup'],
+      error: '--cleanup-run: cannot be combined with flags that leave out stages',
     },
+    followsAsItIs,
     skipsPrepare,
   ],
   notes: [planFile, `${ctrlC} Ctrl-C cancels a plan that is still waiting for agents.`, exitCodes],

@@ -180,10 +180,15 @@ export const servesDetached = {
   with: ['detach'],
   error: '--http: the command serves it, and ends with --detach. Give --http to the command with --attach instead',
 } as const
+const isTrue = (value: string): boolean => /^true$/i.test(value)
+/** A cleanup of an earlier run leaves out all other stages, whatever the flags say. */
+const ONLY_CLEANS = [{ key: 'cleanup_run' }, { key: 'prepare.cleanup_only', against: isTrue }]
 export const skips = {
-  prepareOnly: toggle('create the objects of the plan, and leave out all later stages'),
-  skipPrepare: toggle('use objects that an earlier run has created'),
-  noCleanup: toggle('keep the objects'),
+  prepareOnly: toggle('create the objects of the plan, and leave out all later stages', {
+    planKeys: [...ONLY_CLEANS, { key: 'skip', against: (value) => /\bprepare\b/i.test(value) }],
+  }),
+  skipPrepare: toggle('use objects that an earlier run has created', { planKeys: [{ key: 'cleanup_run' }] }),
+  noCleanup: toggle('keep the objects', { planKeys: [...ONLY_CLEANS, { key: 'prepare.cleanup', against: isTrue }] }),
 }
 /** A KEY=VALUE. Its printed form hides a private text. */
 const setting = printedAs(z.string(), (word) =>
@@ -201,6 +206,7 @@ export const cleanupRun = optional(
   'ID',
   peerName,
   "only clean up: delete the plan's prepared objects and the objects that the run with this ID has put",
+  { planKeys: [{ key: 'cleanup_run' }] },
 )
 /** The line that repeats `random@every` has a flag for each iteration. */
 const KILLS_MAX = 1000
@@ -257,6 +263,7 @@ export const hosts = {
   ),
   hostsFile: file('a hostfile with one host per line; MPI and PBS formats also work', {
     otherNames: ['--hostsfile', '--hostfile'],
+    excludes: [{ flag: 'hosts', advice: 'Give one list of hosts' }],
   }),
   slurm: toggle('run one agent on each node of the current Slurm job, or of a new one'),
   nodes: optional(

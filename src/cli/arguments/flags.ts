@@ -9,7 +9,7 @@ import {
   parseDuration,
   parseNumber,
   parsePercentage,
-  parseSizeOfFlag,
+  parseSize,
   shortSizeText,
 } from '../../shared/quantities.ts'
 import { kindOf, localPath, SCHEMES, shortUri } from '../../shared/schemes.ts'
@@ -265,7 +265,7 @@ export const seconds = printedAs(quantity(parseDuration, 'must be a number of se
   String(ms / 1000),
 ).refine((ms) => ms < 100_000_000, 'must be less than 100000 seconds')
 /** In bytes. */
-export const size = printedAs(quantity(parseSizeOfFlag, 'must be a size such as 10GiB'), shortSizeText)
+export const size = printedAs(quantity(parseSize, 'must be a size such as 10GiB'), shortSizeText)
 /** 0.1 for 10%. */
 export const share = printedAs(
   quantity(parsePercentage, 'must be a percentage such as 10%'),

@@ -4,15 +4,7 @@ import { z } from 'zod'
 import { expandEndpoints } from '../../plan/language/endpoints.ts'
 import { wordsOfList } from '../../plan/language/ranges.ts'
 import { nearestWord } from '../../shared/nearest.ts'
-import {
-  binarySpelling,
-  parseByteRate,
-  parseCount,
-  parseSizeOfFlag,
-  shortSizeText,
-  within,
-  withoutPerSecond,
-} from '../../shared/quantities.ts'
+import { parseByteRate, parseCount, parseSize, shortSizeText, within } from '../../shared/quantities.ts'
 import { DEPTH_MAX } from '../../work/limits.ts'
 import { OPS, type OpName } from '../../work/operations.ts'
 import { type BlockSize, blockBytesIn, blockSizeText, isMixText, parseBlockMix } from './block-sizes.ts'
@@ -106,11 +98,7 @@ function listOf<T>(
   return printedAs(list, (values) => values.map(print).join(','))
 }
 
-export const sizes = listOf(
-  'a size such as 4k or 1g',
-  (text) => within(parseSizeOfFlag(text), 0, 2 ** 50),
-  shortSizeText,
-)
+export const sizes = listOf('a size such as 4k or 1g', (text) => within(parseSize(text), 0, 2 ** 50), shortSizeText)
 
 const plainBlockSizes = listOf('a size from 1 byte to 1g, such as 4k', blockBytesIn)
 /** A list of sizes, or one mix. */
@@ -139,9 +127,7 @@ const FOR_AUTO = `has no "auto". To search for the highest rate with a p99 below
 export const rates = listOf(
   'operations per second such as 500, or bytes such as 200MiB/s',
   (text) => {
-    const binary = withoutPerSecond(text) === text ? undefined : binarySpelling(withoutPerSecond(text))
-    // `5k/s` may mean operations.
-    const inBytes = parseByteRate(binary === undefined || binary.endsWith('KiB') ? text : `${binary}/s`)
+    const inBytes = parseByteRate(text)
     if (inBytes === undefined) return within(parseCount(text), 1, 1e9)
 
     return inBytes.amount > 0 ? `${inBytes.amount}${inBytes.unit}` : undefined

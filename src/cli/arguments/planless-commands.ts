@@ -103,13 +103,20 @@ export const check = command({
         .pipe(z.array(z.enum(PROMISES, `must be some of ${PROMISES.join(', ')}, with commas between them`))),
       `test only these promises (guarantees): ${PROMISES.join(', ')} (default: all for this storage)`,
     ),
+    oneMount: toggle(
+      "check one mount of a network or FUSE file system on one host, although that can't show what is safe between hosts",
+    ),
     set: setForRequests,
     ...hosts,
     port,
     agents: agents('number of local agents or pods (default: 3)'),
     ...{ secretFile, envFile, endpoint, ...launching },
   },
-  rules: [lingerAlone, ...hostRules([])],
+  rules: [
+    lingerAlone,
+    { given: ['oneMount'], with: ['other'], error: '--one-mount contradicts a second TARGET. Leave one out' },
+    ...hostRules([]),
+  ],
   notes: [
     'TARGET is a folder, or a URI such as s3://bucket/prefix. A second TARGET is another mount or endpoint of the same storage, such as s3://host2:9000/bucket/prefix.',
     'The check works in a new subfolder, and removes it, also after Ctrl-C. The generated plan is saved as plan.yaml in the results. To test a failover, add "during" to that plan and run it.',

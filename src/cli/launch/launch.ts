@@ -10,6 +10,7 @@ import {
   readPlanFile,
   requestSettingsOf,
   skippedTypes,
+  withBeforeEach,
 } from '../../plan/mod.ts'
 import type { Origin } from '../../results/mod.ts'
 import { usageError } from '../../shared/errors.ts'
@@ -64,13 +65,17 @@ export async function launch(
       : await planOfText(own, line === undefined ? command.plan : NO_FILE, skipped, null, command.set)
   if (command.cleanupRun === null) checkAgentsAgree(command, read)
   // `paceline load` has shown the notes already, with the keys as they were typed.
-  const shown = line === undefined ? read : { ...read, notices: [] }
+  const shown = line === undefined ? withFlags(read, command) : { ...read, notices: [] }
   const plan = await withFactsFromResults(shown, command.plan, { ...command, isHere: runsHere(command) })
   const noted = { note: { origin: { ...originOf(command, plan, inputs, isResumable), line } } }
 
   const requests = requestSettingsOf(plan).join(', ')
   const whole = announcement && requests ? `Requests use ${requests}.\n${announcement}` : announcement
   return await launchPlan(command, { plan, inputs, tell, announcement: whole, line, noted }, ownFolders)
+}
+
+function withFlags(plan: Plan, { beforeEach }: Options<'run'>): Plan {
+  return beforeEach === null ? plan : withBeforeEach(plan, beforeEach)
 }
 
 /** Throws a usage error for flags that don't fit the way the agents are started: `--kill` under srun, or `--port` for local agents. */

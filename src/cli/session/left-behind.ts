@@ -5,7 +5,7 @@ import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { barrierLimits } from '../../barrier/mod.ts'
-import { type Plan, parsePlan, readablePlan, withLeftBehind } from '../../plan/mod.ts'
+import { type Plan, parsePlan, planAsItRan, readablePlan, withLeftBehind } from '../../plan/mod.ts'
 import { agentsWithHosts } from '../../results/checks/removal.ts'
 import { type RunSummary, readHeard, safeName } from '../../results/mod.ts'
 import { PacelineError, usageError } from '../../shared/errors.ts'
@@ -63,6 +63,7 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
   const isCopy = path.basename(file) === 'plan.yaml' && existsSync(path.join(dir, 'decisions.jsonl'))
   // The plan of an earlier cleanup has its facts already.
   const hasFacts = /\bleft_behind:/.test(plan.yaml)
+  let { yaml } = plan
   let facts: Facts = hasFacts ? {} : { lacksNames: true }
   try {
     const own = isCopy ? await runIn(dir, run) : null
@@ -76,6 +77,8 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
     }
 
     const worked = all.find((one) => hasWorked(one.plan, one.summary))
+    // Steps over the size have their sizes in the names of their folders.
+    if (worked !== undefined) yaml = planAsItRan(yaml, worked.summary.format)
     if (own !== null) facts = { ...(await namesOf(own, dir)), lacksNames: false, ...factsOf(own, flags) }
     else if (!hasFacts && worked !== undefined) {
       facts = { ...facts, ...factsOf(worked, flags), ...(await otherPlanOf(worked, plan, out)) }
@@ -86,7 +89,7 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
     const what = "the mounts aren't compared, and data whose names only the result folder knows will stay"
     say(`warning: ${what}: ${describeFailure(error).message}`)
   }
-  return withFacts(plan, file, { ...facts, run })
+  return withFacts({ ...plan, yaml }, file, { ...facts, run })
 }
 
 async function withHostsOfDataSets(plan: Plan, file: string, out: string): Promise<Plan> {

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { FILE_SYSTEMS, fileSystemKind, isFuse } from '../../shared/file-systems.ts'
 import { orElse } from '../../shared/io-errors.ts'
-import { findOption, MOUNT_TABLE, type Mount, mountsIn } from '../../shared/mount-table.ts'
+import { findMount, findOption, MOUNT_TABLE, type Mount } from '../../shared/mount-table.ts'
 import { isBlockDevice, resolvePath } from '../../shared/system/paths.ts'
 import { deviceNumberAt } from './device/device.ts'
 
@@ -39,20 +39,6 @@ export function hasOneQueue(path: string): boolean {
   const disk = `/sys/dev/block/${rawNumberOf(path) ?? mountOf(resolvePath(path))?.number}`
   // A partition has the queues of its disk.
   return [`${disk}/mq`, `${disk}/../mq`].some((queues) => orElse(() => readdirSync(queues).length === 1, false))
-}
-
-/**
- * Returns the mount that a path is on, from the text of a mount table; null if none matches. The last of the longest matches hides the
- * others.
- */
-export function findMount(path: string, table: string): Mount | null {
-  let found: Mount | null = null
-  for (const mount of mountsIn(table)) {
-    const { mountPoint } = mount
-    const isAbove = mountPoint === '/' || path === mountPoint || path.startsWith(`${mountPoint}/`)
-    if (isAbove && mountPoint.length >= (found?.mountPoint.length ?? 0)) found = mount
-  }
-  return found
 }
 
 /**

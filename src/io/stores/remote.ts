@@ -17,6 +17,7 @@ import type { ProbedWrites } from './http/probe.ts'
 import { proxyVariable, readProxySettings } from './http/proxy.ts'
 import type { Choice, Server, Service } from './http/service.ts'
 import type { HttpStore } from './http/store.ts'
+import { ObjectRef } from './types.ts'
 
 const CLIENTS: Readonly<Record<RemoteScheme, () => Promise<{ readonly service: Service }>>> = {
   s3: () => import('./s3/mod.ts'),
@@ -308,6 +309,17 @@ export class RemoteProbe {
       if (probed.kept === null) probed = await probeWrites(store, name)
     })
     return probed
+  }
+
+  /** Returns the bytes of the object at `path` below the folder. Throws IoError, such as NOT_FOUND. */
+  async sizeOf(folder: string, path: string): Promise<number> {
+    const ref = new ObjectRef()
+    ref.name('', path)
+    let bytes = 0
+    await this.#visit(folder, async (store) => {
+      bytes = await store.findSize(ref)
+    })
+    return bytes
   }
 
   /** Creates the folder's bucket if it is missing and the plan asks for that. */

@@ -13,7 +13,7 @@ import { asFlag, wrongValueMessage } from '../language/schema-values.ts'
 import { keysFor, knownKeysOf, meantOption, type Path, placesBelow, schemaAt } from '../language/schema-walk.ts'
 import { type PlanSource, pathText } from '../language/source.ts'
 import { isRelative } from '../language/storage.ts'
-import { noteDecimalSizes, noteDoubtfulNumbers, notePastedCharacters, noteUselessLimits } from '../pitfalls.ts'
+import { noteDoubtfulNumbers, notePastedCharacters, noteUselessLimits } from '../pitfalls.ts'
 import { type FullPath, fullPathsAmong, withRootsAlike, withUris } from './full-paths.ts'
 import { hintForStageKey, hintForValue, hintForWord } from './other-words.ts'
 import { planSchema, type WrittenPlan } from './schema.ts'
@@ -40,7 +40,6 @@ export function checkPlan(source: PlanSource): WrittenPlan {
   }
   source.finish()
   notePastedCharacters(source, value)
-  noteDecimalSizes(source, known)
   noteDoubtfulNumbers(source, known)
   noteUselessLimits(source, known)
   if (!checked.success) throw new TypeError('A plan with problems got past the check')

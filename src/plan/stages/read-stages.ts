@@ -40,6 +40,19 @@ export function listedStages(written: WrittenPlan): { readonly list: WrittenStag
   return distributed.stages === undefined ? null : { list: distributed.stages, path: ['distributed', 'stages'] }
 }
 
+/** Returns the type of each listed stage and its path in the YAML, in the order in which they run. Null if the plan lists none. */
+export function placesOfStages(written: WrittenPlan): { readonly type: StageType; readonly path: Path }[] | null {
+  const listed = listedStages(written)
+  if (listed === null) return null
+
+  const all = listed.list.map((one, at) => ({
+    order: one.order ?? at,
+    type: typeOf('config' in one ? one.config : one),
+    path: [...listed.path, at],
+  }))
+  return all.sort((a, b) => a.order - b.order)
+}
+
 /**
  * Returns the stages of a plan in the order in which they run: those that it lists, or else those that its sections imply. Reports problems
  * to `source`.

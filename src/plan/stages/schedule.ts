@@ -298,11 +298,12 @@ function commandsOf({ stage, of, role, repeat, steps }: Scheduled): ParsedStage[
 
 /**
  * The commands of `before` run for each step, run and epoch of a stage: an epoch is the repeat of a single pass. Rounds are one load that
- * goes on until it is steady, so only the first has them. A later part works on what the first has left, unless only it is repeated.
+ * goes on until it is steady, so only the first has them. A later part works on what the first has left, unless only it is repeated,
+ * or it has a set-up of its own, as a group of a fio job does.
  */
 function commandsBefore({ stage, of, role, repeat, steps }: Scheduled): ParsedStage['before'] {
   const isRepeat = repeat?.word === 'run' || repeat?.word === 'epoch'
-  const beginsPass = of === stage.parts[0] || (isRepeat && stage.repeats.rounds !== null)
+  const beginsPass = of === stage.parts[0] || of.setup !== undefined || (isRepeat && stage.repeats.rounds !== null)
   const isDue = beginsPass && (isRepeat || (repeat?.number ?? 1) === 1)
   return isDue && role !== 'setup' ? withVariables(stage.before, steps) : []
 }

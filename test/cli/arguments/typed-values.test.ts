@@ -144,7 +144,6 @@ it.each(['--concurrency 4,128', '--io-rate 100,200,400,800', '--size 512,4k', '-
 )
 
 it.each([
-  ['size=4k', '--set size: is 4,000 bytes, as in sai3-bench; fio reads 4k as 4,096, which is 4KiB here'],
   ['io_rate=2,500', '--set io_rate: 2,500 is one value here, and not a list. Write 2500 to make that clear'],
   ['io_rate=2.000', '--set io_rate: is 2; if you mean 2000, write that'],
 ])('load --set %s gets one note, which names the flag', async (setting, message) => {

@@ -35,7 +35,7 @@ async function jobOf(line: string): Promise<string> {
 
 it('refuses two values for one option, also under its other name', async () => {
   await expect(jobOf('run JOB --size=1m --size=2m')).rejects.toThrow('--size=2m contradicts --size=1m')
-  await expect(jobOf('run JOB --ba=4k --blockalign=8k')).rejects.toThrow('contradicts')
+  await expect(jobOf('run JOB --io_limit=1m --io_size=2m')).rejects.toThrow('contradicts')
   expect(await jobOf('run JOB --size=1m --size=1m --filename=a --filename=b')).toContain('filename=a\nfilename=b')
 })
 

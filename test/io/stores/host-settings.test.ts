@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { hostSettingsOf } from '../../../src/io/stores/host-settings.ts'
-import { findMount } from '../../../src/io/stores/mounts.ts'
+import { findMount } from '../../../src/shared/mount-table.ts'
 
 function sysWith(files: Readonly<Record<string, string>>): string {
   const sys = mkdtempSync(path.join(tmpdir(), 'paceline-sys-'))

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { findMount } from '../../../src/io/stores/mounts.ts'
+import { findMount } from '../../../src/shared/mount-table.ts'
 import {
   allowing,
   context,

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { knownKeysOf, type Path } from '../../../src/plan/language/schema-walk.ts'
 import { PlanSource } from '../../../src/plan/language/source.ts'
 import { parsePlan, planOfText, planSchema } from '../../../src/plan/mod.ts'
-import { noteDecimalSizes, noteDoubtfulNumbers } from '../../../src/plan/pitfalls.ts'
+import { noteDoubtfulNumbers } from '../../../src/plan/pitfalls.ts'
 import { notices, refusal } from '../helpers.ts'
 
 type Kind = 'size' | 'duration' | 'number' | 'throughput' | 'percentage'
@@ -33,9 +33,9 @@ const KEYS: Readonly<Record<Kind, string>> = {
 /** Each row spells one value. A key's bounds may exclude some rows, but not all. */
 const SPELLINGS: Readonly<Record<Kind, readonly (readonly string[])[]>> = {
   size: [
-    ['8388608', '8MiB', '8 MiB', '8mib', '8Mi', '8192KiB', '8,388,608', '8_388_608'],
-    ['8000000', '8MB', '8m', '8M', '8000k', '0.008GB', '8e6'],
-    ['4096', '4KiB', '4096B', '4 kib'],
+    ['8388608', '8MiB', '8 MiB', '8mib', '8Mi', '8m', '8M', '8192k', '8192KiB', '8,388,608', '8_388_608'],
+    ['8000000', '8MB', '8000kB', '0.008GB', '8e6'],
+    ['4096', '4k', '4KiB', '4096B', '4 kib'],
   ],
   duration: [
     ['90', '90s', '90 s', '90sec', '90 seconds', '1.5m', '1.5min', '1m30s', '90000ms'],
@@ -47,7 +47,7 @@ const SPELLINGS: Readonly<Record<Kind, readonly (readonly string[])[]>> = {
     ['0.5', '.5', '5e-1'],
   ],
   throughput: [
-    ['200MiB/s', '200 MiB/s', '200mib/s', '200MiB / s'],
+    ['200MiB/s', '200 MiB/s', '200mib/s', '200MiB / s', '200m/s', '200M/s'],
     ['200MB/s', '200mb/s'],
   ],
   percentage: [['5%', '5 %', '5.0%']],
@@ -104,7 +104,6 @@ function notesOn(path: Path, text: string): string[] {
   const plan = path.reduceRight<unknown>((value, key) => (key === 0 ? [value] : { [key]: value }), text)
   const source = new PlanSource(JSON.stringify(plan), 'plan.yaml')
   const known = knownKeysOf(planSchema, source.value)
-  noteDecimalSizes(source, known)
   noteDoubtfulNumbers(source, known)
   return source.notices.map(({ message }) => message)
 }
@@ -131,8 +130,7 @@ describe.each(Object.keys(KEYS) as Kind[])('each key that takes a %s', (kind) =>
   })
 
   it('refuses or points out a text with two likely readings', () => {
-    const short = { size: ['8m', '4k'], throughput: ['200m', '200M/s'] }[kind as string] ?? []
-    const texts = ['2.000', '8.000 MiB', '1,500MiB', '1,500ms', '2.000s', '2.000%', '1.500MB/s', ...short]
+    const texts = ['2.000', '8.000 MiB', '1,500MiB', '1,500ms', '2.000s', '2.000%', '1.500MB/s']
     for (const { path, schema } of own) {
       const silent = texts.filter((text) => z.safeParse(schema, text).success && notesOn(path, text).length === 0)
       expect(silent, path.join('.')).toEqual([])

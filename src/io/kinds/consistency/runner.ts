@@ -4,6 +4,7 @@ import { IoError } from '../../../shared/io-errors.ts'
 import { attemptOf } from '../../../work/attempts.ts'
 import type { ConsistencyWork, Report } from '../../../work/kinds/consistency/data.ts'
 import { folderOf, runOf } from '../../../work/kinds/consistency/folder.ts'
+import { faultOfOneMount } from '../../../work/kinds/consistency/one-mount.ts'
 import { brokenTopic } from '../../../work/kinds/consistency/topic.ts'
 import { putNames } from '../../../work/objects/collections.ts'
 import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
@@ -83,6 +84,16 @@ class ConsistencyStages {
     } catch (error) {
       return { run: async ({ startAt }) => failedNow(error, startAt) }
     }
+    const isOneHost = (context.agentsOnHost ?? 1) === context.agents.length
+    const fault = work.refusesOneMount && isOneHost ? faultOfOneMount(accesses.map(({ endpoint }) => endpoint)) : null
+    if (fault !== null) {
+      for (const access of accesses) access.close()
+      return {
+        run: async ({ startAt }) =>
+          failedNow(new IoError('ONE_MOUNT_ONLY', `The check was refused: ${fault}`), startAt),
+      }
+    }
+
     const peers = new Peers({
       channel,
       run,

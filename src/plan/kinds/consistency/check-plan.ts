@@ -17,12 +17,13 @@ export function timeOfCheck(durationMs: number | null): string {
 /**
  * Returns the YAML of the plan that `paceline check` runs: a validation, a consistency stage and a cleanup.
  * `uris`: the new folder, through each endpoint or mount. `promises`: the guarantees to test. It and `durationMs` are null if the user gave
- * none.
+ * none. `allowsOneMount`: see the key `one_mount`.
  */
 export function planOfCheck(
   uris: readonly string[],
   durationMs: number | null,
   promises: readonly PromiseName[] | null,
+  allowsOneMount = true,
 ): string {
   const time =
     durationMs === null
@@ -36,7 +37,12 @@ export function planOfCheck(
     barrier: { type: 'majority' },
     stages: [
       { type: 'validation', barrier: { type: 'all_or_nothing' } },
-      { type: 'consistency', ...time, ...(promises === null ? {} : { promises }) },
+      {
+        type: 'consistency',
+        ...time,
+        ...(promises === null ? {} : { promises }),
+        ...(!allowsOneMount && { one_mount: false }),
+      },
       // Storage that breaks promises often fails here too, and that must not replace the answer.
       {
         type: 'cleanup',

@@ -8,7 +8,7 @@ import { type ConsistencyWork, PROMISES, type PromiseName, promisesOn } from '..
 import { consistencyFolder } from '../../../work/kinds/consistency/folder.ts'
 import { patienceOf } from '../../../work/progress.ts'
 import { ioRate } from '../../language/schema-storage.ts'
-import { oneOf } from '../../language/schema-values.ts'
+import { flag, oneOf } from '../../language/schema-values.ts'
 import { expectOf, length, repeat } from '../keys.ts'
 import { type Reading, type Scene, stageKind } from '../kind.ts'
 import { isStored, opIn, placesText, storeOf, urisOf } from '../work.ts'
@@ -29,6 +29,11 @@ const keys = {
     .optional()
     .describe(
       "The promises to test. Default: all that apply to this kind of storage. If you list a promise that can't be checked, the verdict is NOT MET.",
+    ),
+  one_mount: flag()
+    .prefault(true)
+    .describe(
+      'With false, the stage fails before its first round if all agents are on one host and use one mount of a network or FUSE file system.',
     ),
   io_rate: ioRate.optional().describe("Rate limit for each agent's calls to the storage. Default: that of the plan."),
   ...repeat,
@@ -72,6 +77,7 @@ export const consistency = stageKind({
       ...(extraMs > 0 && { extraMs }),
       promises,
       ...(named === undefined ? {} : { areNamed: true }),
+      ...(!written.one_mount && { refusesOneMount: true }),
       opsPerSecond: (rate ?? plan.settings.rate).opsPerSecond,
       // Its objects are small, so their whole time is silence.
       opTimeoutMs: patienceOf(plan.settings).silenceMs,

@@ -50,6 +50,8 @@ export interface ConsistencyWork extends OnStores {
   readonly promises: readonly PromiseName[]
   /** The plan lists the promises. Reports repeat this, because findings can't see the plan. */
   readonly areNamed?: true
+  /** The stage fails at once if all agents are on one host and share one mount of a network or FUSE file system. */
+  readonly refusesOneMount?: true
   /** Calls to the storage by this agent. Null: as fast as possible. */
   readonly opsPerSecond: number | null
   readonly opTimeoutMs: number
