@@ -188,7 +188,6 @@ describe('a plan as in the documentation of sai3-bench', () => {
       'op_log_path',
       'page_cache_mode',
       'perf_log.path',
-      'prepare.ensure_objects[2].size_spec.uniform.min',
       'stages[0].config.expected_objects',
       'start_delay',
       'warmup_period',

@@ -18,12 +18,12 @@ describe('sizes', () => {
   })
 
   it('are shown in bytes for prepared and put objects', () => {
-    const plan = parsePlan(`${HEAD}prepare: { ensure_objects: [{ count: 3, size: 4k }, { count: 1, size: 64KiB }] }
-workload: [{ op: get, path: a }, { op: put, path: b/, min_size: 1, max_size: 1M }]
+    const plan = parsePlan(`${HEAD}prepare: { ensure_objects: [{ count: 3, size: 4KB }, { count: 1, size: 64KiB }] }
+workload: [{ op: get, path: a }, { op: put, path: b/, min_size: 1, max_size: 1MB }]
 `)
     const [, prepare, execute] = describePlan(plan).stages
-    expect(prepare?.work).toMatch(/^4 objects of 4,096 to 65,536 bytes, /)
-    expect(execute?.work).toMatch(/^get 50%, put 50% of 1 to 1,048,576 bytes, /)
+    expect(prepare?.work).toMatch(/^4 objects of 4,000 to 65,536 bytes, /)
+    expect(execute?.work).toMatch(/^get 50%, put 50% of 1 to 1,000,000 bytes, /)
   })
 
   it.each(['4k', '1.5M', '4KiB', '4KB', '4096'])('%s needs no note', (size) => {

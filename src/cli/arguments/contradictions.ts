@@ -1,7 +1,5 @@
 /** No flag of a line wins over another: a `--set` that contradicts a flag is refused, in every command. Pure. */
 
-import type { Plan } from '../../plan/mod.ts'
-import { mostAgents } from '../../plan/wanted.ts'
 import { type PacelineError, usageError } from '../../shared/errors.ts'
 import { printable } from '../../shared/width.ts'
 import type { FlagSpec } from './command-table.ts'
@@ -23,24 +21,5 @@ export function checkSettingsAgree(given: readonly FlagSpec[], settings: readonl
       planKeys.some((one) => one.key === plainKey && (one.against?.(value) ?? true)),
     )
     if (flag !== undefined) throw contradiction(key, flag.name)
-  }
-}
-
-interface AgentFlags {
-  readonly agents: number | null
-  readonly set: readonly string[]
-}
-
-/** Throws if `--set` has given the plan another list of agents than `--agents` counts, or steps that need more. */
-export function checkAgentsAgree({ agents, set }: AgentFlags, { wanted, stages }: Plan): void {
-  if (agents === null || wanted.kind === 'all') return
-
-  const planned = wanted.kind === 'names' ? wanted.names.length : wanted.count
-  for (const word of set) {
-    const key = word.slice(0, word.indexOf('=')).trim()
-    const setsList = key === 'distributed.agents' || (key === 'distributed' && /\bagents\b/.test(word))
-    const setsSteps = /\bsteps\b.*\bagents\b/.test(word)
-    if ((setsList && planned !== agents) || (setsSteps && mostAgents(stages) > agents))
-      throw contradiction(key, 'agents')
   }
 }

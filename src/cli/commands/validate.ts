@@ -11,7 +11,7 @@ import {
   withAgents,
 } from '../../plan/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { checkAgentsAgree } from '../arguments/contradictions.ts'
+import { checkAgentsAgree } from '../session/agent-flags.ts'
 import { checkAnswering } from '../session/mounts.ts'
 import { printJson } from '../terminal/json.ts'
 import { wrapToStream } from '../terminal/say.ts'

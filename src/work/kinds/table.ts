@@ -12,6 +12,7 @@ import { type IntegrityWork, integrityCauses, integrityResult } from './integrit
 import { type KvCacheWork, kvCacheCauses, kvCacheFolders, kvCacheResult } from './kv-cache/data.ts'
 
 export { PROMISES } from './consistency/data.ts'
+export { faultOfOneMount } from './consistency/one-mount.ts'
 export type { FioWork } from './fio/data.ts'
 
 /** More types of work, by their `type`. */
