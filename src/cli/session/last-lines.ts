@@ -122,7 +122,7 @@ function describeData(end: SessionEnd, leftovers: readonly string[]): string[] {
   return keepsData(end) ? ['The plan has no cleanup, so its test data stays.'] : []
 }
 
-/** The result of a run that only deletes. Results don't count the data of fio and integrity stages, so this doesn't speak of it. */
+/** The result of a run that only deletes. Results don't count the data whose names only its kind of stage knows. */
 function describeDeleted({ summary }: SessionEnd): string[] {
   if (summary?.outline.removal === undefined) return []
 
