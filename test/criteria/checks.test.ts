@@ -5,6 +5,7 @@ import { CLIENT_CAUSES } from '../../src/criteria/causes/client.ts'
 import { HOST_CAUSES } from '../../src/criteria/causes/hosts.ts'
 import { LIMIT_CAUSES } from '../../src/criteria/causes/limits.ts'
 import { LOAD_CAUSES } from '../../src/criteria/causes/load.ts'
+import { PUT_CAUSES } from '../../src/criteria/causes/puts.ts'
 import { REMOVAL_CAUSES } from '../../src/criteria/causes/removal.ts'
 import { STORAGE_CAUSES } from '../../src/criteria/causes/storage.ts'
 import { WORK_CAUSES } from '../../src/criteria/causes/work.ts'
@@ -89,6 +90,7 @@ it('no part of the table hides a row of another', () => {
     HOST_CAUSES,
     LIMIT_CAUSES,
     LOAD_CAUSES,
+    PUT_CAUSES,
     REMOVAL_CAUSES,
     STORAGE_CAUSES,
     WORK_CAUSES,
