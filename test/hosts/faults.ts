@@ -117,7 +117,10 @@ export async function diagnoseWith(
     )
     const targets = [9001, 9002, 9003].map((port) => `s3://${HUB}:${port}/bucket`)
     const usual = `--hosts ${hosts} --env-file keys --endpoint http://${HUB}:9001 --block-size 128KiB --concurrency 4`
-    const run = set.start([program], ['diagnose', ...targets, ...usual.split(' '), ...flags])
+    const run = set.start(
+      [program],
+      ['diagnose', ...targets, ...usual.split(' '), '--set', 'check_puts=false', ...flags],
+    )
     const plant = (): void => {
       if (!run.text().includes(`(${fault.at ?? 'large-reads-together'}): started`)) return
       run.child.stderr?.off('data', plant)

@@ -14,11 +14,18 @@ const AZURE_STORAGE = 'https://storage.azure.com/'
 /** What pods and containers show to prove who they are. */
 export const PROOF = 'proof-of-pod'
 
+/** A cleanup reads some of the puts back. */
+function bucketWithContents(service: Service): Bucket {
+  const bucket = new Bucket(service)
+  bucket.keepsContents = () => true
+  return bucket
+}
+
 export class MockClouds {
   readonly buckets: Readonly<Record<Service, Bucket>> = {
-    s3: new Bucket('s3'),
-    az: new Bucket('az'),
-    gs: new Bucket('gs'),
+    s3: bucketWithContents('s3'),
+    az: bucketWithContents('az'),
+    gs: bucketWithContents('gs'),
   }
   /** The URL of each request for an identity. */
   readonly asked: string[] = []

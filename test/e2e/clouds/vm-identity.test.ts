@@ -192,7 +192,6 @@ it('the printed lines that read and delete kept data have the flag', async () =>
 
 it('an integrity stage and verify use the identity', async () => {
   const clouds = await MockClouds.start()
-  clouds.buckets.s3.keepsContents = () => true
   clouds.write('plan.yaml', 'target: s3://bucket/x/\nstages: [{ type: integrity, objects: 20, duration: 1s }]')
 
   const run = await clouds.paceline(RUN)

@@ -61,7 +61,8 @@ export class Bucket {
     else if (asked === 'other') response.end(this.#other(query))
     else {
       this.objects.set(key, body.length + (asked === 'part' ? (this.objects.get(key) ?? 0) : 0))
-      if (this.keepsContents(key)) this.#contents.set(key, body)
+      const before = asked === 'part' ? this.#contents.get(key) : undefined
+      if (this.keepsContents(key)) this.#contents.set(key, Buffer.concat([before ?? Buffer.alloc(0), body]))
       response.end(JSON.stringify({ name: key }))
     }
   }
