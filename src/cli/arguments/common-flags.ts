@@ -200,7 +200,7 @@ export const set = settings(
   'override a key of the plan, such as duration=10s or stages.mixed.concurrency=64; may be repeated. stages.*.duration=10s changes every stage that has a duration',
 )
 export const setForRequests = settings(
-  'set a key for all requests to object storage, as in --set encryption=sse-kms or --set headers.NAME=VALUE; may be repeated',
+  'set a key for all requests to object storage, as in --set encryption=sse-kms or --set headers.NAME=VALUE, or keep_free or require_mount; may be repeated',
 )
 export const cleanupRun = optional(
   'ID',

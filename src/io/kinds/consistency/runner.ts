@@ -19,6 +19,7 @@ import { AFTER_SAMPLE_MS } from '../../engine/running/editor.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { connectionWarnings } from '../../stores/remote.ts'
+import { ifAnswering } from '../../system/answering.ts'
 import { failedNow, runStage } from '../../system/begin.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import type { Access, Outcome } from './access/access.ts'
@@ -79,6 +80,8 @@ class ConsistencyStages {
     let accesses: Access[]
     let warnings: readonly AgentCause[]
     try {
+      if (context.lateByMs === undefined)
+        await ifAnswering(work.bases, () => checkRoomForRounds(work, this.#runtime.containment))
       warnings = await connectionWarnings(work.bases, this.#runtime, work.store)
       accesses = await openEndpoints({ ...work, folder: folderOf(run) }, this.#runtime)
     } catch (error) {
@@ -121,8 +124,7 @@ class ConsistencyStages {
     startedAt: number,
   ): Promise<StageResult> {
     const { agent, agents, lateByMs } = context
-    const { channel, containment } = this.#runtime
-    if (lateByMs === undefined) checkRoomForRounds(work, containment)
+    const { channel } = this.#runtime
     const { signal, draft } = options
     // Nobody knows how much of the extra time the rounds will need.
     const done = (seconds: number): number | null =>
