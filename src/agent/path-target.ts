@@ -76,8 +76,7 @@ function bufferedIn(work: StageWork, context: StageContext, units: DirectUnits):
   }
 
   // A prepare puts whole files, which may have any size.
-  const used = [...units].filter(([path]) => urisOf(work).some((uri) => uri.startsWith(`file://${asFolder(path)}`)))
-  return used
-    .flatMap(([path, unit]) => whyNotDirect(path, unit, []) ?? [])
-    .map((why) => causeOf('DIRECT_NOT_USED', why))
+  const uses = (path: string): boolean => urisOf(work).some((uri) => uri.startsWith(`file://${asFolder(path)}`))
+  const [why] = [...units].flatMap(([path, unit]) => (uses(path) && whyNotDirect(path, unit, [])) || [])
+  return why === undefined ? [] : [causeOf('DIRECT_NOT_USED', why)]
 }

@@ -12,7 +12,9 @@ export const FILL = '{ name: fill, type: prepare, ensure_objects: [{ base_uri: d
 export const CLEAN = '{ name: clean, type: cleanup }'
 
 export function planOf(stages: readonly string[], target = TARGET): string {
-  const head = `target: ${target}\nverify: true\nconcurrency: 2\nstages:\n  - { name: check, type: validation }\n`
+  // A plan that reads nothing can't have verify.
+  const verify = stages.some((stage) => /op: (get|read)|type: checkpoint/.test(stage))
+  const head = `target: ${target}\nverify: ${verify}\nconcurrency: 2\nstages:\n  - { name: check, type: validation }\n`
   return head + stages.map((stage) => `  - ${stage}\n`).join('')
 }
 
