@@ -3,6 +3,7 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { decoderFor, readWithin } from '../shared/system/text-files.ts'
 import { isJobFile } from '../work/kinds/fio/job-file.ts'
+import { hasChecksum } from '../work/private-texts.ts'
 import { withChanges } from './changes.ts'
 import { lackingVariables, withInherited } from './inherited.ts'
 import type { StageType } from './kinds/mod.ts'
@@ -36,15 +37,27 @@ export async function readPlanFile(
   const text = await readPlanText(file, shown)
   if (!isJobFile(text)) {
     const plan = await planOfText(withInherited(text, process.env), file, skipped, cleanupRun, set)
-    // A cleanup runs no job.
-    const unset = plan.cleanupRun === undefined ? lackingVariables(plan.yaml) : []
-    if (unset.length > 0) throw unsetError(shown, unset)
+    // A cleanup runs no job and no command.
+    if (plan.cleanupRun === undefined) refuseChecksums(plan, shown)
     return plan
   }
 
   const options = set.flatMap((word) => (word.startsWith(OF_FIO) ? word.slice(OF_FIO.length) : []))
   const others = set.filter((word) => !word.startsWith(OF_FIO))
   return await planOfText(planOfJob(text, shown, process.env, options), file, skipped, cleanupRun, others)
+}
+
+/** A plan from a result folder or a page may have checksums in place of its private texts. Commands must not run with those. */
+function refuseChecksums({ yaml }: Plan, shown: string): void {
+  const unset = lackingVariables(yaml)
+  if (unset.length > 0) throw unsetError(shown, unset)
+  if (!hasChecksum(yaml)) return
+
+  const advice = "Write the texts there, or use the plan.yaml of the run's result folder"
+  throw new PlanError(
+    'PLAN_INVALID',
+    `${shown} has checksums such as "text #3fa1" in place of private texts. ${advice}`,
+  )
 }
 
 /**

@@ -22,6 +22,11 @@ export function isChecksum(text: string): boolean {
   return /^text #[0-9a-f]{4}$/.test(text)
 }
 
+/** Tells whether a longer text, such as a plan, contains a checksum. */
+export function hasChecksum(text: string): boolean {
+  return /\btext #[0-9a-f]{4}\b/.test(text)
+}
+
 /** Returns the program of a command. Users also write a whole line there, such as "TOKEN=abc ./login --now". */
 export function programOf(command: string): string {
   const [program = ''] = /^[^\s=;]*/.exec(command) ?? []

@@ -1,9 +1,12 @@
+import { writeFileSync } from 'node:fs'
+import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { lackingVariables, storedPlan, withInherited } from '../../src/plan/inherited.ts'
 import { settingText } from '../../src/plan/language/set-flag.ts'
-import { describedOutline, describePlan, parsePlan } from '../../src/plan/mod.ts'
+import { describedOutline, describePlan, parsePlan, planOfText, readPlanFile } from '../../src/plan/mod.ts'
 import { shownPlan } from '../../src/plan/shown.ts'
 import { planOfJob } from '../../src/plan/stages/one-stage.ts'
+import { tempFolder } from '../io/helpers.ts'
 
 const PUT = 'target: "s3://bucket/", workload: [{ op: put, path: a/, size: 1KiB }]'
 const stage = (keys: string): string => `{ target: "null://x/", stages: [{ ${keys} }] }`
@@ -54,6 +57,26 @@ it.each([
   `{ ${PUT}, expect: { entries: { tags: { p99_below: 1s } } } }`,
 ])('%s has no private text', (yaml) => {
   expect(shownPlan(yaml)).toBe(yaml)
+})
+
+it('a plan with checksums only runs as a cleanup', async () => {
+  const file = path.join(tempFolder(), 'plan.yaml')
+  const job = `[a]\nexec_postrun=${variable('NOT_IN_THIS_SHELL')}\n`
+
+  for (const [yaml, refusal] of [
+    [shownPlan(`{ ${PUT}, before: [{ command: rm, args: [a] }] }`), 'in place of private texts'],
+    [storedPlan(planOfJob(job, 'a.fio', { NOT_IN_THIS_SHELL: 'true' })), 'put NOT_IN_THIS_SHELL=... before'],
+  ] as const) {
+    writeFileSync(file, yaml)
+    await expect(readPlanFile(file)).rejects.toThrow(refusal)
+    expect(await readPlanFile(file, [], 'earlier')).toMatchObject({ cleanupRun: 'earlier' })
+  }
+})
+
+it('--set refuses the dots that a printed command has in place of a private text', async () => {
+  await expect(planOfText(`{ ${PUT} }`, 'a.yaml', [], null, ['headers.x-team=...'])).rejects.toThrow(
+    'in place of the dots',
+  )
 })
 
 it('a text that is no YAML is not shown', () => {

@@ -166,7 +166,9 @@ async function runAll(plans: readonly Prepared[], command: Options<'run'>): Prom
       const { expected, code, message, exitCode: exit } = describeFailure(error)
       if (!expected || (at === 0 && code === 'USAGE')) throw error
       say(`paceline: ${message} [${code}]`)
-      stop = { reason: message, exit }
+      // The message of a plan's problem quotes its line, which may have private texts.
+      const problems = error instanceof PlanError ? error.problems.map((one) => one.message) : []
+      stop = { reason: problems.join('; ') || message, exit }
       runs.push({ ...without, ...stop })
     }
   }

@@ -4,6 +4,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { besideVerdict, VERDICTS } from '../../criteria/mod.ts'
+import { storedPlan } from '../../plan/inherited.ts'
 import { readShownMachines, renderLastScreen } from '../../report/mod.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printJson } from '../terminal/json.ts'
@@ -75,7 +76,7 @@ export function tellEnd(end: SessionEnd, runId: string, command: Started, advice
 function savePlan(yaml: string): string | null {
   try {
     const file = path.join(mkdtempSync(path.join(tmpdir(), 'paceline-plan-')), 'plan.yaml')
-    writeFileSync(file, yaml)
+    writeFileSync(file, storedPlan(yaml), { mode: 0o600 })
     return file
   } catch {
     return null

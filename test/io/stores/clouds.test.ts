@@ -94,6 +94,16 @@ describe('Azure', () => {
     expect(JSON.stringify(result)).not.toContain('hidden')
   })
 
+  it("keeps the values of the plan's and the op's headers out of results", async () => {
+    const { endpoint } = await startScript(({ headers }, response) =>
+      sendError(response, 400, 'InvalidHeaderValue', `Bad: ${headers['x-team']}, ${headers['x-op']}`),
+    )
+    setEnvironment({ AZURE_STORAGE_SAS_TOKEN: 'sv=1&sig=a1b2' })
+    const own = [doing('put', 1, { op: 'put', size: 1, headers: { 'x-op': 'of-the-op' } })]
+    const result = await stepThrough(endpoint, { target: AZ, headers: { 'x-team': 'of-the-plan' } }, own)()
+    expect(result.errorSamples[0]?.message).toContain('Bad: ***, ***')
+  })
+
   it('sends nothing with the credentials of another account', async () => {
     const { endpoint, requests } = await startScript((_request, response) => response.end())
     setEnvironment({ AZURE_STORAGE_CONNECTION_STRING: `AccountName=other;AccountKey=${AZURE_KEY}` })

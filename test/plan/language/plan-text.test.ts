@@ -1,7 +1,7 @@
 /** Text in a plan keeps the meaning that was typed, wherever it occurs. */
 
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -87,12 +87,16 @@ it.each([
 
 it('any text arrives unchanged in the arguments and the environment of a command', async () => {
   const texts = writtenTexts(SEED, 300, { controls: true })
-  const script = 'console.log(JSON.stringify([process.argv.slice(1), process.env]))'
+  // Results mask these texts in the output, so the command writes them to a file.
+  const folder = mkdtempSync(path.join(tmpdir(), 'paceline-text-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const file = path.join(folder, 'seen.json')
+  const script = `require('node:fs').writeFileSync(${JSON.stringify(file)}, JSON.stringify([process.argv.slice(1), process.env]))`
   const args = [...['-e', script, '--'].map((text) => ({ text, yaml: JSON.stringify(text) })), ...texts]
   const plan = parsePlan(customPlan(process.execPath, args, texts))
-  const { output, reason } = await run(plan.stages[0]?.workFor('a') as StageWork, [])
+  const { reason } = await run(plan.stages[0]?.workFor('a') as StageWork, [])
   expect(reason).toBe('')
-  const [argv, env] = JSON.parse(output)
+  const [argv, env] = JSON.parse(readFileSync(file, 'utf8'))
   expect(argv).toEqual(texts.map(({ text }) => text))
   expect(texts.map((_, at) => env[`V${at}`])).toEqual(texts.map(({ text }) => text))
 })

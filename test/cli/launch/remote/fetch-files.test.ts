@@ -1,0 +1,27 @@
+import { spawn } from 'node:child_process'
+import { mkdirSync, statSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, it } from 'vitest'
+import { Host } from '../../../../src/cli/launch/remote/host.ts'
+import { fetchFiles } from '../../../../src/cli/launch/remote/remote-peer.ts'
+import { tempFolder } from '../../../io/helpers.ts'
+
+/** It only runs scripts. */
+const thisMachine: Host = Object.assign(Object.create(Host.prototype), {
+  spawn: ([program = '', ...args]: readonly string[]) => spawn(program, args),
+})
+
+it('a plan with private texts stays private when it is fetched from a host', async () => {
+  const [folder, out] = [tempFolder(), tempFolder()]
+  const files = ['plain/plan.yaml', 'private/plan-shown.yaml', 'private/plan.yaml']
+  for (const file of files) {
+    mkdirSync(path.dirname(path.join(folder, file)), { recursive: true })
+    writeFileSync(path.join(folder, file), 'name: a\n')
+  }
+
+  await fetchFiles({ host: thisMachine, name: 'a', folder }, ['*/*'], (name) => path.join(out, name))
+
+  const modeOf = (...file: string[]): number => statSync(path.join(...file)).mode & 0o777
+  const usual = modeOf(folder, 'plain/plan.yaml')
+  expect(files.map((file) => modeOf(out, file))).toEqual([usual, usual, 0o600])
+})
