@@ -18,7 +18,9 @@ function filesIn({ target }: Cluster): string[] {
 }
 
 function submit(cluster: Cluster, stages: readonly object[]) {
-  const plan = { target: cluster.target, verify: true, concurrency: 2, barrier: { type: 'majority' }, stages }
+  // A plan that reads nothing can't have verify.
+  const verify = JSON.stringify(stages).includes('"op":"get"')
+  const plan = { target: cluster.target, verify, concurrency: 2, barrier: { type: 'majority' }, stages }
   return cluster.submit(JSON.stringify(plan), ['--agents', '3'])
 }
 

@@ -44,7 +44,9 @@ function siteIn(cluster: Cluster, storages: number, runtime: Runtime = 'node') {
         .filter((name) => name !== 'data'),
     async run(stages: object[], ...flags: string[]) {
       const [file, out] = [path.join(cluster.folder, 'plan.yaml'), path.join(cluster.folder, `out-${++runs}`)]
-      const plan = { target: endpoints[0], multi_endpoint: { endpoints }, concurrency: 2, verify: true, stages }
+      // A plan that reads nothing can't have verify.
+      const verify = JSON.stringify(stages).includes('"op":"get"')
+      const plan = { target: endpoints[0], multi_endpoint: { endpoints }, concurrency: 2, verify, stages }
       writeFileSync(file, JSON.stringify(plan).replace('SECOND', `file://${second}`))
 
       const program = cluster.command(['run', file, '--agents', '2', '--out', out, ...flags], { runtime })
