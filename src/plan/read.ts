@@ -37,8 +37,7 @@ export async function readPlanFile(
   const text = await readPlanText(file, shown)
   if (!isJobFile(text)) {
     const plan = await planOfText(withInherited(text, process.env), file, skipped, cleanupRun, set)
-    // A cleanup runs no job and no command.
-    if (plan.cleanupRun === undefined) refuseChecksums(plan, shown)
+    refuseChecksums(plan, shown)
     return plan
   }
 
@@ -48,10 +47,11 @@ export async function readPlanFile(
 }
 
 /** A plan from a result folder or a page may have checksums in place of its private texts. Commands must not run with those. */
-function refuseChecksums({ yaml }: Plan, shown: string): void {
+function refuseChecksums({ yaml, stages }: Plan, shown: string): void {
   const unset = lackingVariables(yaml)
-  if (unset.length > 0) throw unsetError(shown, unset)
-  if (!hasChecksum(yaml)) return
+  // A cleanup runs no fio job, so it needs none of its variables.
+  if (unset.length > 0 && !stages.every(({ cleans }) => cleans)) throw unsetError(shown, unset)
+  if (!hasChecksum(withInherited(yaml, Object.fromEntries(unset.map((name) => [name, '']))))) return
 
   const advice = "Write the texts there, or use the plan.yaml of the run's result folder"
   throw new PlanError(

@@ -3,6 +3,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { readSummary } from '../../src/results/mod.ts'
 import { hasFio } from '../io/kinds/fio/fio-program.ts'
 import { filesWith } from '../results/marks.ts'
 import type { Program } from './cluster.ts'
@@ -124,6 +125,10 @@ describe.runIf(hasFio)('a fio job', { ...PATIENT, tags: ['soak'] }, () => {
     expect(existsSync(path.join(folder, [...env.TOKEN].reverse().join('')))).toBe(true)
     expect(readFileSync(path.join(runs.newest, 'plan-shown.yaml'), 'utf8')).toContain(data)
     expect(filesWith(MARK, path.join(folder, 'results'))).toEqual([])
+
+    const { run } = await readSummary(runs.newest)
+    await expectExit(runs.command(['run', path.join(runs.newest, 'plan.yaml'), '--cleanup-run', run]), 0)
+    expect(readdirSync(data)).toEqual([])
   })
 
   it('that fio refuses is quoted without its variable', async () => {

@@ -59,18 +59,15 @@ it.each([
   expect(shownPlan(yaml)).toBe(yaml)
 })
 
-it('a plan with checksums only runs as a cleanup', async () => {
+it('a plan with checksums is refused, but a cleanup needs no variables of fio', async () => {
   const file = path.join(tempFolder(), 'plan.yaml')
-  const job = `[a]\nexec_postrun=${variable('NOT_IN_THIS_SHELL')}\n`
+  writeFileSync(file, shownPlan(`{ ${PUT}, before: [{ command: rm, args: [a] }] }`))
+  await expect(readPlanFile(file)).rejects.toThrow('in place of private texts')
 
-  for (const [yaml, refusal] of [
-    [shownPlan(`{ ${PUT}, before: [{ command: rm, args: [a] }] }`), 'in place of private texts'],
-    [storedPlan(planOfJob(job, 'a.fio', { NOT_IN_THIS_SHELL: 'true' })), 'put NOT_IN_THIS_SHELL=... before'],
-  ] as const) {
-    writeFileSync(file, yaml)
-    await expect(readPlanFile(file)).rejects.toThrow(refusal)
-    expect(await readPlanFile(file, [], 'earlier')).toMatchObject({ cleanupRun: 'earlier' })
-  }
+  const job = `[a]\nexec_postrun=${variable('NOT_IN_THIS_SHELL')}\n`
+  writeFileSync(file, storedPlan(planOfJob(job, 'a.fio', { NOT_IN_THIS_SHELL: 'true' })))
+  await expect(readPlanFile(file)).rejects.toThrow('put NOT_IN_THIS_SHELL=... before')
+  expect((await readPlanFile(file, [], 'earlier')).stages).toMatchObject([{ cleans: true }])
 })
 
 it('--set refuses the dots that a printed command has in place of a private text', async () => {
