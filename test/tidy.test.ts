@@ -278,8 +278,12 @@ describe('each thing has one mechanism', () => {
 
   it('reports ask the table of causes instead of naming codes', () => {
     const codes = new RegExp(`'(${Object.keys(CAUSES).join('|')})'`)
-    // The page marks the bars of slow agents.
-    expect(filesWith(codes, /^src\/(report|agent\/live)\//)).toEqual(['src/report/page/hosts.ts'])
+    expect(filesWith(codes, /^src\/(report|agent\/live)\//)).toEqual([
+      // It names errors, and the error NOT_MOUNTED has the name of a cause.
+      'src/report/compare/tried.ts',
+      // The page marks the bars of slow agents.
+      'src/report/page/hosts.ts',
+    ])
   })
 
   it('results, reports and live views know stages and iterations, not load curves', () => {

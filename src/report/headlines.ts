@@ -232,11 +232,15 @@ export function valueText(reading: Omit<Reading, 'op'>, results: readonly StageS
   return isUnknown ? 'unknown' : describeValue(reading)
 }
 
-/** Tells whether a cause is shown below its stage's headline. Unless it is a warning, it then isn't among the checks and warnings. */
+/** Tells whether a cause is shown as a note below its stage's headline, instead of among the checks and warnings. */
 export function isNoteOfStage({ code }: Cause): boolean {
   const row = rowOf(code)
-  if (row?.shown === 'below_row') return true
   return row?.severity === 'note' && (row.shown === 'as_answer' || row.shown === 'with_figures')
+}
+
+/** Some warnings stand below their row too, because they change what its figures stand for. */
+function isBelowRow(cause: Cause): boolean {
+  return isNoteOfStage(cause) || rowOf(cause.code)?.shown === 'below_row'
 }
 
 /** A total, such as the verified reads, counts all steps. Other notes, such as how long the storage took to recover, are about the chosen step. */
@@ -244,7 +248,7 @@ function answersOf({ chosen, points }: ChartedPart): TonedText[] {
   const ofAllSteps = [...new Set(points.flatMap(({ all }) => all))]
 
   return [
-    ...answersIn(chosen.all, (cause) => isNoteOfStage(cause) && !isTotal(cause) && !isAboutFigures(cause)),
+    ...answersIn(chosen.all, (cause) => isBelowRow(cause) && !isTotal(cause) && !isAboutFigures(cause)),
     ...answersIn(ofAllSteps, isTotal),
   ]
 }
@@ -274,7 +278,7 @@ function figureNotesOf({ chosen, points }: ChartedPart, apart: ChartedPart['poin
 
 function isTotal(cause: Cause): boolean {
   const merge = rowOf(cause.code)?.merge
-  return isNoteOfStage(cause) && typeof merge === 'object' && 'total' in merge
+  return isBelowRow(cause) && typeof merge === 'object' && 'total' in merge
 }
 
 function answersIn(all: readonly StageSummary[], isWanted: (cause: Cause) => boolean): TonedText[] {

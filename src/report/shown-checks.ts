@@ -56,7 +56,7 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
 
   const mentions = mentionsIn(run, checks.filter(hasObjections))
     .filter((one) => one.decides === undefined || isDue(one.decides) || isWarning(one))
-    .filter((one) => (!isNoteOfStage(one) || isWarning(one)) && !repeatsStages(one, run))
+    .filter((one) => !isNoteOfStage(one) && !repeatsStages(one, run))
     .filter((one) => end === '' || !isToldByEnd(one, run))
 
   const lines = [...shownReturns(run), ...linesOfWholeChecks(checks.filter(isDue), run)]

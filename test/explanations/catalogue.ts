@@ -80,9 +80,9 @@ export const CATALOGUE: readonly Explanation[] = [
     taken: [['explanations/fixed-rates.long', 'deletes that would run out of objects']],
   },
   {
-    sentence: ['work/results/causes.ts', 'lower their rate'],
+    sentence: ['work/results/space-causes.ts', 'lower the duration or the rate'],
     planted: ['explanations/folders.long', 'puts that would fill a disk'],
-    lookAlike: ['work/inventory/blocks/written-blocks', 'only warns about the space of sparse files'],
+    lookAlike: ['e2e/free-space', 'a mix runs to its end if its deletes keep up'],
     taken: [['explanations/folders.long', 'puts that would fill a disk']],
   },
 

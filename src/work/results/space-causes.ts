@@ -25,7 +25,6 @@ export const SPACE_CAUSES = {
     shown: 'for_run',
     when: 'An older Paceline version found that {uri} had {free} free, while the plan might write up to {needed}',
     text: '{uri} has {free} of free space, but the plan may need {needed} by the end of its timed writes',
-    advice: 'If the storage can write that much in their time, shorten them, lower their rate, or use smaller files',
   },
   SPACE_UNKNOWN: { severity: 'note', text: 'Could not read the free space of {uri}: {reason}' },
 } as const satisfies CauseRows

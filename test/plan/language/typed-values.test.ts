@@ -13,7 +13,8 @@ type Kind = 'size' | 'duration' | 'number' | 'throughput' | 'percentage'
 /** `p99_*` stands for the limits `p99_above` and `p99_below`. */
 const KEYS: Readonly<Record<Kind, string>> = {
   size: `
-    block_size file_size fixed max max_size mean min min_size object_size offset part_size range_size size size_distribution size_spec std_dev`,
+    block_size file_size fixed keep_free max max_size mean min min_size object_size offset part_size range_size size size_distribution
+    size_spec std_dev`,
   duration: `
     agent_barrier_timeout agent_ready_timeout at backoff_duration compute default_agent_barrier_timeout default_heartbeat_interval
     default_query_timeout default_straggler_grace duration every heartbeat_interval interval max_duration op_timeout post_prepare_delay
@@ -123,9 +124,10 @@ describe.each(Object.keys(KEYS) as Kind[])('each key that takes a %s', (kind) =>
   })
 
   it('refuses the units of other kinds', () => {
-    for (const { path, schema } of own) {
+    for (const { name, path, schema } of own) {
       const accepted = ['many', '-1', '', ...REFUSED[kind]].filter((text) => z.safeParse(schema, text).success)
-      expect(accepted, path.join('.')).toEqual([])
+      // It also takes a share of the file system.
+      expect(accepted, path.join('.')).toEqual(name === 'keep_free' ? ['8%'] : [])
     }
   })
 
