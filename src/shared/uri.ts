@@ -96,9 +96,16 @@ export function withEachScheme(uri: string): string[] {
   return path === null ? [uri] : FILE_SCHEMES.map((scheme) => scheme + path)
 }
 
-/** Tells whether a URI is in the folder of an endpoint. Files count with both schemes, because each load chooses its own. */
-export function isOnEndpoint(uri: string, endpoint: string): boolean {
-  return withEachScheme(asFolder(endpoint)).some((folder) => uri.startsWith(folder))
+/**
+ * Returns the index of the endpoint whose folder has this URI, or -1. Each load chooses between file:// and direct://, so the other
+ * scheme counts too, unless the endpoints have both.
+ */
+export function endpointIndex(uri: string, endpoints: readonly string[]): number {
+  const folders = endpoints.map(asFolder)
+  const exact = folders.findIndex((folder) => uri.startsWith(folder))
+  if (exact !== -1) return exact
+
+  return folders.findIndex((folder) => withEachScheme(folder).some((one) => uri.startsWith(one)))
 }
 
 /** Takes the URIs that are below one of the endpoints, and returns their paths below every endpoint. Other URIs are left out. */

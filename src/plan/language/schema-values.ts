@@ -109,6 +109,8 @@ export function sizeOrShare() {
   const read = (text: string): { bytes: number } | { share: number } | undefined => {
     const [share, bytes] = [parsePercentage(text), parseSize(text)]
     if (share !== undefined) return share <= 1 ? { share } : undefined
+    // Such a number is a percentage without its sign, rather than a few bytes.
+    if (Number(text) > 0 && Number(text) <= 100) return undefined
     return bytes !== undefined && bytes <= sizeBytesMax ? { bytes } : undefined
   }
   return quantity('size', 'a size such as 1GiB, or a percentage up to 100%', read)

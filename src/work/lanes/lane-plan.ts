@@ -1,7 +1,7 @@
 /** Says from a stage's work what it needs (folders, lanes, buffers, counters), and how its lanes and agents divide the work. */
 
 import { sum } from '../../shared/numbers.ts'
-import { isOnEndpoint, isRemote } from '../../shared/uri.ts'
+import { endpointIndex, isRemote } from '../../shared/uri.ts'
 import { CHUNK_BYTES, PAGE_BYTES } from '../limits.ts'
 import { placesOf } from '../objects/glob.ts'
 import { putPatternsOf } from '../objects/ownership.ts'
@@ -204,7 +204,9 @@ export const UNTIMED = { warmupMs: 0, durationMs: null, perfLogIntervalMs: 1000 
 export function spreadsEvenly(work: LaneWork): boolean {
   if (!isWorkload(work) || work.endpoints === undefined || work.replay != null) return false
   const { endpoints } = work
-  return work.ops.every(({ uris }) => endpoints.every((endpoint) => uris.some((uri) => isOnEndpoint(uri, endpoint))))
+  return work.ops.every(({ uris }) =>
+    endpoints.every((_, at) => uris.some((uri) => endpointIndex(uri, endpoints) === at)),
+  )
 }
 
 /** Stages that need lanes: all but validation and commands. */

@@ -101,6 +101,12 @@ it('the table has every key that takes a quantity', () => {
   expect([...new Set(all.map(({ kind, name }) => `${kind} ${name}`))].sort()).toEqual(listed.sort())
 })
 
+it('keep_free takes no percentage without its sign for bytes', () => {
+  const { schema } = all.find(({ name }) => name === 'keep_free') as Key
+  const read = [0, 10, '10', '10%', '10B'].map((value) => z.safeParse(schema, value).data)
+  expect(read).toEqual([{ bytes: 0 }, undefined, undefined, { share: 0.1 }, { bytes: 10 }])
+})
+
 function notesOn(path: Path, text: string): string[] {
   const plan = path.reduceRight<unknown>((value, key) => (key === 0 ? [value] : { [key]: value }), text)
   const source = new PlanSource(JSON.stringify(plan), 'plan.yaml')

@@ -1,6 +1,6 @@
 /** What a thread measures besides the latencies by operation: results by endpoint and address, and times to the first byte. */
 
-import { isOnEndpoint } from '../../../shared/uri.ts'
+import { endpointIndex } from '../../../shared/uri.ts'
 import { distinctTls, type TlsUse } from '../../../work/results/evidence.ts'
 import { HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../../work/results/histogram.ts'
 import type { EndpointTotals, FirstByte } from '../../../work/types.ts'
@@ -123,8 +123,10 @@ export class EndpointCounts {
 
   /** Undefined for a store elsewhere. */
   #of(store: Store): Tally | undefined {
-    if (!this.#known.has(store))
-      this.#known.set(store, this.#tallies.find(([uri]) => isOnEndpoint(store.base, uri))?.[1])
+    if (!this.#known.has(store)) {
+      const endpoints = this.#tallies.map(([uri]) => uri)
+      this.#known.set(store, this.#tallies[endpointIndex(store.base, endpoints)]?.[1])
+    }
     return this.#known.get(store)
   }
 }

@@ -2,7 +2,7 @@
 
 import { sum } from '../../../shared/numbers.ts'
 import { supports } from '../../../shared/schemes.ts'
-import { asFolder, isOnEndpoint, parseUri } from '../../../shared/uri.ts'
+import { asFolder, endpointIndex, parseUri } from '../../../shared/uri.ts'
 import { formOf } from '../../../work/contents/form.ts'
 import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
 import type { WrittenBlocks } from '../../../work/inventory/blocks/block-runs.ts'
@@ -277,7 +277,7 @@ export class LoadMemory {
   #base(uri: string, prefix: string): Values<'Base'> {
     const base = asFolder(uri)
     const { scheme, path } = parseUri(base)
-    const endpoint = this.endpoints.findIndex((folder) => isOnEndpoint(base, folder))
+    const endpoint = endpointIndex(base, this.endpoints)
     return {
       path: scheme === 'null' ? 0 : this.#text(asFolder(path)),
       uri: this.#text(base),
