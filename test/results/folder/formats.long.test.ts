@@ -6,7 +6,7 @@
  * Format 5: a fault that heals, with its disturbances, its window and the causes of its checks.
  * Format 6: an agent that is restarted, and one that is lost. Format 7: reads after deletes.
  * Format 8: a label, and the settings of a mount. Format 9: jobs. Format 10: a silence and a kill.
- * Format 11: two loads over time, and an event.
+ * Format 11: two loads over time, and an event. Format 12: checked puts, and a private command.
  * Each plan.yaml has the command that made it.
  */
 
@@ -152,7 +152,8 @@ it.each([
 })
 
 const OF_FORMAT_4 = ['4/checks', '4/failover', '4/consistency', '4/curve']
-const WITH_CHECKS = [...OF_FORMAT_4, '5/fault', '6/lost', '7/deletes', '8/label', '9/jobs', '10/chaos', '11/loads']
+const LATER = ['5/fault', '6/lost', '7/deletes', '8/label', '9/jobs', '10/chaos', '11/loads', '12/puts']
+const WITH_CHECKS = [...OF_FORMAT_4, ...LATER]
 const ALL = ['1/quickstart', '1/majority', '2/mixed', '3/answers', ...WITH_CHECKS]
 
 it.each(ALL)('the checks of the sample %s get causes, and no sentence decides anything', async (name) => {
@@ -215,6 +216,17 @@ it('the sample of format 11 keeps its loads, its histograms and its event when i
   const mixed = reportOf(results, { madeBy: 'a test' }).series.find(({ sequence }) => sequence === 2)
   expect(mixed?.loads?.map(({ name }) => name)).toEqual(['reader', 'writer'])
   expect(mixed?.hasUpperLimits).toBeUndefined()
+})
+
+it('the sample of format 12 keeps its check of puts when it is rebuilt without its private plan', async () => {
+  const dir = path.join(folder, '12/puts')
+  await rm(path.join(dir, 'summary.json'))
+  await rm(path.join(dir, 'plan.yaml'))
+
+  const summary = await rebuildResults(dir)
+  expect(summary).toMatchObject({ format: 12, verdict: 'passed' })
+  expect(JSON.stringify(summary.checks)).toContain('PUTS_FOUND')
+  expect(figuresOf(summary)).toEqual(figuresOf(await original('12/puts')))
 })
 
 it('the charts of an older sample say that their percentiles are upper limits', async () => {
