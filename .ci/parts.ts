@@ -36,7 +36,7 @@ export const GATE_SUITES = {
     'report/compare/known-truth.long',
     'lines/studies.long',
   ],
-  clusters: ['hosts/readme', 'hosts/untidy-site', 'hosts/bad-networks'],
+  clusters: ['hosts/readme', 'hosts/untidy-site', 'hosts/bad-networks', 'hosts/two-users'],
   timed: [
     'e2e/failover',
     'lines/exact.long',
@@ -78,6 +78,10 @@ export const GATE_SUITES = {
     'io/system/containment.long',
     'plan/kinds/losses.long',
     'e2e/load-data',
+    // Lost puts, secrets in results, and a full disk.
+    'e2e/lost-puts',
+    'e2e/private-texts',
+    'e2e/free-space',
     // Short ones that mock a module. `npm test` lacks them, because Vitest has to transform the sources for them.
     'agent/channel-end',
     'cli/launch/quickstart',

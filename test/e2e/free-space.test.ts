@@ -85,13 +85,17 @@ const prepare = (count: number, size: string, keys: object = {}) => ({
   ensure_objects: [{ base_uri: 'old/', count, size, ...keys }],
 })
 
+const SLOW = { tags: ['soak'] }
+
 describe.skipIf(!hasLoopDevices).each([
   ['tmpfs', 1],
   ['tmpfs', 3],
   ['ext4', 1],
   ['ext4', 3],
 ] as const)('on %s with %i agents (needs root)', (kind, agents) => {
-  it('a timed put leaves the reserve, and counts exactly what it has stored', async () => {
+  const options = kind === 'tmpfs' && agents === 3 ? {} : SLOW
+
+  it('a timed put leaves the reserve, and counts exactly what it has stored', options, async () => {
     const disk = DISKS[kind]()
     const line = `load ${disk} put --duration 1m --agents ${agents} --no-cleanup`
     const { code, text, summary, stage, codesIn } = await besideWriter(disk, paceline(line))
@@ -108,7 +112,7 @@ describe.skipIf(!hasLoopDevices).each([
     expect(stage('put')?.ops[0]).toMatchObject({ count: sizes.length, bytes: sizes.length * MIB, errors: 0 })
   })
 
-  it('block writes into sparse files leave the reserve', async () => {
+  it('block writes into sparse files leave the reserve', SLOW, async () => {
     const disk = DISKS[kind]()
     const writes = timed('write', [{ op: 'write', path: 'old/*', block_size: '256KiB' }])
     const plan = {
@@ -123,7 +127,7 @@ describe.skipIf(!hasLoopDevices).each([
   })
 })
 
-describe.skipIf(!isRoot)('on a small file system (needs root)', () => {
+describe.skipIf(!isRoot)('on a small file system (needs root)', SLOW, () => {
   const run = (disk: string, stages: object[], keys: object = {}, agents = 1) =>
     paceline(`run plan.yaml --agents ${agents}`, {
       plan: { target: `file://${disk}/`, concurrency: 2, stages, ...keys },
@@ -212,7 +216,7 @@ describe.skipIf(!isRoot)('on a small file system (needs root)', () => {
   })
 })
 
-describe.skipIf(!isRoot)('a target that fstab lists, and that is not mounted (needs root)', () => {
+describe.skipIf(!isRoot)('a target that fstab lists, and that is not mounted (needs root)', SLOW, () => {
   function unmounted() {
     const volume = `${tempFolder()}/volume`
     mkdirSync(volume)

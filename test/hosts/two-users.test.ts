@@ -92,6 +92,7 @@ async function expectBobKeptOut(site: Site, runId: string): Promise<void> {
 }
 
 describe.skipIf(skipped !== null)('a second user of a host', { timeout: 300_000 }, () => {
+  const SLOW = { tags: ['soak'] }
   const STARTED = /: started/
   const ABORT = ['abort', '--wait', '60', '--reason', 'Ann has stopped it', '--run-id']
 
@@ -107,7 +108,7 @@ describe.skipIf(skipped !== null)('a second user of a host', { timeout: 300_000 
   it.for([
     ['run', '/mnt/bench/plan.yaml', '--agents', '2'],
     ['load', '/mnt/bench', 'put', '--size', '4k', '--duration', '10m', '--io-rate', '5'],
-  ])("can't stop %s, and its owner can", async (words) => {
+  ])("can't stop %s, and its owner can", SLOW, async (words) => {
     await using site = await newSite()
     const run = site.startOn('h1', [...PACELINE, ...words])
     await untilSays(run, STARTED)
@@ -118,7 +119,7 @@ describe.skipIf(skipped !== null)('a second user of a host', { timeout: 300_000 
     expect((await run.ended).text).toContain('Ann has stopped it')
   })
 
-  it("can't stop an agent of --hosts, and its owner can", async () => {
+  it("can't stop an agent of --hosts, and its owner can", SLOW, async () => {
     const executable = buildExecutable()
     await using site = await newSite()
     const run = site.start([executable, ...runWords(site, 'h1', PLAN), '--run-id', 'anns'])
@@ -138,7 +139,7 @@ describe.skipIf(skipped !== null)('a second user of a host', { timeout: 300_000 
       ],
     ],
     ['joinGroup', (name, seconds, peers) => [...NODE, '/mnt/bench/member.mjs', name, String(seconds * 1000), ...peers]],
-  ])("can't take a place in %s", async ([, member]) => {
+  ])("can't take a place in %s", SLOW, async ([, member]) => {
     await using site = await newSite()
     const first = site.startOn('h1', member('first', 200, []))
     const bob = await site.startOn('bob@h1', member('bob', 5, await annsAddresses(site))).ended
@@ -150,25 +151,29 @@ describe.skipIf(skipped !== null)('a second user of a host', { timeout: 300_000 
     expect(JSON.parse(text.slice(text.indexOf('{')))).toEqual({ first: 'first', second: 'second' })
   })
 
-  it("can't plant a key or lock the owner out, whose ten first processes start at once without a home", async () => {
-    await using site = await newSite()
-    const plant = `umask 0; mkdir ${ANNS_FOLDER}; printf %s '${generateSecret()}' > ${ANNS_FOLDER}/key`
-    expect((await site.run('bob@h1', `${plant}; ln -s ${ANNS_FOLDER} ${ANNS_FOLDER}.1`)).code).toBe(0)
+  it(
+    "can't plant a key or lock the owner out, whose ten first processes start at once without a home",
+    SLOW,
+    async () => {
+      await using site = await newSite()
+      const plant = `umask 0; mkdir ${ANNS_FOLDER}; printf %s '${generateSecret()}' > ${ANNS_FOLDER}/key`
+      expect((await site.run('bob@h1', `${plant}; ln -s ${ANNS_FOLDER} ${ANNS_FOLDER}.1`)).code).toBe(0)
 
-    const meet = (at: number): string[] => [
-      ...['env', 'HOME=/nonexistent', ...(at < 2 && hasDeno ? ON_DENO : PACELINE)],
-      ...['meet', 'g', '--size', '10', '--timeout', '200'],
-    ]
-    const ended = await Promise.all(Array.from({ length: 10 }, (_, at) => site.startOn('h1', meet(at)).ended))
-    for (const { code, text } of ended) expect(code, text).toBe(0)
-    expect((await site.run('root@h1', 'find /tmp -user ann -type f')).text).toBe(`${ANNS_FOLDER}.2/key\n`)
+      const meet = (at: number): string[] => [
+        ...['env', 'HOME=/nonexistent', ...(at < 2 && hasDeno ? ON_DENO : PACELINE)],
+        ...['meet', 'g', '--size', '10', '--timeout', '200'],
+      ]
+      const ended = await Promise.all(Array.from({ length: 10 }, (_, at) => site.startOn('h1', meet(at)).ended))
+      for (const { code, text } of ended) expect(code, text).toBe(0)
+      expect((await site.run('root@h1', 'find /tmp -user ann -type f')).text).toBe(`${ANNS_FOLDER}.2/key\n`)
 
-    // Her node has another home and temp folder than her command, as under cron.
-    site.startOn('h1', ['env', 'HOME=', 'TMPDIR=/var/tmp', ...PACELINE, 'node', '--run-id', 'anns'])
-    const [address = ''] = await annsAddresses(site)
-    const status = [...PACELINE, 'status', '--run-id', 'anns', '--peer', address]
-    expect((await site.startOn('h1', [...status, '--wait', '60']).ended).code).toBe(0)
-    const bob = await site.startOn('bob@h1', [...status, '--secret-file', `${ANNS_FOLDER}/key`]).ended
-    expect(bob.text).toContain('the peer has another secret')
-  })
+      // Her node has another home and temp folder than her command, as under cron.
+      site.startOn('h1', ['env', 'HOME=', 'TMPDIR=/var/tmp', ...PACELINE, 'node', '--run-id', 'anns'])
+      const [address = ''] = await annsAddresses(site)
+      const status = [...PACELINE, 'status', '--run-id', 'anns', '--peer', address]
+      expect((await site.startOn('h1', [...status, '--wait', '60']).ended).code).toBe(0)
+      const bob = await site.startOn('bob@h1', [...status, '--secret-file', `${ANNS_FOLDER}/key`]).ended
+      expect(bob.text).toContain('the peer has another secret')
+    },
+  )
 })
