@@ -7,7 +7,7 @@ import type { PlanSource } from './language/source.ts'
 import { isBelow } from './language/storage.ts'
 import { listedStages, type ParsedStage } from './stages/read-stages.ts'
 
-/** Refuses parts of a valid plan that nothing would do, such as a workload that no stage runs. Unused endpoints get a notice. */
+/** Refuses parts of a valid plan that nothing would do, such as a workload that no stage runs. */
 export function noteUnused(
   source: PlanSource,
   written: WrittenPlan,
@@ -23,7 +23,8 @@ export function noteUnused(
   } else if (stages.length === 1) {
     source.notice([], 'this plan does nothing: add a workload, or objects to prepare')
   }
-  noteEndpoints(source, written, written.target === undefined ? null : plan.target)
+  if (written.target !== undefined) noteEndpoints(source, written, plan.target, stages)
+  noteStrategies(source, written)
   noteWarmup(source, stages)
   noteAccelerators(source, plan, stages)
 }
@@ -34,12 +35,12 @@ function noteAccelerators(source: PlanSource, { agents }: PlanContext, stages: r
   source.refuse(['distributed', 'agents', first, 'accelerators'], 'has no effect: no stage has a pace')
 }
 
-/** Warns about objects in the prepare section that no stage creates. */
+/** Refuses objects in the prepare section that no stage creates. */
 function noteObjects(source: PlanSource, { prepare }: PlanContext, stages: readonly ParsedStage[]): void {
   const prepared = stages.flatMap(({ prepares }) => prepares ?? [])
   if (prepare === null || prepared.length === 0 || prepared.includes(prepare)) return
   if (prepare.objects.length > 0 || prepare.tree !== null)
-    source.notice(['prepare'], 'has no effect: each prepare stage has its own objects')
+    source.refuse(['prepare'], 'has no effect: each prepare stage has its own objects')
 }
 
 /** A plan with stages does only what they say. Refuses other sections that ask for more. */
@@ -66,14 +67,27 @@ function noteWarmup(source: PlanSource, stages: readonly ParsedStage[]): void {
   source.notice(path, ': the warm-up comes before the duration and is not measured; in sai3-bench it is a part of both')
 }
 
-/** Warns about endpoints or strategies that are not used. */
-function noteEndpoints(source: PlanSource, { multi_endpoint, distributed }: WrittenPlan, target: string | null): void {
-  if (target !== null && multi_endpoint?.endpoints.every((endpoint) => !isBelow(target, endpoint)) === true) {
-    source.notice(
-      ['multi_endpoint'],
-      'has no effect on paths below the target, which is not below any of the endpoints',
-    )
-  }
+/** Refuses endpoints that no load would use. If only the entries with their own URI use them, it adds a notice. */
+function noteEndpoints(
+  source: PlanSource,
+  { multi_endpoint, distributed }: WrittenPlan,
+  target: string | null,
+  stages: readonly ParsedStage[],
+): void {
+  if (target === null || multi_endpoint === undefined) return
+
+  const isSpread = (uri: string): boolean => multi_endpoint.endpoints.some((endpoint) => isBelow(uri, endpoint))
+  if (isSpread(target)) return
+
+  const paths = stages.flatMap(({ ops = [] }) => ops.map(({ path }) => path))
+  const ofAgents = distributed.agents.flatMap(({ target_override }) => target_override ?? [])
+  const why = 'has no effect on paths below the target, which is not below any of the endpoints'
+  if ([...paths, ...ofAgents].some(isSpread)) source.notice(['multi_endpoint'], why)
+  else source.refuse(['multi_endpoint'], `${why}. Remove the target, or add it to them`)
+}
+
+/** Plans of sai3-bench have least_connections on any storage, and must still run. */
+function noteStrategies(source: PlanSource, { multi_endpoint, distributed }: WrittenPlan): void {
   const agents = distributed.agents.map((agent, at) => ({
     endpoints: agent.multi_endpoint,
     path: ['distributed', 'agents', at, 'multi_endpoint', 'strategy'],

@@ -20,6 +20,9 @@ it.each([
   [`workload: [{ ${READ} }]\nstages: [{ type: prepare }]`, 'no stage runs it'],
   [`workload: [{ ${READ} }]\nstages: [{ type: execute }]\nexpect: { p99_below: 1ms }`, 'put it into a stage'],
   [`stages: [{ type: execute, concurrency: 10, depth: 4, workload: [{ ${READ} }] }]`, "isn't a multiple of depth"],
+  [`workload: [{ ${READ} }]\nmulti_endpoint: { endpoints: [file:///mnt/a/, file:///mnt/b/] }`, 'Remove the target'],
+  [`stages: [{ type: execute, epochs: 1, duration: 1s, workload: [{ ${READ} }] }]`, 'max_duration limits its time'],
+  ['stages: [{ type: prepare, ensure_objects: [{ base_uri: own/, count: 1, size: 1KiB }] }]', 'has its own objects'],
 ])('%s is refused, except in a cleanup', async (keys, why) => {
   await expect(read(keys)).rejects.toMatchObject({ code: 'PLAN_INVALID', message: expect.stringContaining(why) })
   expect(parsePlan(HEAD + keys).stages).not.toEqual([])

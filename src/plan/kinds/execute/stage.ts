@@ -126,7 +126,7 @@ function checkEpochs(written: WrittenExecute, { source, keys }: Reading): void {
   }
   for (const key of ['duration', 'warmup_period']) {
     if (source.has([...keys, key]))
-      source.noEffect(
+      source.refuse(
         [...keys, key],
         `has no effect: an epoch uses each object or block once${key === 'duration' ? '; max_duration limits its time' : ''}`,
       )

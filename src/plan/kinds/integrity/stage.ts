@@ -186,7 +186,7 @@ function checkParts({ part_size, size }: Written<typeof keys>, { source, keys: o
   if (part_size === undefined) return
   // It refuses parts that are too small for the service.
   checkUploads(source, { part_size }, own)
-  if (part_size >= size) source.noEffect([...own, 'part_size'], 'has no effect: make size larger than part_size')
+  if (part_size >= size) source.refuse([...own, 'part_size'], 'has no effect: make size larger than part_size')
 }
 
 function noteFewWriters({ objects, concurrency }: Written<typeof keys>, { source, keys: own }: Reading): void {
