@@ -49,7 +49,7 @@ export function adviceOnFailure(code: string, cause: string): string {
 
 /**
  * Returns what the user can do about a plan that didn't complete, from the summary of its last stage. Empty if there is no advice.
- * `maySetBarrier`: the plan's command takes `--set barrier`.
+ * `maySetBarrier`: the plan's command takes `--set barrier`. `hasLoss`: the storage has lost objects, which explains why some are missing.
  */
 export function adviceOnAbort(
   {
@@ -61,10 +61,11 @@ export function adviceOnAbort(
     ops,
   }: Pick<StageSummary, 'agents' | 'excluded' | 'members' | 'policy' | 'sequence' | 'ops'>,
   maySetBarrier: boolean,
+  hasLoss = false,
 ): string {
   const failed = agents.filter(({ status, partial }) => status === 'failed' && !partial)
   const [advice] = failed.map(({ code = '', cause = '' }) => adviceOnFailure(code, cause)).filter((text) => text !== '')
-  if (advice !== undefined) return advice
+  if (advice !== undefined) return hasLoss && advice === PREPARE ? '' : advice
   const reasons = new Set(excluded.map(({ reason }) => reason))
   if (reasons.size === 0 || reasons.has('failed')) return ''
 

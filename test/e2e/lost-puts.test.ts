@@ -2,10 +2,12 @@
 
 import type { ServerResponse } from 'node:http'
 import { describe, expect, it } from 'vitest'
+import { endOf } from '../../src/report/causes/plan-end.ts'
 import { FAULTS, type Fault, isData, loadOnBucket, loadOnFolder, type Outcome } from './faulty-puts.ts'
 
 const EXIT_DATA_LOST = 8
 const CODES: Readonly<Record<Fault, string>> = { drop: 'PUTS_LOST', shorten: 'PUTS_DAMAGED', zero: 'PUTS_DAMAGED' }
+const MIX = 'get:45,stat:30,put:15,delete:10 --count 60 --duration 2s --io-rate 100 --concurrency 2'
 
 function refuse(response: ServerResponse, status: number, code: string): true {
   response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`)
@@ -25,7 +27,7 @@ it('a bucket that drops one put in ten has lost data, and the cleanup goes on', 
   const outcome = await loadOnBucket('put --once --count 200', { fault: 'drop', every: 10 })
   expectLoss(outcome, 'PUTS_LOST')
   expect(outcome.summary.checks.find(({ name }) => name === 'no_loss')?.text).toMatch(
-    /lacks 20\): s3:\/\/bucket\/.*obj_/,
+    /: s3:\/\/bucket\/.*obj_.*lacks 20 in all, but Paceline only asks for a few/,
   )
 })
 
@@ -62,6 +64,49 @@ describe('faulty storage', { tags: ['soak'] }, () => {
     expectLoss(outcome, 'PUTS_LOST')
   })
 
+  it.each([
+    { phases: 'put delete', fault: 'zero', every: 1 },
+    { phases: 'put get delete', fault: 'zero', every: 1 },
+    // Only the listing is sure to show this one.
+    { phases: 'put delete', fault: 'shorten', every: 299 },
+  ] as const)('the deletes of $phases hide no $fault of 1 put in $every', async ({ phases, fault, every }) => {
+    expectLoss(await loadOnBucket(`${phases} --once --count 300`, { fault, every }), 'PUTS_DAMAGED')
+  })
+
+  it('the deletes in a folder hide no short file', async () => {
+    const outcome = await loadOnFolder('put delete --once --count 30 --io-rate 20', { fault: 'shorten', every: 10 })
+    expectLoss(outcome, 'PUTS_DAMAGED')
+  })
+
+  it.each([
+    { fault: 'drop', every: 10 },
+    { fault: 'drop', every: 1 },
+    { fault: 'shorten', every: 1 },
+  ] as const)('the deletes of a mix hide no $fault of 1 put in $every', async ({ fault, every }) => {
+    const { code, codes } = await loadOnBucket(MIX, { fault, every })
+    expect([code, codes]).toEqual([EXIT_DATA_LOST, expect.arrayContaining([CODES[fault]])])
+  })
+
+  it('gets that fail in a mix with deletes leave the check of the cleanup on', async () => {
+    const outcome = await loadOnBucket(`${MIX} --set error_handling.max_error_share=1`, {
+      intercept(request, response) {
+        if (request.method === 'GET' && /prepared-[^?]*$/.test(request.url ?? ''))
+          return refuse(response, 400, 'InvalidRequest')
+        if (request.method !== 'PUT' || !/obj_/.test(request.url ?? '')) return false
+        request.resume().on('end', () => response.writeHead(200, { etag: '"0"' }).end())
+        return true
+      },
+    })
+    expectLoss(outcome, 'PUTS_LOST')
+  })
+
+  it('nobody is told to prepare objects that the storage has lost', async () => {
+    const { summary } = await loadOnBucket('get --once --count 20', { fault: 'drop' })
+    expect(summary.verdict).toBe('data_lost')
+    expect(endOf(summary)?.step).toBe('')
+    expect(endOf({ ...summary, checks: [] })?.step).toMatch(/^Prepare the objects/)
+  })
+
   it.each(['put get', 'get', 'put get --agents 2 --set shift=1'])(
     '%s notices gets that return half',
     async (phases) => {
@@ -92,6 +137,8 @@ describe('no false loss', { tags: ['soak'] }, () => {
 
   it.each([
     'put get delete --once --count 60',
+    'put delete --once --count 60 --agents 2',
+    `${MIX} --agents 2`,
     'put:3,get:2,delete:2 --duration 1s --io-rate 200',
     'put --once --count 40 --set versions=3',
   ])('%s on healthy storage', async (line) => {
@@ -156,6 +203,28 @@ describe('no false loss', { tags: ['soak'] }, () => {
       intercept: (request, response) => request.method === 'GET' && isData(request) && refuse(response, 403, code),
     })
     expect([outcome.code, outcome.codes, verdictOf(outcome)]).toEqual([0, ['PUTS_UNCHECKED'], ['passed', 'passed']])
+  })
+
+  it("deletes of objects that can't be read leave the check open", async () => {
+    const outcome = await loadOnBucket('put delete --once --count 20', {
+      intercept: (request, response) =>
+        request.method === 'GET' && isData(request) && refuse(response, 403, 'AccessDenied'),
+    })
+    expect([outcome.code, outcome.codes]).toEqual([0, ['PUTS_UNCHECKED']])
+  })
+
+  it('a delete that has failed may have removed its object', async () => {
+    const { codes } = await loadOnBucket(
+      'put:3,delete:1 --duration 1s --io-rate 100 --set error_handling.max_error_share=1',
+      {
+        intercept(request, response, { objects }) {
+          if (request.method !== 'DELETE' || !isData(request)) return false
+          objects.delete(request.url?.replace('/bucket/', '') ?? '')
+          return refuse(response, 400, 'InvalidRequest')
+        },
+      },
+    )
+    expect(codes).toEqual(['PUTS_UNCHECKED'])
   })
 
   it('objects with an announced expiry may be gone', async () => {

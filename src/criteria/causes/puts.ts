@@ -8,7 +8,7 @@ const ofData = rowsAbout('no_loss', 'no_corruption')
 const EVENTS: Readonly<Record<string, string>> = {
   command: 'a command has run, which may have removed objects',
   replay: 'a replay may have removed objects',
-  deletes: 'a stage that deletes or renames had errors',
+  deletes: "a delete or a rename has failed, or its stage didn't finish",
   agent: 'an agent was lost or late',
   resume: 'the run was resumed',
   expiry: 'the objects have an expiry, so the storage may remove them',
@@ -28,9 +28,12 @@ export const PUT_CAUSES = {
     ...failure,
     checks: ['no_loss'],
     when: 'At least {count} objects are gone [although their puts succeeded](objects.md#lost-and-truncated-objects), such as {examples}',
-    text: 'At least {count:object} {count:is|are} gone although the storage had acknowledged {count:it|them}{listing}: {examples}',
+    text: 'At least {count:object} {count:is|are} gone although the storage had acknowledged {count:it|them}: {examples}{listing}',
     phrases: ({ unlisted }: { unlisted?: number }) => ({
-      listing: unlisted === undefined ? '' : ` (the listing lacks ${unlisted.toLocaleString('en-US')})`,
+      listing:
+        unlisted === undefined
+          ? ''
+          : ` (the listing lacks ${unlisted.toLocaleString('en-US')} in all, but Paceline only asks for a few to confirm a loss)`,
     }),
     advice: ON_PURPOSE,
   },
@@ -45,7 +48,7 @@ export const PUT_CAUSES = {
     ...ofData.unchecked,
     verdict: 'passed',
     direction: 'none',
-    when: "The cleanup [couldn't check](objects.md#lost-and-truncated-objects) that the run's puts are still there, for example after a command",
+    when: "Paceline [couldn't check](objects.md#lost-and-truncated-objects) that the run's puts are still there, for example after a command",
     text: "The run's puts were not checked, because {because}",
     phrases: describeDoubt,
   },

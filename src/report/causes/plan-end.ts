@@ -15,7 +15,7 @@ import { describeExcluded, describeLostQuorum, POLICY } from './losses.ts'
 import { isWarning, type Mention } from './mentions.ts'
 
 type EndedRun = Pick<RunSummary, 'status' | 'reason' | 'stages' | 'notReached'> &
-  Partial<Pick<RunSummary, 'outline' | 'agents' | 'storage' | 'machines'>>
+  Partial<Pick<RunSummary, 'outline' | 'checks' | 'agents' | 'storage' | 'machines'>>
 
 /** Whole sentences. */
 export interface PlanEndText {
@@ -93,7 +93,8 @@ export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | nu
     return { ...end, cause: `${end.cause} ${sentence(describeStop(stop))}` }
   }
 
-  const advice = stage === undefined ? '' : adviceOnAbort(stage, maySetBarrier)
+  const hasLoss = run.checks?.some(({ causes }) => causes.some(({ code }) => code === 'PUTS_LOST')) === true
+  const advice = stage === undefined ? '' : adviceOnAbort(stage, maySetBarrier, hasLoss)
   const failed = failedAtEnd(run)
   if (stage !== undefined && failed.length > 0) {
     const { cause, step = advice } = describeFailures(failed, stage.name, run, options.keys)

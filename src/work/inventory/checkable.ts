@@ -7,8 +7,9 @@ import { has } from '../objects/selection.ts'
 import { effectOf } from '../operations.ts'
 import type { PutDoubt } from '../results/put-check.ts'
 import { credentialsIn } from '../store-options.ts'
-import type { ExecuteWork, StageContext } from '../types.ts'
+import type { ExecuteWork, StageContext, WorkloadOp } from '../types.ts'
 import type { Acknowledged, LanePuts, WrittenObject } from './acknowledged.ts'
+import { takesAway } from './choices.ts'
 import { hasSizesOfSet, type Inventory, type Removal, type Written } from './inventory.ts'
 import { madeBy } from './preparing.ts'
 import { mayReach } from './tallies.ts'
@@ -37,6 +38,11 @@ export function putsLeftOf(inventory: Inventory, { agent }: StageContext): numbe
   return counts.reduce((sum, count) => sum + Math.max(0, count), 0)
 }
 
+/** Tells whether `op` may work on the objects of `put`. The path of an agent with another target may lead anywhere. */
+export function mayTake(op: WorkloadOp, put: WorkloadOp, context: StageContext): boolean {
+  return op.sharers !== undefined || mayReach(op, put, context)
+}
+
 /** Returns those of an agent's puts that no cleanup has deleted, with what other stages may have done to them. */
 export function checkablePuts(all: readonly LanePuts[], inventory: Inventory, context: StageContext): Acknowledged {
   const { cleanedAt = 0, removals, written, putsVariant: variant } = inventory
@@ -47,8 +53,7 @@ export function checkablePuts(all: readonly LanePuts[], inventory: Inventory, co
   )
 
   const lanes = [...byEntry].flatMap(([put, own]) => {
-    // The path of an agent with another target may lead anywhere.
-    const reaches = ({ op }: Pick<Removal, 'op'>): boolean => op.sharers !== undefined || mayReach(op, put, context)
+    const reaches = ({ op }: Pick<Removal, 'op'>): boolean => mayTake(op, put, context)
     const listedUpTo = Math.max(0, ...removals.filter(reaches).map(({ putsUpTo }) => putsUpTo))
     const mayBeRewritten = rewrites.some(reaches)
     return own.map((lane) => ({ ...lane, mayBeDeleted: lane.sequence <= listedUpTo, mayBeRewritten }))
@@ -62,7 +67,7 @@ export function checkablePuts(all: readonly LanePuts[], inventory: Inventory, co
 export function ownPreparedAt(
   uri: string,
   { lots: ranges }: Inventory,
-  { sharing, store }: ExecuteWork,
+  { sharing, store, ops }: ExecuteWork,
   { agent }: StageContext,
 ): WrittenObject | null {
   const namesakes = ranges
@@ -92,6 +97,8 @@ export function ownPreparedAt(
   const mayBeSame = namesakes.filter((one) => lastFolderOf(one.folder ?? '') === lastFolderOf(folder))
   if (!mayBeSame.every((one) => one.range.state === 'there' && hasSizesOfSet(one.range) && one.size === size))
     return null
+  // A stage only divides the objects of each range between its gets and its deletes.
+  if (mayBeSame.length > 1 && ops.some(takesAway)) return null
 
   const profile = credentialsIn(store, folder)?.[0] ?? null
   return { folders: [folder], path, profile, size, contents: null, mayBeDeleted: false }

@@ -2,9 +2,10 @@
 
 import { z } from 'zod'
 import type { Claim } from '../objects/ownership.ts'
-import { resultSchema } from '../results/result-schema.ts'
+import { OPERATIONS } from '../operations.ts'
+import { FAILURES_MAX, resultSchema } from '../results/result-schema.ts'
 import type { Data } from '../results/result-values.ts'
-import type { CleanupWork, ExecuteWork, PrepareWork, StageResult, StoreOptions } from '../types.ts'
+import type { CleanupWork, ExecuteWork, Failure, PrepareWork, StageResult, StoreOptions } from '../types.ts'
 import type { Changes } from './changes.ts'
 import type { Crew } from './inventory.ts'
 
@@ -41,13 +42,16 @@ export const receiptSchema = resultSchema.pick({ taken: true, forInventory: true
   /** These two are missing if only the end of the agent's work is known. */
   hasErrors: z.boolean().exactOptional(),
   hasKeptObjects: z.boolean().exactOptional(),
+  /** It had errors, but none of them in a delete or a rename. */
+  hasOnlyOtherErrors: z.boolean().exactOptional(),
 })
 
 /** The little that the inventory needs of one agent's result. Reports carry it apart, so that nobody decodes histograms for it. */
 export interface Receipt extends Data<typeof receiptSchema> {}
 
 /** Extracts from an agent's result the little that the inventory needs, such as whether it finished and how many objects it took. */
-export function receiptOf({ status, stats, warmup, objects, taken, forInventory, lateByMs }: StageResult): Receipt {
+export function receiptOf(result: StageResult): Receipt {
+  const { status, stats, warmup, objects, taken, forInventory, lateByMs, failures } = result
   return {
     isFinished: status === 'ok',
     ...(taken && { taken }),
@@ -56,8 +60,19 @@ export function receiptOf({ status, stats, warmup, objects, taken, forInventory,
     ...(lateByMs === undefined && {
       hasErrors: [warmup, ...stats].some(({ errors }) => errors > 0),
       hasKeptObjects: objects.existed > 0,
+      ...(areOfOtherOps(failures) && { hasOnlyOtherErrors: true }),
     }),
   }
+}
+
+/** The operations that leave each object under its name. */
+const KEEPING_OPS = Object.entries(OPERATIONS).flatMap(([op, { does }]) =>
+  does === 'remove' || does === 'rename' ? [] : op,
+)
+
+/** A list of failures names each operation that had errors, unless it is full. */
+function areOfOtherOps(failures: readonly Failure[]): boolean {
+  return failures.length > 0 && failures.length < FAILURES_MAX && failures.every(({ op }) => KEEPING_OPS.includes(op))
 }
 
 export interface Outcome {

@@ -85,7 +85,7 @@ export function tallyAfter(
   return Number.isFinite(inAll) ? { ...tally, made, deleted, deletedMax: Math.min(inAll, totalOf(made)) } : NO_TALLY
 }
 
-/** Tells whether an entry that may delete or rename the objects of `put` had errors, or has lost an agent. */
+/** Tells whether an entry that may delete or rename the objects of `put` may have failed to, or has an agent that didn't finish. */
 export function hasFailedTaker(
   put: WorkloadOp,
   work: ExecuteWork,
@@ -93,8 +93,12 @@ export function hasFailedTaker(
   outcome: Outcome,
 ): boolean {
   const agents = sharersIn(outcome.crew, work.sharing, undefined)
-  return takersOf(put, work, choices, outcome.crew).some(
-    ({ op }) => troubledAmong(performersAmong(agents, op), outcome).length > 0,
+  const mayHaveFailed = (agent: string): boolean => {
+    const receipt = outcome.receipts.get(agent)
+    return receipt?.isFinished !== true || receipt.hasOnlyOtherErrors !== true
+  }
+  return takersOf(put, work, choices, outcome.crew).some(({ op }) =>
+    troubledAmong(performersAmong(agents, op), outcome).some(mayHaveFailed),
   )
 }
 

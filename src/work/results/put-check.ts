@@ -8,7 +8,7 @@ export const EXAMPLES_MAX = 3
 export const EXAMPLE_CHARS_MAX = 1000
 
 /**
- * Why the check proves nothing. `deletes`: a stage that deletes had errors. `agent`: one was lost or late. `shards`: the agents of the
+ * Why the check proves nothing. `deletes`: one has failed, or its stage has. `agent`: one was lost or late. `shards`: the agents of the
  * cleanup delete each other's objects. `listing`: the cleanup's listing failed, or lacked objects that exist.
  */
 const doubt = z.enum(['command', 'replay', 'deletes', 'agent', 'resume', 'expiry', 'shards', 'unreadable', 'listing'])
@@ -54,4 +54,10 @@ export function faultsAmong(reads: readonly ReadBack[]): Pick<PutCheck, 'lost' |
     return own.length === 0 ? {} : { [outcome]: { count: own.length, examples } }
   }
   return { ...faultsOf('lost'), ...faultsOf('damaged') }
+}
+
+/** Returns the doubt `unreadable` with its first error, or null if the storage has answered for all objects that were read back. */
+export function doubtAmong(reads: readonly ReadBack[]): Pick<PutCheck, 'doubt' | 'error'> | null {
+  const unreadable = reads.find(({ outcome }) => outcome === 'unreadable')
+  return unreadable === undefined ? null : { doubt: 'unreadable', error: unreadable.reason.slice(0, EXAMPLE_CHARS_MAX) }
 }

@@ -8,6 +8,9 @@ import type { Iteration, Run } from './evidence.ts'
 
 export const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 
+/** The puts that an agent reads back before a stage deletes them. */
+const SAMPLED_MAX = 16
+
 function byKey(objects: readonly StoredObject[]): Map<string, StoredObject> {
   return new Map(objects.filter(({ name }) => !isBookkeeping(name)).map((object) => [keyOf(object), object]))
 }
@@ -35,9 +38,9 @@ export class Scene {
     this.given = given
     this.stage = stage
     this.iteration = iteration
-    this.log = log.filter((request) => request.iteration === iteration.sequence)
     this.earlierLog = log.filter((request) => request.iteration < iteration.sequence)
     this.before = byKey(iteration.before)
+    this.log = this.#withoutSample(log.filter((request) => request.iteration === iteration.sequence))
     this.after = byKey(run.iterations[run.iterations.indexOf(iteration) + 1]?.before ?? run.final)
 
     const withLoss = run.iterations.find((one) => one.stage === given.loss?.stage)
@@ -45,6 +48,29 @@ export class Scene {
     this.isAfterLoss = withLoss !== undefined && withLoss.sequence < iteration.sequence
     this.#lostIn = withLoss?.sequence
     this.hasWholeLog = run.iterations[0]?.sequence === 1
+  }
+
+  /** Before a load that deletes, each agent may read a few of its own puts once. They come first, and no result counts them. */
+  #withoutSample(log: readonly LoggedRequest[]): readonly LoggedRequest[] {
+    const ops = this.entries.map(({ op }) => loggedOpOf(op))
+    if (!ops.includes('delete')) return log
+
+    const isOnObject = (op: LoggedOp): boolean => op !== 'list' && op !== 'versions'
+    const requests = log.filter(({ op }) => isOnObject(op))
+    const counted = sum([...new Set(ops)].filter(isOnObject).map((op) => this.counted(op)))
+    const warmUpOps = sum(this.iteration.reported.map((one) => one.warmUpOps ?? 0))
+    const most = ops.includes('get') ? requests.length - counted - warmUpOps : requests.length
+
+    const sample: LoggedRequest[] = []
+    for (const request of requests) {
+      const { op, name, agent } = request
+      const own = sample.filter((one) => one.agent === agent)
+      const isOwnPut = !isPrepared(name) && agent !== undefined && this.before.get(keyOf(request))?.maker === agent
+      const isNew = own.every((one) => keyOf(one) !== keyOf(request))
+      if (sample.length >= most || op !== 'get' || !isOwnPut || !isNew || own.length === SAMPLED_MAX) break
+      sample.push(request)
+    }
+    return log.filter((request) => !sample.includes(request))
   }
 
   /** Whether its process was lost before it could report it. */

@@ -1,7 +1,8 @@
 /** Compares a listing with what the plan's puts have reported. */
 
+import { isRemote } from '../../../shared/uri.ts'
 import { isTrustedPut, planTagOf } from '../../../work/attempts.ts'
-import { type Acknowledged, OwnPuts } from '../../../work/inventory/acknowledged.ts'
+import { type Acknowledged, OwnPuts, type WrittenObject } from '../../../work/inventory/acknowledged.ts'
 import { agentsAt } from '../../../work/inventory/common-folders.ts'
 import type { PutSizes, Tally } from '../../../work/inventory/inventory.ts'
 import { joinedSizes, makersFor } from '../../../work/inventory/puts.ts'
@@ -126,6 +127,25 @@ export class ListedPuts {
       reader.beat()
     }
     return call.absent(ASKED_MAX)
+  }
+
+  /** Returns a few puts of this agent that object storage lists with another size than was put. */
+  withWrongSizes(): WrittenObject[] {
+    const { acknowledged, reader } = this.#stage
+    const { listing } = this.#all
+    // A listing keeps a size of 0 as unknown. So that only counts if the listing has other sizes.
+    const hasSizes = this.#op.uris.every(isRemote) && new Float64Array(listing.sizes).some((size) => size > 0)
+    if (acknowledged === undefined || !hasSizes) return []
+
+    const puts = new OwnPuts(acknowledged)
+    const names = new ListedNames(listing)
+    const objects: WrittenObject[] = []
+    for (let at = 0; at < listing.count && objects.length < ASKED_MAX; at++) {
+      const put = puts.find(names.pathOf(at))
+      if (put !== null && Math.max(0, names.sizeOf(at)) !== puts.sizeOf(put)) objects.push(puts.objectOf(put))
+      reader.beat()
+    }
+    return objects
   }
 
   /**

@@ -2,7 +2,7 @@
 
 import { codeOf, IoError } from '../../../shared/io-errors.ts'
 import { isRemote } from '../../../shared/uri.ts'
-import type { Acknowledged } from '../../../work/inventory/acknowledged.ts'
+import type { Acknowledged, WrittenObject } from '../../../work/inventory/acknowledged.ts'
 import { takesAway } from '../../../work/inventory/choices.ts'
 import { allNumbers, dealByNames, type Found, listedShare, rivalsOf } from '../../../work/inventory/listed-shares.ts'
 import { performersAmong } from '../../../work/inventory/places.ts'
@@ -61,9 +61,12 @@ export interface Listed {
   readonly warnings: AgentCause[]
   /** For each listing that lacks puts of this agent. */
   readonly absent: Absent[]
+  /** The entries that delete what their paths match, and some puts of this agent that their listings show with another size. */
+  readonly deletes: readonly WorkloadOp[]
+  readonly wrongSizes: WrittenObject[]
 }
 
-interface Lister extends ListJob, Pick<Listed, 'objects' | 'warnings' | 'absent'> {
+interface Lister extends ListJob, Pick<Listed, 'objects' | 'warnings' | 'absent' | 'wrongSizes'> {
   readonly reader: Reader
 }
 
@@ -81,6 +84,11 @@ function isPacedBySize({ op, rate }: WorkloadOp, work: ExecuteWork): boolean {
 /** Whether an agent would otherwise ask object storage for the size of each object. */
 function wantsSizes(op: WorkloadOp, work: ExecuteWork): boolean {
   return op.uris.some(isRemote) && (blockOf(op) > 0 || isPacedBySize(op, work))
+}
+
+/** Whether the listing is the last chance to see the sizes of this agent's puts. */
+function checksSizes({ op, uris }: WorkloadOp, { acknowledged }: Pick<ListJob, 'acknowledged'>): boolean {
+  return op === 'delete' && uris.every(isRemote) && acknowledged !== undefined && acknowledged.lanes.length > 0
 }
 
 /** The profile that lists for an op; null for the agent's usual credentials. */
@@ -113,16 +121,17 @@ export function listingKey(asked: Asked, work: ExecuteWork): string {
 export function queryOf(
   asked: Asked,
   work: ExecuteWork,
-  { context, putShards }: Pick<ListJob, 'context' | 'putShards'>,
+  job: Pick<ListJob, 'context' | 'putShards' | 'acknowledged'>,
   allowed: Containment,
   targets: Containment,
 ): Query {
+  const { context, putShards } = job
   const { op } = asked
   const common = {
     key: listingKey(asked, work),
     profile: profileOf(op, work),
     most: isDivided(op, work) ? EPOCH_OBJECTS_MAX : LISTED_OBJECTS_MAX,
-    wantsSizes: wantsSizes(op, work),
+    wantsSizes: wantsSizes(op, work) || checksSizes(op, job),
   }
   if ('set' in asked) {
     const collection = collectionOf(asked.set, agentFolder(work.sharing, context.agent))
@@ -182,8 +191,10 @@ export async function listAll(task: ListTask): Promise<Listed> {
  */
 export async function listWith(reader: Reader, task: Omit<ListTask, 'access'>): Promise<Listed> {
   const objects = new Map([...task.known, ...(await survey(task.survey, reader))])
-  const listed: Listed = { listings: [], haveMatches: [], warnings: [], absent: [], objects }
-  const lister = { ...task.job, reader, objects, warnings: listed.warnings, absent: listed.absent }
+  const deletes = task.job.toList.flatMap((one) => (one.op.op === 'delete' && !('set' in one) ? one.op : []))
+  const listed: Listed = { listings: [], haveMatches: [], warnings: [], absent: [], deletes, wrongSizes: [], objects }
+  const { warnings, absent, wrongSizes } = listed
+  const lister = { ...task.job, reader, objects, warnings, absent, wrongSizes }
 
   for (const wanted of task.job.toList) {
     const all = matchesFor(wanted, lister)
@@ -215,6 +226,7 @@ function checked(share: Listing, wanted: ToList, lister: Lister): Listing {
   noteMissing(puts.countMissing())
   const absent = puts.absent()
   if (absent.count > 0) lister.absent.push(absent)
+  if (op.op === 'delete') lister.wrongSizes.push(...puts.withWrongSizes())
   return work.verify ? puts.withExpected(share) : puts.withSizes(share)
 }
 

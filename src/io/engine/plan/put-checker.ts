@@ -3,7 +3,7 @@
 import { describeReason } from '../../../shared/io-errors.ts'
 import { kindOf } from '../../../shared/schemes.ts'
 import { isRemote } from '../../../shared/uri.ts'
-import type { Acknowledged, LanePuts } from '../../../work/inventory/acknowledged.ts'
+import type { Acknowledged, LanePuts, OwnPuts } from '../../../work/inventory/acknowledged.ts'
 import { checkablePuts, doubtAboutPuts } from '../../../work/inventory/checkable.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
 import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
@@ -16,13 +16,16 @@ import { acknowledgedBy } from '../../lanes/counters/put-progress.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { profileOfLane } from '../../lanes/tenants.ts'
 import { type RemoteSettings, settingsFor } from '../../stores/remote.ts'
-import type { Question } from '../listings/read-back.ts'
+import { type Question, SAMPLED } from '../listings/read-back.ts'
 import { inThread } from '../tasks/run-task.ts'
 import { watchListing } from './kept-listings.ts'
 import type { KindState, PlanRuntime } from './runtime.ts'
 
 /** The most lanes whose puts are remembered, over all stages. The puts of the others are only counted, by the inventory. */
 const LANES_MAX = 8192
+
+/** A folder's listing has no sizes, so a sample asks for those of more files. */
+const SIZED_FILES = 256
 
 /** Request headers of Azure and Swift that give a new object an end. */
 const SETS_EXPIRY = /^x-(ms-expiry-|delete-(at|after)$)/i
@@ -143,6 +146,17 @@ export class PutChecker implements KindState {
   async close(): Promise<void> {
     this.#lanes = []
   }
+}
+
+/** Returns what an agent asks about its puts before they are deleted. The number of questions doesn't grow with the puts. */
+export function sampleOf(puts: OwnPuts): Question[] {
+  const read = puts.sample(SAMPLED)
+  const paths = new Set(read.map(({ path }) => path))
+  const sized = puts.sample(SIZED_FILES).filter(({ folders, path }) => !folders.some(isRemote) && !paths.has(path))
+  return [
+    ...read.map((object): Question => ({ object, reads: 'sample' })),
+    ...sized.map((object): Question => ({ object, reads: 'size' })),
+  ]
 }
 
 function placesIn(lanes: readonly LanePuts[]): Place[] {

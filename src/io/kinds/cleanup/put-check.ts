@@ -1,12 +1,11 @@
 /** A cleanup checks that this agent's puts are still there: it reads a few before the deletes, and misses none in its listing. */
 
-import { isRemote } from '../../../shared/uri.ts'
 import { type Acknowledged, OwnPuts } from '../../../work/inventory/acknowledged.ts'
 import { putsLeftOf, storedPutsIn } from '../../../work/inventory/checkable.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
 import { causeOf, withCauses } from '../../../work/results/causes.ts'
 import {
-  EXAMPLE_CHARS_MAX,
+  doubtAmong,
   faultsAmong,
   type PutCheck,
   type PutDoubt,
@@ -14,15 +13,12 @@ import {
 } from '../../../work/results/put-check.ts'
 import type { CleanupWork, RunOptions, StageResult } from '../../../work/types.ts'
 import type { LaneStage } from '../../engine/arming/lane-stage.ts'
-import { ASKED_MAX, type Question, SAMPLED } from '../../engine/listings/read-back.ts'
+import { ASKED_MAX } from '../../engine/listings/read-back.ts'
 import { RollCall } from '../../engine/listings/roll-call.ts'
-import { PutChecker } from '../../engine/plan/put-checker.ts'
+import { PutChecker, sampleOf } from '../../engine/plan/put-checker.ts'
 import type { PutRoll } from '../../lanes/jobs.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { deletesPutsOfOthers } from './put-share.ts'
-
-/** A folder's listing has no sizes, so the sample asks for those of more files. */
-const SIZED_FILES = 256
 
 /** The engine's side of the check. roll.ts has that of the lanes. */
 export class CleanupCheck {
@@ -79,15 +75,8 @@ export class CleanupCheck {
 
   #readSample(acknowledged: Acknowledged, puts: OwnPuts, signal: AbortSignal): Promise<ReadBack[]> {
     const checking = { work: this.#work, containment: this.#stage.containment, signal }
-    const read = puts.sample(SAMPLED)
-    if (read.length === 0 && this.#expected > 0) return this.#checker.readBackListed(acknowledged, checking)
-
-    const paths = new Set(read.map(({ path }) => path))
-    const sized = puts.sample(SIZED_FILES).filter(({ folders, path }) => !folders.some(isRemote) && !paths.has(path))
-    const questions = [
-      ...read.map((object): Question => ({ object, reads: 'sample' })),
-      ...sized.map((object): Question => ({ object, reads: 'size' })),
-    ]
+    const questions = sampleOf(puts)
+    if (questions.length === 0 && this.#expected > 0) return this.#checker.readBackListed(acknowledged, checking)
     return this.#checker.readBack(questions, checking)
   }
 
@@ -126,7 +115,5 @@ export class CleanupCheck {
 
 /** `hasSeenAll`: each put was in the listing, or was asked for. */
 function doubtOf(reads: readonly ReadBack[], hasSeenAll: boolean): Pick<PutCheck, 'doubt' | 'error'> {
-  const unreadable = reads.find(({ outcome }) => outcome === 'unreadable')
-  if (unreadable !== undefined) return { doubt: 'unreadable', error: unreadable.reason.slice(0, EXAMPLE_CHARS_MAX) }
-  return hasSeenAll ? {} : { doubt: 'listing' }
+  return doubtAmong(reads) ?? (hasSeenAll ? {} : { doubt: 'listing' })
 }

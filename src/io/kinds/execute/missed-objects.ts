@@ -1,19 +1,19 @@
-/** Confirms that objects are lost or damaged which a workload has missed: in its listing before the load, or in its gets. */
+/** Confirms that objects are lost or damaged: those that a workload misses in its listing or in its gets, and those that it will delete. */
 
 import { OwnPuts, type WrittenObject } from '../../../work/inventory/acknowledged.ts'
-import { ownPreparedAt } from '../../../work/inventory/checkable.ts'
+import { mayTake, ownPreparedAt } from '../../../work/inventory/checkable.ts'
 import { takesAway } from '../../../work/inventory/choices.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
 import { putNames } from '../../../work/objects/collections.ts'
-import { faultsAmong, type ReadBack } from '../../../work/results/put-check.ts'
+import { doubtAmong, faultsAmong, type PutCheck, type ReadBack } from '../../../work/results/put-check.ts'
 import type { ExecuteWork, RunOptions, StageResult } from '../../../work/types.ts'
 import type { LaneStage } from '../../engine/arming/lane-stage.ts'
 import type { Listed, ListJob } from '../../engine/listings/op-listing.ts'
 import { ASKED_MAX, type Question, SAMPLED } from '../../engine/listings/read-back.ts'
-import { PutChecker } from '../../engine/plan/put-checker.ts'
+import { PutChecker, sampleOf } from '../../engine/plan/put-checker.ts'
 import type { Launched } from '../../lanes/launched.ts'
 
-/** One for each workload. On healthy storage it sends no request. */
+/** One for each workload. On healthy storage it sends no request, unless the workload deletes the puts of earlier stages. */
 export class MissedObjects {
   readonly #stage: LaneStage
   readonly #work: ExecuteWork
@@ -21,6 +21,8 @@ export class MissedObjects {
   #inventory: Inventory
   readonly #reads: ReadBack[] = []
   #unlisted = 0
+  /** No later stage can check the puts that this one deletes, so it must say if it couldn't. */
+  #hasSampled = false
 
   constructor(stage: LaneStage, work: ExecuteWork, inventory: Inventory) {
     this.#stage = stage
@@ -39,11 +41,19 @@ export class MissedObjects {
     return this.#canProve ? { acknowledged: this.#checker.acknowledged(inventory, this.#stage.context) } : {}
   }
 
-  /** Asks for some of the puts that the listings lack. */
-  async confirmUnlisted({ absent }: Listed, signal: AbortSignal): Promise<void> {
+  /**
+   * Asks for some of the puts that the listings lack or show with a wrong size, and for a sample of those that the stage may delete. No
+   * agent may have begun its load.
+   */
+  async confirmUnlisted({ absent, deletes, wrongSizes }: Listed, signal: AbortSignal): Promise<void> {
     this.#unlisted = Math.max(0, ...absent.map(({ count }) => count))
-    const objects = absent.flatMap(({ examples }) => examples).slice(0, ASKED_MAX)
-    await this.#ask(objects, 'size', signal)
+    const unlisted = absent.flatMap(({ examples }) => examples).slice(0, ASKED_MAX)
+    const sample = this.#sampleBefore(deletes)
+    await this.#ask(
+      [...questionsAbout(unlisted, 'size'), ...questionsAbout(wrongSizes.slice(0, ASKED_MAX), 'sample'), ...sample],
+      signal,
+    )
+    this.#hasSampled = sample.length > 0 && !signal.aborted
   }
 
   /** Notes the puts of the load, and asks again for the objects that its gets found missing or of a wrong size. */
@@ -62,20 +72,29 @@ export class MissedObjects {
 
     const objects = [...this.#ownPuts(suspects, launched), ...this.#ownPrepared(suspects, launched).slice(0, ASKED_MAX)]
     // A write of this stage may have changed their contents, and the cleanup checks those anyway.
-    await this.#ask(
-      objects.map((object) => ({ ...object, contents: null })),
-      'whole',
-      signal,
-    )
+    const sized = objects.map((object) => ({ ...object, contents: null }))
+    await this.#ask(questionsAbout(sized, 'whole'), signal)
   }
 
-  /** Returns the result with the confirmed faults. */
+  /** Returns the result with the confirmed faults, or with the reason why its sample proves nothing. */
   addTo(result: StageResult, { hasFaults, hasMissedStart }: RunOptions): StageResult {
-    const faults = faultsAmong(this.#reads)
     // Commands may remove objects, and agents that began earlier may have deleted them.
-    if (Object.keys(faults).length === 0 || hasFaults?.() === true || hasMissedStart === true) return result
+    const doubt = hasFaults?.() === true ? 'command' : hasMissedStart === true ? 'agent' : null
+    const faults = faultsAmong(this.#reads)
+    if (doubt === null && Object.keys(faults).length > 0)
+      return { ...result, putCheck: { ...faults, ...(this.#unlisted > 0 && { unlisted: this.#unlisted }) } }
 
-    return { ...result, putCheck: { ...faults, ...(this.#unlisted > 0 && { unlisted: this.#unlisted }) } }
+    const putCheck: PutCheck | null = doubt === null ? doubtAmong(this.#reads) : { doubt }
+    return this.#hasSampled && putCheck !== null ? { ...result, putCheck } : result
+  }
+
+  #sampleBefore(deletes: Listed['deletes']): Question[] {
+    if (deletes.length === 0 || !this.#canProve) return []
+
+    const { context } = this.#stage
+    const all = this.#checker.acknowledged(this.#inventory, context)
+    const lanes = all.lanes.filter((lane) => deletes.some((op) => mayTake(op, lane.op, context)))
+    return sampleOf(new OwnPuts({ ...all, lanes }))
   }
 
   /** If the gets have only missed the puts of other agents, those may have missed this one's. Then a sample stands in. */
@@ -94,13 +113,21 @@ export class MissedObjects {
 
   #ownPrepared(suspects: readonly string[], { job: { sources, context } }: Launched): WrittenObject[] {
     const work = this.#work
-    const mayChange = work.ops.some((op, at) => takesAway(op) || (op.op === 'put' && sources[at]?.kind !== 'fresh'))
+    // Deletes and renames get other prepared objects than the gets. But a listing, or an agent with another target, may reach any.
+    const mayChange = work.ops.some((op, at) => {
+      const source = sources[at]
+      if (!takesAway(op)) return op.op === 'put' && source?.kind !== 'fresh'
+      return op.sharers !== undefined || source?.kind !== 'objects' || source.listed.length > 0
+    })
     return mayChange ? [] : suspects.flatMap((uri) => ownPreparedAt(uri, this.#inventory, work, context) ?? [])
   }
 
-  async #ask(objects: readonly WrittenObject[], reads: Question['reads'], signal: AbortSignal): Promise<void> {
+  async #ask(questions: readonly Question[], signal: AbortSignal): Promise<void> {
     const checking = { work: this.#work, containment: this.#stage.containment, signal }
-    const questions = objects.map((object) => ({ object, reads }))
     this.#reads.push(...(await this.#checker.readBack(questions, checking)))
   }
+}
+
+function questionsAbout(objects: readonly WrittenObject[], reads: Question['reads']): Question[] {
+  return objects.map((object) => ({ object, reads }))
 }
