@@ -33,7 +33,7 @@ import { impliedStage, readStages } from './stages/read-stages.ts'
 import { Schedule } from './stages/schedule.ts'
 import { onlyPrepares, skipOf } from './stages/skip.ts'
 import type { AgentOverride, Plan } from './types.ts'
-import { noteUnused } from './unused.ts'
+import { checkLimitsJudged, noteUnused } from './unused.ts'
 import { noteUnusedThreads } from './unused-threads.ts'
 import { checkSomethingToVerify, mustVerify } from './verifying.ts'
 import { mostAgents, wantedAgents } from './wanted.ts'
@@ -72,6 +72,7 @@ export function parsePlan(
   checkDevices(source, context, all)
   const schedule = new Schedule(source, context, stages, all)
   noteUnused(source, written, context, all)
+  if (implied !== 'cleanup') checkLimitsJudged(source, written, all, skip)
   noteLargeCopies(source, schedule.whole)
   noteFallingDedup(source, schedule.whole)
   const opLog = opLogName(source, written)

@@ -2,10 +2,11 @@
 
 import { supports } from '../shared/schemes.ts'
 import { stageKeys, type WrittenPlan } from './keys/schema.ts'
-import type { PlanContext } from './kinds/mod.ts'
+import { expectationsIn, type PlanContext, type StageType } from './kinds/mod.ts'
 import type { PlanSource } from './language/source.ts'
 import { isBelow } from './language/storage.ts'
 import { listedStages, type ParsedStage } from './stages/read-stages.ts'
+import { onlyPrepares } from './stages/skip.ts'
 
 /** Refuses parts of a valid plan that nothing would do, such as a workload that no stage runs. */
 export function noteUnused(
@@ -27,6 +28,27 @@ export function noteUnused(
   noteStrategies(source, written)
   noteWarmup(source, stages)
   noteAccelerators(source, plan, stages)
+}
+
+/**
+ * Refuses a plan that has limits, but no stage that would judge one, because its run would pass without a measurement. `stages`: also
+ * those of the types in `skip`. A run that is asked only to prepare claims nothing about its limits.
+ */
+export function checkLimitsJudged(
+  source: PlanSource,
+  written: WrittenPlan,
+  stages: readonly ParsedStage[],
+  skip: readonly StageType[],
+): void {
+  const limited = stages.filter(({ limits }) => limits.length > 0)
+  if (onlyPrepares(skip) || limited.some(({ type }) => !skip.includes(type))) return
+
+  if (limited.length > 0) {
+    source.refuse(['skip'], 'leaves out every stage that has limits. Remove their expect, or use --prepare-only')
+  } else if (listedStages(written) === null && expectationsIn(written).length > 0) {
+    const needs = 'a workload, a duration above 0, and no cleanup_only'
+    source.refuse(['expect'], `can't be checked: the plan measures nothing. That needs ${needs}`)
+  }
 }
 
 function noteAccelerators(source: PlanSource, { agents }: PlanContext, stages: readonly ParsedStage[]): void {

@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { parsePlan, planOfText } from '../../src/plan/mod.ts'
+import { skippedTypes } from '../../src/plan/stages/skip.ts'
 
 const HEAD = 'target: file:///mnt/test/\nprepare: { ensure_objects: [{ base_uri: data/, count: 10, size: 10KiB }] }\n'
 const READ = 'op: read, path: "data/*"'
@@ -17,6 +18,9 @@ it.each([
   [`workload: [{ ${PUT} }]\nverify: true`, 'no stage reads data'],
   [`workload: [{ ${READ}, range_size: 1KiB }]`, 'has no effect on read'],
   [`workload: [{ ${READ} }]\nexpect: { pause_below: 10ms }`, "can't be met"],
+  [`workload: [{ ${READ} }]\nduration: 0s\nexpect: { p99_below: 1us }`, 'the plan measures nothing'],
+  ['expect: { each_agent: { ops_above: 5 } }', 'the plan measures nothing'],
+  [`workload: [{ ${READ} }]\nskip: [execute]\nexpect: { p99_below: 1us }`, 'every stage that has limits'],
   [`workload: [{ ${READ} }]\nstages: [{ type: prepare }]`, 'no stage runs it'],
   [`workload: [{ ${READ} }]\nstages: [{ type: execute }]\nexpect: { p99_below: 1ms }`, 'put it into a stage'],
   [`stages: [{ type: execute, concurrency: 10, depth: 4, workload: [{ ${READ} }] }]`, "isn't a multiple of depth"],
@@ -35,7 +39,15 @@ it.each([
     'a rare entry of a mix',
     `workload: [{ ${READ}, weight: 999 }, { op: stat, path: "data/*", weight: 1 }]\nio_rate: 1`,
   ],
+  ['a plan without limits that only prepares', `workload: [{ ${READ} }]\nduration: 0s`],
   ["a key that sai3-bench's plans have", `workload: [{ ${READ} }]\npage_cache_mode: auto`],
 ])('%s still runs', async (_, keys) => {
   expect((await read(keys)).stages).not.toEqual([])
+})
+
+it('a plan with limits runs with --prepare-only, and so does the plan in its results', async () => {
+  const skipped = skippedTypes({ prepareOnly: true, skipPrepare: false, noCleanup: false })
+  const text = `${HEAD}workload: [{ ${READ} }]\nexpect: { p99_below: 1us }`
+  const { yaml } = await planOfText(text, 'plan.yaml', skipped, null, [])
+  expect((await planOfText(yaml, 'plan.yaml', [], null, [])).stages).not.toEqual([])
 })
