@@ -25,6 +25,7 @@ import {
   stepValues,
   valuesOfLimit,
 } from '../../criteria/mod.ts'
+import { listed } from '../../shared/format.ts'
 import type { Iteration } from '../figures/points.ts'
 import { unwatchedIn } from './format-5.ts'
 import type { Evidence } from './iteration.ts'
@@ -41,7 +42,7 @@ import { type MissingWork, unfinishedCause, unseenCause, unseenGain } from './un
 import { missedTurn } from './workers.ts'
 
 /** A point that the answer is made from. */
-export interface Chosen extends Measurements, Pick<AnswerPoint, 'part' | 'isWhole'> {}
+export interface Chosen extends Measurements, Pick<AnswerPoint, 'part' | 'isWhole' | 'lacksAgents'> {}
 
 /** What the chosen points don't say about their stage. */
 export interface Gaps extends MissingWork {
@@ -118,7 +119,7 @@ function judgeLimit(expectation: MetricExpectation, chosen: readonly Chosen[], g
   const unfinished = unfinishedCause(iterationsOf(needed), gaps) ?? missed ?? lighterLoad(gaps.iterations)
 
   return concerned.map((point) => {
-    const evidence = evidenceWithGaps(expectation, point, gaps, unfinished)
+    const evidence = evidenceWithGaps(expectation, point, gaps, unfinished ?? lackingAgents(point))
     // Several parts may have the same metrics, so each result names its part.
     const part = evidence.worstIn ?? (parts.size > 1 ? point.part : undefined)
 
@@ -126,6 +127,11 @@ function judgeLimit(expectation: MetricExpectation, chosen: readonly Chosen[], g
     const judged = compare(expectation, { ...evidence, excusedBy }, { ...stepValues(point.steps), part })
     return { ...judged, into: point.isWhole ? point.results.at(-1) : undefined }
   })
+}
+
+/** A step of a sweep that lacks an agent had less load than the plan says. */
+function lackingAgents({ lacksAgents }: Chosen): LimitCause | undefined {
+  return lacksAgents && { code: 'LIMIT_LACKS_AGENTS', values: { missing: listed(lacksAgents) } }
 }
 
 /** A pause of 2 s under a tenth of the planned load says nothing about the whole load. Neither does the audit that follows it. */

@@ -28,6 +28,8 @@ import {
 
 /** Fewer steps have no shape. */
 const KNEE_STEPS_MIN = 3
+/** A saturated storage gives fewer agents the same rate, so a step must be this many times as good as another to be better. */
+const BETTER_FACTOR = 1.05
 
 export interface Point extends AnswerPoint {
   readonly role: IterationOutline['role']
@@ -44,6 +46,8 @@ export interface CurveRules {
   readonly acceptsBusy: StageOutline['acceptsBusy']
   /** Older formats keep the answers that they chose among steps with different agents. */
   readonly needsAllAgents: boolean
+  /** The iterations of all stages with this stage's `sweep` name. Empty if no other stage has it. */
+  readonly wholeSweep: readonly StageSummary[]
   /** The metric by which the knee judges the latency. */
   readonly latency: 'p99' | 'mean'
   /** Agents whose work nobody expects in an iteration. Null for older formats, which judge a step by the agents that reported. */
@@ -70,6 +74,12 @@ export function chooseAnswerPoints(
   // Every part and every turn must meet the limits, so each has a point that answers for it.
   const groups = Map.groupBy(points, answerKeyOf)
   for (const group of groups.values()) markAnswer(group, headline, rules)
+
+  // Each stage of such a sweep keeps its own answer, but the mark leaves its limits unchecked.
+  if (rules.needsAllAgents && rules.wholeSweep.length > 0) {
+    const together = points.filter(({ role, steps }) => role === 'answer' && turnsIn(steps).length === 0)
+    markLackingSteps(together, rules.wholeSweep, ({ steps }) => agentsOfStep(steps))
+  }
 
   addScaling(points)
   return wanted
@@ -236,7 +246,10 @@ function loadFactsOf(result: StageSummary): Omit<StepRun, 'workers'> {
 function markAnswer(points: readonly Point[], headline: string, rules: CurveRules): void {
   const steps = points.filter(({ role }) => role === 'answer')
   // A search for a rate measures its answer again, with the agents that it has then.
-  if (rules.needsAllAgents && !endsWithAnswer(rules)) markLackingSteps(steps, (step) => agentsOfStep(step.steps))
+  if (rules.needsAllAgents && !endsWithAnswer(rules) && steps.length > 1) {
+    const sweep = steps.flatMap(({ results }) => results)
+    markLackingSteps(steps, sweep, (step) => agentsOfStep(step.steps))
+  }
 
   const hasWhole = steps.some(({ isWhole }) => isWhole)
   // A step that was cut short only answers if there is nothing else.
@@ -247,7 +260,7 @@ function markAnswer(points: readonly Point[], headline: string, rules: CurveRule
     const usable = curve.filter(isUsable)
     const knee = kneeIn(usable, headline, rules)
     const candidate = knee ?? (endsWithAnswer(rules) ? usable.at(-1) : bestOf(usable, headline))
-    return { knee, candidate, isConfirmed: isConfirmed(candidate, curve) }
+    return { knee, candidate, isConfirmed: isConfirmed(candidate, curve) && !isOutdone(usable, curve, headline) }
   })
   for (const { knee, isConfirmed } of curves) if (knee !== undefined && isConfirmed) knee.isKnee = true
   if (!curves.every(({ isConfirmed }) => isConfirmed)) return
@@ -255,6 +268,17 @@ function markAnswer(points: readonly Point[], headline: string, rules: CurveRule
   const candidates = curves.flatMap(({ candidate }) => candidate ?? [])
   const answer = bestOf(candidates, headline)
   if (answer !== undefined) answer.isChosen = true
+}
+
+/** Tells whether a step of the curve that lacks an agent is still better than all `usable` steps, so that they can't have the answer. */
+function isOutdone(usable: readonly Point[], curve: readonly Point[], headline: string): boolean {
+  const lacking = curve.filter(({ lacksAgents, outsideBy }) => lacksAgents !== undefined && outsideBy === undefined)
+  const [best, rival] = [usable, lacking]
+    .map((steps) => bestOf(steps, headline))
+    .map((one) => one && valueAt(one, headline))
+  if (best === undefined || rival === undefined) return false
+
+  return metricOf(headline)?.better === 'lower' ? rival * BETTER_FACTOR < best : rival > best * BETTER_FACTOR
 }
 
 /** A peak is the highest rate. With a limit, the plan says which latency is acceptable, and all usable steps have it. */

@@ -7,14 +7,17 @@ interface Step extends Pick<AnswerPoint, 'steps' | 'isWhole' | 'lacksAgents'> {
 }
 
 /**
- * Sets `lacksAgents` in the steps of one sweep that lack the whole work of an agent. An agent that was lost before the sweep is in none of
- * its steps, so they can still be compared. `workersOf`: the number of agents that a step asks for, if it has that setting.
+ * Sets `lacksAgents` in the steps that lack the whole work of an agent. `sweep`: the iterations of all steps of their sweep. An agent that
+ * was lost before it is in none of them, so they can still be compared. `workersOf`: the number of agents that a step asks for, if it has
+ * that setting.
  */
-export function markLackingSteps(sweep: readonly Step[], workersOf: (step: Step) => number | undefined): void {
-  if (sweep.length < 2) return
-
-  const everybody = [...new Set(sweep.flatMap(({ results }) => results.flatMap(({ members }) => members)))]
-  for (const step of sweep) {
+export function markLackingSteps(
+  steps: readonly Step[],
+  sweep: readonly StageSummary[],
+  workersOf: (step: Step) => number | undefined,
+): void {
+  const everybody = [...new Set(sweep.flatMap(({ members }) => members))]
+  for (const step of steps) {
     const wanted = workersOf(step)
     const lacking = step.results.flatMap((result) => {
       // A person has stopped this step, for all agents.

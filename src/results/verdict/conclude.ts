@@ -68,6 +68,8 @@ interface Run extends AnswerRules, Pick<CurveRules, 'latency'> {
   readonly seesSmallShares: boolean
   /** Whether a measurement needs an operation, and a sweep all its agents, as they do from format 12 on. */
   readonly needsEvidence: boolean
+  /** The stages of the plan. */
+  readonly planned: readonly StageOutline[]
   /** The URIs of the plan's storage. */
   readonly targets: readonly string[]
   /** The earlier attempts of a resumed run. */
@@ -93,6 +95,7 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
     hasHeadlines: run.format >= 4,
     countsWaiting: countsWaiting(run.format),
     latency: run.format < 4 ? 'mean' : 'p99',
+    planned: run.outline.stages,
     targets: run.outline.targets ?? [],
     away: run.away ?? [],
     resumed: run.resumed ?? [],
@@ -150,6 +153,7 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     acceptsBusy: stage.acceptsBusy,
     latency: run.latency,
     needsAllAgents: run.needsEvidence,
+    wholeSweep: wholeSweepOf(stage, run),
     excusedIn: run.countsWaiting ? excusedIn : null,
   })
   if (isPeak) markPeaks(points, run.hostCauses)
@@ -195,6 +199,15 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   const answers = answerOf(stage, { points, wanted, results, stated, verdict: verdictOf(checks) }, run)
 
   return { answers, checks, disturbances: excused.flatMap(({ disturbances }) => disturbances) }
+}
+
+/** Returns the measured iterations of all stages that have this stage's `sweep` name. Empty if no other stage has it. */
+function wholeSweepOf({ sweep }: StageOutline, { planned, bySequence }: Run): StageSummary[] {
+  const stages = planned.filter((one) => sweep !== undefined && one.sweep === sweep)
+  if (stages.length < 2) return []
+
+  const measured = stages.flatMap(({ iterations }) => iterations).filter(({ role }) => role === 'answer')
+  return measured.flatMap(({ sequence }) => bySequence.get(sequence) ?? [])
 }
 
 /** Gives the iterations of a point the causes that only a measurement has, such as a slow host. */

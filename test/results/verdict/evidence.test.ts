@@ -93,6 +93,39 @@ describe('a sweep in which a step lacks an agent', () => {
     expect(chosenIn(withLoss(planOf(SWEEP), LEVEL, 3))).toEqual(['2'])
   })
 
+  it.each(['', ', answer: peak', ', stop_when: { p99_above: 1s }'])(
+    'names no step that fewer agents outdo%s',
+    (keys) => {
+      const summary = withLoss(planOf(SWEEP + keys), [gets(150), gets(110), gets(300), gets(400)], 2)
+      expect(chosenIn(summary)).toEqual([])
+      expect(wordsOf(summary)).toContain('no best step: concurrency 4 lacks the work of c')
+    },
+  )
+
+  it('names the peak if fewer agents only get the same from a saturated storage', () => {
+    const works = [gets(100), gets(200), gets(198), gets(303)]
+    expect(chosenIn(withLoss(planOf(`${SWEEP}, answer: peak`), works, 3))).toEqual(['2'])
+  })
+
+  describe('that has a stage for each step', () => {
+    const stages = [50, 100, 200].map((rate) => `name: at${rate}, type: execute, expect: { p99_below: 1s }`)
+    const SERIES = planOf('type: execute', ...stages.map((keys) => `${keys}, sweep: get`))
+    const limitsIn = ({ checks }: RunSummary): string[] =>
+      checks.flatMap(({ name, result }) => (name === 'p99_below' ? result : []))
+
+    it('leaves the limits of those steps unchecked', () => {
+      expect(limitsIn(withLoss(SERIES, RISING, 2))).toEqual(['held', 'unchecked', 'unchecked'])
+    })
+
+    it("doesn't lack an agent that was lost before it", () => {
+      expect(limitsIn(withLoss(SERIES, RISING, 0))).toEqual(['held', 'held', 'held'])
+    })
+
+    it('keeps its checks in a folder of an older format', () => {
+      expect(limitsIn(conclude({ ...withLoss(SERIES, RISING, 2), format: 11 }))).toEqual(['held', 'unchecked', 'held'])
+    })
+  })
+
   it('compares steps that all have the same agents', () => {
     expect(chosenIn(withLoss(planOf('type: execute', SWEEP), [gets(1), ...RISING], 0))).toEqual(['8'])
   })
