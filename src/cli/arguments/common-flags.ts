@@ -183,12 +183,14 @@ export const servesDetached = {
 const isTrue = (value: string): boolean => /^true$/i.test(value)
 /** A cleanup of an earlier run leaves out all other stages, whatever the flags say. */
 const ONLY_CLEANS = [{ key: 'cleanup_run' }, { key: 'prepare.cleanup_only', against: isTrue }]
+/** The keys that contradict `--no-cleanup`. */
+export const CLEANING_KEYS = [...ONLY_CLEANS, { key: 'prepare.cleanup', against: isTrue }]
 export const skips = {
   prepareOnly: toggle('create the objects of the plan, and leave out all later stages', {
     planKeys: [...ONLY_CLEANS, { key: 'skip', against: (value) => /\bprepare\b/i.test(value) }],
   }),
   skipPrepare: toggle('use objects that an earlier run has created', { planKeys: [{ key: 'cleanup_run' }] }),
-  noCleanup: toggle('keep the objects', { planKeys: [...ONLY_CLEANS, { key: 'prepare.cleanup', against: isTrue }] }),
+  noCleanup: toggle('keep the objects', { planKeys: CLEANING_KEYS }),
 }
 /** A KEY=VALUE. Its printed form hides a private text. */
 const setting = printedAs(z.string(), (word) =>

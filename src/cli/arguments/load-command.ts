@@ -2,6 +2,7 @@
 
 import {
   allow,
+  CLEANING_KEYS,
   command,
   envFile,
   exitCodes,
@@ -241,6 +242,7 @@ const options = {
   ),
   noCleanup: toggle('keep the data, and print the commands that reread it and delete it', {
     group: 'More about the load',
+    planKeys: CLEANING_KEYS.map((one) => ({ ...one, isSettable: true })),
   }),
   notShared: toggle('the target is separate storage on each host, such as a local disk', {
     otherNames: ['--nosvcshare'],

@@ -34,6 +34,7 @@ it.each([
   ['run --resume r --before-each sync', '--before-each: cannot be combined with --resume'],
   ['load /x get --size 4k --set size=8k', '--set size contradicts --size'],
   ['load /x get --io-rate 5 --set stages.*.io_rate=9', 'contradicts --io-rate'],
+  ['load /x write read --no-cleanup --set prepare.cleanup=true', '--set prepare.cleanup contradicts --no-cleanup'],
   ['check /a /b --one-mount', '--one-mount contradicts a second TARGET'],
 ])('%s is refused', (line, why) => {
   expect(parse(line)).toThrow(why)
