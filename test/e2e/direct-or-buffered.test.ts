@@ -7,7 +7,7 @@ import { Cluster } from './cluster.ts'
 
 const SHORT = '--size 256k --concurrency 1 --io-rate 40 --duration 400ms'.split(' ')
 const NEIGHBOUR = 'randwrite --size 256k --concurrency 1 --io-rate 40'
-const CALLS = 'trace=openat,openat2,close,fcntl,pread64,pwrite64,fdatasync,io_setup,io_uring_setup'
+const CALLS = 'trace=openat,openat2,close,fcntl,pread64,pwrite64,fdatasync,fsync,fadvise64,io_setup,io_uring_setup'
 /** Without rings, each transfer is a system call. */
 const NO_RINGS = 'inject=io_setup,io_uring_setup:error=ENOSYS'
 
@@ -111,16 +111,33 @@ describe.skipIf(!hasStrace)('in a path', () => {
   })
 
   it.each([
-    [8192, 'direct'],
-    [1000, 'buffered'],
-  ])('a replay of gets of %i bytes is %s', async (bytes, mode) => {
+    [8192, 65_536, 'direct'],
+    [1000, 65_536, 'buffered'],
+    [4000, 4000, 'direct'],
+  ])('a replay of gets of %i of %i bytes is %s', async (bytes, size, mode) => {
     await using cluster = await Cluster.create()
     const [data, log] = [`${cluster.folder}/data`, `${cluster.folder}/log.tsv`]
-    writeFileSync(`${data}/logged-1`, Buffer.alloc(65_536, 1))
+    writeFileSync(`${data}/logged-1`, Buffer.alloc(size, 1))
     writeFileSync(log, `op\tfile\tbytes\tstart\nget\ts3://bucket/logged-1\t${bytes}\t2026-01-01T00:00:00Z\n`)
-    const { rows, transfers } = await traced(cluster, ['replay', log, '--target', data, '--agents', '1'])
+    const { rows, transfers, calls } = await traced(cluster, ['replay', log, '--target', data, '--agents', '1'])
 
-    expect(modesOf(transfers, bytes)).toEqual([mode])
+    expect([...new Set(transfers.map(({ isDirect }) => isDirect))]).toEqual([mode === 'direct'])
     expect(modeOfRow(rows, /^ *replay .* x /)).toBe(mode)
+    expect(calls.some((call) => call.includes('POSIX_FADV_DONTNEED'))).toBe(mode === 'buffered')
+  })
+
+  it.each([
+    [4000, 'direct'],
+    [1000, 'buffered'],
+  ])('a replay that puts 4,000 bytes and gets %i is %s', async (bytes, mode) => {
+    await using cluster = await Cluster.create()
+    const [data, log] = [`${cluster.folder}/data`, `${cluster.folder}/log.tsv`]
+    const row = (op: string, size: number, ms: number): string =>
+      `${op}\ts3://bucket/logged-1\t${size}\t2026-01-01T00:00:00.00${ms}Z\n`
+    writeFileSync(log, `op\tfile\tbytes\tstart\n${row('put', 4000, 0)}${row('get', bytes, 1)}`)
+    const { rows, calls } = await traced(cluster, ['replay', log, '--target', data])
+
+    expect(modeOfRow(rows, /^ *replay .* x /)).toBe(mode)
+    expect(calls.some((call) => call.includes('sync('))).toBe(mode === 'buffered')
   })
 })

@@ -60,7 +60,7 @@ import { now, sleep } from '../../system/clock.ts'
 import { allowReads } from '../../system/containment.ts'
 import { untilComputed, withAccelerators } from '../accelerators/measure.ts'
 import { acceleratorMemory } from '../accelerators/pace.ts'
-import { asBuffered, whyLogIsBuffered } from '../replay/buffered-log.ts'
+import { asBuffered, filesRead, whyLogIsBuffered } from '../replay/buffered-log.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
 import { loggedChanges } from '../replay/logged-changes.ts'
 import { emptyListings } from './empty-listings.ts'
@@ -172,8 +172,19 @@ class Workload {
   }
 
   async setUp(script: Scripted | undefined): Promise<SetUp> {
+    if (this.#work.replay?.directUnit === undefined) return await this.#setUp(script, this.#stage.runtime.closing)
+
+    // A replay on a path looks at its files, which other agents may write until the stage before has ended.
+    const finish = async (options: ArmingOptions): Promise<Armed['run']> => {
+      const next = await this.#setUp(script, options.signal)
+      return 'finish' in next ? await next.finish(options) : next
+    }
+    return { finish }
+  }
+
+  async #setUp(script: Scripted | undefined, signal: AbortSignal): Promise<SetUp> {
     checkEntries(this.#work)
-    if (script === undefined) await this.#readLog()
+    if (script === undefined) await this.#readLog(signal)
     else this.#follow(script)
     if (this.#work.ops.some(isOnRawDevice)) await this.#useDevices()
     const [stage, work] = [this.#stage, this.#work]
@@ -204,7 +215,7 @@ class Workload {
     warnings.push(...(resolved?.warnings ?? []))
     for (const agent of resolved?.unfinished ?? []) warnings.push(causeOf('SHARE_UNFINISHED', { agent }))
     const cached = this.#script?.cached ?? []
-    if (work.dropsCache === true && cached.length > 0) await this.#drop(cached, runtime.closing)
+    if (work.dropsCache === true && cached.length > 0) await this.#drop(cached, signal)
     // All ops of the workload may be for other agents.
     if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
     const laneFolders = laneFoldersOf(work, context, this.#sources)
@@ -325,18 +336,24 @@ class Workload {
     stage.warnings.push(...this.#devices.warnings)
   }
 
-  async #readLog(): Promise<void> {
+  async #readLog(signal: AbortSignal): Promise<void> {
     const [stage, work] = [this.#stage, this.#work]
     const { context, runtime } = stage
     if (work.replay == null) return
     const read = await runtime.stateOf(ReplayLogs).read(work.replay, stage.containment, work)
     if ('arrivals' in read) return this.#follow(await read.script(work, stage))
 
-    const notDirect = whyLogIsBuffered(read, work.replay)
-    if (notDirect !== null) stage.warnings.push(causeOf('DIRECT_NOT_USED', notDirect))
+    const part = partOf(read, context.agentIndex, context.agents.length)
+    const notDirect = await whyLogIsBuffered(part, work, signal)
     const log = notDirect === null ? read : asBuffered(read)
-    this.#replay = partOf(log, context.agentIndex, context.agents.length)
+    this.#replay = { ...part, log }
     this.#work = workOfLog(work, log, context.agents.length)
+    if (notDirect !== null) {
+      // Like any load that can't use direct I/O in its path, it syncs its puts, and begins with an empty cache.
+      stage.warnings.push(causeOf('DIRECT_NOT_USED', notDirect))
+      this.#work = { ...this.#work, syncsScripted: true, dropsCache: true }
+      await this.#drop(filesRead(part), signal)
+    }
     this.#loggedChanges = await loggedChanges(log, work)
     stage.warnings.push(...log.warnings)
     const changes = this.#work.ops.some(({ op }) => op === 'put' || op === 'delete')
