@@ -114,12 +114,16 @@ export class Storage {
     const isOnPath = (one: Fault): boolean => (one.agent ?? agent) === agent && (one.endpoint ?? endpoint) === endpoint
     const { isFixed, lanes, rate, error } = this.#history
     const { request } = operation
+    const ms = now() - (this.#load?.startAt ?? 0)
+    const faults = this.#load?.faults.filter((one) => ms >= one.fromMs && ms < one.untilMs && isOnPath(one)) ?? []
+    if (`${request.path}${request.query}`.includes('.paceline-')) {
+      this.#answerLock(operation, line, faults)
+      return
+    }
+
     const latencyMs =
       (isFixed || this.#load === null ? QUICK_MS : (1000 * lanes) / rate) * this.#random.between(0.9, 1.1)
-    const ms = now() - (this.#load?.startAt ?? 0)
-    const fault = this.#load?.faults.find(
-      (one) => ms >= one.fromMs && ms < one.untilMs && isOnPath(one) && this.#isIn(one, request),
-    )
+    const fault = faults.find((one) => this.#isIn(one, request))
     const sender = `${agent} ${request.method}`
     const continues = this.#follow(sender, request.path, fault)
     const note = (): void => {
@@ -145,6 +149,14 @@ export class Storage {
       const at = this.#random.int(0, body.length - 1)
       body[at] = (body[at] ?? 0) ^ this.#random.int(1, 255)
       reply(operation, { ...answer, body })
+    })
+  }
+
+  /** A request about a lock file fails in an outage too. But it is no part of the load, so it isn't noted, and takes no random number. */
+  #answerLock(operation: Operation, line: Line, faults: readonly Fault[]): void {
+    const isDown = faults.some(({ share, effect }) => share === 1 && effect !== 'wrong data')
+    after(QUICK_MS, () => {
+      if (line.isOpen) reply(operation, isDown ? refusal(503) : this.#perform(operation.request))
     })
   }
 
