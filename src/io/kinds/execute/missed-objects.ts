@@ -45,7 +45,7 @@ export class MissedObjects {
    * Asks for some of the puts that the listings lack or show with a wrong size, and for a sample of those that the stage may delete. No
    * agent may have begun its load.
    */
-  async confirmUnlisted({ absent, deletes, wrongSizes }: Listed, signal: AbortSignal): Promise<void> {
+  async checkBeforeLoad({ absent, deletes, wrongSizes }: Listed, signal: AbortSignal): Promise<void> {
     this.#unlisted = Math.max(0, ...absent.map(({ count }) => count))
     const unlisted = absent.flatMap(({ examples }) => examples).slice(0, ASKED_MAX)
     const sample = this.#sampleBefore(deletes)

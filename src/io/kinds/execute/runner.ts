@@ -273,7 +273,7 @@ class Workload {
     const job = { toList, putShards, startsTogether, ...puts, work, context, containment, remote }
     const listed = await runtime.listings.list(job, options)
     options.onAllListed?.()
-    if (startsTogether) await this.#missed.confirmUnlisted(listed, options.signal)
+    if (startsTogether) await this.#missed.checkBeforeLoad(listed, options.signal)
     warnings.push(...listed.warnings, ...checkSupply(work, context, resolved, listed))
 
     for (const wanted of toList.filter(({ op }) => isOwnOp(op, context))) {
