@@ -57,8 +57,11 @@ it('several targets have a row each, and a slow one is named and holds no other 
   expect(stdout.match(/\S+(?= is clearly slower)/g)).toEqual([targets[2], targets[2]])
   expect(stdout).toContain('the total is all work in the time of the slowest')
   for (const { log, objects } of services) {
-    expect([log.filter(({ op }) => op === 'put').length, log.length, objects.size]).toEqual([40, 80, 0])
+    expect([log.filter(({ op }) => op === 'put').length, objects.size]).toEqual([40, 0])
+    expect(log.length).toBeGreaterThan(80)
   }
+  // The cleanup reads 16 objects back.
+  expect(services.flatMap(({ log }) => log)).toHaveLength(3 * 80 + 16)
 })
 
 it('a wrong key gets no advice about a policy', async ({ onTestFinished }) => {
@@ -166,7 +169,8 @@ it.skipIf(!isRoot || !existsSync('/dev/fuse')).each([
   const line = `load ${scheme}://${cluster.folder}/data put get --once --count 1 --concurrency 1 --size 9728 --block-size ${block} --verify`
   const { stdout } = await finished(cluster, line, { env: { NODE_OPTIONS: flag } }).finally(unmount)
   expect(stdout).toContain('Verified 1 read')
-  expect(service.log.map(({ bytes }) => bytes)).toEqual([...calls, ...calls])
+  // The cleanup reads the object back with one call.
+  expect(service.log.map(({ bytes }) => bytes)).toEqual([...calls, ...calls, 9728])
 })
 
 it('a profile says that its space has ended a stage, and a plan shows each size', async () => {

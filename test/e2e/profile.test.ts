@@ -190,7 +190,9 @@ it.skipIf(!hasProgram('minio'))(
       const counted = summary.stages
         .flatMap(({ ops }) => ops)
         .reduce((sum, one) => sum + (one.op === op ? one.count : 0), 0)
-      expect(lines.filter((line) => new RegExp(`^200 ${op.toUpperCase()} [^?]*/obj_`).test(line))).toHaveLength(counted)
+      const served = lines.filter((line) => new RegExp(`^200 ${op.toUpperCase()} [^?]*/obj_`).test(line))
+      // Before they are deleted, 16 objects are read back.
+      expect(served).toHaveLength(op === 'get' ? counted + 16 : counted)
     }
     expect(await keys()).toBe(0)
 
