@@ -30,7 +30,7 @@ export const RECORDINGS: Readonly<Record<string, Recording>> = {
   quickstart: {
     run: (demo) => demo.paceline('run', path.join(root, 'examples/quickstart.yaml'), '--kill', 'leader@mixed'),
     shows: PASSED,
-    paragraphs: [HEADLINES, /^Killed the leader/m, PASSED],
+    paragraphs: [HEADLINES, /puts were not checked/, /^Killed the leader/m, PASSED],
   },
   profile: {
     run: (demo) => demo.paceline('profile', demo.disk(), '--time', '24s'),
