@@ -91,7 +91,9 @@ it('still fails for other errors', async () => {
     if (++gets % 4 === 1) s3.objects.delete(key)
     return gets % 2 === 0
   }
-  const { printed } = await clouds.paceline(`load s3://bucket put get --count 16 ${FLAGS}`, NO_RETRIES)
+  // Otherwise the missing objects would be a loss, which outweighs the failure.
+  const line = `load s3://bucket put get --count 16 --set check_puts=false ${FLAGS}`
+  const { printed } = await clouds.paceline(line, NO_RETRIES)
 
   expect(printed).toMatch(/25 % of all operations failed for other reasons than throttling.*^FAILED/ms)
 })
