@@ -93,7 +93,7 @@ export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | nu
     return { ...end, cause: `${end.cause} ${sentence(describeStop(stop))}` }
   }
 
-  const hasLoss = run.checks?.some(({ causes }) => causes.some(({ code }) => code === 'PUTS_LOST')) === true
+  const hasLoss = run.checks?.some(({ name, result }) => name === 'no_loss' && result === 'broken') === true
   const advice = stage === undefined ? '' : adviceOnAbort(stage, maySetBarrier, hasLoss)
   const failed = failedAtEnd(run)
   if (stage !== undefined && failed.length > 0) {

@@ -21,7 +21,9 @@ target: null://x/
 prepare: { cleanup: true, ensure_objects: [{ base_uri: d/, count: 10 }] }
 workload: [{ op: get, path: 'd/*' }]
 `
-const STAGES = `  ${PLAN.trim().replaceAll('\n', '\n  ')}
+const STAGES = `  # Stages with their own objects
+  target: null://x/
+  workload: [{ op: get, path: 'own/*' }]
   distributed:
     stages:
       - { name: fill, order: 1, type: prepare, ensure_objects: [{ base_uri: own/, count: 5 }] }
