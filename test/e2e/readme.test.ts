@@ -41,9 +41,12 @@ it("the README's three nodes finish their plan without the one that is killed", 
   expect((await program.ended).code, program.stdout + program.stderr).toBe(0)
 
   expect(program.stdout).toContain('The decision logs in this result folder and the 3 beside it agree')
-  // The announcement before the start isn't counted: its three paths take more lines in a deep folder.
+  // The announcement before the start has three paths, which take more lines in a deep folder.
   const screen = screenOf(program.stdout)
-  expect(screen.length - screen.findIndex((line) => line.startsWith('Started')), program.stdout).toBeLessThan(20)
+  expect(
+    screen.length - screen.findIndex((line) => line.startsWith('Started')) + 7,
+    program.stdout,
+  ).toBeLessThanOrEqual(24)
 
   const summaries = globSync(path.join(checkout, 'results/*/summary.json'))
   expect(summaries, 'of a, c and the submitter').toHaveLength(3)
