@@ -64,7 +64,7 @@ export function isExpectation({ name }: Pick<Check, 'name'>): boolean {
  * the puts, so that counts as a condition unless it finds a fault.
  */
 export function isRequirement({ name, causes = [] }: Pick<Check, 'name'> & Partial<Pick<Check, 'causes'>>): boolean {
-  if (causes.some(isRoutinePutCheck)) return false
+  if (causes.length > 0 && causes.every(isRoutinePutCheck)) return false
   return ['not_met', 'data_lost'].includes(checkRuleOf(name).broken)
 }
 

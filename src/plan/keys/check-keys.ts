@@ -3,7 +3,7 @@
 import type { z } from 'zod'
 import { nearestWord } from '../../shared/nearest.ts'
 import { listSchemes, schemeOf, serviceOf } from '../../shared/schemes.ts'
-import { uriFault } from '../../shared/uri.ts'
+import { isRemote, uriFault } from '../../shared/uri.ts'
 import type { DirectUnits } from '../../work/paths.ts'
 import { execute } from '../kinds/mod.ts'
 import { expandEndpoints } from '../language/endpoints.ts'
@@ -175,6 +175,9 @@ function checkUri(source: PlanSource, path: Path, value: string, form: unknown):
     if (fault !== null) source.problem(path, `: ${fault}`)
     if (!path.includes('endpoints') && hasRange(uri.split('/')[2] ?? ''))
       source.problem(path, ': a range of servers belongs in multi_endpoint.endpoints')
+    // Results show their URIs, and the query of a signed URL is a password.
+    if (isRemote(uri) && /\?[\w-]+=/.test(uri))
+      source.refuse(path, ": a URI can't have a query, such as a signature. Put credentials into the environment")
     const caveat = serviceOf(value)?.caveats.ofUri?.(value) ?? null
     if (caveat !== null) source.notice(path, `: ${caveat}`)
     return
