@@ -27,7 +27,8 @@ it.each([
   [`workload: [{ ${READ} }]\nmulti_endpoint: { endpoints: [file:///mnt/a/, file:///mnt/b/] }`, 'Remove the target'],
   [`stages: [{ type: execute, epochs: 1, duration: 1s, workload: [{ ${READ} }] }]`, 'max_duration limits its time'],
   ['stages: [{ type: prepare, ensure_objects: [{ base_uri: own/, count: 1, size: 1KiB }] }]', 'has its own objects'],
-  ['workload: [{ op: get, path: "s3://bucket/a?X-Amz-Signature=abc" }]', "can't have a query"],
+  ['workload: [{ op: get, path: "s3://bucket/a?X-Amz-Signature=abc" }]', 'a login or a query'],
+  ['workload: [{ op: get, path: "s3://key:word@host:9000/bucket/a" }]', 'a login or a query'],
 ])('%s is refused, except in a cleanup', async (keys, why) => {
   await expect(read(keys)).rejects.toMatchObject({ code: 'PLAN_INVALID', message: expect.stringContaining(why) })
   expect(parsePlan(HEAD + keys).stages).not.toEqual([])

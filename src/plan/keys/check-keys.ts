@@ -167,6 +167,9 @@ function isStage(path: Path): boolean {
 }
 
 /** `form`: what the key takes besides URIs. `relative`: a path below the target. `target`: a full path. */
+/** Results show their URIs, and both "user:password@" and the query of a signed URL are secrets. */
+const LOGIN_OR_QUERY = /:\/\/[^/]*:[^/]*@|\?[\w-]+=/
+
 function checkUri(source: PlanSource, path: Path, value: string, form: unknown): void {
   if (form === 'relative' && isRelative(value)) return
   const uri = value.startsWith('/') ? `direct://${value}` : value
@@ -175,9 +178,8 @@ function checkUri(source: PlanSource, path: Path, value: string, form: unknown):
     if (fault !== null) source.problem(path, `: ${fault}`)
     if (!path.includes('endpoints') && hasRange(uri.split('/')[2] ?? ''))
       source.problem(path, ': a range of servers belongs in multi_endpoint.endpoints')
-    // Results show their URIs, and the query of a signed URL is a password.
-    if (isRemote(uri) && /\?[\w-]+=/.test(uri))
-      source.refuse(path, ": a URI can't have a query, such as a signature. Put credentials into the environment")
+    if (isRemote(uri) && LOGIN_OR_QUERY.test(uri))
+      source.refuse(path, ": a URI can't have a login or a query. Put credentials into the environment")
     const caveat = serviceOf(value)?.caveats.ofUri?.(value) ?? null
     if (caveat !== null) source.notice(path, `: ${caveat}`)
     return
