@@ -166,10 +166,10 @@ function isStage(path: Path): boolean {
   return path.length === 0 || /^(distributed\.)?stages\[\d+\](\.config)?$/.test(pathText(path))
 }
 
-/** `form`: what the key takes besides URIs. `relative`: a path below the target. `target`: a full path. */
 /** Results show their URIs, and both "user:password@" and the query of a signed URL are secrets. */
 const LOGIN_OR_QUERY = /:\/\/[^/]*:[^/]*@|\?[\w-]+=/
 
+/** `form`: what the key takes besides URIs. `relative`: a path below the target. `target`: a full path. */
 function checkUri(source: PlanSource, path: Path, value: string, form: unknown): void {
   if (form === 'relative' && isRelative(value)) return
   const uri = value.startsWith('/') ? `direct://${value}` : value
