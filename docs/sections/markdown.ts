@@ -11,6 +11,8 @@ export interface Heading {
   readonly level: number
   readonly text: string
   readonly anchor: string
+  /** Where its line begins in the page. */
+  readonly offset: number
 }
 
 export interface Link {
@@ -27,10 +29,12 @@ export function anchorOf(heading: string): string {
 
 /** Returns the headings of a page. The anchors of those that repeat are numbered. */
 export function headingsIn(markdown: string): Heading[] {
-  const all = [...markdown.replace(CODE_BLOCK, '').matchAll(/^(#+) (.*)$/gm)].map(([, marks = '', text = '']) => ({
+  const withoutCode = markdown.replace(CODE_BLOCK, (code) => ' '.repeat(code.length))
+  const all = [...withoutCode.matchAll(/^(#+) (.*)$/gm)].map(({ 1: marks = '', 2: text = '', index }) => ({
     level: marks.length,
     text,
     anchor: anchorOf(text),
+    offset: index,
   }))
   return all.map((heading, at) => {
     const before = all.slice(0, at).filter(({ anchor }) => anchor === heading.anchor).length

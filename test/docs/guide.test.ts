@@ -1,13 +1,14 @@
-/** The plans of the README and the guide are valid, and readers find things by their own words. */
+/** The plans of the manual are valid, and readers find things by their own words. */
 
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../src/plan/mod.ts'
-import { guide, read } from './pages.ts'
+import { guide, pages, read } from './pages.ts'
 
-it.each(['README.md', ...guide])('the plans of %s are valid', (page) => {
+it.each(pages)('the plans of %s are valid', (page) => {
   const blocks = [...read(page).matchAll(/```yaml\n([\s\S]*?)```/g)].map(([, text = '']) => text)
-  // A block with `jobs` is a workflow of GitHub.
-  for (const plan of blocks.filter((text) => !/^jobs:/m.test(text))) expect(() => parsePlan(plan), plan).not.toThrow()
+  // The other blocks are parts of plans, or files of other programs.
+  for (const plan of blocks.filter((text) => /^(target|multi_endpoint):/m.test(text)))
+    expect(() => parsePlan(plan), plan).not.toThrow()
 })
 
 it('a search of the guide finds the words of the field', () => {

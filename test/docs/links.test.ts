@@ -13,12 +13,13 @@ const exists = (file: string): boolean => existsSync(path.join(root, file))
 const anchorsOf = (page: string): string[] => headingsIn(read(page)).map(({ anchor }) => anchor)
 const linksOf = (page: string): Link[] => linksIn(page, read(page))
 
-/** `plan.md`, `plan.md#repeats` or `"Repeats" in plan.md`. A name without a folder is a page of the reference, or one at the top. */
+/** `plan.md`, `plan.md#repeats` or `"Repeats" in plan.md`. A name without a folder is a page of the manual, or one at the top. */
 function pagesNamedIn(source: string): Link[] {
   const named = read(source).matchAll(/(?:"([^"\n]+)" in )?(?<![\w./-])([\w/-]+\.md)\b(?:#([\w-]+))?/g)
   return [...named].map(([, heading, name = '', anchor]) => {
-    const file = [path.join('docs/reference', name), path.join(path.dirname(source), name)].find(exists) ?? name
-    return { file, anchor: heading === undefined ? anchor : anchorOf(heading) }
+    const link = { file: name, anchor: heading === undefined ? anchor : anchorOf(heading) }
+    const folders = ['docs/guide', 'docs/reference', path.dirname(source)]
+    return folders.map((folder) => ({ ...link, file: path.join(folder, name) })).find((one) => !isDead(one)) ?? link
   })
 }
 

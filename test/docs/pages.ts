@@ -2,13 +2,25 @@
 
 import { globSync, readFileSync } from 'node:fs'
 import path from 'node:path'
+import { headingsIn } from '../../docs/sections/markdown.ts'
 
 export const root = path.resolve(import.meta.dirname ?? 'test/docs', '../..')
 export const pages = ['README.md', ...globSync('docs/**/*.md', { cwd: root }).sort()]
 export const guide = pages.filter((page) => page.startsWith('docs/guide/'))
 
-/** `file`: relative to the repository. */
-export const read = (file: string): string => readFileSync(path.join(root, file), 'utf8')
+/** `place`: a file relative to the repository. `page.md#anchor` is one section with its subsections, and `page.md#` the text before the first. */
+export function read(place: string): string {
+  const [file = '', anchor] = place.split('#')
+  const text = readFileSync(path.join(root, file), 'utf8')
+  if (anchor === undefined) return text
+
+  const headings = headingsIn(text)
+  const at = anchor === '' ? 0 : headings.findIndex((heading) => heading.anchor === anchor)
+  const first = headings[at]
+  if (first === undefined) throw new Error(`${place} doesn't exist`)
+  const next = headings.slice(at + 1).find(({ level }) => anchor === '' || level <= first.level)
+  return text.slice(first.offset, next?.offset)
+}
 
 /** Command lines of the page's shell blocks: continued lines joined, prompts and comments cut off. */
 export function shellLines(page: string): string[] {

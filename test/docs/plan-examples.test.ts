@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../src/plan/mod.ts'
-import { pages, read, root } from './pages.ts'
+import { root } from './pages.ts'
 import { savedPlan } from './readme.ts'
 
 const page = readFileSync(path.join(root, 'docs/reference/plan.md'), 'utf8')
@@ -28,14 +28,4 @@ it('a search has the 24 steps that the page names', () => {
   const search = savedPlan('load.yaml').replace(/io_rate: \[.*\]/, 'io_rate: auto')
   expect(page).toMatch(/at\smost\s24\ssteps/)
   expect(parsePlan(search).stages.filter(({ type }) => type === 'execute')).toHaveLength(24)
-})
-
-const wholePlans = pages
-  .filter((name) => name.startsWith('docs/reference/'))
-  .flatMap((name) =>
-    [...read(name).matchAll(/```yaml\n(target:[\s\S]*?)```/g)].map(([, text = '']) => ({ name, text })),
-  )
-
-it.each(wholePlans)('a plan of $name is valid', ({ text }) => {
-  expect(() => parsePlan(text)).not.toThrow()
 })
