@@ -592,7 +592,7 @@ export class AgentRuntime {
       isNewRun: noteOf(this.start.spec)?.origin.isNewRun === true,
       ...(this.#attempts.length > 0 && { attempts: this.#attempts }),
       // Depends only on the plan, so that a repeated run makes the same random choices.
-      seed: Number.parseInt(plan.hash.slice(0, 8), 16),
+      seed: Number.parseInt(plan.shownHash.slice(0, 8), 16),
       targets: plan.targetsFor(agent),
     }
     return { planned, work: { ...own, ...(planned.validates ? { works, isAlone } : {}) }, context }

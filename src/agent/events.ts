@@ -50,7 +50,7 @@ export const logEventSchema = z.discriminatedUnion('event', [
     .strictObject({
       event: z.literal('plan.accepted'),
       plan,
-      hash: text.describe('SHA-256 of the plan as submitted'),
+      hash: text.describe('SHA-256 of the plan without its private texts'),
       agents: names.describe('the agents that take part'),
       stages: names.describe('stages in order'),
       uid: text.optional().describe('unique ID of this run of the plan'),

@@ -79,7 +79,7 @@ export const summarySchema = z.object({
   label: text.optional().describe('from `--label`'),
   line: text.optional().describe('the `paceline load` command as it was typed, without [private texts](sharing.md)'),
   plan: number.describe('1 for the first plan submitted under this run ID, and so on'),
-  hash: text.describe('SHA-256 of `plan.yaml`'),
+  hash: text.describe('SHA-256 of `plan-shown.yaml`, or of `plan.yaml` if the folder has only that'),
   status: z
     .enum(['completed', 'aborted', 'quorum_lost', 'excluded', 'running'])
     .describe(

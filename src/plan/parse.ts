@@ -1,9 +1,9 @@
 /** Turns YAML text into a plan. */
 
-import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { PlanSpec, Wanted } from '../barrier/mod.ts'
 import { orElse } from '../shared/io-errors.ts'
+import { sha256 } from '../shared/sha256.ts'
 import { effectsOf } from '../work/kinds/effects.ts'
 import { type LeftBehind, leftBehindSchema } from '../work/kinds/table.ts'
 import type { DirectUnits } from '../work/paths.ts'
@@ -27,6 +27,7 @@ import { objectFaults, reportFaults } from './object-faults.ts'
 import { noteFallingDedup, noteLargeCopies } from './pitfalls.ts'
 import { removalOf } from './removal.ts'
 import { noteEqualShifts } from './shifts.ts'
+import { shownPlan } from './shown.ts'
 import { checkSkews } from './skews.ts'
 import { checkRejoin, noteUnusedBarrierKeys } from './stages/barriers.ts'
 import { impliedStage, readStages } from './stages/read-stages.ts'
@@ -90,13 +91,15 @@ export function parsePlan(
   if (skipped.length > 0) setKey(source, 'skip', `[${skip.join(', ')}]`)
   if (cleanupRun !== null) setKey(source, 'cleanup_run', JSON.stringify(cleanupRun))
   const yaml = source.changed
+  const stored = storedPlan(yaml)
   const pathsFor = (agent: string): string[] => foldersAmong(pathsOfAgent(paths, distributed.agents, agent))
   const iterations = schedule.iterations(written)
   const wanted = wantedOf(context.agents, mostAgents(iterations))
   const removal = removalOf(iterations, { isOfRun: cleaned !== null, left, wanted, unnamed })
   const plan: Plan = {
     yaml,
-    hash: createHash('sha256').update(storedPlan(yaml)).digest('hex'),
+    hash: sha256(stored),
+    shownHash: sha256(shownPlan(stored)),
     stages: iterations,
     outline: { ...schedule.outline(written), ...(verifies && { mustVerify: true }), ...removal },
     targetsFor: (agentName) => {
@@ -212,7 +215,7 @@ export function readablePlan(yaml: string): Plan | null {
 export function toPlanSpec(plan: Plan, submission: string, agents: number | null = null): PlanSpec {
   return {
     submission,
-    hash: plan.hash,
+    hash: plan.shownHash,
     yaml: plan.yaml,
     stages: plan.stages.map(({ spec }) => spec),
     wanted: wantedAgents(plan, agents),

@@ -101,8 +101,10 @@ export interface NeededAgents {
 
 export interface Plan {
   readonly yaml: string
-  /** SHA-256 of the YAML text, hex. */
+  /** SHA-256 of the YAML text, hex, by which a node knows the plan that its user has allowed. */
   readonly hash: string
+  /** The same of the plan without its private texts. Results and logs only get this one, because the other would confirm a guessed password. */
+  readonly shownHash: string
   /** What it says about requests to object storage. */
   readonly store?: StoreOptions
   /** Its keys `keep_free` and `require_mount`. */

@@ -3,7 +3,7 @@
  * them may be a password, whatever it is called. Pure.
  */
 
-import { createHash } from 'node:crypto'
+import { sha256 } from '../shared/sha256.ts'
 
 /** Stands for a private text in a program's output. */
 const HIDDEN = '***'
@@ -14,7 +14,7 @@ const WORD_CHARS_MIN = 6
 
 /** Returns a checksum such as "text #3fa1". Four digits tell texts apart, and are too few to confirm a guessed password. */
 export function checksumOf(text: string): string {
-  return `text #${createHash('sha256').update(text).digest('hex').slice(0, 4)}`
+  return `text #${sha256(text).slice(0, 4)}`
 }
 
 /** Tells whether a text has the form that `checksumOf` returns. */

@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statS
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { readSummary } from '../../src/results/mod.ts'
+import { sha256 } from '../../src/shared/sha256.ts'
 import { hasFio } from '../io/kinds/fio/fio-program.ts'
 import { filesWith } from '../results/marks.ts'
 import type { Program } from './cluster.ts'
@@ -27,7 +28,11 @@ function expectOnlyInPrivatePlans(folder: string): void {
   const found = filesWith(MARK, folder)
   expect(found.filter((file) => path.basename(file) !== 'plan.yaml')).toEqual([])
   expect(found.length).toBeGreaterThan(0)
-  for (const file of found) expect(statSync(file).mode & 0o777, file).toBe(0o600)
+  for (const file of found) {
+    expect(statSync(file).mode & 0o777, file).toBe(0o600)
+    // Its checksum would confirm a guessed password.
+    expect(filesWith(sha256(readFileSync(file, 'utf8')).slice(0, 12), folder)).toEqual([])
+  }
 }
 
 it('a plan with failing commands is private, can be resumed, and has reports without plan.yaml', PATIENT, async () => {

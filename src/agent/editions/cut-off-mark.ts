@@ -3,10 +3,10 @@
  * So it keeps an empty file there while it has no leader in a plan, for a successor that has its address but not its result folder.
  */
 
-import { createHash } from 'node:crypto'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Mesh } from '../../mesh/mod.ts'
+import { sha256 } from '../../shared/sha256.ts'
 
 /** Most elections are over sooner, and touch no file, ms. */
 const ELECTION_MS = 250
@@ -32,7 +32,7 @@ export class CutOffMark {
    * Looks in `folder` for the mark of a former process. Rejects if no mark can be made there, because a missing one proves nothing then.
    */
   static async open(folder: string, runId: string, agent: string): Promise<CutOffMark> {
-    const key = createHash('sha256').update(`${runId}\n${agent}`).digest('hex').slice(0, 32)
+    const key = sha256(`${runId}\n${agent}`).slice(0, 32)
     const file = path.join(folder, `cut-off-${key}`)
     const isNew = await create(file)
     if (isNew) await rm(file, { force: true })

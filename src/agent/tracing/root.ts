@@ -1,9 +1,9 @@
 /** The span above those of all peers. Every member derives the same IDs for it, and one of them sends it. */
 
-import { createHash } from 'node:crypto'
 import type { Decision, StartDecision } from '../../barrier/mod.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
 import { compareNames } from '../../shared/names.ts'
+import { sha256 } from '../../shared/sha256.ts'
 import { traceParentOf } from '../control/trace-parent.ts'
 import type { SpanOptions } from './span.ts'
 import type { TracingOptions } from './types.ts'
@@ -20,7 +20,7 @@ export class RootSpan {
 
   constructor(start: StartDecision, { runId, peerId, env }: Omit<TracingOptions, 'log'>) {
     const { submission } = start.spec
-    const hash = createHash('sha256').update(`${runId} ${start.plan.uid} ${submission}`).digest('hex')
+    const hash = sha256(`${runId} ${start.plan.uid} ${submission}`)
     const parent = traceParentOf(submission, env)
     this.ids = { traceId: parent?.traceId ?? hash.slice(0, 32), id: hash.slice(-16), parentId: parent?.spanId }
     this.isSampled = parent?.isSampled !== false || env.OTEL_TRACES_SAMPLER === 'always_on'

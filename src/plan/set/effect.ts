@@ -50,7 +50,7 @@ export function worksIn(plan: Plan, { workFor }: PlanStage): ReturnType<PlanStag
 
 /** Reduces a plan to its settings and the work of its stages, without its text. Plans that do the same give deeply equal values. */
 export function behaviourOf(plan: Plan): { readonly settings: unknown; readonly stages: readonly unknown[] } {
-  const { yaml, hash, notices, objects, stages, ...rest } = plan
+  const { yaml, hash, shownHash, notices, objects, stages, ...rest } = plan
   const iterations = stages.map((one) => ({ ...one, workFor: worksIn(plan, one) }))
 
   return {

@@ -3,11 +3,11 @@
  * decisions each say which files there must be, so the loss of one of them doesn't hide the loss of others.
  */
 
-import { createHash } from 'node:crypto'
 import { open, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { type Damage, NO_OUTLINE, type Outline, outlineSchema, type RunSummary } from '../../criteria/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
+import { sha256 } from '../../shared/sha256.ts'
 import type { DecisionLine } from '../reports/plan-record.ts'
 import { isWholeReport } from '../reports/stage-report.ts'
 import { LATENCY_ROWS } from '../tables/latency-rows.ts'
@@ -91,7 +91,7 @@ export async function inspect(dir: string, progress: Progress = () => {}): Promi
   const witnesses = { summary, list, lines }
   await files.compareWith(list?.files ?? {})
   const hash = plan === PLAN ? (summary?.hash ?? lines[0]?.hash) : undefined
-  if (hash !== undefined && hash !== createHash('sha256').update(yaml).digest('hex')) files.note(PLAN, 'damaged')
+  if (hash !== undefined && hash !== sha256(yaml)) files.note(PLAN, 'damaged')
   const outline = await outlineOf(files, files.isWhole(plan) ? yaml : null, witnesses)
   if (files.has(HEARD)) await files.read(HEARD, readHeard)
   if (hasJournal) await inspectReports(files, [...all.values()].flat())

@@ -1,9 +1,9 @@
 /** Makes decisions again from what a result folder has recorded about them. Pure. */
 
-import { createHash } from 'node:crypto'
 import path from 'node:path'
 import type { Decision, Member, StageReport, StartDecision } from '../../barrier/mod.ts'
 import type { Outline, RunSummary } from '../../criteria/mod.ts'
+import { sha256 } from '../../shared/sha256.ts'
 import type { DecisionLine } from '../reports/plan-record.ts'
 import type { AgentReport } from './agent-report.ts'
 import { ResultsError } from './errors.ts'
@@ -20,7 +20,7 @@ function membersOf(names: readonly string[]): Member[] {
 export function startOf(line: DecisionLine, spec: StartDecision['spec']): StartDecision {
   if (line.sequence !== 0) throw new ResultsError('RESULTS_DAMAGED', 'decisions.jsonl does not begin with the start')
 
-  // The folder may only have the plan without its private texts, whose hash is another one.
+  // The folder's plan may be damaged, so the recorded hash counts.
   const { hash = spec.hash, note } = line
   const noted = { ...spec, hash, ...(note !== undefined && { note: JSON.stringify(note) }) }
   return { ...baseOf(line), kind: 'start', sequence: 0, spec: noted, startAt: line.startAt ?? 0, armMs: 0 }
@@ -46,7 +46,7 @@ export function specOf(lines: readonly DecisionLine[], yaml: string, outline: Ou
     wanted: { kind: 'all' },
     agentReadyTimeoutMs: 0,
     yaml,
-    hash: createHash('sha256').update(yaml).digest('hex'),
+    hash: sha256(yaml),
     stages,
   }
 }

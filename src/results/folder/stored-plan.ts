@@ -1,8 +1,8 @@
 /** Writes the plan into a result folder, and reads it with its private texts. */
 
-import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
+import { sha256 } from '../../shared/sha256.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { damageError } from './damage.ts'
 import { ResultsError } from './errors.ts'
@@ -21,7 +21,7 @@ export async function writePlan(dir: string, yaml: string): Promise<void> {
   await writeWhole(path.join(dir, PLAN), stored, OWNER_ONLY)
 }
 
-/** Reads plan.yaml, for a command that needs its private texts. `hash`: the SHA-256 that it must have. Throws ResultsError. */
+/** Reads plan.yaml, for a command that needs its private texts. `hash`: that of the folder's summary. Throws ResultsError. */
 export async function readWholePlan(dir: string, hash: string | undefined): Promise<string> {
   const file = path.join(dir, PLAN)
   const yaml = await readFile(file, 'utf8').catch((error: unknown) => {
@@ -31,7 +31,9 @@ export async function readWholePlan(dir: string, hash: string | undefined): Prom
     throw new ResultsError('RESULTS_MISSING', `${why}. ${advice}`, { exitCode: 2, cause: error })
   })
 
-  if (hash !== undefined && hash !== createHash('sha256').update(yaml).digest('hex'))
-    throw damageError(dir, [{ file: PLAN, problem: 'damaged' }])
+  if (hash === undefined || hash === sha256(yaml)) return yaml
+
+  const { shownPlan } = await loadParser()
+  if (hash !== sha256(shownPlan(yaml))) throw damageError(dir, [{ file: PLAN, problem: 'damaged' }])
   return yaml
 }

@@ -94,7 +94,7 @@ export const decisionLineSchema = z.object({
   startAt: z.number().nullable(),
   /** From the first ready to the proposal, ms; null if no agent waited. */
   waitedMs: z.number().nullable().default(null),
-  /** Of the start, from format 4 on: SHA-256 of plan.yaml. */
+  /** Of the start, from format 4 on: SHA-256 of the plan's file that reports read. */
   hash: z.string().max(64).optional(),
   /** Of the start, from format 7 on: the unique ID of the plan, and what `--resume` needs. */
   id: z.string().max(1000).optional(),

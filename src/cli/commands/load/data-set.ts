@@ -1,7 +1,7 @@
 /** `--data`: where the objects of a line are in its data set, and how that set is deleted. Pure. */
 
-import { createHash } from 'node:crypto'
 import { parseCount, shortSizeText } from '../../../shared/quantities.ts'
+import { sha256 } from '../../../shared/sha256.ts'
 import { KEPT_START, PER_AGENT_END } from '../../../work/objects/data-sets.ts'
 import type { DataSpec } from '../../../work/types.ts'
 import { load } from '../../arguments/load-command.ts'
@@ -39,7 +39,7 @@ function sizeWord(line: LoadLine): string {
   const size = sizeSet(line) ?? { kind: 'fixed', bytes: line.size?.[0] ?? 0 }
   if (size.kind === 'fixed') return shortSizeText(size.bytes)
 
-  return `${size.kind}-${createHash('sha256').update(JSON.stringify(size)).digest('hex').slice(0, 8)}`
+  return `${size.kind}-${sha256(JSON.stringify(size)).slice(0, 8)}`
 }
 
 /** The flags that only say what is measured. */

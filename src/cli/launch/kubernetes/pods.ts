@@ -1,8 +1,8 @@
 /** The pods of a run on Kubernetes: their manifests, and what their status means. Pure. */
 
-import { createHash } from 'node:crypto'
 import path from 'node:path'
 import { z } from 'zod'
+import { sha256 } from '../../../shared/sha256.ts'
 import { CONTAINER, mergeManifests, type PodTemplate, peerOf, RUN_LABEL } from './pod-template.ts'
 
 const USUAL_IMAGE = 'docker.io/library/debian:12-slim'
@@ -52,7 +52,7 @@ export interface PodOptions {
 export function runLabel(runId: string): string {
   if (/^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/.test(runId)) return runId
   const plain = runId.toLowerCase().replaceAll(/[^a-z0-9]/g, '-')
-  return `${plain.slice(0, 31)}-${createHash('sha256').update(runId).digest('hex').slice(0, 8)}`
+  return `${plain.slice(0, 31)}-${sha256(runId).slice(0, 8)}`
 }
 
 /**

@@ -3,12 +3,12 @@
  * `--allow`. If the record can't be kept, as without a writable home, that run needs the flag.
  */
 
-import { createHash } from 'node:crypto'
 import { readFileSync, type Stats } from 'node:fs'
 import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { homedir, hostname } from 'node:os'
 import path from 'node:path'
 import { orElse } from '../../../shared/io-errors.ts'
+import { sha256 } from '../../../shared/sha256.ts'
 import { type FilesEnd, hasChanged } from '../../../work/kinds/fio/ends.ts'
 
 const KEPT_MS = 90 * 24 * 3600_000
@@ -19,7 +19,7 @@ function recordFolder(): string {
 
 /** Each file has its own record, because several agents write at once. Hosts may share a home. */
 function recordOf(file: string): string {
-  return path.join(recordFolder(), createHash('sha256').update(`${hostname()} ${file}`).digest('hex'))
+  return path.join(recordFolder(), sha256(`${hostname()} ${file}`))
 }
 
 /** Tells whether an earlier run has left this file, and it hasn't changed since. */

@@ -1,9 +1,9 @@
 /** Says which load a workload is, so that results can tell equal loads from different ones. Pure. */
 
-import { createHash } from 'node:crypto'
 import { joinedLoads, type Load, loadFrom, withNeighbourLoad } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { shortSizeText, sizeText } from '../../../shared/quantities.ts'
+import { sha256 } from '../../../shared/sha256.ts'
 import { jobsFault } from '../../../work/lanes/job-positions.ts'
 import { neighbourAlone, withoutNeighbour } from '../../../work/lanes/neighbour.ts'
 import { meanBytes } from '../../../work/objects/amounts.ts'
@@ -157,6 +157,6 @@ function sizesText(size: SizeSpec): string {
   if (size.kind === 'uniform' || size.kind === 'log_uniform') return `${range} (${size.kind})`
 
   // The range and the mean don't tell all such distributions apart.
-  const checksum = createHash('sha256').update(JSON.stringify(size)).digest('hex').slice(0, 4)
+  const checksum = sha256(JSON.stringify(size)).slice(0, 4)
   return `${range} (${size.kind} #${checksum}, mean ${Math.round(meanBytes({ size }))}B)`
 }

@@ -1,6 +1,6 @@
 /** The names of a consistency stage's run and of its folder. */
 
-import { createHash } from 'node:crypto'
+import { sha256 } from '../../../shared/sha256.ts'
 
 /** Returns the name of the folder for one run of a stage, below its base. */
 export function folderOf(run: string): string {
@@ -9,7 +9,7 @@ export function folderOf(run: string): string {
 
 /** The ID of a run of a stage. `planId`: that of the channel. */
 export function runOf(planId: string, sequence: number): string {
-  return createHash('sha256').update(`${planId} ${sequence}`).digest('hex').slice(0, 12)
+  return sha256(`${planId} ${sequence}`).slice(0, 12)
 }
 
 /** The folder that the stage at this position of a plan makes below each base. */

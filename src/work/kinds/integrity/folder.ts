@@ -1,6 +1,6 @@
 /** The names of an integrity stage's run and of its folders. */
 
-import { createHash } from 'node:crypto'
+import { sha256 } from '../../../shared/sha256.ts'
 
 /** The folder of one run of a stage, below its base. */
 export function folderOf(run: string): string {
@@ -24,7 +24,7 @@ export function runOf(planId: string, loadSequence: number): string {
 
 /** Returns the first 12 hex digits of the text's SHA-256. */
 export function hashOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 12)
+  return sha256(text).slice(0, 12)
 }
 
 /** The folder that the load at this position of a plan makes below each base. */
