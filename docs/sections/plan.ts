@@ -66,7 +66,7 @@ const chapters: readonly Chapter[] = [
   {
     title: '## steps',
     steps: ['steps'],
-    text: 'One or two settings, each with a list of values: see [Load curves](plan.md#load-curves).',
+    text: 'One or two settings, each with a list of values: see [What a sweep can vary](../guide/sweeps.md#what-a-sweep-can-vary).',
   },
   { title: '## stop_when', steps: ['stop_when'] },
   { title: '## until_steady', steps: ['until_steady'] },

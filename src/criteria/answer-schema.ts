@@ -125,7 +125,7 @@ export const answerSchema = z.object({
         "`counted`: the repeats from which the step's metrics were calculated, as values of `stages[].sequence`",
         "`isChosen`: true if the stage's overall result is taken from the step",
         '`lacksAgents`: agents whose work a step of a sweep lacks',
-        '`limitedBy`: the bottleneck in a search for the [peak rate](peaks.md)',
+        '`limitedBy`: the bottleneck in a search for the [peak rate](../guide/sweeps.md#maximum-iops-and-throughput)',
         '`outside`: why a step of a sweep was rejected: it missed the latency limit, or overloaded the storage',
         '`scaling`: `speedUp` and `efficiency`, relative to the step with the fewest agents',
         '`slow`: agents that were slow',

@@ -1,31 +1,24 @@
-/** The examples of the guide to plans are valid plans that do what the page says. */
+/** The examples of the pages on plans and sweeps are valid plans that do what the pages say. */
 
-import { readFileSync } from 'node:fs'
-import path from 'node:path'
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../src/plan/mod.ts'
-import { root } from './pages.ts'
+import { read } from './pages.ts'
 import { savedPlan } from './readme.ts'
 
-const page = readFileSync(path.join(root, 'docs/reference/plan.md'), 'utf8')
-const examples = [...page.matchAll(/```yaml\n([\s\S]*?)```/g)]
-  .map(([, text = '']) => text)
-  .filter((text) => !text.startsWith('#'))
-
-it('the examples of the guide to plans have the stages that the page describes', () => {
-  const stages = examples.map((text) => parsePlan(text).stages.map(({ type }) => type))
-  expect(stages).toEqual([
-    ['validation', 'prepare', 'execute', 'cleanup'],
-    ['validation', 'prepare', 'execute', 'custom', 'execute', 'cleanup'],
-    // One step for each size.
-    ['validation', 'prepare', 'execute', 'execute', 'execute', 'cleanup'],
-    // At most 25 rounds, then five runs.
-    ['validation', 'prepare', ...Array(30).fill('execute')],
-  ])
+it.each([
+  ['docs/reference/plan.md#', ['validation', 'prepare', 'execute', 'cleanup']],
+  ['docs/reference/plan.md#stages', ['validation', 'prepare', 'execute', 'custom', 'execute', 'cleanup']],
+  // One step for each size.
+  ['docs/guide/sweeps.md#object-sizes', ['validation', 'prepare', 'execute', 'execute', 'execute', 'cleanup']],
+  // At most 25 rounds, then five runs.
+  ['docs/guide/sweeps.md#steady-state', ['validation', 'prepare', ...Array(30).fill('execute')]],
+])('the plan of %s has the stages that the page describes', (section, stages) => {
+  const [, plan = ''] = /```yaml\n([\s\S]*?)```/.exec(read(section)) ?? []
+  expect(parsePlan(plan).stages.map(({ type }) => type)).toEqual(stages)
 })
 
 it('a search has the 24 steps that the page names', () => {
   const search = savedPlan('load.yaml').replace(/io_rate: \[.*\]/, 'io_rate: auto')
-  expect(page).toMatch(/at\smost\s24\ssteps/)
+  expect(read('docs/guide/sweeps.md')).toMatch(/at\smost\s24\ssteps/)
   expect(parsePlan(search).stages.filter(({ type }) => type === 'execute')).toHaveLength(24)
 })

@@ -8,7 +8,7 @@ const LOCAL_PAGES = [
   'README.md',
   'docs/guide/fast.md',
   'docs/guide/results.md',
-  'docs/guide/load.md',
+  'docs/guide/sweeps.md',
   'docs/guide/failure.md',
 ]
 

@@ -76,7 +76,7 @@ export const stepped = {
       }),
     )
     .optional()
-    .describe('Run a sweep: the stage runs once for each value of one or two settings; see "Load curves" in plan.md.'),
+    .describe('Run a sweep: the stage runs once for each value of one or two settings; see sweeps.md.'),
   stop_when: z
     .strictObject({
       p99_above: duration({ min: 0.001 })
@@ -99,7 +99,7 @@ export const answered = {
   answer: oneOf(['knee', 'peak'])
     .optional()
     .describe(
-      "Which step of a concurrency sweep is the stage's result. knee (the default) is the step after which more load mostly adds latency. peak is the step with the highest rate, and the results say what limited it; see peaks.md.",
+      "Which step of a concurrency sweep is the stage's result. knee (the default) is the step after which more load mostly adds latency. peak is the step with the highest rate, and the results say what limited it; see sweeps.md.",
     ),
 }
 
@@ -107,7 +107,7 @@ export const answered = {
 export const steppedProgram = {
   ...stepped,
   steps: stepped.steps.describe(
-    'Run the stage once for each value of a variable (env.NAME), or for each number of agents (agents); see "Load curves" in plan.md. With agent: each, the agents run one at a time.',
+    'Run the stage once for each value of a variable (env.NAME), or for each number of agents (agents); see sweeps.md. With agent: each, the agents run one at a time.',
   ),
 }
 
@@ -139,7 +139,7 @@ export const untilSteady = {
       error: ({ input }) => wrongValueMessage('true, false or a mapping', input),
     })
     .optional()
-    .describe('Repeat the stage until the combined rate of the agents is steady; see "Steady state" in plan.md.'),
+    .describe('Repeat the stage until the combined rate of the agents is steady; see "Steady state" in sweeps.md.'),
 }
 
 export const repeat = {

@@ -1,4 +1,4 @@
-/** Claims about turns, searches and lists, by "Turns, searches and lists" in docs/reference/plan.md. */
+/** Claims about turns, searches and lists, by "Which step must meet the limits" in docs/guide/sweeps.md. */
 
 import { diagnosedWith } from '../../../src/work/results/causes.ts'
 import type { Work } from '../../results/samples.ts'
@@ -130,7 +130,7 @@ export function ofOverload(random: Prng): Claim {
   }
 }
 
-/** By docs/reference/peaks.md: limits judge the highest rate, and any step may get "busy" answers. */
+/** By docs/guide/sweeps.md: limits judge the highest rate, and any step may get "busy" answers. */
 export function ofPeaks(random: Prng): Claim {
   const error = random.pick([null, '503 SlowDown', '503 SlowDown', 'no space (ENOSPC)'])
   const hit = random.pick(CURVE)
