@@ -113,7 +113,7 @@ export const answerSchema = z.object({
   text: text
     .default('')
     .describe(
-      'a one-line summary. Only some stages have one, such as [failover tests](failover.md) and load curves with a latency limit',
+      'a one-line summary. Only some stages have one, such as [failover tests](../guide/failover.md) and load curves with a latency limit',
     ),
   main: z.array(text).describe('names of the metrics that comparisons use for this stage'),
   expectations: z.array(expectationResultSchema).describe('each limit of `expect`, and the value that was reached'),

@@ -37,6 +37,6 @@ export const commandFields = {
     )
     .optional()
     .describe(
-      'the time that the load needed to [recover](pauses.md#thresholds) after each command; null if too little load ran before or after it. `isOpen` is true if the stage ended first',
+      'the time that the load needed to [recover](../guide/failover.md#the-recovery-time) after each command; null if too little load ran before or after it. `isOpen` is true if the stage ended first',
     ),
 }

@@ -9,12 +9,17 @@ const span = z.object({ agents: z.array(text), op: text, fromMs: number, ms: num
 
 /** Fields of an entry in `stages`. */
 export const pauseFields = {
-  watchesPauses: z.boolean().default(false).describe('whether this kind of stage looks for pauses'),
+  watchesPauses: z
+    .boolean()
+    .default(false)
+    .describe(
+      'whether the stage looks for pauses. Execute, hybrid, integrity, consistency, replay, checkpoint and fio stages do',
+    ),
   pauses: z
     .array(span)
     .default([])
     .describe(
-      'the [pauses](pauses.md#the-timeline), timed from the start of the stage. `isOpen` is true if the stage ended during the pause',
+      'the [pauses](../guide/failover.md#the-longest-pause), timed from the start of the stage. `isOpen` is true if the stage ended during the pause',
     ),
   longestPauseMs: number
     .default(0)

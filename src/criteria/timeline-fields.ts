@@ -9,7 +9,9 @@ const number = z.number()
 const disturbanceSchema = z.object({
   kind: z
     .enum(['pause', 'outage', 'errors', 'slow', 'absence'])
-    .describe('what was wrong: see [the timeline](pauses.md#the-timeline)'),
+    .describe(
+      'what was wrong: a [`pause` or an `outage`](../guide/failover.md#the-longest-pause), `errors`, a `slow` load after a command, or the `absence` of an agent',
+    ),
   agents: z.array(text).describe('agents that saw it, or that were absent'),
   op: text.nullable().describe('the operation that a pause or an outage affected; otherwise null'),
   fromMs: number.describe("its start, in ms after the iteration's load began"),
@@ -25,7 +27,9 @@ const disturbanceSchema = z.object({
     ),
   fault: text
     .optional()
-    .describe('name of the injected fault that this period is [attributed to](pauses.md#windows), if any'),
+    .describe(
+      'name of the injected fault that this period is [attributed to](../guide/failover.md#when-the-run-passes), if any',
+    ),
 })
 
 export const runDisturbanceSchema = z.object({
@@ -64,7 +68,7 @@ export const timelineFields = {
     .array(windowSchema)
     .optional()
     .describe(
-      'the [periods in which errors are expected](pauses.md#the-rules), in ms. Each `during` command has one, as does each agent that came back within `rejoin`. `untilMs` is null if the storage never recovered',
+      'the [periods in which errors are expected](../guide/failover.md#when-the-run-passes), in ms. Each `during` command has one, as does each agent that came back within `rejoin`. `untilMs` is null if the storage never recovered',
     ),
   unseen: z
     .array(unseenSchema)

@@ -9,7 +9,7 @@ const LOCAL_PAGES = [
   'docs/guide/fast.md',
   'docs/guide/results.md',
   'docs/guide/sweeps.md',
-  'docs/guide/failure.md',
+  'docs/guide/failover.md',
 ]
 
 /** The plan that a page saves under this name. */

@@ -117,7 +117,7 @@ const errorHandling = z.strictObject({
   max_error_share: amount(0, 1)
     .prefault(0.1)
     .describe(
-      "Fail an execute or hybrid stage if more than this fraction (0 to 1) of the operations on one agent failed. Errors during a fault that you inject (see pauses.md) don't count. In a search for the highest load, overload errors are exempt from the default limit, but not from one that you set.",
+      "Fail an execute or hybrid stage if more than this fraction (0 to 1) of the operations on one agent failed. Errors during a fault that you inject (see failover.md) don't count. In a search for the highest load, overload errors are exempt from the default limit, but not from one that you set.",
     ),
   measure_throttling: flag()
     .prefault(false)

@@ -57,7 +57,7 @@ export const turns = {
     )
     .optional()
     .describe(
-      'Run the stage once for each value of an environment variable, such as env.HOST, which its "during" commands receive; see pauses.md.',
+      'Run the stage once for each value of an environment variable, such as env.HOST, which its "during" commands receive; see failover.md.',
     ),
 }
 

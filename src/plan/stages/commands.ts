@@ -50,7 +50,7 @@ export const during = z
   .max(ACTIONS_MAX)
   .optional()
   .describe(
-    'Commands to run at given times during the stage; see pauses.md. If one fails or never runs, the stage fails.',
+    'Commands to run at given times during the stage; see failover.md. If one fails or never runs, the stage fails.',
   )
 
 interface WrittenCommands {

@@ -93,7 +93,7 @@ const seenSchema = integritySchema
 const fields = {
   integrity: integritySchema
     .optional()
-    .describe('the findings of the audit (the final read-back) of a [failover test](failover.md)'),
+    .describe('the findings of the audit (the final read-back) of a [failover test](../guide/failover.md)'),
   seenInLoad: seenSchema
     .optional()
     .describe(

@@ -273,7 +273,7 @@ export const integrityCauses = {
   ENDPOINT_READ_ONLY: { severity: 'note', text: '{uri} answered reads, but acknowledged no write' },
   FEW_COLD_OBJECTS: {
     severity: 'note',
-    when: 'There was only time to write {count} of {wanted} [cold objects](failover.md#the-integrity-stage)',
+    when: 'There was only time to write {count} of {wanted} [cold objects](../guide/failover.md#the-integrity-stage)',
     text: 'Only {count} of {wanted} cold objects were written in the time that they get',
     advice: 'Raise duration, or lower objects',
   },
@@ -287,7 +287,7 @@ export const integrityCauses = {
   },
   FEWER_OBJECTS: {
     severity: 'note',
-    when: "An agent's region of the device is too small for {wanted} objects. The agent uses {count} objects for overwrites, plus {count} [write-once objects](failover.md#the-integrity-stage)",
+    when: "An agent's region of the device is too small for {wanted} objects. The agent uses {count} objects for overwrites, plus {count} [write-once objects](../guide/failover.md#the-integrity-stage)",
     text: "An agent's region of the device only has room for {count} of {wanted} objects, and as many cold ones",
     advice: 'Use more of the device, or lower objects',
   },
