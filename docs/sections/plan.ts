@@ -84,8 +84,16 @@ const chapters: readonly Chapter[] = [
   { title: '## before[]', steps: ['before', '[]'] },
   { title: '## barrier', steps: ['barrier'] },
   { title: '## multi_endpoint', steps: ['multi_endpoint'] },
-  { title: '## tags', steps: ['tags'], text: 'Names and values: see [Object storage](object-storage.md#keys).' },
-  { title: '## headers', steps: ['headers'], text: 'Names and values: see [Object storage](object-storage.md#keys).' },
+  {
+    title: '## tags',
+    steps: ['tags'],
+    text: 'Names and values: see [Object storage](../guide/object-storage.md#everyday-settings).',
+  },
+  {
+    title: '## headers',
+    steps: ['headers'],
+    text: 'Names and values: see [Object storage](../guide/object-storage.md#everyday-settings).',
+  },
   { title: '## error_handling', steps: ['error_handling'] },
   { title: '## perf_log', steps: ['perf_log'] },
   { title: '## distributed', steps: ['distributed'] },

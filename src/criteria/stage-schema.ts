@@ -193,7 +193,9 @@ export const agentSchema = z.object({
     .describe('the number of NFS requests and retransmissions, and their total queue and round-trip times'),
   tls: tlsSchema
     .optional()
-    .describe("the [TLS](object-storage.md#tls) versions and ciphers of the agent's connections"),
+    .describe(
+      "the [TLS](../guide/object-storage.md#tls-and-certificates) versions and ciphers of the agent's connections",
+    ),
   hadHugePages: z
     .boolean()
     .optional()

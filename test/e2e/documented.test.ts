@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { pacelineArguments, shellLines } from '../docs/pages.ts'
 import { Cluster, type Program } from './cluster.ts'
 
-const PAGES = ['metrics.md', 'events.md', 'troubleshooting.md', 'object-storage.md']
+const PAGES = ['metrics.md', 'events.md', 'troubleshooting.md']
 const BUCKET = 'bench'
 const PLAN = `
 target: null://
@@ -73,7 +73,6 @@ describe('documented commands', () => {
 
   /** Replaces the documented run IDs, plans, sizes, folders and ports by those of this test. */
   async function inPlace(word: string): Promise<string> {
-    if (word === '1g') return '256k'
     if (word === 'demo') return cluster.runId
     if (word === 'examples/quickstart.yaml') return 'plan.yaml'
     if (/^DIR\d?$/.test(word))

@@ -1,4 +1,4 @@
-/** Each source of credentials that docs/reference/object-storage.md names. One run uses a source of each cloud. */
+/** Each source of credentials that docs/guide/object-storage.md names. One run uses a source of each cloud. */
 
 import { generateKeyPairSync, hash } from 'node:crypto'
 import { type Cloud, inOneHour } from './cloud.ts'
