@@ -1,10 +1,10 @@
-/** The job of docs/guide/ci.md works as it is written, with a shorter plan. */
+/** The job of docs/guide/compare.md works as it is written, with a shorter plan. */
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { root } from '../docs/pages.ts'
+import { read, root } from '../docs/pages.ts'
 import { Cluster, Program } from './cluster.ts'
 
 interface Step {
@@ -12,7 +12,7 @@ interface Step {
   readonly run?: string
 }
 
-const page = readFileSync(path.join(root, 'docs/guide/ci.md'), 'utf8')
+const page = read('docs/guide/compare.md#regression-tests-in-ci')
 const blocksOf = (language: string) =>
   [...page.matchAll(new RegExp(`\`\`\`${language}\\n([\\s\\S]*?)\`\`\``, 'g'))].map(([, text = '']) => text)
 const [plan = '', workflow = ''] = blocksOf('yaml')
@@ -26,8 +26,7 @@ function commandsOn(event: 'push' | 'pull_request'): string[] {
 
 it.each([
   ['GitHub Actions', [...commandsOn('push'), ...commandsOn('pull_request')]],
-  // The recipes' test runs the command for trends.
-  ['any other CI', blocksOf('sh').filter((block) => !block.includes('nightly/'))],
+  ['any other CI', blocksOf('sh')],
 ])(
   'the commands for %s keep a result and compare the next one with it',
   async (_, commands) => {

@@ -95,7 +95,7 @@ const listedKeys = {
   sweep: name()
     .optional()
     .describe(
-      '[Reports](comparisons.md#rows) show stages with the same sweep name as one series, such as over queue depths. Identical loads in a series count as repeats.',
+      '[Reports](../guide/compare.md#rows) show stages with the same sweep name as one series, such as over queue depths. Identical loads in a series count as repeats.',
     ),
   order: count(0, 1_000_000_000)
     .optional()
