@@ -37,12 +37,16 @@ const OF_STORAGE = [
   'FAILED',
 ]
 
+function lacksObjects(code: string, cause: string): boolean {
+  return code === 'TOO_MANY_ERRORS' && (cause === 'ENOENT' || cause === 'NOT_FOUND')
+}
+
 /**
  * Returns what the user can do about a failed stage, or an empty text if there is nothing to add to its message. `code`: why the agent's
  * stage failed. `cause`: the code of the error behind that, such as ENOSPC.
  */
 export function adviceOnFailure(code: string, cause: string): string {
-  if (code === 'TOO_MANY_ERRORS' && (cause === 'ENOENT' || cause === 'NOT_FOUND')) return PREPARE
+  if (lacksObjects(code, cause)) return PREPARE
   const error = OF_STORAGE.includes(code) ? cause : code
   return Object.hasOwn(OF_ERRORS, error) ? (OF_ERRORS[error] ?? '') : ''
 }
@@ -63,9 +67,14 @@ export function adviceOnAbort(
   maySetBarrier: boolean,
   hasLoss = false,
 ): string {
-  const failed = agents.filter(({ status, partial }) => status === 'failed' && !partial)
-  const [advice] = failed.map(({ code = '', cause = '' }) => adviceOnFailure(code, cause)).filter((text) => text !== '')
-  if (advice !== undefined) return hasLoss && advice === PREPARE ? '' : advice
+  for (const { status, partial, code = '', cause = '' } of agents) {
+    if (status !== 'failed' || partial) continue
+    if (hasLoss && lacksObjects(code, cause)) return ''
+
+    const advice = adviceOnFailure(code, cause)
+    if (advice !== '') return advice
+  }
+
   const reasons = new Set(excluded.map(({ reason }) => reason))
   if (reasons.size === 0 || reasons.has('failed')) return ''
 

@@ -5,7 +5,8 @@ import { sum } from '../shared/numbers.ts'
 import { shortSizeText } from '../shared/quantities.ts'
 import { isRemote } from '../shared/uri.ts'
 import { areNear, foldersOfOp } from '../work/inventory/places.ts'
-import { isWorkload, laneGroups, TRANSFER_BYTES_MAX } from '../work/lanes/lane-plan.ts'
+import { fileLanesLimit, hasOnlyDirectBlocks, lanesFault } from '../work/lanes/file-lanes-limit.ts'
+import { isWorkload, laneGroups, mostLanes, needsQueues, TRANSFER_BYTES_MAX } from '../work/lanes/lane-plan.ts'
 import { PAGE_BYTES } from '../work/limits.ts'
 import { blockOf, bytesOfMix, setsOfOp, treeFiles } from '../work/objects/amounts.ts'
 import { largestOf } from '../work/objects/sizes.ts'
@@ -28,6 +29,7 @@ const REFUSED: readonly CutFinder[] = [
   inEntries(fewHotObjects),
   inEntries(largerPartsOfPut),
   rareLoad,
+  tooManyLanes,
 ]
 
 /** With these, each operation still has the size and the weight that the plan writes. */
@@ -112,6 +114,14 @@ function largerPartsOfPut({ op, uris, size, partBytes }: WorkloadOp, work: Execu
   if (op !== 'put' || size === null || isScripted) return null
 
   return largerParts(uris, largestOf(size), partBytes ?? work.store?.partBytes)
+}
+
+/** Finds more lanes than any agent can have on files. If agents have different entries, each one counts its own lanes before the start. */
+function tooManyLanes(work: StageWork): string | null {
+  if (!('ops' in work) || !isWorkload(work) || !needsQueues(work)) return null
+  if (work.ops.some(({ agents }) => agents !== undefined)) return null
+
+  return lanesFault(work, mostLanes(work), fileLanesLimit(hasOnlyDirectBlocks(work)))
 }
 
 /** Finds a load that has less than one operation in its measured time, at its fixed rate. */

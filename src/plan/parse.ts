@@ -288,7 +288,7 @@ function sharingOf(source: PlanSource, distributed: WrittenDistributed): Sharing
   const { shared_filesystem: isShared, tree_creation_mode: mode } = distributed
   const path = ['distributed', 'tree_creation_mode']
   if (isShared === true && mode === 'isolated') {
-    source.noEffect(path, 'has no effect: with shared_filesystem: true, agents share the objects')
+    source.refuse(path, 'contradicts shared_filesystem: true, with which agents share the objects. Remove one')
   } else if (isShared === false && mode !== 'isolated' && source.has(path)) {
     source.noEffect(path, 'has no effect: with shared_filesystem: false, each agent creates its own objects')
   }
@@ -385,12 +385,15 @@ function errorLimitsOf(written: WrittenErrorHandling): ErrorLimitSpec | null {
   return { total, perSecond, windowMs: written.error_rate_window * 1000, backoffMs: written.backoff_duration }
 }
 
-/** Returns the settings for retries. Without `retry_on_error` it returns null, and reports the other keys for retries as unused. */
+/** Returns the settings for retries. Without `retry_on_error` it returns null, and refuses the other keys for retries, unless the plan writes `false`. */
 function retriesOf(source: PlanSource, written: WrittenErrorHandling): RetrySpec | null {
   if (!written.retry_on_error) {
+    const why = 'has no effect without retry_on_error: true'
     for (const key of RETRY_KEYS) {
       const path = ['error_handling', key]
-      if (source.has(path)) source.noEffect(path, 'has no effect without retry_on_error: true')
+      if (!source.has(path)) continue
+      if (source.has(['error_handling', 'retry_on_error'])) source.noEffect(path, why)
+      else source.refuse(path, `${why}. Add that, or remove this key`)
     }
     return null
   }

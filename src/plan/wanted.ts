@@ -30,18 +30,18 @@ export function mostAgents(stages: Plan['stages']): number {
 }
 
 /**
- * Returns a notice if `--agents` is ignored because the plan names a different number of agents, or if it is too low for the plan's steps.
+ * Returns why a plan doesn't fit `--agents`: it names a different number of agents, or its steps need more. A new run is refused then.
  * Null otherwise, and for the cleanup of an earlier run with fewer agents, where the flag does count.
  */
 export function agentsNotice(plan: Plan, agents: number | null): string | null {
   const { wanted, stages } = plan
   if (cleansWithFewer(plan, agents)) return null
   if (agents !== null && wanted.kind !== 'names' && agents < mostAgents(stages)) {
-    return `the steps go up to ${mostAgents(stages)} agents; those with more than ${agents} will be left out`
+    return `the steps go up to ${mostAgents(stages)} agents, but the run has only ${agents}; use more agents, or remove the higher steps`
   }
   if (agents === null || wanted.kind !== 'names' || wanted.names.length === agents) return null
   const names = wanted.names.join(', ')
-  return `the plan names its agents (${names}), so --agents ${agents} has no effect; remove the ids in distributed.agents to choose by number`
+  return `the plan names its agents (${names}), so --agents ${agents} has no effect; leave it out, or remove the ids in distributed.agents to choose by number`
 }
 
 /** Whether any barrier of the plan waits for lost agents to come back. */

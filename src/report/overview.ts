@@ -10,6 +10,7 @@ import {
   type StageSummary,
   VERDICTS,
   verdictWords,
+  wasBuffered,
 } from '../criteria/mod.ts'
 import { describeStorage, namesItsDevice } from '../results/mod.ts'
 import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from '../shared/format.ts'
@@ -175,10 +176,12 @@ export function barrierWaitMs({ agents, waitedMs }: Pick<StageSummary, 'agents' 
 }
 
 /** Returns a line about the storage of each target: "file:///mnt/bench/ is on /dev/sda1 (ext4, mounted at /mnt)". */
-export function storageLines({ storage, agents }: RunSummary): string[] {
+export function storageLines({ storage, agents, stages }: RunSummary): string[] {
+  // A plan stores a path as direct://, also if some of its loads go through the page cache.
+  const nameOf = (uri: string): string => (wasBuffered(stages) ? uri.replace(/^direct:\/\//, '') : uri)
   return storage.map((target) => {
     const who = target.agents.length === agents.length ? '' : `${someOf(target.agents)}: `
-    return `${who}${target.uri} is ${namesItsDevice(target) ? 'a raw device' : `on ${describeStorage(target)}`}`
+    return `${who}${nameOf(target.uri)} is ${namesItsDevice(target) ? 'a raw device' : `on ${describeStorage(target)}`}`
   })
 }
 

@@ -30,8 +30,10 @@ it('restarted peers take part in the next plan, under the same name', async () =
     'distributed:',
     'distributed:\n  agents: [{ id: b }, { id: late }]',
   )
-  const second = await cluster.submit(named, ['--agents', '3'])
+  const refused = await cluster.submit(named, ['--agents', '3'])
+  expect((await refused.ended).code).toBe(2)
+  expect(refused.stderr).toContain('the plan names its agents (b, late), so --agents 3 has no effect')
+  const second = await cluster.submit(named, ['--agents', '2'])
   expect({ ...(await second.ended), said: second.stderr }).toMatchObject({ code: 0 })
-  expect(second.stderr).toMatch(/^note: the plan names its agents \(b, late\), so --agents 3 has no effect/m)
   expect((await cluster.decisions('b')).at(-1)?.members).toEqual(['b', 'late'])
 })

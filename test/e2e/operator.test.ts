@@ -219,12 +219,15 @@ it('Ctrl-C quits run while its local peers are starting', async () => {
   expect(run.stderr).not.toContain('aborting the plan')
 })
 
-it('run announces only the agents that the plan names, whatever --agents says', async () => {
+it('run starts the agents that the plan names, and refuses another number', async () => {
   await using cluster = await Cluster.create()
   const file = path.join(cluster.folder, 'plan.yaml')
   const agents = 'distributed: { agents: [{ id: a }, { id: b }] }'
   await writeFile(file, `target: null:///x/\nworkload: [{ op: put, path: a/, size: 4KiB }]\n${agents}\n`)
-  const run = cluster.command(['run', file, '--agents', '3'], { env: { TMPDIR: cluster.folder } })
+  const refused = cluster.command(['run', file, '--agents', '3'])
+  expect((await refused.ended).code).toBe(2)
+  expect(refused.stderr).toContain('so --agents 3 has no effect')
+  const run = cluster.command(['run', file], { env: { TMPDIR: cluster.folder } })
   await run.says('on this machine')
   run.kill('SIGINT')
   await run.ended

@@ -212,11 +212,6 @@ export const CATALOGUE: readonly Explanation[] = [
     lookAlike: ['plan/kinds/consistency', 'the storage refuses locks'],
     taken: [['explanations/folders.long', 'a consistency test of one agent has races']],
   },
-  {
-    sentence: ['criteria/kinds/consistency/causes.ts', 'Use several hosts, or two mounts'],
-    planted: ['plan/kinds/consistency', 'says if all agents shared one mount'],
-    lookAlike: ['plan/kinds/consistency', 'says if all agents shared one mount'],
-  },
 
   // Peaks and knees
   {
@@ -462,5 +457,7 @@ export const NO_EXPLANATIONS: readonly Explanation['sentence'][] = [
   ['plan/cuts.ts', 'Raise the rate or the duration'],
   ['plan/kinds/execute/jobs.ts', 'so some jobs would get a lower depth'],
   ['plan/kinds/keys.ts', 'Which step of a concurrency sweep'],
+  ['plan/wanted.ts', 'or remove the higher steps'],
   ['shared/system/process-limits.ts', 'fails with more lanes'],
+  ['work/lanes/file-lanes-limit.ts', 'Lower concurrency or depth to'],
 ]

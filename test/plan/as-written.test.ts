@@ -29,6 +29,21 @@ it.each([
   ['stages: [{ type: prepare, ensure_objects: [{ base_uri: own/, count: 1, size: 1KiB }] }]', 'has its own objects'],
   ['workload: [{ op: get, path: "s3://bucket/a?X-Amz-Signature=abc" }]', 'a login or a query'],
   ['workload: [{ op: get, path: "s3://key:word@host:9000/bucket/a" }]', 'a login or a query'],
+  [`workload: [{ ${PUT}, object_size: 2MiB }]`, 'which sets the size too'],
+  [`workload: [{ ${PUT}, max_size: 2MiB }]`, 'which sets the size too'],
+  [`workload: [{ ${READ} }, { op: rmdir, path: data/ }]`, 'Add a mkdir'],
+  [`workload: [{ ${READ} }]\nconcurrency: 4096`, 'needs 4,096 lanes'],
+  [`workload: [{ ${READ} }]\nerror_handling: { max_retries: 5 }`, 'without retry_on_error: true'],
+  [`workload: [{ ${READ} }]\nduration: 1s\nuntil_steady: {}`, 'until_steady.round'],
+  [
+    `workload: [{ ${READ} }]\nsteps: { io_rate: auto }\nstop_when: { p99_above: 5ms, gain_below: 5% }`,
+    'with io_rate: auto',
+  ],
+  [
+    `workload: [{ ${READ} }]\ndistributed: { shared_filesystem: true, tree_creation_mode: isolated }`,
+    'contradicts shared_filesystem',
+  ],
+  [`workload: [{ ${READ} }]\nstages: [{ type: hybrid, duration: 1s, max_duration: 2s }]`, 'contradicts max_duration'],
 ])('%s is refused, except in a cleanup', async (keys, why) => {
   await expect(read(keys)).rejects.toMatchObject({ code: 'PLAN_INVALID', message: expect.stringContaining(why) })
   expect(parsePlan(HEAD + keys).stages).not.toEqual([])
@@ -42,6 +57,12 @@ it.each([
     `workload: [{ ${READ}, weight: 999 }, { op: stat, path: "data/*", weight: 1 }]\nio_rate: 1`,
   ],
   ['a plan without limits that only prepares', `workload: [{ ${READ} }]\nduration: 0s`],
+  ['one size under two names', `workload: [{ ${PUT}, object_size: 1024KiB }]`],
+  ['retries that are turned off', `workload: [{ ${READ} }]\nerror_handling: { retry_on_error: false, max_retries: 5 }`],
+  [
+    'a search beyond the lanes of an agent',
+    `workload: [{ ${READ} }]\nsteps: { concurrency: [1, 4096] }\nstop_when: { gain_below: 5% }`,
+  ],
   ["a key that sai3-bench's plans have", `workload: [{ ${READ} }]\npage_cache_mode: auto`],
 ])('%s still runs', async (_, keys) => {
   expect((await read(keys)).stages).not.toEqual([])

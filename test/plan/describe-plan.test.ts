@@ -74,6 +74,15 @@ it('a plan says that its fio jobs destroy the data of a device', () => {
   ])
 })
 
+it('a plan announces each command of its fio jobs once, without the values of its variables', () => {
+  const job = '[global]\nexec_postrun=login ${KEY}\n[a]\n[b]\nioengine=exec\nprogram=/bin/sleep\narguments=1'
+  const plan = parsePlan(`stages: [{ type: fio, env: { KEY: secret }, job: ${JSON.stringify(job)} }]`)
+  expect(describePlan(plan).effects.slice(1)).toEqual([
+    expect.stringMatching(/^After a fio job, this runs on each agent: login \$\{KEY}$/),
+    'As a fio job, this runs on each agent: /bin/sleep 1',
+  ])
+})
+
 it('a plan says where its fio jobs write', () => {
   const job = JSON.stringify('[r]\nfilename=/read\n[a]\nrw=write\nfilename=${TO}\n[b]\nrw=randrw\ndirectory=/mnt/x')
   const effectsWith = (more: string) =>

@@ -321,7 +321,7 @@ distributed: { stages: [${stages.map((stage, at) => `{ order: ${at}, ${stage} }`
       'distributed.stages[0].cleanup has no effect: the plan has stages, but no cleanup stage',
     )
     expect(said('cleanup: false', 'type: prepare', 'type: hybrid, duration: 1s, max_duration: 2s')).toEqual([
-      'distributed.stages[1].duration has no effect: max_duration counts',
+      'distributed.stages[1].duration contradicts max_duration, which is the same setting. Remove one',
     ])
   })
 

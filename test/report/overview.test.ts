@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import type { RunSummary, StageSummary } from '../../src/criteria/mod.ts'
 import { renderOverview, renderTable, reportOf } from '../../src/report/mod.ts'
-import { overviewOf } from '../../src/report/overview.ts'
+import { overviewOf, storageLines } from '../../src/report/overview.ts'
 import { usualChart } from '../../src/report/page/charts/sweep-view.ts'
 import type { ShownAnswer } from '../../src/report/shown.ts'
 import { conclude } from '../../src/results/verdict/conclude.ts'
@@ -212,4 +212,15 @@ it('says each warning once, the message first and the stages after it', async ()
 it('names lost agents, even if they are many', () => {
   const { summary } = stagedRun('duration: 10s', [{ perSecond: 5, agents: [...'abcdef'] }], [...'abcdefghij'])
   expect(overviewOf(summary).warnings[0]).toContain('g, h, i, j were lost')
+})
+
+it("the storage line doesn't say direct:// if a load was buffered", async () => {
+  const { summary: run } = await cleanRun()
+  const mount = { fileSystem: 'ext4', device: '/dev/sda', mountPoint: '/mnt', createdBy: null }
+  const storage = [{ ...mount, uri: 'direct:///mnt/x/', agents: [...run.agents] }]
+  const causes = [{ code: 'DIRECT_NOT_USED', values: {}, agents: [] }]
+  const stages = run.stages.map((stage) => ({ ...stage, causes }))
+
+  expect(storageLines({ ...run, storage })).toEqual([expect.stringMatching(/^direct:\/\/\/mnt\/x\/ is on/)])
+  expect(storageLines({ ...run, storage, stages })).toEqual([expect.stringMatching(/^\/mnt\/x\/ is on/)])
 })

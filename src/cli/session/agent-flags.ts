@@ -1,7 +1,8 @@
-/** Checks `--agents` against the agents that `--set` has given a plan. Pure. */
+/** Checks the number of agents that a command has against those that its plan needs. Pure. */
 
 import type { Plan } from '../../plan/mod.ts'
-import { mostAgents } from '../../plan/wanted.ts'
+import { agentsNotice, mostAgents } from '../../plan/wanted.ts'
+import { usageError } from '../../shared/errors.ts'
 import { contradiction } from '../arguments/contradictions.ts'
 
 interface AgentFlags {
@@ -9,8 +10,20 @@ interface AgentFlags {
   readonly set: readonly string[]
 }
 
-/** Throws if `--set` has given the plan another list of agents than `--agents` counts, or steps that need more. */
-export function checkAgentsAgree({ agents, set }: AgentFlags, { wanted, stages }: Plan): void {
+/** Throws a usage error if a run with `agents` wouldn't have the agents that the plan names, or those of all its steps. */
+export function checkAgentsFit(plan: Plan, agents: number | null): void {
+  // A resume and a cleanup go on with the agents that are left.
+  const fault = plan.resumesAt === undefined && plan.cleanupRun === undefined ? agentsNotice(plan, agents) : null
+  if (fault !== null) throw usageError(`The plan doesn't fit the agents: ${fault}`)
+}
+
+/** Throws if the plan doesn't fit `--agents`, or if `--set` has given it another list of agents than that flag counts. */
+export function checkAgentsAgree(flags: AgentFlags, plan: Plan): void {
+  checkSettings(flags, plan)
+  checkAgentsFit(plan, flags.agents)
+}
+
+function checkSettings({ agents, set }: AgentFlags, { wanted, stages }: Plan): void {
   if (agents === null || wanted.kind === 'all') return
 
   const planned = wanted.kind === 'names' ? wanted.names.length : wanted.count

@@ -2,10 +2,21 @@
 
 import os from 'node:os'
 import { formatCount } from '../../shared/format.ts'
-import { fileLanesLimit, hasOnlyDirectBlocks, type LaneLimit } from '../../work/lanes/file-lanes-limit.ts'
+import { IoError } from '../../shared/io-errors.ts'
+import { sum } from '../../shared/numbers.ts'
+import { fileLanesLimit, hasOnlyDirectBlocks, type LaneLimit, lanesFault } from '../../work/lanes/file-lanes-limit.ts'
 import type { LaneWork } from '../../work/lanes/lane-plan.ts'
-import { isWorkload, mayRequest, needsQueues, partsOf, transferBytes } from '../../work/lanes/lane-plan.ts'
+import {
+  hasJobs,
+  isWorkload,
+  laneGroups,
+  mayRequest,
+  needsQueues,
+  partsOf,
+  transferBytes,
+} from '../../work/lanes/lane-plan.ts'
 import { LANES_MAX } from '../../work/limits.ts'
+import type { ExecuteWork, StageContext } from '../../work/types.ts'
 import { HELD_FOLDERS_MAX } from '../stores/mod.ts'
 import { native } from '../system/native.ts'
 import { openFilesMax } from '../system/open-files.ts'
@@ -70,6 +81,21 @@ export function laneLimit(work: LaneWork, jobs?: AgentJobs, openMax = openFilesM
         }
       : fileLanesLimit(hasOnlyDirectBlocks(work))
   return ofDescriptors.most < ofEngine.most ? ofDescriptors : ofEngine
+}
+
+/** The jobs that need the fewest descriptors. The real number may depend on files that don't exist yet. */
+const FEWEST_JOBS: AgentJobs = { perGroup: 1, most: 1, all: 1, handles: 1 }
+
+/** Throws IoError BAD_WORK if this process can't have the lanes of a workload, whatever files it will find. */
+export function checkLanes(
+  work: ExecuteWork,
+  context: Pick<StageContext, 'agent' | 'agents'>,
+  openMax = openFilesMax(),
+): void {
+  const wanted = sum(laneGroups(work, context), ({ lanes }) => lanes)
+  const limit = laneLimit(work, hasJobs(work) ? FEWEST_JOBS : undefined, openMax, context.agents.length)
+  const fault = lanesFault(work, wanted, limit)
+  if (fault !== null) throw new IoError('BAD_WORK', `The plan doesn't fit this agent: ${fault}`)
 }
 
 /** The most lanes that get by with this many descriptors; at least 1. */

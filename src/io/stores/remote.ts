@@ -14,7 +14,7 @@ import type { Access, Watch } from './http/endpoint.ts'
 import { type Keeper, keeperForRenewal, keeperForStart } from './http/kept-credentials.ts'
 import { Persistence } from './http/persistence.ts'
 import type { ProbedWrites } from './http/probe.ts'
-import { proxyVariable, readProxySettings } from './http/proxy.ts'
+import { namesProxy, proxyVariable, readProxySettings } from './http/proxy.ts'
 import type { Choice, Server, Service } from './http/service.ts'
 import type { HttpStore } from './http/store.ts'
 import { ObjectRef } from './types.ts'
@@ -155,7 +155,7 @@ export async function connectionWarnings(
     const found = isUnchecked && server.startsWith('https:') ? [causeOf('INSECURE', { server, setting })] : []
     const variable = proxyVariable(server, variables)
     if (variable !== null) found.push(causeOf(isUsed ? 'PROXY_USED' : 'PROXY_NOT_USED', { server, variable }))
-    else if (isUsed) found.push(causeOf('PROXY_NOT_SET', { server }))
+    else if (isUsed && namesProxy(variables)) found.push(causeOf('PROXY_NOT_SET', { server }))
     return found
   })
 }

@@ -1,5 +1,6 @@
 /** The objects and workloads of a plan. They become URIs once the place of an agent is known. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { listSchemes, schemesWith, supports } from '../../shared/schemes.ts'
 import { devicePath, isBlockDevice } from '../../shared/system/paths.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -212,12 +213,13 @@ function readNeighbour(source: PlanSource, written: WrittenOp, path: Path): Part
 function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards: number): OpTemplate[] {
   const { op } = written
   // Plans from sai3-bench have these two on any storage.
-  const hasNoFolders = isOnObjects(source, written.path)
-  if ((op === 'mkdir' || op === 'rmdir') && (hasNoFolders || (op === 'rmdir' && !hasMkdir(source.value)))) {
-    const why = hasNoFolders
-      ? 'object storage has no folders'
-      : 'it removes the folders of a mkdir, but the plan has none'
-    source.notice([...path, 'op'], `: ${op} is skipped: ${why}`)
+  if ((op === 'mkdir' || op === 'rmdir') && isOnObjects(source, written.path)) {
+    source.notice([...path, 'op'], `: ${op} is skipped: object storage has no folders`)
+    return []
+  }
+  if (op === 'rmdir' && !hasMkdir(source.value)) {
+    const advice = 'Add a mkdir, or remove this entry'
+    source.refuse([...path, 'op'], `: rmdir removes the folders of a mkdir, but the plan has none. ${advice}`)
     return []
   }
   if (op === 'put' && written.sync === 'end') source.problem([...path, 'sync'], 'must be true or false for a put')
@@ -335,7 +337,10 @@ function sizeOf(source: PlanSource, written: WrittenSizes, path: Path): SizeSpec
   const [used] = spellings
   if (used === undefined) return null
   const isRange = used === 'min_size' || used === 'max_size'
-  if (!isRange) for (const key of spellings.slice(1)) source.noEffect([...path, key], `has no effect: ${used} counts`)
+  for (const key of isRange ? [] : spellings.slice(1)) {
+    if (isDeepStrictEqual(written[key], written[used])) continue
+    source.refuse([...path, key], `contradicts ${used}, which sets the size too. Remove one`)
+  }
   const exact = written.size_spec ?? written.size_distribution ?? written.object_size ?? written.size
   if (exact !== undefined) return exact
   const min = written.min_size ?? written.max_size ?? 0

@@ -215,7 +215,7 @@ function searchRuleOf({ stop_when: rule, io_rate: own }: WrittenRepeats, { sourc
   }
 
   const gain = [...keys, 'stop_when', 'gain_below']
-  if (source.has(gain)) source.noEffect(gain, 'has no effect on a stage with io_rate: auto')
+  if (source.has(gain)) source.refuse(gain, 'has no effect on a stage with io_rate: auto. Remove it')
 
   const limit = { ...NEVER, p99AboveMs: rule?.p99_above ?? null }
   const { opsPerSecond, throughput } = own ?? plan.settings.rate
@@ -234,7 +234,8 @@ function readRounds({ until_steady: written, repeat }: WrittenRepeats, { source,
     )
   }
   if (repeat === undefined && source.has([...keys, 'duration'])) {
-    source.noEffect([...keys, 'duration'], `has no effect: each round takes ${durationText(ms)}`)
+    const advice = 'Remove it, and set that time with until_steady.round'
+    source.refuse([...keys, 'duration'], `has no effect: each round takes ${durationText(ms)}. ${advice}`)
   }
   return { count: most, ms, steady }
 }

@@ -1,6 +1,6 @@
 /** The table of `paceline load`: a row for each phase and load. Pure. */
 
-import { LANES, metricOf, type RunSummary, readingIn, speedOf } from '../../criteria/mod.ts'
+import { LANES, metricOf, type RunSummary, readingIn, speedOf, wasBuffered } from '../../criteria/mod.ts'
 import { formatMeasured, plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { columnsOf, printable } from '../../shared/width.ts'
@@ -153,7 +153,7 @@ function rowsOfLoad(point: LoadedPoint, varying: readonly string[], name?: strin
     const value = point.load[key]
     const isInLoad =
       LANES.includes(key) ||
-      load.endsWith(key) ||
+      (key === 'buffered' && wasBuffered(results)) ||
       (key.endsWith('size') && load.replace(' ', '').startsWith(`${value}`))
     if (value === undefined || isInLoad) return []
     return key in SHORT_WORDS ? SHORT_WORDS[key] + value : partInWords(key, value)

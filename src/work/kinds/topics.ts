@@ -6,7 +6,7 @@ import { deviceTopic } from '../channel/devices.ts'
 import { handoverTopic } from '../channel/handover.ts'
 import { mountsTopic } from '../channel/mounts.ts'
 import type { Post, Topic } from '../channel/topic.ts'
-import { brokenTopic, roundsTopic } from './consistency/topic.ts'
+import { brokenTopic, roundsTopic, soleMountTopic } from './consistency/topic.ts'
 import { fileEndsTopic, newFilesTopic } from './fio/topic.ts'
 import { auditTopic } from './integrity/audit-topic.ts'
 import { secondReadsTopic } from './integrity/second-reads-topic.ts'
@@ -20,6 +20,7 @@ export const TOPICS: readonly Topic[] = [
   handoverTopic,
   roundsTopic,
   brokenTopic,
+  soleMountTopic,
   deviceTopic,
   commandsTopic,
   mountsTopic,

@@ -3,7 +3,7 @@
 import os, { tmpdir } from 'node:os'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { lanesOf } from '../../../src/io/lanes/assignments.ts'
-import { keptFiles, laneLimit } from '../../../src/io/lanes/lane-limit.ts'
+import { checkLanes, keptFiles, laneLimit } from '../../../src/io/lanes/lane-limit.ts'
 import { ringsOf } from '../../../src/io/lanes/rings.ts'
 import { isOnDevice } from '../../../src/io/stores/mounts.ts'
 import { native } from '../../../src/io/system/native.ts'
@@ -32,6 +32,16 @@ describe.skipIf(native() === null)('the limit of lanes', () => {
       most: 320,
       reason: 'ulimit -n lets the agent have only 1,024 files open',
     })
+  })
+
+  it('refuses a workload that ulimit -n would cut, but not a search', () => {
+    const work = execute([op('stat', `file://${tmpdir()}/*`)], { concurrency: 321 })
+    const agents = { agent: 'a', agents: ['a'] }
+
+    expect(() => checkLanes(work, agents, 1024)).toThrow('needs 321 lanes, but ulimit -n')
+    expect(() => checkLanes({ ...work, concurrency: 320 }, agents, 1024)).not.toThrow()
+    expect(() => checkLanes({ ...work, mayOverload: true }, agents, 1024)).not.toThrow()
+    expect(() => checkLanes(execute([read], { jobs: 64, concurrency: 8192 }), agents, 1024)).not.toThrow()
   })
 
   it("doesn't depend on descriptors while jobs keep all their files open", () => {

@@ -159,7 +159,7 @@ it('--set points out a number that looks like a list, but not such a text', asyn
   const notesOf = async (setting: string): Promise<unknown> =>
     notices(await planOfText(PLAN, 'plan.yaml', [], null, [setting]))
 
-  expect(await notesOf('concurrency=4,128')).toEqual([expect.stringContaining('Write 4128')])
-  expect(await notesOf('concurrency=4,000')).toEqual([])
+  expect(await notesOf('concurrency=1,128')).toEqual([expect.stringContaining('Write 1128')])
+  expect(await notesOf('concurrency=1,000')).toEqual([])
   expect(await notesOf('name=4,128')).toEqual([])
 })

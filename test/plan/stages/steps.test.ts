@@ -105,7 +105,7 @@ it('only the first agents work in a step, and they still use the objects that al
 it('a plan asks for as many agents as its steps need, and leaves out those that have too few', () => {
   const plan = planWith('duration: 1s, io_rate: 10, steps: { agents: [1, 4] }')
   expect(localPeerNames(plan, null)).toHaveLength(4)
-  expect(describePlan(plan, 2).notices).toEqual([expect.stringContaining('those with more than 2 will be left out')])
+  expect(describePlan(plan, 2).notices).toEqual([expect.stringContaining('but the run has only 2')])
   const watch = new StepWatch(plan)
   for (const sequence of [1, 2]) watch.noteMembers(sequence, 3)
   expect([1, 2].map((sequence) => watch.reasonToSkip(sequence))).toEqual([undefined, 'the run had only 3 agents'])

@@ -88,7 +88,7 @@ export function planOfProfile(settings: ProfileSettings): ProfilePlan {
     const setups = setupsFor(names, settings).length
     return timeMs * (1 - TIME_SHARES.overhead - setups * TIME_SHARES.filling)
   })
-  const notes = notesOnTime(chosen, durations)
+  const notes = notesOnTime(chosen, durations, settings)
   if (durations.has('peak-write') && schemeOf(target) === 'az') {
     notes.push(
       'peak-write replaces its objects many times. Soft delete keeps all of them, on top of --size. --only can leave that stage out',
@@ -120,7 +120,7 @@ export function planOfDevice(settings: DeviceSettings): ProfilePlan {
   const needsFill = writes && chosen.some(onlyReads) && !chosen.includes('sequential-write')
   const fillMs = needsFill ? Math.round(TIME_SHARES.filling * timeMs) : 0
   const durations = durationsOf(chosen, settings, () => timeMs - fillMs)
-  const notes = notesOnTime(chosen, durations)
+  const notes = notesOnTime(chosen, durations, settings)
 
   const fill = deviceFill(sizeText(Math.max(MIB, settings.blockSize ?? 0)), { duration: durationText(fillMs) })
   const measured = [...durations].map(([name, ms]) => ({
@@ -360,13 +360,14 @@ function checkSectors(load: ProfileLoad): void {
   }
 }
 
-/** Throws if no stage is left. */
-function notesOnTime(chosen: readonly StageName[], durations: Durations): string[] {
+/** Throws if the time is too short for a stage that `--only` names. */
+function notesOnTime(chosen: readonly StageName[], durations: Durations, { only }: ProfileLoad): string[] {
   const leftOut = chosen.filter((name) => !durations.has(name))
   if (leftOut.length === 0) return []
 
   const reason = `--time is too short for ${listed(leftOut)}`
-  if (durations.size === 0) throw usageError(`${reason}. Use a longer one, such as 30s`)
+  if (durations.size === 0 || leftOut.some((name) => only?.includes(name)))
+    throw usageError(`${reason}. Use a longer one, such as 30s`)
   return [`the peaks are left out, because ${reason}. Use a longer one, such as 30s`]
 }
 

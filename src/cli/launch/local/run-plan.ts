@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { type AgentState, type PlanView, totalsOf } from '../../../agent/control/progress.ts'
 import { type RunSummary, verdictWords } from '../../../criteria/mod.ts'
-import { readPlanFile } from '../../../plan/mod.ts'
+import { agentsNotice, readPlanFile } from '../../../plan/mod.ts'
 import { checkWritable } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { EXIT_EXPECTATION_NOT_MET } from '../../../shared/exit-codes.ts'
@@ -91,6 +91,8 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
   if (issue !== undefined) throw new RunError('BAD_OPTION', `${issue.path.join('.')}: ${issue.message}`, 2)
   const command = run.schema.parse({ ...options, agents: options.agents?.toString(), json: true }).options
   const plan = await readPlanFile(file)
+  const misfit = agentsNotice(plan, command.agents)
+  if (misfit !== null) throw new RunError('BAD_OPTION', `agents: ${misfit}`, 2)
   options.signal?.throwIfAborted()
   await checkWritable(command.out)
   const thrown = new AbortController()

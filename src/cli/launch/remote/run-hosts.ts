@@ -4,6 +4,7 @@ import { hasRejoin, type Plan, withAgents } from '../../../plan/mod.ts'
 import { plural } from '../../../shared/format.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import type { Options } from '../../arguments/command-table.ts'
+import { checkAgentsFit } from '../../session/agent-flags.ts'
 import { readEnvironment } from '../../session/env-file.ts'
 import { checkKills } from '../../session/kill-flags.ts'
 import { readSecret } from '../../session/mesh-options.ts'
@@ -79,6 +80,7 @@ export class HostPeers implements PeerSet {
     this.#targets = planned.map(({ target }) => target)
     const names = planned.map(({ name }) => name)
     this.#plan = withAgents(this.#plan, names)
+    checkAgentsFit(this.#plan, planned.length)
     const onKills = checkKills(this.#command, this.#plan, names)
     tellNotices({ plan: this.#plan, ...this.#announced }, planned.length)
     if (onKills !== null) say(`note: ${onKills}`)

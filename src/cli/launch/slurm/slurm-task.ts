@@ -12,6 +12,7 @@ import { FILE_LIST, LateWork, newFolder, readDecisions, readFileList } from '../
 import { inputError, PacelineError } from '../../../shared/errors.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import type { Options } from '../../arguments/command-table.ts'
+import { checkAgentsFit } from '../../session/agent-flags.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
 import type { Launch } from '../../session/ending.ts'
 import { setEnvironment } from '../../session/env-file.ts'
@@ -53,6 +54,7 @@ export async function runAsTask(given: Options<'run'>, { tell, announcement, ...
   const agents = planHosts(nodes, wanted.kind === 'names' ? wanted.names : [])
   const names = agents.map(({ name }) => name)
   const plan = withAgents(launched.plan, names)
+  checkAgentsFit(plan, agents.length)
   const own = agents.find(({ target }) => target === nodes[Number(SLURM_NODEID)])
   if (own === undefined) return 0
   if (given.envFile !== null) await setEnvironment(given.envFile)

@@ -19,7 +19,6 @@ export const causes = {
     shown: 'as_answer',
     when: 'All agents used the same mount on one host, so the results say little about consistency between hosts',
     text: 'All agents shared one mount of one host, so these results prove little about several hosts',
-    advice: 'Use several hosts, or two mounts: paceline check A B',
   },
 
   PROMISE_HELD: {

@@ -4,7 +4,6 @@ import { IoError } from '../../../shared/io-errors.ts'
 import { attemptOf } from '../../../work/attempts.ts'
 import type { ConsistencyWork, Report } from '../../../work/kinds/consistency/data.ts'
 import { folderOf, runOf } from '../../../work/kinds/consistency/folder.ts'
-import { faultOfOneMount } from '../../../work/kinds/consistency/one-mount.ts'
 import { brokenTopic } from '../../../work/kinds/consistency/topic.ts'
 import { putNames } from '../../../work/objects/collections.ts'
 import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
@@ -26,6 +25,7 @@ import type { Access, Outcome } from './access/access.ts'
 import { Caller, type CallerOptions } from './caller.ts'
 import { Leader, OVERTIME_MS } from './leader.ts'
 import { Peers, RETURNED } from './peers.ts'
+import { faultOfSharedMount } from './shared-mount.ts'
 import { openEndpoints, removeFolders, removeThrough } from './stage-folder.ts'
 
 const clock = { now, sleep }
@@ -87,8 +87,8 @@ class ConsistencyStages {
     } catch (error) {
       return { run: async ({ startAt }) => failedNow(error, startAt) }
     }
-    const isOneHost = (context.agentsOnHost ?? 1) === context.agents.length
-    const fault = work.refusesOneMount && isOneHost ? faultOfOneMount(accesses.map(({ endpoint }) => endpoint)) : null
+    const endpoints = accesses.map(({ endpoint }) => endpoint)
+    const fault = work.refusesOneMount ? await faultOfSharedMount(endpoints, run, context, channel) : null
     if (fault !== null) {
       for (const access of accesses) access.close()
       return {

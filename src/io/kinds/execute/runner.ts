@@ -53,6 +53,7 @@ import { newEntryTotals } from '../../lanes/counters/entry-totals.ts'
 import { newPutProgress } from '../../lanes/counters/put-progress.ts'
 import { newWriteProgress } from '../../lanes/counters/write-progress.ts'
 import type { Listing, ReplayPart } from '../../lanes/jobs.ts'
+import { checkLanes } from '../../lanes/lane-limit.ts'
 import type { Launched, LaunchedJob } from '../../lanes/launched.ts'
 import { newCursors } from '../../lanes/load/piles.ts'
 import { announceStart } from '../../system/begin.ts'
@@ -94,6 +95,7 @@ export const workload: Runner<ExecuteWork> = {
   },
   check(work, context, runtime) {
     checkDeviceOps(work, context, runtime)
+    checkLanes(work, context)
     if (work.ops.some((op) => needsObjectStorage(op) || namesFolders(op))) checkOps(work)
   },
   losses: lossesOfWorkload,

@@ -35,6 +35,11 @@ export function readProxySettings(isUsed: boolean): ProxySettings {
   return { isUsed, variables: Object.fromEntries(PROXY_VARIABLES.map((name) => [name, env.get(name) ?? undefined])) }
 }
 
+/** Tells whether any variable names a proxy, for whichever servers. */
+export function namesProxy(variables: Environment): boolean {
+  return ['https', 'http', 'all'].flatMap(namesFor).some((name) => variables[name])
+}
+
 /** The name of the variable whose proxy applies to this URL; null if none does. */
 export function proxyVariable(url: string, variables: Environment): string | null {
   const server = new URL(url)
@@ -60,9 +65,15 @@ function covers(entry: string, { hostname, port, protocol }: URL): boolean {
 
 /**
  * Returns the proxy for requests to a URL, with a note about the route for error messages. The proxy is null unless `--proxy` was given
- * (`isUsed`) and a proxy variable applies to the URL. Throws IoError BAD_URI if the proxy's URL can't be used.
+ * (`isUsed`) and a proxy variable applies to the URL. Throws IoError BAD_URI if there is no proxy at all despite `--proxy`, or if
+ * the proxy's URL can't be used.
  */
 export function routeTo(url: string, { isUsed, variables }: ProxySettings = { isUsed: false, variables: {} }): Route {
+  if (isUsed && !namesProxy(variables)) {
+    const advice = "Set HTTPS_PROXY or HTTP_PROXY on the agent's host, such as with --env-file, or leave out --proxy"
+    throw new IoError('BAD_URI', `--proxy was given, but the environment names no proxy. ${advice}`)
+  }
+
   const variable = proxyVariable(url, variables)
   if (variable === null) return { proxy: null, note: '' }
   if (!isUsed) return { proxy: null, note: ` (sent directly; --proxy sends it through the proxy in ${variable})` }

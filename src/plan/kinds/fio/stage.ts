@@ -6,6 +6,7 @@ import {
   describeJobs,
   isTimeBased,
   jobAmounts,
+  jobCommands,
   jobGroups,
   jobHasLogs,
   jobNames,
@@ -131,7 +132,10 @@ export const fio = stageKind({
       ...(hasLogs ? ["fio's logs go to agents/<name>/ in the result folder."] : []),
       ...(devices.length > 0 && places.length === 0 ? [] : [end]),
     ]
-    return { sentences: [sentences.join(' ')] }
+    const commands = works
+      .flatMap(({ job }) => jobCommands(job))
+      .map(({ when, line }) => `${when === 'after' ? 'After' : 'As'} a fio job, this runs on each agent: ${line}`)
+    return { sentences: [sentences.join(' '), ...new Set(commands)] }
   },
 })
 

@@ -47,8 +47,8 @@ export const hybrid = stageKind({
   varies: workloadSettings,
   read(written, at) {
     const { max_duration: longest, duration, expected_tasks: opsMax = null, versioned_tasks: versionedOpsMax } = written
-    if (longest !== undefined && duration !== undefined) {
-      at.source.noEffect([...at.keys, 'duration'], 'has no effect: max_duration counts')
+    if (longest !== undefined && duration !== undefined && duration !== longest) {
+      at.source.refuse([...at.keys, 'duration'], 'contradicts max_duration, which is the same setting. Remove one')
     }
 
     const ops = readOps(written, at)

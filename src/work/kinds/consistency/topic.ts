@@ -60,6 +60,16 @@ export type Answer = Data<typeof answerSchema>
 
 export const roundsTopic = askingTopic<Ask, Answer>('rounds', askSchema, answerSchema)
 
+const soleMountSchema = z.object({ run: text(12), agent: text(256), through: endpointSchema.shape.through.nullable() })
+
+/** Before a check, each agent names its only mount of a file system that hosts may share. `through` is null if it has any other endpoints. */
+export const soleMountTopic: Topic<Data<typeof soleMountSchema>> = {
+  name: 'sole mount',
+  schema: soleMountSchema,
+  authorOf: ({ agent }) => agent,
+  state: { keyOf: ({ run, agent }) => `${run} ${agent}`, serialOf: () => 0 },
+}
+
 /**
  * An agent that has seen a broken promise tells the others, because it may not live to the end of the stage. With extra time, the
  * same reports show whether all agents together have enough rounds.

@@ -67,6 +67,18 @@ export function jobHasLogs(text: string): boolean {
   return readJobFile(text).some((section) => logsOf(section).size > 0)
 }
 
+/** Returns the command lines that the sections of a job run, and when. Their variables stay as they are written, as they may be secret. */
+export function jobCommands(text: string): { readonly when: 'during' | 'after'; readonly line: string }[] {
+  return readJobFile(text).flatMap((section) => {
+    const program = ['program', 'arguments'].flatMap((name) => optionOf(section, name) || []).join(' ')
+    const postrun = optionOf(section, 'exec_postrun')
+    return [
+      ...(program === '' ? [] : [{ when: 'during', line: program } as const]),
+      ...(postrun ? [{ when: 'after', line: postrun } as const] : []),
+    ]
+  })
+}
+
 /** `numjobs` of each section, as written. */
 export function jobNumjobs(text: string): string[] {
   return readJobFile(text).map((section) => optionOf(section, 'numjobs') ?? '1')

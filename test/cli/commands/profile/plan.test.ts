@@ -82,6 +82,7 @@ it('a device without --allow has the peaks that read', () => {
 
 it('refuses flags that do not fit together', () => {
   expect(() => planWith({ only: ['peak-read'], timeMs: 1000 })).toThrow('--time is too short')
+  expect(() => planWith({ only: ['random-read', 'peak-read'], timeMs: 1000 })).toThrow('too short for peak-read')
   expect(() => planWith({ blockSize: 1000 })).toThrow('multiple of 512')
   expect(() => planWith({ blockSize: 64 * MIB, bytes: 16 * MIB })).toThrow('--size')
   expect(() => planOfDevice({ ...DEVICE, only: ['peak-write'] })).toThrow('--allow')

@@ -52,6 +52,8 @@ it.each(['http', 'https'])('only uses the proxy for %s if it is told to, and say
   const port = await listen(scheme === 'http' ? createServer(store) : createSecureServer({ key, cert }, store))
   const { host, tunnels } = await startProxy(port)
   const endpoint = `${scheme}://127.0.0.1:${port}`
+  await expect(open(endpoint, true).then(({ store }) => store.read('a'))).rejects.toThrow('names no proxy')
+  setEnvironment({ [scheme === 'http' ? 'https_proxy' : 'http_proxy']: host })
   expect((await open(endpoint, true)).codes).toEqual(['PROXY_NOT_SET'])
   setEnvironment({ [`${scheme}_proxy`]: `http://user:p%40ss@${host}` })
   if (scheme === 'https') await expect((await open(endpoint, true)).store.read('a')).rejects.toThrow('unknown CA')
