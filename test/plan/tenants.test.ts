@@ -21,7 +21,8 @@ const PUT = 'op: put, path: data/, size: 1'
 const as = (profile: string, entry: string): string => `${entry}, credentials: [${profile}]`
 
 it("the manual's tenants have the lanes and names that it says, and need no other credentials", () => {
-  const [, plan = ''] = /```yaml\n(.*?)```/s.exec(read('docs/reference/tenants.md')) ?? []
+  const [, plan = ''] =
+    /```yaml\n(.*?)```/s.exec(read('docs/guide/tenants-and-ai.md#tenants-with-their-own-keys')) ?? []
 
   expect(laneGroups(loadOf(plan), null)).toMatchObject([
     { ops: [0, 1], lanes: 16 },

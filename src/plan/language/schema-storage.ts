@@ -87,7 +87,7 @@ const objects = z.strictObject({
     ),
   credentials: profiles
     .optional()
-    .describe("AWS profiles (from ~/.aws) used to create and delete this item's objects; see tenants.md."),
+    .describe("AWS profiles (from ~/.aws) used to create and delete this item's objects; see tenants-and-ai.md."),
   use_multi_endpoint: flag().optional().describe(useMultiEndpoint),
 })
 
@@ -339,12 +339,12 @@ export const workload = z
       neighbour: flag()
         .prefault(false)
         .describe(
-          "The entry only disturbs the others, and the stage's headline and expect leave it out. Such entries share their own lanes and io_rate; see tenants.md.",
+          "The entry only disturbs the others, and the stage's headline and expect leave it out. Such entries share their own lanes and io_rate; see tenants-and-ai.md.",
         ),
       credentials: profiles
         .optional()
         .describe(
-          "AWS profiles that this entry's lanes use round robin (default: the plan's). An entry with its own credentials is a tenant, with separate lanes and results; see tenants.md.",
+          "AWS profiles that this entry's lanes use round robin (default: the plan's). An entry with its own credentials is a tenant, with separate lanes and results; see tenants-and-ai.md.",
         ),
       ...requestKeys,
       page_size: count(1, 5000)

@@ -21,7 +21,7 @@ const fields = {
     .object({ count: number, busy: number.nullable(), needed: number, isFed: z.boolean() })
     .optional()
     .describe(
-      'how many accelerators [`pace`](ai.md#training-reads) simulated, their utilization (`busy`), and the required utilization (`needed`)',
+      'how many accelerators [`pace`](../guide/tenants-and-ai.md#training-reads) simulated, their utilization (`busy`), and the required utilization (`needed`)',
     ),
 }
 

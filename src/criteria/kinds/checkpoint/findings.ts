@@ -29,7 +29,7 @@ const fields = {
     })
     .optional()
     .describe(
-      'how many parts of a [checkpoint](ai.md#checkpoints) were written or read, and the time and agent of the slowest rank',
+      'how many parts of a [checkpoint](../guide/tenants-and-ai.md#checkpoints) were written or read, and the time and agent of the slowest rank',
     ),
 }
 

@@ -20,7 +20,7 @@ const fields = {
     })
     .optional()
     .describe(
-      'for a [KV cache](ai.md#kv-caches): the fractions of its blocks that were found in memory and on the storage, and how long the cached part of a prompt took to load',
+      'for a [KV cache](../guide/tenants-and-ai.md#kv-caches): the fractions of its blocks that were found in memory and on the storage, and how long the cached part of a prompt took to load',
     ),
 }
 

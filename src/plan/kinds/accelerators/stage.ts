@@ -38,7 +38,9 @@ export const paceKeys = {
         ),
     })
     .optional()
-    .describe('Simulate model training: read only as fast as the accelerators (GPUs) consume the data; see ai.md.'),
+    .describe(
+      'Simulate model training: read only as fast as the accelerators (GPUs) consume the data; see tenants-and-ai.md.',
+    ),
 }
 
 /** What `steps` may change in a stage with a pace. */

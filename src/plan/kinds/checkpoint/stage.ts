@@ -30,7 +30,7 @@ const bytesPerParameter = 14
 
 export const checkpoint = stageKind({
   about:
-    'Simulates training checkpoints: all ranks write their part at once, with fsync, and other agents then read the parts; see ai.md.',
+    'Simulates training checkpoints: all ranks write their part at once, with fsync, and other agents then read the parts; see tenants-and-ai.md.',
   keys: {
     model: oneOf(Object.keys(models) as (keyof typeof models)[])
       .optional()

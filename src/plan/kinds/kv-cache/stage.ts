@@ -21,7 +21,7 @@ export const replayWithTraces = stageKind({
     cache_blocks: count(0, cacheBlocksMax)
       .optional()
       .describe(
-        'For LLM KV cache traces: number of blocks that stay in memory. Reusing a block that has left memory reads it from the storage; see ai.md.',
+        'For LLM KV cache traces: number of blocks that stay in memory. Reusing a block that has left memory reads it from the storage; see tenants-and-ai.md.',
       ),
     block_size: size(1).prefault('64KiB').describe('Block size to use if an LLM KV cache trace records none.'),
     expect,

@@ -1,4 +1,4 @@
-/** The work and the result of a workload that reads at the pace of accelerators. See docs/reference/ai.md. */
+/** The work and the result of a workload that reads at the pace of accelerators. See docs/guide/tenants-and-ai.md. */
 
 import { z } from 'zod'
 import { count, share } from '../../results/result-values.ts'

@@ -1,4 +1,4 @@
-/** The work and the result of a checkpoint. See docs/reference/ai.md. */
+/** The work and the result of a checkpoint. See docs/guide/tenants-and-ai.md. */
 
 import { z } from 'zod'
 import { amount, count } from '../../results/result-values.ts'

@@ -1,4 +1,4 @@
-/** The work and the result of a replay whose log is a trace of a KV cache. See docs/reference/ai.md. */
+/** The work and the result of a replay whose log is a trace of a KV cache. See docs/guide/tenants-and-ai.md. */
 
 import { z } from 'zod'
 import { readPercentiles } from '../../results/histogram.ts'
