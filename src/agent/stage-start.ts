@@ -125,6 +125,9 @@ async function commonStart(stage: ReleasedStage, lateByMs?: number): Promise<Sta
   const onListed = (listed: number): void => {
     progress = { ...NOT_BEGUN, listed }
   }
+  const onLocked = (folder: string | null): void => {
+    progress = { ...progress, lockedFolder: folder ?? undefined }
+  }
   const report = (): void => {
     stage.onProgress(progress)
     timer = setTimeout(report, PROGRESS_INTERVAL_SECONDS * 1000)
@@ -133,7 +136,7 @@ async function commonStart(stage: ReleasedStage, lateByMs?: number): Promise<Sta
 
   try {
     const armed = await unlessAborted(signal, runtime.arm(event.sequence, event.members, lateByMs))
-    if ((await armed.finishArming?.({ signal, onListed })) === false) return null
+    if ((await armed.finishArming?.({ signal, onListed, onLocked })) === false) return null
     progress = { ...progress, isArmed: true }
     return await untilAllArmed(stage)
   } catch {

@@ -13,7 +13,7 @@ import type { Inventory } from '../work/inventory/inventory.ts'
 import { withSameFolders } from '../work/inventory/twins.ts'
 import { HANDED_OVER } from '../work/kinds/topics.ts'
 import { markDevices } from '../work/objects/raw-devices.ts'
-import { type AgentCause, describeAgentCause, withCauses } from '../work/results/causes.ts'
+import { type AgentCause, causeOf, describeAgentCause, withCauses } from '../work/results/causes.ts'
 import type {
   AgentEngine,
   ArmedStage,
@@ -29,6 +29,7 @@ import type {
 } from '../work/types.ts'
 import { idle, untilCommonEnd } from './engine/arming/missed-start.ts'
 import { checkServers } from './engine/arming/needed-objects.ts'
+import { NOT_BEGUN } from './engine/commands/during.ts'
 import { watchResultFolders } from './engine/meters/devices.ts'
 import { checkAllowedAhead } from './engine/plan/allowed-ahead.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/plan/runtime.ts'
@@ -348,7 +349,13 @@ class PlanEngine implements AgentEngine {
       }
     }
     if (effects.prepares === undefined || armed === idle) return await locked(this.#runtime.closing)
-    return { ...armed, run: async (options) => await (await locked(options.signal)).run(options) }
+
+    const run = async (options: RunOptions): Promise<StageResult> => {
+      // A prepare that couldn't be armed only says why.
+      const hasFailed = (await armed.finishArming?.(options)) === false
+      return await (hasFailed ? armed : await locked(options.signal)).run(options)
+    }
+    return { ...armed, run }
   }
 
   /** Takes the locks that a prepare or a workload still lacks. A cleanup waits for other runs itself. */
@@ -385,6 +392,7 @@ class PlanEngine implements AgentEngine {
   async #finishArming(stage: ReadyStage, options: ArmingOptions): Promise<boolean> {
     // An empty mount point must not be listed. `#run` waits for the mount, and arms the stage anew.
     if (this.#lacksMount(stage)) return true
+    this.#runtime.locks.onWait = (folder) => options.onLocked?.(folder)
     return this.#armed === stage.armed && ((await stage.armed.finishArming?.(options)) ?? true)
   }
 
@@ -398,6 +406,7 @@ class PlanEngine implements AgentEngine {
     if (this.#lacksMount(stage)) return await this.#runIfMounted(stage, options)
 
     this.#armed = null
+    runtime.locks.onWait = (folder) => options.onProgress?.({ ...NOT_BEGUN, lockedFolder: folder ?? undefined })
     runtime.devices.releaseBefore(context.sequence)
     runtime.devices.tell(context.agent)
 
@@ -420,7 +429,10 @@ class PlanEngine implements AgentEngine {
     const mayLook = usesObjects(stage) && locks.haveFirstKeeper && !isMountDead && !signal.aborted
     const seesLocks = mayLook && (await markers.findLocks(context))
     const mayTry = result.status === 'ok' && inventory.isAgreed && !signal.aborted
-    const warned = withCauses(this.#restorer?.describeIn(result, context) ?? result, stage.warnings)
+    const missesObjects = effects.loads !== undefined && result.failures.some((one) => one.class === 'missing')
+    const unheld = missesObjects && !isMountDead ? await locks.findUnheld() : undefined
+    const warnings = [...stage.warnings, unheld === undefined ? null : causeOf('OBJECTS_NOT_HELD', { folder: unheld })]
+    const warned = withCauses(this.#restorer?.describeIn(result, context) ?? result, warnings)
     const proven = await withProofs(warned, stage.proving, { seesLocks, mayTry })
 
     if (effects.isUnknown && !isMountDead) knownMounts.noteCommand()

@@ -516,6 +516,8 @@ export interface StageProgress {
   readonly unfinishedBytes?: number | undefined
   /** The name of the command of `before` that the agent runs, or waits for. */
   readonly command?: string | undefined
+  /** The folder in which the agent waits for another run's lock, which nobody renews. */
+  readonly lockedFolder?: string | undefined
   /** The agent waits for the others to finish their arming. */
   readonly isArmed?: boolean | undefined
   /** Why operations failed so far: the reason that most lanes met. Empty if none failed. */
@@ -586,6 +588,8 @@ export interface ArmingOptions {
   readonly signal: AbortSignal
   /** Gets the number of names that were listed so far. */
   readonly onListed?: (count: number) => void
+  /** Gets a folder while the agent waits there for another run's lock, which nobody renews, and then null. */
+  readonly onLocked?: (folder: string | null) => void
   /** Called when the listing has ended. Cached files may still have to be dropped. */
   readonly onAllListed?: () => void
 }

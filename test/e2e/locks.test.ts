@@ -1,6 +1,7 @@
 /** A plan keeps other plans away from its objects. */
 
-import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { keysBelow, startStorage } from '../io/stores/s3-servers.ts'
 import { Cluster, type Program } from './cluster.ts'
@@ -50,6 +51,40 @@ it.each(['files', 'object storage'])(
     expect(await names()).toHaveLength(10)
   },
 )
+
+it('a reader that is stopped keeps its objects, and one that is killed frees them', { timeout: 180_000 }, async () => {
+  await using own = await Cluster.create()
+  await using other = await Cluster.create()
+  const alone = (cluster: Cluster, duration: string, ...flags: string[]): Program => {
+    const prepare = `{ cleanup: ${cluster === other}, ensure_objects: [{ base_uri: set/, count: 10, size: 1KiB }] }`
+    const load = `duration: ${duration}, io_rate: 20, workload: [{ op: get, path: "set/*" }]`
+    writeFileSync(`${cluster.folder}/plan.yaml`, `{ target: "${own.target}", prepare: ${prepare}, ${load} }`)
+    return cluster.command(['run', 'plan.yaml', '--agents', '1', ...flags], { env: { TMPDIR: cluster.folder } })
+  }
+  const folder = `${own.folder}/data/set`
+  await alone(own, '1h', '--prepare-only').ended
+  const reader = alone(own, '1h', '--skip-prepare')
+  await reader.says('execute): started')
+  const lock = () => readdirSync(folder).find((name) => name.startsWith('.paceline-in-use-read'))
+  await expect.poll(lock, { timeout: 30_000 }).toBeDefined()
+  const pid = Number(readFileSync(`${folder}/${lock()}`, 'utf8').split('\n')[1]?.split(' ')[1])
+
+  process.kill(pid, 'SIGSTOP')
+  try {
+    // Longer than a living run needs to renew its lock.
+    await sleep(7500)
+    const second = alone(other, '200ms')
+    expect((await second.ended).code).not.toBe(0)
+    expect((second.stdout + second.stderr).replace(/\s+/g, ' ')).toContain(`Its process ${pid} on this host is paused`)
+    expect(readdirSync(folder)).toHaveLength(11)
+  } finally {
+    process.kill(pid, 'SIGKILL')
+  }
+
+  const third = alone(other, '200ms')
+  expect((await third.ended).code, third.stdout + third.stderr).toBe(0)
+  expect(existsSync(folder) ? readdirSync(folder) : []).toEqual([])
+})
 
 it('the lock keeps no folder that the cleanup is to remove', async () => {
   await using cluster = await Cluster.create()

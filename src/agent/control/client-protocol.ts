@@ -116,6 +116,7 @@ export const progressSchema = z.object({
   listed: z.number().optional(),
   unfinishedBytes: z.number().optional(),
   command: z.string().max(256).optional(),
+  lockedFolder: z.string().optional(),
   isArmed: z.boolean().optional(),
   failure: z.string().max(1000).optional(),
   waiting: waitingSchema.optional(),

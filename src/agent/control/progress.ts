@@ -362,6 +362,7 @@ export function totalsOf(view: PlanView, now: number): Totals {
     pause: describePause(view, now) || describeStandstill(view),
     underWay: [
       ...describeCommand(view),
+      ...describeLock(view),
       ...describeListings(view),
       ...describeArming(view),
       ...describeUnfinished(view, bytesPerSecond),
@@ -423,6 +424,11 @@ function secondsLeft({ agents }: PlanView, expected: number | null, elapsed: num
 function describeCommand({ agents }: PlanView): string[] {
   const name = agents.find(({ state, progress }) => state === 'working' && progress?.command)?.progress?.command
   return name === undefined ? [] : [`running ${printable(name)}`]
+}
+
+function describeLock({ agents }: PlanView): string[] {
+  const [folder] = agents.flatMap(({ state, progress }) => (state === 'working' && progress?.lockedFolder) || [])
+  return folder === undefined ? [] : [`waiting up to 2 min for a silent run's lock in ${printable(folder)}`]
 }
 
 function describeListings({ agents }: PlanView): string[] {

@@ -21,6 +21,7 @@ import { createMesh, type Mesh, runtimeName } from '../../mesh/mod.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../../shared/exit-codes.ts'
 import { wantsColor } from '../../shared/paint.ts'
 import { listenToParent, NO_PARENT, type Parent } from '../../shared/system/parent.ts'
+import { declareSinglePlan } from '../../shared/system/process-identity.ts'
 import { rendezvousDir, userFolderIn } from '../../shared/system/user-folder.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
@@ -159,6 +160,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
     onDefect: tellDefect('Could not serve a page'),
   })
   if (pages !== undefined) observers.add(pages)
+  if (command.once) declareSinglePlan()
   const agent = startAgent({
     mesh,
     runId: command.runId,

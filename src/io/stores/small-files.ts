@@ -21,10 +21,14 @@ const REQUEST_MS = 10_000
 const TEXT_BYTES_MAX = 1024
 /** A search for names gives up after this many others. */
 const NAMES_MAX = 100_000
+/** Without truncating: a reader sees the first line at any moment. */
+const IN_PLACE = constants.O_WRONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK
 
 export interface SmallFile {
   /** The first line. Null if the file is there but can't be read. */
   readonly text: string | null
+  /** The line that was written with it. Empty if there is none. */
+  readonly holder: string
   /** Changes with each write and touch. */
   readonly stamp: string
 }
@@ -34,9 +38,9 @@ export interface SmallFiles {
   read(name: string): Promise<SmallFile | null>
   /** Whether the storage says that there is no such file, of any size. Other errors give false. */
   lacks(name: string): Promise<boolean>
-  write(name: string, text: string): Promise<void>
-  /** Changes the stamp of a file that contains `text`. */
-  touch(name: string, text: string): Promise<void>
+  write(name: string, text: string, holder?: string): Promise<void>
+  /** Changes the stamp of a file that contains `text`, and sets its holder. The file is there all the time, if the storage allows that. */
+  touch(name: string, text: string, holder?: string): Promise<void>
   remove(name: string): Promise<void>
   namesStartingWith(start: string): Promise<string[]>
   /** Returns those of these names that exist, however large the folder is. They all begin with `start`. */
@@ -91,12 +95,11 @@ class OnFileSystem implements SmallFiles {
     try {
       const path = await this.#pathOf(name)
       if (!(await lstat(path)).isFile()) return null
-      const text = await firstLineOf(path).catch(() => null)
+      const [text = null, holder = ''] = await linesOf(path).catch(() => [])
       // Opening the file has made NFS ask the server for its times.
-      return { text, stamp: `${(await lstat(path)).mtimeMs}` }
+      return { text, holder, stamp: `${(await lstat(path)).mtimeMs}` }
     } catch (error) {
-      if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ESTALE') return null
-      throw error
+      return nullIfGone(error)
     }
   }
 
@@ -107,18 +110,24 @@ class OnFileSystem implements SmallFiles {
     )
   }
 
-  async write(name: string, text: string): Promise<void> {
+  async write(name: string, text: string, holder = ''): Promise<void> {
     await this.remove(name)
-    await writeFile(await this.#pathOf(name), text, { flag: 'wx' }).catch((error) => {
+    await writeFile(await this.#pathOf(name), contentOf(text, holder), { flag: 'wx' }).catch((error) => {
       // Somebody else is writing it at the same moment.
       if (codeOf(error) !== 'EEXIST') throw error
     })
   }
 
-  async touch(name: string, text: string): Promise<void> {
-    const at = new Date()
+  async touch(name: string, text: string, holder = ''): Promise<void> {
+    const path = await this.#pathOf(name)
+    const change = async (): Promise<void> => {
+      const [, former = ''] = await linesOf(path)
+      if (former !== holder) await writeFile(path, `${text}\n${holder}\n`, { flag: IN_PLACE })
+      const at = new Date()
+      await lutimes(path, at, at)
+    }
     // Some mounts of object stores can't change a file at all.
-    await lutimes(await this.#pathOf(name), at, at).catch(() => this.write(name, text))
+    await change().catch(() => this.write(name, text, holder))
   }
 
   async remove(name: string): Promise<void> {
@@ -140,7 +149,7 @@ class OnFileSystem implements SmallFiles {
     const found: string[] = []
     // One after the other: a mount that hangs then holds only one of the runtime's threads for files.
     for (const name of names) {
-      if ((await lstat(folder + name).catch(() => null)) !== null) found.push(name)
+      if ((await lstat(folder + name).catch(nullIfGone)) !== null) found.push(name)
     }
     return found
   }
@@ -159,17 +168,24 @@ class OnFileSystem implements SmallFiles {
   close(): void {}
 }
 
-async function firstLineOf(path: string): Promise<string> {
+function nullIfGone(error: unknown): null {
+  if (codeOf(error) === 'ENOENT' || codeOf(error) === 'ESTALE') return null
+  throw error
+}
+
+const contentOf = (text: string, holder: string): string => (holder === '' ? text : `${text}\n${holder}\n`)
+
+async function linesOf(path: string): Promise<string[]> {
   const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK)
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(TEXT_BYTES_MAX), 0, TEXT_BYTES_MAX, 0)
-    return buffer.toString('utf8', 0, bytesRead).split('\n')[0] ?? ''
+    return buffer.toString('utf8', 0, bytesRead).split('\n')
   } finally {
     await file.close()
   }
 }
 
-/** The second line of an object is its stamp: the times of objects only count seconds. */
+/** The second line of an object is its stamp: the times of objects only count seconds. The third is its holder. */
 class InBucket implements SmallFiles {
   readonly #store: HttpStore
   readonly close: () => void
@@ -189,8 +205,8 @@ class InBucket implements SmallFiles {
       if (codeOf(error) !== 'FORBIDDEN') throw error
       return null
     })
-    const [text = '', stamp] = body?.toString('utf8', 0, TEXT_BYTES_MAX).split('\n') ?? []
-    return stamp === undefined ? null : { text, stamp }
+    const [text = '', stamp, holder = ''] = body?.toString('utf8', 0, TEXT_BYTES_MAX).split('\n') ?? []
+    return stamp === undefined ? null : { text, holder, stamp }
   }
 
   async lacks(name: string): Promise<boolean> {
@@ -202,15 +218,16 @@ class InBucket implements SmallFiles {
     )
   }
 
-  async write(name: string, text: string): Promise<void> {
-    this.#versions.set(name, await this.#store.write(name, Buffer.from(`${text}\n${randomBytes(8).toString('hex')}`)))
+  async write(name: string, text: string, holder = ''): Promise<void> {
+    const body = contentOf(`${text}\n${randomBytes(8).toString('hex')}`, holder)
+    this.#versions.set(name, await this.#store.write(name, Buffer.from(body)))
   }
 
   /** In a bucket with versions, it deletes the version that it has replaced. */
-  async touch(name: string, text: string): Promise<void> {
+  async touch(name: string, text: string, holder = ''): Promise<void> {
     if (this.#history === 'stuck') return
     const replaced = this.#versions.get(name)
-    await this.write(name, text)
+    await this.write(name, text, holder)
     try {
       if (replaced !== undefined) await this.#store.removeVersion(name, replaced)
       else if (this.#history === 'possible' && (await this.#store.removeOld(name)) === 0) this.#history = 'none'

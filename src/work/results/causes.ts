@@ -336,6 +336,12 @@ export const IO_CAUSES = {
     when: "Objects in {folder} can't be permanently deleted ({reason}), so the plan's objects and `.paceline-probe-*` stay there. Paceline writes no lock file there, so other runs aren't kept out",
     text: "Objects in {folder} can't be deleted for good, so each agent's .paceline-probe-* stays there with all that the plan writes, and the run keeps no lock file: {reason}",
   },
+  OBJECTS_NOT_HELD: {
+    severity: 'warning',
+    when: 'Objects were missing, and the run had no [lock](many-hosts.md#lock-files) in {folder}: it could write none, or its lock was removed or taken over',
+    text: 'This run had no lock in {folder}, so another run may have deleted the missing objects',
+    advice: 'Run it again while nothing else uses this folder',
+  },
   OBJECTS_RESTORED: {
     severity: 'note',
     merge: { same: [], total: (all) => ({ deleted: sumOf(all, 'deleted'), prepared: sumOf(all, 'prepared') }) },

@@ -3,6 +3,7 @@
 import { beforeAll, expect, it } from 'vitest'
 import { resolveContainment } from '../../../src/io/mod.ts'
 import { openSmallFiles } from '../../../src/io/stores/small-files.ts'
+import { endedHolder } from '../../io/engine/targets/left-locks.ts'
 import { type SteppedPlan, startPlan } from '../../io/stepped-plan.ts'
 import { type Case, isIsolated, prepareOf } from '../case.ts'
 import { generate } from '../generator/generate.ts'
@@ -82,7 +83,7 @@ it.each(cases.slice(4, 8))('seed $seed on a $site runs right after other runs we
     }
     const access = { containment: resolveContainment([target], false), endpoint }
     const files = await openSmallFiles(target + firstFolderOf(given), access)
-    await files.write(seed % 2 === 0 ? '.paceline-in-use' : '.paceline-in-use-read-7', 'killed')
+    await files.write(seed % 2 === 0 ? '.paceline-in-use' : '.paceline-in-use-read-7', 'killed', endedHolder())
     files.close()
   }
   expect(judge(given, await play(given, undefined, setUp))).toEqual([])

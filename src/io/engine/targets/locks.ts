@@ -4,7 +4,7 @@
  * Each writes its own file first, and then looks for the other kind. So if two start at once, at least one stops with IN_USE.
  */
 
-import { codeOf, describeOpError, IoError, orElse } from '../../../shared/io-errors.ts'
+import { classOf, describeOpError, IoError, messageOf, orElse } from '../../../shared/io-errors.ts'
 import { kindOf } from '../../../shared/schemes.ts'
 import { asFolder, levelsBelow } from '../../../shared/uri.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
@@ -13,15 +13,17 @@ import { patienceOf } from '../../../work/progress.ts'
 import { hashText } from '../../../work/random.ts'
 import type { CleanupWork, StageContext, StageWork, ValidationWork } from '../../../work/types.ts'
 import { now, sleep, within } from '../../system/clock.ts'
+import { RELEASED, RENEWED_MS } from './holders.ts'
 import type { LockRules, Wanted } from './lock-rules.ts'
 import {
+  answerOf,
   findLocksOfDataSet,
   findReaders,
+  isFinalAnswer,
   isSharedWithReaders,
   type Look,
   readerLocksOf,
   removeDead,
-  SILENT_MS,
   settleAll,
   sharingNoteOf,
   untilFree,
@@ -42,20 +44,19 @@ import {
 
 /** How often a run shows that it is alive. */
 const RENEW_MS = 2000
-/** The second agent renews a lock that it has seen unchanged for this long. With two looks, that is within SILENT_MS. */
+/** The second agent renews a lock that it has seen unchanged for this long. With two looks, that is within RENEWED_MS. */
 const STAND_IN_MS = 3000
 /** Shortest wait for the write of another run that has found the lock free at the same moment. */
 const SETTLE_MS = 20
-/** A stage waits at most this long for its locks. If the storage doesn't answer, the stage itself reports that. */
-const TAKING_MS_MAX = 3 * SILENT_MS
 
-/** The folder or the bucket doesn't exist yet. */
-const MISSING = ['ENOENT', 'NOT_FOUND']
+type Wait = (waiting: Waiting) => Promise<unknown>
 
 /** Takes, renews and removes a plan's lock files, which keep other runs from destroying the objects that it uses. */
 export class Locks {
   /** After a restart or a second validation, another agent may have written a lock. To find it then proves nothing about the storage. */
   haveFirstKeeper = false
+  /** Gets the folder while this agent waits for a lock that nobody renews, and then null. */
+  onWait: Waiting['onWait'] = () => {}
   readonly #signed: SignedFiles
   readonly #rulesOf: (work: StageWork) => LockRules
   readonly #stages: readonly StageWork[] | undefined
@@ -65,8 +66,10 @@ export class Locks {
   readonly #ours = new Set<Folder>()
   /** The name of the plan's lock file in each folder that has one. */
   readonly #names = new Map<Folder, string>()
-  /** By `keyOf`: the storage has refused their locks, so later stages don't try again. */
+  /** By `keyOf`: a stage couldn't take their locks, so later stages that only read don't try again. */
   readonly #unlockable = new Set<string>()
+  /** This plan couldn't write its lock there. Each stage that changes the objects still looks for other runs. */
+  readonly #unwritable = new Set<Folder>()
   /** This plan has the lock, and has told readers that they may come. */
   readonly #shared = new Set<Folder>()
   /** Only for the agent that stands in for a lost keeper: each lock's stamp, and when it first saw that. */
@@ -119,7 +122,7 @@ export class Locks {
     await settleAll(
       this.#wantedBy(works, context).map(async (wanted) => {
         try {
-          const folder = await this.#take(wanted, context, { signal })
+          const folder = await this.#take(wanted, context, signal)
           if (wanted.needsOthers && !isAlone) await onShared?.(folder)
         } catch (error) {
           if (isInUse(error)) this.#refusal = error
@@ -133,27 +136,33 @@ export class Locks {
 
   /**
    * Takes the locks that a stage needs and the plan lacks, as it does without a validation. Call it when the stage is armed. `all`: only
-   * these, for objects that the stage has listed. Throws IoError IN_USE. The stage itself reports all other problems.
+   * these, for objects that the stage has listed. Throws IoError IN_USE. A stage that changes the objects also fails if the storage
+   * doesn't tell whether another run holds them. The stage itself reports all other problems.
    */
   async takeFor(work: StageWork, context: StageContext, signal: AbortSignal, all?: readonly Wanted[]): Promise<void> {
     if (this.#stages === undefined || this.#isForgone) return
 
-    const answerMs = Math.min(SILENT_MS, patienceOf('opTimeoutMs' in work ? work : {}).silenceMs)
+    const { silenceMs } = patienceOf('opTimeoutMs' in work ? work : {})
     const take = async (wanted: Wanted): Promise<void> => {
-      if (this.#unlockable.has(keyOf(wanted))) return
+      const onlyReads = wanted.onlyReads === true
+      if (onlyReads && this.#unlockable.has(keyOf(wanted))) return
+
+      const answerMs = onlyReads ? Math.min(RENEWED_MS, silenceMs) : silenceMs
       try {
         const known = this.#signed.folders.get(keyOf(wanted))
-        if (known === undefined && wanted.isCreated === true) this.#signed.createFolder(wanted.base)
-        const folder = known && this.#ours.has(known) ? known : await this.#take(wanted, context, { signal, answerMs })
-        if (wanted.onlyReads === true && this.#lastChangeOf(wanted, context) < context.sequence)
-          await this.#share(folder, context)
+        // A folder that can't be made has no objects.
+        if (known === undefined && wanted.isCreated === true) orElse(() => this.#signed.createFolder(wanted.base), null)
+        const folder = known && this.#ours.has(known) ? known : await this.#take(wanted, context, signal, answerMs)
+        if (onlyReads && this.#lastChangeOf(wanted, context) < context.sequence)
+          await within(answerMs, this.#share(folder, context), signal)
       } catch (error) {
         if (isInUse(error)) throw error
-        if (!signal.aborted && !MISSING.includes(codeOf(error))) this.#unlockable.add(keyOf(wanted))
+        if (signal.aborted) return
+        if (!onlyReads) throwIfUnknown(wanted.base, error)
+        if (classOf(error) !== 'missing') this.#unlockable.add(keyOf(wanted))
       }
     }
-    const taking = settleAll((all ?? orElse(() => this.#wantedBy([work], context), [])).map(take))
-    await within(TAKING_MS_MAX, taking, signal).catch(throwIfInUse)
+    await settleAll((all ?? orElse(() => this.#wantedBy([work], context), [])).map(take))
   }
 
   /** For an agent that comes back to a storage which keeps all that is written: no stage takes a lock. */
@@ -173,22 +182,28 @@ export class Locks {
   async resume(work: ValidationWork, context: StageContext, signal: AbortSignal): Promise<void> {
     this.#isResumed = true
     // If the storage fails, the stage itself reports that.
-    await within(SILENT_MS + PATIENCE_MS, this.make(work, context, signal)).catch(throwIfInUse)
+    await within(RENEWED_MS + PATIENCE_MS, this.make(work, context, signal)).catch(throwIfInUse)
     for (const folder of this.#signed.folders.values()) folder.own.add(markerOf(context.agent))
   }
 
-  async #take(wanted: Wanted, context: StageContext, limits: Omit<Waiting, 'signature'>): Promise<Folder> {
-    const folder = await this.#signed.open(wanted, context)
+  #waiting(signal: AbortSignal, answerMs?: number): Waiting {
+    return { signature: this.#signed.signature, signal, answerMs, onWait: (base) => this.onWait(base) }
+  }
+
+  /** `answerMs`: only for a stage that uses the objects. It goes on if it can't write its lock, whereas a validation throws. */
+  async #take(wanted: Wanted, context: StageContext, signal: AbortSignal, answerMs?: number): Promise<Folder> {
+    const open = (): Promise<Folder> => this.#signed.open(wanted, context)
+    const folder = await answerOf(wanted.base, open, this.#waiting(signal, answerMs))
     const { lock } = folder
     if (lock === null) return folder
 
-    const waiting = { ...limits, signature: this.#signed.signature }
+    const waiting = this.#waiting(signal, answerMs)
     const onlyReads = wanted.onlyReads === true && this.#lastChangeOf(wanted, context) === 0
     const name = await (onlyReads
       ? this.#lockToRead(folder, lock, context, waiting)
       : this.#lockToChange(folder, lock, context, waiting))
     if (name !== null) this.#names.set(folder, name)
-    this.#ours.add(folder)
+    if (name !== null || onlyReads) this.#ours.add(folder)
     this.#watch(folder, context)
     return folder
   }
@@ -197,10 +212,11 @@ export class Locks {
     return isKeeper(folder, context) && !this.#signed.isKept(folder.base)
   }
 
-  /** Takes the folder's one lock, and returns its name. */
-  async #lockToChange(folder: Folder, lock: string, context: StageContext, waiting: Waiting): Promise<string> {
+  /** Takes the folder's one lock, and returns its name. Null if no other run is there, but a stage can't write the lock. */
+  async #lockToChange(folder: Folder, lock: string, context: StageContext, waiting: Waiting): Promise<string | null> {
     const untilUnused = async (): Promise<Look> => {
-      await untilReadersEnd(folder, await answerOf(findReaders(folder, lock), waiting), waiting)
+      const readers = await answerOf(folder.base, () => findReaders(folder, lock), waiting)
+      await untilReadersEnd(folder, readers, waiting)
       return await untilFree(folder, lock, waiting)
     }
 
@@ -211,8 +227,17 @@ export class Locks {
       // A lock that the former process has left is only renewed, which doesn't delay the start.
       folder.own.add(lock)
     } else {
-      if (holder === 'a killed run') await removeDead(folder, [sharingNoteOf(lock)])
-      await this.#write(folder, lock, lookedAt, waiting.signal)
+      const isOptional = waiting.answerMs !== undefined
+      if (isOptional && this.#unwritable.has(folder)) return null
+
+      if (holder === 'a killed run') await removeDead(folder, sharingNoteOf(lock), waiting)
+      try {
+        await this.#write(folder, lock, lookedAt, waiting)
+      } catch (error) {
+        if (!isOptional || waiting.signal.aborted) throw error
+        this.#unwritable.add(folder)
+        return null
+      }
       await untilUnused()
     }
     this.#keepAlive()
@@ -223,10 +248,10 @@ export class Locks {
   async #lockToRead(folder: Folder, lock: string, context: StageContext, waiting: Waiting): Promise<string | null> {
     const keeps = this.#keeps(folder, context)
     const untilUnchanged = async (): Promise<void> => {
-      if (await answerOf(isSharedWithReaders(folder, lock), waiting)) return
+      if (await answerOf(folder.base, () => isSharedWithReaders(folder, lock), waiting)) return
 
       const { holder } = await untilFree(folder, lock, waiting)
-      if (holder === 'a killed run' && keeps) await removeDead(folder, [lock])
+      if (holder === 'a killed run' && keeps) await removeDead(folder, lock, waiting)
     }
 
     await untilUnchanged()
@@ -239,8 +264,8 @@ export class Locks {
   /** All agents of a run try the names in one order, so they find the one that their keeper takes. */
   async #takeReaderLock(folder: Folder, lock: string, context: StageContext, waiting: Waiting): Promise<string> {
     const isTaken = async (name: string): Promise<boolean> => {
-      const file = await folder.files.read(name)
-      return file !== null && !this.#signed.isOwn(file.text)
+      const file = await answerOf(folder.base, () => folder.files.read(name), waiting)
+      return file !== null && file.holder !== RELEASED && !this.#signed.isOwn(file.text)
     }
     const all = readerLocksOf(lock)
     const first = Math.abs(hashText(context.run)) % all.length
@@ -249,20 +274,22 @@ export class Locks {
       if (await isTaken(name)) continue
       if (!this.#keeps(folder, context)) return name
 
-      await this.#write(folder, name, lookedAt, waiting.signal)
+      await this.#write(folder, name, lookedAt, waiting)
       if (!(await isTaken(name))) return name
     }
 
     // Killed readers may have used up the names. If a live one has this name, that throws, and its lock holds the objects.
     const name = all[first] as string
     const { lookedAt } = await untilFree(folder, name, waiting)
-    if (this.#keeps(folder, context)) await this.#write(folder, name, lookedAt, waiting.signal)
+    if (this.#keeps(folder, context)) await this.#write(folder, name, lookedAt, waiting)
     return name
   }
 
   /** Not every storage can create a file only if it is missing. So if two runs write at once, the later write wins, and this waits for it. */
-  async #write(folder: Folder, name: string, lookedAt: number, signal: AbortSignal): Promise<void> {
-    await this.#signed.write(folder, name)
+  async #write(folder: Folder, name: string, lookedAt: number, { answerMs, signal }: Waiting): Promise<void> {
+    // It isn't repeated: by then, another run may have found the lock free.
+    const writing = this.#signed.write(folder, name)
+    await (answerMs === undefined ? writing : within(Math.min(answerMs, RENEWED_MS), writing, signal))
     this.#names.set(folder, name)
     this.#keepAlive()
     await sleep(Math.max(SETTLE_MS, 2 * (now() - lookedAt)), signal)
@@ -300,14 +327,21 @@ export class Locks {
     const watched = this.#watched.get(folder)
     if (lock === undefined || (!own.has(lock) && watched === undefined)) return
     const file = await files.read(lock)
-    if (file?.text !== this.#signed.signature || this.#signed.isClosed) return
+    if (this.#signed.isClosed) return
+    if (file?.text !== this.#signed.signature) {
+      // Another run may have taken over, so the next stage looks again.
+      if (file !== null || own.has(lock)) this.#ours.delete(folder)
+      return
+    }
+
     if (watched && watched.stamp !== file.stamp) this.#watched.set(folder, { stamp: file.stamp, since: now() })
     else if (watched && now() - watched.since >= STAND_IN_MS) own.add(lock)
-    if (own.has(lock)) await files.touch(lock, this.#signed.signature)
+    if (own.has(lock)) await this.#signed.renew(folder, lock)
   }
 
   /** Call it for each stage. Takes over the files of lost agents. */
   inherit(context: StageContext): void {
+    this.#signed.introduce(context)
     for (const folder of this.#signed.folders.values()) {
       for (const agent of context.heirOf ?? []) folder.own.add(markerOf(agent))
       this.#watch(folder, context)
@@ -320,8 +354,8 @@ export class Locks {
   }
 
   /**
-   * Looks for other plans' locks on the folders of a cleanup, and returns a function that waits for them and throws IoError IN_USE or
-   * NOT_REACHABLE. Call it when the cleanup is armed. A plan that only cleans up, as with `--cleanup-run`, writes no locks. It still has
+   * Looks for other plans' locks on the folders of a cleanup, and returns a function that waits for them and throws IoError, as
+   * `takeFor` does. Call it when the cleanup is armed. A plan that only cleans up, as with `--cleanup-run`, writes no locks. It still has
    * to wait for those of other plans, and removes those that its own run has left.
    */
   async guard(work: CleanupWork, context: StageContext): Promise<(signal: AbortSignal) => Promise<void>> {
@@ -330,40 +364,62 @@ export class Locks {
       if (marked !== undefined) marked.levels = levelsToRemove(base, work, context)
     }
 
-    const adopt = (folder: Folder): void => {
-      if (isKeeper(folder, context)) folder.own.add(ALL)
+    const looks = this.#wantedBy([work], context).map((wanted) => {
+      const look = (): Promise<Wait[]> => this.#lookBeforeCleanup(wanted, work, context)
+      return { base: wanted.base, look, first: look() }
+    })
+    await waitBriefly(Promise.allSettled(looks.map(({ first }) => first)))
+
+    return async (signal) => {
+      const waiting = this.#waiting(signal, patienceOf(work).silenceMs)
+      await settleAll(
+        looks.map(async ({ base, look, first }) => {
+          try {
+            const waits = await answerOf(base, () => first.catch(look), waiting)
+            await settleAll(waits.map((wait) => wait(waiting)))
+          } catch (error) {
+            if (isInUse(error) || signal.aborted) throw error
+            throwIfUnknown(base, error)
+          }
+        }),
+      )
     }
-    const waits: ((waiting: Waiting) => Promise<unknown>)[] = []
-    const lookAtLock = async (folder: Folder, lock: string): Promise<void> => {
-      const file = await folder.files.read(lock)
-      if (file === null || file.text === this.#signed.signature) adopt(folder)
-      else waits.push((waiting) => untilFree(folder, lock, waiting).then(() => adopt(folder)))
-    }
-    const lookForReaders = async (folder: Folder, lock: string): Promise<void> => {
-      const names = await findReaders(folder, lock)
-      waits.push((waiting) => untilReadersEnd(folder, names, waiting))
-    }
-    const lookAtDataSet = async (folder: Folder): Promise<void> => {
+  }
+
+  /** Returns a wait for each lock of another plan in a folder that a cleanup deletes from. */
+  async #lookBeforeCleanup(wanted: Wanted, work: CleanupWork, context: StageContext): Promise<Wait[]> {
+    const folder = await this.#signed.open(wanted, context)
+    const { base, lock } = folder
+    folder.levels = levelsToRemove(base, work, context)
+
+    const waits: Wait[] = []
+    if (work.dataSets?.includes(base)) {
       // The validation has taken these.
       const ours = work.sharing === 'isolated' ? context.agents.map(markerOf) : [LOCK]
       for (const name of await findLocksOfDataSet(folder, ours))
         waits.push((waiting) => untilFree(folder, name, waiting))
     }
+    if (lock === null || this.#ours.has(folder)) return waits
 
-    const looks = this.#wantedBy([work], context).map(async (wanted) => {
-      const folder = await this.#signed.open(wanted, context)
-      const { base, lock } = folder
-      folder.levels = levelsToRemove(base, work, context)
-      if (work.dataSets?.includes(base)) await lookAtDataSet(folder)
-      if (lock !== null && !this.#ours.has(folder))
-        await settleAll([lookAtLock(folder, lock), lookForReaders(folder, lock)])
-    })
-    // If the storage fails, the cleanup itself reports that.
-    await waitBriefly(Promise.allSettled(looks))
-    return async (signal) => {
-      const waiting = { signature: this.#signed.signature, signal, answerMs: patienceOf(work).silenceMs }
-      await settleAll(waits.map((wait) => wait(waiting)))
+    const adopt = (): void => {
+      if (isKeeper(folder, context)) folder.own.add(ALL)
     }
+    const [file, readers] = await Promise.all([folder.files.read(lock), findReaders(folder, lock)])
+    if (file === null || file.text === this.#signed.signature) adopt()
+    else waits.push((waiting) => untilFree(folder, lock, waiting).then(adopt))
+    return [...waits, (waiting) => untilReadersEnd(folder, readers, waiting)]
+  }
+
+  /** Returns a folder of prepared objects in which this plan's lock is missing now, so that another run could delete them. */
+  async findUnheld(): Promise<string | undefined> {
+    let unheld: string | undefined
+    const look = async (folder: Folder): Promise<void> => {
+      const name = this.#names.get(folder)
+      if (name === undefined || !(await this.#signed.finds(folder, name))) unheld ??= folder.base
+    }
+    const locked = [...this.#signed.folders.values()].filter(({ lock }) => lock !== null)
+    await waitBriefly(forEachFolder(locked, look))
+    return unheld
   }
 
   /**
@@ -418,8 +474,12 @@ function byNeed(one: Wanted, other: Wanted): number {
   return need(other) - need(one)
 }
 
-function answerOf<Answer>(look: Promise<Answer>, { answerMs, signal }: Waiting): Promise<Answer> {
-  return answerMs === undefined ? look : within(answerMs, look, signal)
+/** For a stage that changes objects: throws unless the error of a look for locks is an answer, which the stage then meets itself. */
+function throwIfUnknown(base: string, error: unknown): void {
+  if (isFinalAnswer(error)) return
+
+  const what = `Can't tell whether another run uses the objects in ${base}, so they stay as they are`
+  throw new IoError(error instanceof IoError ? error.code : 'FAILED', `${what}: ${messageOf(error)}`, { cause: error })
 }
 
 function isInUse(error: unknown): error is IoError {

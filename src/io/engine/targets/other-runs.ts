@@ -1,12 +1,17 @@
 /** Finds the lock files of other runs in a folder, and tells the live ones from those of killed runs. */
 
-import { IoError } from '../../../shared/io-errors.ts'
+import { classOf, codeOf, IoError, isOverload, isRefusal } from '../../../shared/io-errors.ts'
 import { whileMoving } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
+import { judgeHolder, RENEWED_MS } from './holders.ts'
 import { type Folder, LOCK, LOOK_MS, runIn } from './signed-files.ts'
 
-/** A run that hasn't renewed its lock for this long was killed. */
-export const SILENT_MS = 7000
+/** The time between two looks at a lock that has missed its renewals. */
+const SLOW_LOOK_MS = 1000
+/** A longer time between two answers isn't counted as the holder's silence: the storage or this host may have stood still for both. */
+const GAP_MS_MAX = 2000
+/** A request that fails is sent this often. If the storage is only busy, it is sent until the time is up. */
+const TRIES = 3
 
 /** Each reader has a lock file of its own. Their names are fixed, because a folder may be too large to search for them. */
 const READERS_MAX = 32
@@ -21,8 +26,10 @@ export interface Waiting {
   /** The text of its own files. */
   readonly signature: string
   readonly signal: AbortSignal
-  /** How long one look may take. Without it, the caller must limit the time. */
+  /** How long one request may take, with its repeats. Without it, the caller must limit the time. */
   readonly answerMs?: number | undefined
+  /** Gets the folder at each look at a lock that has missed its renewals, and null at the end of that wait. */
+  readonly onWait: (base: string | null) => void
 }
 
 /** What was left of a lock at the end of a wait. */
@@ -56,30 +63,68 @@ export async function isSharedWithReaders({ files }: Folder, lock: string): Prom
   return Boolean(signature) && (await files.read(lock))?.text === signature
 }
 
-/** Waits until another plan's lock is gone or proves dead. Throws IoError IN_USE, and NOT_REACHABLE if a look takes too long. */
-export async function untilFree(folder: Folder, lock: string, { signature, signal, answerMs }: Waiting): Promise<Look> {
-  let giveUpAt = 0
-  const stamps = new Set<string>()
-  for (;;) {
-    const lookedAt = now()
-    const look = folder.files.read(lock)
-    const file = await (answerMs === undefined ? look : whileMoving(folder.base, answerMs, () => 0, look, signal))
-    if (file === null) return { lookedAt, holder: 'nobody' }
-    if (file.text === signature) return { lookedAt, holder: 'this plan' }
+/** Whether an error says that there is no such folder, or that this plan may not look into it. No repeat changes that. */
+export function isFinalAnswer(error: unknown): boolean {
+  return ['missing', 'denied'].includes(classOf(error)) || isRefusal(error) || codeOf(error) === 'ENOTDIR'
+}
 
-    if (!stamps.has(file.stamp)) giveUpAt = lookedAt + SILENT_MS
-    stamps.add(file.stamp)
+/** Returns the answer to a request about locks in `base`. Throws its last error, or IoError NOT_REACHABLE after `answerMs`. */
+export async function answerOf<Answer>(base: string, ask: () => Promise<Answer>, waiting: Waiting): Promise<Answer> {
+  const { answerMs, signal } = waiting
+  if (answerMs === undefined) return await ask()
 
-    // Writing a file changes its stamp once, before its text can be read. And the run's previous plan may renew its lock while it ends.
-    const run = runIn(file.text)
-    const mayChangeOnce = run === null || run === runIn(signature)
-    if (stamps.size > (mayChangeOnce ? 2 : 1)) {
-      const what = `${run === null ? 'Another run' : `Run ${run}`} is using the objects in ${folder.base}`
-      throw new IoError('IN_USE', `${what}. Wait until it ends, or use another target`)
+  const giveUpAt = now() + answerMs
+  for (let tries = 1; ; tries++) {
+    try {
+      return await whileMoving(base, Math.ceil((giveUpAt - now()) / 100) * 100, () => 0, ask(), signal)
+    } catch (error) {
+      const mayRepeat = !isFinalAnswer(error) && (tries < TRIES || isOverload(classOf(error)))
+      if (!mayRepeat || now() >= giveUpAt) throw error
+      await sleep(LOOK_MS, signal)
     }
-    if (lookedAt >= giveUpAt) return { lookedAt, holder: 'a killed run' }
-    await sleep(LOOK_MS, signal)
   }
+}
+
+/** Waits until another plan's lock is gone or counts as dead. Throws IoError IN_USE, and what `answerOf` throws. */
+export async function untilFree(folder: Folder, lock: string, waiting: Waiting): Promise<Look> {
+  const { signature, signal, onWait } = waiting
+  const stamps = new Set<string>()
+  let silentMs = 0
+  let isTold = false
+  try {
+    for (let lastLookAt = now(); ; ) {
+      const lookedAt = now()
+      const file = await answerOf(folder.base, () => folder.files.read(lock), waiting)
+      if (file === null) return { lookedAt, holder: 'nobody' }
+      if (file.text === signature) return { lookedAt, holder: 'this plan' }
+
+      silentMs = stamps.has(file.stamp) ? silentMs + Math.min(lookedAt - lastLookAt, GAP_MS_MAX) : 0
+      lastLookAt = lookedAt
+      stamps.add(file.stamp)
+
+      const run = runIn(file.text)
+      const isOwnRun = run === runIn(signature)
+      const finding = judgeHolder(file.holder, isOwnRun)
+      if (silentMs >= finding.afterMs) {
+        if (finding.is === 'free') return { lookedAt, holder: 'a killed run' }
+        throw inUse(folder, run, `Its process ${finding.pid} on this host is paused or hangs. Let it finish, end it`)
+      }
+      // Writing a file changes its stamp once, before its text can be read. And the run's previous plan may renew its lock while it ends.
+      if (stamps.size > (run === null || isOwnRun ? 2 : 1)) throw inUse(folder, run, 'Wait until it ends')
+
+      const isLate = silentMs >= RENEWED_MS
+      if (isLate) onWait(folder.base)
+      isTold ||= isLate
+      await sleep(isLate ? SLOW_LOOK_MS : LOOK_MS, signal)
+    }
+  } finally {
+    if (isTold) onWait(null)
+  }
+}
+
+function inUse({ base }: Folder, run: string | null, advice: string): IoError {
+  const what = `${run === null ? 'Another run' : `Run ${run}`} is using the objects in ${base}`
+  return new IoError('IN_USE', `${what}. ${advice}, or use another target`)
 }
 
 /** Waits like `untilFree` for each of these readers' locks. It removes those of killed runs, so that the next run needn't wait. */
@@ -87,14 +132,14 @@ export async function untilReadersEnd(folder: Folder, locks: readonly string[], 
   await settleAll(
     locks.map(async (lock) => {
       const { holder } = await untilFree(folder, lock, waiting)
-      if (holder === 'a killed run') await removeDead(folder, [lock])
+      if (holder === 'a killed run') await removeDead(folder, lock, waiting)
     }),
   )
 }
 
-/** Removes files of a killed run. They may be another user's, and only cost time if they stay. */
-export async function removeDead({ files }: Folder, names: readonly string[]): Promise<void> {
-  for (const name of names) await files.remove(name).catch(() => {})
+/** Removes a file of a killed run. It may be another user's, and only costs time if it stays. */
+export async function removeDead({ base, files }: Folder, name: string, waiting: Waiting): Promise<void> {
+  await answerOf(base, () => files.remove(name), waiting).catch(() => {})
 }
 
 /** Like `Promise.all`, but nothing is still writing when it throws. */

@@ -1,5 +1,6 @@
 /** The small files by which a plan shows itself on its storage: locks and markers. Each has the plan's signature, and goes when it ends. */
 
+import { isRefusal } from '../../../shared/io-errors.ts'
 import { kindOf, localPath } from '../../../shared/schemes.ts'
 import { asFolder } from '../../../shared/uri.ts'
 import { hashHex } from '../../../work/random.ts'
@@ -8,6 +9,7 @@ import { Folders } from '../../stores/folders.ts'
 import type { StorageAccess } from '../../stores/remote.ts'
 import { openSmallFiles, type SmallFiles } from '../../stores/small-files.ts'
 import { within } from '../../system/clock.ts'
+import { describeHolder, RELEASED } from './holders.ts'
 
 export const LOCK = '.paceline-in-use'
 /** In `Folder.own`: every lock file and marker of this run, whichever plans and agents it had. */
@@ -53,6 +55,7 @@ export class SignedFiles {
   isClosed = false
   /** With those of the earlier attempts of a resumed plan, whose files it removes too. */
   #signatures: readonly string[] = []
+  #holder: string | undefined
   readonly #access: StorageAccess
   readonly #planId: string
 
@@ -62,7 +65,14 @@ export class SignedFiles {
     this.#planId = planId
   }
 
-  async open(wanted: WantedFolder, { run, attempts = [] }: StageContext): Promise<Folder> {
+  /** Notes where the plan's agents are. Only the first context counts, because later ones may name only some of them. */
+  introduce(context: StageContext): void {
+    this.#holder ??= describeHolder(context)
+  }
+
+  async open(wanted: WantedFolder, context: StageContext): Promise<Folder> {
+    const { run, attempts = [] } = context
+    this.introduce(context)
     const signatureOf = (id: string): string => (id === '' ? run : `${run} ${hashHex(id)}`)
     this.signature = signatureOf(this.#planId)
     this.#signatures = [this.signature, ...attempts.map(({ id }) => signatureOf(id))]
@@ -96,7 +106,12 @@ export class SignedFiles {
   async write(folder: Folder, name: string): Promise<void> {
     if (this.isClosed) return
     folder.own.add(name)
-    await folder.files.write(name, this.signature)
+    await folder.files.write(name, this.signature, this.#holder)
+  }
+
+  /** Shows that this plan is alive, and that this process keeps the file now. */
+  async renew({ files }: Folder, name: string): Promise<void> {
+    await files.touch(name, this.signature, this.#holder)
   }
 
   /** Whether this plan has written the file. */
@@ -120,7 +135,13 @@ export class SignedFiles {
     for (const name of names) {
       const text = (await files.read(name))?.text ?? ''
       const isOwn = own.has(ALL) ? runIn(text) === runIn(this.signature) : this.isOwn(text)
-      if (isOwn) await files.remove(name)
+      if (!isOwn) continue
+
+      // Credentials may allow a put and no delete. The next run then needn't wait for this file.
+      await files.remove(name).catch((error) => {
+        if (!isRefusal(error)) throw error
+        return files.write(name, text, RELEASED)
+      })
     }
     if (names.length > 0) await files.removeBase(levels)
   }

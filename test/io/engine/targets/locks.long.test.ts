@@ -25,6 +25,7 @@ import {
 } from '../../helpers.ts'
 import { bindfs, freeze, hasBindfs } from '../../kinds/consistency/bindfs.ts'
 import { keysBelow, startStorage } from '../../stores/s3-servers.ts'
+import { endedHolder, killedLock } from './left-locks.ts'
 
 let folder: string
 beforeEach(() => {
@@ -126,12 +127,36 @@ it('a run that is under way keeps its objects', async () => {
   expect(readFileSync(mark(), 'utf8')).toBe('earlier')
 })
 
-it('a run that was killed is replaced', async () => {
-  leave('killed')
+it('a run that was killed on this host is replaced at once', async () => {
+  leave(killedLock('killed'))
   const all = [claim(0), claim(1)]
   await ended(...all)
   await Promise.all(all.map(({ made }) => made))
-  expect(readFileSync(mark(), 'utf8')).toBe('own')
+  expect(readFileSync(mark(), 'utf8')).toMatch(/^own\n/)
+  expect(performance.now()).toBeLessThan(3000)
+})
+
+it('without proof of its end, a silent run keeps its lock for two minutes, and the wait is told', async () => {
+  leave('silent')
+  const later = claim(0, 'own', { isAlone: true })
+  const told = new Set<string | null>()
+  later.locks.onWait = (base) => told.add(base)
+  await pass([later], 115_000)
+  expect([readFileSync(mark(), 'utf8'), [...told]]).toEqual(['silent', [`file://${folder}/one/data/`]])
+
+  await pass([later], 10_000)
+  await later.made
+  expect(readFileSync(mark(), 'utf8')).toMatch(/^own\n/)
+  expect(told).toContain(null)
+})
+
+it('a run that comes back after a minute of silence still has its objects', async () => {
+  leave('paused')
+  const later = claim(0)
+  await pass([later], 60_000)
+  utimesSync(mark(), 1, 1)
+  await ended(later)
+  await expect(later.made).rejects.toMatchObject({ code: 'IN_USE' })
 })
 
 it('a run shows that it is alive', async () => {
@@ -159,7 +184,7 @@ it('a plan that goes on after IN_USE touches no object until a validation succee
 it('the second agent keeps the lock alive if the first one is lost within a stage', async () => {
   vi.useRealTimers()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] })
-  leave('own')
+  leave(`own\n${endedHolder('local')}\n`)
   utimesSync(mark(), 1, 1)
   const second = claim(1, 'own', { isAlone: true })
   await second.made
@@ -171,6 +196,7 @@ it('the second agent keeps the lock alive if the first one is lost within a stag
     vi.advanceTimersByTime(100)
   }
   await expect(other.made).rejects.toMatchObject({ code: 'IN_USE' })
+  expect(readFileSync(mark(), 'utf8')).not.toContain(endedHolder('local'))
   await second.locks.close()
   expect(files()).toEqual([])
 })
@@ -180,7 +206,7 @@ it('the next agent takes over the files of a lost one, and leaves none', async (
   const [lost, heir] = [claim(0), claim(1)]
   await Promise.all([lost.made, heir.made])
   await heir.locks.inherit(agentOf(['b'], 0, { run: 'own', heirOf: ['a'] }))
-  expect(readFileSync(mark(), 'utf8')).toBe('own')
+  expect(readFileSync(mark(), 'utf8')).toMatch(/^own\n/)
   await heir.locks.close()
   expect(files()).toEqual([])
 })

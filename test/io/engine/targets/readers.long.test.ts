@@ -1,11 +1,12 @@
 /** A plan that reads prepared objects holds them against other runs, with or without a validation stage. */
 
-import { mkdirSync, readdirSync, realpathSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { Bucket, KEYS, TARGET } from '../../../e2e/resume/bucket.ts'
 import { onCleanup, tempFolder } from '../../helpers.ts'
 import { type SteppedPlan, startPlan } from '../../stepped-plan.ts'
 import { setEnvironment } from '../../stores/s3-servers.ts'
+import { killedLock } from './left-locks.ts'
 
 const VALIDATE = { type: 'validation' }
 const prepare = (size = 100) => ({ type: 'prepare', ensure_objects: [{ base_uri: 'data/', count: 6, size }] })
@@ -95,6 +96,50 @@ it("a reader that can't write goes on without a lock, and tries only once", asyn
   expect([writes, locks()]).toEqual([1, []])
 })
 
+it("a reader that may put but not delete doesn't delay the next cleanup", async () => {
+  const { bucket, run, names, locks } = await startSite('a bucket')
+  if (bucket !== null) bucket.faultOf = (method) => (method === 'DELETE' ? 'denied' : null)
+  expect(await run({ ...READER, stages: [prepare(), READ] })).toBe('ok')
+  expect(locks()).toHaveLength(1)
+
+  if (bucket !== null) bucket.faultOf = () => null
+  const since = performance.now()
+  expect(await run({ stages: [prepare(), CLEAN] })).toBe('ok')
+  expect(performance.now() - since).toBeLessThan(7000)
+  expect(names()).toEqual([])
+})
+
+it("nothing is destroyed while the storage doesn't tell who holds the objects, but readers go on", async () => {
+  const { bucket, run, names } = await startSite('a bucket')
+  if (bucket !== null) bucket.faultOf = (_, url) => (url.includes('.paceline-in-use') ? 'error' : null)
+  for (const plan of DESTROYERS) expect(await run(plan)).not.toBe('ok')
+  expect(names()).toHaveLength(6)
+  expect(await run({ ...READER, stages: [prepare(), READ] })).toBe('ok')
+})
+
+it("a plan that can't write its lock prepares, and looks for other runs again before it deletes", async () => {
+  const { bucket, start, names } = await startSite('a bucket')
+  if (bucket !== null) bucket.faultOf = (_, url) => (url.includes('.paceline-in-use') ? 'denied' : null)
+  const unlocked = start({ stages: [prepare(200), onceEach('delete')] })
+  expect(await unlocked.step()).toMatchObject([{ status: 'ok' }])
+
+  if (bucket !== null) bucket.faultOf = () => null
+  await start({ stages: [READ] }).step()
+  expect(await unlocked.rest()).toBe('IN_USE')
+  expect(names().filter((name) => name.endsWith('.dat'))).toHaveLength(6)
+})
+
+it.each([true, false])('a reader that misses objects says whether its lock has gone too: %s', async (isGone) => {
+  const { folder, start, names, locks } = await startSite('files')
+  const reader = start(READER)
+  await reader.step()
+  const [object] = names().filter((name) => name.endsWith('.dat'))
+  for (const name of [object, ...(isGone ? locks() : [])]) rmSync(`${folder}/data/${name}`)
+  const [result] = await reader.step()
+  expect(result?.failures).toMatchObject([{ class: 'missing' }])
+  expect(result?.diagnostics?.some(({ code }) => code === 'OBJECTS_NOT_HELD') ?? false).toBe(isGone)
+})
+
 it('a cleanup finds readers if it may not list the bucket', async () => {
   const { bucket, start, run } = await startSite('a bucket')
   await start(READER).step()
@@ -104,7 +149,8 @@ it('a cleanup finds readers if it may not list the bucket', async () => {
 
 it("the locks of killed readers only delay the next cleanup, and don't keep a reader from holding the objects", async () => {
   const { folder, start, run, names } = await startSite('files')
-  for (let at = 0; at < 32; at++) writeFileSync(`${folder}/data/.paceline-in-use-read-${at}`, `killed-${at}`)
+  for (let at = 0; at < 32; at++)
+    writeFileSync(`${folder}/data/.paceline-in-use-read-${at}`, killedLock(`killed-${at}`))
   {
     await using reader = start(READER)
     expect(await reader.rest()).toBe('ok')
