@@ -1,6 +1,6 @@
 /** Finds the lock files of other runs in a folder, and tells the live ones from those of killed runs. */
 
-import { classOf, codeOf, IoError, isOverload, isRefusal } from '../../../shared/io-errors.ts'
+import { classOf, codeOf, IoError, isOverload } from '../../../shared/io-errors.ts'
 import { whileMoving } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { judgeHolder, RENEWED_MS } from './holders.ts'
@@ -65,7 +65,7 @@ export async function isSharedWithReaders({ files }: Folder, lock: string): Prom
 
 /** Whether an error says that there is no such folder, or that this plan may not look into it. No repeat changes that. */
 export function isFinalAnswer(error: unknown): boolean {
-  return ['missing', 'denied'].includes(classOf(error)) || isRefusal(error) || codeOf(error) === 'ENOTDIR'
+  return ['missing', 'denied'].includes(classOf(error)) || codeOf(error) === 'ENOTDIR'
 }
 
 /** Returns the answer to a request about locks in `base`. Throws its last error, or IoError NOT_REACHABLE after `answerMs`. */
