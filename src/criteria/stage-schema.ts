@@ -187,7 +187,9 @@ export const agentSchema = z.object({
     .describe(
       'which files the agent used, and how often. Acceptance records use this to detect [reads from a cache](acceptance.md#reads-from-a-cache)',
     ),
-  network: networkSchema.optional().describe('the [network interface](slow-hosts.md#links) that led to the storage'),
+  network: networkSchema
+    .optional()
+    .describe('the [network interface](../guide/limit.md#links) that led to the storage'),
   nfs: nfsSchema
     .optional()
     .describe('the number of NFS requests and retransmissions, and their total queue and round-trip times'),

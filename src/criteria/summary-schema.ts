@@ -111,7 +111,7 @@ export const summarySchema = z.object({
   bottlenecks: z
     .array(bottleneckSchema)
     .optional()
-    .describe('the bottlenecks that [`paceline diagnose`](diagnose.md) found'),
+    .describe('the bottlenecks that [`paceline diagnose`](../guide/limit.md#whose-fault-is-it) found'),
   disturbances: z
     .array(runDisturbanceSchema)
     .default([])

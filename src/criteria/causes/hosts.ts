@@ -42,7 +42,7 @@ export const HOST_CAUSES = {
   },
   SLOW_AGENT: {
     severity: 'warning',
-    when: '{agents} was {percent} % slower than [a typical agent](slow-hosts.md#the-standard)',
+    when: '{agents} was {percent} % slower than [a typical agent](../guide/limit.md#slow-hosts-in-any-run)',
     text: '{agents} {was} {percent} % slower than the median agent{among}',
     phrases: standardPhrase,
     tells: 'slow',
