@@ -251,6 +251,7 @@ describe.skipIf(!isRoot)('a target that fstab lists, and that is not mounted (ne
     const { code, text } = await paceline('run plan.yaml --agents 2 --allow-exec', { plan, fstab })
     expect(code, text).not.toBe(0)
     expect(text).toContain('NOT_MOUNTED')
+    expect(text).not.toMatch(/test data stays|may have left/)
     expectUntouched()
   })
 

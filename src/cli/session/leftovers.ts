@@ -179,7 +179,7 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   if (!isCompleted || cleans) {
     const isFirstAttempt = plan.cleanupRun === undefined && plan.resumesAt === undefined
     const hasWorked = sinceCleanup.some(
-      (stage) => !plan.stages[stage.sequence - 1]?.validates && !(isFirstAttempt && wasLockedOut(stage)),
+      (stage) => mayWriteObjects(plan, stage) && !(isFirstAttempt && wasRefused(stage)),
     )
     // Without a quorum, the stage that was running may be missing from the results.
     const mayHaveWorked = summary.status === 'quorum_lost' && summary.stages.length > 0
@@ -196,12 +196,19 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   return `${isKnown ? amountOf(plan, summary.stages, unreached, true) : 'may have left objects'} of ${someOf(unreached)}`
 }
 
-/** The objects there are another run's, and a cleanup would delete them. */
-function wasLockedOut(stage: StageSummary): boolean {
+/** A validation removes its probes, and no cleanup deletes what a command has written. */
+function mayWriteObjects({ stages }: Plan, { sequence }: StageSummary): boolean {
+  const planned = stages[sequence - 1]
+  return planned?.validates !== true && planned?.type !== 'custom'
+}
+
+/** A stage gets these errors before it writes. With IN_USE, the objects there are another run's, and a cleanup would delete them. */
+const BEFORE_WRITING = ['IN_USE', 'NOT_MOUNTED']
+
+function wasRefused(stage: StageSummary): boolean {
   const { agents } = stage
-  return (
-    !lacksReports(stage) && agents.length > 0 && agents.every(({ code, ops }) => code === 'IN_USE' && ops.length === 0)
-  )
+  const isRefused = agents.every(({ code = '', ops }) => BEFORE_WRITING.includes(code) && ops.length === 0)
+  return !lacksReports(stage) && agents.length > 0 && isRefused
 }
 
 /** What all agents have left in these iterations, also where an earlier attempt was interrupted in one. */
