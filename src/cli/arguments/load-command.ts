@@ -295,7 +295,7 @@ export const load = command({
     { given: ['nodes'], with: ['agents'], error: '--nodes: --agents also sets the number of nodes. Leave one out' },
   ],
   intro: [
-    'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. The load works in a new subfolder, and removes it, also after Ctrl-C.',
+    'TARGET is a folder (with direct I/O; file:///path uses the page cache), a URI such as s3://bucket/prefix, or a raw device. The load works in a new subfolder, and removes it, also after a failure or Ctrl-C. If the storage refuses that, the last lines say what stays.',
     'Each PHASE is an operation, or a mix such as get:70,put:30. Phases run in order. The operations put, get, stat, list and delete work on whole objects or files. For block I/O, read and write are sequential, and randread and randwrite are random. In a bucket, block reads are ranged gets. Files also support mkdir, rmdir, rename and setattr. Buckets also support copy, tag, versions and multi_delete.',
     'For a sweep, give one or two flags a list of values: each combination is measured. The terminal shows a table, and report.html has charts of the sweep and of the rate and latency over time. "paceline report --compare" draws several runs in one chart.',
   ],

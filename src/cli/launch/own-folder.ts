@@ -11,7 +11,7 @@ import { type Options, PORT_DEFAULT, run } from '../arguments/command-table.ts'
 import { isSlurmTask } from '../arguments/where.ts'
 import { tellEnd } from '../session/ending.ts'
 import { cleanupLine, describeLeftovers, leftByAbsent, type Started } from '../session/leftovers.ts'
-import { withOwnFolders } from '../session/own-data.ts'
+import { leavesOf, withOwnFolders } from '../session/own-data.ts'
 import { ownFolderName, removalCommand, removeHere } from '../session/own-folders.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { say } from '../terminal/say.ts'
@@ -133,8 +133,10 @@ async function launchWithObjects(
   const exit = await launch(command, { ...made, tell })
   for (const [end, started] of unfinished) {
     const { source: _, ...tidy } = end
+    // Only a stage that names its own data keeps evidence of a loss. Prepared and put objects go, whatever the verdict is.
+    const mayKeepEvidence = end.source?.stages.some((stage) => leavesOf(stage, end.summary) !== undefined)
     const hasEvidence =
-      end.summary?.verdict === 'data_lost' ||
+      (mayKeepEvidence === true && end.summary?.verdict === 'data_lost') ||
       end.summary?.stages.some(({ causes }) => causes.some(({ code }) => code === 'EVIDENCE_KEPT'))
     const cleanup = hasEvidence ? made.text : withOwnFolders(made.text, end)
     // After a second Ctrl-C, the user doesn't want to wait for another run.
