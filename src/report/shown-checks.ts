@@ -56,7 +56,7 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
 
   const mentions = mentionsIn(run, checks.filter(hasObjections))
     .filter((one) => one.decides === undefined || isDue(one.decides) || isWarning(one))
-    .filter((one) => !isNoteOfStage(one) && !repeatsStages(one, run))
+    .filter((one) => !isNoteOfStage(one) && !repeatsStages(one, run) && !followsLoss(one, run))
     .filter((one) => end === '' || !isToldByEnd(one, run))
 
   const lines = [...shownReturns(run), ...linesOfWholeChecks(checks.filter(isDue), run)]
@@ -79,6 +79,12 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
   }
 
   return { checks: [...inOrder(lines), ...linesOfEnd(end, run)], remarks }
+}
+
+/** A report always tells of a lost or killed agent. It needs no second line to say that this leaves the puts unchecked. */
+function followsLoss({ code, values }: Mention, { stages }: Run): boolean {
+  if (code !== 'PUTS_UNCHECKED' || values.doubt !== 'agent') return false
+  return stages.some(({ excluded }) => excluded.some(({ reason }) => reason !== 'failed'))
 }
 
 /**
