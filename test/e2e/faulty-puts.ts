@@ -20,6 +20,8 @@ export interface Storage {
   /** What happens to each `every`th new object. */
   readonly fault?: Fault
   readonly every?: number
+  /** What an earlier run has left in the bucket, by key. */
+  readonly before?: Readonly<Record<string, Buffer>>
   /** Sees each request to a bucket first. True if it has answered. */
   readonly intercept?: (request: IncomingMessage, response: ServerResponse, service: Service) => boolean | undefined
 }
@@ -30,6 +32,8 @@ export interface Outcome {
   /** The codes of the causes of `no_loss` and `no_corruption`. */
   readonly codes: string[]
   readonly left: string[]
+  /** What the command has told the user. */
+  readonly said: string
   /** Of a bucket: the method and the URL of each request. */
   readonly requests: string[]
 }
@@ -38,10 +42,29 @@ export function isData({ url = '' }: IncomingMessage): boolean {
   return /\/(obj_|prepared-)[^?]*$/.test(url)
 }
 
-export async function loadOnBucket(line: string, { fault, every = 1, intercept }: Storage = {}): Promise<Outcome> {
+export function loadOnBucket(line: string, storage: Storage = {}): Promise<Outcome> {
+  return onBucket(storage, (cluster, endpoint) => load(cluster, `s3://bucket ${line} --endpoint ${endpoint}`))
+}
+
+/** Runs a plan with these stages on two agents. */
+export function runOnBucket(stages: readonly object[], storage: Storage = {}): Promise<Outcome> {
+  return onBucket(storage, (cluster, endpoint) => {
+    const file = path.join(cluster.folder, 'plan.yaml')
+    writeFileSync(file, JSON.stringify({ target: 's3://bucket/', stages }))
+    return command(cluster, ['run', file, '--agents', '2', '--endpoint', endpoint])
+  })
+}
+
+type Ran = Omit<Outcome, 'left' | 'requests'>
+
+async function onBucket(
+  { fault, every = 1, intercept, before = {} }: Storage,
+  run: (cluster: Cluster, endpoint: string) => Promise<Ran>,
+): Promise<Outcome> {
   const service = new Service({ ms: 0 })
   const { objects } = service
   const keep = objects.set.bind(objects)
+  for (const [key, body] of Object.entries(before)) keep(key, body)
   let puts = 0
   objects.set = (key, body) => {
     if (fault === undefined || key.includes('.paceline') || ++puts % every !== 0) return keep(key, body)
@@ -59,7 +82,7 @@ export async function loadOnBucket(line: string, { fault, every = 1, intercept }
   try {
     await using cluster = await Cluster.create()
     const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-    const ran = await load(cluster, `s3://bucket ${line} --endpoint ${endpoint}`)
+    const ran = await run(cluster, endpoint)
     return { ...ran, left: [...objects.keys()], requests }
   } finally {
     server.close().closeAllConnections()
@@ -74,7 +97,7 @@ export async function loadOnFolder(line: string, { fault, every = 1 }: Storage =
 
   const seen = new Set<string>()
   const damageNew = (): void => {
-    for (const file of globSync(`${folder}/**/obj_*`)) {
+    for (const file of globSync(`${folder}/**/{obj_,prepared-}*`)) {
       if (seen.has(file) || statSync(file, { throwIfNoEntry: false })?.size !== BYTES) continue
       if (seen.add(file).size % every !== 0 || !existsSync(file)) continue
 
@@ -91,14 +114,17 @@ export async function loadOnFolder(line: string, { fault, every = 1 }: Storage =
   }
 }
 
-async function load(cluster: Cluster, line: string): Promise<Pick<Outcome, 'code' | 'summary' | 'codes'>> {
-  const program = cluster.command(['load', ...line.split(' '), '--size', `${BYTES}`, '--json'], {
-    env: BUCKET_ENVIRONMENT,
-  })
+function load(cluster: Cluster, line: string): Promise<Ran> {
+  return command(cluster, ['load', ...line.split(' '), '--size', `${BYTES}`])
+}
+
+async function command(cluster: Cluster, words: readonly string[]): Promise<Ran> {
+  const program = cluster.command([...words, '--json'], { env: BUCKET_ENVIRONMENT })
   const { code } = await program.ended
   if (program.stdout === '') throw new Error(program.stderr)
 
   const { summary }: { summary: RunSummary } = JSON.parse(program.stdout)
   const checks = summary.checks.filter(({ name }) => name === 'no_loss' || name === 'no_corruption')
-  return { code, summary, codes: [...new Set(checks.flatMap(({ causes }) => causes.map((cause) => cause.code)))] }
+  const codes = [...new Set(checks.flatMap(({ causes }) => causes.map((cause) => cause.code)))]
+  return { code, summary, codes, said: program.stderr }
 }

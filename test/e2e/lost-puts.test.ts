@@ -3,11 +3,27 @@
 import type { ServerResponse } from 'node:http'
 import { describe, expect, it } from 'vitest'
 import { endOf } from '../../src/report/causes/plan-end.ts'
-import { FAULTS, type Fault, isData, loadOnBucket, loadOnFolder, type Outcome } from './faulty-puts.ts'
+import { FAULTS, type Fault, isData, loadOnBucket, loadOnFolder, type Outcome, runOnBucket } from './faulty-puts.ts'
 
 const EXIT_DATA_LOST = 8
 const CODES: Readonly<Record<Fault, string>> = { drop: 'PUTS_LOST', shorten: 'PUTS_DAMAGED', zero: 'PUTS_DAMAGED' }
 const MIX = 'get:45,stat:30,put:15,delete:10 --count 60 --duration 2s --io-rate 100 --concurrency 2'
+
+const CLEANUP = { type: 'cleanup' }
+const preparing = (keys: object = {}) => ({
+  type: 'prepare',
+  ensure_objects: [{ base_uri: 'old/', count: 40, size: 8192 }],
+  ...keys,
+})
+const working = (name: string, entry: object, keys: object = { type: 'hybrid', expected_tasks: 40 }) => ({
+  name,
+  type: 'execute',
+  workload: [entry],
+  ...keys,
+})
+const PUTS = working('puts', { op: 'put', path: 'new/', size: 8192 })
+/** The second agent has nothing to do while the first deletes the puts of both. */
+const WITH_IDLE_AGENT = [PUTS, working('deletes', { op: 'delete', path: 'new/', agents: [1] }, { epochs: 1 }), CLEANUP]
 
 function refuse(response: ServerResponse, status: number, code: string): true {
   response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`)
@@ -73,6 +89,25 @@ describe('faulty storage', { tags: ['soak'] }, () => {
     expectLoss(await loadOnBucket(`${phases} --once --count 300`, { fault, every }), 'PUTS_DAMAGED')
   })
 
+  it.each(['get', 'stat --agents 3', 'get:9,delete:1 --agents 2 --io-rate 40'])(
+    '%s notices prepared objects of zeros',
+    async (line) => {
+      const flags = '--count 60 --duration 1s'
+      expectLoss(await loadOnBucket(`${line} ${flags}`, { fault: 'zero' }), 'PUTS_DAMAGED')
+      expectLoss(await loadOnFolder(`${line} ${flags}`, { fault: 'zero' }), 'PUTS_DAMAGED')
+    },
+  )
+
+  it('a cleanup misses prepared objects that no workload has read', async () => {
+    expectLoss(await runOnBucket([preparing(), CLEANUP], { fault: 'drop' }), 'PUTS_LOST')
+  })
+
+  it('an agent that is idle in a stage of deletes checks its puts', async () => {
+    const { summary } = await runOnBucket(WITH_IDLE_AGENT, { fault: 'zero' })
+    const check = summary.checks.find(({ stage, name }) => stage === 'deletes' && name === 'no_corruption')
+    expect([check?.result, check?.agents]).toEqual(['broken', ['agent-1', 'agent-2']])
+  })
+
   it('the deletes in a folder hide no short file', async () => {
     const outcome = await loadOnFolder('put delete --once --count 30 --io-rate 20', { fault: 'shorten', every: 10 })
     expectLoss(outcome, 'PUTS_DAMAGED')
@@ -119,6 +154,7 @@ describe('faulty storage', { tags: ['soak'] }, () => {
         },
       })
       expectLoss(outcome, 'PUTS_DAMAGED')
+      expect(outcome.said).toContain('The test data was removed.')
     },
   )
 })
@@ -135,15 +171,59 @@ describe('no false loss', { tags: ['soak'] }, () => {
     }
   })
 
+  it('it also reads the same number of prepared objects', async () => {
+    const outcomes = await Promise.all([30, 900].map((count) => loadOnBucket(`stat --once --count ${count}`)))
+    for (const { codes, requests } of outcomes) {
+      expect(codes).toEqual(['PUTS_FOUND'])
+      expect(requests.filter((one) => /^GET [^?]*prepared-/.test(one))).toHaveLength(16)
+    }
+  })
+
   it.each([
     'put get delete --once --count 60',
     'put delete --once --count 60 --agents 2',
-    `${MIX} --agents 2`,
     'put:3,get:2,delete:2 --duration 1s --io-rate 200',
     'put --once --count 40 --set versions=3',
+    'get --once --count 60 --agents 3',
+    'get:9,delete:1 --count 60 --duration 1s --io-rate 40 --agents 2',
   ])('%s on healthy storage', async (line) => {
     const outcomes = [await loadOnBucket(line), ...(line.includes('versions') ? [] : [await loadOnFolder(line)])]
     for (const { code, codes } of outcomes) expect([code, codes.filter((one) => one !== 'PUTS_FOUND')]).toEqual([0, []])
+  })
+
+  it.each([`${MIX} --agents 2`, 'put:3,delete:2 --count 4 --duration 1s --io-rate 100 --concurrency 2'])(
+    '%s says that it has deleted puts unchecked',
+    async (line) => {
+      for (const { code, codes, summary } of [await loadOnBucket(line), await loadOnFolder(line)]) {
+        expect([code, codes]).toEqual([0, ['PUTS_UNCHECKED']])
+        expect(summary.checks.find(({ name }) => name === 'no_loss')?.text).toMatch(/^Some puts were not checked/)
+      }
+    },
+  )
+
+  it('the sample of an idle agent leaves nothing unchecked', async () => {
+    const { code, codes, left } = await runOnBucket(WITH_IDLE_AGENT)
+    expect({ code, codes, left }).toEqual({ code: 0, codes: [], left: [] })
+  })
+
+  it('the puts of an agent that a step leaves out are unchecked', async () => {
+    const deletes = working('deletes', { op: 'delete', path: 'new/' }, { epochs: 1, steps: { agents: [1] } })
+    const { code, codes } = await runOnBucket([PUTS, deletes, CLEANUP])
+    expect([code, codes]).toEqual([0, ['PUTS_UNCHECKED']])
+  })
+
+  it.each([40, 10])('%i prepared objects of an earlier run may have any contents', async (length) => {
+    const keys = Array.from({ length }, (_, at) => `old/prepared-${String(at).padStart(8, '0')}.dat`)
+    const before = Object.fromEntries(keys.map((key) => [key, Buffer.alloc(8192)]))
+    const { code, codes, left } = await runOnBucket([preparing(), CLEANUP], { before })
+    expect({ code, codes, left }).toEqual({ code: 0, codes: [], left: [] })
+  })
+
+  it('files that got writes of blocks are only checked for their size', async () => {
+    const { code, codes } = await loadOnFolder('randwrite randread --block-size 4k --duration 1s --io-rate 50', {
+      fault: 'zero',
+    })
+    expect([code, codes]).toEqual([0, ['PUTS_FOUND']])
   })
 
   it('check_puts: false asks for nothing', async () => {

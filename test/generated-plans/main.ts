@@ -1,10 +1,10 @@
-/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses] [--before] [--fault F [--every N] | --trouble]: plays generated plans, by default through real nodes. */
+/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses] [--before] [--fault F [--every N] | --zeroed-sets | --trouble]: plays generated plans, by default through real nodes. */
 
 import { parseArgs } from 'node:util'
 import type { Case } from './case.ts'
 import { describeCase, describeFinding, describeRun } from './describe.ts'
 import { generate } from './generator/generate.ts'
-import { checksAllPuts, playWithFault, playWithTrouble } from './nodes/lost-puts.ts'
+import { checksAllPuts, checksPrepared, playWithFault, playWithTrouble, playWithZeroedSets } from './nodes/lost-puts.ts'
 import { play } from './nodes/play.ts'
 import { useProfiles } from './nodes/profiles.ts'
 import { FAULTS } from './nodes/site.ts'
@@ -32,6 +32,8 @@ const { values: flags } = parseArgs({
     every: { type: 'string', default: '1' },
     // Lets buckets fail, lag or refuse reads, and only looks for a false loss.
     trouble: { type: 'boolean', default: false },
+    /** Only the seeds whose cleanup must notice prepared objects of zeros, on storage that has those. */
+    'zeroed-sets': { type: 'boolean', default: false },
     shrink: { type: 'boolean', default: false },
   },
 })
@@ -51,6 +53,7 @@ function numberOf(flag: 'seed' | 'from' | 'count' | 'jobs' | 'every'): number {
 
 async function examine(given: Case): Promise<{ first: Finding | undefined; details: string }> {
   try {
+    if (flags['zeroed-sets']) return { first: (await playWithZeroedSets(given))[0], details: describeCase(given) }
     if (fault !== undefined || flags.trouble) {
       const [first] = await (fault === undefined
         ? playWithTrouble(given)
@@ -95,6 +98,7 @@ const chosen =
     : [numberOf('seed')]
 const seeds = chosen
   .filter((seed) => fault === undefined || checksAllPuts(generate(seed)))
+  .filter((seed) => !flags['zeroed-sets'] || checksPrepared(generate(seed)))
   .filter((seed) => !flags.losses || generate(seed).loss !== undefined)
   .filter((seed) => !flags.before || generate(seed).plan.stages.some(({ before }) => before !== undefined))
 const jobs = numberOf('jobs')

@@ -15,10 +15,14 @@ const EVENTS: Readonly<Record<string, string>> = {
   shards: "with more than 256 shards, the agents delete each other's objects",
   unreadable: "the objects can't be read",
   listing: "the cleanup's listing failed or lags",
+  unseen: 'a workload deleted them before they could be read',
 }
 
-function describeDoubt({ doubt = '', error }: CauseValues): { because: string } {
-  return { because: `${EVENTS[doubt] ?? doubt}${error === undefined ? '' : `: ${error}`}` }
+function describeDoubt({ doubt = '', error }: CauseValues): { puts: string; because: string } {
+  return {
+    puts: doubt === 'unseen' ? 'Some puts' : "The run's puts",
+    because: `${EVENTS[doubt] ?? doubt}${error === undefined ? '' : `: ${error}`}`,
+  }
 }
 
 const ON_PURPOSE = 'If this server discards data on purpose, set check_puts: false'
@@ -49,7 +53,7 @@ export const PUT_CAUSES = {
     verdict: 'passed',
     direction: 'none',
     when: "Paceline [couldn't check](objects.md#lost-and-truncated-objects) that the run's puts are still there, for example after a command",
-    text: "The run's puts were not checked, because {because}",
+    text: '{puts} were not checked, because {because}',
     phrases: describeDoubt,
   },
   PUTS_FOUND: {

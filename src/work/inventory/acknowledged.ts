@@ -21,6 +21,8 @@ export interface LanePuts {
   readonly first: number
   readonly end: number
   readonly failed: readonly number[]
+  /** A workload that may delete them has read a sample first. */
+  readonly wasSampled?: true
 }
 
 /** The same, with what later stages may have done to them. */
@@ -55,6 +57,19 @@ export interface WrittenObject {
 export interface NumberedPut {
   readonly lane: CheckedPuts
   readonly number: number
+}
+
+/**
+ * Cuts `total` positions into up to `most` stretches for a sample, and draws an offset in each. Equal steps could miss a fault that comes
+ * at regular intervals.
+ */
+export function stretchesOf(total: number, most: number): { first: number; count: number; drawn: number }[] {
+  const length = Math.min(most, total)
+  const startOf = (stretch: number): number => Math.floor((stretch * total) / length)
+  return Array.from({ length }, (_, at) => {
+    const count = startOf(at + 1) - startOf(at)
+    return { first: startOf(at), count, drawn: hashNumbers(total, at) % count }
+  })
 }
 
 /** Finds an agent's successful puts by their names, and computes their places, sizes and contents. */
@@ -103,17 +118,10 @@ export class OwnPuts {
     }
   }
 
-  /**
-   * Returns up to `most` of the objects that must exist, from all over the lanes and their time. Each is drawn from its own stretch:
-   * equal steps could miss a fault that comes at regular intervals.
-   */
+  /** Returns up to `most` of the objects that must exist, from all over the lanes and their time. */
   sample(most: number): WrittenObject[] {
     const total = this.sure.reduce((sum, { first, end }) => sum + end - first, 0)
-    const count = Math.min(most, total)
-    const startOf = (stretch: number): number => Math.floor((stretch * total) / count)
-    const positions = Array.from({ length: count }, (_, at) => {
-      return startOf(at) + (hashNumbers(total, at) % (startOf(at + 1) - startOf(at)))
-    })
+    const positions = stretchesOf(total, most).map(({ first, drawn }) => first + drawn)
 
     const objects: WrittenObject[] = []
     let before = 0

@@ -2,16 +2,20 @@
 
 import { kindOf } from '../../shared/schemes.ts'
 import { placeOf } from '../../shared/uri.ts'
-import { agentFolder, collectionOf, parentFolderOf } from '../objects/collections.ts'
+import { UNKNOWN_VARIANT } from '../contents/variants.ts'
+import { agentFolder, type Collection, collectionOf, parentFolderOf } from '../objects/collections.ts'
+import { patternsOf } from '../objects/glob.ts'
 import { has } from '../objects/selection.ts'
 import { effectOf } from '../operations.ts'
 import type { PutDoubt } from '../results/put-check.ts'
 import { credentialsIn } from '../store-options.ts'
-import type { ExecuteWork, StageContext, WorkloadOp } from '../types.ts'
+import type { CleanupWork, ExecuteWork, StageContext, WorkloadOp } from '../types.ts'
 import type { Acknowledged, LanePuts, WrittenObject } from './acknowledged.ts'
+import { mayAffect } from './changes.ts'
 import { takesAway } from './choices.ts'
-import { hasSizesOfSet, type Inventory, type Removal, type Written } from './inventory.ts'
-import { madeBy } from './preparing.ts'
+import { hasSizesOfSet, type Inventory, type ObjectRange, type Removal, type Written } from './inventory.ts'
+import { isMadeBy } from './preparing.ts'
+import { distinctForms } from './puts.ts'
 import { mayReach } from './tallies.ts'
 
 /** Returns the entries that have put objects with new names on real storage since the last cleanup. */
@@ -21,6 +25,17 @@ export function storedPutsIn({ written }: Inventory): Written[] {
     const isNumbered = op.op === 'put' && Object.keys(sizes).length > 0
     return isNumbered && op.uris.some((uri) => kindOf(uri) !== 'nothing')
   })
+}
+
+/** Tells whether objects that this run has prepared must still be on real storage. */
+export function hasOwnPrepared({ lots: ranges }: Inventory): boolean {
+  return ranges.some(
+    ({ state, author, set }) =>
+      state === 'there' &&
+      author === 'this run' &&
+      set.isKept !== true &&
+      set.baseUris.every((uri) => kindOf(uri) !== 'nothing'),
+  )
 }
 
 /** Returns why a missing or changed object may not be the storage's fault; null if nothing but the storage can explain it. */
@@ -66,10 +81,68 @@ export function checkablePuts(all: readonly LanePuts[], inventory: Inventory, co
 /** Returns the prepared object with this URI, if this agent has written it in this run, and the plan hasn't removed or replaced it. */
 export function ownPreparedAt(
   uri: string,
-  { lots: ranges }: Inventory,
-  { sharing, store, ops }: ExecuteWork,
-  { agent }: StageContext,
+  inventory: Inventory,
+  work: ExecuteWork,
+  context: StageContext,
 ): WrittenObject | null {
+  const found = findPrepared(uri, inventory, work, context)
+  // A stage only divides the objects of each range between its gets and its deletes.
+  return found === null || (found.mayHaveAlias && work.ops.some(takesAway)) ? null : found.object
+}
+
+/**
+ * The same for an object that this agent of a cleanup will delete, with its contents if only its prepare has written them. `collection`
+ * is one of the cleanup's.
+ */
+export function preparedBeforeCleanup(
+  collection: Collection,
+  number: number,
+  inventory: Inventory,
+  work: CleanupWork,
+  context: StageContext,
+): WrittenObject | null {
+  const folder = collection.bases[collection.baseOf(number)] ?? ''
+  const found = findPrepared(folder + collection.pathOf(number), inventory, work, context)
+  if (found === null || found.range.makers.arePresumed || kindOf(folder) === 'nothing') return null
+
+  const { object, range, mayHaveAlias, hasNamesakes } = found
+  const reaches = ({ op }: Pick<Removal, 'op'>): boolean =>
+    op.sharers !== undefined ||
+    patternsOf(op).some((pattern) => mayAffect(folder, pattern, context.targets ?? [], (uri) => uri))
+
+  // An agent that has it under another URI, or has prepared it before, may delete it first.
+  const hasStrangers = context.agents.some((agent) => collection.sharers?.includes(agent) === false)
+  const hasOtherMakers = hasStrangers || range.formerMakers.length > 0
+  // Any of several profiles may have written it, and each may see other objects.
+  const hasProfiles = (credentialsIn(work.store, folder)?.length ?? 0) > 1
+  const mayBeDeleted = hasOtherMakers || hasNamesakes || hasProfiles || inventory.removals.some(reaches)
+
+  const mayBeRewritten =
+    mayHaveAlias ||
+    range.formerMakers.length > 0 ||
+    range.otherSizes.length > 0 ||
+    inventory.written.some((one) => effectOf(one.op) === 'rewrite' && reaches(one))
+  const { data } = range.set
+  const isKnown = !mayBeRewritten && range.filling === 'whole' && distinctForms([data, ...range.forms]).length === 1
+  return { ...object, contents: isKnown ? { data, variant: UNKNOWN_VARIANT } : null, mayBeDeleted }
+}
+
+interface Prepared {
+  /** Only with its size. */
+  readonly object: WrittenObject
+  readonly range: ObjectRange
+  /** Another set has an object with its name. */
+  readonly hasNamesakes: boolean
+  /** That set's folder has the same name too, so it may be this one. */
+  readonly mayHaveAlias: boolean
+}
+
+function findPrepared(
+  uri: string,
+  { lots: ranges }: Inventory,
+  { sharing, store }: ExecuteWork | CleanupWork,
+  { agent }: StageContext,
+): Prepared | null {
   const namesakes = ranges
     .filter(({ state }) => state !== 'cleaned')
     .flatMap((range) => {
@@ -89,7 +162,7 @@ export function ownPreparedAt(
     })
 
   const own = namesakes.find(({ folder = '', path }) => placeOf(folder + path) === placeOf(uri))
-  if (own?.folder === undefined || own.range.author !== 'this run' || !has(madeBy(agent, own.range), own.number))
+  if (own?.folder === undefined || own.range.author !== 'this run' || !isMadeBy(agent, own.range, own.number))
     return null
 
   const { folder, path, size } = own
@@ -97,11 +170,10 @@ export function ownPreparedAt(
   const mayBeSame = namesakes.filter((one) => lastFolderOf(one.folder ?? '') === lastFolderOf(folder))
   if (!mayBeSame.every((one) => one.range.state === 'there' && hasSizesOfSet(one.range) && one.size === size))
     return null
-  // A stage only divides the objects of each range between its gets and its deletes.
-  if (mayBeSame.length > 1 && ops.some(takesAway)) return null
 
   const profile = credentialsIn(store, folder)?.[0] ?? null
-  return { folders: [folder], path, profile, size, contents: null, mayBeDeleted: false }
+  const object = { folders: [folder], path, profile, size, contents: null, mayBeDeleted: false }
+  return { object, range: own.range, hasNamesakes: namesakes.length > 1, mayHaveAlias: mayBeSame.length > 1 }
 }
 
 function lastFolderOf(folder: string): string {

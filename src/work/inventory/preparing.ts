@@ -4,7 +4,7 @@ import { UNKNOWN_VARIANT } from '../contents/variants.ts'
 import { mayMatch } from '../objects/amounts.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../objects/collections.ts'
 import { allBelow, intersection, NO_NUMBERS, type Selection, type SetShare, without } from '../objects/selection.ts'
-import { modulo, type Share, shareOf, stretchOf } from '../objects/shares.ts'
+import { isIn, modulo, type Share, shareOf, stretchOf } from '../objects/shares.ts'
 import { largestOf, smallestOf } from '../objects/sizes.ts'
 import { effectOf } from '../operations.ts'
 import type { CleanupWork, ObjectSet, PrepareWork, WorkloadOp } from '../types.ts'
@@ -112,6 +112,11 @@ export function madeBy(
 ): Selection {
   const share = shareOfMaker(agent, set, makers)
   return share.count === 0 ? NO_NUMBERS : intersection(numbers, { ...share, table: null })
+}
+
+/** Tells whether `agent` has prepared the object of a range with this number. */
+export function isMadeBy(agent: string, { set, makers }: ObjectRange, number: number): boolean {
+  return isIn(shareOfMaker(agent, set, makers), number)
 }
 
 function shareOfMaker(agent: string, set: PreparedSet, { agents, rotation }: Makers): Share {

@@ -9,9 +9,21 @@ export const EXAMPLE_CHARS_MAX = 1000
 
 /**
  * Why the check proves nothing. `deletes`: one has failed, or its stage has. `agent`: one was lost or late. `shards`: the agents of the
- * cleanup delete each other's objects. `listing`: the cleanup's listing failed, or lacked objects that exist.
+ * cleanup delete each other's objects. `listing`: the cleanup's listing failed, or lacked objects that exist. `unseen`: a workload has
+ * deleted some puts before any request had read them.
  */
-const doubt = z.enum(['command', 'replay', 'deletes', 'agent', 'resume', 'expiry', 'shards', 'unreadable', 'listing'])
+const doubt = z.enum([
+  'command',
+  'replay',
+  'deletes',
+  'agent',
+  'resume',
+  'expiry',
+  'shards',
+  'unreadable',
+  'listing',
+  'unseen',
+])
 
 export type PutDoubt = z.infer<typeof doubt>
 

@@ -1,9 +1,9 @@
 /** A few generated plans for each fault. `npm run plans -- --fault` and `--trouble` play more. */
 
 import { beforeAll, describe, expect, it } from 'vitest'
-import { isBucket } from '../case.ts'
+import { isBucket, yamlOf } from '../case.ts'
 import { generate } from '../generator/generate.ts'
-import { checksAllPuts, playWithFault, playWithTrouble } from './lost-puts.ts'
+import { checksAllPuts, checksPrepared, playWithFault, playWithTrouble, playWithZeroedSets } from './lost-puts.ts'
 import { useProfiles } from './profiles.ts'
 
 beforeAll(useProfiles)
@@ -27,6 +27,13 @@ describe.concurrent.each([true, false])('on buckets: %s', (isOnBucket) => {
       expect(given && (await playWithFault(given, fault, every))).toEqual([])
     },
   )
+
+  it('prepared objects of zeros are lost data', async () => {
+    const given = cases.find(
+      (one) => checksPrepared(one) && isBucket(one.site) === isOnBucket && yamlOf(one.plan).includes('ensure_objects'),
+    )
+    expect(given && (await playWithZeroedSets(given))).toEqual([])
+  })
 })
 
 it.concurrent.each([0, 1, 2])('trouble %i is no loss', async (kind) => {

@@ -175,6 +175,11 @@ export function pathsIn({ toList }: Pick<ListJob, 'toList'>): PathToList[] {
   return toList.filter((one): one is PathToList => !('set' in one))
 }
 
+/** Returns the entries that delete what their paths match. */
+export function deletesIn(job: Pick<ListJob, 'toList'>): WorkloadOp[] {
+  return pathsIn(job).flatMap(({ op }) => (op.op === 'delete' ? op : []))
+}
+
 /** Opens a reader, lists what a workload's ops need, and returns this agent's share for each op: see `listWith`. It blocks the thread. */
 export async function listAll(task: ListTask): Promise<Listed> {
   const reader = await openReader(task.access)
@@ -191,7 +196,7 @@ export async function listAll(task: ListTask): Promise<Listed> {
  */
 export async function listWith(reader: Reader, task: Omit<ListTask, 'access'>): Promise<Listed> {
   const objects = new Map([...task.known, ...(await survey(task.survey, reader))])
-  const deletes = task.job.toList.flatMap((one) => (one.op.op === 'delete' && !('set' in one) ? one.op : []))
+  const deletes = deletesIn(task.job)
   const listed: Listed = { listings: [], haveMatches: [], warnings: [], absent: [], deletes, wrongSizes: [], objects }
   const { warnings, absent, wrongSizes } = listed
   const lister = { ...task.job, reader, objects, warnings, absent, wrongSizes }

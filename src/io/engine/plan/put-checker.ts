@@ -6,13 +6,14 @@ import { isRemote } from '../../../shared/uri.ts'
 import type { Acknowledged, LanePuts, OwnPuts } from '../../../work/inventory/acknowledged.ts'
 import { checkablePuts, doubtAboutPuts } from '../../../work/inventory/checkable.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
+import { isFed } from '../../../work/inventory/puts.ts'
 import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
 import { laneTag } from '../../../work/objects/collections.ts'
 import { placesOf } from '../../../work/objects/glob.ts'
 import type { PutDoubt, ReadBack } from '../../../work/results/put-check.ts'
 import { signedBy } from '../../../work/store-options.ts'
 import type { CleanupWork, Containment, ExecuteWork, StageContext } from '../../../work/types.ts'
-import { acknowledgedBy } from '../../lanes/counters/put-progress.ts'
+import { acknowledgedBy, hasRemovedOwn } from '../../lanes/counters/put-progress.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { profileOfLane } from '../../lanes/tenants.ts'
 import { type RemoteSettings, settingsFor } from '../../stores/remote.ts'
@@ -44,6 +45,8 @@ export class PutChecker implements KindState {
   readonly #runtime: PlanRuntime
   #lanes: LanePuts[] = []
   #hasSetExpiry = false
+  /** The last stage that has deleted its own puts without reading any; 0 if none has. */
+  #unreadIn = 0
 
   constructor(runtime: PlanRuntime) {
     this.#runtime = runtime
@@ -57,15 +60,17 @@ export class PutChecker implements KindState {
   /** Notes the successful puts of a workload whose lanes have ended. */
   note(work: ExecuteWork, { job, assignments }: Launched): void {
     const { context, sources } = job
+    const readsOwnPuts = work.ops.some((op) => op.op === 'get' && op.weight > 0 && isFed(op, work))
     for (const [position, op] of work.ops.entries()) {
       if (op.op !== 'put' || sources[position]?.kind !== 'fresh' || op.uris.some((uri) => kindOf(uri) === 'nothing'))
         continue
 
       const hasMoved = work.endpointStrategy === 'least_connections'
-      const headers = Object.keys({ ...work.store?.headers, ...op.options?.headers })
-      this.#hasSetExpiry ||= headers.some((name) => SETS_EXPIRY.test(name))
+      this.noteHeaders({ ...work.store?.headers, ...op.options?.headers })
 
       for (const assignment of assignments) {
+        if (!readsOwnPuts && hasRemovedOwn({ job, assignment }, position)) this.#unreadIn = context.sequence
+
         const numbers = acknowledgedBy({ job, assignment }, position, op.versions)
         if (numbers === null) continue
 
@@ -83,6 +88,22 @@ export class PutChecker implements KindState {
       }
     }
     while (this.#lanes.length > LANES_MAX) this.#lanes = this.#lanes.filter((_, at) => at % 2 === 0)
+  }
+
+  /** Notes the request headers with which objects were written. */
+  noteHeaders(headers: Readonly<Record<string, string>> = {}): void {
+    this.#hasSetExpiry ||= Object.keys(headers).some((name) => SETS_EXPIRY.test(name))
+  }
+
+  /** Notes that a workload has read a sample of these puts before its deletes. */
+  noteSampled(sampled: readonly LanePuts[]): void {
+    const tags = new Set(sampled.map(({ tag }) => tag))
+    this.#lanes = this.#lanes.map((lane) => (tags.has(lane.tag) ? { ...lane, wasSampled: true } : lane))
+  }
+
+  /** Tells whether a workload since the last cleanup may have deleted puts of this process that no sample could have. */
+  hasUnseen({ lanes }: Acknowledged, { cleanedAt = 0 }: Inventory): boolean {
+    return this.#unreadIn > cleanedAt || lanes.some(({ mayBeDeleted, wasSampled }) => mayBeDeleted && !wasSampled)
   }
 
   /** Returns why a missing or changed object may not be the storage's fault; null if nothing else can explain it. */

@@ -114,10 +114,10 @@ async function launchLanes(
   signal: AbortSignal,
 ): Promise<Armed['run']> {
   const { context, runtime } = stage
-  const putRoll = await check?.begin(signal)
   const leftovers = areFew(inventory, work)
     ? leftoversOf(inventory, work, context)
     : await compute(runtime, 'leftoversOf', inventory, work, context)
+  const putRoll = await check?.begin(leftovers, signal)
   const launched = await stage.launch(work, () => ({
     leftovers,
     putRoll,

@@ -45,15 +45,20 @@ export class MissedObjects {
    * Asks for some of the puts that the listings lack or show with a wrong size, and for a sample of those that the stage may delete. No
    * agent may have begun its load.
    */
-  async checkBeforeLoad({ absent, deletes, wrongSizes }: Listed, signal: AbortSignal): Promise<void> {
+  async checkBeforeLoad(
+    { absent, deletes, wrongSizes }: Pick<Listed, 'absent' | 'deletes' | 'wrongSizes'>,
+    signal: AbortSignal,
+  ): Promise<void> {
     this.#unlisted = Math.max(0, ...absent.map(({ count }) => count))
     const unlisted = absent.flatMap(({ examples }) => examples).slice(0, ASKED_MAX)
-    const sample = this.#sampleBefore(deletes)
+    const puts = this.#putsBefore(deletes)
+    const sample = puts === null ? [] : sampleOf(puts)
     await this.#ask(
       [...questionsAbout(unlisted, 'size'), ...questionsAbout(wrongSizes.slice(0, ASKED_MAX), 'sample'), ...sample],
       signal,
     )
     this.#hasSampled = sample.length > 0 && !signal.aborted
+    if (this.#hasSampled) this.#checker.noteSampled(puts?.sure ?? [])
   }
 
   /** Notes the puts of the load, and asks again for the objects that its gets found missing or of a wrong size. */
@@ -88,13 +93,14 @@ export class MissedObjects {
     return this.#hasSampled && putCheck !== null ? { ...result, putCheck } : result
   }
 
-  #sampleBefore(deletes: Listed['deletes']): Question[] {
-    if (deletes.length === 0 || !this.#canProve) return []
+  /** The puts that these entries may delete; null if the stage checks none. */
+  #putsBefore(deletes: Listed['deletes']): OwnPuts | null {
+    if (deletes.length === 0 || !this.#canProve) return null
 
     const { context } = this.#stage
     const all = this.#checker.acknowledged(this.#inventory, context)
     const lanes = all.lanes.filter((lane) => deletes.some((op) => mayTake(op, lane.op, context)))
-    return sampleOf(new OwnPuts({ ...all, lanes }))
+    return new OwnPuts({ ...all, lanes })
   }
 
   /** If the gets have only missed the puts of other agents, those may have missed this one's. Then a sample stands in. */

@@ -23,7 +23,7 @@ import { dropForWorkload, isRead, pathsToRead } from '../../engine/arming/drop-c
 import { LaneStage, onLanes, type SetUp } from '../../engine/arming/lane-stage.ts'
 import { watchTouches } from '../../engine/arming/touch-watch.ts'
 import { type LaneFolder, laneFoldersOf } from '../../engine/listings/lane-folders.ts'
-import { foldersFor, listingKey } from '../../engine/listings/op-listing.ts'
+import { deletesIn, foldersFor, listingKey } from '../../engine/listings/op-listing.ts'
 import { type Halfway, progressIn } from '../../engine/meters/backlog.ts'
 import { type CacheEvidenceWatch, watchCacheEvidence } from '../../engine/meters/cache-evidence.ts'
 import { headSum, totalsOf, workedSeconds } from '../../engine/meters/gauge.ts'
@@ -219,7 +219,8 @@ class Workload {
     const cached = this.#script?.cached ?? []
     if (work.dropsCache === true && cached.length > 0) await this.#drop(cached, signal)
     // All ops of the workload may be for other agents.
-    if (laneGroups(work, context).length === 0) return async (options) => this.#idle(await this.#whenDue(options))
+    if (laneGroups(work, context).length === 0)
+      return await this.#setUpIdle(resolved === null ? [] : deletesIn(resolved))
     const laneFolders = laneFoldersOf(work, context, this.#sources)
     if (resolved === null || (resolved.toList.length === 0 && laneFolders.length === 0 && !this.#dropsFiles)) {
       if (resolved !== null) warnings.push(...checkSupply(work, context, resolved, null))
@@ -267,8 +268,7 @@ class Workload {
     const { warnings, runtime, context, containment, remote } = this.#stage
     const { toList, putShards } = resolved
     const work = this.#work
-    const startsTogether =
-      context.agents.length === 1 || (runtime.inventory.isAgreed && this.#inventory.late.length === 0)
+    const startsTogether = this.#startsTogether
     // Only the reports say how much the other agents have put.
     const inventory = await runtime.inventory.before(context)
     const puts = { ...knownPutsOf(inventory, work, context), ...this.#missed.forListing(inventory) }
@@ -298,6 +298,26 @@ class Workload {
     if (laneFolders.length > 0) await this.#makeFolders(laneFolders, options.signal)
     const launched = await this.#launch(listed.listings)
     return async (options) => this.#run(launched, await this.#whenDue(options))
+  }
+
+  /** An agent without work still checks its puts before the other agents delete them. */
+  async #setUpIdle(deletes: readonly WorkloadOp[]): Promise<SetUp> {
+    const { runtime, context } = this.#stage
+    const run: Armed['run'] = async (options) => this.#idle(await this.#whenDue(options))
+    if (deletes.length === 0) return run
+
+    await runtime.pool.take(1)
+    const finish = async ({ signal }: ArmingOptions): Promise<Armed['run']> => {
+      this.#missed.forListing(await runtime.inventory.before(context))
+      if (this.#startsTogether) await this.#missed.checkBeforeLoad({ absent: [], deletes, wrongSizes: [] }, signal)
+      return run
+    }
+    return { finish }
+  }
+
+  get #startsTogether(): boolean {
+    const { runtime, context } = this.#stage
+    return context.agents.length === 1 || (runtime.inventory.isAgreed && this.#inventory.late.length === 0)
   }
 
   get #dropsFiles(): boolean {

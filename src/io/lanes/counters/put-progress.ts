@@ -84,6 +84,11 @@ export function acknowledgedBy(
   return end > first ? { first, end, failed: failed.filter((number) => number < end) } : null
 }
 
+/** Tells whether the lane's own deletes have taken some objects of an entry. */
+export function hasRemovedOwn(lane: Lane, position: number): boolean {
+  return (numbersOf(lane, position)?.[AT.REMOVED] ?? 0) > 0
+}
+
 /** -1 if the entry doesn't put. */
 function startOf({ job: { putProgress }, assignment }: Lane, position: number | undefined): number {
   if (putProgress === undefined || position === undefined) return -1
