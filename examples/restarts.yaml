@@ -1,5 +1,5 @@
 # Purpose: restart every host in turn under load, on one machine. Each step kills one agent, and paceline run starts it again.
-# Prerequisites: none. For real hosts, see "Does the cluster survive a restart of each host?" in docs/reference/recipes.md.
+# Prerequisites: none. For real hosts, see "Does the cluster survive a restart of each host?" in docs/guide/plans.md.
 # Command: paceline run examples/restarts.yaml --agents 3 --allow-exec
 # Look for: three lines "was away for ..., and came back within rejoin", "none lost, none corrupt", and PASSED.
 

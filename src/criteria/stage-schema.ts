@@ -72,7 +72,11 @@ const measured = {
     .describe('where latencies begin: at the `start`, or with a fixed rate at the `intended_start`'),
   clockReadNs: number.optional().describe('time needed to read the clock, which each latency includes'),
   lanes: number.optional(),
-  jobs: number.optional().describe("number of [jobs](jobs.md), like fio's `numjobs`; missing in a stage without jobs"),
+  jobs: number
+    .optional()
+    .describe(
+      "number of [jobs](../guide/load.md#jobs-and-queue-depth), like fio's `numjobs`; missing in a stage without jobs",
+    ),
   loads: z
     .array(
       z.object({
@@ -202,7 +206,7 @@ export const agentSchema = z.object({
     .boolean()
     .optional()
     .describe(
-      'whether the buffers were in huge pages; present only for [direct I/O](plan.md#direct-io) with large blocks on a local disk',
+      'whether the buffers were in huge pages; present only for [direct I/O](../guide/files.md#direct-io) with large blocks on a local disk',
     ),
   endpoints: z.array(endpoint).optional().describe("the agent's own figures for each endpoint"),
   hasEndpointsAlike: z.boolean().optional().describe('true if all endpoints got the same mix of operations'),

@@ -1,6 +1,6 @@
 /**
  * The table of kinds of file systems: what their counters show, which caches they have, and which options break which promise.
- * docs/reference/file-systems.md names the sources, and the rows that have never been run. Pure.
+ * docs/guide/files.md names the sources, and the rows that have never been run. Pure.
  */
 
 /** The network file systems whose requests the kernel counts. */

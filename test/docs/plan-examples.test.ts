@@ -6,8 +6,8 @@ import { read } from './pages.ts'
 import { savedPlan } from './readme.ts'
 
 it.each([
-  ['docs/reference/plan.md#', ['validation', 'prepare', 'execute', 'cleanup']],
-  ['docs/reference/plan.md#stages', ['validation', 'prepare', 'execute', 'custom', 'execute', 'cleanup']],
+  ['docs/guide/plans.md#', ['validation', 'prepare', 'execute', 'cleanup']],
+  ['docs/guide/plans.md#stages', ['validation', 'prepare', 'execute', 'custom', 'execute', 'cleanup']],
   // One step for each size.
   ['docs/guide/sweeps.md#object-sizes', ['validation', 'prepare', 'execute', 'execute', 'execute', 'cleanup']],
   // At most 25 rounds, then five runs.

@@ -5,14 +5,13 @@ import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { pacelineArguments, root } from '../docs/pages.ts'
+import { pacelineArguments, read } from '../docs/pages.ts'
 import { Cluster } from './cluster.ts'
 import { folderInMemory } from './integrity.ts'
 import { expectPassed } from './outputs.ts'
 import { holdUntil } from './plans.ts'
 
-const page = readFileSync(path.join(root, 'docs/reference/recipes.md'), 'utf8')
-const recipes = page.split(/^## /m).slice(1)
+const recipes = read('docs/guide/plans.md#recipes').split(/^### /m).slice(1)
 
 let cluster: Cluster
 /** A limit on stale data is only checked if the rate is reached, which a busy disk prevents. */

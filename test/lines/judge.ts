@@ -1,4 +1,4 @@
-/** Judges a line by the log of the reference storage. It knows docs/reference/load.md, and nothing of the plan. */
+/** Judges a line by the log of the reference storage. It knows docs/guide/load.md, and nothing of the plan. */
 
 import { type ExactLine, type Mix, NEIGHBOUR_BYTES } from './generate.ts'
 

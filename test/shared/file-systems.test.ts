@@ -11,7 +11,7 @@ import { tempFolder } from '../io/helpers.ts'
 const mount = (type: string, options = 'rw'): Mount => mountsIn(`1 0 0:9 / /mnt rw - ${type} - ${options}`)[0] as Mount
 
 it('the manual names each kind, and each option that breaks a promise', () => {
-  const page = readFileSync(new URL('../../docs/reference/file-systems.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../docs/guide/files.md', import.meta.url), 'utf8')
   const options = FILE_SYSTEM_KINDS.flatMap(({ limits = {} }) => Object.values(limits)).flatMap(
     (limit) => limit.with ?? [],
   )

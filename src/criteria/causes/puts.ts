@@ -31,7 +31,7 @@ export const PUT_CAUSES = {
   PUTS_LOST: {
     ...failure,
     checks: ['no_loss'],
-    when: 'At least {count} objects are gone [although their puts succeeded](objects.md#lost-and-truncated-objects), such as {examples}',
+    when: 'At least {count} objects are gone [although their puts succeeded](../guide/plans.md#lost-and-truncated-objects), such as {examples}',
     text: 'At least {count:object} {count:is|are} gone although the storage had acknowledged {count:it|them}: {examples}{listing}',
     phrases: ({ unlisted }: { unlisted?: number }) => ({
       listing:
@@ -44,7 +44,7 @@ export const PUT_CAUSES = {
   PUTS_DAMAGED: {
     ...failure,
     checks: ['no_corruption'],
-    when: 'At least {count} objects have [another size or other contents than were put](objects.md#lost-and-truncated-objects), such as {examples}',
+    when: 'At least {count} objects have [another size or other contents than were put](../guide/plans.md#lost-and-truncated-objects), such as {examples}',
     text: 'At least {count:object} {count:differs|differ} from what was put: {examples}',
     advice: ON_PURPOSE,
   },
@@ -52,7 +52,7 @@ export const PUT_CAUSES = {
     ...ofData.unchecked,
     verdict: 'passed',
     direction: 'none',
-    when: "Paceline [couldn't check](objects.md#lost-and-truncated-objects) that the run's puts are still there, for example after a command",
+    when: "Paceline [couldn't check](../guide/plans.md#lost-and-truncated-objects) that the run's puts are still there, for example after a command",
     text: '{puts} were not checked, because {because}',
     phrases: describeDoubt,
   },

@@ -84,7 +84,7 @@ const distributed = z.strictObject({
   shared_filesystem: flag()
     .optional()
     .describe(
-      'With true, agents share all objects, even through different endpoints or mounts. With false, each agent has its own. By default, agents share objects unless tree_creation_mode is isolated. Agents with different targets first test whether they see the same files; see "One storage or several" in objects.md.',
+      'With true, agents share all objects, even through different endpoints or mounts. With false, each agent has its own. By default, agents share objects unless tree_creation_mode is isolated. Agents with different targets first test whether they see the same files; see "One storage or several" in plans.md.',
     ),
   path_template: ignored(
     "in isolated mode, each agent's folder is named after the agent; agents[].target_override chooses another folder",
@@ -172,7 +172,7 @@ export const planSchema = z.strictObject({
   target: target()
     .optional()
     .describe(
-      'The storage to test: a full path, a URI such as s3://bucket/prefix/, or a raw device; see "Targets" in plan.md.',
+      'The storage to test: a full path, a URI such as s3://bucket/prefix/, or a raw device; see "Targets" in plans.md.',
     ),
   offset: size().prefault(0).describe('Raw devices: the first byte that the plan uses.'),
   size: size(1).optional().describe('Raw devices: number of bytes to use, starting at offset. Default: up to the end.'),
@@ -194,7 +194,7 @@ export const planSchema = z.strictObject({
     .describe('Rate limit per agent, such as 500 (operations per second) or 200MiB/s. Default: no limit.'),
   stages: stages.describe('The stages to run, in order. Each ends at a barrier.'),
   ...stageKeys,
-  barrier: commonKeys.barrier.describe('Barrier settings for all stages; see "Stages" in plan.md.'),
+  barrier: commonKeys.barrier.describe('Barrier settings for all stages; see "Stages" in plans.md.'),
   multi_endpoint: multiEndpoint
     .optional()
     .describe('Several endpoints of the same storage. Results also have totals per endpoint.'),
@@ -206,7 +206,7 @@ export const planSchema = z.strictObject({
   check_puts: flag()
     .prefault(true)
     .describe(
-      'Check that the storage still has what the run has put; see objects.md. Set false for a server that discards data on purpose.',
+      'Check that the storage still has what the run has put; see plans.md#lost-and-truncated-objects. Set false for a server that discards data on purpose.',
     ),
   ...safeguardKeys,
   huge_pages: flag()
@@ -220,7 +220,7 @@ export const planSchema = z.strictObject({
   op_timeout: duration({ min: 1 })
     .optional()
     .describe(
-      'A measured operation that takes longer counts as an error. By default, an operation only times out after 60 s without progress. This key also affects the timeouts of prepare, cleanup and other stages; see time-limits.md.',
+      'A measured operation that takes longer counts as an error. By default, an operation only times out after 60 s without progress. This key also affects the timeouts of prepare, cleanup and other stages; see load.md#timeouts.',
     ),
   error_handling: errorHandling.prefault({}).describe('How to handle failed operations of a workload.'),
   perf_log: perfLog.prefault({}).describe('Settings of perf_log.tsv, which has one row per second.'),

@@ -8,7 +8,7 @@ export const safeguardKeys = {
   keep_free: sizeOrShare()
     .optional()
     .describe(
-      'Free space that writes leave on each file system, such as 20GiB or 10%. With 0, a test may fill the disk. Default: 5% of its size, or 1GiB if that is less; see space.md.',
+      'Free space that writes leave on each file system, such as 20GiB or 10%. With 0, a test may fill the disk. Default: 5% of its size, or 1GiB if that is less; see files.md#free-space.',
     ),
   require_mount: flag()
     .prefault(true)

@@ -39,7 +39,7 @@ export const blockSize = size(1).refine((bytes) => bytes <= 2 ** 30, 'must be at
 const sizes = {
   size_spec: objectSize
     .optional()
-    .describe('Size of each object, such as 4KiB, or a distribution of sizes; see "Values" in plan.md.'),
+    .describe('Size of each object, such as 4KiB, or a distribution of sizes; see "Values" in plans.md.'),
   size_distribution: objectSize.optional().describe('The same as size_spec.'),
   object_size: objectSize.optional().describe('The same as size_spec.'),
   size: objectSize.optional().describe('The same as size_spec.'),
@@ -269,7 +269,7 @@ export const workload = z
   .array(
     z.strictObject({
       op: oneOf(writtenOps).describe(
-        `The operation. read and write work on one block of a file. ${opsThatNeed('objects')} need object storage; ${opsThatNeed('files')} need files. See blocks.md.`,
+        `The operation. read and write work on one block of a file. ${opsThatNeed('objects')} need object storage; ${opsThatNeed('files')} need files. See files.md.`,
       ),
       path: path()
         .prefault('')
@@ -305,9 +305,11 @@ export const workload = z
       blocks: oneOf(['all', 'written'])
         .prefault('all')
         .describe(
-          'With the value written, reads only use blocks that earlier sequential or interleaved writes have covered; see written-blocks.md.',
+          'With the value written, reads only use blocks that earlier sequential or interleaved writes have covered; see files.md#reading-what-a-timed-write-has-reached.',
         ),
-      skew: skew.optional().describe('Access some objects or blocks more often than others; see skew.md.'),
+      skew: skew
+        .optional()
+        .describe('Access some objects or blocks more often than others; see plans.md#hot-objects-and-blocks.'),
       sync: z
         .union([z.literal('end', { error: wrongSync }), flag()], { error: wrongSync })
         .prefault(false)
@@ -334,7 +336,7 @@ export const workload = z
       lane_group: text('a name', entryNameCharsMax)
         .optional()
         .describe(
-          "Name of a group of entries with its own lanes, so that other groups can't slow it down. Each group has the stage's concurrency and jobs; see jobs.md.",
+          "Name of a group of entries with its own lanes, so that other groups can't slow it down. Each group has the stage's concurrency and jobs; see load.md#several-targets.",
         ),
       neighbour: flag()
         .prefault(false)

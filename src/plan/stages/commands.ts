@@ -35,7 +35,7 @@ export const before = z
   .max(ACTIONS_MAX)
   .optional()
   .describe(
-    "Commands to run in order [before each step](before-each-step.md) and each repeat, such as one that drops caches. If one fails, the step doesn't run.",
+    "Commands to run in order [before each step](../guide/load.md#a-command-before-each-step) and each repeat, such as one that drops caches. If one fails, the step doesn't run.",
   )
 
 export const during = z

@@ -53,7 +53,7 @@ export const DEPTH_CAUSES = {
   },
   JOBS_ENDED_APART: {
     ...ofDepth,
-    when: 'The jobs of an agent [ended at clearly different times](jobs.md#jobs-that-end-at-different-times), so the rate counts a time in which only some worked',
+    when: 'The jobs of an agent [ended at clearly different times](../guide/load.md#jobs-that-end-at-different-times), so the rate counts a time in which only some worked',
     text: '{count:} {unit}s ended at different times, {ends}; {rate}{last}',
     phrases: describeJobEnds,
     merge: { same: [], worstBy: 'lastSeconds' },

@@ -14,7 +14,7 @@ export const SPACE_CAUSES = {
       same: ['folder', 'kept'],
       total: (all) => ({ ...all[0], seconds: Math.max(...all.map(({ seconds }) => Number(seconds))) }),
     },
-    when: 'A timed write [ended early](space.md#timed-writes), after {seconds} of {duration} s, to leave {kept} free in {folder}',
+    when: 'A timed write [ended early](../guide/files.md#timed-writes), after {seconds} of {duration} s, to leave {kept} free in {folder}',
     text: 'The load ended early, after {seconds} of {duration} s, to leave {kept} of free space in {folder}',
     brief: 'ended early, to keep space free',
     advice: 'Free some space, lower the duration or the rate, or lower keep_free',

@@ -24,7 +24,7 @@ function isCheckable(given: Case): boolean {
   return isPlain && plan.stages.at(-1)?.type === 'cleanup' && !opsOf(given).some((op) => BLURRING.includes(op))
 }
 
-/** Whether the plan's cleanup must notice each lost put: see "Lost and truncated objects" in docs/reference/objects.md. */
+/** Whether the plan's cleanup must notice each lost put: see "Lost and truncated objects" in docs/guide/plans.md. */
 export function checksAllPuts(given: Case): boolean {
   return isCheckable(given) && opsOf(given).includes('put')
 }

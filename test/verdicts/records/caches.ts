@@ -14,7 +14,7 @@ const AGENTS = ['a', 'b']
 /** In the share of each agent. */
 const FILES = 2000
 const FILE_BYTES = 2 ** 20
-/** From docs/reference/file-systems.md. */
+/** From docs/guide/files.md. */
 const SENT: Readonly<Record<string, readonly string[]>> = { lustre: ['setattr'], beegfs: ['setattr'] }
 
 interface Load {

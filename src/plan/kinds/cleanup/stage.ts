@@ -47,7 +47,9 @@ export const cleanup = stageKind({
       .array(path())
       .max(FOLDERS_MAX)
       .prefault([])
-      .describe('Also delete the objects that prepare stages with "keep: true" left in these folders; see objects.md.'),
+      .describe(
+        'Also delete the objects that prepare stages with "keep: true" left in these folders; see plans.md#data-sets.',
+      ),
     expected_objects: uncounted,
   },
   completion: 'tasks_done',

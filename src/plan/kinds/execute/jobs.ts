@@ -20,7 +20,7 @@ export const jobKeys = {
     })
     .optional()
     .describe(
-      "For block reads and writes: divide each agent's lanes among this many jobs, like fio's numjobs; see jobs.md.",
+      "For block reads and writes: divide each agent's lanes among this many jobs, like fio's numjobs; see load.md#jobs-and-queue-depth.",
     ),
   depth: count(1, DEPTH_MAX)
     .optional()

@@ -18,7 +18,7 @@ export const prepare = stageKind({
     ...prepareKeys,
     keep: flag()
       .prefault(false)
-      .describe("Keep the objects as a data set, which cleanup stages don't delete; see objects.md."),
+      .describe("Keep the objects as a data set, which cleanup stages don't delete; see plans.md#data-sets."),
     concurrency: lanes,
     threads,
     expected_objects: uncounted,
