@@ -235,3 +235,12 @@ it('--count stays a number of objects if each gets several versions', async () =
   const { yaml } = await planOf('s3://bucket/x put get --once --count 20 --set versions=2')
   expect(yaml).toContain('expected_tasks: 40')
 })
+
+it('a line that runs until it is steady has a duration only for its repeats', async () => {
+  const durationOf = async (flags: string) => (await stagesOf(`s3://bucket put ${flags}`))[0].duration
+
+  expect(await durationOf('--set until_steady=true')).toBeUndefined()
+  expect(await durationOf('--set until_steady.round=2s')).toBeUndefined()
+  expect(await durationOf('--set until_steady=true --repeat 3')).toBe('10s')
+  await expect(durationOf('--set until_steady=true --duration 5s')).rejects.toThrow('until_steady.round')
+})

@@ -180,6 +180,11 @@ export function valueSet({ set }: LoadLine, key: string): string | undefined {
   return word?.slice(word.indexOf('=') + 1).trim()
 }
 
+/** Tells whether the line has `--set until_steady`, or one of its keys, so that its loads run in rounds. */
+export function runsRounds({ set }: LoadLine): boolean {
+  return set.map(plainSetting).some((word) => /^\s*until_steady\s*(\.|=(?!\s*false\s*$))/.test(word))
+}
+
 /** Tells whether the line has `--set reserve`, with which all writes begin with empty files. */
 export function wantsEmptyFiles(line: LoadLine): boolean {
   return valueSet(line, 'reserve') !== undefined

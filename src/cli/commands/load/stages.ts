@@ -27,6 +27,7 @@ import {
   readsData,
   removes,
   runsOnce,
+  runsRounds,
   type Site,
   sizeSet,
   USUAL_DEPTH,
@@ -365,8 +366,10 @@ export class StageWriter {
     const { duration, warmup, repeat } = this.#line
     const repeated = repeat !== null && repeat > 1 && { repeat }
     if (!runsOnce(phase, this.#line)) {
-      const time = durationText(duration ?? USUAL_DURATION_MS)
-      return { type: 'execute', duration: time, ...(warmup && { warmup_period: durationText(warmup) }), ...repeated }
+      // Rounds have a length of their own. Only the repeats after them take the duration.
+      const ms = duration ?? (runsRounds(this.#line) && !repeated ? null : USUAL_DURATION_MS)
+      const time = ms !== null && { duration: durationText(ms) }
+      return { type: 'execute', ...time, ...(warmup && { warmup_period: durationText(warmup) }), ...repeated }
     }
 
     const ops = opsIn(phase)
