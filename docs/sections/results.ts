@@ -80,7 +80,7 @@ export function checksTable(): string {
   const rules = Object.entries<CheckRule>(CHECKS).map(([name, { claim }]) => [
     `\`${name}\``,
     PROMISES.some((promise) => promise === name)
-      ? 'the storage keeps this [promise](consistency.md#the-promises)'
+      ? 'the storage keeps this [promise](../guide/acceptance.md#the-promises)'
       : claim,
   ])
   return `${markdownList([['`get.p99_below`, and a check like it for every other limit in `expect`', EXPECTATION.claim], ...joinedRows(rules)])}\n`
@@ -185,7 +185,7 @@ function directions(rows: readonly CodedRow[]): string {
     ([name, title]) => [title, rows.filter(({ direction }) => direction === name)] as const,
   )
   const intro =
-    'If a check is broken or unchecked, the figures may be wrong in either direction. An [acceptance record](acceptance.md#a-doubt-has-a-direction) then treats a met limit as unproven. Some causes are more specific:'
+    'If a check is broken or unchecked, the figures may be wrong in either direction. An [acceptance record](../guide/acceptance.md#when-a-limit-is-unchecked) then treats a met limit as unproven. Some causes are more specific:'
   return `${wrapped(intro)}\n\n${codeLists(groups)}\n`
 }
 

@@ -1,7 +1,7 @@
 # Can several hosts share SQLite databases, Git repositories and queues in this folder? Run it with --hosts:
 #   agents on one machine share a mount, so their promises stay unchecked, and the folder isn't accepted.
 # Run it with: paceline accept FOLDER --for shared-database. In a copy, leave /TARGET as it is: accept puts a new subfolder there.
-# Limits: no promise is broken, and each had 20 rounds of each kind between hosts. docs/reference/consistency.md explains the promises.
+# Limits: no promise is broken, and each had 20 rounds of each kind between hosts. docs/guide/acceptance.md explains the promises.
 # We assumed: SQLite uses a rollback journal. Its WAL mode needs shared memory, so it never works between hosts.
 
 name: shared database

@@ -189,7 +189,7 @@ export const agentSchema = z.object({
     .array(touchSchema)
     .optional()
     .describe(
-      'which files the agent used, and how often. Acceptance records use this to detect [reads from a cache](acceptance.md#reads-from-a-cache)',
+      'which files the agent used, and how often. Acceptance records use this to detect [reads from a cache](../guide/acceptance.md#reads-from-a-cache)',
     ),
   network: networkSchema
     .optional()

@@ -1,4 +1,4 @@
-/** Paceline on five real storage systems, one at a time. docs/reference/consistency.md has their known answers. */
+/** Paceline on five real storage systems, one at a time. docs/guide/acceptance.md has their known answers. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { PromiseName } from '../../src/work/kinds/consistency/data.ts'

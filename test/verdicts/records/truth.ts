@@ -1,4 +1,4 @@
-/** The record that a contract deserves, by docs/reference/acceptance.md. It knows what happened, and no check or cause of the product. */
+/** The record that a contract deserves, by docs/guide/acceptance.md. It knows what happened, and no check or cause of the product. */
 
 import type { AcceptanceRecord } from '../../../src/report/mod.ts'
 import { type Contract, type Event, type Limit, type Pass, pathOf, type Step } from './contract.ts'

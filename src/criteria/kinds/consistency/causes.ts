@@ -23,7 +23,7 @@ export const causes = {
 
   PROMISE_HELD: {
     ...held,
-    when: 'The storage kept the promise in every test round, and there were [enough rounds](consistency.md#enough-rounds)',
+    when: 'The storage kept the promise in every test round, and there were [enough rounds](../guide/acceptance.md#enough-rounds)',
     text: describeHeld,
   },
   PROMISE_BROKEN: { ...broken, when: 'At least one test round broke the promise', text: describeBroken },
@@ -34,7 +34,7 @@ export const causes = {
   PROMISE_LACKS_ROUNDS: {
     ...open,
     verdict: 'doubtful',
-    when: 'No test round broke the promise, but there were [too few rounds](consistency.md#enough-rounds)',
+    when: 'No test round broke the promise, but there were [too few rounds](../guide/acceptance.md#enough-rounds)',
   },
   NAMED_PROMISE_UNCHECKED: {
     ...open,

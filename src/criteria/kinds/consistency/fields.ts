@@ -75,7 +75,7 @@ export const fields = {
   consistency: consistencySchema
     .optional()
     .describe(
-      'for each promise of a [consistency stage](consistency.md#results), how often it was tested and broken, with examples of violations',
+      'for each promise of a [consistency stage](summary.md#the-rounds-of-a-consistency-stage), how often it was tested and broken, with examples of violations',
     ),
 }
 

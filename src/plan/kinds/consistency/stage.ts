@@ -42,7 +42,7 @@ const keys = {
 
 export const consistency = stageKind({
   about:
-    'Checks locks, exclusive creates, conditional puts and renames between agents, and whether each agent sees the changes of the others; see consistency.md.',
+    'Checks locks, exclusive creates, conditional puts and renames between agents, and whether each agent sees the changes of the others; see acceptance.md.',
   keys,
   completion: 'duration',
   ends: 'after its duration',
