@@ -1,6 +1,6 @@
 /**
- * npm run docs:site [-- --base /paceline/]: builds the manual as a site with search, in artifacts/site. It installs the generator, Rspress,
- * at its first use. The site has the README and all that its links lead to, so it needs no repository online.
+ * npm run docs:site [-- --base /paceline/]: builds the manual as a site with search, in artifacts/site. It installs the generator,
+ * VitePress, at its first use. The site has the README and all that its links lead to, so it needs no repository online.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -17,9 +17,11 @@ import {
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { CONTENTS, guidePages, type ListedPage, referenceGroups } from '../docs/sections/contents.ts'
-import { type Link, withTargets } from '../docs/sections/markdown.ts'
+import { anchorOf, type Link, withTargets } from '../docs/sections/markdown.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'site', '..')
+/** They mark the parts of a page that are generated or recorded. */
+const COMMENT = /^<!--.*-->$/gm
 const PICTURE = /\.(png|svg|jpe?g)$/
 const LANGUAGES: Readonly<Record<string, string>> = {
   '.ts': 'ts',
@@ -53,7 +55,7 @@ function installGenerator(): void {
   writeFileSync(installed, lock)
 }
 
-/** Returns the file's path among the site's pages, without an ending. Rspress takes a dot for the start of one. */
+/** Returns the file's path among the site's pages, without an ending. VitePress takes a dot for the start of one. */
 function routeOf(file: string): string {
   const name = file
     .replace(/(^|\/)README\.md$/, '$1index')
@@ -94,7 +96,11 @@ function writePages(): void {
     }
     // The site shows the contents beside each page.
     const text = file.endsWith('.md')
-      ? withTargets(file, readFileSync(path.join(root, file), 'utf8').replace(CONTENTS, ''), targetOf)
+      ? withTargets(
+          file,
+          readFileSync(path.join(root, file), 'utf8').replace(CONTENTS, '').replace(COMMENT, ''),
+          targetOf,
+        )
       : pageOfSource(file)
     const isManual = file.endsWith('.md') && (file === 'README.md' || file.startsWith('docs/'))
     writeFileSync(copy, (isManual ? '' : '---\nsearch: false\n---\n\n') + text)
@@ -110,28 +116,40 @@ function writeConfig(): void {
     ...referenceGroups().map(({ title, pages }) => ({ text: title, collapsed: true, items: pages.map(itemOf) })),
   ]
   const config = {
-    root: pagesFolder,
+    srcDir: pagesFolder,
     outDir: site,
     base: `/${flags.base}/`.replace(/\/+/g, '/'),
     title: 'Paceline',
     description: 'A distributed storage benchmark without a controller',
-    // A narrow column would break a flag after its dashes.
-    head: ['<style>td code { display: inline-block; width: max-content; max-width: 14em }</style>'],
+    head: [
+      // A narrow column would break a flag after its dashes.
+      ['style', {}, 'td code { display: inline-block; width: max-content; max-width: 14em }'],
+      // Otherwise browsers ask for an icon outside the site.
+      ['link', { rel: 'icon', href: 'data:,' }],
+    ],
     // A plain web server only finds a page by its whole name.
-    route: { cleanUrls: false },
-    markdown: { link: { checkDeadLinks: true, checkAnchors: true } },
-    search: { codeBlocks: true },
-    llms: false,
-    builderConfig: { output: { cleanDistPath: true } },
-    themeConfig: { sidebar: { '/': sidebar }, nav: [{ text: 'Changelog', link: '/CHANGELOG' }] },
+    cleanUrls: false,
+    // The search's index is one large file, in kB.
+    vite: { build: { chunkSizeWarningLimit: 2000 } },
+    themeConfig: {
+      sidebar,
+      outline: 'deep',
+      nav: [{ text: 'Changelog', link: '/CHANGELOG' }],
+      // A section must have all words, in any order. A word of five letters or more may differ in one, as a plural does.
+      search: { provider: 'local', options: { miniSearch: { searchOptions: { combineWith: 'AND', fuzzy: 0.1 } } } },
+    },
   }
-  writeFileSync(path.join(workshop, 'rspress.config.js'), `export default ${JSON.stringify(config, null, 2)}\n`)
+  // The pages are written for GitHub. So they need its anchors, and their braces and angle brackets are plain text.
+  const markdown = `{ anchor: { slugify: ${anchorOf} }, attrs: { disable: true }, html: false, linkify: false }`
+  const source = `export default { ...${JSON.stringify(config, null, 2)}, markdown: ${markdown} }\n`
+  mkdirSync(path.join(workshop, '.vitepress'), { recursive: true })
+  writeFileSync(path.join(workshop, '.vitepress/config.js'), source)
 }
 
 installGenerator()
 writePages()
 writeConfig()
-execFileSync(process.execPath, ['node_modules/@rspress/core/bin/rspress.js', 'build'], {
+execFileSync(process.execPath, ['node_modules/vitepress/bin/vitepress.js', 'build'], {
   cwd: workshop,
   stdio: 'inherit',
 })

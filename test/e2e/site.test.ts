@@ -10,7 +10,8 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { pages, root } from '../docs/pages.ts'
+import { headingsIn } from '../../docs/sections/markdown.ts'
+import { pages, read, root } from '../docs/pages.ts'
 import { hasChromium, launch, openPage, SCREENS } from './browser.ts'
 
 /** GitHub Pages shows a repository's site under such a path. */
@@ -76,27 +77,31 @@ describe.skipIf(!hasChromium)('in Chromium', () => {
 
   it.each([
     ['multipart', 'object-storage'],
-    ['queue depth', 'jobs'],
-    ['coordinated omission', 'fixed-rates'],
-  ])('the search for "%s" leads to %s, and asks no other host', async (words, name) => {
+    ['S3 credentials', 'object-storage'],
+    ['credentials s3', 'object-storage'],
+    ['compare runs', 'compare'],
+    ['read latency', 'results'],
+    ['queue depth', 'sweeps'],
+    ['coordinated omission', 'sweeps'],
+  ])('the search for "%s" leads to %s, which survives a reload, and asks no other host', async (words, name) => {
     const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     const page = await openPage(browser, 'about:blank', SCREENS[0])
     const asked: string[] = []
     page.on('request', (request) => asked.push(request.url()))
     await page.goto(origin + BASE, { waitUntil: 'networkidle' })
 
-    await page
-      .getByRole('button', { name: /search/i })
-      .first()
-      .click()
-    await page.locator('input:focus').pressSequentially(words)
-    const hits = page.locator(`.rp-search-panel__results a[href*="/${name}"]`)
-    await hits.first().waitFor()
+    await page.getByRole('button', { name: 'Search' }).click()
+    await page.getByRole('searchbox').fill(words)
+    const hit = page.getByRole('listbox').locator(`a[href*="/guide/${name}.html"]`).first()
+    await hit.waitFor()
     await page.screenshot({ path: path.join(root, 'artifacts', `site-${name}.png`) })
-    await hits.first().click()
-    await page.waitForURL(new RegExp(`${BASE}docs/\\w+/${name}`))
+    await hit.click()
+    await page.waitForURL(new RegExp(`${BASE}docs/guide/${name}`))
 
-    await page.locator('main').getByText(words).first().waitFor()
+    expect((await page.reload())?.status()).toBe(200)
+    const title = headingsIn(read(`docs/guide/${name}.md`))[0]?.text
+    expect(await page.getByRole('heading', { level: 1 }).textContent()).toContain(title)
     expect(asked.filter((url) => /^https?:/.test(url) && !url.startsWith(origin))).toEqual([])
+    await page.close()
   })
 })
