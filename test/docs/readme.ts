@@ -6,7 +6,7 @@ const MANY_HOSTS = 'docs/guide/many-hosts.md'
 /** Their commands need no server. test/e2e/documented.test.ts and test/e2e/ci.test.ts run those of other pages. */
 const LOCAL_PAGES = [
   'README.md',
-  'docs/guide/fast.md',
+  'docs/guide/getting-started.md#how-fast-is-my-storage',
   'docs/guide/results.md',
   'docs/guide/sweeps.md',
   'docs/guide/failover.md',

@@ -13,7 +13,9 @@ const LOAD = 'paceline load . write read --size 1m --duration 1s --io-rate 20'
 /** The shell of a user who has left the clone, and has neither its `bin` nor the cache of another test. */
 const ELSEWHERE = 'cd .. && PATH=${PATH#*:} && export PACELINE_HOME=$PWD/cache'
 
-const guide = shellLines('docs/guide/install.md')
+const guide = ['install-it', 'other-ways-to-install'].flatMap((anchor) =>
+  shellLines(`docs/guide/getting-started.md#${anchor}`),
+)
 const followed = new Set<string>()
 
 /** Returns the guide's lines from the one that begins with `first` to the one that begins with `last`. */
