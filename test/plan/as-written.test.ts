@@ -74,3 +74,11 @@ it('a plan with limits runs with --prepare-only, and so does the plan in its res
   const { yaml } = await planOfText(text, 'plan.yaml', skipped, null, [])
   expect((await planOfText(yaml, 'plan.yaml', [], null, [])).stages).not.toEqual([])
 })
+
+it('--set can remove a key for which the plan would be refused', async () => {
+  const withSet = (...set: string[]) =>
+    planOfText(`${HEAD}workload: [{ ${READ} }]\nduration: 5s`, 'plan.yaml', [], null, set)
+
+  await expect(withSet('until_steady=true')).rejects.toThrow('Remove it')
+  expect((await withSet('until_steady=true', 'duration=null')).notices).toEqual([])
+})

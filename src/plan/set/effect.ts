@@ -59,6 +59,10 @@ export function behaviourOf(plan: Plan): { readonly settings: unknown; readonly 
   }
 }
 
+function countRefusals({ notices }: Plan): number {
+  return notices.filter(({ refusal }) => refusal !== undefined).length
+}
+
 /**
  * Finds out whether one `--set` changes what the plan does, and which measured stages it doesn't change. It compares `plan`, which has all
  * settings, with the plans that lack this setting or have other values for it.
@@ -68,7 +72,8 @@ export function effectOf(experiment: Experiment, plan: Plan, setting: Setting): 
     experiment,
     experiment.settings.filter((one) => one !== setting),
   )
-  if (without === null) return { hasEffect: true, unreached: [] }
+  // A setting may also be what makes the plan valid, such as by removing a key that a run would refuse.
+  if (without === null || countRefusals(without) > countRefusals(plan)) return { hasEffect: true, unreached: [] }
 
   const varied = variedPlans(experiment, setting)
   const actual = behaviourOf(plan)
