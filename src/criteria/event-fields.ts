@@ -22,7 +22,7 @@ const eventLoadSchema = z.object({ opsPerSecond: number, mibPerSecond: number, p
 
 export const eventSchema = z.object({
   sequence: number.describe('`sequence` of its iteration'),
-  kinds: z.array(z.enum(EVENT_KINDS)).describe('[what happened](run-events.md#what-an-event-is)'),
+  kinds: z.array(z.enum(EVENT_KINDS)).describe('[what happened](../guide/long-runs.md#events)'),
   at: number.describe("its start, as Unix time in ms on the leader's clock"),
   fromMs: number.describe("its start, in ms after the iteration's load began"),
   ms: number.describe('its length'),

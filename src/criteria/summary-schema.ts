@@ -90,7 +90,10 @@ export const summarySchema = z.object({
   unilateral: z.boolean().describe('true if this peer continued or stopped alone, without a quorum'),
   agents: names.describe('agents that began the run'),
   away: z.array(absenceSchema).optional().describe('each [absence](#away) of an agent, if the plan has `rejoin`'),
-  resumed: z.array(attemptSchema).optional().describe('the earlier attempts of a [resumed](resume.md) run'),
+  resumed: z
+    .array(attemptSchema)
+    .optional()
+    .describe('the earlier attempts of a [resumed](../guide/long-runs.md#resuming-a-run) run'),
   kills: z
     .array(killSchema)
     .optional()
@@ -122,7 +125,7 @@ export const summarySchema = z.object({
     .describe('the [events](#events) of the run, earliest first; from format 11 on'),
   eventsLeftOut: number
     .optional()
-    .describe('how many more events there were than [could be kept](run-events.md#limits)'),
+    .describe('how many more events there were than [could be kept](../guide/long-runs.md#events)'),
   stages: z.array(stageSchema).describe('the results of each [iteration](glossary.md)'),
   notReached: names.default([]).describe('stages that never started'),
   leaders: z

@@ -345,7 +345,7 @@ export const IO_CAUSES = {
   OBJECTS_RESTORED: {
     severity: 'note',
     merge: { same: [], total: (all) => ({ deleted: sumOf(all, 'deleted'), prepared: sumOf(all, 'prepared') }) },
-    when: "To [undo the interrupted iteration](resume.md#objects), a resumed run deleted {deleted} new objects and recreated {prepared} prepared ones. This work isn't measured",
+    when: "To [undo the interrupted iteration](../guide/long-runs.md#what-it-restores), a resumed run deleted {deleted} new objects and recreated {prepared} prepared ones. This work isn't measured",
     text: 'The resume first deleted {deleted:object} and prepared {prepared} again, which is in no figure',
   },
   PUTS_STAY: {
