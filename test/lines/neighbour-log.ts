@@ -45,7 +45,9 @@ export function expectTableOfLog(summary: RunSummary, log: readonly Served[]): v
 
   // Only the measured stages read, and the neighbour's prepare ends before the first of them.
   const startOf = ({ agents }: StageSummary): number => Math.min(...agents.map(({ startedAt }) => startedAt)) - 50
-  const bounds = [...measured.map(startOf), Number.POSITIVE_INFINITY]
+  // After the last of them, the cleanup reads a sample.
+  const end = Math.max(...measured.flatMap(({ agents }) => agents.map(({ endedAt }) => endedAt)))
+  const bounds = [...measured.map(startOf), end]
   const truths = measured.map((_, at) => {
     const own = log.filter(({ arrivedAt }) => arrivedAt >= (bounds[at] ?? 0) && arrivedAt < (bounds[at + 1] ?? 0))
     const { reads = [], writes = [] } = Object.groupBy(own, ({ op }) => (op === 'get' ? 'reads' : 'writes'))
