@@ -1,4 +1,4 @@
-/** The commands in docs/reference/many-hosts.md and examples/launchers work on three hosts as written. */
+/** The commands in docs/guide/many-hosts.md and examples/launchers work on three hosts as written. */
 
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parseCommandLine } from '../../src/cli/arguments/parse-arguments.ts'
+import { readmeNodeLines } from '../docs/readme.ts'
 import { whyNoNamespaces } from './netns.ts'
 import { root, StageSet } from './stage-set.ts'
 
@@ -14,14 +15,9 @@ const launchers = path.join(root, 'examples/launchers')
 const HOSTS = ['host1', 'host2', 'host3']
 const skipped = whyNoNamespaces()
 
-/** The guide's lines for nodes, and then those of the reference, each with the host that runs it. */
+/** The guide's lines for nodes, each with the host that runs it. */
 function typedLines(set: StageSet): { who: string; line: string }[] {
-  const pages = ['guide', 'reference'].map((part) =>
-    readFileSync(path.join(root, 'docs', part, 'many-hosts.md'), 'utf8'),
-  )
-  const lines = [...pages.join('').matchAll(/^(each-host|laptop)\$ +(.*)$/gm)]
-
-  return lines.flatMap(([, who = '', line = '']) => {
+  return readmeNodeLines.flatMap(({ who, line }) => {
     if (who === 'laptop') return { who, line }
     // All hosts of the test have one host name, so a node's default name wouldn't tell them apart.
     return HOSTS.map((host) => ({
@@ -38,7 +34,7 @@ function expectResults(set: StageSet, home: string): void {
 }
 
 describe.skipIf(skipped !== null)('on three hosts', () => {
-  it('the commands of docs/reference/many-hosts.md work as they are written', async () => {
+  it('the commands of docs/guide/many-hosts.md work as they are written', async () => {
     await using set = await StageSet.create(3)
     const typed = typedLines(set)
     expect(typed.length).toBeGreaterThanOrEqual(6)

@@ -249,7 +249,7 @@ it('a note says that a timed job syncs its files after each pass, and a line onl
 
 it('the guide shows the real answer', async () => {
   const [, flags = '', shown = ''] =
-    /^\$ paceline load (.*)\npaceline: ([^`]*)\n```/m.exec(read('docs/guide/against-fio.md')) ?? []
+    /^\$ paceline load (.*)\npaceline: ([^`]*)\n```/m.exec(read('docs/guide/other-tools.md')) ?? []
   expect(await answerTo(flags)).toBe(shown.replace(' [USAGE]', ''))
 })
 

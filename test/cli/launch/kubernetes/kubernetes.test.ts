@@ -13,7 +13,7 @@ function podOf(text: string, flags: Partial<PodOptions> = {}) {
 
 describe('a pod template', () => {
   it('from the manual is merged into the pod', () => {
-    const { spec } = podOf(/```yaml\n(.*?)```/s.exec(readFileSync('docs/reference/many-hosts.md', 'utf8'))?.[1] ?? '')
+    const { spec } = podOf(/```yaml\n(.*?)```/s.exec(readFileSync('docs/guide/many-hosts.md', 'utf8'))?.[1] ?? '')
     expect(spec).toMatchObject({
       serviceAccountName: 'bench',
       tolerations: [{ key: 'dedicated' }],
