@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import type { Output } from '../../src/barrier/mod.ts'
+import { describeEnding, type Output } from '../../src/barrier/mod.ts'
 import { now as ownNow } from '../../src/io/system/clock.ts'
 import { createMesh } from '../../src/mesh/mod.ts'
 import { barrierSpec } from '../../test/barrier/plans.ts'
@@ -39,7 +39,8 @@ const first = new Promise<Stage>((resolve) => {
 mesh.onEvent((event) => {
   if (event.type === 'run_stage') enter(event)
   else if (event.type === 'fault') throw event.error
-  else if (event.type === 'plan_finished') throw new Error(`the plan ended too early: ${event.status} ${event.reason}`)
+  else if (event.type === 'plan_finished')
+    throw new Error(`the plan ended too early: ${event.status} ${describeEnding(event.ending)}`)
 })
 
 const startWork = await openStarter()

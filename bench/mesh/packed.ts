@@ -5,7 +5,7 @@
 
 import process from 'node:process'
 import { firstWitnesses } from '../../src/agent/editions/witnesses.ts'
-import type { Member, PlanRef } from '../../src/barrier/mod.ts'
+import { describeEnding, type Member, type PlanRef } from '../../src/barrier/mod.ts'
 import { createMesh, type Mesh, type MeshEvent } from '../../src/mesh/mod.ts'
 import type { NodeOptions } from '../../src/mesh/transport/libp2p-node.ts'
 import { ownVersion } from '../../src/shared/system/version.ts'
@@ -91,7 +91,7 @@ class Agent {
       this.#isWorking = true
       this.mesh.loadArmed?.(event.plan, event.sequence)
     }
-    if (event.type === 'plan_finished') troubles.add(`the plan ended: ${event.status} ${event.reason}`)
+    if (event.type === 'plan_finished') troubles.add(`the plan ended: ${event.status} ${describeEnding(event.ending)}`)
     if (event.type === 'fault' || event.type === 'trouble') troubles.add(event.error.message)
   }
 

@@ -6,6 +6,7 @@
  */
 
 import {
+  describeEnding,
   type Output,
   type PeerId,
   rankOf,
@@ -71,7 +72,7 @@ export interface AgentOptions {
 
 type Event<T extends Output['type']> = Extract<Output, { type: T }>
 
-const LEFT = 'this peer left the run'
+const LEFT = { code: 'left_run' } as const
 
 export interface Agent {
   /** Stops the stage, and gives its report to another member. Call it before the peer leaves a running plan. */
@@ -144,8 +145,8 @@ export function startAgent(options: AgentOptions): Agent {
     work.stages.noteLease(event)
     if (event.type === 'agent_progress') work.hear(event.from, event.data)
     if (event.type === 'run_stage') work.stages.run(event)
-    if (event.type === 'cancel_stage') work.stages.cancel(event.reason)
-    if (event.type === 'stop_stage') work.stages.stopForAbort(event.reason)
+    if (event.type === 'cancel_stage') work.stages.cancel(describeEnding(event.ending))
+    if (event.type === 'stop_stage') work.stages.stopForAbort(describeEnding(event.ending))
     if (event.type === 'progress') work.exchange.noteLost(event.digest.dead)
     if (event.type === 'decided') work.record(event)
     if (event.type === 'members_changed') work.change(event)
@@ -157,7 +158,7 @@ export function startAgent(options: AgentOptions): Agent {
     stageEnded: async () => await work?.stages.ended(),
     stillWorking: (end) => work?.stages.stillWorking(end) ?? [],
     untilWritten: async (submission) => await work?.untilWritten(submission),
-    handOver: async () => await work?.stages.handOver(LEFT),
+    handOver: async () => await work?.stages.handOver(describeEnding(LEFT)),
     leave: async (exit) => {
       await withdraw()
       return (await work?.leave(exit)) ?? null
@@ -165,7 +166,7 @@ export function startAgent(options: AgentOptions): Agent {
   }
 }
 
-interface AgentEnd extends Pick<Event<'plan_finished'>, 'status' | 'reason' | 'unilateral' | 'reports'> {
+interface AgentEnd extends Pick<Event<'plan_finished'>, 'status' | 'ending' | 'unilateral' | 'reports'> {
   readonly exit: number
   /** Only after an abort: the members that may still be working. */
   readonly stillWorking?: readonly Unreported[]
@@ -330,16 +331,16 @@ class PlanWork {
   }
 
   async leave(exit: number): Promise<number> {
-    this.stages.cancel(LEFT)
-    return await this.#end({ status: 'excluded', reason: LEFT, unilateral: false, reports: [], exit })
+    this.stages.cancel(describeEnding(LEFT))
+    return await this.#end({ status: 'excluded', ending: LEFT, unilateral: false, reports: [], exit })
   }
 
   async finish(event: Event<'plan_finished'>): Promise<void> {
-    const { plan, status, reason, unilateral, reports } = event
+    const { plan, status, ending, unilateral, reports } = event
     if (plan.uid !== this.#start.plan.uid) return
 
     const ofAbort = status === 'aborted' && { stillWorking: this.stages.stillWorking(event) }
-    await this.#end({ status, reason, unilateral, reports, exit: EXIT_OF_STATUS[status], ...ofAbort })
+    await this.#end({ status, ending, unilateral, reports, exit: EXIT_OF_STATUS[status], ...ofAbort })
   }
 
   /**
@@ -351,7 +352,7 @@ class PlanWork {
     return await this.#finished
   }
 
-  async #close({ status, reason, unilateral, reports, stillWorking, ...end }: AgentEnd): Promise<number> {
+  async #close({ status, ending, unilateral, reports, stillWorking, ...end }: AgentEnd): Promise<number> {
     const { editions } = this.exchange
     // The check of a resumed plan is no stage.
     for (const report of reports) if (report.sequence >= this.#runtime.firstSequence) editions.add(report)
@@ -362,14 +363,15 @@ class PlanWork {
     await this.#recorder.closeEditions()
     const results = await this.#ownResults()
     const onFailure = (error: unknown) => this.#warn('Could not complete the results', error)
-    const ending = {
+    const reason = describeEnding(ending)
+    const completion = {
       end: { status, reason, unilateral, ...(stillWorking && { stopped: this.#allBut(stillWorking) }) },
       undelivered,
       agent: this.agent,
       atEnd: this.#options.atEnd,
       onFailure,
     }
-    const verdict = results === null ? 'unfinished' : await completeResults(results, ending)
+    const verdict = results === null ? 'unfinished' : await completeResults(results, completion)
     const exit = end.exit === EXIT_INTERRUPTED && verdict !== 'data_lost' ? end.exit : exitOf(status, verdict)
     await this.#runtime.close().catch((error) => this.#warn('Could not stop the engine', error))
     const plan = this.#start.plan.number

@@ -1,6 +1,6 @@
 /** Logs the events of the mesh. The agent itself logs stages and the end of a plan. */
 
-import { type Decision, type PeerId, policyOf } from '../barrier/mod.ts'
+import { type Decision, describeEnding, type PeerId, policyOf } from '../barrier/mod.ts'
 import type { Mesh, MeshEvent, PeerInfo } from '../mesh/mod.ts'
 import { describeFailure } from '../shared/system/failure.ts'
 import { describeLeaderless, LEADERLESS_AFTER_MS } from './control/leaderless.ts'
@@ -153,7 +153,7 @@ class MeshLogger {
     const { sequence, leader } = decision
     const common = { plan: decision.plan.number, sequence, term: decision.ballot.term, leader }
     if (decision.kind === 'abort') {
-      this.#log({ event: 'barrier.aborted', ...common, reason: decision.reason })
+      this.#log({ event: 'barrier.aborted', ...common, reason: describeEnding(decision.ending) })
       return
     }
     const members = decision.members.map((member) => member.name)

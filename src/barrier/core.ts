@@ -224,12 +224,12 @@ function take(step: Step, input: Input): void {
       submit(step, input.spec)
       return
     case 'abort':
-      askAbort(step, input.reason)
-      wantStop(step, input.reason)
+      askAbort(step, input.ending)
+      wantStop(step, input.ending)
       return
     case 'withdraw':
-      withdraw(step, input.submission, input.reason)
-      if (step.state.plan?.spec.submission === input.submission) wantStop(step, input.reason)
+      withdraw(step, input.submission, input.ending)
+      if (step.state.plan?.spec.submission === input.submission) wantStop(step, input.ending)
       return
     case 'ready':
       takeOwnReady(step, input)

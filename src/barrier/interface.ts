@@ -9,6 +9,7 @@ import type {
   StartDecision,
   Unreported,
 } from './protocol/decisions.ts'
+import type { Ending, StopRequest } from './protocol/endings.ts'
 import type { Message, MessageType, ReadinessDigest, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec, ProcessId } from './protocol/plans.ts'
 
@@ -49,9 +50,9 @@ export type Input =
    * `stop_stage` follows at once. After 3 s without a decision or a leader that is collecting, the plan ends for this peer alone: `aborted`
    * and `unilateral`.
    */
-  | { readonly type: 'abort'; readonly reason: string }
+  | { readonly type: 'abort'; readonly ending: StopRequest }
   /** The submitter cancels its plan. If the plan has begun, it is aborted. */
-  | { readonly type: 'withdraw'; readonly submission: string; readonly reason: string }
+  | { readonly type: 'withdraw'; readonly submission: string; readonly ending: StopRequest }
   /** This peer finished the stage of `sequence`. If it was admitted during the stage and only waits, its payload is empty. */
   | {
       readonly type: 'ready'
@@ -180,16 +181,17 @@ export type Output =
   /** Another member holds the report of a `deposit`. */
   | { readonly type: 'deposited'; readonly plan: PlanRef; readonly sequence: number }
   /** The plan is about to be aborted. Stop the running stage and send `ready`, with an empty payload if its work hasn't begun. */
-  | { readonly type: 'stop_stage'; readonly plan: PlanRef; readonly sequence: number; readonly reason: string }
+  | { readonly type: 'stop_stage'; readonly plan: PlanRef; readonly sequence: number; readonly ending: Ending }
   /** Stop the running stage: the plan ended for this peer. `plan_finished` comes next. */
-  | { readonly type: 'cancel_stage'; readonly plan: PlanRef; readonly sequence: number; readonly reason: string }
+  | { readonly type: 'cancel_stage'; readonly plan: PlanRef; readonly sequence: number; readonly ending: Ending }
   /** Record it (decisions.jsonl, results). `unilateral`: this peer continued alone; the members didn't agree on it. */
   | { readonly type: 'decided'; readonly decision: Decision; readonly unilateral: boolean; readonly waitedMs: number }
   | {
       readonly type: 'plan_finished'
       readonly plan: PlanRef
       readonly status: PlanStatus
-      readonly reason: string
+      /** Null if it has completed. */
+      readonly ending: Ending | null
       readonly unilateral: boolean
       /** Reports that no decision carried: this peer's own, and those it collected as leader. */
       readonly reports: readonly StageReport[]

@@ -12,14 +12,20 @@
 
 export { InvariantError } from './assert.ts'
 export { BarrierCore } from './core.ts'
+export {
+  describeBlamed,
+  describeEnding,
+  describeLoss,
+  describeSplit,
+  describeUnheard,
+  STOPPED_ALONE,
+} from './ending-words.ts'
 export type * from './interface.ts'
 export { rosterOf } from './invariants.ts'
 export { limits as barrierLimits } from './limits.ts'
 export { mayReturnAs } from './membership.ts'
 export { abortWaitMs } from './pace.ts'
 export {
-  describeLoss,
-  describeTooFew,
   judge,
   limitRules,
   majorityOf,
@@ -30,8 +36,9 @@ export {
 export { compareBallots, sameBallot, showBallot } from './protocol/ballot.ts'
 export type * from './protocol/decisions.ts'
 export { isFinal, newestReports, rankOf } from './protocol/editions.ts'
+export type { Blamed, Ending, EndingOf, StopRequest, TooFew } from './protocol/endings.ts'
 export type * from './protocol/messages.ts'
-export { namePattern, someOf } from './protocol/names.ts'
+export { firstOf, namePattern, someOf } from './protocol/names.ts'
 export { encodedBytes } from './protocol/payloads.ts'
 export type * from './protocol/plans.ts'
 export { schemas } from './protocol/schemas.ts'

@@ -16,6 +16,7 @@ import type {
   StartDecision,
   StuckMessage,
 } from './protocol/decisions.ts'
+import type { Ending, StopRequest } from './protocol/endings.ts'
 import type { Echo, Message, ReadinessDigest, StageNote, SubmitOutcome, WantedEdition } from './protocol/messages.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec } from './protocol/plans.ts'
 
@@ -101,7 +102,7 @@ export interface Collection {
 
 /** The abort that a leader proposes once it has the members' work. */
 export interface Aborting {
-  readonly reason: string
+  readonly ending: Ending
   readonly excluded: readonly Exclusion[]
   readonly since: number
   /** The members that were already silent then. */
@@ -256,13 +257,13 @@ export interface PlanState {
   /** When this peer began to wait at the barrier of `position`, for the start of its load, or for the start to be decided. */
   waitingSince: number
   unilateral: boolean
-  abortReason: string | null
+  abortReason: Ending | null
   /** This peer does no more work, because of `abortReason`. It was asked to abort, or a leader has stopped it. */
   isStopped: boolean
   /** The members that have told this peer the same of themselves, after their stage had ended. */
   readonly stopped: Set<PeerId>
   /** This peer itself was asked to abort. It leaves the plan at `dueAt`, which is null before the plan's start. */
-  wantedStop: { readonly reason: string; dueAt: number | null } | null
+  wantedStop: { readonly ending: StopRequest; dueAt: number | null } | null
   /** Members that are alive but have left this plan. */
   gone: Set<PeerId>
   /** Why some of them have left, this peer included. */
@@ -294,7 +295,7 @@ export interface ArchivedPlan {
   /** Only if this peer has left because its messages were stuck. */
   readonly path: PathFault | undefined
   /** Only if this peer has stopped alone: the reason of the abort that it was asked for. */
-  readonly stopped: string | undefined
+  readonly stopped: StopRequest | undefined
 }
 
 /** The newest decision, if this peer made it or it ends a plan. */
@@ -430,7 +431,7 @@ export interface PendingSubmit {
    * The submitter cancelled it, so the leader gets a `withdraw` in its place, as long as a leader may be gathering agents
    * for it. The submitter waits for an answer until `ownerWaitsUntil`; null: it has been answered.
    */
-  withdrawn: { readonly reason: string; ownerWaitsUntil: number | null } | null
+  withdrawn: { readonly ending: StopRequest; ownerWaitsUntil: number | null } | null
 }
 
 export interface CoreState {

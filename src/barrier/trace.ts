@@ -1,5 +1,6 @@
 /** One line of text per input, output and message, for golden traces and replays. */
 
+import { describeEnding } from './ending-words.ts'
 import type { Input, Output } from './interface.ts'
 import { showBallot } from './protocol/ballot.ts'
 import type { AcceptedNote, Decision, Exclusion, StageReport } from './protocol/decisions.ts'
@@ -36,9 +37,9 @@ export function showInput(input: Input): string {
     case 'submit':
       return `submit ${input.spec.submission}`
     case 'abort':
-      return `abort "${input.reason}"`
+      return `abort "${describeEnding(input.ending)}"`
     case 'withdraw':
-      return `withdraw ${input.submission} "${input.reason}"`
+      return `withdraw ${input.submission} "${describeEnding(input.ending)}"`
     case 'ready':
     case 'deposit':
       return `${input.type} ${at(input.plan, input.sequence)} ${input.status}`
@@ -78,12 +79,12 @@ export function showOutput(output: Output): string {
       return `editions_wanted #${output.nonce} ${showWanted(output.wanted)}`
     case 'stop_stage':
     case 'cancel_stage':
-      return `${output.type} ${at(output.plan, output.sequence)}: ${output.reason}`
+      return `${output.type} ${at(output.plan, output.sequence)}: ${describeEnding(output.ending)}`
     case 'decided':
       return `decided ${showDecision(output.decision)}${output.unilateral ? ' unilateral' : ''}`
     case 'plan_finished': {
       const alone = output.unilateral ? ' unilateral' : ''
-      return `plan_finished ${output.plan.uid} ${output.status}${alone}${output.reason && `: ${output.reason}`}`
+      return `plan_finished ${output.plan.uid} ${output.status}${alone}${output.ending ? `: ${describeEnding(output.ending)}` : ''}`
     }
     case 'submit_outcome':
       return `submit_outcome ${output.submission} ${showOutcome(output.outcome)}`
@@ -158,7 +159,7 @@ function details(message: Message): string[] {
     case 'refuse':
       return [showBallot(message.ballot), message.plan.uid, `"${message.reason}"`]
     case 'stop':
-      return [showBallot(message.ballot), at(message.plan, message.sequence), `"${message.reason}"`]
+      return [showBallot(message.ballot), at(message.plan, message.sequence), `"${describeEnding(message.ending)}"`]
     case 'collect':
       return [showBallot(message.ballot), `#${message.nonce}`, showWanted(message.wanted)]
     case 'editions':
@@ -195,11 +196,11 @@ function details(message: Message): string[] {
     case 'submit':
       return [message.spec.submission]
     case 'withdraw':
-      return [message.submission, `"${message.reason}"`]
+      return [message.submission, `"${describeEnding(message.ending)}"`]
     case 'submit_reply':
       return [message.submission, showOutcome(message.outcome)]
     case 'abort_request':
-      return [message.plan.uid, `"${message.reason}"`]
+      return [message.plan.uid, `"${describeEnding(message.ending)}"`]
   }
 }
 
@@ -208,7 +209,7 @@ export function showDecision(decision: Decision): string {
   const head = `${decision.kind} ${at(decision.plan, decision.sequence)} by ${showBallot(decision.ballot)}`
   if (decision.kind === 'start') return `${head} ${names(decision.members)}`
   const tail = `${showExclusions(decision.excluded)} reports=${showReports(decision.reports, decision.sequence)}`
-  if (decision.kind === 'abort') return `${head} "${decision.reason}"${tail}`
+  if (decision.kind === 'abort') return `${head} "${describeEnding(decision.ending)}"${tail}`
   if (decision.group !== undefined) {
     const { meeting, meetings, newcomers } = decision.group
     const what = meeting === null ? 'change' : `meeting ${meetings}`

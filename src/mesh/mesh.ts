@@ -16,6 +16,7 @@ import {
   type ReadyStatus,
   rosterOf,
   type StartDecision,
+  type StopRequest,
 } from '../barrier/mod.ts'
 import { runtimeName } from '../shared/system/version.ts'
 import { clientChannel, requestBudget } from './client.ts'
@@ -297,12 +298,12 @@ class RunningMesh implements Mesh {
     agent.feed({ type: 'submit', spec })
   }
 
-  abort(reason: string): void {
-    this.#agent().feed({ type: 'abort', reason })
+  abort(ending: StopRequest): void {
+    this.#agent().feed({ type: 'abort', ending })
   }
 
-  withdraw(submission: string, reason: string): void {
-    this.#agent().feed({ type: 'withdraw', submission, reason })
+  withdraw(submission: string, ending: StopRequest): void {
+    this.#agent().feed({ type: 'withdraw', submission, ending })
   }
 
   ready(plan: PlanRef, sequence: number, status: ReadyStatus, payload: string): void {

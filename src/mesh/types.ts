@@ -10,6 +10,7 @@ import type {
   ReadyStatus,
   StageReport,
   StartDecision,
+  StopRequest,
   WantedEdition,
 } from '../barrier/mod.ts'
 import type { FailedAddress } from './discovery/address-book.ts'
@@ -193,9 +194,9 @@ export interface Mesh {
   onProposed(handler: (start: StartDecision) => Promise<void>): void
   /** Throws MeshError with code `MESH_VALUE`, which names the field, if a value is wrong or too large. So does `ready`. */
   submit(spec: PlanSpec): void
-  abort(reason: string): void
+  abort(ending: StopRequest): void
   /** Keeps the plan from starting, or aborts it. */
-  withdraw(submission: string, reason: string): void
+  withdraw(submission: string, ending: StopRequest): void
   ready(plan: PlanRef, sequence: number, status: ReadyStatus, payload: string): void
   /** The running stage waits for the common start of its load, which the event `start_load` brings. */
   loadArmed?(plan: PlanRef, sequence: number): void

@@ -2,9 +2,6 @@
 
 export const STOPPED_ANSWERING = 'stopped answering'
 
-/** How a plan has ended if the agents that heard the abort got no decision. */
-export const STOPPED_ALONE = 'no majority agreed on the abort, so the agents in reach stopped by themselves'
-
 const DEEDS: Readonly<Record<string, string>> = {
   dead: 'died',
   left: 'left',

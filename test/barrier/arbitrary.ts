@@ -18,6 +18,7 @@ import type {
 } from '../../src/barrier/mod.ts'
 import type { Prng } from '../sim/prng.ts'
 import { barrierSpec, planOf } from './plans.ts'
+import { stopWith } from './stops.ts'
 
 /** The peers and plans that the messages are about. */
 export interface World {
@@ -142,14 +143,14 @@ export class Arbitrary {
       type: 'ready',
       plan: this.#plan(),
       ...this.#ready(),
-      ...(this.#prng.chance(0.1) && { stopped: 'by hand' }),
+      ...(this.#prng.chance(0.1) && { stopped: stopWith('by hand') }),
     }),
     stop: () => ({
       type: 'stop',
       ballot: this.#ballot(),
       plan: this.#plan(),
       sequence: this.#sequence(),
-      reason: 'by hand',
+      ending: stopWith('by hand'),
     }),
     collect: () => ({
       type: 'collect',
@@ -170,9 +171,9 @@ export class Arbitrary {
     leave: () => ({ type: 'leave' }),
     handover: () => ({ type: 'handover', ballot: this.#ballot() }),
     submit: () => ({ type: 'submit', spec: this.#spec() }),
-    withdraw: () => ({ type: 'withdraw', submission: this.#submission(), reason: 'by hand' }),
+    withdraw: () => ({ type: 'withdraw', submission: this.#submission(), ending: stopWith('by hand') }),
     submit_reply: () => ({ type: 'submit_reply', submission: this.#submission(), outcome: this.#outcome() }),
-    abort_request: () => ({ type: 'abort_request', plan: this.#plan(), reason: 'by hand' }),
+    abort_request: () => ({ type: 'abort_request', plan: this.#plan(), ending: stopWith('by hand') }),
     join: () => {
       const returning = { plan: this.#plan(), sequence: this.#sequence(), isArmed: this.#prng.chance(0.5) }
       return { type: 'join', isFree: this.#prng.chance(0.5), ...(this.#prng.chance(0.5) ? { returning } : {}) }
@@ -285,7 +286,7 @@ export class Arbitrary {
           startAt: this.#time(),
         }
       case 'abort':
-        return { kind: 'abort', ...base, ...outcome, reason: 'by hand' }
+        return { kind: 'abort', ...base, ...outcome, ending: stopWith('by hand') }
     }
   }
 

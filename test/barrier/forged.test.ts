@@ -4,6 +4,7 @@ import { expect, it } from 'vitest'
 import type { Ballot, Decision, Message, PlanRef, StartDecision } from '../../src/barrier/mod.ts'
 import { Rehearsal } from '../sim/rehearsal.ts'
 import { barrierSpec, planOf } from './plans.ts'
+import { stopWith } from './stops.ts'
 
 type Forge = (ballot: Ballot, plan: PlanRef, decision: Decision) => Message
 
@@ -40,7 +41,8 @@ it.each(Object.entries(forgeries))('a forged message of type "%s" changes nothin
   const { ballot } = started.decision
   const { plan, decision } = started
   const abort: Decision = {
-    ...{ kind: 'abort', plan, sequence: 1, ballot, leader: leader.host, policy: 'all_or_nothing', reason: 'so there' },
+    ...{ kind: 'abort', plan, sequence: 1, ballot, leader: leader.host, policy: 'all_or_nothing' },
+    ending: stopWith('so there'),
     ...{ members: decision.members, excluded: [], reports: [] },
   }
   for (const term of [ballot.term, ballot.term + 5]) {

@@ -106,9 +106,14 @@ describe.each(Object.entries(tables))('%s', (policy, rows) => {
 
 it('an abort names the missing members and the reasons', () => {
   const verdict = judge(barrierSpec('all_or_nothing'), standings('r5 d w'), 6000)
-  expect(verdict).toMatchObject({ kind: 'abort', reason: 'all_or_nothing: b was lost' })
+  expect(verdict).toMatchObject({
+    kind: 'abort',
+    ending: { code: 'agents_out', agents: [{ name: 'b', reason: 'dead' }] },
+  })
   const late = judge(barrierSpec('all_or_nothing'), standings('r5 w'), 65_000)
-  expect(late).toMatchObject({ reason: 'all_or_nothing: agent_barrier_timeout (60 s) passed while b is not ready' })
+  expect(late).toMatchObject({
+    ending: { code: 'barrier_timeout', timeoutMs: 60_000, agents: [{ name: 'b', reason: 'straggler' }] },
+  })
 })
 
 it.each([

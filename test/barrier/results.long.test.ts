@@ -27,7 +27,9 @@ it('a barrier is released with results that fit into one message', () => {
 it("results that don't fit into one message abort the plan, and the reason says so", () => {
   const outputs = decideWith(barrierLimits.reportsCharsMax + 1)
   const decided = outputs.find(({ type }) => type === 'decided')
-  expect(decided).toMatchObject({ decision: { kind: 'abort', reports: [], reason: expect.stringContaining('s1') } })
+  expect(decided).toMatchObject({
+    decision: { kind: 'abort', reports: [], ending: { code: 'results_too_large', stage: 's1' } },
+  })
   // The peer that measured them still has them.
   const finished = outputs.find(({ type }) => type === 'plan_finished')
   expect(finished).toMatchObject({ status: 'aborted', reports: [{ peer: 'a', sequence: 1, status: 'ok' }] })
@@ -35,7 +37,7 @@ it("results that don't fit into one message abort the plan, and the reason says 
 
 it.each(['語', '"'])('the size of results counts in encoded bytes, of which %s has several', (char) => {
   const decided = decideWith(barrierLimits.reportsCharsMax / 2 + 1, char).find(({ type }) => type === 'decided')
-  expect(decided).toMatchObject({ decision: { kind: 'abort', reason: expect.stringContaining('bytes') } })
+  expect(decided).toMatchObject({ decision: { kind: 'abort', ending: { code: 'results_too_large' } } })
 })
 
 /** What `b` answers to a vote request while it waits at the first barrier with results of the given size. */

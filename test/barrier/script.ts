@@ -2,6 +2,7 @@
 
 import { setAt } from './patch.ts'
 import { barrierSpec, planOf } from './plans.ts'
+import { stopWith } from './stops.ts'
 import { World } from './world.ts'
 
 /** Simulated time after which `until` gives up. */
@@ -86,10 +87,10 @@ const commands: Readonly<Record<string, Command>> = {
   leave: each((world, name) => world.tell(name, { type: 'leave' })),
   /** submit WHO NAME key=value...: submits a plan. */
   submit: (world, [who = '', name = '', ...settings]) => world.submit(who, planFrom(name, settings)),
-  abort: (world, [who = '', ...reason]) => world.tell(who, { type: 'abort', reason: reason.join(' ') }),
+  abort: (world, [who = '', ...reason]) => world.tell(who, { type: 'abort', ending: stopWith(reason.join(' ')) }),
   /** withdraw WHO NAME REASON: cancels a plan that was submitted there. */
   withdraw: (world, [who = '', submission = '', ...reason]) =>
-    world.tell(who, { type: 'withdraw', submission, reason: reason.join(' ') }),
+    world.tell(who, { type: 'withdraw', submission, ending: stopWith(reason.join(' ')) }),
   /** results CHARS: the size of each member's results from now on. */
   results: (world, [chars = '']) => {
     world.resultChars = Number(chars)

@@ -6,6 +6,7 @@ import { deflateSync } from 'node:zlib'
 import { generateSecret } from '../../src/mesh/mod.ts'
 import { encodeResult } from '../../src/work/results/result-codec.ts'
 import type { StageResult } from '../../src/work/types.ts'
+import { stopWith } from '../barrier/stops.ts'
 import { hello, introduced, messages, notes } from '../mesh/samples.ts'
 import { statsOf } from '../results/samples.ts'
 
@@ -40,7 +41,7 @@ export const requests: readonly unknown[] = [
   { type: 'follow', submission: null, after: 2 },
   { type: 'status' },
   { type: 'clock' },
-  { type: 'abort', reason: 'by hand' },
+  { type: 'abort', ending: stopWith('by hand') },
 ]
 
 const plan = { number: 3, uid: 'u' }

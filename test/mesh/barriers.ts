@@ -1,6 +1,6 @@
 /** A plan without work, only barriers, for peers in this process. */
 
-import type { PlanSpec } from '../../src/barrier/mod.ts'
+import { describeEnding, type PlanSpec } from '../../src/barrier/mod.ts'
 import type { TestPeer } from './helpers.ts'
 
 const barrier = {
@@ -60,7 +60,8 @@ export class Walk {
     for (const peer of this.#peers) {
       await peer.until('its plan has ended', () => peer.of('plan_finished').length > 0, timeoutMs)
       const [end] = peer.of('plan_finished')
-      if (end?.status !== 'completed') throw new Error(`${peer.name}: ${end?.status} ${end?.reason}`)
+      if (end?.status !== 'completed')
+        throw new Error(`${peer.name}: ${end?.status} ${describeEnding(end?.ending ?? null)}`)
       const faults = peer.of('fault')
       if (faults.length > 0) throw new Error(`${peer.name}: ${faults[0]?.error.message}`)
     }

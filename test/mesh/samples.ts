@@ -2,6 +2,7 @@
 
 import type { Decision, Member, Message, MessageType, PlanSpec } from '../../src/barrier/mod.ts'
 import type { Hello, Introduced, Note } from '../../src/mesh/messages/wire.ts'
+import { stopWith } from '../barrier/stops.ts'
 
 const ballot = { term: 7, peer: '12D3KooWA' }
 const plan = { number: 3, uid: '3/7/12D3KooWA' }
@@ -49,7 +50,15 @@ export const decisions: { readonly [K in Decision['kind']]: Extract<Decision, { 
     waitedMs: 12.5,
     startAt: 1_700_000_000_000.5,
   },
-  abort: { ...base, kind: 'abort', policy: 'all_or_nothing', members, reason: 'C died', excluded, reports: [report] },
+  abort: {
+    ...base,
+    kind: 'abort',
+    policy: 'all_or_nothing',
+    members,
+    ending: stopWith('C died'),
+    excluded,
+    reports: [report],
+  },
 }
 
 const readyNote = { sequence: 1, status: 'ok', payload: 'ü€😀', waitedMs: 3.25 } as const
@@ -117,7 +126,7 @@ const byType: { readonly [T in MessageType]: Extract<Message, { type: T }> } = {
   catchup: { type: 'catchup', plan, sequence: 1 },
   decision: { type: 'decision', decision: decisions.abort, startAt: null },
   ready: { type: 'ready', plan, ...readyNote },
-  stop: { type: 'stop', ballot, plan, sequence: 1, reason: 'by hand' },
+  stop: { type: 'stop', ballot, plan, sequence: 1, ending: stopWith('by hand') },
   collect: { type: 'collect', ballot, plan, nonce: 9, wanted: [{ ...member('B'), sequence: 1, after: -1 }] },
   editions: {
     type: 'editions',
@@ -132,9 +141,9 @@ const byType: { readonly [T in MessageType]: Extract<Message, { type: T }> } = {
   leave: { type: 'leave' },
   handover: { type: 'handover', ballot },
   submit: { type: 'submit', spec },
-  withdraw: { type: 'withdraw', submission: 's-1', reason: 'by hand' },
+  withdraw: { type: 'withdraw', submission: 's-1', ending: stopWith('by hand') },
   submit_reply: { type: 'submit_reply', submission: 's-1', outcome: { status: 'busy', plan, detail: 'plan 3 runs' } },
-  abort_request: { type: 'abort_request', plan, reason: 'by hand' },
+  abort_request: { type: 'abort_request', plan, ending: stopWith('by hand') },
   join: { type: 'join', isFree: true },
   welcome: {
     type: 'welcome',

@@ -1,8 +1,8 @@
 /** The cause of an early end is worded from its codes, without the barrier's policy. */
 
 import { expect, it } from 'vitest'
+import { STOPPED_ALONE } from '../../src/barrier/mod.ts'
 import { endOf } from '../../src/report/mod.ts'
-import { STOPPED_ALONE } from '../../src/shared/deeds.ts'
 import { type Changes, gets, planOf, summaryOf } from '../results/runs.ts'
 
 const AGENTS = ['a', 'b', 'c']

@@ -145,7 +145,7 @@ export function madeUpRun(sketch: RunSketch): { start: StartDecision; decisions:
     decisions.push(
       stage.aborted === undefined
         ? { kind: 'release', ...common, ...returns, ready, waitedMs: WAIT_MS, startAt: startAt + skewOf(stage.leader) }
-        : { kind: 'abort', ...common, reason: stage.aborted },
+        : { kind: 'abort', ...common, ending: { code: 'other', text: stage.aborted } },
     )
     startedBy = stage.leader
   }

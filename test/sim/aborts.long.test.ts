@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import { type AbortDecision, abortWaitMs, type Message, type Policy, type StageSpec } from '../../src/barrier/mod.ts'
 import { barrierSpec, planOf } from '../barrier/plans.ts'
+import { stopWith } from '../barrier/stops.ts'
 import { charsOf } from './bandwidth.ts'
 import type { Proc } from './proc.ts'
 import { Rehearsal } from './rehearsal.ts'
@@ -223,5 +224,5 @@ it.each([
   expect(story.endOf(story.first)).toMatchObject({ unilateral: true })
   if (then === 'exits') story.world.cluster.leave(story.first)
 
-  expect(story.abort()).toMatchObject({ reason: 'by hand', excluded: [] })
+  expect(story.abort()).toMatchObject({ ending: stopWith('by hand'), excluded: [] })
 })

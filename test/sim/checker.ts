@@ -38,7 +38,7 @@ export class Checker implements Watcher {
   fed(proc: Proc, input: Input): void {
     this.#spread.fed(proc, input)
     if (input.type === 'abort' || input.type === 'withdraw') {
-      this.#agreement.abortAsked(input.reason)
+      this.#agreement.abortAsked(input.ending)
       this.books.ofPeer(proc).abortAskedAt ??= proc.clock.at(this.#options.now())
     }
     if (input.type === 'load_armed') this.books.ofPeer(proc).isArmed = true
@@ -58,7 +58,7 @@ export class Checker implements Watcher {
     switch (output.type) {
       case 'send':
         // A later leader may carry this abort out.
-        if (output.message.type === 'stop') this.#agreement.abortAsked(output.message.reason)
+        if (output.message.type === 'stop') this.#agreement.abortAsked(output.message.ending)
         if ('stopped' in output.message) this.books.ofPeer(proc).isStopped = true
         this.#agreement.said(proc, output.message)
         this.#arming.said(proc, output.message)
@@ -89,7 +89,7 @@ export class Checker implements Watcher {
       case 'stop_stage':
         this.books.ofPeer(proc).isStopped = true
         // A later leader may carry this abort out.
-        this.#agreement.abortAsked(output.reason)
+        this.#agreement.abortAsked(output.ending)
         return
       case 'start_load':
         this.books.ofPeer(proc).isArmed = false

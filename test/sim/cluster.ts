@@ -12,6 +12,7 @@ import {
   showInput,
   showOutput,
 } from '../../src/barrier/mod.ts'
+import { stopWith } from '../barrier/stops.ts'
 import { Bandwidth } from './bandwidth.ts'
 import { Clock } from './clock.ts'
 import { Links } from './links.ts'
@@ -176,7 +177,7 @@ export class Cluster {
   }
 
   abort(proc: Proc, reason: string): void {
-    this.arrive(proc, { type: 'abort', reason })
+    this.arrive(proc, { type: 'abort', ending: stopWith(reason) })
   }
 
   leave(proc: Proc): void {

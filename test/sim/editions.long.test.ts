@@ -11,6 +11,7 @@ import {
   schemas,
 } from '../../src/barrier/mod.ts'
 import { barrierSpec, planOf } from '../barrier/plans.ts'
+import { stopWith } from '../barrier/stops.ts'
 import type { Proc } from './proc.ts'
 import { Rehearsal } from './rehearsal.ts'
 import type { Witnesses } from './witnesses.ts'
@@ -443,7 +444,7 @@ it('a stopped stage is never released, also if the leader dies after it has stop
   story.kill(story.first)
   // The next leader gets the ready of z, but not the request to abort that would follow it.
   story.onSend((message) => message.type === 'ready' && message.status === 'failed' && story.kill(story.z))
-  expect(story.decision()).toMatchObject({ kind: 'abort', reason: 'by hand' })
+  expect(story.decision()).toMatchObject({ kind: 'abort', ending: stopWith('by hand') })
 })
 
 it('members that leave right after an abort decide it first', () => {

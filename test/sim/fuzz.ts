@@ -1,6 +1,7 @@
 /** One seed makes one history with two parts: in the first anything may fail, in the second everything is repaired and must end. */
 
 import { InvariantError, type Output, type PlanSpec } from '../../src/barrier/mod.ts'
+import { stopWith } from '../barrier/stops.ts'
 import { Checker } from './checker.ts'
 import { Cluster } from './cluster.ts'
 import { withEditions, witnessesOf } from './editions.ts'
@@ -169,7 +170,7 @@ class Performance {
 
   #withdraw(proc: Proc, { submission }: PlanSpec): void {
     this.#checker.tally.add('submissions withdrawn')
-    this.#cluster.arrive(proc, { type: 'withdraw', submission, reason: `no ${submission}` })
+    this.#cluster.arrive(proc, { type: 'withdraw', submission, ending: stopWith(`no ${submission}`) })
   }
 
   #victims(which: 'leader' | 'anyone' | 'several'): Proc[] {

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import type { BarrierSpec, Output, Policy, StageSpec } from '../../src/barrier/mod.ts'
 import { barrierSpec, planOf } from '../barrier/plans.ts'
+import { stopWith } from '../barrier/stops.ts'
 import type { Proc } from './proc.ts'
 import { Rehearsal, type RehearsalOptions } from './rehearsal.ts'
 
@@ -156,7 +157,11 @@ describe.each(['all_or_nothing', 'majority', 'best_effort'] as const)('one of tw
     story.wait(10_000)
 
     expectBetween(story.endMs(), 3000, 3010)
-    expect(story.last('plan_finished', proc)).toMatchObject({ status: 'aborted', reason: 'enough', unilateral: true })
+    expect(story.last('plan_finished', proc)).toMatchObject({
+      status: 'aborted',
+      ending: stopWith('enough'),
+      unilateral: true,
+    })
     expect(story.last('decided', proc)?.decision.kind).toBe('start')
   })
 

@@ -1,7 +1,7 @@
 /** Stuck messages, slow links, broken paths and splits: when a barrier ends, and what its reason says. paths.ts has random histories. */
 
 import { expect, it } from 'vitest'
-import type { Input, Policy } from '../../src/barrier/mod.ts'
+import { describeEnding, type Input, type Policy } from '../../src/barrier/mod.ts'
 import { barrierSpec, planOf } from '../barrier/plans.ts'
 import type { Proc } from './proc.ts'
 import { Rehearsal } from './rehearsal.ts'
@@ -24,7 +24,9 @@ function running(count: number, chars = 10_000, { policy = 'all_or_nothing', isL
   const endOf = ({ host }: Proc, withinMs = 150_000) => {
     const find = () => show.seen.find((one) => one.host === host && one.output.type === 'plan_finished')
     show.until(withinMs, () => find() !== undefined)
-    return { ...find()?.output, seconds: Math.round(((find()?.at ?? 0) - since - STAGE_MS) / 1000) }
+    const output = find()?.output
+    const reason = output?.type === 'plan_finished' ? describeEnding(output.ending) : ''
+    return { ...output, reason, seconds: Math.round(((find()?.at ?? 0) - since - STAGE_MS) / 1000) }
   }
   return { show, leader, followers, last: followers.at(-1) as Proc, endOf }
 }

@@ -1,7 +1,7 @@
 /** Messages and bytes of a barrier grow linearly with its members. `npm run sim:scale` tries up to a thousand. */
 
 import { expect, it } from 'vitest'
-import { judge } from '../../src/barrier/mod.ts'
+import { describeEnding, judge } from '../../src/barrier/mod.ts'
 import { barrierSpec } from '../barrier/plans.ts'
 import { costOf, excess, RESULT_BYTES } from './scale.ts'
 
@@ -23,5 +23,7 @@ it('the reason of an abort fits into a message, however many members it blames',
     (_, at) => ({ peer: `p${at}`, name: `storage-client-${at}`, state: 'failed', readyAt: 0 }) as const,
   )
   const verdict = judge(barrierSpec('all_or_nothing'), standings, 1)
-  expect(verdict).toMatchObject({ kind: 'abort', reason: expect.stringMatching(/^.{50,500} and 392 more$/) })
+  const ending = verdict.kind === 'abort' ? verdict.ending : null
+  expect(describeEnding(ending)).toMatch(/^.{50,500} and 392 more$/)
+  expect(JSON.stringify(ending).length).toBeLessThan(600)
 })

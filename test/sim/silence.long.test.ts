@@ -1,7 +1,7 @@
 /** The default barrier waits a minute for a silent member: when it does, and what ends the wait sooner. */
 
 import { describe, expect, it } from 'vitest'
-import type { BarrierSpec, Decision, Policy } from '../../src/barrier/mod.ts'
+import { type BarrierSpec, type Decision, describeEnding, type Policy } from '../../src/barrier/mod.ts'
 import { barrierSpec, planOf } from '../barrier/plans.ts'
 import { Prng } from './prng.ts'
 import type { Proc } from './proc.ts'
@@ -53,7 +53,7 @@ class Story extends Rehearsal {
     const from = this.cluster.now
     const abort = () => this.decisions().find((one) => one.kind === 'abort')
     this.until(5 * MINUTE, () => abort() !== undefined)
-    return { afterMs: this.cluster.now - from, reason: abort()?.reason ?? '' }
+    return { afterMs: this.cluster.now - from, reason: describeEnding(abort()?.ending ?? null) }
   }
 
   expectAllComplete(about = ''): void {

@@ -47,7 +47,7 @@ export class Tally {
     if (output.type === 'leader_elected' && output.ballot.peer === proc.member.peer) this.add('elections')
     if (output.type === 'rejected') this.add(`refused ${output.reason}`)
     if (output.type === 'decided' && output.unilateral) this.add('unilateral releases')
-    if (output.type === 'plan_finished' && output.reason.includes('taken the name')) {
+    if (output.type === 'plan_finished' && output.ending?.code === 'replaced') {
       this.add('replaced processes that were alive')
     }
     if (output.type === 'run_stage' && output.late?.mayWork) this.add('returns that work in the running stage')

@@ -3,7 +3,14 @@
 import { AgentRuntime } from '../../src/agent/agent-runtime.ts'
 import { ownAbout } from '../../src/agent/own-about.ts'
 import { hasSatOut } from '../../src/agent/stage-start.ts'
-import type { Decision, Exclusion, Member, StageReport, StartDecision } from '../../src/barrier/mod.ts'
+import {
+  type Decision,
+  describeEnding,
+  type Exclusion,
+  type Member,
+  type StageReport,
+  type StartDecision,
+} from '../../src/barrier/mod.ts'
 import { describePauses } from '../../src/criteria/findings.ts'
 import { NO_OUTLINE, type RunSummary } from '../../src/criteria/mod.ts'
 import { now as engineNow } from '../../src/io/mod.ts'
@@ -105,7 +112,7 @@ class World {
         if (decision.kind === 'abort' || decision.sequence === start.spec.stages.length) break
         decision = await this.#iterate(decision.sequence + 1, decision.startAt)
       }
-      const end = decision.kind === 'abort' ? decision.reason : ''
+      const end = decision.kind === 'abort' ? describeEnding(decision.ending) : ''
       const summary = results.summary({ status: end === '' ? 'completed' : 'aborted', reason: end, unilateral: false })
       const record = recordOf([{ name: 'history', outline: summary.outline, summary, folder: null, reason: end }])
       const rows = [...totalOf(results.stages.at(-1)?.agents ?? [])].map(({ at, from, sample }) => ({
@@ -201,7 +208,8 @@ class World {
     const policy = excluded.length > 0 ? 'majority' : 'all_or_nothing'
     const common = { plan, leader, ballot, sequence, policy, members, excluded, reports } as const
     const failed = reports.find(({ status }) => status === 'failed')
-    if (failed !== undefined) return { kind: 'abort', ...common, reason: `${failed.name} failed` }
+    if (failed !== undefined)
+      return { kind: 'abort', ...common, ending: { code: 'other', text: `${failed.name} failed` } }
     const ready = members.map(({ peer }) => peer)
     return { kind: 'release', ...common, ...returns, ready, waitedMs: 0, startAt: engineNow() + LEAD_MS }
   }

@@ -141,7 +141,11 @@ class MemberAbort {
     const answer = await this.#stopper.ask(
       { peerId, addrs },
       {
-        request: { type: 'abort', reason: this.#reason, ...(uid !== undefined && { uid }) },
+        request: {
+          type: 'abort',
+          ending: { code: 'stopped', by: 'abort', text: this.#reason },
+          ...(uid !== undefined && { uid }),
+        },
         patienceMs: stopPatienceMs(this.#running?.members.length ?? 1, this.#mesh.crowdedMs?.()),
         mayAnswer: () => !isHeard && !this.#hasStopped(peerId),
         onDocument: (document) => {

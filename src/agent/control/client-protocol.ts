@@ -58,7 +58,7 @@ const requestSchema = z.discriminatedUnion('type', [
   /** On a separate stream, or on the stream that submitted or follows the plan. With a plan's `submission` or `uid`, it concerns no other plan. */
   z.object({
     type: z.literal('abort'),
-    reason: z.string().max(500),
+    ending: schemas.stopRequest,
     submission: z.string().max(128).optional(),
     uid: z.string().max(1000).optional(),
   }),

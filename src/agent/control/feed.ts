@@ -4,7 +4,14 @@
  */
 
 import { z } from 'zod'
-import { type Leaderless, mayReturnAs, type PlanRef, type StartDecision, type Unreported } from '../../barrier/mod.ts'
+import {
+  describeEnding,
+  type Leaderless,
+  mayReturnAs,
+  type PlanRef,
+  type StartDecision,
+  type Unreported,
+} from '../../barrier/mod.ts'
 import { type ClientChannel, type MeshEvent, now } from '../../mesh/mod.ts'
 import { EditionCursor, type Editions, OBSERVATIONS_MAX, type ToldEdition } from '../../results/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
@@ -293,7 +300,8 @@ export class PlanFeed {
   }
 
   #onFinished(event: PlanFinished): void {
-    const { plan, status, reason, unilateral } = event
+    const { plan, status, unilateral } = event
+    const reason = describeEnding(event.ending)
     const ofAbort = status === 'aborted' && { stillWorking: this.#agent.stillWorking(event) }
     const document: FinishedDocument = { type: 'finished', plan, status, reason, unilateral, ...ofAbort }
     const record = this.#records.find((one) => one.plan.uid === document.plan.uid)

@@ -5,10 +5,15 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Member, SubmitOutcome } from '../../barrier/mod.ts'
-import { someOf } from '../../barrier/mod.ts'
+import {
+  describeEnding,
+  type Member,
+  STOPPED_ALONE,
+  type StopRequest,
+  type SubmitOutcome,
+  someOf,
+} from '../../barrier/mod.ts'
 import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
-import { STOPPED_ALONE } from '../../shared/deeds.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
 import { agentsOf } from './ask-peers.ts'
 import { Backlog, withSilenceLimit } from './backlog.ts'
@@ -38,7 +43,7 @@ export interface FollowOptions {
    * peer.
    */
   readonly onWaiting: (name: string) => void
-  /** Aborts the plan, with the signal's reason. */
+  /** Aborts the plan, for the signal's reason, which is a `StopRequest`. */
   readonly abortPlan: AbortSignal
   /** News of the submitter's commands, for the followed peer. Returns a function that ends the subscription. */
   readonly watchCommands?: (tell: (news: CommandNews) => void) => () => void
@@ -190,7 +195,7 @@ class PlanFollower {
   /** Sends the abort to every agent that may be alive, and records their answers. */
   async #tellAll(over: AbortSignal): Promise<void> {
     const { mesh, plan, abortPlan } = this.#options
-    const request = { type: 'abort', reason: String(abortPlan.reason), submission: plan.submission } as const
+    const request = { type: 'abort', ending: abortPlan.reason as StopRequest, submission: plan.submission } as const
     const stopper = new AgentStopper(mesh)
     over.addEventListener('abort', () => stopper.close())
 
@@ -426,7 +431,7 @@ class PlanFollower {
       return null
     }
     const send = (request: ClientRequest) => void channel.send(request).catch(() => {})
-    const sendAbort = () => send({ type: 'abort', reason: String(abortPlan.reason) })
+    const sendAbort = () => send({ type: 'abort', ending: abortPlan.reason as StopRequest })
     const unwatch = this.#options.watchCommands?.((news) => send({ type: 'commands', news }))
     abortPlan.addEventListener('abort', sendAbort)
     if (abortPlan.aborted) sendAbort()
@@ -522,7 +527,8 @@ class PlanFollower {
   #noteEnd({ decision, unilateral }: Extract<NodeDocument, { type: 'decision' }>): void {
     const end = { kind: 'finished', unilateral } as const
     if (decision.kind === 'start') this.#stages = decision.spec.stages.length
-    else if (decision.kind === 'abort') this.#decidedEnd = { ...end, status: 'aborted', reason: decision.reason }
+    else if (decision.kind === 'abort')
+      this.#decidedEnd = { ...end, status: 'aborted', reason: describeEnding(decision.ending) }
     else if (decision.sequence === this.#stages) this.#decidedEnd = { ...end, status: 'completed', reason: '' }
   }
 }

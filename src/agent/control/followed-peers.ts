@@ -1,7 +1,7 @@
 /** What a client knows about each peer of a plan, and who may therefore still go on with it. Pure. */
 
 import {
-  describeTooFew,
+  describeEnding,
   type Leaderless,
   type Member,
   majorityOf,
@@ -108,7 +108,9 @@ export class FollowedPeers {
   /** Says which members are missing, if the others are too few for a decision. Otherwise empty. */
   whyNoMajority(): string {
     const last = this.#leaderless
-    return last !== null && last.members - last.missing.length < majorityOf(last.members) ? describeTooFew(last) : ''
+    return last !== null && last.members - last.missing.length < majorityOf(last.members)
+      ? describeEnding({ code: 'too_few', members: last.members, agents: last.missing, more: 0 })
+      : ''
   }
 
   /** True if the members that haven't given up are too few for a decision, or can only decide to abort. */

@@ -1,5 +1,6 @@
 /** Turns the events of the mesh into the observations that result folders keep. */
 
+import { describeEnding } from '../../barrier/mod.ts'
 import type { MeshEvent } from '../../mesh/mod.ts'
 import { type Observation, REASON_MAX } from '../../results/folder/observed.ts'
 
@@ -29,7 +30,7 @@ export function observationOf(event: MeshEvent, by: string, at: number): Observa
         event: 'barrier.aborted',
         name: leader,
         term: ballot.term,
-        reason: event.decision.reason.slice(0, REASON_MAX),
+        reason: describeEnding(event.decision.ending).slice(0, REASON_MAX),
       }
     }
     default:

@@ -1,6 +1,6 @@
 /** The node's side of the client protocol: reads one request from each stream and answers it. */
 
-import type { SubmitOutcome } from '../../barrier/mod.ts'
+import type { StopRequest, SubmitOutcome } from '../../barrier/mod.ts'
 import { type ClientChannel, type Mesh, MeshError, now } from '../../mesh/mod.ts'
 import { parsePlan, toPlanSpec } from '../../plan/mod.ts'
 import { startSpreadErrorOf, startSpreadOf } from '../../results/figures/start-spread.ts'
@@ -89,7 +89,7 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
   switch (request.type) {
     case 'submit': {
       // The user may cancel the plan before it starts.
-      const obeyed = obey(channel, documents, tell, (reason) => options.mesh.withdraw(request.submission, reason))
+      const obeyed = obey(channel, documents, tell, (ending) => options.mesh.withdraw(request.submission, ending))
       // A client that disconnects doesn't stop its plan. Errors of the stream are handled below.
       obeyed.catch(() => {})
       if (await submit(channel, request, options)) await obeyed
@@ -97,11 +97,11 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
     }
     case 'follow':
       if (await follow(channel, request, options.feed))
-        await obey(channel, documents, tell, (reason) => options.mesh.abort(reason))
+        await obey(channel, documents, tell, (ending) => options.mesh.abort(ending))
       return
     case 'abort':
       if (request.submission === undefined && request.uid === undefined)
-        return await abort(channel, request.reason, options)
+        return await abort(channel, request.ending, options)
       return await abortOwn(channel, request, options)
     case 'written':
       // The client may give up first.
@@ -130,11 +130,11 @@ async function obey(
   channel: ClientChannel,
   documents: AsyncIterator<unknown>,
   tell: (news: CommandNews) => void,
-  abortPlan: (reason: string) => void,
+  abortPlan: (ending: StopRequest) => void,
 ): Promise<void> {
   for (let next = await documents.next(); next.done !== true; next = await documents.next()) {
     const request = parseRequest(next.value)
-    if (request?.type === 'abort') abortPlan(request.reason)
+    if (request?.type === 'abort') abortPlan(request.ending)
     if (request?.type === 'commands') tell(request.news)
   }
   await channel.close()
@@ -194,15 +194,15 @@ async function follow(
   return true
 }
 
-async function abort(channel: ClientChannel, reason: string, { mesh, feed }: ServeOptions): Promise<void> {
+async function abort(channel: ClientChannel, ending: StopRequest, { mesh, feed }: ServeOptions): Promise<void> {
   const { plan, sequence, submissions } = mesh.status()
   if (sequence === 0 && submissions.length > 0) {
-    for (const submission of submissions) mesh.withdraw(submission, reason)
+    for (const submission of submissions) mesh.withdraw(submission, ending)
     return await sendLast(channel, { type: 'withdrawn' })
   }
   const record = feed.latest
   if (plan === null) return await sendLast(channel, { type: 'no_plan' })
-  mesh.abort(reason)
+  mesh.abort(ending)
   await send(channel, { type: 'aborting', plan })
   if (record !== null && record.plan.uid === plan.uid) feed.follow(channel, record, Number.POSITIVE_INFINITY)
   else await channel.close()
@@ -219,13 +219,13 @@ function noteEnded(mesh: Mesh, peer: string, ranMsAgo: number | undefined): void
 /** Aborts only the plan that the request names. Also says how that plan has ended, if it is over here. */
 async function abortOwn(
   channel: ClientChannel,
-  { submission, uid, reason }: Extract<ClientRequest, { type: 'abort' }>,
+  { submission, uid, ending }: Extract<ClientRequest, { type: 'abort' }>,
   { mesh, feed }: ServeOptions,
 ): Promise<void> {
   const record = submission === undefined ? feed.byUid(uid) : feed.bySubmission(submission)
   if (record === null) return await sendLast(channel, { type: 'no_plan' })
 
-  if (mesh.status().plan?.uid === record.plan.uid) mesh.abort(reason)
+  if (mesh.status().plan?.uid === record.plan.uid) mesh.abort(ending)
   feed.follow(channel, record, Number.POSITIVE_INFINITY)
 }
 

@@ -268,7 +268,8 @@ export function onRefuse(step: Step, known: PeerState, message: Of<'refuse'>): v
   if (!message.accepted) plan.refusals.set(from, message.reason)
   // A start that a majority refuses can't be decided any more.
   const left = plan.members.filter(({ peer }) => !plan.gone.has(peer))
-  if (left.length < majorityOf(plan.members.length)) finish(step, 'aborted', message.reason)
+  if (left.length < majorityOf(plan.members.length))
+    finish(step, 'aborted', { code: 'not_started', text: message.reason })
 }
 
 /**

@@ -148,7 +148,7 @@ export function noteGroup(step: Step, { member, connected }: PeerState, message:
   if (own === undefined || own < message.foundedAt) return
   if (own === message.foundedAt && plan.ref.uid < message.plan.uid) return
   step.sendEach(connectedOf(state), { type: 'dissolve', plan: plan.ref })
-  finish(step, 'excluded', OLDER_GROUP)
+  finish(step, 'excluded', { code: 'older_group' })
 }
 
 /** Ends the group for this peer, because another of its peers has found an older group of the same name. */
@@ -156,7 +156,5 @@ export function onDissolve(step: Step, from: PeerId, message: Of<'dissolve'>): v
   const { state } = step
   const { plan } = state
   if (plan === null || plan.group === null || !samePlan(plan.ref, message.plan)) return
-  if (isMember(state, plan.roster, from)) finish(step, 'excluded', OLDER_GROUP)
+  if (isMember(state, plan.roster, from)) finish(step, 'excluded', { code: 'older_group' })
 }
-
-const OLDER_GROUP = 'an older group of the same name is running'

@@ -15,6 +15,7 @@ import type {
   ReleaseDecision,
   StageReport,
 } from '../protocol/decisions.ts'
+import type { Ending } from '../protocol/endings.ts'
 import { labelOf, reportsThatFit } from '../protocol/payloads.ts'
 import type { BarrierSpec, Member, PeerId, Policy } from '../protocol/plans.ts'
 import type { GroupState, LeaderState, PlanState } from '../state.ts'
@@ -89,7 +90,7 @@ function meeting(round: Round): ReleaseDecision | AbortDecision | null {
   const verdict = judgeMeeting(barrier, round.members, round.newcomers, step.now)
   lead.recheckAt = verdict.kind === 'pending' ? verdict.recheckAt : null
   if (verdict.kind === 'pending') return null
-  if (verdict.kind === 'abort') return abort(round, verdict.reason, verdict.excluded)
+  if (verdict.kind === 'abort') return abort(round, verdict.ending, verdict.excluded)
   const held = new Map(heldReports(plan, plan.openSequence).map((report) => [report.peer, report]))
   // Members chose the size of their data before the newcomers came, so the members' data comes first.
   const reports = reportsThatFit(verdict.ready.flatMap((peer) => held.get(peer) ?? []))
@@ -99,7 +100,7 @@ function meeting(round: Round): ReleaseDecision | AbortDecision | null {
     verdict.excluded,
   )
   if (tooLarge.some((one) => plan.members.includes(one))) {
-    return abort(round, `the data of all members has more than ${limits.reportsCharsMax} bytes`, [])
+    return abort(round, { code: 'data_too_large', bytesMax: limits.reportsCharsMax }, [])
   }
   const excluded = [
     ...verdict.excluded,
@@ -165,8 +166,8 @@ function release(
   return { kind: 'release', ...head(round), members, ready, excluded, reports, waitedMs, startAt: now, group }
 }
 
-function abort(round: Round, reason: string, excluded: readonly Exclusion[]): AbortDecision {
-  return { kind: 'abort', ...head(round), members: round.plan.members, reason, excluded, reports: [] }
+function abort(round: Round, ending: Ending, excluded: readonly Exclusion[]): AbortDecision {
+  return { kind: 'abort', ...head(round), members: round.plan.members, ending, excluded, reports: [] }
 }
 
 function head({

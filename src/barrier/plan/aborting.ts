@@ -7,6 +7,7 @@ import { limits } from '../limits.ts'
 import { isMember, openPlan, samePlan, showPlan, silenceMs } from '../membership.ts'
 import { abortPaced } from '../pace.ts'
 import type { Exclusion } from '../protocol/decisions.ts'
+import type { Ending } from '../protocol/endings.ts'
 import type { Message } from '../protocol/messages.ts'
 import type { Member, PeerId, PlanRef } from '../protocol/plans.ts'
 import type { Aborting, CoreState, LeaderState, PlanState } from '../state.ts'
@@ -21,13 +22,13 @@ type Stop = Extract<Message, { type: 'stop' }>
  * Requests the abort of a plan: notes the reason, and a follower passes it on to the leader. `wanted` is the plan to abort, which this peer
  * may not know of yet; null means the running one.
  */
-export function askAbort(step: Step, reason: string, wanted: PlanRef | null = null): void {
+export function askAbort(step: Step, ending: Ending, wanted: PlanRef | null = null): void {
   const { state } = step
   const plan = openPlan(state)
-  if (plan !== null && (wanted === null || samePlan(plan.ref, wanted))) plan.abortReason ??= reason
+  if (plan !== null && (wanted === null || samePlan(plan.ref, wanted))) plan.abortReason ??= ending
   const target = wanted ?? plan?.ref ?? state.leaderPlan
   if (state.lead === null && state.leader !== null && target !== null) {
-    step.send(state.leader.peer, { type: 'abort_request', plan: target, reason })
+    step.send(state.leader.peer, { type: 'abort_request', plan: target, ending })
   }
 }
 
@@ -36,7 +37,7 @@ export function onAbortRequest(step: Step, from: PeerId, message: Extract<Messag
   const plan = openPlan(step.state)
   if (plan === null || !samePlan(plan.ref, message.plan)) {
     step.reject('stale_plan', from, 'abort_request', showPlan(plan?.ref ?? null), showPlan(message.plan))
-  } else plan.abortReason ??= message.reason
+  } else plan.abortReason ??= message.ending
 }
 
 /** Leader: returns the state of an abort that begins now. */
@@ -44,7 +45,7 @@ export function newAborting(
   step: Step,
   plan: PlanState,
   lead: LeaderState,
-  { reason, excluded }: { readonly reason: string; readonly excluded: readonly Exclusion[] },
+  { ending, excluded }: { readonly ending: Ending; readonly excluded: readonly Exclusion[] },
 ): Aborting {
   const { state, now } = step
   const digest = plan.digest?.digest
@@ -57,7 +58,7 @@ export function newAborting(
     return isUnheard || (missed.has(peer) && isSilent(step, known))
   })
   const until = now + abortPaced(state, limits.stopMs)
-  return { reason, excluded, since: now, silent: new Set(silent.map(({ peer }) => peer)), until, stopAt: now }
+  return { ending, excluded, since: now, silent: new Set(silent.map(({ peer }) => peer)), until, stopAt: now }
 }
 
 /**
@@ -73,8 +74,8 @@ export function awaitsWork(
 ): boolean {
   const { state, now } = step
   if (!plan.editions.areKept) return false
-  const order = { sequence: plan.openSequence, reason: aborting.reason }
-  stopStage(step, plan, order.reason)
+  const order = { sequence: plan.openSequence, ending: aborting.ending }
+  stopStage(step, plan, order.ending)
 
   const connected = new Set(plan.members.filter((one) => isConnected(state, plan, one)).map(({ peer }) => peer))
   const mayAnswer = (peer: PeerId): boolean => {
@@ -112,17 +113,17 @@ function isConnected(state: CoreState, plan: PlanState, member: Member): boolean
 }
 
 /** Member: obeys the leader's order to stop, unless it is about an earlier stage. If no stage runs here, a ping confirms that at once. */
-export function onStop(step: Step, plan: PlanState, from: PeerId, { sequence, reason }: Stop): void {
+export function onStop(step: Step, plan: PlanState, from: PeerId, { sequence, ending }: Stop): void {
   if (plan.position > sequence) return
-  stopStage(step, plan, reason)
+  stopStage(step, plan, ending)
   stayForDecision(step, plan)
   if (!plan.running) pingPeer(step, from)
 }
 
 /** Leader: takes note of a member that says that it has stopped for an abort. The plan can't go on with it. */
-export function noteStopped(plan: PlanState, from: PeerId, reason: string | undefined): void {
-  if (reason === undefined) return
-  plan.abortReason ??= reason
+export function noteStopped(plan: PlanState, from: PeerId, ending: Ending | undefined): void {
+  if (ending === undefined) return
+  plan.abortReason ??= ending
   plan.stopped.add(from)
 }
 
@@ -141,10 +142,10 @@ function stayForDecision({ state, now }: Step, { wantedStop }: PlanState): void 
  * die first. So each ready report of a stopped member carries the reason, and a leader that counts such a report aborts too. Otherwise
  * `best_effort` would release a stage that was cut short.
  */
-export function stopStage(step: Step, plan: PlanState, reason: string): void {
+export function stopStage(step: Step, plan: PlanState, ending: Ending): void {
   if (!plan.editions.areKept || plan.isStopped) return
   plan.isStopped = true
-  plan.abortReason ??= reason
+  plan.abortReason ??= ending
   emitStop(step, plan)
 }
 
@@ -154,5 +155,5 @@ export function stopStage(step: Step, plan: PlanState, reason: string): void {
  */
 export function emitStop(step: Step, { ref, position, running, isStopped, abortReason }: PlanState): void {
   if (!isStopped || !running || abortReason === null) return
-  step.emit({ type: 'stop_stage', plan: ref, sequence: position, reason: abortReason })
+  step.emit({ type: 'stop_stage', plan: ref, sequence: position, ending: abortReason })
 }

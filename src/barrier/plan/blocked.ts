@@ -1,15 +1,15 @@
 /** What a leader does if stuck messages (leadership/stuck.ts) keep it from getting a decision through. */
 
 import { needsEverybody } from '../agreement/consensus.ts'
+import { describeLoss } from '../ending-words.ts'
 import { callVote } from '../leadership/election.ts'
 import { blockingMembers, stuckPath } from '../leadership/stuck.ts'
 import { nameOf } from '../membership.ts'
-import { someOf } from '../protocol/names.ts'
+import { firstOf, someOf } from '../protocol/names.ts'
 import type { PeerId } from '../protocol/plans.ts'
 import type { LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { finish } from './course.ts'
-import { describeLoss, describeTrial } from './policy.ts'
 import { resign } from './stopping-alone.ts'
 import { closeGathering } from './submission.ts'
 
@@ -42,8 +42,6 @@ function leavePlan(step: Step, plan: PlanState, lead: LeaderState, blocking: rea
   const path = { ...evidence, leader: state.self.name, stuck: { message: 'any', forMs } } as const
   plan.pathFaults.set(state.self.peer, path)
 
-  const others = someOf(blocking.map((peer) => nameOf(state, peer)))
-  const what = `large messages didn't pass between ${path.leader} and ${others} for ${Math.floor(forMs / 1000)} s`
   resign(step)
-  finish(step, 'quorum_lost', `${what}, so it has no majority${describeTrial(path)}`)
+  finish(step, 'quorum_lost', { code: 'path_blocked', path, ...firstOf(blocking.map((peer) => nameOf(state, peer))) })
 }

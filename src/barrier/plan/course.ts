@@ -22,6 +22,7 @@ import {
 } from '../membership.ts'
 import type { Decision, Exclusion, GroupNote, ReleaseDecision, StartDecision } from '../protocol/decisions.ts'
 import { finalsOf, workKey } from '../protocol/editions.ts'
+import type { Ending } from '../protocol/endings.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { admittedBy, changesAt, isChange, makeUpOf, makeUpsAt, slotOf } from '../protocol/slots.ts'
 import { type CoreState, type GroupState, type HeldReport, newPeer, type PlanState, type Returning } from '../state.ts'
@@ -208,7 +209,7 @@ export function applyDecision(
   const maker = state.lead === null ? (state.leader ?? decision.ballot).peer : null
   if (isLast && plan.group === null) noteFarewell(step, plan, decision, maker)
   record(step, plan, decision, startAt)
-  if (decision.kind === 'abort') finish(step, 'aborted', decision.reason)
+  if (decision.kind === 'abort') finish(step, 'aborted', decision.ending)
   else if (decision.kind === 'release' && decision.group !== undefined) moveGroup(step, plan, decision, decision.group)
   else if (entry !== null) applyDecision(step, entry)
   else if (!isNamed(decision.members, state.self)) leaveExcluded(step, plan, decision)
@@ -239,7 +240,7 @@ function leaveExcluded(step: Step, plan: PlanState, decision: StartDecision | Re
   if (lead !== null && !over) lead.successor = successor?.peer ?? null
   // A process that was replaced, failed or was late stays out.
   const isCutOff = admittedBy(decision).length === 0 && exclusionOf(self, decision)?.reason === 'dead'
-  finish(step, 'excluded', exclusionText(step, decision), isCutOff)
+  finish(step, 'excluded', endingOfExclusion(step, decision), isCutOff)
 }
 
 function record(step: Step, plan: PlanState, decision: Decision, startAt: number | null): void {
@@ -356,7 +357,7 @@ function moveGroup(step: Step, plan: PlanState, decision: ReleaseDecision, note:
     const alive = plan.members.filter(({ peer, incarnation }) => isAlive(state.peers.get(peer), incarnation))
     const successor = alive.find(({ peer }) => !group.leavers.has(peer)) ?? alive[0]
     if (state.lead !== null) state.lead.successor = successor?.peer ?? null
-    finish(step, state.departing === null ? 'excluded' : 'completed', exclusionText(step, decision))
+    finish(step, state.departing === null ? 'excluded' : 'completed', endingOfExclusion(step, decision))
     return
   }
   meet(step, plan.roster)
@@ -468,12 +469,12 @@ function reasonFor({ state }: Step, peer: PeerId): Exclusion['reason'] {
  * Ends the plan for this peer (bound -> idle): cancels a running stage, tells the driver, and archives the decisions. `isCutOff`: only the
  * network has ended the plan for this peer.
  */
-export function finish(step: Step, status: PlanStatus, reason: string, isCutOff = false): void {
+export function finish(step: Step, status: PlanStatus, ending: Ending | null, isCutOff = false): void {
   const { state } = step
   const { plan } = state
   assert(plan !== null, 'only a bound peer can end its plan')
-  if (plan.running) {
-    step.emit({ type: 'cancel_stage', plan: plan.ref, sequence: plan.position, reason })
+  if (plan.running && ending !== null) {
+    step.emit({ type: 'cancel_stage', plan: plan.ref, sequence: plan.position, ending })
     plan.running = false
   }
   const shown = plan.decisions[0]?.kind === 'start'
@@ -481,7 +482,7 @@ export function finish(step: Step, status: PlanStatus, reason: string, isCutOff 
     const reports = heldReports(plan, Math.max(plan.openSequence, plan.position))
     const { ref, unilateral } = plan
     const others = unreportedNote(step, plan, status)
-    step.emit({ type: 'plan_finished', plan: ref, status, reason, unilateral, reports, ...others })
+    step.emit({ type: 'plan_finished', plan: ref, status, ending, unilateral, reports, ...others })
   } else step.emit({ type: 'plan_withdrawn', plan: plan.ref })
   if (shown && plan.group !== null) finishSeeking(step)
   else archive(step, plan, shown ? status : 'aborted', shown && isCutOff && !plan.unilateral)
@@ -499,7 +500,7 @@ function archive({ state }: Step, plan: PlanState, status: PlanStatus, isCutOff:
   // After this peer has stopped alone, the others may still run the plan.
   const known = status === 'aborted' && plan.unilateral ? 'quorum_lost' : status
   const path = plan.pathFaults.get(state.self.peer)
-  const stopped = status === 'aborted' && plan.unilateral ? plan.wantedStop?.reason : undefined
+  const stopped = status === 'aborted' && plan.unilateral ? plan.wantedStop?.ending : undefined
   const { submission } = spec
   state.archive.push({ ref, submission, roster, decisions: log, status: known, mayReturn, path, stopped })
   const began = (one: { readonly decisions: readonly Decision[] }) => one.decisions[0]?.kind === 'start'
@@ -526,7 +527,7 @@ function goOn(step: Step): void {
 
 function startNext(step: Step, plan: PlanState, startAt: number, clock: Clock): void {
   if (plan.position >= lastSequence(plan)) {
-    finish(step, 'completed', '')
+    finish(step, 'completed', null)
     return
   }
   plan.position += 1
@@ -569,9 +570,9 @@ function exclusionOf(self: Member, decision: Decision): Exclusion | undefined {
   return decision.kind === 'release' ? decision.excluded.findLast(({ peer }) => peer === self.peer) : undefined
 }
 
-function exclusionText(step: Step, decision: Exclude<Decision, { kind: 'abort' }>): string {
-  if (admittedBy(decision).length > 0)
-    return `another peer has taken the name ${step.state.self.name} in stage ${decision.sequence}`
-  const own = exclusionOf(step.state.self, decision)
-  return `excluded at sequence ${decision.sequence}${own === undefined ? '' : ` as ${own.reason}`} by ${decision.leader}`
+function endingOfExclusion({ state }: Step, decision: Exclude<Decision, { kind: 'abort' }>): Ending {
+  const { sequence, leader } = decision
+  if (admittedBy(decision).length > 0) return { code: 'replaced', name: state.self.name, sequence }
+  const own = exclusionOf(state.self, decision)
+  return { code: 'excluded', sequence, leader, ...(own && { as: own.reason }) }
 }

@@ -47,8 +47,9 @@ import { announceMs, isLarge } from '../pace.ts'
 import { sameBallot } from '../protocol/ballot.ts'
 import type { Accepted, Decision, Exclusion, StageReport, StartDecision } from '../protocol/decisions.ts'
 import { isFinal } from '../protocol/editions.ts'
+import type { Ending } from '../protocol/endings.ts'
 import type { ReadinessDigest } from '../protocol/messages.ts'
-import { someOf } from '../protocol/names.ts'
+import { firstOf, someOf } from '../protocol/names.ts'
 import { encodedBytes } from '../protocol/payloads.ts'
 import type { Member, PeerId, StageSpec } from '../protocol/plans.ts'
 import type { Gathering, LeaderState, PlanState } from '../state.ts'
@@ -63,7 +64,7 @@ import { awaitsSilent, awaitsSilentOf, workLeftMs } from './lease.ts'
 import { startIfAllArmed } from './load-start.ts'
 import { makeUpBefore, stageToJudge } from './make-up.ts'
 import { packHeartbeat } from './packed-heartbeat.ts'
-import { firstReady, majorityOf, type Standing } from './policy.ts'
+import { firstReady, majorityOf, type Standing, type Verdict } from './policy.ts'
 import { fittingReports, heldReports, onlyWaits } from './reports.ts'
 import { closeGathering, wantedPeers } from './submission.ts'
 import { unreportedAtAbort } from './unreported.ts'
@@ -231,7 +232,7 @@ function nextDecision(step: Step, plan: PlanState, lead: LeaderState, carried: A
   }
   if (carried !== null) return carried.decision
   if (plan.abortReason !== null) return abort(step, plan, lead, plan.abortReason, [])
-  if (lead.aborting !== null) return abort(step, plan, lead, lead.aborting.reason, lead.aborting.excluded)
+  if (lead.aborting !== null) return abort(step, plan, lead, lead.aborting.ending, lead.aborting.excluded)
   const stage = stageAt(plan, plan.openSequence)
   assert(stage !== undefined, 'an open sequence has a stage')
   const { group } = plan
@@ -259,8 +260,7 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
     startIfAllArmed(step, plan, lead, standings, startLeadMs(step, lead))
     return null
   }
-  if (verdict.kind === 'abort')
-    return abort(step, plan, lead, verdict.reason + splitNote(step, plan, verdict.excluded), verdict.excluded)
+  if (verdict.kind === 'abort') return abort(step, plan, lead, withSplit(step, plan, verdict), verdict.excluded)
   if (awaitsSilent(step, plan, lead, verdict.excluded)) return null
   if (awaitsEditions(step, plan, lead, standings, wantedEditions(plan))) return null
   const held = heldReports(plan, plan.openSequence)
@@ -295,11 +295,11 @@ function abort(
   step: Step,
   plan: PlanState,
   lead: LeaderState,
-  reason: string,
+  ending: Ending,
   excluded: readonly Exclusion[],
 ): Decision | null {
   lead.aborting ??= newAborting(step, plan, lead, {
-    reason,
+    ending,
     excluded: excluded.map((one) => withSilence(step, plan, one)),
   })
   if (plan.openSequence > 0 && awaitsWork(step, plan, lead, lead.aborting, standingsOf(step, plan))) return null
@@ -308,7 +308,7 @@ function abort(
     ...headOf(step, plan, lead),
     policy: stageAt(plan, Math.max(1, plan.openSequence))?.barrier.policy ?? 'all_or_nothing',
     members: plan.members,
-    reason: lead.aborting.reason,
+    ending: lead.aborting.ending,
     excluded: lead.aborting.excluded,
     reports: fittingReports(plan, heldReports(plan, plan.openSequence)),
     at: step.now,
@@ -317,18 +317,17 @@ function abort(
   }
 }
 
-/** Returns the end of an abort's reason if several members don't answer, as in a split. The first loss may already end the plan. */
-function splitNote(step: Step, plan: PlanState, excluded: readonly Exclusion[]): string {
+/** Adds the members that don't answer to the ending of an abort if there are several, as in a split. */
+function withSplit(step: Step, plan: PlanState, { ending, excluded }: Extract<Verdict, { kind: 'abort' }>): Ending {
   const missed = excluded.some(({ silentMs }) => silentMs !== undefined) ? missedNames(step, plan) : []
-  if (missed.length < 2) return ''
-  const { length } = plan.members
-  return `; ${length - missed.length} of ${length} members answer, but not ${someOf(missed)}`
+  if (missed.length < 2 || !('policy' in ending)) return ending
+  return { ...ending, split: { members: plan.members.length, ...firstOf(missed) } }
 }
 
-/** Returns the reason for an abort if the stage's reports don't fit into one decision. */
-function tooLarge({ name }: StageSpec, reports: readonly StageReport[]): string {
+/** Returns the ending of a plan if the stage's reports don't fit into one decision. */
+function tooLarge({ name }: StageSpec, reports: readonly StageReport[]): Ending {
   const bytes = reports.reduce((sum, { payload }) => sum + encodedBytes(payload), 0)
-  return `the results of stage ${name} together have ${bytes} bytes, more than ${limits.reportsCharsMax}: use fewer agents or a shorter stage`
+  return { code: 'results_too_large', stage: name, bytes, bytesMax: limits.reportsCharsMax }
 }
 
 /** Returns the state of each of `peers` at the open barrier, as the policy needs it: ready, failed, waiting, dead or left. */
@@ -406,10 +405,10 @@ function giveUpStart(step: Step, plan: PlanState, lead: LeaderState): boolean {
 }
 
 /** Returns why the start is given up: a requested abort, or else the members' refusals. */
-function startAbortReason(step: Step, plan: PlanState): string {
+function startAbortReason(step: Step, plan: PlanState): Ending {
   if (plan.abortReason !== null) return plan.abortReason
   const refusals = [...plan.refusals].map(([peer, reason]) => `${nameOf(step.state, peer)}: ${reason}`)
-  return refusals.length > 0 ? someOf(refusals) : 'not every wanted peer took part'
+  return { code: 'not_started', text: someOf(refusals) || 'not every wanted peer took part' }
 }
 
 /** Idle leader: proposes the start as soon as the requested peers are present. */

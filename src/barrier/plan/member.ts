@@ -42,7 +42,7 @@ import { digestSoon, greet } from './leader.ts'
 import { needsLease, renewSendersLease, takeRenewal } from './lease.ts'
 import { noteStage, startLoad } from './load-start.ts'
 import { unpackHeartbeat } from './packed-heartbeat.ts'
-import { describeTooFew, limitRules, majorityOf } from './policy.ts'
+import { limitRules, majorityOf } from './policy.ts'
 import { carriedFinals, reportsOf } from './reports.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
@@ -482,14 +482,14 @@ function loseQuorum(step: Step): void {
   const { plan } = state
   if (plan === null) return
   const stage = stageAt(plan, plan.position)
-  const reason = describeTooFew({ members: plan.members.length, missing: missingMembers(step, plan) })
+  const ending = { code: 'too_few', members: plan.members.length, agents: missingMembers(step, plan), more: 0 } as const
   if (state.leader === null) {
     state.campaign = null
     state.electionAt = step.now + limits.campaignRetryMaxMs
   }
   // A stopped peer must not continue alone with the next stage.
-  if (plan.isStopped) return finish(step, 'quorum_lost', reason, true)
-  if (stage?.barrier.policy !== 'best_effort') finish(step, 'quorum_lost', reason, true)
+  if (plan.isStopped) return finish(step, 'quorum_lost', ending, true)
+  if (stage?.barrier.policy !== 'best_effort') finish(step, 'quorum_lost', ending, true)
   else if (plan.running) startLoad(step, plan, step.now)
   else releaseAlone(step)
 }

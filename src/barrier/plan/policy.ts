@@ -1,8 +1,8 @@
 /** Decides when a barrier may be released: a pure function of the members' states. */
 
-import type { Leaderless } from '../interface.ts'
-import type { Decision, Exclusion, Loss, PathFault } from '../protocol/decisions.ts'
-import { someOf } from '../protocol/names.ts'
+import type { Decision, Exclusion, Loss } from '../protocol/decisions.ts'
+import type { Blamed, Ending } from '../protocol/endings.ts'
+import { firstOf } from '../protocol/names.ts'
 import type { BarrierSpec, LimitRule, PeerId, Policy } from '../protocol/plans.ts'
 
 export interface Standing {
@@ -32,7 +32,7 @@ export type Verdict =
       readonly ready: readonly PeerId[]
       readonly excluded: readonly Exclusion[]
     }
-  | { readonly kind: 'abort'; readonly reason: string; readonly excluded: readonly Exclusion[] }
+  | { readonly kind: 'abort'; readonly ending: Ending; readonly excluded: readonly Exclusion[] }
 
 /** Returns the smallest number that is more than half of `count`. */
 export function majorityOf(count: number): number {
@@ -69,7 +69,7 @@ export function judgeMeeting(
   const majority = majorityOf(members.length)
   const lost = exclusions(members, ['dead', 'left', 'failed'])
   if (members.length - lost.length < (isStrict ? members.length : majority)) {
-    return { kind: 'abort', reason: describe(lost), excluded: lost }
+    return meetingFailed(lost)
   }
   const isReady = ({ state }: Standing): boolean => state === 'ready'
   const times = members.filter(isReady).map(({ readyAt }) => readyAt ?? now)
@@ -80,7 +80,7 @@ export function judgeMeeting(
     const due = spec.untimed === true ? Number.POSITIVE_INFINITY : dueAt(all, majorityAt + spec.stragglerGraceMs)
     if (now < due) return pendingUntil(due)
     const late = exclusions(members, ['waiting'])
-    if (isStrict && late.length > 0) return { kind: 'abort', reason: describe(late), excluded: late }
+    if (isStrict && late.length > 0) return meetingFailed(late)
   }
   return release(all.filter(isReady), all.filter(isReady), exclusions(all, ['dead', 'left', 'failed', 'waiting']))
 }
@@ -120,12 +120,12 @@ export function firstReady(standings: readonly Standing[]): number | null {
 /** Judges by `all_or_nothing`: releases when all are ready, and aborts at the first loss or failure, or at the timeout. */
 function judgeAll(spec: BarrierSpec, standings: readonly Standing[], timeoutAt: number | null, now: number): Verdict {
   const lost = exclusions(standings, ['dead', 'left', 'failed'])
-  if (lost.length > 0) return { kind: 'abort', reason: `all_or_nothing: ${describe(lost)}`, excluded: lost }
+  if (lost.length > 0) return agentsOut(spec, standings, lost)
   const waiting = standings.filter((member) => member.state === 'waiting')
   if (waiting.length === 0) return release(standings, standings, [])
   if (timeoutAt !== null && now >= timeoutAt) {
     const late = exclusions(standings, ['waiting'])
-    return { kind: 'abort', reason: timedOut(spec, late), excluded: late }
+    return timedOut(spec, late)
   }
   return pendingUntil(timeoutAt)
 }
@@ -144,15 +144,13 @@ function judgeMajority(
   const ready = standings.filter((member) => member.state === 'ready')
   const waiting = standings.filter((member) => member.state === 'waiting')
   if (ready.length + waiting.length < needed) {
-    const lost = exclusions(standings, ['dead', 'left', 'failed'])
-    const reason = `majority: ${needed} of ${standings.length} must be ready, but ${describe(lost)}`
-    return { kind: 'abort', reason, excluded: lost }
+    return agentsOut(spec, standings, exclusions(standings, ['dead', 'left', 'failed']))
   }
   const overdue = timeoutAt !== null && now >= timeoutAt
   if (ready.length < needed) {
     if (!overdue) return pendingUntil(timeoutAt)
     const late = exclusions(standings, ['dead', 'left', 'failed', 'waiting'])
-    return { kind: 'abort', reason: timedOut(spec, late), excluded: late }
+    return timedOut(spec, late)
   }
   const hasGrace = applies(limitRules(spec).grace, spec.stragglerGraceMs, standings)
   if (!hasGrace && !overdue && waiting.length > 0) return pendingUntil(timeoutAt)
@@ -194,66 +192,19 @@ function exclusions(standings: readonly Standing[], states: readonly Standing['s
   return list
 }
 
-/** Returns the exclusions in words, such as "a failed, b is not ready". */
-function describe(excluded: readonly Exclusion[]): string {
-  const words = {
-    dead: 'was lost',
-    failed: 'failed',
-    left: 'left',
-    straggler: 'is not ready',
-    unreachable: 'is not reachable',
-  } as const
-  const sentences = excluded.map((one) => {
-    const known = describeLoss(one)
-    return `${one.name} ${words[one.reason]}${known && ` (${known})`}`
-  })
-  return someOf(sentences)
+/** Returns the abort of a barrier whose policy can't be met without `excluded`. */
+function agentsOut({ policy }: BarrierSpec, { length }: readonly Standing[], excluded: readonly Exclusion[]): Verdict {
+  return { kind: 'abort', ending: { code: 'agents_out', policy, members: length, ...blame(excluded) }, excluded }
 }
 
-/** Says why a plan has no quorum. Result folders keep this text as their only record of who was missing, so its form must stay. */
-export function describeTooFew({ members, missing }: Pick<Leaderless, 'members' | 'missing'>): string {
-  if (missing.length === 0) return `no majority of ${members} members answered`
-
-  const why = someOf(missing.map(({ name, reason }) => `${name}: ${reason}`))
-  return `only ${members - missing.length} of ${members} members are reachable (${why})`
+function timedOut({ policy, barrierTimeoutMs: timeoutMs }: BarrierSpec, excluded: readonly Exclusion[]): Verdict {
+  return { kind: 'abort', ending: { code: 'barrier_timeout', policy, timeoutMs, ...blame(excluded) }, excluded }
 }
 
-/** Says how a member was lost, such as "its process ended" or "no answer for 60 s". Empty if nothing is known. */
-export function describeLoss({ hasEnded, silentMs, path }: Loss): string {
-  if (hasEnded) return 'its process ended'
-  if (path !== undefined) return `${describePath(path, silentMs)}${describeTrial(path)}`
-  return silentMs === undefined ? '' : `no answer for ${showMs(silentMs)}`
+function meetingFailed(excluded: readonly Exclusion[]): Verdict {
+  return { kind: 'abort', ending: { code: 'meeting_failed', ...blame(excluded) }, excluded }
 }
 
-/** The text follows the member's name, so with that of the leader it names both ends of the path. */
-function describePath({ leader, stuck, isHeardByOthers }: PathFault, silentMs = 0): string {
-  if (stuck === undefined) {
-    const others = isHeardByOthers ? ', although other agents heard it: check the path between these two' : ''
-    return `no answer to ${leader} for ${showMs(silentMs)}${others}`
-  }
-  const what = {
-    report: `its report didn't reach ${leader}`,
-    ping: `it was connected to ${leader}, but its pings didn't arrive`,
-    decision: `a message of ${leader} with the plan or its results didn't reach it`,
-    any: "large messages didn't pass between it and most other agents",
-  }
-  return `${what[stuck.message]} for ${showMs(stuck.forMs)}`
-}
-
-/** Returns the result of the path's trial with large packets, as the end of a sentence. Empty without a trial. */
-export function describeTrial({ largePackets }: PathFault): string {
-  if (largePackets === undefined) return ''
-  return largePackets === 'lost'
-    ? '; a trial shows that the path loses large packets: check its MTU'
-    : '; the last trial of the path with large packets passed'
-}
-
-function showMs(ms: number): string {
-  return ms < 1000 ? `${ms} ms` : `${Math.floor(ms / 1000)} s`
-}
-
-/** Returns the reason for an abort at the barrier's timeout. */
-function timedOut(spec: BarrierSpec, late: readonly Exclusion[]): string {
-  const seconds = spec.barrierTimeoutMs / 1000
-  return `${spec.policy}: agent_barrier_timeout (${seconds} s) passed while ${describe(late)}`
+function blame(excluded: readonly Exclusion[]): { agents: Blamed[]; more: number } {
+  return firstOf(excluded.map(({ peer: _, ...one }) => one))
 }

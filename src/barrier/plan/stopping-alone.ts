@@ -7,6 +7,7 @@ import { scheduleElection, stepDown } from '../leadership/following.ts'
 import { limits } from '../limits.ts'
 import { isMember, openPlan, samePlan } from '../membership.ts'
 import { abortPaced } from '../pace.ts'
+import type { StopRequest } from '../protocol/endings.ts'
 import type { Message } from '../protocol/messages.ts'
 import type { PeerId } from '../protocol/plans.ts'
 import type { CoreState, PlanState } from '../state.ts'
@@ -20,11 +21,11 @@ type Leave = Extract<Message, { type: 'leave' }>
  * Stops the load of this peer, which a person or a program has asked to abort, and notes that it stops alone if no decision comes. Don't
  * call it for a request that another member passes on. Does nothing in a group (`joinGroup`).
  */
-export function wantStop(step: Step, reason: string): void {
+export function wantStop(step: Step, ending: StopRequest): void {
   const { plan } = step.state
   if (plan === null || plan.group !== null) return
-  plan.wantedStop ??= { reason, dueAt: null }
-  if (openPlan(step.state) !== null) stopStage(step, plan, reason)
+  plan.wantedStop ??= { ending, dueAt: null }
+  if (openPlan(step.state) !== null) stopStage(step, plan, ending)
 }
 
 /** Ends the plan for this peer alone, if it was asked to abort and the members haven't decided that in time (`limits.stopAloneMs`). */
@@ -40,20 +41,20 @@ export function stopIfUndecided(step: Step): void {
 
   resign(step)
   plan.unilateral = true
-  finish(step, 'aborted', plan.wantedStop.reason)
+  finish(step, 'aborted', plan.wantedStop.ending)
 }
 
 /** Returns the part of a LEAVE that says why this peer has stopped alone in its last plan; empty if it hasn't. */
 export function stoppedAloneNote({ archive }: CoreState): Pick<Leave, 'stopped'> {
   const last = archive.at(-1)
-  return last?.stopped === undefined ? {} : { stopped: { plan: last.ref, reason: last.stopped } }
+  return last?.stopped === undefined ? {} : { stopped: { plan: last.ref, ending: last.stopped } }
 }
 
 /** Takes the LEAVE of a member that has stopped alone as its request to abort, so that its absence doesn't pass for a fault. */
 export function noteStoppedAlone({ state }: Step, from: PeerId, { stopped }: Leave): void {
   const plan = openPlan(state)
   if (plan === null || stopped === undefined || !samePlan(plan.ref, stopped.plan)) return
-  if (isMember(state, plan.members, from)) plan.abortReason ??= stopped.reason
+  if (isMember(state, plan.members, from)) plan.abortReason ??= stopped.ending
 }
 
 /** Gives up the lead and any campaign, because this peer is about to leave its plan without a decision. */

@@ -1,9 +1,11 @@
 /** Brings a submitted plan to the leader, which gathers peers for it. Safety does not depend on it: the start is agreed on later. */
 
+import { describeEnding } from '../ending-words.ts'
 import { limits } from '../limits.ts'
 import { nameOf, openPlan, showPlan, silenceMs } from '../membership.ts'
 import { isLarge } from '../pace.ts'
 import { showBallot } from '../protocol/ballot.ts'
+import type { StopRequest } from '../protocol/endings.ts'
 import type { Message, SubmitOutcome } from '../protocol/messages.ts'
 import { someOf } from '../protocol/names.ts'
 import type { Member, PeerId, PlanRef, PlanSpec, Wanted } from '../protocol/plans.ts'
@@ -26,15 +28,15 @@ export function submit(step: Step, spec: PlanSpec): void {
  * Cancels a submission. The leader that gathers agents for it must hear of this, or the plan would begin later. A plan that
  * has begun or is about to is aborted cleanly.
  */
-export function withdraw(step: Step, submission: string, reason: string): void {
+export function withdraw(step: Step, submission: string, ending: StopRequest): void {
   const { state, now } = step
   const pending = state.submits.get(submission)
   if (pending !== undefined) {
-    pending.withdrawn ??= { reason, ownerWaitsUntil: now + 2 * limits.submitRetryMs }
+    pending.withdrawn ??= { ending, ownerWaitsUntil: now + 2 * limits.submitRetryMs }
     pending.sendAt = now
   }
-  if (state.plan?.spec.submission === submission) askAbort(step, reason, state.plan.ref)
-  else if (pending === undefined && state.lead !== null) onWithdraw(step, state.self.peer, { submission, reason })
+  if (state.plan?.spec.submission === submission) askAbort(step, ending, state.plan.ref)
+  else if (pending === undefined && state.lead !== null) onWithdraw(step, state.self.peer, { submission, ending })
 }
 
 /** Returns the IDs of the submissions that wait at this peer and aren't cancelled, and of the one that it gathers agents for. */
@@ -69,7 +71,7 @@ export function tickSubmits(step: Step): void {
     const busy = state.leader === null ? busyWith(state) : undefined
     if (busy !== undefined) outcomeHere(step, submission, busy)
     else if (now >= givenUpAt(step, submission, pending.deadlineAt)) {
-      const detail = pending.withdrawn === null ? unanswered(step) : withdrawnText(pending.withdrawn.reason)
+      const detail = pending.withdrawn === null ? unanswered(step) : withdrawnText(pending.withdrawn.ending)
       outcomeHere(step, submission, { status: 'refused', detail })
     } else {
       if (now >= ownerWaitsUntil(state, pending)) tellOwner(step, pending)
@@ -86,9 +88,9 @@ function tellLeader(step: Step, leader: PeerId, pending: PendingSubmit): void {
   const { deadlineAt, withdrawn } = pending
   const { submission } = pending.spec
   if (withdrawn !== null) {
-    const { reason } = withdrawn
-    if (lead === null) step.send(leader, { type: 'withdraw', submission, reason })
-    else onWithdraw(step, self.peer, { submission, reason })
+    const { ending } = withdrawn
+    if (lead === null) step.send(leader, { type: 'withdraw', submission, ending })
+    else onWithdraw(step, self.peer, { submission, ending })
     return
   }
   // A leader that hears of it late must not start the plan after its submitter has given up.
@@ -110,7 +112,7 @@ function ownerWaitsUntil(state: CoreState, { spec, withdrawn }: PendingSubmit): 
 function tellOwner(step: Step, { spec: { submission }, withdrawn }: PendingSubmit): void {
   if (withdrawn === null) return
   withdrawn.ownerWaitsUntil = null
-  const outcome = { status: 'refused', detail: withdrawnText(withdrawn.reason) } as const
+  const outcome = { status: 'refused', detail: withdrawnText(withdrawn.ending) } as const
   step.emit({ type: 'submit_outcome', submission, outcome })
 }
 
@@ -178,7 +180,7 @@ export function onSubmit(step: Step, from: PeerId, spec: PlanSpec): void {
 export function onWithdraw(
   step: Step,
   from: PeerId,
-  { submission, reason }: Pick<Extract<Message, { type: 'withdraw' }>, 'submission' | 'reason'>,
+  { submission, ending }: Pick<Extract<Message, { type: 'withdraw' }>, 'submission' | 'ending'>,
 ): void {
   const { state } = step
   const { lead, plan } = state
@@ -186,13 +188,13 @@ export function onWithdraw(
     step.reject('not_leader', from, 'withdraw', showBallot(state.promised), 'a withdrawal to a peer that does not lead')
     return
   }
-  if (plan?.spec.submission === submission) plan.abortReason ??= reason
+  if (plan?.spec.submission === submission) plan.abortReason ??= ending
   const begun = startedHere(step, submission)
   if (begun !== undefined) {
     reply(step, from, submission, begun)
     return
   }
-  const outcome = state.closedSubmits.get(submission) ?? { status: 'refused', detail: withdrawnText(reason) }
+  const outcome = state.closedSubmits.get(submission) ?? { status: 'refused', detail: withdrawnText(ending) }
   remember(step, submission, outcome)
   const gathers = lead.gathering?.spec.submission === submission
   if (isStarting(state, submission)) {
@@ -412,8 +414,8 @@ function reply(step: Step, to: PeerId, submission: string, outcome: SubmitOutcom
   else step.send(to, { type: 'submit_reply', submission, outcome })
 }
 
-function withdrawnText(reason: string): string {
-  return `withdrawn: ${reason}`
+function withdrawnText(ending: StopRequest): string {
+  return `withdrawn: ${describeEnding(ending)}`
 }
 
 /** Closes a submission of this peer, and tells the driver its outcome unless that was done. Aborts a cancelled plan that has begun. */
@@ -422,7 +424,7 @@ function outcomeHere(step: Step, submission: string, outcome: SubmitOutcome): vo
   const isTold = withdrawn !== null && withdrawn.ownerWaitsUntil === null
   if (step.state.submits.delete(submission) && !isTold) step.emit({ type: 'submit_outcome', submission, outcome })
   // The plan began before the leader heard of the cancellation.
-  if (withdrawn !== null && outcome.status === 'accepted') askAbort(step, withdrawn.reason, outcome.plan)
+  if (withdrawn !== null && outcome.status === 'accepted') askAbort(step, withdrawn.ending, outcome.plan)
 }
 
 function compareText(a: string, b: string): number {

@@ -1,5 +1,6 @@
 /** Members' reports, and the decisions about them. Data only. */
 
+import type { Ending } from './endings.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec, Policy } from './plans.ts'
 
 /**
@@ -72,8 +73,8 @@ export interface ReadyNote {
   readonly payload: string
   /** How long the member has been waiting, ms. */
   readonly waitedMs: number
-  /** Only if the member was stopped for an abort, and does no more work: the reason. */
-  readonly stopped?: string | undefined
+  /** Only if the member was stopped for an abort, and does no more work: why. */
+  readonly stopped?: Ending | undefined
   /** As in a report. */
   readonly pass?: number | undefined
 }
@@ -194,7 +195,7 @@ export interface AbortDecision extends DecisionBase {
   readonly kind: 'abort'
   readonly policy: Policy
   readonly members: readonly Member[]
-  readonly reason: string
+  readonly ending: Ending
   readonly excluded: readonly Exclusion[]
   readonly reports: readonly StageReport[]
   /** When it was proposed, in the clock of `ballot.peer`, ms. Missing in older result folders. */

@@ -10,6 +10,7 @@ import type {
   StageReport,
   StartDecision,
 } from './decisions.ts'
+import type { Ending, StopRequest } from './endings.ts'
 import type { Ballot, Member, PeerId, PlanRef, PlanSpec, ProcessId } from './plans.ts'
 
 /** Who is ready at the open sequence, as the leader sees it. `digestSequence` counts up within one ballot. */
@@ -237,7 +238,7 @@ export type Message =
       /** Only if it has left the plan because its messages were stuck while it led. */
       readonly path?: PathFault | undefined
       /** Only if it has stopped alone: the reason of the abort that it was asked for. */
-      readonly stopped?: string | undefined
+      readonly stopped?: Ending | undefined
       /** The plan that the sender is running; null when idle. */
       readonly busyWith: PlanRef | null
       readonly planMax: number
@@ -274,7 +275,7 @@ export type Message =
       readonly ballot: Ballot
       readonly plan: PlanRef
       readonly sequence: number
-      readonly reason: string
+      readonly ending: Ending
     }
   /** Leader to members. Each answers with `editions`, also if it has no newer ones. */
   | {
@@ -308,7 +309,7 @@ export type Message =
   | { readonly type: 'query'; readonly nonce: number }
   | { readonly type: 'answer'; readonly nonce: number; readonly plan: PlanRef | null }
   /** `stopped`: the sender has left its last plan alone, because it was asked to abort it for that reason. */
-  | { readonly type: 'leave'; readonly stopped?: { readonly plan: PlanRef; readonly reason: string } | undefined }
+  | { readonly type: 'leave'; readonly stopped?: { readonly plan: PlanRef; readonly ending: StopRequest } | undefined }
   /** The sender made the decision of `sequence`, and is about to leave. The receiver replies if it needs nothing more. */
   | { readonly type: 'farewell'; readonly plan: PlanRef; readonly sequence: number }
   | { readonly type: 'farewell_reply'; readonly plan: PlanRef; readonly sequence: number }
@@ -316,9 +317,9 @@ export type Message =
   | { readonly type: 'handover'; readonly ballot: Ballot }
   | { readonly type: 'submit'; readonly spec: PlanSpec }
   /** Cancels a submission. Sent in its place until it is answered. */
-  | { readonly type: 'withdraw'; readonly submission: string; readonly reason: string }
+  | { readonly type: 'withdraw'; readonly submission: string; readonly ending: StopRequest }
   | { readonly type: 'submit_reply'; readonly submission: string; readonly outcome: SubmitOutcome }
-  | { readonly type: 'abort_request'; readonly plan: PlanRef; readonly reason: string }
+  | { readonly type: 'abort_request'; readonly plan: PlanRef; readonly ending: Ending }
   /**
    * To a leader: the sender wants to be in a group or, with `returning`, in a plan. `isFree`: it sees no sign of a running group,
    * so one may be founded.

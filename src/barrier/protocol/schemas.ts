@@ -8,6 +8,7 @@ import type { CoreStatus, Leaderless, PlanStatus } from '../interface.ts'
 import { limits } from '../limits.ts'
 import type { Decision, PathFault, StageReport, Unreported } from './decisions.ts'
 import { NO_EDITION } from './editions.ts'
+import { absentee, blamed, ending, exclusionReason, pathFault, policy, stopRequest } from './endings.ts'
 import type { Message, ReadinessDigest, SubmitOutcome } from './messages.ts'
 import type { Member, PlanRef } from './plans.ts'
 
@@ -31,7 +32,6 @@ const member = z.strictObject({ peer: id, name, incarnation: id })
 const members = z.array(member).max(limits.membersMax)
 const packedMembers = z.string().max(limits.membersMax)
 const peers = z.array(id).max(limits.membersMax)
-const policy = z.enum(['all_or_nothing', 'majority', 'best_effort'])
 const readyStatus = z.enum(['ok', 'failed'])
 const payload = z.string().max(limits.payloadCharsMax)
 
@@ -75,20 +75,9 @@ const spec = z.strictObject({
   agentReadyTimeoutMs: duration,
   group: z.strictObject({ size: z.number().int().min(1).max(limits.membersMax), isOpen: z.boolean() }).optional(),
 })
-const exclusionReason = z.enum(['dead', 'failed', 'straggler', 'left', 'unreachable'])
-const pathFault = z.strictObject({
-  leader: name,
-  stuck: z.strictObject({ message: z.enum(['report', 'ping', 'decision', 'any']), forMs: duration }).optional(),
-  isHeardByOthers: z.literal(true).optional(),
-  largePackets: z.enum(['passed', 'lost']).optional(),
-})
 const exclusion = z.strictObject({
   peer: id,
-  name,
-  reason: exclusionReason,
-  hasEnded: z.literal(true).optional(),
-  silentMs: duration.optional(),
-  path: pathFault.optional(),
+  ...blamed.shape,
   isSilent: z.literal(true).optional(),
   heardForMs: duration.optional(),
   lostAt: time.optional(),
@@ -173,7 +162,7 @@ const decision = z.discriminatedUnion('kind', [
     ...decisionBase,
     policy,
     members,
-    reason: text,
+    ending,
     excluded: z.array(exclusion).max(limits.exclusionsMax),
     reports,
     at: time.optional(),
@@ -188,7 +177,7 @@ const readyNote = {
   status: readyStatus,
   payload,
   waitedMs: duration,
-  stopped: text.optional(),
+  stopped: ending.optional(),
   pass: count.optional(),
 }
 const awaited = z
@@ -261,7 +250,7 @@ const electionMessages = [
   }),
   z.strictObject({ type: z.literal('reject'), ballot, promised: ballot }),
   z.strictObject({ type: z.literal('handover'), ballot }),
-  z.strictObject({ type: z.literal('leave'), stopped: z.strictObject({ plan, reason: text }).optional() }),
+  z.strictObject({ type: z.literal('leave'), stopped: z.strictObject({ plan, ending: stopRequest }).optional() }),
 ] as const
 
 const consensusMessages = [
@@ -278,7 +267,7 @@ const consensusMessages = [
     accepted: z.boolean(),
     leftAt: sequence.optional(),
     path: pathFault.optional(),
-    stopped: text.optional(),
+    stopped: ending.optional(),
     busyWith: plan.nullable(),
     planMax: count,
   }),
@@ -303,7 +292,7 @@ const memberMessages = [
     planMax: count,
     stage: stageNote.optional(),
     echo: z.strictObject({ ballot, sentAt: time }).optional(),
-    stopped: text.optional(),
+    stopped: ending.optional(),
     isReady: z.literal(true).optional(),
     receivedMs: duration.optional(),
     hears: peers.optional(),
@@ -340,9 +329,9 @@ const memberMessages = [
   z.strictObject({ type: z.literal('query'), nonce: count }),
   z.strictObject({ type: z.literal('answer'), nonce: count, plan: plan.nullable() }),
   z.strictObject({ type: z.literal('submit'), spec }),
-  z.strictObject({ type: z.literal('withdraw'), submission: id, reason: text }),
+  z.strictObject({ type: z.literal('withdraw'), submission: id, ending: stopRequest }),
   z.strictObject({ type: z.literal('submit_reply'), submission: id, outcome }),
-  z.strictObject({ type: z.literal('abort_request'), plan, reason: text }),
+  z.strictObject({ type: z.literal('abort_request'), plan, ending }),
 ] as const
 
 const wantedEditions = z
@@ -355,7 +344,7 @@ const ended = z
   .optional()
 
 const editionMessages = [
-  z.strictObject({ type: z.literal('stop'), ballot, plan, sequence, reason: text }),
+  z.strictObject({ type: z.literal('stop'), ballot, plan, sequence, ending }),
   z.strictObject({
     type: z.literal('collect'),
     ballot,
@@ -406,12 +395,7 @@ const leaderless = z.strictObject({
   plan,
   sinceMs: time,
   members: count,
-  missing: z.array(
-    z.strictObject({
-      name,
-      reason: z.enum(['left', 'left the plan', 'restarted', 'dead', 'not connected', 'not answering']),
-    }),
-  ),
+  missing: z.array(absentee),
   unheard: names.optional(),
   givesUpInMs: time.nullable(),
   next: z.enum(['quorum_lost', 'unilateral']),
@@ -444,6 +428,8 @@ interface Schemas {
   readonly policy: typeof policy
   readonly exclusionReason: typeof exclusionReason
   readonly pathFault: z.ZodType<PathFault>
+  readonly ending: typeof ending
+  readonly stopRequest: typeof stopRequest
   readonly report: z.ZodType<StageReport>
   readonly decision: z.ZodType<Decision>
   readonly unreported: z.ZodType<readonly Unreported[]>
@@ -461,6 +447,8 @@ export const schemas: Schemas = {
   policy,
   exclusionReason,
   pathFault,
+  ending,
+  stopRequest,
   report,
   decision,
   unreported,

@@ -5,10 +5,9 @@
 
 import { type AbortOutcome, askMembers, unconfirmedOf } from '../../agent/control/abort-members.ts'
 import { isDecided } from '../../agent/control/follow.ts'
-import { someOf } from '../../barrier/mod.ts'
+import { STOPPED_ALONE, someOf } from '../../barrier/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import { describeUnconfirmed } from '../../report/mod.ts'
-import { STOPPED_ALONE } from '../../shared/deeds.ts'
 import { PacelineError, withLines } from '../../shared/errors.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'

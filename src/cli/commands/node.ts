@@ -209,8 +209,9 @@ function parentOf(mesh: Mesh): Parent {
     hasPlan: () => hasStarted || isReturning || mesh.status().plan !== null,
     abortMs: () => abortWaitMs(mesh.status().members.length, mesh.crowdedMs?.()),
   })
-  void parent.killed.then((reason) => {
-    if (mesh.status().plan !== null) mesh.abort(reason)
+  void parent.killed.then((text) => {
+    if (mesh.status().plan === null) return
+    mesh.abort(text === null ? { code: 'stopped', by: 'killed_command' } : { code: 'stopped', by: 'abort', text })
   })
   return parent
 }

@@ -54,7 +54,7 @@ export interface PeerSet {
 }
 
 /** The command line, or a program. */
-export interface Caller extends Pick<SessionOptions, 'stopReason' | 'onView' | 'noted'> {
+export interface Caller extends Pick<SessionOptions, 'stoppedBy' | 'onView' | 'noted'> {
   readonly signals: SessionOptions['signals'] & Partial<StopSignals>
   readonly onEnd?: (end: SessionEnd, runId: string) => void
 }

@@ -32,8 +32,8 @@ export interface SessionOptions {
   readonly quiet: boolean
   /** The first aborts the plan cleanly, the second ends the session at once. */
   readonly signals: Pick<StopSignals, 'first' | 'second'>
-  /** What the results say after the first one. Default: Ctrl-C, or a signal. */
-  readonly stopReason?: string
+  /** Who sends them, for the results. Default: Ctrl-C, or a signal. */
+  readonly stoppedBy?: 'program'
   readonly onView?: (view: PlanView) => void
   readonly watcher?: Watcher | undefined
   /** The machines of `--servers`. The session finishes their reading. */

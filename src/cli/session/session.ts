@@ -20,7 +20,14 @@ import {
 } from '../../agent/control/progress.ts'
 import { TimedCommands } from '../../agent/control/timed-commands.ts'
 import { newSubmissionId } from '../../agent/control/trace-parent.ts'
-import { barrierLimits, type PeerId, type PlanStatus, type StageReport, someOf } from '../../barrier/mod.ts'
+import {
+  barrierLimits,
+  type PeerId,
+  type PlanStatus,
+  type StageReport,
+  type StopRequest,
+  someOf,
+} from '../../barrier/mod.ts'
 import { exitAfterSignal, exitOf, type Outline } from '../../criteria/mod.ts'
 import { describedOutline } from '../../plan/mod.ts'
 import { writeReport } from '../../report/mod.ts'
@@ -143,7 +150,8 @@ class Session {
       if (attachedTo !== null || hasEnded) return
       this.#display.print('aborting the plan; press Ctrl-C again to quit at once')
       this.#commands.cancel()
-      abort.abort(this.#options.stopReason ?? (signal === 'SIGINT' ? QUIT_BY_HAND.reason : 'cancelled by a signal'))
+      const by = this.#options.stoppedBy ?? (signal === 'SIGINT' ? 'ctrl_c' : 'signal')
+      abort.abort({ code: 'stopped', by } satisfies StopRequest)
       void this.#tellAwaited()
     })
     const { servers, watcher } = this.#options

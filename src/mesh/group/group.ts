@@ -1,6 +1,6 @@
 /** One member of a group: turns calls into inputs of the barrier core, and its outputs into results. The core decides everything. */
 
-import { barrierLimits, type Decision, type PlanRef, rosterOf } from '../../barrier/mod.ts'
+import { barrierLimits, type Decision, describeEnding, type PlanRef, rosterOf } from '../../barrier/mod.ts'
 import { endpointOf, withoutPeer } from '../discovery/addresses.ts'
 import { HANDSHAKE_ENDED, NO_HANDSHAKE } from '../discovery/dial-errors.ts'
 import { createMesh } from '../mesh.ts'
@@ -167,7 +167,8 @@ class Membership implements Group {
     this.#waiting = null
   }
 
-  #errorOf({ status, reason }: Extract<MeshEvent, { type: 'plan_finished' }>): GroupError {
+  #errorOf({ status, ending }: Extract<MeshEvent, { type: 'plan_finished' }>): GroupError {
+    const reason = describeEnding(ending)
     if (status === 'excluded') return new GroupError('EXCLUDED', `The others continued without this process: ${reason}`)
     const code = this.#settings.policy === 'majority' ? 'NO_MAJORITY' : 'MEMBER_LOST'
     return new GroupError(code, `The group can't continue: ${reason}`)

@@ -1,5 +1,6 @@
 /** The sentences about a plan that didn't complete: its cause, and the next step. Pure. */
 
+import { STOPPED_ALONE } from '../../barrier/mod.ts'
 import {
   adviceOnAbort,
   adviceOnLoss,
@@ -8,7 +9,6 @@ import {
   rowOf,
   type StageSummary,
 } from '../../criteria/mod.ts'
-import { STOPPED_ALONE } from '../../shared/deeds.ts'
 import { listed } from '../../shared/format.ts'
 import { codesOf, describeFailures, type Keys } from './failures.ts'
 import { describeExcluded, describeLostQuorum, POLICY } from './losses.ts'

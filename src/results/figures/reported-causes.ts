@@ -1,6 +1,6 @@
 /** The causes that the reports and the decision of one iteration show. Pure. */
 
-import { describeLoss, type Exclusion } from '../../barrier/mod.ts'
+import { describeEnding, describeLoss, type Exclusion } from '../../barrier/mod.ts'
 import {
   type Cause,
   causeOf,
@@ -49,7 +49,7 @@ export function reportedCauses(stage: StageRecord, facts: Facts, before: StageRe
   if (added.size > 0) causes.push(causeOf('WORK_ADDED', {}, { agents: [...added] }))
 
   for (const reason of stage.unreadable) causes.push(causeOf('REPORT_UNREADABLE', { reason }))
-  if (decision?.kind === 'abort') causes.push(causeOf('ABORTED', { reason: decision.reason }))
+  if (decision?.kind === 'abort') causes.push(causeOf('ABORTED', { reason: describeEnding(decision.ending) }))
 
   causes.push(...silenceCauses(facts, before))
 

@@ -85,7 +85,12 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
   }
   if (line.kind === 'abort') {
     const unreported = line.unreported?.map((one) => ({ peer: one.name, ...one }))
-    return { ...common, kind: 'abort', reason: line.reason ?? '', ...(unreported && { unreported, at: line.at }) }
+    return {
+      ...common,
+      kind: 'abort',
+      ending: line.ending ?? { code: 'other', text: line.reason ?? '' },
+      ...(unreported && { unreported, at: line.at }),
+    }
   }
   const returned = membersOf(line.returned ?? []).map((member, index) => ({
     ...member,

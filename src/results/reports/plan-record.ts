@@ -4,6 +4,7 @@ import { z } from 'zod'
 import {
   type AbortDecision,
   type Decision,
+  describeEnding,
   type Exclusion,
   mayReturnAs,
   type PeerId,
@@ -99,7 +100,9 @@ export const decisionLineSchema = z.object({
   /** Of the start, from format 7 on: the unique ID of the plan, and what `--resume` needs. */
   id: z.string().max(1000).optional(),
   note: keptNoteSchema.optional(),
+  /** Of an abort: why, in words and as a code. */
   reason: z.string().optional(),
+  ending: schemas.ending.optional(),
   /** Of an abort, from format 11 on: the members that haven't reported, and when it was proposed, in the leader's clock. */
   unreported: z
     .array(z.object({ name, state: z.enum(['stopped', 'unknown']), forMs: time, wasExcluded: mark }))
@@ -462,7 +465,9 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
     startAt: decision.kind === 'abort' ? null : decision.startAt,
     waitedMs: decision.kind === 'release' ? decision.waitedMs : null,
     ...(decision.kind === 'start' ? { hash: decision.spec.hash, ...notedIn(decision) } : {}),
-    ...(decision.kind === 'abort' ? { reason: decision.reason, ...unreportedIn(decision) } : {}),
+    ...(decision.kind === 'abort'
+      ? { reason: describeEnding(decision.ending), ending: decision.ending, ...unreportedIn(decision) }
+      : {}),
     ...(unilateral ? { unilateral } : {}),
   }
 }

@@ -5,7 +5,7 @@
  * and pass the barriers 2 to 14 without work. Agents and folders get the earlier releases in the place of these 14.
  */
 
-import type { AbortDecision, Decision, PlanSpec, ReleaseDecision, StartDecision } from '../../barrier/mod.ts'
+import type { AbortDecision, Decision, Ending, PlanSpec, ReleaseDecision, StartDecision } from '../../barrier/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
 import { orElse } from '../../shared/io-errors.ts'
 import { decisionOf } from '../folder/restored.ts'
@@ -77,7 +77,7 @@ export function inWholeRun(start: StartDecision, decided: Decided, past: Past = 
   if (decision.sequence >= first) return [decided]
   if (decision.kind === 'release') return []
   return [
-    { ...decided, decision: { ...decision, sequence: first, reason: whyRefused(decision), excluded: [], reports: [] } },
+    { ...decided, decision: { ...decision, sequence: first, ending: whyRefused(decision), excluded: [], reports: [] } },
   ]
 }
 
@@ -102,10 +102,10 @@ export function codesIn({ reports }: AbortDecision): string[] {
   return reports.flatMap(({ payload }) => ifReadable(decodeReport, payload)?.result.code || [])
 }
 
-function whyRefused({ reason, reports }: AbortDecision): string {
+function whyRefused({ ending, reports }: AbortDecision): Ending {
   for (const { name, payload } of reports) {
     const result = ifReadable(decodeReport, payload)?.result
-    if (result?.status === 'failed') return `${name} cannot resume the run: ${result.reason} [${result.code}]`
+    if (result?.status === 'failed') return { code: 'resume_refused', name, message: result.reason, error: result.code }
   }
-  return reason
+  return ending
 }

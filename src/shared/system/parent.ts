@@ -19,14 +19,13 @@ export const SILENT_MAX_MS = 45_000
 export const KILLED_SIGNAL = 'SIGUSR2'
 /** `paceline abort` sends that signal too if it has no key. It first writes its reason to this file in the peer's working folder. */
 export const REASON_FILE = 'abort.txt'
-const KILLED = 'the command that started the run was killed'
 
 /** A parent on the same machine names its own result folder in this variable, because it writes there during the stages. */
 export const PARENT_OUT_VARIABLE = 'PACELINE_PARENT_OUT'
 
 export interface Parent {
-  /** Resolves to the reason when the plan should be aborted. */
-  readonly killed: Promise<string>
+  /** Resolves when the plan should be aborted: to the reason that `paceline abort` gave, or to null if the parent was killed. */
+  readonly killed: Promise<string | null>
   /** Resolves to the reason when this process should leave. */
   readonly ended: Promise<string>
   /** Resolves only for `STOP`. */
@@ -52,13 +51,13 @@ export const NO_PARENT: Parent = { killed: never, ended: never, stopped: never, 
 export function listenToParent({ hasPlan, abortMs }: OwnPlan, input: NodeJS.ReadableStream = process.stdin): Parent {
   const gone = Promise.withResolvers<string>()
   const stopped = Promise.withResolvers<string>()
-  const killed = Promise.withResolvers<string>()
+  const killed = Promise.withResolvers<string | null>()
   const ownFolders: string[] = []
 
   const onKilled = (): void => {
     const reason = reasonOfSignal()
     killed.resolve(reason)
-    setTimeout(() => gone.resolve(reason), hasPlan() ? abortMs() : 0)
+    setTimeout(() => gone.resolve(reason ?? 'the command that started the run was killed'), hasPlan() ? abortMs() : 0)
   }
 
   /** Only set for a remote parent. */
@@ -85,10 +84,10 @@ export function listenToParent({ hasPlan, abortMs }: OwnPlan, input: NodeJS.Read
   return { killed: killed.promise, ended, stopped: stopped.promise, ownFolders }
 }
 
-function reasonOfSignal(): string {
+function reasonOfSignal(): string | null {
   try {
     return readFileSync(REASON_FILE, 'utf8') || 'aborted by hand'
   } catch {
-    return KILLED
+    return null
   }
 }

@@ -63,7 +63,7 @@ it('states that wait together travel as one document, and the client gets each i
   feed.follow(channel, { plan, start, decisions: [], observed: [], clients: new Set<string>(), finished: null }, -1)
   const posts = Array.from({ length: 20 }, (_, at) => ({ topic: 'ledger', message: ledgerOf(`agent-${at}`, 1) }))
   for (const post of posts) feed.onPost(plan, post)
-  feed.onMeshEvent({ ...finished, type: 'plan_finished', reports: [] })
+  feed.onMeshEvent({ ...finished, type: 'plan_finished', ending: null, reports: [] })
   await feed.drain(1000)
   expect(sent).toMatchObject([{ packed: { length: 16 } }, { packed: { length: 4 } }, finished])
   const backlog = new Backlog(Readable.from(sent))

@@ -5,6 +5,7 @@ import type { NodeDocument } from '../../../src/agent/control/client-protocol.ts
 import { type FollowEnd, followPlan } from '../../../src/agent/control/follow.ts'
 import type { Decision, Member, PlanStatus } from '../../../src/barrier/mod.ts'
 import type { ClientChannel, PeerInfo } from '../../../src/mesh/mod.ts'
+import { stopWith } from '../../barrier/stops.ts'
 import { madeUpRun } from '../../results/samples.ts'
 
 const work = { seconds: 1 }
@@ -180,7 +181,7 @@ it('passes over silent peers for one that has answered the abort with its decisi
   const { end, followed } = await follow(
     { a: [decided(0), 'silence'], b: ['silence'], c: [finished('aborted', false)] },
     new Set(),
-    { abortPlan: abort.signal, onDocument: () => abort.abort('by hand') },
+    { abortPlan: abort.signal, onDocument: () => abort.abort(stopWith('by hand')) },
   )
   expect(end).toMatchObject({ kind: 'finished', status: 'aborted', unilateral: false })
   expect(followed).toEqual(['a', 'c'])

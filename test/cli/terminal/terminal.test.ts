@@ -275,7 +275,7 @@ describe('without a terminal', () => {
         members: [member('alpha'), member('beta'), member('gamma')],
         excluded: [{ peer: 'id-beta', name: 'beta', reason: 'failed' }],
         reports: [],
-        reason: 'all_or_nothing: beta failed',
+        ending: { code: 'other', text: 'all_or_nothing: beta failed' },
       },
       false,
       NOW,

@@ -100,7 +100,11 @@ async function attempt({
 
   const leader = nodes.find(({ mesh }) => mesh.status().role === 'leader')?.mesh
   leader?.submit(withNote(toPlanSpec(plan, RUN_ID, given.agents), JSON.stringify(note), ownVersion()))
-  void due.promise.then(() => (interruption?.isCrash ? nodes.map(({ crash }) => crash()) : leader?.abort('a test')))
+  void due.promise.then(() =>
+    interruption?.isCrash
+      ? nodes.map(({ crash }) => crash())
+      : leader?.abort({ code: 'stopped', by: 'abort', text: 'a test' }),
+  )
   return await Promise.all(nodes.map(({ finished }) => finished))
 }
 

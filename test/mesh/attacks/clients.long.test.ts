@@ -4,6 +4,7 @@ import type { Stream } from '@libp2p/interface'
 import { describe, expect, it } from 'vitest'
 import { limits, protocols } from '../../../src/mesh/limits.ts'
 import { encodeFrame } from '../../../src/mesh/messages/frames.ts'
+import { stopWith } from '../../barrier/stops.ts'
 import { Cluster } from '../../e2e/cluster.ts'
 import { World } from '../helpers.ts'
 import { Attacker, pour } from './attacker.ts'
@@ -72,7 +73,9 @@ describe.concurrent('clients', () => {
     const stream = await attacker.stream(leader.address, protocols.client)
     await pour(
       stream,
-      Array.from({ length: 10 * limits.clientDocumentBurst }, () => encodeFrame({ type: 'abort', reason: 'again' })),
+      Array.from({ length: 10 * limits.clientDocumentBurst }, () =>
+        encodeFrame({ type: 'abort', ending: stopWith('again') }),
+      ),
     )
     expect((await refusedBy(leader, 'request', attacker.peerId)).expected).toBe('few documents')
     await closed(stream)

@@ -49,7 +49,7 @@ it('after the death of a remote parent, a peer first asks for an abort, and leav
 
   process.emit(KILLED_SIGNAL, KILLED_SIGNAL)
   await vi.advanceTimersByTimeAsync(ABORT_MS - 1)
-  expect([await killed, await Promise.race([ended, 'runs'])]).toEqual([expect.stringContaining('was killed'), 'runs'])
+  expect([await killed, await Promise.race([ended, 'runs'])]).toEqual([null, 'runs'])
   await vi.advanceTimersByTimeAsync(1)
   expect(await ended).toContain('was killed')
 })

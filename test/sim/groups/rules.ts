@@ -72,7 +72,7 @@ export class GroupRules implements Watcher {
     } else if (output.type === 'decided') this.#decided(proc, life, output.decision)
     else if (output.type === 'plan_finished') {
       this.#tally.add(
-        output.reason.includes('older group') ? 'members of younger groups' : `peers ended ${output.status}`,
+        output.ending?.code === 'older_group' ? 'members of younger groups' : `peers ended ${output.status}`,
       )
     } else if (output.type === 'submit_outcome') this.#tally.add('names taken')
   }

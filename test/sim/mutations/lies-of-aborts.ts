@@ -7,7 +7,7 @@ const file = 'aborts.long.test.ts'
 export const liesOfAborts: readonly Mutation[] = [
   {
     name: 'abort: an agent that is asked works on until the leader stops it',
-    edits: [edit('plan/stopping-alone.ts', 'if (openPlan(step.state) !== null) stopStage(step, plan, reason)', '')],
+    edits: [edit('plan/stopping-alone.ts', 'if (openPlan(step.state) !== null) stopStage(step, plan, ending)', '')],
     withEditions: true,
   },
   {

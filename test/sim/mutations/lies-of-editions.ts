@@ -95,7 +95,7 @@ export const liesOfEditions: readonly Mutation[] = [
   },
   {
     name: 'editions: a new leader releases a stage that was stopped',
-    edits: [edit('plan/aborting.ts', '  plan.abortReason ??= reason\n  plan.stopped', '  plan.stopped')],
+    edits: [edit('plan/aborting.ts', '  plan.abortReason ??= ending\n  plan.stopped', '  plan.stopped')],
     test: { file, name: 'never released' },
   },
   {

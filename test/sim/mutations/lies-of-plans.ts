@@ -74,8 +74,8 @@ export const liesOfPlans: readonly Mutation[] = [
     edits: [
       edit(
         'plan/policy.ts',
-        "const lost = exclusions(standings, ['dead', 'left', 'failed'])\n  if (lost.length > 0) return { kind: 'abort', reason: `all_or_nothing",
-        "const lost = exclusions(standings, ['dead', 'left'])\n  if (lost.length > 0) return { kind: 'abort', reason: `all_or_nothing",
+        "const lost = exclusions(standings, ['dead', 'left', 'failed'])\n  if (lost.length > 0) return agentsOut(",
+        "const lost = exclusions(standings, ['dead', 'left'])\n  if (lost.length > 0) return agentsOut(",
       ),
     ],
   },
@@ -172,10 +172,10 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a withdrawn plan keeps running if it has begun',
     story: '45-withdrawn.txt',
     edits: [
-      edit('plan/submission.ts', '  if (plan?.spec.submission === submission) plan.abortReason ??= reason\n', ''),
+      edit('plan/submission.ts', '  if (plan?.spec.submission === submission) plan.abortReason ??= ending\n', ''),
       edit(
         'plan/submission.ts',
-        '  if (state.plan?.spec.submission === submission) askAbort(step, reason, state.plan.ref)\n  else if (',
+        '  if (state.plan?.spec.submission === submission) askAbort(step, ending, state.plan.ref)\n  else if (',
         '  if (',
       ),
     ],
@@ -225,7 +225,7 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'the end of a plan hides that a peer continued alone',
-    edits: [edit('plan/course.ts', 'reason, unilateral, reports,', 'reason, unilateral: false, reports,')],
+    edits: [edit('plan/course.ts', 'ending, unilateral, reports,', 'ending, unilateral: false, reports,')],
   },
   {
     name: 'two decisions contain the same report',
@@ -403,7 +403,7 @@ export const liesOfPlans: readonly Mutation[] = [
     edits: [
       edit(
         'plan/course.ts',
-        "    step.emit({ type: 'cancel_stage', plan: plan.ref, sequence: plan.position, reason })\n",
+        "    step.emit({ type: 'cancel_stage', plan: plan.ref, sequence: plan.position, ending })\n",
         '',
       ),
     ],

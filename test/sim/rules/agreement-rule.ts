@@ -3,6 +3,8 @@
 import {
   type Ballot,
   type Decision,
+  describeEnding,
+  type Ending,
   type Member,
   type Message,
   showBallot,
@@ -41,8 +43,8 @@ export class AgreementRule {
     this.#tally = tally
   }
 
-  abortAsked(reason: string): void {
-    this.#abortsAsked.add(reason)
+  abortAsked(ending: Ending): void {
+    this.#abortsAsked.add(describeEnding(ending))
   }
 
   said(proc: Proc, message: Message): void {

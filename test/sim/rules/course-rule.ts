@@ -257,8 +257,8 @@ export class CourseRule {
       if (last === null || last.kind === 'abort' || last.members.some((member) => isSame(member, proc.member))) {
         violated('1 agreement', `${name} leaves the plan without being excluded`)
       }
-    } else if (output.reason.startsWith('large messages')) {
-      if (this.#options.losesLarge?.(proc.host) !== true) violated('7 honesty', `${name} ends with "${output.reason}"`)
+    } else if (output.ending?.code === 'path_blocked') {
+      if (this.#options.losesLarge?.(proc.host) !== true) violated('7 honesty', `${name} blames a path`)
     } else this.#checkQuorumLost(proc, book)
     this.#checkKept(proc, book, output)
     book.ended.set(proc, status)

@@ -3,6 +3,7 @@
 import {
   type AbortDecision,
   type Decision,
+  describeEnding,
   type Exclusion,
   type Member,
   type ReleaseDecision,
@@ -261,7 +262,7 @@ function checkAbort(chosen: ChosenCase, decision: AbortDecision, stage: StageSpe
   if (decision.sequence === 0 || stage === undefined) return
   if (stage.barrier.policy !== decision.policy) violated('4 policy', `aborted by another policy than the plan's`)
   if (decision.excluded.length === 0) {
-    if (!chosen.abortsAsked.has(decision.reason))
+    if (!chosen.abortsAsked.has(describeEnding(decision.ending)))
       violated('4 policy', `${showDecision(decision)}, which nobody asked for`)
     return
   }

@@ -112,7 +112,7 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
         origin: { version: ownVersion(), label: options.label, ...(command.runId === null && { isNewRun: true }) },
       },
     },
-    stopReason: 'cancelled by the program that started it',
+    stoppedBy: 'program',
     onView: (view) => void onView(view).catch((error) => thrown.abort(error)),
   }).finally(() => signal.removeEventListener('abort', stop))
   signal.throwIfAborted()

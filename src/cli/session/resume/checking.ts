@@ -1,6 +1,6 @@
 /** Holds back the decisions of a resumed plan until its agents have checked the storage, so that a refusal leaves no folder. Pure. */
 
-import type { StartDecision } from '../../../barrier/mod.ts'
+import { describeEnding, type StartDecision } from '../../../barrier/mod.ts'
 import { codesIn, type Decided, firstSequenceOf, inWholeRun, type Past } from '../../../results/mod.ts'
 import { REFUSALS } from './refusals.ts'
 
@@ -40,7 +40,7 @@ export class ResumeCheck {
     this.#held.push(...inWholeRun(this.#start, decided, this.#past))
 
     const last = this.#held.at(-1)?.decision
-    if (last?.kind === 'abort' && decision.sequence < first) this.refusal = last.reason
+    if (last?.kind === 'abort' && decision.sequence < first) this.refusal = describeEnding(last.ending)
     if (decision.kind === 'abort' && decision.sequence <= first) this.#codes = codesIn(decision)
 
     return this.refusal === null && decision.sequence + 1 >= first ? this.#held.splice(0) : []
