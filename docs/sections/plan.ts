@@ -78,7 +78,7 @@ const chapters: readonly Chapter[] = [
       Object.entries(METRICS).map(([name, { better }]) => `${name}_${better === 'higher' ? 'above' : 'below'}`),
     ),
     isBrief: true,
-    text: 'Each key is a metric followed by `_above` or `_below`. [Metrics](results.md#metrics) says what each one measures. A limit applies to all operations together, unless you nest it under one operation: `expect: { put: { p99_below: 10ms } }`. [`each_agent` and `entries`](../guide/plans.md#expectations) set limits for each agent, or for one entry of the workload.',
+    text: 'Each key is a metric followed by `_above` or `_below`. [Metrics](../guide/results.md#metrics) says what each one measures. A limit applies to all operations together, unless you nest it under one operation: `expect: { put: { p99_below: 10ms } }`. [`each_agent` and `entries`](../guide/plans.md#expectations) set limits for each agent, or for one entry of the workload.',
   },
   { title: '## during[]', steps: ['during', '[]'] },
   { title: '## before[]', steps: ['before', '[]'] },

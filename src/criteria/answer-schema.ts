@@ -18,12 +18,12 @@ export function worstOf(verdicts: readonly Verdict[]): Verdict {
 export const unitSchema = z.enum(['ops/s', 'MiB/s', 'us', 's', '%', 'count'])
 
 export const readingSchema = z.object({
-  name: text.describe('name of the [metric](results.md#metrics)'),
+  name: text.describe('name of the [metric](../guide/results.md#metrics)'),
   op: text
     .nullable()
     .describe('the operation that was measured; null for all operations together, or for the stage as a whole'),
   value: number.describe(
-    'the median of all iterations, or the [worst value](results.md#the-answer-of-a-stage) for metrics such as `max`',
+    'the median of all iterations, or the [worst value](../guide/results.md#the-answer-of-a-stage) for metrics such as `max`',
   ),
   unit: unitSchema,
   lowest: number.optional().describe('the range of the values, if there are several iterations'),

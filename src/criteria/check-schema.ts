@@ -40,7 +40,7 @@ export const iterationCauseSchema = causeSchema.omit({ iterations: true }).exten
 
 export const checkSchema = z.object({
   stage: text.nullable().describe('name of the stage in the plan; null for the whole run'),
-  name: text.describe('name of the [check](results.md#checks)'),
+  name: text.describe('name of the [check](../guide/results.md#checks)'),
   result: checkResultSchema.describe('`held`, `broken` or `unchecked`'),
   causes: z
     .array(causeSchema)

@@ -88,7 +88,7 @@ const measured = {
     )
     .optional()
     .describe(
-      '`lanes`, `jobs` and `latencyFrom` of each load of this agent; only in a stage with [several loads](results.md#several-loads)',
+      '`lanes`, `jobs` and `latencyFrom` of each load of this agent; only in a stage with [several loads](../guide/results.md#several-loads)',
     ),
   threads: z.enum(['own', 'shared']).optional().describe('whether lanes had their `own` threads or `shared` ones'),
   requestThreads: number.optional().describe('threads that sent the requests; only on object storage'),
@@ -181,10 +181,10 @@ export const agentSchema = z.object({
     .describe('CPU use of the host and of the agent, 0 to 1 of all cores'),
   room: roomSchema
     .optional()
-    .describe('the measurements behind the check [client_had_room](checks.md#client_had_room)'),
+    .describe('the measurements behind the check [client_had_room](../guide/results.md#client_had_room)'),
   reach: cacheEvidenceSchema
     .optional()
-    .describe('the measurements behind the check [reached_storage](checks.md#reached_storage)'),
+    .describe('the measurements behind the check [reached_storage](../guide/results.md#reached_storage)'),
   touches: z
     .array(touchSchema)
     .optional()
@@ -303,7 +303,7 @@ export const firstFields = {
     .nullable()
     .optional()
     .describe(
-      "the [uncertainty](results.md#agents-in-step) of `startSpreadMs`, because clock offsets aren't exact; null if an agent's clock wasn't compared",
+      "the [uncertainty](../guide/results.md#agents-in-step) of `startSpreadMs`, because clock offsets aren't exact; null if an agent's clock wasn't compared",
     ),
   outages: z
     .array(z.object({ agent: text, from: number, until: number }))
@@ -374,7 +374,7 @@ export const firstFields = {
     )
     .optional()
     .describe(
-      'results by load, if the stage has [several](results.md#several-loads). `entries` are the names of its workload entries. A load with `isNeighbour` is in `ops`, but not in the `metrics` of the stage',
+      'results by load, if the stage has [several](../guide/results.md#several-loads). `entries` are the names of its workload entries. A load with `isNeighbour` is in `ops`, but not in the `metrics` of the stage',
     ),
   steady: z
     .object({ rounds: number, window: number, isSteady: z.boolean() })

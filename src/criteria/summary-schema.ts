@@ -77,7 +77,11 @@ export const summarySchema = z.object({
   format: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, FORMAT]).describe('format version of the result folder'),
   run: text.describe('run ID'),
   label: text.optional().describe('from `--label`'),
-  line: text.optional().describe('the `paceline load` command as it was typed, without [private texts](sharing.md)'),
+  line: text
+    .optional()
+    .describe(
+      'the `paceline load` command as it was typed, without [private texts](../guide/results.md#passing-results-on)',
+    ),
   plan: number.describe('1 for the first plan submitted under this run ID, and so on'),
   hash: text.describe('SHA-256 of `plan-shown.yaml`, or of `plan.yaml` if the folder has only that'),
   status: z
@@ -109,7 +113,7 @@ export const summarySchema = z.object({
   answers: z
     .array(answerSchema)
     .default([])
-    .describe('the [overall result](results.md#the-answer-of-a-stage) of each measured stage'),
+    .describe('the [overall result](../guide/results.md#the-answer-of-a-stage) of each measured stage'),
   checks: z.array(checkSchema).default([]),
   bottlenecks: z
     .array(bottleneckSchema)
@@ -146,7 +150,7 @@ export const summarySchema = z.object({
     .array(damageSchema)
     .optional()
     .describe(
-      '[missing or damaged files](results.md#a-damaged-folder), each with its `problem`; only in the output of `--json`',
+      '[missing or damaged files](../guide/results.md#a-damaged-folder), each with its `problem`; only in the output of `--json`',
     ),
 })
 

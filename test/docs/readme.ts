@@ -7,7 +7,8 @@ const MANY_HOSTS = 'docs/guide/many-hosts.md'
 const LOCAL_PAGES = [
   'README.md',
   'docs/guide/getting-started.md#how-fast-is-my-storage',
-  'docs/guide/results.md',
+  'docs/guide/results.md#',
+  'docs/guide/results.md#watch-it-live-or-with-prometheus',
   'docs/guide/sweeps.md',
   'docs/guide/failover.md',
 ]

@@ -278,14 +278,14 @@ export const LOAD_CAUSES = {
     severity: 'note',
     shown: 'with_figures',
     merge: 'never',
-    when: 'The rate [fell or rose](results.md#a-rate-that-doesnt-hold) during the iteration',
+    when: 'The rate [fell or rose](../guide/results.md#a-rate-that-doesnt-hold) during the iteration',
     text: describeRateChange,
   },
   LATENCY_CHANGED: {
     severity: 'note',
     shown: 'with_figures',
     merge: 'never',
-    when: 'The p50 or the p99 [rose or fell](results.md#a-latency-that-doesnt-hold) during the iteration',
+    when: 'The p50 or the p99 [rose or fell](../guide/results.md#a-rate-that-doesnt-hold) during the iteration',
     text: describeLatencyChange,
   },
   NOT_STEADY: {

@@ -289,12 +289,12 @@ export const IO_CAUSES = {
   },
   LATENCIES_ROUNDED: {
     severity: 'warning',
-    when: 'Percentiles may be up to {percent} % too high, because [large reports were shortened](results.md#results-of-very-many-agents)',
+    when: 'Percentiles may be up to {percent} % too high, because [large reports were shortened](../guide/results.md#results-of-very-many-agents)',
     text: 'Percentiles may be up to {percent} % too high: latencies were rounded up, so that the results of all agents fit into one message. Counts, rates, means and maxima are exact',
   },
   DETAILS_LEFT_OUT: {
     severity: 'note',
-    when: 'The results lack {details}, because [large reports were shortened](results.md#results-of-very-many-agents)',
+    when: 'The results lack {details}, because [large reports were shortened](../guide/results.md#results-of-very-many-agents)',
     text: 'The results lack {details}, so that those of all agents fit into one message',
   },
   LISTING_SAMPLED: { severity: 'warning', text: '{uri} has {found} objects; only a random {used} are used' },
