@@ -6,7 +6,7 @@
 import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { commandsTable } from './sections/commands.ts'
-import { guideIndex, referenceIndex, withContents } from './sections/contents.ts'
+import { guideIndex, withContents } from './sections/contents.ts'
 import { eventsTable } from './sections/events.ts'
 import { metricsTable } from './sections/metrics.ts'
 import { ignoredKeys, planJsonSchema, planReference } from './sections/plan.ts'
@@ -25,7 +25,6 @@ const sections: Readonly<Record<string, () => string>> = {
   checks: checksTable,
   causes: causesTable,
   guideIndex,
-  referenceIndex,
 }
 
 export interface Page {

@@ -16,7 +16,7 @@ import {
 } from 'node:fs'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { CONTENTS, guidePages, type ListedPage, referenceGroups } from '../docs/sections/contents.ts'
+import { CONTENTS, guidePages, type ListedPage, referencePages } from '../docs/sections/contents.ts'
 import { anchorOf, type Link, withTargets } from '../docs/sections/markdown.ts'
 
 const root = path.resolve(import.meta.dirname ?? 'site', '..')
@@ -113,7 +113,7 @@ function writeConfig(): void {
     { text: 'Start', link: '/' },
     { text: 'Index', link: '/docs/' },
     { text: 'Guide', items: guidePages().map(itemOf) },
-    ...referenceGroups().map(({ title, pages }) => ({ text: title, collapsed: true, items: pages.map(itemOf) })),
+    { text: 'Reference', items: referencePages().map(itemOf) },
   ]
   const config = {
     srcDir: pagesFolder,

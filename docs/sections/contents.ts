@@ -1,8 +1,8 @@
-/** The table of contents of a long page, and the lists of the manual's index. */
+/** The table of contents of a long page, and the lists of the manual's pages. */
 
 import { readFileSync } from 'node:fs'
 import { headingsIn } from './markdown.ts'
-import { markdownTable, wrapped } from './table.ts'
+import { markdownTable } from './table.ts'
 
 /** A shorter page fits on about three screens. */
 const LONG_PAGE_WORDS = 1500
@@ -32,35 +32,18 @@ export interface ListedPage {
   readonly about: string
 }
 
-/** Returns the pages of the guide, in the order of the README's table. */
-export function guidePages(): ListedPage[] {
-  const rows = read('README.md').matchAll(/^\| \[(.*?)\]\(docs\/(guide\/.*?)\) *\| (.*?) *\|$/gm)
+/** Returns the pages that the first table below this heading lists. */
+function pagesBelow(heading: string, page: string): ListedPage[] {
+  const [, section = ''] = read(page).split(`\n## ${heading}\n`)
+  const [table = ''] = /(?:^\|.*\n)+/m.exec(section) ?? []
+  const rows = table.matchAll(/^\| \[(.*?)\]\((?:docs\/)?(.*?)\) *\| (.*?) *\|$/gm)
   return [...rows].map(([, title = '', file = '', about = '']) => ({ title, file, about }))
 }
 
-/** Returns the pages of the reference by their groups, in the order of its README. */
-export function referenceGroups(): { title: string; pages: ListedPage[] }[] {
-  const [, ...groups] = read('docs/reference/README.md').split(/^## /m)
-  return groups.map((group) => ({
-    title: group.slice(0, group.indexOf('\n')),
-    pages: [...group.matchAll(/^- \[(.*?)\]\((.*?)\): (.*)$/gm)].map(([, title = '', name = '', about = '']) => ({
-      title,
-      file: name.startsWith('../') ? name.slice('../'.length) : `reference/${name}`,
-      about,
-    })),
-  }))
-}
-
-const linkTo = ({ title, file }: ListedPage): string => `[${title}](${file})`
+export const guidePages = (): ListedPage[] => pagesBelow('Guide', 'README.md')
+export const referencePages = (): ListedPage[] => pagesBelow('Reference', 'docs/README.md')
 
 export function guideIndex(): string {
-  const rows = guidePages().map((page) => [linkTo(page), page.about])
+  const rows = guidePages().map(({ title, file, about }) => [`[${title}](${file})`, about])
   return `${markdownTable(['page', 'what you type or learn'], rows)}\n`
-}
-
-export function referenceIndex(): string {
-  const items = referenceGroups().map(({ title, pages }) =>
-    wrapped(`- **${title}:** ${pages.map(linkTo).join('; ')}`, '  '),
-  )
-  return `${items.join('\n')}\n`
 }

@@ -168,7 +168,7 @@ export const agentSchema = z.object({
     )
     .optional()
     .describe(
-      'the periods in which a lost, stopped or restarted agent was working, relative to `startedAt`. Each restart adds an item\n  - `isFinal`: false if the period only has [partial results](policies.md#the-work-of-a-lost-process)',
+      'the periods in which a lost, stopped or restarted agent was working, relative to `startedAt`. Each restart adds an item\n  - `isFinal`: false if the period only has [partial results](../guide/lost-agents.md#the-work-of-a-lost-process)',
     ),
   kept: z
     .array(number)

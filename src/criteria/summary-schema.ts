@@ -102,13 +102,13 @@ export const summarySchema = z.object({
     .array(killSchema)
     .optional()
     .describe(
-      'each kill that [`--kill`](kills.md#in-the-results) asked for: its `flag`, the `sequence` of its barrier (null if the plan has no such stage), its `outcome` (`killed`, `missed` or `not_reached`), and the killed `agent`',
+      'each kill that [`--kill`](../guide/lost-agents.md#chaos-tests) asked for: its `flag`, the `sequence` of its barrier (null if the plan has no such stage), its `outcome` (`killed`, `missed` or `not_reached`), and the killed `agent`',
     ),
   mayStillWork: z
     .array(z.object({ agent: text, until: number.nullable() }))
     .optional()
     .describe(
-      "after an abort: each `agent` [whose end nobody has confirmed](policies.md#agents-that-may-still-be-working), and `until` when it may work (Unix time in ms on the leader's clock; null if unknown)",
+      "after an abort: each `agent` [whose end nobody has confirmed](../guide/lost-agents.md#agents-that-may-still-be-working), and `until` when it may work (Unix time in ms on the leader's clock; null if unknown)",
     ),
   answers: z
     .array(answerSchema)

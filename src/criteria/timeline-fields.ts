@@ -74,7 +74,7 @@ export const timelineFields = {
     .array(unseenSchema)
     .optional()
     .describe(
-      '[work that an agent may have done but never reported](policies.md#what-nobody-saw); absent if the plan was aborted in this iteration',
+      '[work that an agent may have done but never reported](../guide/lost-agents.md#what-nobody-saw); absent if the plan was aborted in this iteration',
     ),
   atWorst: z
     .array(
@@ -82,7 +82,7 @@ export const timelineFields = {
     )
     .optional()
     .describe(
-      "worst-case metrics, which assume that a lost agent's unreported operations all failed or hung; only for loads with [a fixed rate or count](policies.md#a-fixed-rate-or-count)",
+      "worst-case metrics, which assume that a lost agent's unreported operations all failed or hung; only for loads with [a fixed rate or count](../guide/lost-agents.md#a-fixed-rate-or-count)",
     ),
   replaced: z
     .object({

@@ -81,8 +81,8 @@ describe.skipIf(!hasChromium)('in Chromium', () => {
     ['credentials s3', 'object-storage'],
     ['compare runs', 'compare'],
     ['read latency', 'results'],
-    ['queue depth', 'sweeps'],
-    ['coordinated omission', 'sweeps'],
+    ['queue depth', 'load'],
+    ['coordinated omission', 'load'],
   ])('the search for "%s" leads to %s, which survives a reload, and asks no other host', async (words, name) => {
     const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     const page = await openPage(browser, 'about:blank', SCREENS[0])

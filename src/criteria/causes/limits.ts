@@ -205,7 +205,7 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_NOT_MEASURED: {
     ...expected.unchecked,
-    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `space`: the load [ended early](../guide/files.md#timed-writes), because the disk was nearly full\n  - `lease`: the figures are distorted, because a [cut-off agent](cut-off-agents.md#leases) paused its I/O",
+    when: "the metric wasn't measured. `values.why` may give one of these reasons:\n  - `range`: latencies exceeded one hour\n  - `rate`: the load missed its `io_rate`\n  - `space`: the load [ended early](../guide/files.md#timed-writes), because the disk was nearly full\n  - `lease`: the figures are distorted, because a [cut-off agent](../guide/lost-agents.md#leases) paused its I/O",
     text: (values: LimitValues & { why?: keyof typeof NOT_MEASURED }) =>
       (NOT_MEASURED[values.why ?? 'stage'] ?? NOT_MEASURED.stage).text(values),
   },
@@ -318,7 +318,7 @@ export const LIMIT_CAUSES = {
   NO_STEP_WITHIN: { ...curve.broken, when: 'All steps ran, and none met the latency limit', text: noStep },
   NO_STEP_YET: {
     ...curve.unchecked,
-    when: 'No step met the latency limit, but the test is inconclusive: steps are missing, or a [cut-off agent](cut-off-agents.md#leases) paused its I/O',
+    when: 'No step met the latency limit, but the test is inconclusive: steps are missing, or a [cut-off agent](../guide/lost-agents.md#leases) paused its I/O',
     text: noStep,
   },
 } as const

@@ -43,7 +43,7 @@ export const WORK_CAUSES = {
   },
   LOAD_WITHOUT_LEASE: {
     ...complete.broken,
-    when: 'The figures include time in which a [cut-off agent](cut-off-agents.md#leases) paused its I/O',
+    when: 'The figures include time in which a [cut-off agent](../guide/lost-agents.md#leases) paused its I/O',
     text: "The figures include the wait for a lease, which isn't the storage's doing",
     advice: 'Check the network between the agents, and repeat the stage',
   },

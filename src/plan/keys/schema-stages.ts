@@ -19,7 +19,7 @@ const builtIn = {
 const settings = {
   type: oneOf(['all_or_nothing', 'majority', 'best_effort'])
     .optional()
-    .meta({ description: 'The policy for slow, failed and lost agents; see policies.md.', default: builtIn.type }),
+    .meta({ description: 'The policy for slow, failed and lost agents; see lost-agents.md.', default: builtIn.type }),
   heartbeat_interval: duration({ min: 1 })
     .optional()
     .meta({ description: "Time between an agent's heartbeats.", default: builtIn.heartbeat_interval }),
@@ -37,17 +37,17 @@ const settings = {
   wait_for_silent: flag()
     .optional()
     .describe(
-      'Wait 60 s for an agent that has [stopped answering](policies.md#when-an-agent-is-lost). Default: true with all_or_nothing. No effect with majority, or if you set one of the four keys above.',
+      'Wait 60 s for an agent that has [stopped answering](../guide/lost-agents.md#when-an-agent-is-lost). Default: true with all_or_nothing. No effect with majority, or if you set one of the four keys above.',
     ),
   agent_barrier_timeout: duration({ min: 1 }).optional().meta({
     description:
-      'How long to wait for the other agents after the first has finished the stage. An explicit value is a hard limit; the default [can be extended](policies.md) for working agents.',
+      'How long to wait for the other agents after the first has finished the stage. An explicit value is a hard limit; the default [can be extended](../guide/lost-agents.md#barrier-policies) for working agents.',
     default: builtIn.agent_barrier_timeout,
   }),
   timeout_seconds: duration({ min: 1 }).optional().describe('Older name of agent_barrier_timeout.'),
   straggler_grace: duration().optional().meta({
     description:
-      'With type majority: how long to wait for late agents after a majority has finished. An explicit value is a hard limit; the default [can be extended](policies.md) for working agents.',
+      'With type majority: how long to wait for late agents after a majority has finished. An explicit value is a hard limit; the default [can be extended](../guide/lost-agents.md#barrier-policies) for working agents.',
     default: builtIn.straggler_grace,
   }),
   rejoin: duration({ min: 1 })

@@ -39,7 +39,7 @@ export const IO_CAUSES = {
   WAITED_FOR_LEASE: {
     severity: 'warning',
     shown: 'for_run',
-    when: "An agent [paused its I/O](cut-off-agents.md#leases) for {seconds} s, because it couldn't reach a majority of the agents",
+    when: "An agent [paused its I/O](../guide/lost-agents.md#leases) for {seconds} s, because it couldn't reach a majority of the agents",
     text: 'The work waited for {seconds} s, because no majority of the agents was in reach to renew its lease',
   },
   RATE_NOT_REACHED: { ...belowRate, text: 'Only {reached} of {planned} ops/s were reached' },
