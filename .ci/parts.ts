@@ -48,7 +48,6 @@ export const GATE_SUITES = {
   long: [
     // Released interfaces, and the installed package.
     'e2e/package',
-    'released/exports.long',
     'results/folder/old-texts.long',
     // No sync of ours is in a measurement, and mounted buckets work.
     'e2e/held-syncs',

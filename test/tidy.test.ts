@@ -39,7 +39,7 @@ const source = filesBelow('src')
 /** From the bottom up. */
 const PARTS = ['barrier', 'shared', 'work', 'io', 'mesh', 'criteria', 'plan', 'results', 'report', 'agent', 'cli']
 
-/** The parts that users can import by themselves. Other parts enter them through their mod.ts. */
+/** Other parts enter these through their mod.ts. */
 const LIBRARIES = ['barrier', 'io', 'mesh']
 
 /** A small file that commands need at their start, when loading libp2p through mesh/mod.ts would take too long. */
@@ -286,12 +286,6 @@ describe('each thing has one mechanism', () => {
     ])
   })
 
-  it('results, reports and live views know stages and iterations, not load curves', () => {
-    expect(
-      filesWith(/\b(LoadCurve|CurveStep)\b|\bstep\??\.curve\b/, /^src\/(criteria|results|report|agent\/live)\//),
-    ).toEqual([])
-  })
-
   it('no regular expression reads the message of an error or a diagnostic', () => {
     expect(filesWith(/\.(test|exec)\([\w.]+\.message\)|\.message\.match(All)?\(/, ABOVE_LIBRARIES)).toEqual([])
   })
@@ -303,7 +297,7 @@ describe('each thing has one mechanism', () => {
 
 describe('a kind of stage lives in its own folders', () => {
   const tables = /\/kinds\/(table|effects|topics|traces|mod)\.ts$|\/command-table\.ts$/
-  const released = /\/(public|deprecated)\.ts$|^src\/(cli\/|io\/)?mod\.ts$/
+  const entrance = 'src/io/mod.ts'
   /** Keys of sai3-bench that mean something else, and that plans ignore. */
   const foreignKeys = /kv_cache_dir|cache_checkpoint_interval_secs/g
 
@@ -312,11 +306,11 @@ describe('a kind of stage lives in its own folders', () => {
     ['consistency', /consistency/i],
     ['checkpoint', /checkpoint/i],
     ['kv-cache', /kv.?cache/i],
-  ])('only its folders, the tables and the released exports name %s', (kind, words) => {
+  ])('only its folders, the tables and the exports of io name %s', (kind, words) => {
     const naming = source.filter(({ text }) => words.test(text.replace(foreignKeys, ''))).map(({ name }) => name)
     const own = naming.filter((name) => name.includes(`/kinds/${kind}/`))
     expect(own.length).toBeGreaterThan(1)
-    expect(naming.filter((name) => !own.includes(name) && !tables.test(name) && !released.test(name))).toEqual([])
+    expect(naming.filter((name) => !own.includes(name) && !tables.test(name) && name !== entrance)).toEqual([])
   })
 })
 
@@ -398,18 +392,12 @@ it('sources run without a build step: the compiler refuses what is not erasable,
   expect(source.filter(({ code }) => /^export default/m.test(code)).map(({ name }) => name)).toEqual([])
 })
 
-it('every exported part has a mod.ts, and both configurations export the same entry points', () => {
-  const folders = [...LIBRARIES, 'cli']
-  const exportsOf = (name: string) => JSON.parse(readFileSync(path.join(root, name), 'utf8')).exports
-  const each = (target: (folder: string) => unknown) =>
-    Object.fromEntries(['.', ...folders.map((folder) => `./${folder}`)].map((place) => [place, target(place.slice(1))]))
-  // Parts that other parts import show them more than they show users.
-  const entry = (folder: string) => `${folder}/${['', '/cli'].includes(folder) ? 'mod' : 'public'}`
-  expect(exportsOf('deno.json')).toEqual(each((folder) => `./src${entry(folder)}.ts`))
-  expect(exportsOf('package.json')).toEqual(
-    each((folder) => ({ types: `./dist${entry(folder)}.d.ts`, default: `./dist${entry(folder)}.js` })),
-  )
-  for (const folder of folders) expect(source.map(({ name }) => name)).toContain(`src/${folder}/mod.ts`)
+it('nothing is deprecated: what the manual no longer describes is deleted', () => {
+  expect(
+    source
+      .filter(({ name, text }) => /deprecated\.ts$/.test(name) || text.includes('@deprecated'))
+      .map(({ name }) => name),
+  ).toEqual([])
 })
 
 it('no file has notes about unfinished work', () => {

@@ -11,7 +11,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { openResults, parsePlan } from '../../src/cli/mod.ts'
+import { parsePlan } from '../../src/cli/mod.ts'
 import { normal, TEN_STAGES } from '../../test/report/compare/generated.ts'
 import {
   alarmsOfSingleRuns,
@@ -23,6 +23,7 @@ import {
   NOISES,
   namedLosses,
 } from '../../test/report/compare/known-truth.ts'
+import { openResults } from '../../test/results/outlined.ts'
 import { MS, sketchOf } from '../../test/results/runs.ts'
 import { Prng } from '../../test/sim/prng.ts'
 

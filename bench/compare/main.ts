@@ -16,7 +16,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs, promisify } from 'node:util'
-import { compareRuns, judge } from '../../src/report/mod.ts'
+import { compareMany, judge, measuredRun } from '../../src/report/mod.ts'
 import { type PerfRow, type RunSummary, readPerf, readSummary } from '../../src/results/mod.ts'
 
 const { values } = parseArgs({
@@ -87,7 +87,7 @@ const alarms = { equal: 0, slower: 0 }
 
 function compare(kind: keyof typeof alarms, base: Run | undefined, other: Run | undefined): void {
   if (base === undefined || other === undefined) throw new Error('A run is missing')
-  const comparison = compareRuns(base.summary, other.summary, { logs: [base.perf, other.perf] })
+  const comparison = compareMany([base, other].map(({ summary, perf }) => measuredRun(summary, { log: perf })))
   const figures = comparison.stages[0]?.measures.filter(({ name }) => name === 'IOPS' || name === 'p99') ?? []
   if (figures.length === 0) throw new Error('The comparison has no figures, so it could raise no alarm')
 

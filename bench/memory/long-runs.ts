@@ -14,7 +14,6 @@ import path from 'node:path'
 import process from 'node:process'
 import { parseArgs } from 'node:util'
 import type { Decision, Member, StartDecision } from '../../src/barrier/mod.ts'
-import { openResults } from '../../src/cli/mod.ts'
 import { parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
 import { encodeReport } from '../../src/results/reports/stage-report.ts'
 import { Random } from '../../src/work/random.ts'
@@ -23,6 +22,7 @@ import type { PerfSample } from '../../src/work/results/measuring.ts'
 import { samplesMax } from '../../src/work/results/measuring.ts'
 import { plainResult } from '../../src/work/results/result.ts'
 import type { OpStats } from '../../src/work/results/result-schema.ts'
+import { openResults } from '../../test/results/outlined.ts'
 
 const { values } = parseArgs({
   options: {

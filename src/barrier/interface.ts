@@ -225,8 +225,6 @@ export interface Leaderless {
   readonly members: number
   /** Members that do not answer this peer. */
   readonly missing: readonly { readonly name: string; readonly reason: AbsenceReason }[]
-  /** @deprecated It is never set: `missing` has these members as `not answering`. */
-  readonly unheard?: readonly string[] | undefined
   /** When this peer stops waiting, ms from now; null while its stage can run to its end. */
   readonly givesUpInMs: number | null
   /** What it does then. */

@@ -1,3 +1,5 @@
+/** What `import … from 'paceline/mesh'` gives: docs/reference/library.md. */
+
 export type MeshErrorCode =
   | 'MESH_NAME'
   | 'MESH_RUN_ID'
@@ -25,12 +27,4 @@ export class MeshError extends Error {
     super(message, { cause })
     this.code = code
   }
-}
-
-/** Messages of an error and of everything inside it, in one line. */
-export function allMessages(error: unknown): string {
-  const inner = error instanceof AggregateError ? error.errors.map(allMessages) : []
-  const cause = error instanceof Error && error.cause !== undefined ? [allMessages(error.cause)] : []
-  const own = error instanceof Error ? `${error.name}: ${error.message}` : String(error)
-  return [own, ...inner, ...cause].join('; ').replace(/\s+/g, ' ').slice(0, 600)
 }

@@ -12,7 +12,6 @@
 
 export { runtimeName } from '../shared/system/version.ts'
 export { now } from './clock.ts'
-export { meshLimits } from './deprecated.ts'
 export { MeshError, type MeshErrorCode } from './errors.ts'
 export { GroupError, type GroupErrorCode } from './group/errors.ts'
 export { joinClosedGroup } from './group/group.ts'

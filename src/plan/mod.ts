@@ -1,7 +1,6 @@
 /** Plans: YAML text -> checked, ordered stages. */
 
 export { withBeforeEach } from './before-each.ts'
-export { type CurveStep, type Expectation, isRepeat, type LoadCurve } from './deprecated.ts'
 export {
   announcePlan,
   describedOutline,

@@ -106,7 +106,6 @@ export function parsePlan(
       const { endpoints, target } = schedule.placeOf(agentName)
       return endpoints ?? (target === null ? [] : [target])
     },
-    pathFor: (agentName) => pathsFor(agentName)[0] ?? null,
     pathsFor,
     placesFor: (agentName) => usedPlaces(context, schedule.whole, schedule.placeOf(agentName)),
     claimFor: (agentName) => claimOf(context, schedule.whole, schedule.placeOf(agentName)),

@@ -8,7 +8,6 @@ import type { Safeguards } from '../work/safeguards.ts'
 import type { StoreOptions } from '../work/store-options.ts'
 import type { TimedCommand } from '../work/timed-command.ts'
 import type { CleanupWork, StageWork, ValidationWork } from '../work/types.ts'
-import type { CurveStep, Expectation } from './deprecated.ts'
 import type { StageType } from './kinds/mod.ts'
 import type { Path } from './language/schema-walk.ts'
 import type { Notice } from './language/source.ts'
@@ -63,10 +62,6 @@ export interface PlanStage {
   readonly extraSeconds?: number
   /** What ends the steps of its stage early. Default: nothing. */
   readonly stopWhen?: StopRule | null
-  /** @deprecated Use `iterations` in the `outline` of the plan. */
-  readonly step: CurveStep | null
-  /** @deprecated Use `expect` in the `outline` of the plan. */
-  readonly expect: readonly Expectation[]
 }
 
 export type { Notice }
@@ -117,8 +112,6 @@ export interface Plan {
   readonly targetsFor: (agentName: string) => readonly string[]
   /** The agent's folders that are written as paths. Their URIs begin with direct://, except in loads that can't use it. */
   readonly pathsFor?: (agentName: string) => readonly string[]
-  /** @deprecated The first of `pathsFor`, or null. */
-  readonly pathFor?: (agentName: string) => string | null
   /** All places that the plan names for an agent, and the logs that it repeats. */
   readonly placesFor: (agentName: string) => ValidationWork['targets']
   /** The data that the plan owns on an agent, which a cleanup deletes. */

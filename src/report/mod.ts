@@ -2,7 +2,7 @@
 
 export { slowAgents, slowAgentsNow } from '../results/checks/hosts/rates.ts'
 export { describeEnd, describeStop, endOf, type PlanEndText } from './causes/plan-end.ts'
-export { type ComparedMore, compareMany, compareRuns } from './compare/compare.ts'
+export { compareMany } from './compare/compare.ts'
 export { type Judgement, judge, verdictOfJudgement, withJudgement } from './compare/regressions.ts'
 export { type MeasuredRun, measuredRun, startOf } from './compare/table/runs.ts'
 export { identityOf, onePerRun, type RunIdentity } from './compare/table/same-run.ts'

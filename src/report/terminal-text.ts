@@ -22,8 +22,6 @@ import type {
 } from './shown.ts'
 
 export interface TableOptions {
-  /** @deprecated Ignored: the summary describes its stages. */
-  readonly stages?: readonly object[]
   readonly color?: boolean
   /** Columns of the terminal; 0 if it doesn't say. Default: no limit. */
   readonly width?: number

@@ -1,6 +1,7 @@
 /** Turns outputs into scenario lines. The same message to several peers is one line. */
 
-import { type Output, showMessage, showOutput } from '../../src/barrier/mod.ts'
+import type { Output } from '../../src/barrier/mod.ts'
+import { showMessage, showOutput } from './trace.ts'
 
 export class Telling {
   loud = true

@@ -3,9 +3,10 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { LiveOptions } from '../../src/agent/live/live-report.ts'
 import { Metrics } from '../../src/agent/live/prometheus.ts'
-import { ResultsSoFar } from '../../src/cli/mod.ts'
-import { compareRuns, judge, renderComparison, renderTable, reportOf } from '../../src/report/mod.ts'
+import { judge, renderComparison, renderTable, reportOf } from '../../src/report/mod.ts'
 import type { StageResult } from '../../src/work/types.ts'
+import { compareRuns } from '../report/compare/two-runs.ts'
+import { ResultsSoFar } from '../results/outlined.ts'
 import { gets, planOf, sketchOf } from '../results/runs.ts'
 
 vi.mock('../../src/criteria/metrics.ts', async (original) => {

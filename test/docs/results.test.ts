@@ -4,7 +4,7 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { openResults } from '../../src/cli/mod.ts'
+import { openResults } from '../results/outlined.ts'
 import { madeUpRun } from '../results/samples.ts'
 
 const page = await readFile(path.resolve(import.meta.dirname ?? 'test/docs', '../../docs/guide/results.md'), 'utf8')

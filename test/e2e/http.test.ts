@@ -107,7 +107,7 @@ function sumOf(texts: readonly string[], metric: string, by = ''): Record<string
   return sums
 }
 
-it('/events has the released fields of a report', async () => {
+it('/events has the results so far', async () => {
   await using cluster = await Cluster.of(['a'], { args: ['--http', '127.0.0.1:0'] })
   const url = await urlOf(cluster, 'a')
   const stages = [
@@ -125,14 +125,10 @@ it('/events has the released fields of a report', async () => {
   }
   const report = JSON.parse(/^event: report\ndata: (.*)$/m.exec(text)?.[1] ?? '')
   expect(report).toMatchObject({
-    verdict: expect.stringMatching(/^(clean|degraded)$/),
-    warnings: expect.any(Array),
-    loadCurves: [{ name: 'curve', setting: 'concurrency', points: [{ value: '1' }, { value: '2' }] }],
-    repeats: [{ name: 'twice', setting: 'run', runs: [{ value: '1' }, { value: '2' }] }],
-    findings: [],
-    expected: [{ stage: 'twice', isMet: true }],
+    status: 'completed',
+    stages: ['curve-1', 'curve-2', 'twice-run-1', 'twice-run-2'].map((name) => ({ name, type: 'execute' })),
   })
-  expect(report.stages[0]).toMatchObject({ type: 'execute', total: { count: report.stages[0].ops[0].count } })
+  expect(report.stages.at(-1).ops).toMatchObject([{ op: 'put', errors: 0 }])
 })
 
 it('a long plan has its last five stages in the metrics, and all on request', async () => {

@@ -3,7 +3,8 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { type RunSummary, rebuildResults } from '../../src/cli/mod.ts'
+import type { RunSummary } from '../../src/cli/mod.ts'
+import { rebuildResults } from '../../src/results/mod.ts'
 import { Cluster, hasDeno, type PeerOptions, type Program } from './cluster.ts'
 
 const planOf = (policy: string) => `

@@ -13,23 +13,14 @@ import { pack } from './shipped/forms.ts'
 const root = path.resolve(import.meta.dirname ?? 'test/e2e', '../..')
 const PLAN = 'target: null://x/\nduration: 300ms\nworkload: [{ op: put, path: x, size: 4KiB }]\n'
 
-/** A program that uses the exports. */
+/** A program that uses each entry point. */
 const USE = `
-import { BarrierCore, type CoreStatus } from 'paceline/barrier'
-import { CURVE_STEPS, parsePlan } from 'paceline/cli'
-import { createEngine, resolveContainment } from 'paceline/io'
-import { createMesh, type Mesh, type PeerInfo } from 'paceline/mesh'
+import { PlanError } from 'paceline'
+import { type Plan, parsePlan } from 'paceline/cli'
+import { MeshError } from 'paceline/mesh'
 
-const core = new BarrierCore({ self: { peer: 'p1', name: 'a', incarnation: '1' }, now: 0, dice: 0.5 })
-const status: CoreStatus = core.status(0)
-const plan = parsePlan(${JSON.stringify(PLAN)})
-const engine = createEngine(resolveContainment([], false))
-await engine.close()
-const mesh: Mesh = await createMesh({ runId: 'r1', name: 'b', listen: [], join: [], secret: null,
-  mdns: false, rendezvousDir: null, role: 'agent', version: '0.0.0' })
-const peers: readonly PeerInfo[] = mesh.peers()
-await mesh.leave()
-console.log(CURVE_STEPS, status.self.name, peers.length, plan.stages.map(({ name }) => name).join())
+const plan: Plan = parsePlan(${JSON.stringify(PLAN)})
+console.log(PlanError.name, MeshError.name, plan.stages.map(({ name }) => name).join())
 `
 
 let folder: string
@@ -96,7 +87,8 @@ describe('programs of docs/reference/library.md', () => {
     const types = ['--typeRoots', path.join(root, 'node_modules/@types'), '--types', 'node']
     for (const module of ['nodenext', 'preserve'])
       run(project, process.execPath, ...tsc, ...types, '--module', module, 'program.ts')
-    expect(run(project, process.execPath, 'program.ts')).toMatch(/^ok$/m)
+    for (const [program = '', ...flags] of hasDeno ? Object.values(runtimes) : [runtimes.node])
+      expect(run(project, program, ...flags, 'program.ts')).toMatch(/^ok$/m)
   })
 
   it.each(hasDeno ? (['node', 'deno'] as const) : (['node'] as const))(
@@ -188,5 +180,5 @@ it('the installed package runs plans on Node and works as a library', { timeout:
   await writeFile(path.join(folder, 'use.mts'), USE)
   const tsc = path.join(root, 'node_modules', 'typescript', 'bin', 'tsc')
   run(folder, process.execPath, tsc, '--strict', '--module', 'nodenext', '--types', 'node', 'use.mts')
-  expect(run(folder, process.execPath, 'use.mjs').trim()).toBe('10 a 1 validation,execute')
+  expect(run(folder, process.execPath, 'use.mjs').trim()).toBe('PlanError MeshError validation,execute')
 })

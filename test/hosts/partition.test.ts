@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { meshLimits } from '../../src/mesh/mod.ts'
+import { limits as meshLimits } from '../../src/mesh/limits.ts'
 import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { HELD, heldPlan, hold, letGo, untilWaiting } from '../e2e/plans.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'

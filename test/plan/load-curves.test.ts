@@ -69,7 +69,8 @@ describe('steps', () => {
 
   it('can double the lanes until that gains nothing', () => {
     const plan = planWith('type: execute, steps: { concurrency: auto }')
-    expect(plan.stages.map(({ step }) => step?.value)).toEqual(['1', '2', '4', '8', '16', '32', '64', '128', '256'])
+    const values = plan.outline.stages[0]?.iterations.map(({ steps }) => steps[0]?.value)
+    expect(values).toEqual(['1', '2', '4', '8', '16', '32', '64', '128', '256'])
     expect(describePlan(plan).curves).toEqual([
       'curve: concurrency 1, 2, 4, 8, 16, 32, 64, 128, 256, until the rate grows by less than 5 % in 2 steps',
     ])

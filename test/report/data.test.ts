@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { observationOf } from '../../src/agent/control/observations.ts'
-import { openResults } from '../../src/cli/mod.ts'
 import { causeOf, readingsOf } from '../../src/criteria/mod.ts'
 import { type ReportData, renderTable, reportOf, reportPage } from '../../src/report/mod.ts'
 import { withFewerAgents } from '../../src/report/timeline/fewer-agents.ts'
 import { type ResultFolder, readResults } from '../../src/results/mod.ts'
+import { openResults } from '../results/outlined.ts'
 import { madeUpRun, type RunSketch, STARTED_AT } from '../results/samples.ts'
 
 const latencies = Array.from({ length: 3000 }, (_, index) => (index + 1) * 1000)

@@ -3,11 +3,11 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { openResults, ResultsSoFar } from '../../src/cli/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
 import { type ResultFolder, readResults } from '../../src/results/mod.ts'
 import { causeOf, withCauses } from '../../src/work/results/causes.ts'
 import { type Load, resultOfLoads } from '../results/loads.ts'
+import { openResults, ResultsSoFar } from '../results/outlined.ts'
 import { madeUpRun, type RunSketch, STARTED_AT, type StageSketch, type Work } from '../results/samples.ts'
 
 const PLAN = `target: file:///mnt/bench/

@@ -1,10 +1,10 @@
 /** Summaries of made-up runs of real plans. */
 
-import { ResultsSoFar } from '../../src/cli/mod.ts'
 import type { RunSummary } from '../../src/criteria/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
 import type { ResultsEnd } from '../../src/results/mod.ts'
 import type { StageResult } from '../../src/work/types.ts'
+import { ResultsSoFar } from './outlined.ts'
 import { IS_REWORDING, sameInOtherWords } from './reworded.ts'
 import { madeUpRun, type StageSketch, statsOf, type Work } from './samples.ts'
 

@@ -3,16 +3,9 @@
  * and runs stages. It doesn't know the rules of the protocol.
  */
 
-import {
-  BarrierCore,
-  type Input,
-  type Member,
-  type Output,
-  type PlanSpec,
-  showInput,
-  showOutput,
-} from '../../src/barrier/mod.ts'
+import { BarrierCore, type Input, type Member, type Output, type PlanSpec } from '../../src/barrier/mod.ts'
 import { stopWith } from '../barrier/stops.ts'
+import { showInput, showOutput } from '../barrier/trace.ts'
 import { Bandwidth } from './bandwidth.ts'
 import { Clock } from './clock.ts'
 import { Links } from './links.ts'

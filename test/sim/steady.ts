@@ -3,7 +3,8 @@
  * reaches a majority. A healthy member isn't lost. And a majority that can talk finds a leader.
  */
 
-import { type Decision, type Member, type Output, showDecision } from '../../src/barrier/mod.ts'
+import type { Decision, Member, Output } from '../../src/barrier/mod.ts'
+import { showDecision } from '../barrier/trace.ts'
 import { majority, sameBallot } from './ballots.ts'
 import { isSame, newlyExcluded, type PlanBook, slotOf, votersAt } from './books.ts'
 import type { Checker } from './checker.ts'

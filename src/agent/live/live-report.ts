@@ -1,7 +1,6 @@
 /** Makes the documents that the live page receives. */
 
 import { now as clock } from '../../mesh/mod.ts'
-import { reportOf } from '../../report/deprecated.ts'
 import {
   type LaneNow,
   machinesOverTime,
@@ -9,6 +8,7 @@ import {
   type PlanNow,
   type ReportData,
   type RunNow,
+  reportOf,
   type Span,
   type StageSeries,
   shownEvents,

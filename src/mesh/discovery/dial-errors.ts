@@ -1,6 +1,6 @@
 /** What the errors of a failed dial say about the other side. */
 
-import { allMessages } from '../errors.ts'
+import { allMessages } from '../all-messages.ts'
 import { shortAddress } from '../host-port.ts'
 import { limits } from '../limits.ts'
 

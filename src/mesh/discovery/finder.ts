@@ -1,8 +1,9 @@
 /** Finds the first peers, which introduce the rest: in this host's rendezvous folder, by multicast DNS, and at the addresses of `join`. */
 
 import type { Input } from '../../barrier/mod.ts'
+import { allMessages } from '../all-messages.ts'
 import { CrowdWatch } from '../crowd.ts'
-import { allMessages, MeshError } from '../errors.ts'
+import { MeshError } from '../errors.ts'
 import { limits } from '../limits.ts'
 import type { Peers } from '../links/peers.ts'
 import type { Node } from '../transport/libp2p-node.ts'

@@ -1,8 +1,8 @@
 /** A stream that another peer opened: a hello, then frames. Limits their size, their rate and how long they may take. */
 
 import type { Stream } from '@libp2p/interface'
+import { allMessages } from '../all-messages.ts'
 import { now } from '../clock.ts'
-import { allMessages } from '../errors.ts'
 import { limits } from '../limits.ts'
 import { decodeBody, FrameReader } from '../messages/frames.ts'
 import { alive, isOfType } from '../messages/wire.ts'

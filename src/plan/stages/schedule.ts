@@ -6,7 +6,6 @@ import { metricOf, type Outline, type StageOutline } from '../../criteria/mod.ts
 import { sum } from '../../shared/numbers.ts'
 import { OPERATIONS } from '../../work/operations.ts'
 import type { StageWork } from '../../work/types.ts'
-import { releasedExpectations, releasedStep } from '../deprecated.ts'
 import type { WrittenPlan } from '../keys/schema.ts'
 import { kinds, type PlanContext, variablesIn, type Whole } from '../kinds/mod.ts'
 import { type AgentPlace, Places } from '../language/places.ts'
@@ -178,8 +177,6 @@ export class Schedule {
         ...agentsOf(one),
         ...this.#choiceOf(one),
         stopWhen: stage.repeats.stopWhen,
-        step: releasedStep(one, stage.repeats),
-        expect: releasedExpectations(one, stage.expect),
       }
     })
   }

@@ -1,7 +1,5 @@
 /** Compares runs: from the table of their measurements to all that the views show. README.md has the steps. Pure. */
 
-import type { RunSummary } from '../../criteria/mod.ts'
-import type { PerfRow } from '../../results/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { notesOf, runNamesOf, warningsOf } from './caveats.ts'
 import { columnsOfOneGroup, type Group, stateOf } from './groups.ts'
@@ -11,22 +9,13 @@ import { gridOf, tableRowOf } from './rows.ts'
 import { firstSentence } from './sentence/first-sentence.ts'
 import { isOverTime, sidesOf } from './sides.ts'
 import { loadDifferencesOf } from './table/load-differences.ts'
-import { type MeasuredRun, measuredRun } from './table/runs.ts'
+import type { MeasuredRun } from './table/runs.ts'
 import { type DifferingSetting, differingSettings, inBrief, NOT_SET, type Settings } from './table/settings.ts'
 import { type Study, studyOf } from './table/study.ts'
 import { followedRows, seriesOfCurves } from './trend.ts'
 import type { ComparedCurve, Comparison } from './types.ts'
 import { unjudgedOf } from './unjudged.ts'
 import { lineCharts, usualCharts } from './views/line-charts.ts'
-
-export interface ComparedMore {
-  /** Runs between the two, in order of time. */
-  readonly between?: readonly RunSummary[]
-  /** What changed in the plan from the first run to the last. */
-  readonly changes?: readonly string[]
-  /** Performance logs of the first and of the last run, which show how much equal runs vary. */
-  readonly logs?: readonly [base: readonly PerfRow[], other: readonly PerfRow[]]
-}
 
 interface Choices {
   /** The name of a group. Default: that of the oldest run. */
@@ -38,24 +27,6 @@ interface Choices {
 }
 
 const CHANGES_MAX = 20
-
-/**
- * Compares the run `other` with the older run `base` from their summaries, without reading their folders. `plans`: the settings in the
- * plans of `base` and of `other`.
- */
-export function compareRuns(
-  base: RunSummary,
-  other: RunSummary,
-  { between = [], changes, logs }: ComparedMore = {},
-  plans: readonly Settings['plan'][] = [],
-): Comparison {
-  const comparison = compareMany([
-    measuredRun(base, { log: logs?.[0], plan: plans[0] }),
-    ...between.map((summary) => measuredRun(summary)),
-    measuredRun(other, { log: logs?.[1], plan: plans[1] }),
-  ])
-  return changes === undefined ? comparison : { ...comparison, changes }
-}
 
 /**
  * Compares one or more runs, given in order of time: it groups them, and returns the table of differences, the trend and the warnings.

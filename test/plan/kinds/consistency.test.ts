@@ -2,7 +2,6 @@
 
 import { describe, expect, it } from 'vitest'
 import { run } from '../../../src/cli/arguments/command-table.ts'
-import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import { describeLeftovers } from '../../../src/cli/session/leftovers.ts'
 import type { SessionEnd } from '../../../src/cli/session/session.ts'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
@@ -11,6 +10,7 @@ import { describePlan, parsePlan } from '../../../src/plan/mod.ts'
 import { renderTable } from '../../../src/report/mod.ts'
 import type { Endpoint, Report, Tally } from '../../../src/work/kinds/consistency/data.ts'
 import { plainResult } from '../../../src/work/results/result.ts'
+import { ResultsSoFar } from '../../results/outlined.ts'
 import { MS, sketchOf, summaryOf } from '../../results/runs.ts'
 import { statsOf, type Work } from '../../results/samples.ts'
 

@@ -43,10 +43,7 @@ it("an entry's region lies within the plan's, and the announcement names it", ()
   expect(describePlan(plan).effects.join()).toContain(
     'overwrites 6.00 MiB of the raw device /dev/none, from byte 3,145,728',
   )
-  expect([plan.pathFor?.('a'), plan.placesFor('a')]).toMatchObject([
-    null,
-    [{ uri: 'direct:///dev/none', writes: true }],
-  ])
+  expect([plan.pathsFor?.('a'), plan.placesFor('a')]).toMatchObject([[], [{ uri: 'direct:///dev/none', writes: true }]])
 })
 
 it('only agents with the same device share its blocks', () => {

@@ -42,7 +42,10 @@ it.each([
   'expect: { p99_below: 10.000ms }',
   'expect: { get: { errors_below: 1.000% } }',
 ])('%s, as a script prints it, means the same without the zeros and gets a note', (keys) => {
-  const meaning = (text: string) => stagesOf(text).map(({ workFor, expect }) => [workFor('a'), expect])
+  const meaning = (text: string) => [
+    stagesOf(text).map(({ workFor }) => workFor('a')),
+    parsePlan(PLAN + text).outline.stages.map(({ expect }) => expect.map(({ metric, limit }) => [metric, limit])),
+  ]
   expect(meaning(keys)).toEqual(meaning(keys.replace('.000', '')))
   expect(notices(parsePlan(PLAN + keys))).toEqual([expect.stringMatching(/if you mean \d+000/)])
 })

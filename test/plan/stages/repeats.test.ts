@@ -6,10 +6,13 @@ import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { StepWatch } from '../../../src/agent/step-watch.ts'
 import type { ReleaseDecision } from '../../../src/barrier/mod.ts'
-import { openResults, renderTable, reportOf } from '../../../src/cli/mod.ts'
+import { renderTable } from '../../../src/cli/mod.ts'
 import { type Plan, PlanError, parsePlan } from '../../../src/plan/mod.ts'
+import { curvesOf } from '../../../src/report/compare/released-curves.ts'
+import { reportOf } from '../../../src/report/mod.ts'
 import { type RunSummary, readResults, stepLoadOf } from '../../../src/results/mod.ts'
 import { decodeReport, encodeReport } from '../../../src/results/reports/stage-report.ts'
+import { openResults } from '../../results/outlined.ts'
 import { sketchOf, summaryOf } from '../../results/runs.ts'
 
 import { madeUpRun, type Work } from '../../results/samples.ts'
@@ -23,6 +26,11 @@ distributed:
     - { name: read, order: 1, ${stage} }
 `
 const namesOf = ({ stages }: Plan) => stages.map(({ name }) => name)
+/** How many limits judge each iteration. */
+const limitsOf = ({ outline }: Plan) =>
+  outline.stages.flatMap(({ iterations, expect }) =>
+    iterations.map(({ role }) => (role === 'answer' ? expect.length : 0)),
+  )
 
 describe('a stage that is repeated', () => {
   it('has a stage for each run, after the rounds that make it steady', () => {
@@ -30,7 +38,7 @@ describe('a stage that is repeated', () => {
     const rounds = ['read-round-1', 'read-round-2', 'read-round-3']
     expect(namesOf(plan)).toEqual([...rounds, 'read-run-1', 'read-run-2'])
     expect(plan.stages.map(({ expectedSeconds }) => expectedSeconds)).toEqual([60, 60, 60, 9, 9])
-    expect(plan.stages[0]?.step?.curve.stopWhen?.steady).toEqual({ window: 2, range: 0.2, slope: 0.1 })
+    expect(plan.outline.stages[0]?.steady).toEqual({ window: 2, range: 0.2, slope: 0.1 })
     expect(plan.notices).toEqual([])
   })
 
@@ -39,7 +47,7 @@ describe('a stage that is repeated', () => {
       "target: null://x/\nworkload: [{ op: get, path: 'd/*' }]\nrepeat: 2\nexpect: { ops_above: 5 }",
     )
     expect(namesOf(plan)).toEqual(['validation', 'execute-run-1', 'execute-run-2'])
-    expect(plan.stages.map((stage) => stage.expect.length)).toEqual([0, 1, 1])
+    expect(limitsOf(plan)).toEqual([0, 1, 1])
     const { notices } = parsePlan(planText('type: execute', 'repeat: 2\nexpect: { ops_above: 5 }'))
     expect(notices.map(({ message }) => message)).toEqual([
       expect.stringContaining('repeat has no effect: put it into a stage'),
@@ -58,7 +66,7 @@ describe('a stage that is repeated', () => {
       ...['read-fill-layout', 'read-fill'],
       ...['read-write-round-1-layout', 'read-write-round-1', 'read-write-round-2-layout', 'read-write-round-2'],
     ])
-    expect(plan.stages.map((stage) => stage.expect.length)).toEqual([0, 0, 0, 1, 0, 1])
+    expect(limitsOf(plan)).toEqual([0, 0, 0, 1, 0, 1])
   })
 
   it.each([
@@ -210,8 +218,8 @@ describe('the results of all rounds', () => {
     expect(table).toContain('   median of the last 3 rounds, from 196 to 204 ops/s\n')
     expect(table).toMatch(/✓ read: expected ops\/s above 195, got 200\n/)
     const report = reportOf(await readResults(dir), { madeBy: '0.0.0' })
-    expect(report.repeats).toMatchObject([{ name: 'read', setting: 'round', runs: { length: 4 } }])
-    expect(report.expected).toHaveLength(2)
-    expect(report.loadCurves).toEqual([])
+    expect(report.stages.filter(({ name }) => name.startsWith('read-round-'))).toHaveLength(4)
+    expect(summary.answers.flatMap(({ expectations }) => expectations)).toHaveLength(2)
+    expect(curvesOf(summary)).toEqual([])
   })
 })

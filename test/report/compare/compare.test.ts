@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest'
-import { compareRuns, ResultsSoFar } from '../../../src/cli/mod.ts'
 import { renderComparison, shownComparison } from '../../../src/report/mod.ts'
 import { causeOf, withCauses } from '../../../src/work/results/causes.ts'
 import type { StageResult } from '../../../src/work/types.ts'
+import { ResultsSoFar } from '../../results/outlined.ts'
 import { gets, planOf, summaryOf as summaryOfPlan } from '../../results/runs.ts'
 import { madeUpRun } from '../../results/samples.ts'
+import { compareRuns } from './two-runs.ts'
 
 function summaryOf(seconds: number, ...names: readonly string[]) {
   const latenciesNs = Array.from({ length: 1000 }, () => 1000)

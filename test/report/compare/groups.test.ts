@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
 import {
   compareMany,
-  compareRuns,
   comparisonInMarkdown,
   comparisonInTerminal,
   judge,
@@ -19,6 +18,7 @@ import { columnsOf } from '../../../src/shared/width.ts'
 import { gets, MS, planOf, summaryOf } from '../../results/runs.ts'
 import { statsOf } from '../../results/samples.ts'
 import { type Generated, generatedRun, loggedRun, ONE_STAGE, SWEEP } from './generated.ts'
+import { compareRuns } from './two-runs.ts'
 
 /** Three runs that vary by 1 %. */
 function thrice(label: string | undefined, rate: number, more: Generated = {}): MeasuredRun[] {

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { openResults } from '../../../src/cli/mod.ts'
 import type { PerfSample } from '../../../src/work/results/measuring.ts'
+import { openResults } from '../../results/outlined.ts'
 import { madeUpRun, statsOf } from '../../results/samples.ts'
 
 const main = fileURLToPath(new URL('../../../bin/paceline.js', import.meta.url))

@@ -2,9 +2,10 @@
 
 import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
-import { compareRuns, judge, judgementLines, verdictOfJudgement } from '../../../src/report/mod.ts'
+import { judge, judgementLines, verdictOfJudgement } from '../../../src/report/mod.ts'
 import { gets, MS, planOf, summaryOf } from '../../results/runs.ts'
 import { statsOf, type Work } from '../../results/samples.ts'
+import { compareRuns } from './two-runs.ts'
 
 function judged(base: RunSummary, other: RunSummary) {
   const judgement = judge(compareRuns(base, other), 0.1)

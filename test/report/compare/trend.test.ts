@@ -6,11 +6,12 @@ import path from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { runReport } from '../../../src/cli/commands/report.ts'
-import { openResults } from '../../../src/cli/mod.ts'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
-import { compareRuns, comparisonInTerminal, shownComparison } from '../../../src/report/mod.ts'
+import { comparisonInTerminal, shownComparison } from '../../../src/report/mod.ts'
+import { openResults } from '../../results/outlined.ts'
 import { gets, planOf, sketchOf, summaryOf } from '../../results/runs.ts'
 import { later, nights } from './nights.ts'
+import { compareRuns } from './two-runs.ts'
 
 function trendOf(runs: readonly RunSummary[]) {
   const [base, other] = [runs[0], runs.at(-1)]

@@ -1,10 +1,11 @@
 /** A stage in which operations failed, or which lacks an agent, says so: in its outcome, its notes and the table. */
 
 import { expect, it } from 'vitest'
-import { ResultsSoFar, type RunSummary, renderTable } from '../../../src/cli/mod.ts'
+import { type RunSummary, renderTable } from '../../../src/cli/mod.ts'
 import { exitOf, summarySchema } from '../../../src/criteria/mod.ts'
 import { failuresOf } from '../../../src/results/figures/failures.ts'
 import type { OpStats } from '../../../src/work/results/result-schema.ts'
+import { ResultsSoFar } from '../outlined.ts'
 import { madeUpRun, type StageSketch, type Work } from '../samples.ts'
 
 const latenciesNs = (count: number) => Array.from({ length: count }, () => 1000)

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
-import { ResultsSoFar, type RunSummary, renderTable } from '../../../src/cli/mod.ts'
+import { type RunSummary, renderTable } from '../../../src/cli/mod.ts'
 import { chaosOf, describeChaos } from '../../../src/cli/session/kill.ts'
 import { parsePlan, readKill } from '../../../src/plan/mod.ts'
+import { ResultsSoFar } from '../outlined.ts'
 import { gets, planOf } from '../runs.ts'
 import { madeUpRun, type StageSketch } from '../samples.ts'
 

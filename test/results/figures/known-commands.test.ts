@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import type { ToldAction } from '../../../src/work/timed-command.ts'
+import { ResultsSoFar } from '../outlined.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 import { madeUpRun, STARTED_AT } from '../samples.ts'
 

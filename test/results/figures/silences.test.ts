@@ -1,7 +1,8 @@
 /** The results list each time in which an agent was out of touch once, and say what is known about a lost one. */
 
 import { expect, it } from 'vitest'
-import { ResultsSoFar, type RunSummary } from '../../../src/cli/mod.ts'
+import type { RunSummary } from '../../../src/cli/mod.ts'
+import { ResultsSoFar } from '../outlined.ts'
 import { madeUpRun, STARTED_AT, type StageSketch, type Work } from '../samples.ts'
 
 const WORK: Work = { seconds: 30, latenciesNs: Array.from({ length: 3000 }, () => 1000) }

@@ -1,12 +1,12 @@
 /** With `verify`, wrong data is lost data if Paceline knows that the object once had the right contents. */
 
 import { expect, it } from 'vitest'
-import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import { causeOf, exitAfterSignal, exitOf, interruptedName, type RunSummary } from '../../../src/criteria/mod.ts'
 import { stageNames } from '../../../src/report/warnings.ts'
 import { decodeReport, encodeReport } from '../../../src/results/reports/stage-report.ts'
 import type { Failure } from '../../../src/work/results/result-schema.ts'
 import type { StageResult } from '../../../src/work/types.ts'
+import { ResultsSoFar } from '../outlined.ts'
 import { planOf, summaryOf } from '../runs.ts'
 import { madeUpRun, type StageSketch, statsOf } from '../samples.ts'
 

@@ -4,10 +4,10 @@ import { mkdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises
 import path from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
 import { runReport } from '../../../src/cli/commands/report.ts'
-import { openResults } from '../../../src/cli/mod.ts'
 import { outlineIn } from '../../../src/results/folder/plan-outline.ts'
 import { Journal, readInspected, readSummary, rebuildResults } from '../../../src/results/mod.ts'
 import { tempFolder } from '../../io/helpers.ts'
+import { openResults } from '../outlined.ts'
 import { gets, planOf, sketchOf } from '../runs.ts'
 
 afterEach(() => vi.restoreAllMocks())

@@ -19,17 +19,12 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { deflateSync, inflateSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import {
-  compareRuns,
-  type RunSummary,
-  readResults,
-  readSummary,
-  rebuildResults,
-  renderTable,
-  reportOf,
-} from '../../../src/cli/mod.ts'
+import { type RunSummary, readSummary, renderTable } from '../../../src/cli/mod.ts'
 import { readSecret } from '../../../src/cli/session/mesh-options.ts'
+import { reportOf } from '../../../src/report/mod.ts'
+import { readResults, rebuildResults } from '../../../src/results/mod.ts'
 import { conclude } from '../../../src/results/verdict/conclude.ts'
+import { compareRuns } from '../../report/compare/two-runs.ts'
 import { sameInOtherWords } from '../reworded.ts'
 
 const samples = fileURLToPath(new URL('../../released/formats/', import.meta.url))

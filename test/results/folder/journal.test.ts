@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import type { Decision, StageReport } from '../../../src/barrier/mod.ts'
-import { openResults } from '../../../src/cli/mod.ts'
 import { outlineIn } from '../../../src/results/folder/plan-outline.ts'
 import { Journal, readResults, readSummary, rebuildResults } from '../../../src/results/mod.ts'
+import { openResults } from '../outlined.ts'
 import { gets, planOf, sketchOf } from '../runs.ts'
 
 let out: string

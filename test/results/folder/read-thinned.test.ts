@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { openResults } from '../../../src/cli/mod.ts'
 import { renderPage, reportOf } from '../../../src/report/mod.ts'
 import { readForReport, readResults } from '../../../src/results/mod.ts'
+import { openResults } from '../outlined.ts'
 import { madeUpRun } from '../samples.ts'
 
 it('a log above the limit is joined to intervals, and histograms to one for all agents', async () => {

@@ -6,9 +6,9 @@ import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { StageReport } from '../../../src/barrier/mod.ts'
 import { runReport } from '../../../src/cli/commands/report.ts'
-import { openResults, PlanRecord } from '../../../src/cli/mod.ts'
 import { readSummary, rebuildResults, writeWhole } from '../../../src/results/mod.ts'
 import { summaryOf } from '../../../src/results/verdict/run-summary.ts'
+import { openResults, PlanRecord } from '../outlined.ts'
 import { madeUpRun, STARTED_AT } from '../samples.ts'
 
 const latencies = Array.from({ length: 200 }, (_, at) => 1000 + at * 777)

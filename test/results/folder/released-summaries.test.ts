@@ -10,8 +10,9 @@ import { cp, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { readSummary, rebuildResults } from '../../../src/cli/mod.ts'
+import { readSummary } from '../../../src/cli/mod.ts'
 import { verdictOf } from '../../../src/criteria/mod.ts'
+import { rebuildResults } from '../../../src/results/mod.ts'
 import { tempFolder } from '../../io/helpers.ts'
 
 const samples = fileURLToPath(new URL('../../released/formats/', import.meta.url))

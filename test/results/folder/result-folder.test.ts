@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { decodeFromCompressedBase64, type Histogram, HistogramLogReader } from 'hdr-histogram-js'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { openResults } from '../../../src/cli/mod.ts'
 import { readResults, writeWhole } from '../../../src/results/mod.ts'
+import { openResults } from '../outlined.ts'
 import { madeUpRun, STARTED_AT } from '../samples.ts'
 
 const latencies = Array.from({ length: 4000 }, (_, index) => 1000 + index * 250)

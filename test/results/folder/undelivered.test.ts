@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Decision, StageReport } from '../../../src/barrier/mod.ts'
-import { openResults } from '../../../src/cli/mod.ts'
 import { renderTable, reportOf } from '../../../src/report/mod.ts'
 import { type PlanResults, readResults, readSummary, rebuildResults } from '../../../src/results/mod.ts'
+import { openResults } from '../outlined.ts'
 import { madeUpRun, type RunSketch } from '../samples.ts'
 
 const latencies = Array.from({ length: 100 }, (_, at) => 1000 + at * 100)

@@ -4,12 +4,12 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { openResults } from '../../../src/cli/mod.ts'
 import { type PerfRow, readForReport, readResults } from '../../../src/results/mod.ts'
 import { PERF_LOG_HEAD, perfLine, perfRowReader } from '../../../src/results/tables/perf-log.ts'
 import { sum } from '../../../src/shared/numbers.ts'
 import type { MachineSample } from '../../../src/work/machines/sample.ts'
 import { History } from '../histories.ts'
+import { openResults } from '../outlined.ts'
 import { madeUpRun } from '../samples.ts'
 
 const SECONDS = 2500

@@ -1,10 +1,10 @@
 /** Results that are made again from reports of format 5: limits on the worst when a, b and c restart in turn, in a stage of 100 s. */
 
 import { expect, it } from 'vitest'
-import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import type { Witnessed } from '../../../src/results/reports/format-5-schema.ts'
 import { decodeReport, encodeReport } from '../../../src/results/reports/stage-report.ts'
 import type { Pause } from '../../../src/work/results/spans.ts'
+import { ResultsSoFar } from '../outlined.ts'
 import { gets, planOf } from '../runs.ts'
 import { madeUpRun, STARTED_AT } from '../samples.ts'
 

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import type { Decision, Exclusion } from '../../../src/barrier/mod.ts'
-import { ResultsSoFar, type RunSummary } from '../../../src/cli/mod.ts'
+import type { RunSummary } from '../../../src/cli/mod.ts'
 import { besideVerdict, verdictWords } from '../../../src/criteria/mod.ts'
 import { reportOf } from '../../../src/report/data.ts'
 import { sum } from '../../../src/shared/numbers.ts'
@@ -10,6 +10,7 @@ import { emptyReading, intervalOf } from '../../../src/work/results/measuring.ts
 import type { Quota } from '../../../src/work/results/so-far.ts'
 import type { Pause } from '../../../src/work/results/spans.ts'
 import type { StageResult } from '../../../src/work/types.ts'
+import { ResultsSoFar } from '../outlined.ts'
 import { MS, planOf, summaryOf } from '../runs.ts'
 import { madeUpRun, STARTED_AT, type StageSketch, statsOf, type Work } from '../samples.ts'
 

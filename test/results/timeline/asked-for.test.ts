@@ -1,10 +1,10 @@
 /** Faults that the user asked for are results, and no others are. */
 
 import { describe, expect, it } from 'vitest'
-import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { renderTable } from '../../../src/report/mod.ts'
 import { classOf } from '../../../src/shared/io-errors.ts'
+import { ResultsSoFar } from '../outlined.ts'
 import { sameInOtherWords } from '../reworded.ts'
 import { gets, MS, planOf, summaryOf } from '../runs.ts'
 import { madeUpRun, statsOf, type Work } from '../samples.ts'

@@ -1,13 +1,13 @@
 /** A measurement needs an operation, and the answer of a sweep needs all its agents. */
 
 import { describe, expect, it } from 'vitest'
-import { ResultsSoFar } from '../../../src/cli/mod.ts'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { besideTable } from '../../../src/report/load/beside.ts'
 import { notesOf, partsOf } from '../../../src/report/shown-answers.ts'
 import { conclude } from '../../../src/results/verdict/conclude.ts'
 import { causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
+import { ResultsSoFar } from '../outlined.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 import { madeUpRun, type Work } from '../samples.ts'
 

@@ -3,11 +3,11 @@
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
-import { compareRuns } from '../../../src/report/compare/compare.ts'
 import { judge } from '../../../src/report/compare/regressions.ts'
 import { overviewOf } from '../../../src/report/overview.ts'
 import { diagnosedWith } from '../../../src/work/results/causes.ts'
 import { plainResult } from '../../../src/work/results/result.ts'
+import { compareRuns } from '../../report/compare/two-runs.ts'
 import { MS, planOf, summaryOf } from '../runs.ts'
 import type { Work } from '../samples.ts'
 

@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
-import { compareRuns } from '../../../src/report/compare/compare.ts'
 import { judge } from '../../../src/report/compare/regressions.ts'
 import { overviewOf } from '../../../src/report/overview.ts'
 import { valueCell } from '../../../src/report/tables.ts'
@@ -10,6 +9,7 @@ import { conclude } from '../../../src/results/verdict/conclude.ts'
 import { causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
 import { isCapped } from '../../../src/work/results/histogram.ts'
 import { plainResult } from '../../../src/work/results/result.ts'
+import { compareRuns } from '../../report/compare/two-runs.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
 import { statsOf, type Work } from '../samples.ts'
 

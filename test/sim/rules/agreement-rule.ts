@@ -8,8 +8,8 @@ import {
   type Member,
   type Message,
   showBallot,
-  showDecision,
 } from '../../../src/barrier/mod.ts'
+import { showDecision } from '../../barrier/trace.ts'
 import { isNewer, majority, sameBallot } from '../ballots.ts'
 import {
   type Books,

@@ -1,12 +1,7 @@
 /** Checks each peer's way through its plan: order, no early start, no lost results, honest reports. */
 
-import {
-  barrierLimits,
-  type Decision,
-  type Output,
-  type ReleaseDecision,
-  showDecision,
-} from '../../../src/barrier/mod.ts'
+import { barrierLimits, type Decision, type Output, type ReleaseDecision } from '../../../src/barrier/mod.ts'
+import { showDecision } from '../../barrier/trace.ts'
 import { majority } from '../ballots.ts'
 import {
   type Books,

@@ -1,7 +1,8 @@
 /** Rule 6 for running stages: a decision has the newest edition of each process without a final report, and no work twice. */
 
-import { barrierLimits, type Decision, type Output, type StageReport, showDecision } from '../../../src/barrier/mod.ts'
+import { barrierLimits, type Decision, type Output, type StageReport } from '../../../src/barrier/mod.ts'
 import { LAST_SERIAL } from '../../../src/barrier/protocol/editions.ts'
+import { showDecision } from '../../barrier/trace.ts'
 import { sameBallot } from '../ballots.ts'
 import { isChange, isSame, type PlanBook, readyKey, slotOf, votersAt } from '../books.ts'
 import type { Checker } from '../checker.ts'

@@ -1,6 +1,7 @@
 /** No share is left undone: a stage that is made up isn't released with a new exclusion while a member could help. */
 
-import { type ReleaseDecision, type StageSpec, showDecision } from '../../../src/barrier/mod.ts'
+import type { ReleaseDecision, StageSpec } from '../../../src/barrier/mod.ts'
+import { showDecision } from '../../barrier/trace.ts'
 import { idOf, newlyExcluded, type PlanBook, readyKey } from '../books.ts'
 import { violated } from '../failure.ts'
 

@@ -4,7 +4,8 @@
  */
 
 import type { BarrierSpec, Decision, Exclusion, Member, Message, Output, PlanRef } from '../../../src/barrier/mod.ts'
-import { barrierLimits, showDecision } from '../../../src/barrier/mod.ts'
+import { barrierLimits } from '../../../src/barrier/mod.ts'
+import { showDecision } from '../../barrier/trace.ts'
 import { majority, sameBallot } from '../ballots.ts'
 import { isSame, keyOf, newlyExcluded, readyKey, slotOf, votersAt } from '../books.ts'
 import type { Checker } from '../checker.ts'

@@ -10,8 +10,8 @@ import {
   type StageReport,
   type StageSpec,
   type StartDecision,
-  showDecision,
 } from '../../../src/barrier/mod.ts'
+import { showDecision } from '../../barrier/trace.ts'
 import { majority } from '../ballots.ts'
 import {
   type CheckerOptions,

@@ -1,6 +1,7 @@
 /** A barrier with `lostAfterMs` gives up on no living member sooner, and what decisions say of silences and ends is true. */
 
-import { type Decision, type Exclusion, type Input, type Output, showDecision } from '../../../src/barrier/mod.ts'
+import type { Decision, Exclusion, Input, Output } from '../../../src/barrier/mod.ts'
+import { showDecision } from '../../barrier/trace.ts'
 import { sameBallot } from '../ballots.ts'
 import { isSame, newlyExcluded, slotOf, votersAt } from '../books.ts'
 import type { Checker } from '../checker.ts'

@@ -10,8 +10,8 @@ import {
   type Input,
   type Output,
   showBallot,
-  showDecision,
 } from '../../../src/barrier/mod.ts'
+import { showDecision } from '../../barrier/trace.ts'
 import { majority } from '../ballots.ts'
 import { type Books, keyOf, slotOf, votersAt } from '../books.ts'
 import { violated } from '../failure.ts'

@@ -1,12 +1,12 @@
 /** One line of text per input, output and message, for golden traces and replays. */
 
-import { describeEnding } from './ending-words.ts'
-import type { Input, Output } from './interface.ts'
-import { showBallot } from './protocol/ballot.ts'
-import type { AcceptedNote, Decision, Exclusion, StageReport } from './protocol/decisions.ts'
-import type { Message, WantedEdition } from './protocol/messages.ts'
-import type { Member, PeerId, PlanRef } from './protocol/plans.ts'
-import { isChange } from './protocol/slots.ts'
+import { describeEnding } from '../../src/barrier/ending-words.ts'
+import type { Input, Output } from '../../src/barrier/interface.ts'
+import { showBallot } from '../../src/barrier/protocol/ballot.ts'
+import type { AcceptedNote, Decision, Exclusion, StageReport } from '../../src/barrier/protocol/decisions.ts'
+import type { Message, WantedEdition } from '../../src/barrier/protocol/messages.ts'
+import type { Member, PeerId, PlanRef } from '../../src/barrier/protocol/plans.ts'
+import { isChange } from '../../src/barrier/protocol/slots.ts'
 
 /** Returns an input of the core as one line of text, for traces. */
 export function showInput(input: Input): string {
