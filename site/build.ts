@@ -142,8 +142,6 @@ function writeConfig(): void {
   // The pages are written for GitHub. So they need its anchors, and their braces and angle brackets are plain text.
   const markdown = `{ anchor: { slugify: ${anchorOf} }, attrs: { disable: true }, html: false, linkify: false }`
   const source = `export default { ...${JSON.stringify(config, null, 2)}, markdown: ${markdown} }\n`
-  // Otherwise the generator finds the repository's tsconfig.json, and warns about its target.
-  writeFileSync(path.join(workshop, 'tsconfig.json'), '{}\n')
   mkdirSync(path.join(workshop, '.vitepress'), { recursive: true })
   writeFileSync(path.join(workshop, '.vitepress/config.js'), source)
 }
