@@ -13,7 +13,7 @@ const LOAD = 'paceline load . write read --size 1m --duration 1s --io-rate 20'
 /** The shell of a user who has left the clone, and has neither its `bin` nor the cache of another test. */
 const ELSEWHERE = 'cd .. && PATH=${PATH#*:} && export PACELINE_HOME=$PWD/cache'
 
-const guide = ['install-it', 'other-ways-to-install'].flatMap((anchor) =>
+const guide = ['install-it', 'as-one-file', 'as-a-package-or-a-container-image'].flatMap((anchor) =>
   shellLines(`docs/guide/getting-started.md#${anchor}`),
 )
 const followed = new Set<string>()
