@@ -155,11 +155,13 @@ export function withoutZeros(number: string): string {
 
 /**
  * Joins names with commas, and shortens a long list: "a, b, c and 5 more". It has at most `most` entries, the last of which counts the
- * rest.
+ * rest. It always names the first.
  */
 export function listed(parts: readonly string[], most = 4): string {
   if (parts.length <= most) return parts.join(', ')
-  return `${parts.slice(0, most - 1).join(', ')} and ${formatCount(parts.length - most + 1)} more`
+
+  const named = Math.max(1, most - 1)
+  return `${parts.slice(0, named).join(', ')} and ${formatCount(parts.length - named)} more`
 }
 
 function threeDigits(value: number): string {

@@ -102,6 +102,16 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
     ])
   })
 
+  it('a wrong clock', async () => {
+    const folder = await workplace()
+    writeFileSync(path.join(folder, 's3.env'), KEYS)
+    const server = await refusingBucket(() => [403, 'RequestTimeTooSkewed'])
+
+    const { lines } = await typeLine(folder, onBucket(server)).ended
+    expect(lines.join(' ')).toContain(`The clocks of the agent and of the server at ${server} differ too much`)
+    expectEnd(lines, ['Set both clocks, for example with NTP.', 'Nothing was written.', /^FAILED /])
+  })
+
   it('a denied access', async () => {
     const folder = await workplace()
     writeFileSync(path.join(folder, 's3.env'), KEYS)

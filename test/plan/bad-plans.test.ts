@@ -215,6 +215,11 @@ const INVALID: readonly [what: string, yaml: string, message: RegExp][] = [
     /count must be 0 or 12, the number of files in directory_structure, not 10/,
   ],
   [
+    'a count for a tree without files',
+    changed('  ensure_objects', '  directory_structure: { width: 2, depth: 2 }\n  ensure_objects'),
+    /count is 10, but directory_structure has no files: set its files_per_dir/,
+  ],
+  [
     'a tree with too many files',
     changed(
       '  ensure_objects',

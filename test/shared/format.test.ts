@@ -1,7 +1,14 @@
 /** Number formats of the terminal and the page. */
 
 import { expect, it } from 'vitest'
-import { formatAxisTime, formatMicroseconds, formatRate, formatSeconds, formatShare } from '../../src/shared/format.ts'
+import {
+  formatAxisTime,
+  formatMicroseconds,
+  formatRate,
+  formatSeconds,
+  formatShare,
+  listed,
+} from '../../src/shared/format.ts'
 
 it('durations never show 60 seconds or 60 minutes', () => {
   expect([0.9994, 0.9996].map(formatSeconds)).toEqual(['999 ms', '1.00 s'])
@@ -18,6 +25,10 @@ it('rates and latencies have three digits, also where the unit changes', () => {
     '1,000,000',
   ])
   expect([0.4, 9.8, 999.7].map(formatMicroseconds)).toEqual(['400 ns', '9.80 µs', '1.00 ms'])
+})
+
+it('a shortened list names at least its first item', () => {
+  expect([1, 2, 3].map((most) => listed(['a', 'b', 'c'], most))).toEqual(['a and 2 more', 'a and 2 more', 'a, b, c'])
 })
 
 it('time axes have minutes and hours', () => {

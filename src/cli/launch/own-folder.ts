@@ -63,8 +63,6 @@ export async function launchInOwnFolder(
   return exit ?? launched
 }
 
-const WRONG_KEY = /SignatureDoesNotMatch|InvalidAccessKeyId/
-
 /**
  * Returns the next step, with `--set` for encryption or headers, if a bucket has denied the run's requests; otherwise none. A bucket policy
  * that demands a header only answers "access denied", and these commands have no plan to edit.
@@ -72,7 +70,8 @@ const WRONG_KEY = /SignatureDoesNotMatch|InvalidAccessKeyId/
 export function adviceOnDenial({ summary }: SessionEnd, parents: readonly string[]): string[] {
   const isDenied = summary?.stages.some(
     ({ agents, failures }) =>
-      agents.some(({ code, reason = '' }) => code === 'FORBIDDEN' && !WRONG_KEY.test(reason)) ||
+      // A denial with a cause, such as a wrong key or a wrong clock, has its own advice.
+      agents.some(({ code, cause }) => code === 'FORBIDDEN' && (!cause || cause === code)) ||
       failures.some(({ classes }) => classes.includes('denied')),
   )
   if (!isDenied || !parents.some((parent) => supports(parent, 'encryption'))) return []

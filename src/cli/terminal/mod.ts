@@ -65,6 +65,8 @@ function showPlain(stream: TerminalStream, first: PlanView): ProgressDisplay {
     if (written.openedAt === openedAt && now - written.at < plainPauseMs(now - openedAt)) return
     written = { openedAt, at: now }
     print(plainStatus(view, now))
+    // After the last stage, the status doesn't change any more.
+    if (view.sequence > view.stages.length) clearInterval(timer)
   }, PLAIN_INTERVAL_MS)
   timer.unref()
   return {

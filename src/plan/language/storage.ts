@@ -91,7 +91,12 @@ function readTree(
   for (const [at, { set }] of objects.entries()) {
     if (set.count === 0 || set.count === files) continue
     const key = [...path, 'ensure_objects', at, 'count']
-    source.problem(key, `must be 0 or ${files}, the number of files in directory_structure, not ${set.count}`)
+    source.problem(
+      key,
+      files === 0
+        ? `is ${set.count}, but directory_structure has no files: set its files_per_dir, and write count: 0`
+        : `must be 0 or ${files}, the number of files in directory_structure, not ${set.count}`,
+    )
   }
   if (objects.length > 1) {
     source.refuse(

@@ -49,6 +49,10 @@ const missing =
 const COMMON: Readonly<Record<string, (facts: Facts) => FailureText>> = {
   SignatureDoesNotMatch: rejected('secret key', 'AWS_SECRET_ACCESS_KEY'),
   InvalidAccessKeyId: rejected('access key', 'AWS_ACCESS_KEY_ID'),
+  RequestTimeTooSkewed: ({ target, answer }) => ({
+    cause: `the clocks of the agent and of the server at ${serverOf(target)} differ too much ${answer}`,
+    step: 'set both clocks, for example with NTP',
+  }),
   NoSuchBucket: missing('bucket'),
   ContainerNotFound: missing('container'),
   ENOSPC: ({ stage, target: { mountPoint, uri }, answer }) => ({

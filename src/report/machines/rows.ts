@@ -94,7 +94,8 @@ function namedInOrder(points: readonly LoadedPoint[], outline: Outline): { point
     return inOrder(own, varying).map((point) => {
       const words = told.flatMap((part) => (part in point.load ? wordsOf(part, point) : []))
       const name = [phase, ...words].join(' ')
-      if (point.neighbour !== null) return { point, name: `${name} + ${neighbourInBrief(point.neighbour, outline)}` }
+      if (point.neighbour !== null)
+        return { point, name: `${name} beside ${neighbourInBrief(point.neighbour, outline)}` }
       return { point, name: hasSeveralLoads(point) ? `${name}, all loads` : name }
     })
   })

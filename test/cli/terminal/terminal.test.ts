@@ -1,6 +1,6 @@
 /** The live block on a terminal: its text, its width, and what happens when the window is resized. */
 
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   type AgentView,
   type PlanView,
@@ -251,6 +251,18 @@ describe('without a terminal', () => {
       'stage 2 of 2 (read): started',
     ])
     expect(screen.raw).not.toContain('\u001b')
+  })
+
+  it('says once that all stages are done', () => {
+    vi.useFakeTimers({ now: NOW })
+    onTestFinished(() => void vi.useRealTimers())
+    const screen = new Screen(80)
+
+    const display = showProgress(screen, view({ sequence: 3 }), { mode: 'plain', color: false })
+    vi.advanceTimersByTime(4 * PLAIN_INTERVAL_MS)
+    display.close()
+
+    expect(screen.lines).toEqual(['All stages done. Writing results…'])
   })
 
   it('prints fewer lines about long stages', () => {

@@ -29,7 +29,7 @@ it('names the largest gain, counts the others, and adds a loss', () => {
   const after = (rates: Record<string, number>) => thrice('after', { plan: SWEEP, rate: (step) => rates[step] ?? 100 })
 
   expect(sentenceOf(before, after({ 'read-2': 191, 'read-8': 120 }))).toBe(
-    '"after" is 91 % faster than "before" in 4 KiB gets at depth 2, and in 1 more of 3 loads.',
+    '"after" is 91 % faster than "before" in 4 KiB gets at depth 2, and faster in 2 of 3 loads.',
   )
   expect(sentenceOf(before, after({ 'read-2': 191, 'read-8': 25 }))).toBe(
     '"after" is 75 % slower than "before" in 4 KiB gets at depth 8, but 91 % faster in 4 KiB gets at depth 2.',
@@ -59,6 +59,19 @@ it('says in which part the loads differ, also if the gate fails', () => {
 
   expect(comparison.trend?.text).toMatch(/; the loads differ: depth 8 against depth 32\.$/)
   expect(withJudgement(comparison, judge(comparison, 0.1)).trend?.text).toMatch(/^Worse .* depth 8 against depth 32\.$/)
+})
+
+it('says which runs were buffered', () => {
+  const buffered = thrice('new', { rate: 200 }).map((run) => ({
+    ...run,
+    steps: run.steps.map((step) => ({
+      ...step,
+      load: { ...step.load, buffered: 'true' },
+      inFlight: { ...step.inFlight, buffered: 'true' },
+    })),
+  }))
+
+  expect(sentenceOf(thrice('old', {}), buffered)).toMatch(/ faster .*; only the runs of "new" were buffered\.$/)
 })
 
 it('names no flag for the former load if a user has changed the jobs', () => {

@@ -42,9 +42,6 @@ export const OTHER_CHANGE_UNDER_WAY = 'OperationAborted'
 /** Azure lacks some of the blocks that an upload has sent. */
 export const BLOCKS_ARE_GONE = 'InvalidBlockList'
 
-/** These codes travel with the error, so that a caller can try again, or the last screen can name the variable with the key. */
-const KEPT_CODES = new Set([OTHER_CHANGE_UNDER_WAY, BLOCKS_ARE_GONE, 'SignatureDoesNotMatch', 'InvalidAccessKeyId'])
-
 /** An HTTP status. S3 itself is never full, but other storage with this interface may be. */
 const INSUFFICIENT_STORAGE = 507
 
@@ -58,6 +55,9 @@ const HINTS: Readonly<Record<string, string>> = {
   RequestTimeTooSkewed: "set this machine's clock",
   ExpiredToken: 'get new credentials: the session token has expired',
 }
+
+/** These codes travel with the error, so that a caller can try again, and the last screen adds no advice for another cause. */
+const KEPT_CODES = new Set([OTHER_CHANGE_UNDER_WAY, BLOCKS_ARE_GONE, ...Object.keys(HINTS)])
 
 const MISSING_BUCKETS = new Map([
   ['NoSuchBucket', 'the bucket does not exist'],

@@ -33,7 +33,7 @@ export function firstSentence(compared: Compared, unread: number): Omit<Sentence
 
   // One gap is enough to send the reader to the warnings, which have all.
   const gaps = gapsOf(compared, unread).map((gap, at) => (at === 0 ? gap : gap.with(0, '')))
-  const caveats = [...loadClauses(loads), ...gaps]
+  const caveats = [...loadClauses(loads, compared.grid), ...gaps]
   const isWeak = gaps.length > 0 || loads.formerLoad !== null
 
   return {
@@ -84,12 +84,17 @@ function changesOfHosts(runs: readonly MeasuredRun[]): Clause {
   return ['', brief, full, runs.length > 2 ? `${full} on ${describeRun(runs[latest.since])}` : full]
 }
 
-function loadClauses({ parts, formerLoad }: LoadDifferences): Clause[] {
+function loadClauses({ parts, formerLoad }: LoadDifferences, grid: Grid): Clause[] {
   if (formerLoad !== null) {
     const full = `; only Paceline's new defaults made the loads differ: ${formerLoad} gives the former load`
     return [[`; new defaults changed the load: ${formerLoad} restores it`, full]]
   }
-  if (parts.length === 0) return []
+  const [first, ...others] = parts
+  if (first === undefined) return []
+
+  const buffered = first.words.flatMap((words, at) => (words === 'buffered' ? at : []))
+  if (others.length === 0 && buffered.length > 0)
+    return [['; only some runs were buffered', `; only the runs of ${namesOf(grid, buffered)} were buffered`]]
 
   const titles = `; the loads differ in ${listed(parts.map(({ title }) => title))}`
   const values = parts.map(({ words }) => [...new Set(words)].filter((one) => one !== null).join(' against '))

@@ -160,7 +160,11 @@ function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Cla
   const clauses: Clause[] = [
     [opening(), `${opening()} in ${whereText(row)}`, `${opening(WORDS_MAX / 4)} in ${whereText(row)}`],
   ]
-  if (more > 0) clauses.push(['', `, and in ${more} more of ${plural(loads, 'load')}`])
+  if (more > 0)
+    clauses.push([
+      '',
+      `, and ${first.isSure ? '' : 'possibly '}${directionText(first)} in ${more + 1} of ${plural(loads, 'load')}`,
+    ])
 
   // Otherwise the loads that aren't counted would seem to be unchanged.
   const agreeing = leads.filter(
@@ -180,13 +184,19 @@ function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Cla
 }
 
 /** "91 % faster" or "possibly 30 % worse", from the side of the later column. */
-function changeText({ row, winner, loser, isSure }: Lead): string {
+function changeText(lead: Lead): string {
+  const { row, winner, loser, isSure } = lead
   const own = row.samples[Math.max(winner, loser)]?.value ?? 0
   const other = row.samples[Math.min(winner, loser)]?.value ?? 0
   const amount = other === 0 ? '' : `${formatPercent(Math.abs(own / other - 1))} `
 
-  const [better, worse] = isSpeed(row) ? ['faster', 'slower'] : ['better', 'worse']
-  return `${isSure ? '' : 'possibly '}${amount}${winner > loser ? better : worse}`
+  return `${isSure ? '' : 'possibly '}${amount}${directionText(lead)}`
+}
+
+/** "faster" or "worse", from the side of the later column. */
+function directionText({ row, winner, loser }: Lead): string {
+  if (isSpeed(row)) return winner > loser ? 'faster' : 'slower'
+  return winner > loser ? 'better' : 'worse'
 }
 
 function whereText(row: GridRow): string {
