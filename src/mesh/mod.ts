@@ -12,7 +12,7 @@
 
 export { runtimeName } from '../shared/system/version.ts'
 export { now } from './clock.ts'
-export { MeshError, type MeshErrorCode } from './errors.ts'
+export { MeshError } from './errors.ts'
 export { GroupError, type GroupErrorCode } from './group/errors.ts'
 export { joinClosedGroup } from './group/group.ts'
 export type { Group } from './group/types.ts'

@@ -87,13 +87,10 @@ export interface ReportAgent {
   readonly fateText: string
   /** Sequences of the stages whose results it delivered, if only as its last edition. */
   readonly delivered: readonly number[]
-  readonly machine: Machine | null
+  readonly machine: About | null
   readonly spans: readonly Span[]
   readonly marks: readonly Mark[]
 }
-
-export type TargetStorage = RunSummary['storage'][number]
-export type Machine = About
 
 /**
  * A section of an agent's lane: `work`, `failed` and `partial` (stopped early) are its stage, `wait` the barrier after it,

@@ -39,7 +39,7 @@ describe.skipIf(whyNoSsh() !== null || !hasMicromamba)('a fresh clone', { timeou
 
   it('works with Node 20, after two setups at once and an update', { tags: ['soak'] }, async () => {
     const machine = await machineWith('20')
-    const outputs = await Promise.all([type(machine, 'npm run setup'), type(machine, 'node scripts/setup.js')])
+    const outputs = await Promise.all([type(machine, 'npm run setup'), type(machine, 'node scripts/setup.cjs')])
     expect(outputs.filter((text) => text.includes('Installing dependencies'))).toHaveLength(1)
 
     expect(await type(machine, 'touch package-lock.json && npm run setup')).toContain('Installing dependencies')

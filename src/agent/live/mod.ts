@@ -13,4 +13,4 @@
 export { families } from './families.ts'
 export { CommandPages, type CounterStore } from './of-command.ts'
 export { openNodePages } from './of-node.ts'
-export { type HttpOptions, type HttpServer, startHttp } from './server.ts'
+export { type HttpServer, startHttp } from './server.ts'

@@ -186,16 +186,6 @@ export async function impliedClouds(
   return [...new Set(implied.map(({ name, cloud, url }) => `${name} requests go to ${cloud} (${url})`))]
 }
 
-/** The URL of AWS if requests for any of these URIs go there because nobody has named an endpoint; else null. Throws IoError BAD_URI. */
-export async function impliedAws(uris: readonly string[], endpoint: string | null): Promise<string | null> {
-  const servers = await Promise.all(
-    uris
-      .filter((uri) => isRemote(uri) && SERVICES[remoteSchemeOf(uri)].cloud === 'AWS')
-      .map((uri) => serversOf(uri, endpoint)),
-  )
-  return servers.flat().find(({ isImplied }) => isImplied)?.url ?? null
-}
-
 /** All services of a stage, on one thread. */
 export interface Remote {
   /** `profile` null: the agent's usual credentials. Default: the first of the settings. Sends nothing yet. */

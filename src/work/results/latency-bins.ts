@@ -62,11 +62,6 @@ export function binsOfHistogram({ first, counts }: FineHistogram): Bins {
   return { first: firstBin, counts: bins }
 }
 
-/** Returns how many latencies are in the bin with this number. */
-export function countIn({ first, counts }: Bins, bin: number): number {
-  return bin < first ? 0 : (counts[bin - first] ?? 0)
-}
-
 function addToBins(bins: number[], counts: Counts): void {
   const { length } = counts
   for (let bin = 0, at = 0; at < length; bin++) {

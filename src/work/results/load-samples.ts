@@ -22,11 +22,6 @@ export interface LoadSample {
 
 type Loads = readonly LoadSample[] | undefined
 
-/** Adds up the loads of two rows by their names. Undefined if neither row has any. */
-export function joinLoads(a: Loads, b: Loads): LoadSample[] | undefined {
-  return sumOfLoads([a, b])
-}
-
 /** Adds up the loads of several rows by their names. Undefined if no row has any. */
 export function sumOfLoads(rows: readonly Loads[]): LoadSample[] | undefined {
   if (rows.every((loads) => loads === undefined)) return undefined

@@ -29,7 +29,7 @@ function checkOut(release: Release): string {
   mkdirSync(dir, { recursive: true })
   execFileSync('git', ['archive', '--output', path.join(dir, 'sources.tar'), release], { cwd: root })
   execFileSync('tar', ['xf', 'sources.tar'], { cwd: dir })
-  execFileSync(process.execPath, ['scripts/setup.js'], { cwd: dir })
+  execFileSync('npm', ['run', 'setup'], { cwd: dir })
   return dir
 }
 

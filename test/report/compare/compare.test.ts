@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { renderComparison, shownComparison } from '../../../src/report/mod.ts'
+import { comparisonInTerminal, shownComparison } from '../../../src/report/mod.ts'
 import { causeOf, withCauses } from '../../../src/work/results/causes.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { ResultsSoFar } from '../../results/outlined.ts'
@@ -26,7 +26,7 @@ it('compares two runs, and says what keeps them from being comparable', () => {
   expect(comparison.warnings.join('\n')).toMatch(
     /mixed is only in A \(made-up plan 1\)\n.*other is only in B \(made-up plan 1\)/,
   )
-  const text = renderComparison(comparison)
+  const text = comparisonInTerminal(comparison, null)
   expect(text).toMatch(/^ +read +get +IOPS +500.* 250.* -50 % +worse$/m)
   // Rows of zeros are omitted.
   expect(text).not.toContain('Errors')
@@ -42,7 +42,7 @@ it('shows the trend of several runs, and what changed in the plan', () => {
   expect(comparison.changes).toEqual(['stages[read].duration: 5s → 9s', 'stages[new].name: not set → new'])
   const [iops] = comparison.stages[0]?.measures ?? []
   expect(iops).toMatchObject({ name: 'IOPS', unit: 'ops/s', values: [500, 250, 1000], change: 1, verdict: 'better' })
-  expect(renderComparison(comparison)).toContain('stages[read].duration: 5s | 9s')
+  expect(comparisonInTerminal(comparison, null)).toContain('stages[read].duration: 5s | 9s')
 })
 
 it('compares stages with the same name in their order', () => {

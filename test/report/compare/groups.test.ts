@@ -10,7 +10,6 @@ import {
   type MeasuredRun,
   measuredRun,
   measurementsInCsv,
-  renderComparison,
   verdictOfJudgement,
   withJudgement,
 } from '../../../src/report/mod.ts'
@@ -136,7 +135,7 @@ describe('a row', () => {
   })
 
   it("says that seconds can't see how runs vary", () => {
-    expect(renderComparison(compareMany([steady(100), steady(80)]))).toMatch(
+    expect(comparisonInTerminal(compareMany([steady(100), steady(80)]), null)).toMatch(
       /seconds of single runs.*\nTo tell more, run .* 3 times/,
     )
   })
@@ -209,7 +208,7 @@ describe('the first sentence', () => {
       generatedRun({ label: 'c', rate: 900, summary }),
     ])
     expect(comparison.trend?.text).toMatch(/^"b" is 30 % faster than "a" .*; "c" failed or didn't finish\.$/)
-    expect(renderComparison(comparison)).toMatch(/900 ✗\n.*can't tell\n/)
+    expect(comparisonInTerminal(comparison, null)).toMatch(/900 ✗\n.*can't tell\n/)
     expect(sentenceOf([steady(100), steady(900, { summary })])).not.toMatch(/faster|No change/i)
   })
 
@@ -297,7 +296,7 @@ describe('the views', () => {
 
   it('show a comparison that an older release has saved', () => {
     const { table: _, trend: __, ...saved } = compareMany([steady(100), steady(80)])
-    expect(renderComparison(saved)).toMatch(/IOPS +100 +80 +-20 % +worse/)
+    expect(comparisonInTerminal(saved, null)).toMatch(/IOPS +100 +80 +-20 % +worse/)
   })
 })
 

@@ -24,11 +24,6 @@ function listLines(title: string, items: readonly string[], width: number): stri
   return [...textLines({ text: title }, { width }), ...items.flatMap((text) => textLines({ text }, { width }, '   '))]
 }
 
-/** Returns a comparison as text for a terminal, without a judgement of `--fail-above`. `width`: columns of the terminal; 0 if unknown. */
-export function renderComparison(comparison: Comparison, color = false, width = 0): string {
-  return joinBlocks(blocksOf(shownComparison(comparison, null, 'text'), { color, width }))
-}
-
 /**
  * Returns a comparison and its judgement as text for a terminal. The first sentence is repeated at the end if it would scroll out of sight.
  * `judgement`: null if nothing was to be judged.

@@ -7,7 +7,7 @@ import type { CheckpointSpec } from './data.ts'
 
 export type CheckpointStageWork = ExecuteWork & { readonly checkpoint: CheckpointSpec }
 
-/** Tells whether a workload is a checkpoint. Its type doesn't show that, because released programs give it the type `execute`. */
+/** Tells whether a workload is a checkpoint. It has the type `execute`, because it runs on the lanes of a workload. */
 export function isCheckpoint(work: StageWork): work is CheckpointStageWork {
   return 'checkpoint' in work && work.checkpoint !== undefined
 }

@@ -57,11 +57,6 @@ export function measuresNothing(text: string, env: Readonly<Record<string, strin
   )
 }
 
-/** Describes where each writing section of a job writes, as the job names it: see `placesOf`. */
-export function jobWrites(text: string, env: Readonly<Record<string, string>>): string[] {
-  return placesOf(writersIn(text, env), env)
-}
-
 /** Tells whether any section of a job asks fio for a log file, as `write_lat_log` does. */
 export function jobHasLogs(text: string): boolean {
   return readJobFile(text).some((section) => logsOf(section).size > 0)

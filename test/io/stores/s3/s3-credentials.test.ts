@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { HeadBucketCommand, S3Client as SdkClient } from '@aws-sdk/client-s3'
 import type { HttpRequest } from '@smithy/types'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { impliedAws, openRemote } from '../../../../src/io/stores/remote.ts'
+import { impliedClouds, openRemote } from '../../../../src/io/stores/remote.ts'
 import { findCredentials } from '../../../../src/io/stores/s3/credentials.ts'
 import { readConnection } from '../../../../src/io/stores/s3/settings.ts'
 import { ObjectRef } from '../../../../src/io/stores/types.ts'
@@ -244,9 +244,9 @@ describe('the endpoint', () => {
     setEnvironment({ AWS_REGION: 'cn-north-1' })
     const aws = 'https://s3.cn-north-1.amazonaws.com.cn'
     expect(readConnection(null, process.env)).toMatchObject({ endpoint: aws, isAws: true })
-    expect(await impliedAws(['s3://bucket/a/', 'file:///a/'], null)).toBe(aws)
-    expect(await impliedAws(['s3://bucket/a/'], 'http://127.0.0.1:1')).toBe(null)
-    expect(await impliedAws(['s3://127.0.0.1:9000/bucket/a/', 'file:///a/'], null)).toBe(null)
+    expect(await impliedClouds(['s3://bucket/a/', 'file:///a/'], null)).toEqual([expect.stringContaining(aws)])
+    expect(await impliedClouds(['s3://bucket/a/'], 'http://127.0.0.1:1')).toEqual([])
+    expect(await impliedClouds(['s3://127.0.0.1:9000/bucket/a/', 'file:///a/'], null)).toEqual([])
   })
 
   /** Where AWS's own client would send requests. It sends none. */

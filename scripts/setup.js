@@ -1,2 +1,0 @@
-// The released name of the setup, which users' scripts call.
-import './setup.cjs'
