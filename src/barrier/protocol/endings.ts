@@ -82,7 +82,7 @@ export const ending = z.discriminatedUnion('code', [
   code('peers_lost', { mayHaveFinished: mark }).describe('the command lost all agents before the end'),
   code('peers_silent', some(name)).describe("`agents` were connected, but didn't answer the command"),
   code('resume_refused', { name, message: text, error: text }).describe(
-    "the agent `name` can't resume the run. `error` is an [error code](errors.md)",
+    "the agent `name` can't resume the run. `error` is an [error code](troubleshooting.md)",
   ),
   code('other', { text }).describe('only the `text` is known, as in some folders of older releases'),
   // No result folder has these: its plan has started, and isn't a group.
