@@ -63,7 +63,7 @@ async function writeRun(out: string, runId: string, plan: string, random: Prng):
 
   const results = await openResults({ out, runId, start })
   for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
-  await results.finish({ status: 'completed', reason: '', unilateral: false })
+  await results.finish({ status: 'completed', ending: null, unilateral: false })
   return results.dir
 }
 

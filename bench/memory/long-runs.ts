@@ -184,6 +184,6 @@ for (let sequence = 1; sequence <= stages; sequence++) {
   const decision = release(sequence)
   await measured({ stage: sequence }, () => results.recordDecision(decision, how), shown.has(sequence))
 }
-await measured({ end: true }, () => results.finish({ status: 'completed', reason: '', unilateral: false }), true)
+await measured({ end: true }, () => results.finish({ status: 'completed', ending: null, unilateral: false }), true)
 if (values.keep === undefined) await rm(out, { recursive: true })
 else process.stdout.write(`${results.dir}\n`)

@@ -1,4 +1,5 @@
 import type { z } from 'zod'
+import { schemas } from '../../src/barrier/mod.ts'
 import {
   absenceSchema,
   agentSchema,
@@ -58,7 +59,16 @@ export function resultsTable(): string {
     const plainFirst = rows.toSorted(([, a], [, b]) => Number(a !== '') - Number(b !== ''))
     return [`## ${title}`, intro, markdownList(joinedRows(plainFirst))].filter(Boolean).join('\n\n')
   })
-  return `${tables.join('\n\n')}\n`
+  return `${[...tables, endingsTable()].join('\n\n')}\n`
+}
+
+function endingsTable(): string {
+  const rows = schemas.ending.options.flatMap(({ shape, description }) =>
+    description === undefined ? [] : [[`\`${shape.code.value}\``, description]],
+  )
+  const intro =
+    "Why a plan didn't complete, by `code`. A list of `agents` may have only the first eight, and `more` counts the rest."
+  return ['## ending', intro, markdownList(rows)].join('\n\n')
 }
 
 export function stageMetricsTable(): string {

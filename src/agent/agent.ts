@@ -365,7 +365,7 @@ class PlanWork {
     const onFailure = (error: unknown) => this.#warn('Could not complete the results', error)
     const reason = describeEnding(ending)
     const completion = {
-      end: { status, reason, unilateral, ...(stillWorking && { stopped: this.#allBut(stillWorking) }) },
+      end: { status, ending, unilateral, ...(stillWorking && { stopped: this.#allBut(stillWorking) }) },
       undelivered,
       agent: this.agent,
       atEnd: this.#options.atEnd,

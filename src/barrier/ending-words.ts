@@ -35,15 +35,9 @@ export function describeEnding(ending: Ending | null): string {
       const { by, text = STOPS[by], isAlone, tooFew } = ending
       return `${text}${isAlone ? `; ${STOPPED_ALONE}` : ''}${tooFew ? `; ${describeTooFew(tooFew)}` : ''}`
     }
-    case 'agents_out': {
-      const { policy, members } = ending
-      const rule = policy === 'majority' ? `${majorityOf(members)} of ${members} must be ready, but ` : ''
-      return `${policy}: ${rule}${describeBlamed(ending)}${describeSplit(ending, 'members')}`
-    }
-    case 'barrier_timeout': {
-      const passed = `agent_barrier_timeout (${ending.timeoutMs / 1000} s) passed`
-      return `${ending.policy}: ${passed} while ${describeBlamed(ending)}${describeSplit(ending, 'members')}`
-    }
+    case 'agents_out':
+    case 'barrier_timeout':
+      return `${ending.policy}: ${describeBarrier(ending)}`
     case 'results_too_large':
       return `the results of stage ${ending.stage} together have ${ending.bytes} bytes, more than ${ending.bytesMax}: use fewer agents or a shorter stage`
     case 'too_few':
@@ -84,14 +78,18 @@ function listOf(items: readonly string[], more: number): string {
   return items.slice(0, NAMED_MAX).join(', ') + (rest > 0 ? ` and ${rest} more` : '')
 }
 
+/** Says why a barrier couldn't be released, without its policy. */
+export function describeBarrier(ending: EndingOf<'agents_out' | 'barrier_timeout'>): string {
+  const who = describeBlamed(ending) + describeSplit(ending, 'members')
+  if (ending.code === 'barrier_timeout')
+    return `agent_barrier_timeout (${ending.timeoutMs / 1000} s) passed while ${who}`
+
+  const { members } = ending
+  return members === undefined ? who : `${majorityOf(members)} of ${members} must be ready, but ${who}`
+}
+
 /** Returns a text such as "a failed, b is not ready". */
-export function describeBlamed({
-  agents,
-  more,
-}: {
-  readonly agents: readonly Blamed[]
-  readonly more: number
-}): string {
+function describeBlamed({ agents, more }: { readonly agents: readonly Blamed[]; readonly more: number }): string {
   const sentences = agents.map((one) => {
     const known = describeLoss(one)
     return `${one.name} ${DEEDS[one.reason]}${known && ` (${known})`}`
@@ -114,8 +112,8 @@ function describeTooFew({ members, agents, more }: TooFew): string {
 }
 
 /** Returns the end of a sentence that names the agents whose fate is unknown. Empty if there are none. */
-export function describeUnheard({ unheard = [] }: Pick<EndingOf<'too_few'>, 'unheard'>): string {
-  return unheard.length === 0 ? '' : `; it is unknown how the plan ended for ${listOf(unheard, 0)}`
+export function describeUnheard({ unheard }: Pick<EndingOf<'too_few'>, 'unheard'>): string {
+  return unheard === undefined ? '' : `; it is unknown how the plan ended for ${listOf(unheard.agents, unheard.more)}`
 }
 
 /** Says how a member was lost, such as "its process ended" or "no answer for 60 s". Empty if nothing is known. */

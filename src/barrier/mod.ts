@@ -13,7 +13,7 @@
 export { InvariantError } from './assert.ts'
 export { BarrierCore } from './core.ts'
 export {
-  describeBlamed,
+  describeBarrier,
   describeEnding,
   describeLoss,
   describeSplit,

@@ -1,6 +1,7 @@
 /** The fields of summary.json. docs/reference/summary.md lists them from here. */
 
 import { z } from 'zod'
+import { schemas } from '../barrier/mod.ts'
 import { aboutSchema } from '../shared/about.ts'
 import { hostSettingsSchema } from '../work/results/result-schema.ts'
 import { answerSchema, verdictSchema } from './answer-schema.ts'
@@ -91,6 +92,10 @@ export const summarySchema = z.object({
     ),
   verdict: verdictSchema.default('unfinished'),
   reason: text.describe('why the plan did not complete'),
+  ending: schemas.ending
+    .nullable()
+    .default(null)
+    .describe('the same as [a `code` with values](#ending); null if the plan has completed, or its end is unknown'),
   unilateral: z.boolean().describe('true if this peer continued or stopped alone, without a quorum'),
   agents: names.describe('agents that began the run'),
   away: z.array(absenceSchema).optional().describe('each [absence](#away) of an agent, if the plan has `rejoin`'),

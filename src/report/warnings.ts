@@ -36,7 +36,7 @@ export function warningTopics(run: RunSummary): Map<string, Topic> {
     // For example, saturated CPUs did no harm if a fixed rate was reached without waiting.
     .filter((one) => (checkExplaining(one, run)?.result ?? 'broken') === 'broken')
     // The verdict already says why the plan ended.
-    .filter((one) => run.reason === '' || !followsEnd(one) || one.values.reason === undefined)
+    .filter((one) => run.ending === null || !followsEnd(one) || one.values.reason === undefined)
 
   return topicsOf(blameOnlyCulprits(sortAndShorten(mentions), run), run.stages)
 }

@@ -18,7 +18,7 @@ vi.mock('../../src/criteria/metrics.ts', async (original) => {
   return module
 })
 
-const END = { status: 'completed', reason: '', unilateral: false } as const
+const END = { status: 'completed', ending: null, unilateral: false } as const
 
 /** Two agents, each of which reports this. */
 function resultsWith(reported: Partial<StageResult>, keys = ''): ResultsSoFar {

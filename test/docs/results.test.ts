@@ -18,7 +18,7 @@ it('names every file and column', async () => {
   })
   const results = await openResults({ out, runId: 'documented', start })
   for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
-  await results.finish({ status: 'completed', reason: '', unilateral: false })
+  await results.finish({ status: 'completed', ending: null, unilateral: false })
   const files = (await readdir(results.dir, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile())
   const names = [...new Set(files.map(({ name }) => name.replace(/^01_read/, 'NN_<stage>')))]
   expect(names.length).toBeGreaterThan(9)

@@ -57,7 +57,7 @@ beforeAll(() => {
   const { start, decisions } = madeUpRun({ agents: NAMES, stages })
   const results = new ResultsSoFar('many', start)
   for (const decision of decisions) results.add(decision, false, 1)
-  folder = results.folder({ status: 'completed', reason: '', unilateral: false }, [])
+  folder = results.folder({ status: 'completed', ending: null, unilateral: false }, [])
 }, 300_000)
 
 describe('the terminal', () => {

@@ -291,7 +291,7 @@ describe.skipIf(!hasChromium)('a report', () => {
     const { start, decisions } = madeUpRun({ agents: ['a', 'b'], stages })
     const results = new ResultsSoFar('many-stages', start)
     for (const decision of decisions) results.add(decision, false, 1)
-    const page = await open(results.folder({ status: 'completed', reason: '', unilateral: false }, []))
+    const page = await open(results.folder({ status: 'completed', ending: null, unilateral: false }, []))
     expect(await page.locator('*').count()).toBeLessThan(10_000)
     await page.getByRole('button', { name: 'Show all 1,000 rows' }).click()
     expect(await page.locator('.results tbody tr').count()).toBe(1000)

@@ -69,7 +69,7 @@ export const answers: readonly unknown[] = [
       next: 'quorum_lost',
     },
   },
-  { type: 'finished', plan, status: 'completed', reason: '', unilateral: false },
+  { type: 'finished', plan, status: 'completed', ending: null, unilateral: false },
   { type: 'no_plan' },
   { type: 'aborting', plan },
   { type: 'error', code: 'BUSY', message: 'too many clients', exit: 4 },

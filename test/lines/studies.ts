@@ -34,7 +34,7 @@ export async function summaryOfLine(text: string, speed = BY_DEPTH): Promise<{ s
   const results = new ResultsSoFar('made-up', start, outline)
   for (const decision of decisions) results.add(decision, false, 0)
 
-  const summary = results.summary({ status: 'completed', reason: '', unilateral: false })
+  const summary = results.summary({ status: 'completed', ending: null, unilateral: false })
   return { summary: { ...summary, line: `paceline load ${text}` }, yaml: plan.yaml }
 }
 

@@ -45,7 +45,7 @@ async function folderOf(out: string): Promise<ResultFolder> {
   results.observe({ by: 'beta', at: at - 3000 + 100, event: 'leader.elected', name: 'beta', term: 2, reason: '' })
   results.observe({ by: 'gamma', at: at + 500, event: 'peer.left', name: 'alpha', term: null, reason: '' })
   for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
-  await results.finish({ status: 'completed', reason: '', unilateral: false })
+  await results.finish({ status: 'completed', ending: null, unilateral: false })
   return await readResults(results.dir)
 }
 
@@ -201,7 +201,11 @@ describe('the report of an aborted plan', () => {
     const event = { type: 'decided', decision: abort, unilateral: false, waitedMs: 0 } as const
     const seen = observationOf(event, 'agent-1', STARTED_AT + 3000)
     if (seen !== null) results.observe(seen)
-    await results.finish({ status: 'aborted', reason: 'all_or_nothing: agent-2 failed', unilateral: false })
+    await results.finish({
+      status: 'aborted',
+      ending: { code: 'other', text: 'all_or_nothing: agent-2 failed' },
+      unilateral: false,
+    })
     data = reportOf(await readResults(results.dir), { madeBy: '0.0.0' })
     await rm(out, { recursive: true, force: true })
   })

@@ -4,6 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parsePlan } from '../../src/plan/mod.ts'
+import { endingOfOldReason } from '../../src/results/folder/migrations/end-of-plan.ts'
 import { type ResultFolder, readResults } from '../../src/results/mod.ts'
 import { causeOf, withCauses } from '../../src/work/results/causes.ts'
 import { type Load, resultOfLoads } from '../results/loads.ts'
@@ -99,7 +100,7 @@ async function folderOf(sketch: RunSketch, { status = 'completed', reason = '' }
     const { start, decisions } = madeUpRun(sketch)
     const results = await openResults({ out, runId, start })
     for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
-    await results.finish({ status, reason, unilateral: false })
+    await results.finish({ status, ending: reason === '' ? null : endingOfOldReason(reason), unilateral: false })
     return await readResults(results.dir)
   } finally {
     await rm(out, { recursive: true, force: true })
@@ -226,5 +227,5 @@ distributed: { stages: [{ name: read, order: 1, type: execute, ${keys} }] }`
   const results = new ResultsSoFar('staged', start)
   for (const decision of decisions) results.add(decision, false, 1)
   const status = iterations.length < planned.length ? 'running' : 'completed'
-  return results.folder({ status, reason: '', unilateral: false }, [])
+  return results.folder({ status, ending: null, unilateral: false }, [])
 }

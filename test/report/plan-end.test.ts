@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import { STOPPED_ALONE } from '../../src/barrier/mod.ts'
 import { endOf } from '../../src/report/mod.ts'
+import { endingOfOldReason } from '../../src/results/folder/migrations/end-of-plan.ts'
 import { type Changes, gets, planOf, summaryOf } from '../results/runs.ts'
 
 const AGENTS = ['a', 'b', 'c']
@@ -54,7 +55,7 @@ it.each([
   ],
   ['no majority of 3 members answered', 'Too few agents were left: no majority of 3 members answered.', /^$/],
 ])('a lost quorum: %s', (reason, cause, step) => {
-  const end = endOf({ status: 'quorum_lost', reason, stages: [], notReached: [] })
+  const end = endOf({ status: 'quorum_lost', ending: endingOfOldReason(reason), stages: [], notReached: [] })
   expect(end).toMatchObject({ cause, step: expect.stringMatching(step) })
 })
 
@@ -71,7 +72,7 @@ it.each([
   ],
 ])('Ctrl-C without a majority %s', (_, tooFew, cause) => {
   const reason = `cancelled (Ctrl-C); ${STOPPED_ALONE}${tooFew}`
-  expect(endOf({ status: 'aborted', reason, stages: [], notReached: [] })).toMatchObject({
+  expect(endOf({ status: 'aborted', ending: endingOfOldReason(reason), stages: [], notReached: [] })).toMatchObject({
     cause,
     isInterruption: true,
   })

@@ -186,7 +186,7 @@ export class History {
     const outline = await outlineOfPlan(this.#yaml(), this.names)
     const results = await openResults({ out, runId: 'long', start, outline })
     for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 1 })
-    await results.finish({ status: 'completed', reason: '', unilateral: false })
+    await results.finish({ status: 'completed', ending: null, unilateral: false })
     if (!keepsAll) return results.dir
 
     await this.writeAgentsFiles(results.dir)

@@ -85,7 +85,7 @@ distributed:
 
   const results = await openResults({ out, runId: 'long', start, outline: await outlineOfPlan(yaml, names) })
   for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 1 })
-  await results.finish({ status: 'completed', reason: '', unilateral: false })
+  await results.finish({ status: 'completed', ending: null, unilateral: false })
 
   const fetch = async (): Promise<void> => {
     for (const [agent, name] of names.entries()) {

@@ -2,6 +2,7 @@
 
 import type { RunSummary } from '../../src/criteria/mod.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
+import { endingOfOldReason } from '../../src/results/folder/migrations/end-of-plan.ts'
 import type { ResultsEnd } from '../../src/results/mod.ts'
 import type { StageResult } from '../../src/work/types.ts'
 import { ResultsSoFar } from './outlined.ts'
@@ -21,7 +22,9 @@ export function gets(count: number, ms = 1, more: Partial<StageResult> = {}): Wo
   return { seconds: 1, result: { stats: [statsOf('get', Array(count).fill(ms * MS))], ...more } }
 }
 
-export interface Changes extends Partial<ResultsEnd> {
+export interface Changes extends Partial<Omit<ResultsEnd, 'ending'>> {
+  /** The words of the ending. */
+  readonly reason?: string
   readonly agents?: readonly string[]
   readonly last?: Partial<StageSketch>
 }
@@ -50,7 +53,7 @@ export function summaryOf(yaml: string, works: readonly (Work | readonly Work[])
   const summarize = (): RunSummary => {
     const results = new ResultsSoFar('made-up', start)
     for (const decision of decisions) results.add(decision, false, 0)
-    return results.summary({ status, reason, unilateral })
+    return results.summary({ status, ending: reason === '' ? null : endingOfOldReason(reason), unilateral })
   }
   return IS_REWORDING ? sameInOtherWords(summarize) : summarize()
 }

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import type { Decision, Exclusion, Member, Policy, Silence, StartDecision } from '../../src/barrier/mod.ts'
+import { endingOfOldReason } from '../../src/results/folder/migrations/end-of-plan.ts'
 import { encodeReport, type ReportContent, type ToldKill } from '../../src/results/reports/stage-report.ts'
 import { withSoFar } from '../../src/work/results/editions.ts'
 import { encodeHistogram, HISTOGRAM_LENGTH, histogramIndex } from '../../src/work/results/histogram.ts'
@@ -145,7 +146,7 @@ export function madeUpRun(sketch: RunSketch): { start: StartDecision; decisions:
     decisions.push(
       stage.aborted === undefined
         ? { kind: 'release', ...common, ...returns, ready, waitedMs: WAIT_MS, startAt: startAt + skewOf(stage.leader) }
-        : { kind: 'abort', ...common, ending: { code: 'other', text: stage.aborted } },
+        : { kind: 'abort', ...common, ending: endingOfOldReason(stage.aborted) },
     )
     startedBy = stage.leader
   }

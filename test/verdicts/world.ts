@@ -112,9 +112,11 @@ class World {
         if (decision.kind === 'abort' || decision.sequence === start.spec.stages.length) break
         decision = await this.#iterate(decision.sequence + 1, decision.startAt)
       }
-      const end = decision.kind === 'abort' ? describeEnding(decision.ending) : ''
-      const summary = results.summary({ status: end === '' ? 'completed' : 'aborted', reason: end, unilateral: false })
-      const record = recordOf([{ name: 'history', outline: summary.outline, summary, folder: null, reason: end }])
+      const ending = decision.kind === 'abort' ? decision.ending : null
+      const summary = results.summary({ status: ending === null ? 'completed' : 'aborted', ending, unilateral: false })
+      const record = recordOf([
+        { name: 'history', outline: summary.outline, summary, folder: null, reason: describeEnding(ending) },
+      ])
       const rows = [...totalOf(results.stages.at(-1)?.agents ?? [])].map(({ at, from, sample }) => ({
         fromMs: at - this.#startAt - 1000 * (sample.second - from),
         untilMs: at - this.#startAt,

@@ -1,6 +1,6 @@
 /** Aborts the running plan for a client that doesn't follow it, and finds out which members have stopped. */
 
-import type { CoreStatus, PeerId, Unreported } from '../../barrier/mod.ts'
+import { type CoreStatus, describeEnding, type PeerId, type Unreported } from '../../barrier/mod.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { type AskedMesh, askPeers, type PeerRow } from './ask-peers.ts'
@@ -173,7 +173,8 @@ class MemberAbort {
       return isIdle ? { kind: 'idle' } : { kind: 'unknown', silent }
     }
 
-    const { plan, status, reason } = end
+    const { plan, status } = end
+    const reason = describeEnding(end.ending)
     const idle = new Set(rows.flatMap(({ peerId, status }) => (status?.core.plan === null ? peerId : [])))
     const stillWorking = (end.stillWorking ?? []).filter(({ peer }) => !idle.has(peer) && !this.#hasStopped(peer))
     if (hasStoppedAlone(end))

@@ -222,7 +222,7 @@ const documentSchema = z.discriminatedUnion('type', [
     type: z.literal('finished'),
     plan: schemas.plan,
     status: schemas.planStatus,
-    reason: z.string(),
+    ending: schemas.ending.nullable(),
     unilateral: z.boolean(),
     /** After an abort: the members that this node doesn't know to have stopped. All others have. */
     stillWorking: schemas.unreported.optional(),

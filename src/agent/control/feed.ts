@@ -4,14 +4,7 @@
  */
 
 import { z } from 'zod'
-import {
-  describeEnding,
-  type Leaderless,
-  mayReturnAs,
-  type PlanRef,
-  type StartDecision,
-  type Unreported,
-} from '../../barrier/mod.ts'
+import { type Leaderless, mayReturnAs, type PlanRef, type StartDecision, type Unreported } from '../../barrier/mod.ts'
 import { type ClientChannel, type MeshEvent, now } from '../../mesh/mod.ts'
 import { EditionCursor, type Editions, OBSERVATIONS_MAX, type ToldEdition } from '../../results/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
@@ -300,10 +293,9 @@ export class PlanFeed {
   }
 
   #onFinished(event: PlanFinished): void {
-    const { plan, status, unilateral } = event
-    const reason = describeEnding(event.ending)
+    const { plan, status, ending, unilateral } = event
     const ofAbort = status === 'aborted' && { stillWorking: this.#agent.stillWorking(event) }
-    const document: FinishedDocument = { type: 'finished', plan, status, reason, unilateral, ...ofAbort }
+    const document: FinishedDocument = { type: 'finished', plan, status, ending, unilateral, ...ofAbort }
     const record = this.#records.find((one) => one.plan.uid === document.plan.uid)
     if (record !== undefined) record.finished = document
     for (const follower of this.#followers)

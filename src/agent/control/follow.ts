@@ -5,14 +5,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import {
-  describeEnding,
-  type Member,
-  STOPPED_ALONE,
-  type StopRequest,
-  type SubmitOutcome,
-  someOf,
-} from '../../barrier/mod.ts'
+import { firstOf, type Member, type StopRequest, type SubmitOutcome } from '../../barrier/mod.ts'
 import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
 import { agentsOf } from './ask-peers.ts'
@@ -71,7 +64,7 @@ export type FollowEnd =
 
 type Finished = { readonly kind: 'finished' } & Pick<
   Extract<NodeDocument, { type: 'finished' }>,
-  'status' | 'reason' | 'unilateral'
+  'status' | 'ending' | 'unilateral'
 >
 /** The peer continued without a quorum; the others may know more. */
 type Alone = { readonly kind: 'alone' }
@@ -213,7 +206,7 @@ class PlanFollower {
 
       // Its process may end before it is asked again.
       this.#peers.of(peer.peerId).isDone = true
-      this.#quorumLost = { kind: 'finished', status: answer.status, reason: answer.reason, unilateral: true }
+      this.#quorumLost = { kind: 'finished', status: answer.status, ending: answer.ending, unilateral: true }
       this.#passOn(answer, peer)
     }
     await Promise.all(this.#mayBeAlive().map(tell))
@@ -285,18 +278,19 @@ class PlanFollower {
   }
 
   /**
-   * Adds to the reason of an end that no majority has decided it, and who was missing. After a lost quorum, it names the agents whose fate
+   * Adds to an ending that no majority has decided it, and who was missing. After a lost quorum, it names the agents whose fate
    * is unknown: peers that have gone may have completed the plan without those that were cut off.
    */
   #lostFor(end: Finished): Finished {
-    if (hasStoppedAlone(end)) {
-      const why = this.#peers.whyNoMajority()
-      return { ...end, reason: `${end.reason}; ${STOPPED_ALONE}${why && `; ${why}`}` }
+    const { ending } = end
+    if (ending?.code === 'stopped') {
+      const tooFew = this.#peers.tooFew()
+      return { ...end, ending: { ...ending, isAlone: true, ...(tooFew && { tooFew }) } }
     }
 
     const unheard = this.#members.filter(({ peer }) => !this.#peers.of(peer).isDone).map(({ name }) => name)
-    if (unheard.length === 0) return end
-    return { ...end, reason: `${end.reason}; it is unknown how the plan ended for ${someOf(unheard)}` }
+    if (unheard.length === 0 || (ending?.code !== 'too_few' && ending?.code !== 'path_blocked')) return end
+    return { ...end, ending: { ...ending, unheard: firstOf(unheard) } }
   }
 
   /** Returns the agents that may still have news of the plan, with the most promising first. */
@@ -509,9 +503,9 @@ class PlanFollower {
         this.#passOn(document, peer)
         return 'more'
       case 'finished': {
-        const { status, reason, unilateral } = document
+        const { status, ending, unilateral } = document
         this.#passOn(document, peer)
-        return { kind: 'finished', status, reason, unilateral }
+        return { kind: 'finished', status, ending, unilateral }
       }
       default:
         this.#passOn(document, peer)
@@ -527,9 +521,8 @@ class PlanFollower {
   #noteEnd({ decision, unilateral }: Extract<NodeDocument, { type: 'decision' }>): void {
     const end = { kind: 'finished', unilateral } as const
     if (decision.kind === 'start') this.#stages = decision.spec.stages.length
-    else if (decision.kind === 'abort')
-      this.#decidedEnd = { ...end, status: 'aborted', reason: describeEnding(decision.ending) }
-    else if (decision.sequence === this.#stages) this.#decidedEnd = { ...end, status: 'completed', reason: '' }
+    else if (decision.kind === 'abort') this.#decidedEnd = { ...end, status: 'aborted', ending: decision.ending }
+    else if (decision.sequence === this.#stages) this.#decidedEnd = { ...end, status: 'completed', ending: null }
   }
 }
 

@@ -1,11 +1,11 @@
 /** What a client knows about each peer of a plan, and who may therefore still go on with it. Pure. */
 
 import {
-  describeEnding,
   type Leaderless,
   type Member,
   majorityOf,
   type PeerId,
+  type TooFew,
   type Unreported,
 } from '../../barrier/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
@@ -105,12 +105,11 @@ export class FollowedPeers {
     return this.#members.filter(hasStopped).map(({ name }) => name)
   }
 
-  /** Says which members are missing, if the others are too few for a decision. Otherwise empty. */
-  whyNoMajority(): string {
-    const last = this.#leaderless
-    return last !== null && last.members - last.missing.length < majorityOf(last.members)
-      ? describeEnding({ code: 'too_few', members: last.members, agents: last.missing, more: 0 })
-      : ''
+  /** Returns the members that are missing, if the others are too few for a decision. */
+  tooFew(): TooFew | undefined {
+    const { members = 0, missing = [] } = this.#leaderless ?? {}
+    const isTooFew = members > 0 && members - missing.length < majorityOf(members)
+    return isTooFew ? { members, agents: missing, more: 0 } : undefined
   }
 
   /** True if the members that haven't given up are too few for a decision, or can only decide to abort. */

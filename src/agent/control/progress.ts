@@ -3,6 +3,8 @@
 import {
   barrierLimits,
   type Decision,
+  describeEnding,
+  type Ending,
   type Leaderless,
   type Loss,
   type PlanStatus,
@@ -109,7 +111,7 @@ export interface PlanView {
   readonly unilateral: boolean
   /** Set while the peer that we follow waits for a leader. */
   readonly leaderless: Leaderless | null
-  readonly end: { readonly status: PlanStatus; readonly reason: string } | null
+  readonly end: { readonly status: PlanStatus; readonly reason: string; readonly ending: Ending | null } | null
 }
 
 export function newPlanView(runId: string, stages: readonly StageView[], now: number): PlanView {
@@ -287,10 +289,15 @@ export function withLeaderless(view: PlanView, leaderless: Leaderless | null): P
 }
 
 /** Returns the view of a plan that has ended. `unilateral`: the followed peer has decided that alone, without a quorum. */
-export function withEnd(view: PlanView, status: PlanStatus, reason: string, unilateral: boolean): PlanView {
+export function withEnd(view: PlanView, status: PlanStatus, ending: Ending | null, unilateral: boolean): PlanView {
   // An agent that has stopped alone doesn't continue.
   const hasContinued = view.unilateral || (unilateral && status !== 'aborted')
-  return { ...view, leaderless: null, end: { status, reason }, unilateral: hasContinued }
+  return {
+    ...view,
+    leaderless: null,
+    end: { status, reason: describeEnding(ending), ending },
+    unilateral: hasContinued,
+  }
 }
 
 /** The time between two reports of an agent: a second, and more in a mesh whose timers grow with its size. */

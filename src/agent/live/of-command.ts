@@ -142,12 +142,12 @@ export class CommandPages implements Standpoint {
    * Shows that the plan has ended. Agents may end with their plan, so /status keeps the answer that it gets at this moment, or else an
    * earlier one with this end.
    */
-  finished({ status, reason, unilateral }: PlanEnd & { readonly status: PlanStatus }): void {
+  finished({ status, ending, unilateral }: PlanEnd & { readonly status: PlanStatus }): void {
     const [start] = this.#decisions
     if (start === undefined || this.#isOver) return
 
     this.#isOver = true
-    this.#pages.take({ type: 'finished', plan: start.decision.plan, status, reason, unilateral })
+    this.#pages.take({ type: 'finished', plan: start.decision.plan, status, ending, unilateral })
     const answer = this.#askStatus().then((fresh) => fresh ?? (this.#lastStatus && ended(this.#lastStatus, status)))
     this.#status = { askedAt: performance.now(), answer }
   }

@@ -1,7 +1,6 @@
 /** The pages of `paceline node`, which has its news from the mesh. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { describeEnding } from '../../barrier/mod.ts'
 import { type Mesh, type MeshEvent, now } from '../../mesh/mod.ts'
 import type { NodeDocument, PeerStatus } from '../control/client-protocol.ts'
 import { type AgentProgress, agentProgressSchema } from '../control/feed.ts'
@@ -60,7 +59,7 @@ function documentOf(event: MeshEvent): NodeDocument | null {
     case 'decided':
       return { ...event, type: 'decision' }
     case 'plan_finished':
-      return { ...event, type: 'finished', reason: describeEnding(event.ending) }
+      return { ...event, type: 'finished' }
     case 'members_changed':
       return { type: 'members', sequence: event.change.sequence, members: event.change.members }
     case 'progress':

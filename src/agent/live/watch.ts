@@ -173,7 +173,7 @@ export class WatchedPlan implements ShownPlan {
   }
 
   #end() {
-    return { status: 'running' as const, reason: '', ...this.view.end, unilateral: this.view.unilateral }
+    return { status: 'running' as const, ending: null, ...this.view.end, unilateral: this.view.unilateral }
   }
 
   progress(peer: string, { sequence, progress, latencies, histogram = '', host }: AgentProgress, now: number): void {
@@ -199,7 +199,7 @@ export class WatchedPlan implements ShownPlan {
         return true
       case 'finished':
         if (document.plan.uid !== this.uid) return false
-        this.view = views.withEnd(this.view, document.status, document.reason, document.unilateral)
+        this.view = views.withEnd(this.view, document.status, document.ending, document.unilateral)
         this.#summary = null
         return true
       case 'observed':
@@ -254,7 +254,7 @@ export class WatchedPlan implements ShownPlan {
 
 /** How the plan of a folder has ended for each agent. A folder has no peer IDs, so names take their place. */
 function endedView({ summary, decisions }: ResultFolder): views.PlanView {
-  const { run, plan, status, reason, unilateral, outline } = summary
+  const { run, plan, status, reason, ending, unilateral, outline } = summary
   const states = { dead: 'dead', left: 'dead', unreachable: 'dead', failed: 'failed', straggler: 'excluded' } as const
   const out = new Map<string, views.AgentState>()
   for (const { kind, members, excluded } of decisions) {
@@ -270,6 +270,6 @@ function endedView({ summary, decisions }: ResultFolder): views.PlanView {
     sequence: (last?.sequence ?? 0) + (last?.kind === 'abort' ? 0 : 1),
     leader: last?.leader ?? '',
     agents: summary.agents.map((name) => ({ peer: name, name, state: out.get(name) ?? 'ready', progress: null })),
-    end: status === 'running' ? null : { status, reason },
+    end: status === 'running' ? null : { status, reason, ending },
   }
 }

@@ -194,7 +194,8 @@ function exclusions(standings: readonly Standing[], states: readonly Standing['s
 
 /** Returns the abort of a barrier whose policy can't be met without `excluded`. */
 function agentsOut({ policy }: BarrierSpec, { length }: readonly Standing[], excluded: readonly Exclusion[]): Verdict {
-  return { kind: 'abort', ending: { code: 'agents_out', policy, members: length, ...blame(excluded) }, excluded }
+  const count = policy === 'majority' && { members: length }
+  return { kind: 'abort', ending: { code: 'agents_out', policy, ...count, ...blame(excluded) }, excluded }
 }
 
 function timedOut({ policy, barrierTimeoutMs: timeoutMs }: BarrierSpec, excluded: readonly Exclusion[]): Verdict {

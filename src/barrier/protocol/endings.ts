@@ -41,7 +41,7 @@ const ofBarrier = {
 }
 const tooFew = { members: count, ...some(absentee) }
 /** Added by a command: the agents that it hasn't heard from. They may have completed the plan without the others. */
-const unheard = list(name).optional()
+const unheard = z.strictObject(some(name)).optional()
 
 export const stopRequest = z.strictObject({
   code: z.literal('stopped'),
@@ -59,8 +59,8 @@ export const ending = z.discriminatedUnion('code', [
     .describe(
       'the plan was stopped `by` `ctrl_c`, a `signal`, the calling `program`, a `killed_command`, or `paceline abort` with its `text`. With `isAlone`, no majority agreed, and `tooFew` may have the values of `too_few`',
     ),
-  code('agents_out', { ...ofBarrier, members: count }).describe(
-    "the barrier's `policy` can't be met without `agents`, which failed, left or were lost. It had `members` agents",
+  code('agents_out', { ...ofBarrier, members: count.optional() }).describe(
+    "the barrier's `policy` can't be met without `agents`, which failed, left or were lost. Under `majority`, it had `members` agents",
   ),
   code('barrier_timeout', { ...ofBarrier, timeoutMs: duration }).describe(
     '`agent_barrier_timeout` (`timeoutMs`) passed while the barrier waited for `agents`',
@@ -82,9 +82,11 @@ export const ending = z.discriminatedUnion('code', [
   code('peers_lost', { mayHaveFinished: mark }).describe('the command lost all agents before the end'),
   code('peers_silent', some(name)).describe("`agents` were connected, but didn't answer the command"),
   code('resume_refused', { name, message: text, error: text }).describe(
-    "the agent `name` can't resume the run. `error` is an [error code](troubleshooting.md)",
+    "the agent `name` can't resume the run. `error` is an error code",
   ),
-  code('other', { text }).describe('only the `text` is known, as in some folders of older releases'),
+  code('other', { text: z.string().max(100_000) }).describe(
+    'only the `text` is known, as in some folders of older releases',
+  ),
   // No result folder has these: its plan has started, and isn't a group.
   code('not_started', { text }),
   code('meeting_failed', some(blamed)),

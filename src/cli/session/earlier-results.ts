@@ -15,7 +15,7 @@ import type { SessionEnd } from './session-end.ts'
 export async function endOfFolder(dir: string): Promise<SessionEnd> {
   const summary = await rebuildResults(dir)
   await writeReport(dir, summary)
-  const { plan, status, reason, unilateral } = summary
+  const { plan, status, reason, ending, unilateral } = summary
   const source = readablePlan(await readFile(planFileIn(dir), 'utf8').catch(() => ''))
   const [start] = await readDecisions(dir).catch(() => [])
   const end = {
@@ -29,7 +29,7 @@ export async function endOfFolder(dir: string): Promise<SessionEnd> {
   }
   // The peers were killed, or were told to leave.
   const isCutShort = status === 'running' || status === 'excluded'
-  if (!isCutShort) return { ...end, status, reason, exit: exitOf(status, summary.verdict) }
+  if (!isCutShort) return { ...end, status, reason, ending, exit: exitOf(status, summary.verdict) }
   const why = summary.damaged === undefined ? 'its peers stopped before the end' : describeDamage(summary.damaged)
   return { ...end, status: 'lost', reason: why, exit: exitOf('quorum_lost', summary.verdict) }
 }

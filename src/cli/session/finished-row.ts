@@ -24,6 +24,6 @@ export function linesOnFinishedRow(runId: string, decisions: readonly Decided[],
     results.add(isOlder ? { ...decision, reports: [] } : decision, unilateral, waitedMs)
   }
   results.leaveOut(({ sequence }) => sequence !== last.sequence)
-  const summary = results.summary({ status: 'running', reason: '', unilateral: false })
+  const summary = results.summary({ status: 'running', ending: null, unilateral: false })
   return finishedRowLines(summary, canRedraw(process.stderr) ? lookOf(process.stderr).width : null)
 }

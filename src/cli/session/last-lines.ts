@@ -10,7 +10,7 @@ import { kindOf } from '../../shared/schemes.ts'
 import { printable } from '../../shared/width.ts'
 import { describeLeftovers, type SavePlan, type Started } from './leftovers.ts'
 import { describeResuming } from './resume/offer.ts'
-import { QUIT_BY_HAND, type SessionEnd } from './session-end.ts'
+import type { SessionEnd } from './session-end.ts'
 import { shortPath } from './short-path.ts'
 import { hasCleaned } from './unreached.ts'
 import { describeUnwritten } from './unwritten.ts'
@@ -25,7 +25,7 @@ export interface LastLines {
   readonly data: readonly string[]
 }
 
-type Ended = Pick<SessionEnd, 'status' | 'reason' | 'exit' | 'summary' | 'launcherCause' | 'mayGoOn'>
+type Ended = Pick<SessionEnd, 'status' | 'reason' | 'ending' | 'exit' | 'summary' | 'additions' | 'mayGoOn'>
 
 /** For the ends of the command, which aren't ends of the plan. */
 const OWN_ENDS = {
@@ -80,7 +80,7 @@ function joinedToFix(fix: string, steps: readonly string[]): readonly string[] {
 
 /** Null if the plan completed, or was only accepted. */
 function endOfPlan(end: SessionEnd, command: Started): PlanEndText | null {
-  const { summary, launcherCause, mayGoOn, source } = end
+  const { summary, additions = [], mayGoOn, source } = end
   if (summary === null || mayGoOn) {
     const cause = whyOf(end)
     return cause === '' ? null : { cause: `${cause}.`, step: '' }
@@ -90,16 +90,19 @@ function endOfPlan(end: SessionEnd, command: Started): PlanEndText | null {
   const keys =
     'envFile' in command && hasOneIdentity ? { file: command.envFile && shortPath(command.envFile) } : undefined
   const text = endOf(summary, keys === undefined ? {} : { keys })
-  return text !== null && launcherCause !== undefined ? { ...text, cause: `${text.cause} ${launcherCause}.` } : text
+  return text && { ...text, cause: [text.cause, ...additions.map((one) => `${one}.`)].join(' ') }
 }
 
 /** Returns why the plan or the command didn't complete, as one text; empty if both did. */
-export function whyOf({ status, reason, summary, launcherCause, mayGoOn }: Ended): string {
-  if (summary !== null && !mayGoOn) return [describeEnd(summary), ...(launcherCause ? [launcherCause] : [])].join('. ')
-  if (status === 'interrupted' && reason.startsWith(QUIT_BY_HAND.reason)) return describeStop(reason)
+export function whyOf({ status, reason, ending = null, summary, additions = [], mayGoOn }: Ended): string {
+  const withAdditions = (text: string): string => [text, ...additions].join('. ')
+  if (summary !== null && !mayGoOn) return withAdditions(describeEnd(summary))
+  if (status === 'interrupted' && ending !== null) return withAdditions(describeStop(ending))
   if (status === 'rejected' || status === 'lost' || status === 'interrupted') return `${OWN_ENDS[status]}: ${reason}`
   if (status === 'accepted') return ''
-  return describeEnd({ status, reason, stages: [], notReached: [] }) || 'The plan completed, but no results arrived'
+  return withAdditions(
+    describeEnd({ status, ending, stages: [], notReached: [] }) || 'The plan completed, but no results arrived',
+  )
 }
 
 /** Null if the result folder is whole. */

@@ -1,6 +1,6 @@
 /** How a plan has ended for the command that followed it. */
 
-import type { PlanStatus } from '../../barrier/mod.ts'
+import { describeEnding, type Ending, type PlanStatus, type StopRequest } from '../../barrier/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { ShownMachines } from '../../report/shown.ts'
 import type { PlanResults, RunSummary } from '../../results/mod.ts'
@@ -27,6 +27,8 @@ export interface SessionEnd {
   readonly status: PlanStatus | 'accepted' | 'rejected' | 'lost' | 'interrupted'
   readonly plan: number
   readonly reason: string
+  /** Only if `reason` is worded from it: the plan has ended, or the user has quit. */
+  readonly ending?: Ending | null
   readonly unilateral: boolean
   readonly exit: number
   /** Null with `detach`, or if none could be written. */
@@ -56,19 +58,27 @@ export interface SessionEnd {
   readonly isGenerated?: boolean | undefined
   /** The user has only stopped watching, and the plan goes on. */
   readonly isDetached?: boolean
-  /** A cause of the end that only the launcher knows, such as the time limit of a job. `reason` includes it. */
-  readonly launcherCause?: string
+  /** Sentences about the end that only the command or its launcher knows, such as the time limit of a job. `reason` includes them. */
+  readonly additions?: readonly string[]
   /** Only with `--servers`: see `withMachineTable`. */
   readonly machines?: ShownMachines | undefined
   /** Only with `--kill`. */
   readonly killLogs?: KillLogs
 }
 
+/** Returns the end with one more sentence about it, which has no full stop. */
+export function withAddition(end: SessionEnd, sentence: string): SessionEnd {
+  return { ...end, reason: `${end.reason}. ${sentence}`, additions: [...(end.additions ?? []), sentence] }
+}
+
+export const CTRL_C: StopRequest = { code: 'stopped', by: 'ctrl_c' }
+
 /** The end of a session that was cancelled before a peer was asked for anything. */
 export const QUIT_BY_HAND: SessionEnd = {
   plan: 0,
   status: 'interrupted',
-  reason: 'cancelled (Ctrl-C)',
+  reason: describeEnding(CTRL_C),
+  ending: CTRL_C,
   unilateral: false,
   exit: EXIT_INTERRUPTED,
   results: null,

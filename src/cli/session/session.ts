@@ -22,6 +22,9 @@ import { TimedCommands } from '../../agent/control/timed-commands.ts'
 import { newSubmissionId } from '../../agent/control/trace-parent.ts'
 import {
   barrierLimits,
+  describeEnding,
+  type Ending,
+  firstOf,
   type PeerId,
   type PlanStatus,
   type StageReport,
@@ -67,15 +70,12 @@ import { explainRefusal } from './missing-agents.ts'
 import { ResumeCheck } from './resume/checking.ts'
 import { hasWorked } from './resume/resumed-run.ts'
 import { takeOverServerRows } from './server-reading.ts'
-import { QUIT_BY_HAND, type SessionEnd } from './session-end.ts'
+import { CTRL_C, QUIT_BY_HAND, type SessionEnd, withAddition } from './session-end.ts'
 import type { SessionOptions, Watcher } from './session-options.ts'
 import { describeAwaitedStop, stillAtWork, TELL_AWAITED_MS } from './unconfirmed.ts'
 import { describeUnwritten, type Unwritten, unwrittenOf } from './unwritten.ts'
 
 export { QUIT_BY_HAND, type SessionEnd, type SessionOptions, type Watcher }
-
-const MAY_HAVE_FINISHED =
-  '. If only this machine was cut off, they may have finished it: look into their own result folders'
 
 /** After the first Ctrl-C, a command that only watches waits this long for its result folder, ms. */
 const QUIT_WRITES_MS = 10_000
@@ -232,9 +232,9 @@ class Session {
     const mayStillWork = leavesAgents ? this.#notStopped().map((agent) => ({ agent, until: null })) : []
     const isDetached = this.#options.attachedTo !== null
     const quit = { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#recorder.results, mayStillWork, isDetached }
-    const end = { status: 'aborted', reason: quit.reason, unilateral: false } as const
+    const end = { status: 'aborted', ending: CTRL_C, unilateral: false } as const
     if (this.#inMemory(end)?.verdict !== 'data_lost') return quit
-    return { ...quit, reason: `${quit.reason}. The plan had found lost data by then`, exit: EXIT_DATA_LOST }
+    return withAddition({ ...quit, exit: EXIT_DATA_LOST }, 'The plan had found lost data by then')
   }
 
   async #cutOffEnd(): Promise<FollowEnd> {
@@ -514,24 +514,25 @@ class Session {
         const isAccepted = plan !== 0 || this.#options.attachedTo !== null
         if (end.silent.length > 0 && isAccepted) return { ...nothing, ...this.#outOfReach(end.silent) }
         // Nodes with `--once` only wait a minute for a submitter that is cut off.
-        const hint = this.#isOutOfReach ? MAY_HAVE_FINISHED : ''
-        const reason =
+        const ending: Ending =
           end.silent.length === 0
-            ? `lost all peers before the plan had ended${hint}`
-            : `no answer from ${someOf(end.silent)} for a minute, although connected; see "paceline status"`
-        const summary = await this.#finish('quorum_lost', reason, unilateral)
+            ? { code: 'peers_lost', ...(this.#isOutOfReach && { mayHaveFinished: true }) }
+            : { code: 'peers_silent', ...firstOf(end.silent) }
+        const reason = describeEnding(ending)
+        const summary = await this.#finish('quorum_lost', ending, unilateral)
         const exit = plan === 0 ? 4 : exitOf('quorum_lost', summary?.verdict ?? 'unfinished')
         return { ...nothing, status: 'lost', reason, exit, summary, mayHaveFinished: this.#isOutOfReach }
       }
       case 'finished': {
-        const { status, reason, unilateral } = end
-        this.#show(withEnd(this.#view, status, reason, unilateral))
-        const summary = await this.#finish(status, reason, unilateral)
+        const { status, ending, unilateral } = end
+        const reason = describeEnding(ending)
+        this.#show(withEnd(this.#view, status, ending, unilateral))
+        const summary = await this.#finish(status, ending, unilateral)
         const exit = ofRefusal ?? exitOf(status, summary?.verdict ?? 'unfinished')
         const { results } = this.#recorder
         const isWhole = results !== null && this.#whyUnwritten === null
         const isLostForAll = this.#peers.isLostForAll(this.#options.plan)
-        return { plan, status, reason, unilateral, exit, results, isWhole, isLostForAll, summary }
+        return { plan, status, reason, ending, unilateral, exit, results, isWhole, isLostForAll, summary }
       }
     }
   }
@@ -543,8 +544,8 @@ class Session {
     return { status: 'lost', reason, exit: EXIT_OUT_OF_REACH, mayGoOn: true }
   }
 
-  async #finish(status: PlanStatus, reason: string, unilateral: boolean): Promise<RunSummary | null> {
-    const summary = await this.#complete({ status, reason, unilateral, stopped: this.#peers.stopped() })
+  async #finish(status: PlanStatus, ending: Ending | null, unilateral: boolean): Promise<RunSummary | null> {
+    const summary = await this.#complete({ status, ending, unilateral, stopped: this.#peers.stopped() })
     return summary === null || this.#whyUnwritten === null
       ? summary
       : withUnwritten(summary, this.#whyUnwritten.message)

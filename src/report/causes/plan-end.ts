@@ -1,6 +1,14 @@
 /** The sentences about a plan that didn't complete: its cause, and the next step. Pure. */
 
-import { STOPPED_ALONE } from '../../barrier/mod.ts'
+import {
+  describeBarrier,
+  describeEnding,
+  describeUnheard,
+  type Ending,
+  type EndingOf,
+  STOPPED_ALONE,
+  type StopRequest,
+} from '../../barrier/mod.ts'
 import {
   adviceOnAbort,
   adviceOnLoss,
@@ -11,10 +19,10 @@ import {
 } from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
 import { codesOf, describeFailures, type Keys } from './failures.ts'
-import { describeExcluded, describeLostQuorum, POLICY } from './losses.ts'
+import { describeExcluded, describeTooFew, haveAllEnded } from './losses.ts'
 import { isWarning, type Mention } from './mentions.ts'
 
-type EndedRun = Pick<RunSummary, 'status' | 'reason' | 'stages' | 'notReached'> &
+type EndedRun = Pick<RunSummary, 'status' | 'ending' | 'stages' | 'notReached'> &
   Partial<Pick<RunSummary, 'outline' | 'checks' | 'agents' | 'storage' | 'machines'>>
 
 /** Whole sentences. */
@@ -32,11 +40,7 @@ interface EndOptions {
   readonly keys?: Keys
 }
 
-/** By the reason that a command gives its abort. */
-const STOPPERS: Readonly<Record<string, string>> = {
-  'cancelled (Ctrl-C)': 'Ctrl-C',
-  'cancelled by a signal': 'a signal',
-}
+const STOPPERS: Partial<Record<StopRequest['by'], string>> = { ctrl_c: 'Ctrl-C', signal: 'a signal' }
 
 /** The plans of these commands need all their agents. */
 const WITH_FIXED_BARRIERS = ['check', DIAGNOSIS]
@@ -71,25 +75,26 @@ function failedAtEnd(run: Pick<RunSummary, 'stages'>): StageSummary['agents'] {
 
 /** Returns why a plan didn't complete, and what to do next. Null if it completed. */
 export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | null {
-  const { status, reason, stages } = run
+  const { status, ending, stages } = run
   const { maySetBarrier = !WITH_FIXED_BARRIERS.includes(run.outline?.name ?? '') } = options
   if (status === 'completed') return null
   if (status === 'running') return { cause: "The run didn't end: it was killed, or is still running.", step: '' }
-  if (status === 'excluded') return { cause: sentence(`This agent was excluded from the plan: ${reason}`), step: '' }
+  if (status === 'excluded')
+    return { cause: sentence(`This agent was excluded from the plan: ${describeEnding(ending)}`), step: '' }
 
   const stage = abortedIn(run)
   const name = stage?.name ?? stages.find(({ leader }) => leader === '')?.name
   const during = name === undefined ? '' : ` during ${name}`
-  if (status === 'quorum_lost') return endWithoutQuorum(run, during, maySetBarrier)
+  if (status === 'quorum_lost') return endWithoutQuorum(ending, run, during, maySetBarrier)
 
-  const [stop = '', tooFew] = reason.split(`; ${STOPPED_ALONE}`)
-  if (tooFew === '') {
-    const cause = `${sentence(describeStop(stop, during))} ${sentence(STOPPED_ALONE)}`
-    return { cause, step: '', isInterruption: Object.hasOwn(STOPPERS, stop) }
-  }
-  if (tooFew !== undefined) {
+  const isInterruption = ending?.code === 'stopped' && ending.by in STOPPERS
+  if (ending?.code === 'stopped' && ending.isAlone) {
+    const { tooFew, isAlone: _, ...stop } = ending
+    if (tooFew === undefined) {
+      return { cause: `${sentence(describeStop(stop, during))} ${sentence(STOPPED_ALONE)}`, step: '', isInterruption }
+    }
     // The user has stopped a run that had too few agents left, so their loss comes first.
-    const end = endWithoutQuorum({ ...run, reason: tooFew.replace(/^; /, '') }, during, maySetBarrier)
+    const end = endWithoutQuorum({ code: 'too_few', ...tooFew }, run, during, maySetBarrier)
     return { ...end, cause: `${end.cause} ${sentence(describeStop(stop))}` }
   }
 
@@ -101,22 +106,31 @@ export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | nu
     return { cause: sentence(cause) + codesOf(failed), step: sentence(step) }
   }
 
-  const lost = stage === undefined ? null : describeExcluded(stage, run)
-  const cause = sentence(lost ?? describeStop(reason.replace(POLICY, ''), during))
-  return { cause, step: sentence(advice), isInterruption: Object.hasOwn(STOPPERS, reason) }
+  const lost = stage !== undefined && isOfBarrier(ending) ? describeExcluded(stage, ending, run) : null
+  return { cause: sentence(lost ?? describeStop(ending, during)), step: sentence(advice), isInterruption }
 }
 
-function endWithoutQuorum(run: EndedRun, during: string, maySetBarrier: boolean): PlanEndText {
-  const { cause, hasOnlyEnded } = describeLostQuorum(run, during)
-  const step = hasOnlyEnded && maySetBarrier ? sentence(adviceOnLoss('best_effort')) : ''
-  return { cause: sentence(cause), step, isInterruption: true }
+function isOfBarrier(ending: Ending | null): ending is EndingOf<'agents_out' | 'barrier_timeout'> {
+  return ending?.code === 'agents_out' || ending?.code === 'barrier_timeout'
+}
+
+function endWithoutQuorum(ending: Ending | null, run: EndedRun, during: string, maySetBarrier: boolean): PlanEndText {
+  const end = { step: '', isInterruption: true }
+  if (ending?.code !== 'too_few' || ending.agents.length === 0)
+    return { ...end, cause: sentence(`too few agents were left${during}: ${describeEnding(ending)}`) }
+
+  const lost = describeTooFew(ending, run, during)
+  if (!haveAllEnded(ending)) return { ...end, cause: sentence(lost + describeUnheard(ending)) }
+  return { ...end, cause: sentence(lost), step: maySetBarrier ? sentence(adviceOnLoss('best_effort')) : '' }
 }
 
 /** Says who has stopped the plan, or why. `during`: names the stage. */
-export function describeStop(reason: string, during = ''): string {
-  const [first = '', ...rest] = reason.split('. ')
-  if (Object.hasOwn(STOPPERS, first)) return [`Stopped by ${STOPPERS[first]}${during}`, ...rest].join('. ')
-  return reason === '' ? `The plan was stopped${during}` : `The plan was stopped${during}: ${reason}`
+export function describeStop(ending: Ending | null, during = ''): string {
+  const stopper = ending?.code === 'stopped' ? STOPPERS[ending.by] : undefined
+  if (stopper !== undefined) return `Stopped by ${stopper}${during}`
+
+  const why = isOfBarrier(ending) ? describeBarrier(ending) : describeEnding(ending)
+  return `The plan was stopped${during}${why && `: ${why}`}`
 }
 
 /** Returns one text for a page or an error: why a plan didn't complete, the next step, and the stages without results. Empty if it completed. */

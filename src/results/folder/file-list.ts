@@ -6,13 +6,16 @@ import { z } from 'zod'
 import { summarySchema } from '../../criteria/mod.ts'
 import { unwritableError, writeWhole } from './files/atomic-files.ts'
 import { keptSamplesIn } from './kept-samples.ts'
+import { withEnding } from './migrations/end-of-plan.ts'
 import { PLAN, SHOWN_PLAN } from './plan-files.ts'
 import { checkJson, readText, sizeOf } from './reader.ts'
 
 export const FILE_LIST = 'files.json'
 
 const fileListSchema = z.object({
-  end: summarySchema.pick({ run: true, status: true, reason: true, unilateral: true }),
+  end: summarySchema
+    .pick({ run: true, status: true, reason: true, ending: true, unilateral: true })
+    .overwrite(withEnding),
   /** Bytes of each file, by its path in the folder. */
   files: z.record(z.string().max(1000), z.number()),
   /** The same for the agents' files of samples that the logs were made from. They may be deleted. Missing if there were none. */

@@ -21,6 +21,7 @@ import { agentReportText, readReports, reportFilesIn, reportStem } from './agent
 import { readEditions } from './editions/edition-journal.ts'
 import { writeWhole } from './files/atomic-files.ts'
 import { JsonLog } from './files/growing-file.ts'
+import { withEnding } from './migrations/end-of-plan.ts'
 import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
 import { planFileIn } from './plan-files.ts'
 import {
@@ -56,12 +57,13 @@ const entrySchema = z
   .object({
     run: z.string().max(1000),
     report,
-    decision: decisionLineSchema.extend({ ready: z.array(name) }),
+    decision: decisionLineSchema.extend({ ready: z.array(name) }).overwrite(withEnding),
     observation: observationSchema,
     undelivered: report,
     end: summarySchema
-      .pick({ status: true, reason: true, unilateral: true })
-      .extend({ stopped: z.array(name).readonly().optional() }),
+      .pick({ status: true, ending: true, unilateral: true })
+      .extend({ reason: z.string().optional(), stopped: z.array(name).readonly().optional() })
+      .overwrite(withEnding),
   })
   .partial()
 type Entry = z.infer<typeof entrySchema>

@@ -20,6 +20,7 @@ import {
 } from '../tables/latency-rows.ts'
 import { isPerfLogHead, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
 import { ResultsError } from './errors.ts'
+import { withEnding } from './migrations/end-of-plan.ts'
 import { type Observation, observationSchema } from './observed.ts'
 import { concludeAgain, withOldCauses } from './old-causes.ts'
 import { upgradeSummary, withReturns } from './old-formats.ts'
@@ -154,7 +155,7 @@ export async function* linesIn(
 
 /** Reads a result folder's decisions.jsonl. Empty if the file is missing. Throws ResultsError. */
 export async function readDecisions(dir: string): Promise<DecisionLine[]> {
-  return await readLines(dir, 'decisions.jsonl', decisionLineSchema)
+  return (await readLines(dir, 'decisions.jsonl', decisionLineSchema)).map(withEnding)
 }
 
 /**
@@ -183,7 +184,7 @@ export async function readSummary(dir: string): Promise<RunSummary> {
   if (format > FORMAT) {
     throw new ResultsError('RESULTS_NEWER', `${dir} was written by a newer version of Paceline: update to open it`)
   }
-  const summary = checkDocument(dir, 'summary.json', summarySchema, document)
+  const summary = withEnding(checkDocument(dir, 'summary.json', summarySchema, document))
   if (format < 3) {
     const yaml = await readText(path.join(dir, 'plan.yaml'), '')
     return upgradeSummary(summary, document, await outlineOfPlan(yaml, summary.agents, format))

@@ -9,7 +9,7 @@ import type { AgentReport } from './agent-report.ts'
 import { ResultsError } from './errors.ts'
 
 export type Report = Pick<AgentReport, 'agent' | 'process' | 'sequence' | 'payload'>
-type End = Pick<RunSummary, 'run' | 'status' | 'reason' | 'unilateral'>
+type End = Pick<RunSummary, 'run' | 'status' | 'ending' | 'unilateral'>
 
 /** Peers are known by name here. */
 function membersOf(names: readonly string[]): Member[] {
@@ -88,7 +88,7 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
     return {
       ...common,
       kind: 'abort',
-      ending: line.ending ?? { code: 'other', text: line.reason ?? '' },
+      ending: line.ending ?? { code: 'other', text: '' },
       ...(unreported && { unreported, at: line.at }),
     }
   }
@@ -131,8 +131,8 @@ export function endOf(dir: string, told: End | null, lines: readonly DecisionLin
   const last = lines.at(-1)
   const run = told?.run ?? path.basename(path.resolve(dir)).replace(/-\d+-\d{8}T\d{6}Z(-\d+)?$/, '')
   const unilateral = lines.some((line) => line.unilateral === true)
-  if (last?.kind === 'abort') return { run, status: 'aborted', reason: last.reason ?? '', unilateral }
+  if (last?.kind === 'abort') return { run, status: 'aborted', ending: last.ending ?? null, unilateral }
   // Only the outline says how many stages there are. Without it, any decision could be the last.
   const planned = outline.stages.flatMap(({ iterations }) => iterations).length
-  return { run, status: planned > 0 && last?.sequence === planned ? 'completed' : 'running', reason: '', unilateral }
+  return { run, status: planned > 0 && last?.sequence === planned ? 'completed' : 'running', ending: null, unilateral }
 }

@@ -1,6 +1,6 @@
 /** Types for writing the results of a run. */
 
-import type { Decision, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
+import type { Decision, Ending, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
 import type { Outline, RunSummary } from '../../criteria/mod.ts'
 import type { Post } from '../../work/channel/topic.ts'
 import type { Observation } from './observed.ts'
@@ -16,7 +16,8 @@ export interface ResultsInit {
 /** `running`: the end is unknown, for example because this peer was killed. */
 export interface ResultsEnd {
   readonly status: PlanStatus | 'running'
-  readonly reason: string
+  /** Null if the plan has completed, or is running. */
+  readonly ending: Ending | null
   readonly unilateral: boolean
   /** After an abort: the agents that the writer knows to have stopped, although no decision or report may say so. */
   readonly stopped?: readonly string[] | undefined

@@ -139,7 +139,7 @@ export class ResultsFolder implements OpenFolder {
     this.#logs.decisions.waiting.push(decisionLine(this.#record.start, decision, unilateral))
     await this.add(decision, unilateral, waitedMs)
     await this.#logs.observed.flush(true)
-    await this.#saveSummary({ status: 'running', reason: '', unilateral })
+    await this.#saveSummary({ status: 'running', ending: null, unilateral })
     // Decisions are written last, so that the results of each recorded decision are complete.
     await this.#logs.decisions.flush()
   }
@@ -222,9 +222,9 @@ export class ResultsFolder implements OpenFolder {
     await this.replaceLogs()
     const summary = this.summary(end)
     await writeWhole(path.join(this.dir, EVENT_ROWS), eventLines(eventsOfRun(summary), summary))
-    const { run, status, reason, unilateral } = summary
+    const { run, status, reason, ending, unilateral } = summary
     if (status !== 'running')
-      await writeFileList(this.dir, { run, status, reason, unilateral }, await this.#sampleFiles)
+      await writeFileList(this.dir, { run, status, reason, ending, unilateral }, await this.#sampleFiles)
     return summary
   }
 

@@ -1,5 +1,6 @@
 /** Makes the content of summary.json, in the order of the folders: reports, figures, timeline, checks, verdict. Pure. */
 
+import { describeEnding } from '../../barrier/mod.ts'
 import type { RunSummary } from '../../criteria/mod.ts'
 import { absencesOf } from '../figures/absences.ts'
 import { killsOf } from '../figures/kills.ts'
@@ -12,14 +13,14 @@ import { timedStage } from '../timeline/timeline.ts'
 import { conclude } from './conclude.ts'
 import { withViews } from './views.ts'
 
-type End = Pick<RunSummary, 'status' | 'reason' | 'unilateral'> & { readonly stopped?: readonly string[] | undefined }
+type End = Pick<RunSummary, 'status' | 'ending' | 'unilateral'> & { readonly stopped?: readonly string[] | undefined }
 
 /**
  * Makes the content of summary.json from the decisions and reports of a plan: the figures and timeline of each iteration, the checks, and
  * the verdict.
  */
 export function summaryOf(record: PlanRecord, runId: string, end: End): RunSummary {
-  const { status, reason, unilateral, stopped = [] } = end
+  const { status, ending, unilateral, stopped = [] } = end
   const { start } = record
   const agents = start.members.map(({ name }) => name)
   const stages = record.stages.map((stage) => withCommandDips(timedStage(stage, record, status), stage, record))
@@ -34,7 +35,8 @@ export function summaryOf(record: PlanRecord, runId: string, end: End): RunSumma
     plan: start.plan.number,
     hash: start.spec.hash,
     status,
-    reason,
+    reason: describeEnding(ending),
+    ending,
     unilateral,
     agents,
     ...absencesOf(record.lines, record.stages, stages, resumed),

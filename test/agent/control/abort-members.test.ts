@@ -64,7 +64,13 @@ it('a peer that closes the stream without an answer has not aborted the plan', a
 })
 
 const B = { peer: 'peer-b', name: 'b', incarnation: '1' }
-const DECIDED = { type: 'finished', plan: PLAN, status: 'aborted', reason: 'enough', unilateral: false } as const
+const DECIDED = {
+  type: 'finished',
+  plan: PLAN,
+  status: 'aborted',
+  ending: { code: 'stopped', by: 'abort', text: 'enough' },
+  unilateral: false,
+} as const
 const B_UNKNOWN = [{ peer: 'peer-b', name: 'b', state: 'unknown' }] as const
 
 /** A plan of a and b. The first `failures` connections to b fail. */

@@ -22,7 +22,7 @@ const { start } = madeUpRun({
   stages: [{ name: 'one', leader: 'a', term: 1, works: { a: { seconds: 1 } } }],
 })
 const { plan } = start
-const finished = { type: 'finished', plan, status: 'completed', reason: '', unilateral: false } as const
+const finished = { type: 'finished', plan, status: 'completed', ending: null, unilateral: false } as const
 
 it('a plan that ended before its submitter arrived can still be followed', async () => {
   const feed = new PlanFeed('a', () => null)
@@ -63,7 +63,7 @@ it('states that wait together travel as one document, and the client gets each i
   feed.follow(channel, { plan, start, decisions: [], observed: [], clients: new Set<string>(), finished: null }, -1)
   const posts = Array.from({ length: 20 }, (_, at) => ({ topic: 'ledger', message: ledgerOf(`agent-${at}`, 1) }))
   for (const post of posts) feed.onPost(plan, post)
-  feed.onMeshEvent({ ...finished, type: 'plan_finished', ending: null, reports: [] })
+  feed.onMeshEvent({ ...finished, type: 'plan_finished', reports: [] })
   await feed.drain(1000)
   expect(sent).toMatchObject([{ packed: { length: 16 } }, { packed: { length: 4 } }, finished])
   const backlog = new Backlog(Readable.from(sent))

@@ -40,8 +40,16 @@ function without(name: string, sequence: number): NodeDocument {
   return { ...document, decision: { ...document.decision, members } }
 }
 
+const TOO_FEW = { code: 'too_few', members: 3, agents: [], more: 0 } as const
+
 function finished(status: PlanStatus, unilateral: boolean): NodeDocument {
-  return { type: 'finished', plan: { number: 1, uid: 'made-up' }, status, reason: '', unilateral }
+  return {
+    type: 'finished',
+    plan: { number: 1, uid: 'made-up' },
+    status,
+    ending: status === 'quorum_lost' ? TOO_FEW : null,
+    unilateral,
+  }
 }
 
 /**
@@ -240,9 +248,9 @@ it('reports for which agents the end of the plan is unknown', async () => {
   const cutOff = { a: [decided(0), decided(1), finished('quorum_lost', false)] }
   const { end } = await follow({ ...cutOff, b: [] }, new Set(['b']))
   expect(end).toMatchObject({ status: 'quorum_lost' })
-  expect(end).toHaveProperty('reason', '; it is unknown how the plan ended for b, c')
+  expect(end).toHaveProperty('ending', { ...TOO_FEW, unheard: { agents: ['b', 'c'], more: 0 } })
   const ends = { b: [finished('quorum_lost', false)], c: [finished('excluded', false)] } as const
-  expect((await follow({ ...cutOff, ...ends })).end).toHaveProperty('reason', '')
+  expect((await follow({ ...cutOff, ...ends })).end).toHaveProperty('ending', TOO_FEW)
 })
 
 it('returns to a peer that continued alone if the others do not know the plan', async () => {

@@ -29,13 +29,13 @@ it.each([
 })
 
 it.each([
-  ['too few members answer', 2, [], 'only 1 of 2 members are reachable (b: dead)'],
-  ['the others are a majority', 3, [], ''],
-  ['the peer has a leader again', 2, [LED], ''],
+  ['too few members answer', 2, [], { members: 2, agents: [{ name: 'b', reason: 'dead' }], more: 0 }],
+  ['the others are a majority', 3, [], undefined],
+  ['the peer has a leader again', 2, [LED], undefined],
 ])('only names the missing members if there is no majority: %s', (_, members, later, why) => {
   const peers = new FollowedPeers()
   const first = { type: 'alive', leaderless: { members, missing: [{ name: 'b', reason: 'dead' }] } }
 
   for (const one of [first, ...later]) peers.take(one as NodeDocument, 'a')
-  expect(peers.whyNoMajority()).toBe(why)
+  expect(peers.tooFew()).toEqual(why)
 })

@@ -41,7 +41,7 @@ it.each([
   ['aborted', 1, 'UNFINISHED'],
   ['quorum_lost', 3, 'FAILED'],
 ] as const)('%s without results, exit code %i: %s, and the reason once', (status, exit, word) => {
-  const { stdout, all } = printed({ status, exit, reason: 'the reason' })
+  const { stdout, all } = printed({ status, exit, ending: { code: 'other', text: 'the reason' }, reason: 'the reason' })
   expect([stdout, all].map(lastLine)).toEqual(Array(2).fill(`${word}   no result folder`))
   expect(all.split('the reason')).toHaveLength(2)
 })
@@ -129,7 +129,7 @@ it('names the cause that a launcher has added to the reason of the results', () 
   })
   const reason = 'lost all peers. Slurm ended job 9 at its time limit'
   expect(
-    whyOf({ status: 'lost', exit: 3, reason, summary, launcherCause: 'Slurm ended job 9 at its time limit' }),
+    whyOf({ status: 'lost', exit: 3, reason, summary, additions: ['Slurm ended job 9 at its time limit'] }),
   ).toContain(reason)
 })
 

@@ -25,11 +25,11 @@ it.each([
   const partial = await openResults(init)
   await partial.recordDecision(start, HOW)
   partial.addUndelivered({ ...report, payload: encodeReport({ ...content, result: { ...content.result, failures } }) })
-  await partial.finish({ status: 'quorum_lost', reason: '', unilateral: false })
+  await partial.finish({ status: 'quorum_lost', ending: null, unilateral: false })
 
   const whole = await openResults(init)
   for (const decision of [start, ...releases]) await whole.recordDecision(decision, HOW)
-  await whole.finish({ status: 'completed', reason: '', unilateral: false })
+  await whole.finish({ status: 'completed', ending: null, unilateral: false })
 
   const { exit } = await withLossInPartial(await endOfFolder(whole.dir))
   await removePartialFolders(whole.dir)

@@ -185,7 +185,7 @@ it('a broken promise stays, also in a folder that lacks the earlier figures', as
   for (const { decision } of inWholeRun(start, { decision: start, unilateral: false, waitedMs: 0 }))
     results.add(decision, false, 0)
 
-  const run = results.summary({ status: 'running', reason: '', unilateral: false })
+  const run = results.summary({ status: 'running', ending: null, unilateral: false })
   expect(run.stages.map(({ name }) => name)).toEqual(['check', 'fill'])
   expect(run.stages.flatMap(({ ops }) => ops)).toEqual([])
   expect(run.checks.find(isBroken)?.verdict).toBe('not_met')

@@ -252,7 +252,7 @@ it.each([
   const stages = start.spec.stages.map((stage, at) => ({ ...stage, optional: planned[at]?.optional ?? false }))
   const results = new ResultsSoFar('check', { ...start, spec: { ...start.spec, stages } })
   for (const decision of decisions) results.add(decision, false, 0)
-  expect(results.summary({ status: 'completed', reason: '', unilateral: false }).verdict).toBe(verdict)
+  expect(results.summary({ status: 'completed', ending: null, unilateral: false }).verdict).toBe(verdict)
 })
 
 it.each([

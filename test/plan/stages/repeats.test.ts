@@ -190,7 +190,7 @@ describe('the results of all rounds', () => {
     const run = madeUpRun({ ...sketch, yaml: STEADY.replace('at_most: 5', 'at_most: 4') })
     const results = await openResults({ out, runId: 'repeats', start: run.start })
     for (const decision of run.decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
-    summary = await results.finish({ status: 'completed', reason: '', unilateral: false })
+    summary = await results.finish({ status: 'completed', ending: null, unilateral: false })
     dir = results.dir
   })
   afterAll(async () => {

@@ -15,7 +15,7 @@ function summaryOf(seconds: number, ...names: readonly string[]) {
   const { start, decisions } = madeUpRun({ agents: ['alpha'], stages })
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
-  return results.summary({ status: 'completed', reason: '', unilateral: false })
+  return results.summary({ status: 'completed', ending: null, unilateral: false })
 }
 
 it('compares two runs, and says what keeps them from being comparable', () => {

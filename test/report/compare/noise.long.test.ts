@@ -49,7 +49,7 @@ async function resultsOf(gets: readonly number[], stage = 'read'): Promise<strin
   const run = madeUpRun({ agents: ['alpha'], stages: [{ name: stage, leader: 'alpha', term: 1, works }] })
   const results = await openResults({ out: folder, runId: 'made-up', start: run.start })
   for (const decision of run.decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
-  await results.finish({ status: 'completed', reason: '', unilateral: false })
+  await results.finish({ status: 'completed', ending: null, unilateral: false })
   return results.dir
 }
 

@@ -57,7 +57,7 @@ async function compared(...plans: readonly string[]): Promise<Comparison & { exi
     const { start, decisions } = sketchOf(yaml, yaml === DELETION ? [gets(4)] : [gets(4), gets(100)])
     const results = await openResults({ out, runId: 'made-up', start })
     for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
-    await results.finish({ status: 'completed', reason: '', unilateral: false })
+    await results.finish({ status: 'completed', ending: null, unilateral: false })
     const file = path.join(results.dir, 'summary.json')
     await writeFile(file, `${JSON.stringify(later(JSON.parse(await readFile(file, 'utf8')), day), null, 4)}\n`)
   }

@@ -92,6 +92,6 @@ export async function folderWith(yaml: string, works: readonly Work[], servers: 
     ]
     writeFileSync(path.join(results.dir, SERVERS_FILE), lines.join(''))
   }
-  await results.finish({ status: 'completed', reason: '', unilateral: false })
+  await results.finish({ status: 'completed', ending: null, unilateral: false })
   return results.dir
 }

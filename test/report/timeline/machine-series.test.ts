@@ -118,7 +118,7 @@ it("keeps a folder's servers beside the load after a leader with another clock h
   const plants = [{ kind: 'full cpu', name: 'store1', from: 24.5, until: 26.5 }] as const
   await writeServers(dir, { servers: namesOf(1), seconds: 31, intervalSeconds: 0.5, plants }, 'a')
   await appendFile(path.join(dir, SERVERS_FILE), 'not JSON\n')
-  const folder = await withMachines(dir, results.folder({ status: 'completed', reason: '', unilateral: false }))
+  const folder = await withMachines(dir, results.folder({ status: 'completed', ending: null, unilateral: false }))
   const { machines } = reportOf(folder, { madeBy: '0.1.0' })
 
   expect(machines?.stages.map(({ servers }) => positionsOf(servers.cpu?.highest, 1))).toEqual([[], [], [4, 5]])

@@ -27,7 +27,7 @@ async function folderOf(sketch: RunSketch, status: 'completed' | 'running' = 'co
 
   const results = await openResults({ out: tempFolder(), runId: 'soak', start, outline })
   for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 1 })
-  await results.finish({ status, reason: '', unilateral: false })
+  await results.finish({ status, ending: null, unilateral: false })
   return results.dir
 }
 

@@ -13,7 +13,7 @@ import { sameInOtherWords } from '../reworded.ts'
 import { gets, planOf } from '../runs.ts'
 import { madeUpRun, STARTED_AT, type StageSketch } from '../samples.ts'
 
-const END = { status: 'completed', reason: '', unilateral: false } as const
+const END = { status: 'completed', ending: null, unilateral: false } as const
 const NAMES = ['x', 'y', 'z']
 const policyOf = (name = '') => (name === 'y' ? 'best_effort' : 'majority')
 const yaml = planOf(

@@ -16,7 +16,7 @@ function summaryOf(agents: readonly string[], ...stages: readonly StageSketch[])
   const { start, decisions } = madeUpRun({ agents, stages })
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
-  return results.summary({ status: 'completed', reason: '', unilateral: false })
+  return results.summary({ status: 'completed', ending: null, unilateral: false })
 }
 
 function read(works: Readonly<Record<string, Work>>): StageSketch {

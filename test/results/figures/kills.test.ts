@@ -29,7 +29,7 @@ function summaryWith(
   const { start, decisions } = madeUpRun({ agents: AGENTS, kills, yaml, stages })
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
-  return results.summary({ status: 'completed', reason: '', unilateral: false })
+  return results.summary({ status: 'completed', ending: null, unilateral: false })
 }
 
 it.each([

@@ -49,7 +49,7 @@ it.each([
   const { start, decisions } = madeUpRun({ agents: ['a', 'b', 'c'], kill: 'c@1', yaml, stages })
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
-  const summary = results.summary({ status: 'completed', reason: '', unilateral: false })
+  const summary = results.summary({ status: 'completed', ending: null, unilateral: false })
   const isMissed = summary.stages[0]?.diagnostics.some(({ code }) => code === 'KILL_MISSED')
   expect([summary.stages[0]?.killed, isMissed, summary.verdict]).toEqual([killed, killed === undefined, verdict])
 })

@@ -16,7 +16,7 @@ function summaryOf(...stages: readonly Partial<StageSketch>[]): RunSummary {
   const { start, decisions } = madeUpRun({ agents: ['a', 'b', 'c'], stages: whole })
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
-  return results.summary({ status: 'completed', reason: '', unilateral: false })
+  return results.summary({ status: 'completed', ending: null, unilateral: false })
 }
 
 const notesOf = ({ stages }: RunSummary): string[][] => stages.map(({ notes }) => notes)

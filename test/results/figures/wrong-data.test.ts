@@ -20,7 +20,7 @@ function verdictAfter(existed: number, result: Partial<StageResult>, format?: 7)
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
   if (format !== undefined) results.format = format
-  return results.summary({ status: 'completed', reason: '', unilateral: false }).verdict
+  return results.summary({ status: 'completed', ending: null, unilateral: false }).verdict
 }
 
 it.each<readonly [NonNullable<Failure['origin']>, number, string]>([
@@ -59,7 +59,7 @@ function stageWith(end: Partial<StageSketch>, told: readonly Failure[], ofC?: Pa
     )
     results.add(decision.kind === 'start' ? decision : { ...decision, reports }, false, 0)
   }
-  const summary = results.summary({ status: end.aborted ? 'aborted' : 'completed', reason: '', unilateral: false })
+  const summary = results.summary({ status: end.aborted ? 'aborted' : 'completed', ending: null, unilateral: false })
   const found = summary.stages[0]?.diagnostics.find(({ code }) => code.startsWith('WRONG_DATA'))
   return { verdict: summary.verdict, count: found?.values.count }
 }

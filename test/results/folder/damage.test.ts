@@ -18,7 +18,7 @@ const plan = planOf(
   ),
 )
 const { start, decisions } = sketchOf(plan, [gets(10), gets(20)], { agents: ['a', 'b'] })
-const COMPLETED = { status: 'completed', reason: '', unilateral: false } as const
+const COMPLETED = { status: 'completed', ending: null, unilateral: false } as const
 const REPORT = 'agents/b/02_second_report.json'
 
 async function wholeFolder(): Promise<string> {

@@ -33,7 +33,7 @@ const decisions = [
   { ...first, policy: 'best_effort', ready: ['peer-a'], reports: reportsOf(first).slice(0, 1) },
   { ...second, reports: [...reportsOf(first).slice(1), ...reportsOf(second)] },
 ] as Decision[]
-const LOST = { status: 'quorum_lost', reason: 'alone', unilateral: false } as const
+const LOST = { status: 'quorum_lost', ending: { code: 'other', text: 'alone' }, unilateral: false } as const
 const SEEN = { by: 'a', at: 1, event: 'leader.elected', name: 'a', term: 2, reason: '' } as const
 
 async function journalWith(written: readonly Decision[]): Promise<Journal> {
@@ -121,7 +121,7 @@ it('goes on after somebody has made a report of the running plan', async () => {
   const { dir } = journal.folder
   expect((await rebuildResults(dir)).stages).toHaveLength(1)
   for (const decision of [second, third]) await journal.record(decision, false)
-  await journal.end({ status: 'completed', reason: '', unilateral: false }, [], 'a')
+  await journal.end({ status: 'completed', ending: null, unilateral: false }, [], 'a')
   expect((await readSummary(dir)).verdict).toBe('passed')
   expect((await rebuildResults(dir)).stages).toHaveLength(3)
   expect((await readResults(dir)).decisions).toHaveLength(4)

@@ -20,7 +20,7 @@ it('a log above the limit is joined to intervals, and histograms to one for all 
   const { start, decisions } = madeUpRun({ agents: ['alpha', 'beta'], stages })
   const results = await openResults({ out, runId: 'long', start })
   for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 1 })
-  await results.finish({ status: 'completed', reason: '', unilateral: false })
+  await results.finish({ status: 'completed', ending: null, unilateral: false })
 
   const whole = await readResults(results.dir)
   const thinned = await readForReport(results.dir, 0)

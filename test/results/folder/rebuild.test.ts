@@ -63,7 +63,7 @@ async function filesOf(dir: string): Promise<Map<string, string>> {
 
 it('each stage is summarized once, so later barriers do not take longer', () => {
   const record = new PlanRecord(run.start)
-  const stagesNow = () => summaryOf(record, 'made-up', { status: 'running', reason: '', unilateral: false }).stages
+  const stagesNow = () => summaryOf(record, 'made-up', { status: 'running', ending: null, unilateral: false }).stages
   for (const decision of run.decisions.slice(0, 3)) record.add(decision, false, 1)
   const before = stagesNow()
   expect(before.map(({ name }) => name)).toEqual(['check', 'read'])
@@ -90,7 +90,7 @@ it('a late report does not count towards the start skew', () => {
   record.add(start, false, 0)
   record.add({ ...check, reports: check.reports.filter((report) => !isLate(report)) }, false, 0)
   record.add({ ...read, reports: [...read.reports, ...late] }, false, 0)
-  const [stage] = summaryOf(record, 'made-up', { status: 'running', reason: '', unilateral: false }).stages
+  const [stage] = summaryOf(record, 'made-up', { status: 'running', ending: null, unilateral: false }).stages
   expect(stage?.agents.map(({ name, late }) => [name, late])).toEqual([
     ['alpha', false],
     ['beta', false],
@@ -113,7 +113,7 @@ it('an agent that was late twice in a row is still late in a rebuilt folder', as
     missed = others ?? []
     await results.recordDecision({ ...decision, ...known }, { unilateral: false, waitedMs: 1 })
   }
-  const summary = await results.finish({ status: 'completed', reason: '', unilateral: false })
+  const summary = await results.finish({ status: 'completed', ending: null, unilateral: false })
   expect(summary.stages[2]?.notes).toEqual(["Results don't include beta: too late for the barrier"])
   expect(await rebuildResults(results.dir)).toEqual(summary)
   await rm(out, { recursive: true })
@@ -134,7 +134,7 @@ it('a plan with its last decision recorded counts as completed, even if the peer
 it('if the folder cannot be written, the error says what to do', async () => {
   const out = await mkdtemp(path.join(tmpdir(), 'paceline-unwritable-'))
   const results = await openResults({ out, runId: 'made-up', start: run.start })
-  await results.finish({ status: 'aborted', reason: '', unilateral: false })
+  await results.finish({ status: 'aborted', ending: null, unilateral: false })
   // A folder can't be replaced by a file, not even by root.
   await mkdir(path.join(results.dir, 'report.html'))
   const command = {
@@ -187,7 +187,7 @@ describe('a result folder', () => {
     const undecided = run.decisions[3]
     const [own] = undecided === undefined || undecided.kind === 'start' ? [] : undecided.reports
     if (own !== undefined) results.addUndelivered(own)
-    await results.finish({ status: 'quorum_lost', reason: 'alone', unilateral: false })
+    await results.finish({ status: 'quorum_lost', ending: { code: 'other', text: 'alone' }, unilateral: false })
     written = await filesOf(dir)
   })
   afterAll(async () => {

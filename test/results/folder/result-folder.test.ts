@@ -32,7 +32,7 @@ describe('a result folder', () => {
     dir = results.dir
     results.observe({ by: 'alpha', at: STARTED_AT + 10, event: 'leader.elected', name: 'beta', term: 2, reason: '' })
     for (const decision of run.decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 1 })
-    await results.finish({ status: 'completed', reason: '', unilateral: false })
+    await results.finish({ status: 'completed', ending: null, unilateral: false })
   })
   afterAll(async () => {
     await rm(out, { recursive: true, force: true })
@@ -143,7 +143,7 @@ describe('a result folder', () => {
 
 describe('a disk that is full for a while', () => {
   const how = { unilateral: false, waitedMs: 1 }
-  const end = { status: 'completed', reason: '', unilateral: false } as const
+  const end = { status: 'completed', ending: null, unilateral: false } as const
   const [start, first, second] = run.decisions
   if (start === undefined || first === undefined || second === undefined) throw new Error('a start and two releases')
 
@@ -203,7 +203,7 @@ it('reports that arrive long after their stage are added to it', async () => {
             : {}
     await results.recordDecision({ ...decision, ...change }, { unilateral: false, waitedMs: 1 })
   }
-  const { stages: found } = await results.finish({ status: 'completed', reason: '', unilateral: false })
+  const { stages: found } = await results.finish({ status: 'completed', ending: null, unilateral: false })
   const [one, two] = found
   expect(one?.counted).toEqual(['alpha', 'beta'])
   // Both have the same histograms, so their results are the same.

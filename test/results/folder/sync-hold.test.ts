@@ -46,7 +46,7 @@ it.each([
 
 it('a deferred folder ends with the same files as any other', async () => {
   const filesOf = async (folder: OpenFolder): Promise<string[][]> => {
-    await folder.finish({ status: 'completed', reason: '', unilateral: false })
+    await folder.finish({ status: 'completed', ending: null, unilateral: false })
     const names = readdirSync(folder.dir, { recursive: true, encoding: 'utf8' }).filter((name) => name.includes('.'))
     return names.sort().map((name) => [name, readFileSync(`${folder.dir}/${name}`, 'utf8')])
   }

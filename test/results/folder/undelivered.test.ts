@@ -80,7 +80,7 @@ describe('a stage that was aborted', () => {
 
   beforeEach(async () => {
     await recordWithout(aborted, [])
-    await results.finish({ status: 'aborted', reason: 'enough seen', unilateral: false })
+    await results.finish({ status: 'aborted', ending: { code: 'other', text: 'enough seen' }, unilateral: false })
   })
 
   it('has the results of all agents, and names those that were stopped', async () => {
@@ -103,7 +103,7 @@ describe('a stage that was aborted', () => {
 
   it('has the totals of its decision, also in a folder that knows of more work', async () => {
     for (const report of await recordWithout(aborted, ['gamma'])) results.addUndelivered(report)
-    await results.finish({ status: 'aborted', reason: 'enough seen', unilateral: false })
+    await results.finish({ status: 'aborted', ending: { code: 'other', text: 'enough seen' }, unilateral: false })
 
     expect(await stageOf(results.dir, 0)).toMatchObject({ partial: ['beta'], missing: ['gamma'], ops: ['150 get'] })
     expect(await readFile(path.join(results.dir, 'agents/gamma/01_read_results.tsv'), 'utf8')).toMatch(/^GET\t.*\t50$/m)
@@ -130,7 +130,7 @@ describe('a last stage that best_effort released without a late agent', () => {
     const works = { alpha: work, beta: work }
     const stage = { name: 'read', policy: 'best_effort', leader: 'alpha', term: 1, works } as const
     await recordWithout({ agents: ['alpha', 'beta', 'gamma'], stages: [stage] }, [])
-    await results.finish({ status: 'completed', reason: '', unilateral: false })
+    await results.finish({ status: 'completed', ending: null, unilateral: false })
     expect(await stageOf(results.dir, 0)).toEqual({
       outcome: 'degraded',
       counted: ['alpha', 'beta'],
@@ -165,7 +165,7 @@ describe('a stage that was released without a straggler', () => {
     const table = async () => await readFile(path.join(results.dir, '01_read_results.tsv'), 'utf8')
     const agreed = await table()
     for (const report of left) results.addUndelivered(report)
-    await results.finish({ status: 'excluded', reason: 'excluded', unilateral: false })
+    await results.finish({ status: 'excluded', ending: { code: 'other', text: 'excluded' }, unilateral: false })
     expect(await table()).toBe(agreed)
     const stage = await stageOf(results.dir, 0)
     expect(stage).toMatchObject({ outcome: 'degraded', counted: ['alpha', 'beta'], partial: [], missing: ['gamma'] })
@@ -211,7 +211,7 @@ it('work that a slow witness brings three barriers later is in the totals and th
   const resultsOf = async (all: readonly Decision[]) => {
     results = await openResults({ out, runId: 'made-up', start })
     for (const decision of all) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
-    await results.finish({ status: 'completed', reason: '', unilateral: false })
+    await results.finish({ status: 'completed', ending: null, unilateral: false })
 
     const logs = ['perf_log.tsv', 'perf_log_all.tsv'].map((name) => readFile(path.join(results.dir, name), 'utf8'))
     return { ...(await stageOf(results.dir, 0)), lines: (await Promise.all(logs)).map((log) => log.split('\n').sort()) }
@@ -232,7 +232,7 @@ it('a stage without a decision has the results of the agents that reported', asy
   results = await openResults({ out, runId: 'made-up', start })
   await results.recordDecision(first, { unilateral: false, waitedMs: 0 })
   for (const report of release.reports) results.addUndelivered(report)
-  await results.finish({ status: 'quorum_lost', reason: 'alone', unilateral: false })
+  await results.finish({ status: 'quorum_lost', ending: { code: 'other', text: 'alone' }, unilateral: false })
   expect(await stageOf(results.dir, 0)).toMatchObject({
     outcome: 'degraded',
     counted: ['alpha'],
@@ -255,7 +255,7 @@ it('reports in a decision are not counted twice, and those of strangers not at a
     results.addUndelivered(report)
     results.addUndelivered({ ...report, peer: 'peer-stranger' })
   }
-  await results.finish({ status: 'completed', reason: '', unilateral: false })
+  await results.finish({ status: 'completed', ending: null, unilateral: false })
   expect((await readSummary(results.dir)).stages).toHaveLength(1)
   expect(await stageOf(results.dir, 0)).toMatchObject({ outcome: 'complete', counted: ['alpha'], ops: ['100 get'] })
 })

@@ -34,7 +34,7 @@ async function writeFolder(): Promise<string> {
 
   const results = await openResults({ out, runId: 'hosts', start })
   for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 1 })
-  await results.finish({ status: 'completed', reason: '', unilateral: false })
+  await results.finish({ status: 'completed', ending: null, unilateral: false })
   return results.dir
 }
 

@@ -51,7 +51,7 @@ function checksOf(story: Story) {
     })
     results.add(decision.kind === 'start' ? decision : { ...decision, reports }, false, 0)
   }
-  const { checks, verdict } = results.summary({ status: 'completed', reason: '', unilateral: false })
+  const { checks, verdict } = results.summary({ status: 'completed', ending: null, unilateral: false })
   return { verdict, ...Object.fromEntries(checks.map(({ name, result }) => [name, result])) }
 }
 

@@ -16,7 +16,7 @@ import { madeUpRun, STARTED_AT, type StageSketch, statsOf, type Work } from '../
 
 const LIMITS =
   'p99_below: 400ms, max_below: 5s, pause_below: 5s, errors_below: 1%, ops_above: 15, each_agent: { ops_above: 9 }'
-const END = { status: 'completed', reason: '', unilateral: false } as const
+const END = { status: 'completed', ending: null, unilateral: false } as const
 const WRONG = { op: 'get', code: 'CORRUPT', class: 'wrong_data', reason: 'odd', origin: 'written', count: 1 } as const
 
 /** A process that works between these seconds of the stage. */

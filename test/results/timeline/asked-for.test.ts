@@ -65,7 +65,7 @@ describe('the leader a dies at the second barrier', () => {
     })
     const results = new ResultsSoFar('made-up', start)
     for (const decision of decisions) results.add(decision, false, 0)
-    return sameInOtherWords(() => results.summary({ status: 'completed', reason: '', unilateral: false }))
+    return sameInOtherWords(() => results.summary({ status: 'completed', ending: null, unilateral: false }))
   }
 
   it.each(['leader@2', 'a@2', 'a@y'])('--kill %s passes, and says whose work is missing', (kill) => {

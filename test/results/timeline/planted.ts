@@ -18,7 +18,7 @@ export async function summaryOfHistory(sketch: HistorySketch): Promise<RunSummar
   const { start, decisions } = history.run()
   const results = new ResultsSoFar('long', start, await outlineOfPlan(start.spec.yaml, history.names))
   for (const decision of decisions) results.add(decision, false, 0)
-  return results.summary({ status: 'completed', reason: '', unilateral: false })
+  return results.summary({ status: 'completed', ending: null, unilateral: false })
 }
 
 /** Writes a result folder with the agents' own files. It is removed after the test. */

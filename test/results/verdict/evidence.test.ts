@@ -60,7 +60,7 @@ function withLoss(yaml: string, works: readonly Work[], lostIn: number): RunSumm
   const { start, decisions } = madeUpRun({ agents: ['a', 'b', 'c'], yaml, stages })
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
-  return results.summary({ status: 'completed', reason: '', unilateral: false })
+  return results.summary({ status: 'completed', ending: null, unilateral: false })
 }
 
 describe('a sweep in which a step lacks an agent', () => {

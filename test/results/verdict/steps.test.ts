@@ -103,7 +103,7 @@ it('after a loss in an earlier run, the limit of an entry has the result of the 
   const { start, decisions } = madeUpRun({ agents: ['a', 'b', 'c'], yaml, stages })
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
-  const { checks } = results.summary({ status: 'completed', reason: '', unilateral: false })
+  const { checks } = results.summary({ status: 'completed', ending: null, unilateral: false })
 
   expect(checks.filter(({ name }) => name.endsWith('ops_above')).map(({ result }) => result)).toEqual(['held', 'held'])
 })

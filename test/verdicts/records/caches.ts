@@ -150,7 +150,7 @@ function recordOfCaches(contract: CacheContract): AcceptanceRecord {
 
   const results = new ResultsSoFar('made-up', start, parsePlan(yaml).outline)
   for (const decision of decisions) results.add(decision, false, 0)
-  const summary = results.summary({ status: 'completed', reason: '', unilateral: false })
+  const summary = results.summary({ status: 'completed', ending: null, unilateral: false })
 
   return recordOf([{ name: 'contract', outline: summary.outline, summary, folder: null, reason: '' }])
 }

@@ -49,5 +49,5 @@ function summaryOf({ stage, errorHandling, works, agents = ['a'] }: Claim) {
 
   const results = new ResultsSoFar('made-up', start, plan.outline)
   for (const decision of decisions) results.add(decision, false, 0)
-  return results.summary({ status: 'completed', reason: '', unilateral: false })
+  return results.summary({ status: 'completed', ending: null, unilateral: false })
 }

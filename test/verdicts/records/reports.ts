@@ -39,7 +39,7 @@ export function recordOfContract(contract: Contract): AcceptanceRecord {
 
   const results = new ResultsSoFar('made-up', start, plan.outline)
   for (const decision of decisions) results.add(decision, false, 0)
-  const summary = results.summary({ status: 'completed', reason: '', unilateral: false })
+  const summary = results.summary({ status: 'completed', ending: null, unilateral: false })
 
   return recordOf([{ name: 'contract', outline: summary.outline, summary, folder: null, reason: '' }])
 }

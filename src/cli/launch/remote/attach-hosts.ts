@@ -10,7 +10,7 @@ import { readEnvironment } from '../../session/env-file.ts'
 import { findPlan } from '../../session/find-plan.ts'
 import { checkOut } from '../../session/mounts.ts'
 import { followSession, QUIT_BY_HAND, type SessionEnd } from '../../session/session.ts'
-import { newAftermath } from '../../session/session-end.ts'
+import { newAftermath, withAddition } from '../../session/session-end.ts'
 import { type StopSignals, watchSignals } from '../../session/signals.ts'
 import { say } from '../../terminal/say.ts'
 import { launcherOfRun } from '../launchers.ts'
@@ -120,12 +120,8 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
 function leftAlone(end: SessionEnd, launcher: Launcher, { runId, command, state, found }: Attached): SessionEnd {
   const again = attachCommand(runId, launcher.flagsFor(found.targets), command.out)
   const stop = abortCommand(runId, state?.secret == null ? launcher.flagsFor(found.targets) : {})
-  return {
-    ...end,
-    mayGoOn: true,
-    isDetached: true,
-    reason: `${end.reason}. The run stays on its hosts: "${again}" follows it again, and "${stop}" stops it`,
-  }
+  const stays = `The run stays on its hosts: "${again}" follows it again, and "${stop}" stops it`
+  return withAddition({ ...end, mayGoOn: true, isDetached: true }, stays)
 }
 
 /** Shows the plan while it runs. Only the machine that has started it has the key for that; others wait for the files. */

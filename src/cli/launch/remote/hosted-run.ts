@@ -13,6 +13,7 @@ import { atMost } from '../../../shared/system/at-most.ts'
 import { joinAsClient } from '../../session/mesh-options.ts'
 import { removePartialFolders, withLossInPartial } from '../../session/partial-results.ts'
 import { QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../../session/session.ts'
+import { withAddition } from '../../session/session-end.ts'
 import { say } from '../../terminal/say.ts'
 import { FIND_PEER_MS } from '../flow.ts'
 import type { Leaving } from '../leave.ts'
@@ -45,6 +46,7 @@ export const UNHEARD: SessionEnd = {
   ...QUIT_BY_HAND,
   status: 'lost',
   reason: '',
+  ending: null,
   exit: EXIT_OUT_OF_REACH,
   mayGoOn: true,
 }
@@ -229,7 +231,7 @@ export class HostedRun {
     const frozen = this.#peers.filter((peer) => peer.isFrozen()).map(({ target }) => `the frozen agent on ${target}`)
     const silence = `no answer from ${nameHosts([...this.#silent(), ...frozen]) || 'the hosts'}`
     const exit = end.exit === EXIT_DATA_LOST ? end.exit : EXIT_OUT_OF_REACH
-    const open = { ...end, exit, isWhole: false, mayGoOn: true }
+    const open = { ...end, ending: null, exit, isWhole: false, mayGoOn: true }
 
     if (outcome === 'not stopped') {
       const advice = `Once you can reach them, "${abortCommand(runId)}" stops it, and ${attach}`
@@ -255,7 +257,7 @@ export class HostedRun {
     const isEmptied = this.#peers.every(({ state }) => state === 'gone')
     const why = (await whyEnded(this.#options)) ?? (isEmptied ? FETCHED_ELSEWHERE : null)
     if (why === null) return end
-    if (!isCompleted) return { ...end, reason: `${end.reason}. ${why}`, launcherCause: why }
+    if (!isCompleted) return withAddition(end, why)
     say(`note: ${why}`)
     return end
   }

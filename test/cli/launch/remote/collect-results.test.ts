@@ -30,7 +30,7 @@ it('a large plan without a majority keeps the work of a host that is gone, which
     await results.recordDecision(start, { unilateral: false, waitedMs: 1 })
     const isKept = (agent: string) => agent === name || witnessesOf(agent, agents, () => true).includes(name)
     for (const report of reports.filter((one) => isKept(one.name))) results.addUndelivered(report)
-    await results.finish({ status: 'quorum_lost', reason: 'alone', unilateral: false })
+    await results.finish({ status: 'quorum_lost', ending: { code: 'other', text: 'alone' }, unilateral: false })
 
     const peer = new HostedPeer({ host: new FakeHost(name, root, () => null), name, folder }, new FakeLauncher(root))
     await peer.look()

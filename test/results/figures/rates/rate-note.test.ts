@@ -227,7 +227,7 @@ it('is the same in a folder that has dropped its samples, and in a rebuilt one',
 
   const results = await openResults({ out, runId: 'made-up', start })
   for (const decision of decisions) await results.recordDecision(decision, { unilateral: false, waitedMs: 0 })
-  const summary = await results.finish({ status: 'completed', reason: '', unilateral: false })
+  const summary = await results.finish({ status: 'completed', ending: null, unilateral: false })
   expect(notesIn(summary)).toEqual(Array(5).fill('fell from 78 to 16 ops/s after 12 s'))
 
   await rm(path.join(results.dir, 'summary.json'))

@@ -23,7 +23,7 @@ import { finalOf, runOf, toldOf, workIn } from '../../made-up-editions.ts'
 
 const WAIT = { timeout: 60_000, interval: 20 }
 const HOW = { unilateral: false, waitedMs: 0 }
-const COMPLETED = { status: 'completed', reason: '', unilateral: false } as const
+const COMPLETED = { status: 'completed', ending: null, unilateral: false } as const
 const { start, releases } = runOf(['a', 'b'], 5)
 const [first, second] = releases
 if (first === undefined || second === undefined) throw new Error('The made-up run has two stages')

@@ -18,7 +18,7 @@ import {
 } from '../../../../src/results/mod.ts'
 import { madeUpRun, type StageSketch, type Work } from '../../samples.ts'
 
-const ABORTED = { status: 'aborted', reason: 'enough', unilateral: false } as const
+const ABORTED = { status: 'aborted', ending: { code: 'other', text: 'enough' }, unilateral: false } as const
 const gets = (count: number, seconds: number): Work => ({ seconds, latenciesNs: new Array(count).fill(1000) })
 const stopped = (count: number): Work => ({ ...gets(count, 4), stopped: true })
 
