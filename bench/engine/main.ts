@@ -53,7 +53,7 @@ const timing: Timing = { seconds: Number(values.seconds), warmupSeconds: Number(
 const commands: Readonly<Record<string, readonly string[]>> = {
   node: [process.execPath, ...process.execArgv],
   deno: [path.join(root, 'node_modules/.bin/deno'), 'run', '-A'],
-  /** Deno with the permissions in docs/reference/deno.md. It should reach at least 0.9 of the speed of `deno`. */
+  /** Deno with the permissions in docs/reference/library.md. It should reach at least 0.9 of the speed of `deno`. */
   confined: [
     path.join(root, 'node_modules/.bin/deno'),
     ...['run', '--no-prompt', '--allow-read', '--allow-write', '--allow-env', '--allow-sys', '--allow-ffi'],

@@ -1,4 +1,4 @@
-/** The permissions for Deno in docs/reference/deno.md are enough for a plan, and each one is needed. */
+/** The permissions for Deno in docs/reference/library.md are enough for a plan, and each one is needed. */
 
 import { execFile } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
@@ -14,9 +14,9 @@ const root = path.resolve(import.meta.dirname ?? 'test/hosts', '../..')
 
 /** The flags of the `deno run` in the section "Permissions", with its example paths replaced by those of this run. */
 async function documentedFlags(cluster: Cluster, secret: string, out: string): Promise<string[]> {
-  const page = await readFile(path.join(root, 'docs/reference/deno.md'), 'utf8')
+  const page = await readFile(path.join(root, 'docs/reference/library.md'), 'utf8')
   const command = /## Permissions[\s\S]*?deno run ([\s\S]*?) \/opt\/paceline\/src\/cli\/main\.ts/.exec(page)?.[1]
-  if (command === undefined) throw new Error('docs/reference/deno.md shows no "deno run"')
+  if (command === undefined) throw new Error('docs/reference/library.md shows no "deno run"')
   return command
     .split(/[\s\\]+/)
     .filter((word) => word !== '')

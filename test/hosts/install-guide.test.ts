@@ -57,7 +57,7 @@ async function asPackage(machine: Machine, isOld: boolean): Promise<void> {
   }
   expect(await type(machine, `${ELSEWHERE} && ${LOAD}`)).toMatch(/^PASSED/m)
 
-  const onDeno = shellLines('docs/reference/deno.md').find((line) => line.includes('npm root'))
+  const onDeno = shellLines('docs/reference/library.md').find((line) => line.includes('npm root'))
   const text = await type(machine, `PATH=$PATH:$PWD/node_modules/deno && ${ELSEWHERE} && ${onDeno} --json`)
   expect(text).toMatch(/"runtime": ?"deno/i)
 }
