@@ -119,7 +119,7 @@ export interface Lease {
   /** The end that the driver knows; null while its work needs no lease. */
   told: number | null
   /** The longest time by which the leases of this plan's leaders may outlast an election, ms. */
-  reachMs: number
+  outlastMs: number
 }
 
 /** What a leader knows about the members' leases, by its own clock. */

@@ -73,7 +73,7 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
     position: 0,
     running: false,
     runningSince: now,
-    lease: start.spec.stages.some(({ isLeased }) => isLeased) ? { until: now, told: null, reachMs: 0 } : null,
+    lease: start.spec.stages.some(({ isLeased }) => isLeased) ? { until: now, told: null, outlastMs: 0 } : null,
     load: 'unarmed',
     workedAt: null,
     reports: new Map(),

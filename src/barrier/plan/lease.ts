@@ -56,7 +56,7 @@ export function renewSendersLease(
   }
 
   const forMs = grant(step, plan, lead, from) - now
-  return forMs > 0 ? { lease: { forMs, reachMs: outlastMsOf(heartbeatSpec(state)) } } : {}
+  return forMs > 0 ? { lease: { forMs, outlastMs: outlastMsOf(heartbeatSpec(state)) } } : {}
 }
 
 /** Returns the end of the member's new lease, which has passed if it gets none. */
@@ -106,7 +106,7 @@ export function takeRenewal(state: CoreState, pong: Of<'pong'>): void {
   if (plan?.lease == null || pong.lease === undefined || !samePlan(plan.ref, pong.plan)) return
 
   plan.lease.until = Math.max(plan.lease.until, pong.pingSentAt + pong.lease.forMs)
-  plan.lease.reachMs = Math.max(plan.lease.reachMs, pong.lease.reachMs)
+  plan.lease.outlastMs = Math.max(plan.lease.outlastMs, pong.lease.outlastMs)
 }
 
 /** Renews a leader's own lease, and tells the driver how long its stage may work. Call it at the end of each step. */
@@ -119,7 +119,7 @@ export function settleLease(step: Step): void {
   forgetLeaseBasis(state)
 
   const timers = heartbeatSpec(state)
-  lease.reachMs = Math.max(lease.reachMs, outlastMsOf(timers))
+  lease.outlastMs = Math.max(lease.outlastMs, outlastMsOf(timers))
   if (lead !== null && openPlan(state) !== null) {
     notePromises(lead, now)
     const isDue = lease.until < now + leaseMsOf(timers) - timers.heartbeatIntervalMs / 2
@@ -203,13 +203,13 @@ function workEndOf({ state, now }: Step, plan: PlanState, lead: LeaderState, pee
   notePromises(lead, now)
   // This peer may have caught up on stages with slower heartbeats, without ever seeing their leases.
   const stages = plan.spec.stages.slice(0, plan.openSequence)
-  const reachMs = Math.max(
-    plan.lease.reachMs,
+  const outlastMs = Math.max(
+    plan.lease.outlastMs,
     ...stages.map(({ barrier }) => outlastMsOf(withCrowd(state, forSize(barrier, sizeOf(state))))),
   )
 
   const [start] = plan.decisions
   const isFirstLeader = start !== undefined && sameBallot(start.ballot, lead.ballot)
-  const ofFormerLeaders = isFirstLeader ? NEVER : lead.leases.promisedAt + reachMs
-  return Math.max(ofFormerLeaders, lead.leases.ends.get(peer) ?? NEVER) + limits.leaseMarginShare * reachMs
+  const ofFormerLeaders = isFirstLeader ? NEVER : lead.leases.promisedAt + outlastMs
+  return Math.max(ofFormerLeaders, lead.leases.ends.get(peer) ?? NEVER) + limits.leaseMarginShare * outlastMs
 }

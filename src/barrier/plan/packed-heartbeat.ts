@@ -59,7 +59,7 @@ function rowsOf(plan: PlanState, digest: ReadinessDigest, silentMs: Heartbeat['s
   const silent = new Map(digest.silent?.map((one) => [one.peer, one]))
   const awaited = new Map(digest.awaited?.map((one) => [one.peer, one]))
 
-  return seatsOf(plan).map((member, at) => {
+  return membersByPosition(plan).map((member, at) => {
     const peer = member?.peer ?? ''
     const { forMs, lostInMs } = silent.get(peer) ?? {}
     // Nobody needs the last sign of life of a name without a member, and each would take a row.
@@ -77,9 +77,9 @@ function rowsOf(plan: PlanState, digest: ReadinessDigest, silentMs: Heartbeat['s
 export function unpackHeartbeat(plan: PlanState, heartbeat: Heartbeat): Unpacked {
   const { packed: table } = heartbeat
   if (table === undefined) return heartbeat
-  const seats = seatsOf(plan)
+  const positions = membersByPosition(plan)
   const isReadable = samePlan(plan.ref, heartbeat.plan) && heartbeat.sequence === plan.openSlot
-  if (!isReadable || table.codes.length !== seats.length) return { digest: null }
+  if (!isReadable || table.codes.length !== positions.length) return { digest: null }
 
   const lists: Record<(typeof STANDINGS)[number], PeerId[]> = {
     unlisted: [],
@@ -97,7 +97,7 @@ export function unpackHeartbeat(plan: PlanState, heartbeat: Heartbeat): Unpacked
     times: steps.map((count) => (count === NONE ? undefined : count * table.stepMs)),
   }))
 
-  for (const [at, member] of seats.entries()) {
+  for (const [at, member] of positions.entries()) {
     const row = rows[table.codes.charCodeAt(at) - FIRST_CODE]
     if (row === undefined) return { digest: null }
     const [signMs, forMs, lostInMs, awaitedMs] = row.times
@@ -124,11 +124,11 @@ export function unpackHeartbeat(plan: PlanState, heartbeat: Heartbeat): Unpacked
     ...(silent.length > 0 && { silent }),
     ...(ended.length > 0 && { ended }),
   }
-  return { digest, silentMs: silentMs.length === seats.length ? silentMs : undefined }
+  return { digest, silentMs: silentMs.length === positions.length ? silentMs : undefined }
 }
 
 /** The member that has each name of the start, if any. A group has no such names. */
-function seatsOf({ decisions: [start], members, group }: PlanState): readonly (Member | undefined)[] {
+function membersByPosition({ decisions: [start], members, group }: PlanState): readonly (Member | undefined)[] {
   if (start === undefined || group !== null) return members
   const byName = new Map(members.map((member) => [member.name, member]))
   return start.members.map(({ name }) => byName.get(name))

@@ -252,15 +252,16 @@ export function wantedPeers(
   )
   const present = [state.self, ...here.flatMap(({ member, plan }) => (plan === null ? [member] : []))]
   present.sort((a, b) => compareText(a.name, b.name) || compareText(a.peer, b.peer))
-  const { wanted, seats } = gathering.spec
+  const { wanted, formerNames } = gathering.spec
   const members =
-    (seats && choose(state.self, present, { kind: 'names', names: seats })) ?? choose(state.self, present, wanted)
+    (formerNames && choose(state.self, present, { kind: 'names', names: formerNames })) ??
+    choose(state.self, present, wanted)
   // The plan's limits for silence apply from its proposal on, and leave no time to connect.
   const areLinked = state.crowd.connectMs === 0 && !isLarge(state)
   const unheard = areLinked ? [] : (members ?? []).filter(({ peer }) => state.peers.get(peer)?.hasSpoken === false)
   if (unheard.length > 0)
     return { kind: 'missing', refusal: () => ({ status: 'refused', detail: unheardText(unheard) }) }
-  if (members !== undefined) return { kind: 'roster', members: withFormerNames(uniquelyNamed(members), seats) }
+  if (members !== undefined) return { kind: 'roster', members: withFormerNames(uniquelyNamed(members), formerNames) }
   return { kind: 'missing', refusal: () => refusalOf(state, missingText(wanted, present), new Set(here)) }
 }
 
@@ -318,11 +319,11 @@ function uniquelyNamed(members: readonly Member[]): Member[] {
 }
 
 /**
- * Returns the members in the order of `seats`, their names before a resume. Members with other names take the free ones. If the counts
+ * Returns the members in the order of `formerNames`, their names before a resume. Members with other names take the free ones. If the counts
  * differ, nothing changes.
  */
-function withFormerNames(members: Member[], seats: PlanSpec['seats']): Member[] {
-  const names = new Set(seats)
+function withFormerNames(members: Member[], formerNames: PlanSpec['formerNames']): Member[] {
+  const names = new Set(formerNames)
   if (names.size !== members.length) return members
 
   const byName = new Map(members.map((member) => [member.name, member]))

@@ -140,8 +140,8 @@ export type Message =
       readonly readyKnown: boolean
       /** Earlier sequences whose late report from the receiver the leader holds, waiting for the next decision. */
       readonly lateKnown: readonly number[]
-      /** `forMs` counts from `pingSentAt`. `reachMs`: how long this leader's leases may outlast the election of the next one. */
-      readonly lease?: { readonly forMs: number; readonly reachMs: number } | undefined
+      /** `forMs` counts from `pingSentAt`. `outlastMs`: how long this leader's leases may outlast the election of the next one. */
+      readonly lease?: { readonly forMs: number; readonly outlastMs: number } | undefined
     }
   /** Leader to everyone by gossip, each heartbeat interval and soon after readiness changes. */
   | {

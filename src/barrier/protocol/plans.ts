@@ -86,7 +86,7 @@ export interface PlanSpec {
   readonly stages: readonly StageSpec[]
   readonly wanted: Wanted
   /** The names on the roster, in order. Chosen peers with other names take the free ones. Default: the peers' own names. */
-  readonly seats?: readonly string[] | undefined
+  readonly formerNames?: readonly string[] | undefined
   /** More that the submitter tells the members. It is opaque too. */
   readonly note?: string | undefined
   /** How long to wait for the requested peers. */

@@ -70,7 +70,7 @@ const spec = z.strictObject({
   yaml: z.string().max(limits.planCharsMax),
   stages: z.array(stage).max(limits.stagesMax),
   wanted,
-  seats: z.array(name).max(limits.membersMax).optional(),
+  formerNames: z.array(name).max(limits.membersMax).optional(),
   note: z.string().max(limits.noteCharsMax).optional(),
   agentReadyTimeoutMs: duration,
   group: z.strictObject({ size: z.number().int().min(1).max(limits.membersMax), isOpen: z.boolean() }).optional(),
@@ -309,7 +309,7 @@ const memberMessages = [
     planMax: count,
     readyKnown: z.boolean(),
     lateKnown: z.array(sequence).max(limits.stagesMax),
-    lease: z.strictObject({ forMs: duration, reachMs: duration }).optional(),
+    lease: z.strictObject({ forMs: duration, outlastMs: duration }).optional(),
   }),
   z.strictObject({
     type: z.literal('heartbeat'),

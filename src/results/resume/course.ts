@@ -61,7 +61,7 @@ export function withNote(plain: PlanSpec, text: string | undefined, version: str
       : stage,
   )
   const wanted = spec.wanted.kind === 'names' ? spec.wanted : ({ kind: 'count', count: agents.length } as const)
-  return { ...spec, stages, wanted, seats: agents }
+  return { ...spec, stages, wanted, formerNames: agents }
 }
 
 /**

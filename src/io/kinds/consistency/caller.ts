@@ -53,7 +53,7 @@ export class Caller {
   async answer(leader: string, ask: NumberedAsk): Promise<Answer> {
     const { accesses, clock, measure, tag } = this.#options
     const heard = clock.now()
-    const endpoint = ask.way % accesses.length
+    const endpoint = ask.endpointIndex % accesses.length
     const access = accesses[endpoint] as Access
     const folder = `${leader}/${ask.folder}${ask.folder === 'sharing' ? `-${ask.name}` : ''}`
     let outcome: Outcome<unknown> | undefined = (await this.#make(endpoint, '')) ?? (await this.#make(endpoint, folder))
@@ -76,7 +76,7 @@ export class Caller {
       ...(outcome.requestId ? { requestId: outcome.requestId.slice(0, 200) } : {}),
       ...(outcome.isConflict && { isConflict: true }),
       ...(outcome.isThrottled && { isThrottled: true }),
-      ...{ id: ask.id, is: outcome.is, way: access.endpoint, ways: accesses.length },
+      ...{ id: ask.id, is: outcome.is, endpoint: access.endpoint, endpointCount: accesses.length },
       ...{ heard, answered, began: outcome.span?.[0] ?? began, ended: outcome.span?.[1] ?? answered },
     }
   }

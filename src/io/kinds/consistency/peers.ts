@@ -136,7 +136,7 @@ export class Peers {
     const { clock } = this.#options
     const [peer, sent] = [this.#peers.get(agent) as Peer, clock.now()]
     const timed = ask.at === undefined ? ask : { ...ask, at: ask.at + peer.offset.ms }
-    const waiting = peer.waitingAt(ask.way)
+    const waiting = peer.waitingAt(ask.endpointIndex)
     if (waiting.calls++ === 0) waiting.since = sent
     const { writerNumber } = this.#options
     const answer = await this.asking.ask(agent, writerNumber ? { ...timed, writerNumber } : timed, deadline)
@@ -149,8 +149,8 @@ export class Peers {
         id: 0,
         is: 'unknown',
         reason,
-        way: NO_ENDPOINT,
-        ways: 1,
+        endpoint: NO_ENDPOINT,
+        endpointCount: 1,
         at,
         heard: at,
         answered: at,
@@ -158,7 +158,7 @@ export class Peers {
         ended: at,
       }
     }
-    peer.endpointCount = answer.ways
+    peer.endpointCount = answer.endpointCount
     if (agent !== this.#options.agent) peer.learn(sent, answer, at)
     const { ms } = peer.offset
     return { ...answer, at: answer.began, began: answer.began - ms, ended: answer.ended - ms }

@@ -127,7 +127,7 @@ export class Round {
 
   async #ask(participant: Participant, request: Request & Pick<Ask, 'isCrowded'>): Promise<Reply> {
     const { peers, folder, deadline, clock, names } = this.table
-    const ask = { name: String(this.number), ...request, way: participant.endpoint, folder }
+    const ask = { name: String(this.number), ...request, endpointIndex: participant.endpoint, folder }
     this.calls++
     const answer = await peers.ask(participant.agent, ask, deadline)
     if (WRITES.includes(ask.op) && answer.is === 'done') this.#wroteAt = clock.now()

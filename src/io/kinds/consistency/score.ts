@@ -76,7 +76,7 @@ export class Score {
     const ofKind = this.#kinds.find((one) => one.kind === kind)
     if (ofKind !== undefined) {
       const rivals = verdict.is === 'held' ? verdict.rivals : []
-      const isAcross = ([one, other]: Pair): boolean => one.way.through !== other.way.through
+      const isAcross = ([one, other]: Pair): boolean => one.endpoint.through !== other.endpoint.through
       counts.rounds++
       const count = (key: 'contested' | 'across'): void => {
         counts[key]++
@@ -143,7 +143,7 @@ export class Score {
     return { ...tally, visible: { typicalMs, longestMs, never } }
   }
 
-  #callOf({ participant, way: endpoint, name, op, is, at, requestId, isOfDeleted }: Reply): Call {
+  #callOf({ participant, endpoint, name, op, is, at, requestId, isOfDeleted }: Reply): Call {
     const uri = endpoint.base + this.#prefix + name
     const call = {
       agent: participant.agent,

@@ -16,10 +16,10 @@ export class Sharing {
 
   /** Records the evidence about the endpoints of two calls. `isShared`: the read `look` found the name of `write`. */
   note(write: Reply, look: Reply, isShared: boolean): void {
-    const [one, other] = [keyOfEndpoint(write.way), keyOfEndpoint(look.way)]
+    const [one, other] = [keyOfEndpoint(write.endpoint), keyOfEndpoint(look.endpoint)]
     const key = [one, other].sort().join('\n')
     if (one !== other && !this.#pairs.get(key)?.isShared)
-      this.#pairs.set(key, { endpoints: [write.way, look.way], isShared })
+      this.#pairs.set(key, { endpoints: [write.endpoint, look.endpoint], isShared })
   }
 
   report(): Pick<Report, 'apart' | 'shared'> {

@@ -14,8 +14,8 @@ export const NAMES_MAX = 200
 const askSchema = z.object({
   /** Of the leader, unless it is 0: see work/writers.ts. */
   writerNumber: count.exactOptional(),
-  /** Which endpoint to use. Any number: the agent counts round its own. Released nodes know this key and the two of `Answer` by these names. */
-  way: count,
+  /** Which endpoint to use. Any number: the agent counts round its own. */
+  endpointIndex: count,
   /** Below the leader's folder. `sharing` is for the rounds that only show that agents have the same storage; each has its own. */
   folder: z.enum([...PROMISES, 'sharing']),
   /** A `list` only looks for this name, or for all if it is empty. */
@@ -47,9 +47,9 @@ const answerSchema = z.object({
   contents: text(CONTENTS_CHARS_MAX).exactOptional(),
   version: text(1000).exactOptional(),
   names: z.array(text(16)).max(NAMES_MAX).exactOptional(),
-  way: endpointSchema,
+  endpoint: endpointSchema,
   /** How many endpoints the agent has. */
-  ways: z.int().min(1).max(100_000),
+  endpointCount: z.int().min(1).max(100_000),
   /** By the clock of the agent that answers. */
   heard: amount,
   answered: amount,
