@@ -161,6 +161,9 @@ export const logEventSchema = z.discriminatedUnion('event', [
       from: text.describe('name of the sender if known, else its peer ID'),
       expected: text,
       got: text,
+      problem: text
+        .optional()
+        .describe('only for the reason `join`: `got` as a code, such as `refused`, `no_answer` or `handshake`'),
     })
     .describe('a message was ignored; at most 20 per second are logged'),
   z

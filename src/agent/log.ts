@@ -139,11 +139,15 @@ export function describeEvent(event: LogEvent): string {
 }
 
 /** `join` and `handshake` are about connections, and not about messages. */
-function describeRejected({ reason, from, expected, got }: Extract<LogEvent, { event: 'message.rejected' }>): string {
+function describeRejected({
+  reason,
+  from,
+  expected,
+  got,
+  problem,
+}: Extract<LogEvent, { event: 'message.rejected' }>): string {
   if (reason === 'join') {
-    const advice = got.endsWith('ended the handshake')
-      ? '. Check the port, and that all nodes have the same --secret-file'
-      : ''
+    const advice = problem === 'handshake' ? '. Check the port, and that all nodes have the same --secret-file' : ''
     return `cannot join ${shortAddress(from)} yet (${got})${advice}`
   }
   if (reason === 'handshake') {

@@ -4,6 +4,7 @@ import { type Decision, describeEnding, type PeerId, policyOf } from '../barrier
 import type { Mesh, MeshEvent, PeerInfo } from '../mesh/mod.ts'
 import { describeFailure } from '../shared/system/failure.ts'
 import { describeLeaderless, LEADERLESS_AFTER_MS } from './control/leaderless.ts'
+import type { LogEvent } from './events.ts'
 import type { Log } from './log.ts'
 import type { Observer } from './observer.ts'
 
@@ -102,7 +103,7 @@ class MeshLogger {
       }
       case 'rejected':
       case 'refused':
-        return this.#rejected(event.reason, event.from, event.expected, event.got)
+        return this.#rejected(event)
       case 'trouble':
       case 'fault': {
         const { code, message } = describeFailure(event.error)
@@ -176,7 +177,13 @@ class MeshLogger {
     })
   }
 
-  #rejected(reason: string, from: string, expected: string, got: string): void {
+  #rejected({
+    reason,
+    from,
+    expected,
+    got,
+    problem,
+  }: Omit<Extract<LogEvent, { event: 'message.rejected' }>, 'event'>): void {
     const second = Math.floor(performance.now() / 1000)
     if (second !== this.#rejectedSecond) {
       const hidden = this.#rejectedCount - REJECTED_PER_SECOND_MAX
@@ -189,7 +196,14 @@ class MeshLogger {
     }
     this.#rejectedCount += 1
     if (this.#rejectedCount > REJECTED_PER_SECOND_MAX) return
-    this.#log({ event: 'message.rejected', reason, from: this.#names.get(from) ?? from, expected, got })
+    this.#log({
+      event: 'message.rejected',
+      reason,
+      from: this.#names.get(from) ?? from,
+      expected,
+      got,
+      ...(problem && { problem }),
+    })
   }
 
   #stage(sequence: number): string {

@@ -50,7 +50,16 @@ import { type Node, startNode } from './transport/libp2p-node.ts'
 import { resolveListen } from './transport/listen.ts'
 import { normalizeSecret } from './transport/secret.ts'
 import { keepFresh, type UserKey, userKey } from './transport/user-key.ts'
-import type { ClientChannel, Mesh, MeshEvent, MeshOptions, PathTrial, PeerInfo, RefuseReason } from './types.ts'
+import type {
+  ClientChannel,
+  Mesh,
+  MeshEvent,
+  MeshOptions,
+  Mismatch,
+  PathTrial,
+  PeerInfo,
+  RefuseReason,
+} from './types.ts'
 
 /** Joins the mesh of a run. Throws MeshError if an option is wrong, there is no key, or the node can't listen. */
 export async function createMesh(options: MeshOptions): Promise<Mesh> {
@@ -464,7 +473,10 @@ class RunningMesh implements Mesh {
   #refusesRelease(leader: string): boolean {
     const own = this.#options.version
     const theirs = this.#peers.list().find(({ peerId }) => peerId === leader)?.version ?? own
-    if (theirs !== own) this.#refused('hello', leader, `Paceline ${own}`, `a plan of Paceline ${showVersion(theirs)}`)
+    if (theirs !== own)
+      this.#refused('hello', leader, `Paceline ${own}`, `a plan of Paceline ${showVersion(theirs)}`, {
+        isOtherRelease: true,
+      })
     return theirs !== own
   }
 
@@ -516,13 +528,13 @@ class RunningMesh implements Mesh {
   }
 
   /** Reports a refusal, at most one per second, reason and sender: a flood of messages must not become a flood of log lines. */
-  #refused(reason: RefuseReason, from: string, expected: string, got: string, agent?: string): void {
+  #refused(reason: RefuseReason, from: string, expected: string, got: string, mismatch?: Mismatch): void {
     const key = `${reason} ${from}`
     const at = now()
     if (at - (this.#refusedAt.get(key) ?? 0) < 1000) return
     if (this.#refusedAt.size > 1000) this.#refusedAt.clear()
     this.#refusedAt.set(key, at)
-    this.#emit({ type: 'refused', reason, from, expected, got, ...(agent !== undefined && { agent }) })
+    this.#emit({ type: 'refused', reason, from, expected, got, ...mismatch })
   }
 
   #emit(event: MeshEvent): void {

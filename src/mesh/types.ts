@@ -93,6 +93,14 @@ export type RefuseReason =
   | 'role'
   | 'stranger'
 
+/** How a peer differs whose hello was refused. */
+export interface Mismatch {
+  readonly isOtherRelease?: true
+  readonly otherRun?: string
+  /** Its name, if it is an agent with another version or run ID. */
+  readonly agent?: string
+}
+
 /** Outputs of the core that concern the command line, and events of the mesh itself. */
 export type MeshEvent =
   | Exclude<Output, { type: 'send' | 'broadcast' | 'probe' }>
@@ -100,7 +108,7 @@ export type MeshEvent =
   | { readonly type: 'peer_joined'; readonly peer: PeerInfo }
   | { readonly type: 'peer_left'; readonly peer: PeerInfo }
   /** A message was refused before it reached the core: forged, malformed, too large, one too many, or of another run. */
-  | {
+  | ({
       readonly type: 'refused'
       readonly reason: RefuseReason
       readonly from: string
@@ -108,9 +116,7 @@ export type MeshEvent =
       readonly got: string
       /** For `join`: why the address can't be reached. */
       readonly problem?: UnreachedKind
-      /** For `hello`: the name of an agent that has another version or run ID. */
-      readonly agent?: string
-    }
+    } & Mismatch)
   | ({ readonly type: 'other_release' } & OtherRelease)
   /** Another agent's progress in its stage, at most once per second. The mesh doesn't read it. */
   | { readonly type: 'agent_progress'; readonly from: string; readonly name: string; readonly data: unknown }

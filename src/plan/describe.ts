@@ -97,7 +97,7 @@ export function describePlan(
   const places = plan.alike(names).flatMap(([name = '']) => plan.placesFor(name).map(({ uri }) => uri))
   const targets = [...new Set(places)].filter((uri) => !uri.startsWith(nowhere) && !logs.has(uri))
   const paths = [...new Set(names.flatMap((name) => plan.pathsFor?.(name) ?? []))]
-  const { effects, notices } = announcePlan(plan, agents, hostBytes, shares)
+  const { effects, notices } = announcePlan(plan, agents, hostBytes, false, shares)
   return {
     hash: plan.hash,
     agents: agentsText(wanted),
@@ -123,6 +123,7 @@ export function announcePlan(
   plan: Plan,
   agents: number | null,
   hostBytes: number | null,
+  isOfLine = false,
   shares: readonly Shares[] = sharesOf(plan, wantedAgents(plan, agents)),
 ): Pick<PlanDescription, 'effects' | 'notices'> {
   const wanted = wantedAgents(plan, agents)
@@ -140,7 +141,7 @@ export function announcePlan(
       ...plan.notices.map(({ message }) => message),
       ...ofAgents,
       ...cached,
-      ...wideRowNotices(plan, shares),
+      ...wideRowNotices(plan, shares, isOfLine),
     ].filter((text) => text !== ''),
   }
 }

@@ -13,13 +13,16 @@ const USUAL_MS = 1000
 /**
  * Returns at most one notice about coarse time series. Without `perf_log.interval`, it warns if a long stage or many agents give less than
  * one row a second. With an interval under a second, it warns of a stage that ignores it. `iterations`: the work of all agents in each.
+ * `isOfLine`: `paceline load` has made the plan, and has a flag for the interval.
  */
-export function wideRowNotices(plan: Plan, iterations: readonly Shares[]): string[] {
+export function wideRowNotices(plan: Plan, iterations: readonly Shares[], isOfLine = false): string[] {
   const rows = rowsOf(plan, iterations)
   if (plan.keptIntervalMs === undefined) {
     const widest = widestOf(rows)
     if (widest === undefined) return []
-    return [`${describeWidth(widest)}. For one a second, add --set perf_log.interval=1s`]
+    return [
+      `${describeWidth(widest)}. For one a second, add ${isOfLine ? '--interval 1s' : '--set perf_log.interval=1s'}`,
+    ]
   }
 
   const fixed = rows.find(({ isFixed }) => isFixed)

@@ -142,7 +142,9 @@ export const recentHistogramSchema = z.string().max(8192)
 /** What the agent's host has done since its last report, up to `ageMs` ago. `sample`: from `machineText`. */
 export const recentHostSchema = z.object({ name: z.string().max(256), ageMs: count, sample: z.string().max(4096) })
 
-const failedAddresses = z.array(z.object({ address: z.string(), reason: z.string() }))
+type UnreachedKind = NonNullable<PeerInfo['unreachable']>[number]['kind']
+const unreachedKind = z.custom<UnreachedKind>((kind) => typeof kind === 'string')
+const failedAddresses = z.array(z.object({ address: z.string(), reason: z.string(), kind: unreachedKind }))
 
 const peerInfo = z.object({
   peerId: z.string(),

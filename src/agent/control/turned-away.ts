@@ -41,10 +41,16 @@ export class TurnedAwayList {
   }
 }
 
-function entryOf({ reason, from, expected, got, agent }: Extract<MeshEvent, { type: 'refused' }>): TurnedAway | null {
+function entryOf({
+  reason,
+  from,
+  got,
+  agent,
+  isOtherRelease,
+}: Extract<MeshEvent, { type: 'refused' }>): TurnedAway | null {
   if (reason === 'handshake') return { who: hostIn(from).slice(0, TEXT_MAX), why: 'secret', got: '' }
   if (agent === undefined) return null
-  return { who: agent, why: expected.startsWith('Paceline ') ? 'version' : 'run', got: got.slice(0, TEXT_MAX) }
+  return { who: agent, why: isOtherRelease ? 'version' : 'run', got: got.slice(0, TEXT_MAX) }
 }
 
 /** "10.0.0.7" of "/ip4/10.0.0.7/tcp/4001". */

@@ -11,6 +11,7 @@ import { compareNames } from '../../shared/names.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 
 type Refusal = Extract<SubmitOutcome, { status: 'refused' }>
+type Failure = NonNullable<PeerStatus['unreached']>[number]
 type Gathered = NonNullable<Refusal['gathered']>
 
 /** What one agent knows. The first of its `peers` is the agent itself. */
@@ -29,15 +30,17 @@ const NAMES_MAX = 24
 
 const SAME_SECRET = 'Start all nodes with the same --secret-file'
 const WAIT_LONGER = 'To wait longer, add --set distributed.agent_ready_timeout=5m'
+const OPEN_PORT = 'Open the TCP port of --listen between these hosts, or check that the host is up'
 
-/** What to do about an address that can't be reached, by the words with which the mesh reports that. */
-const ADVICE_ON_FAILURES: readonly (readonly [words: RegExp, advice: string])[] = [
-  [/^no handshake/, `Its process may be overloaded or suspended. ${WAIT_LONGER}`],
-  [/handshake/, SAME_SECRET],
-  [/^connection refused/, 'Check that a node listens there, and that no firewall rejects its port'],
-  [/^no answer|no route/, 'Open the TCP port of --listen between these hosts, or check that the host is up'],
-  [/^large packets/, 'Give the hosts and the switches between them the same MTU'],
-]
+/** What to do about an address that can't be reached. */
+const ADVICE_ON_FAILURES: Partial<Record<Failure['kind'], string>> = {
+  no_handshake: `Its process may be overloaded or suspended. ${WAIT_LONGER}`,
+  handshake: SAME_SECRET,
+  refused: 'Check that a node listens there, and that no firewall rejects its port',
+  no_answer: OPEN_PORT,
+  no_route: OPEN_PORT,
+  large_packets: 'Give the hosts and the switches between them the same MTU',
+}
 
 /**
  * Returns why the leader has refused to start a plan. If agents were missing, it asks the connected agents what they know of those, and
@@ -123,16 +126,16 @@ function absenceOf(agent: PeerInfo, leader: Gathered['leader'], answers: readonl
 
   const failure = failureBetween(ofLeader, agent) ?? failureBetween(answerOf(agent.peerId), ofLeader?.peers[0])
   const why = `runs, but has no connection to the leader, ${leader.name}`
-  if (failure !== undefined) return { who, why: `${why} (${failure})`, advice: adviceOn(failure) }
+  if (failure !== undefined) return { who, why: `${why} (${failure.reason})`, advice: adviceOn(failure) }
   return { who, why, advice: "Name the leader's address with --join" }
 }
 
-function adviceOn(failure: string): string {
-  return ADVICE_ON_FAILURES.find(([words]) => words.test(failure))?.[1] ?? 'Check the addresses in --join and --listen'
+function adviceOn({ kind }: Failure): string {
+  return ADVICE_ON_FAILURES[kind] ?? 'Check the addresses in --join and --listen'
 }
 
 /** Why one agent can't reach another; undefined if it hasn't tried. */
-function failureBetween(from: Answer | undefined, to: PeerInfo | undefined): string | undefined {
+function failureBetween(from: Answer | undefined, to: PeerInfo | undefined): Failure | undefined {
   if (from === undefined || to === undefined) return undefined
 
   const addresses = to.addrs.map(shortAddress)
@@ -140,7 +143,7 @@ function failureBetween(from: Answer | undefined, to: PeerInfo | undefined): str
     ...(from.peers.find(({ peerId }) => peerId === to.peerId)?.unreachable ?? []),
     ...(from.unreached ?? []),
   ]
-  return failures.find(({ address }) => addresses.includes(shortAddress(address)))?.reason
+  return failures.find(({ address }) => addresses.includes(shortAddress(address)))
 }
 
 function refusedAbsence({ who, why, got }: TurnedAway): Absence {
@@ -168,10 +171,10 @@ function unreachedAddresses(answers: readonly Answer[], met: readonly PeerInfo[]
   return answers
     .flatMap(({ unreached = [] }) => unreached)
     .filter(({ address }) => !taken.has(shortAddress(address)))
-    .map(({ address, reason }) => ({
-      who: shortAddress(address),
-      why: `can't be reached (${reason})`,
-      advice: adviceOn(reason),
+    .map((failure) => ({
+      who: shortAddress(failure.address),
+      why: `can't be reached (${failure.reason})`,
+      advice: adviceOn(failure),
     }))
 }
 

@@ -25,13 +25,13 @@ export function noPeerError(search: Search): PacelineError {
 export function describeSearch(search: Search): string {
   const { runId, peer: peers, wait, noMdns, refused } = search
   const within = `within ${wait / 1000} s`
-  const otherRelease = refused.find(({ reason, expected }) => reason === 'hello' && expected.startsWith('Paceline '))
+  const otherRelease = refused.find(({ isOtherRelease }) => isOtherRelease)
   if (otherRelease !== undefined) {
     return `A peer runs ${otherRelease.got}, but this command is ${otherRelease.expected}: install the same version everywhere`
   }
-  const otherRun = refused.find(({ reason, expected }) => reason === 'hello' && expected === `run ${runId}`)
+  const { otherRun } = refused.find((one) => one.otherRun !== undefined) ?? {}
   if (otherRun !== undefined) {
-    return `No peer of run "${runId}" found ${within}, but one of ${otherRun.got.replace(/^run (.*)$/, 'run "$1"')}: check --run-id`
+    return `No peer of run "${runId}" found ${within}, but one of run "${otherRun}": check --run-id`
   }
   if (search.hosts !== undefined) {
     return `No agent on ${someOf(search.hosts)} has answered ${within}. Check the connection, and whether this machine or the hosts are overloaded`
@@ -50,6 +50,9 @@ export function describeSearch(search: Search): string {
   return `No peer of run "${runId}" found ${within}. ${reasons.join('; ')}`
 }
 
+const NOT_YET =
+  'it has not answered as a peer of this run yet, and may be overloaded. A longer --wait may show the cause'
+
 const remedies: Readonly<Record<Problem, (search: Search) => string>> = {
   refused: () => 'connection refused. Nothing listens there: start the node, or check the port and the firewall',
   no_answer: () => 'no answer. A firewall drops the packets, or the host is down',
@@ -63,6 +66,6 @@ const remedies: Readonly<Record<Problem, (search: Search) => string>> = {
     hasSecret
       ? 'the peer has another secret or version. Use the same --secret-file and version everywhere'
       : 'the peer needs a secret: it has a --secret-file, or belongs to another user or host. Use the same --secret-file and version everywhere',
-  unknown: () =>
-    'it has not answered as a peer of this run yet, and may be overloaded. A longer --wait may show the cause',
+  no_handshake: () => NOT_YET,
+  unknown: () => NOT_YET,
 }

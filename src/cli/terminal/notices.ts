@@ -37,10 +37,8 @@ export function tellNotices(
   hostBytes: number | null = null,
 ): void {
   if (!announced.has(plan)) announced.set(plan, new Set())
-  const { notices, effects } = announcePlan(plan, agents, hostBytes)
-  for (const notice of notices) {
-    say(`note: ${line === undefined ? notice : notice.replace('--set perf_log.interval=', '--interval ')}`)
-  }
+  const { notices, effects } = announcePlan(plan, agents, hostBytes, line !== undefined)
+  for (const notice of notices) say(`note: ${notice}`)
   for (const effect of announcement?.split('\n') ?? effects) say(printable(effect))
 }
 

@@ -2,13 +2,14 @@
 
 import { limits } from '../limits.ts'
 import { withoutPeer } from './addresses.ts'
-import { LARGE_PACKETS_LOST } from './dial-errors.ts'
+import { LARGE_PACKETS_LOST, type Unreached, type UnreachedKind } from './dial-errors.ts'
 import { NamedNetworks } from './named-networks.ts'
 
 export interface FailedAddress {
   readonly address: string
   /** For people: "connection refused", "no answer". */
   readonly reason: string
+  readonly kind: UnreachedKind
 }
 
 interface Experience {
@@ -16,7 +17,7 @@ interface Experience {
   /** Its host has connected to us from there. */
   isLikely?: boolean
   /** Why the last attempt failed; undefined if it worked, or if nobody tried. */
-  failure: string | undefined
+  failure: Unreached | undefined
   /** Its peer says that it is on a network that a person has named. */
   isOnNamedNetwork?: boolean
   /** Its peer was first met there. */
@@ -40,8 +41,8 @@ export class AddressBook {
     this.#note(address, { hasWorked: true, failure: undefined })
   }
 
-  failed(address: string, reason: string): void {
-    this.#note(address, { failure: reason })
+  failed(address: string, failure: Unreached): void {
+    this.#note(address, { failure })
   }
 
   /** Notes that the address is a better guess than the peer's others, because its host has just connected to us from there. */
@@ -99,8 +100,8 @@ export class AddressBook {
 
   failures(addresses: readonly string[]): FailedAddress[] {
     return addresses.flatMap((address) => {
-      const reason = this.losesLargePackets(address) ? LARGE_PACKETS_LOST.words : this.#of(address)?.failure
-      return reason === undefined ? [] : [{ address, reason }]
+      const why = this.losesLargePackets(address) ? LARGE_PACKETS_LOST : this.#of(address)?.failure
+      return why === undefined ? [] : [{ address, reason: why.words, kind: why.kind }]
     })
   }
 

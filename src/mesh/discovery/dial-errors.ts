@@ -13,11 +13,6 @@ export class NoAnswerError extends Error {
   }
 }
 
-/** The connection is open, and the handshake hasn't ended: the other side is very busy, suspended or another program. */
-export const NO_HANDSHAKE = 'no handshake'
-/** The other side has closed the connection during the handshake, as a peer with another secret does. */
-export const HANDSHAKE_ENDED = 'the other side ended the handshake'
-
 export type UnreachedKind =
   /** The host answered: nothing listens on that port. */
   | 'refused'
@@ -32,6 +27,8 @@ export type UnreachedKind =
   | 'other_peer'
   /** The connection opened, and the other side ended the handshake, as a peer with another secret does. */
   | 'handshake'
+  /** The connection is open, and the handshake hasn't ended: the other side is very busy, suspended or another program. */
+  | 'no_handshake'
   | 'unknown'
 
 export interface Unreached {
@@ -43,13 +40,24 @@ export interface Unreached {
 }
 
 export const LARGE_PACKETS_LOST: Unreached = { kind: 'large_packets', words: 'large packets are lost: check the MTU' }
+export const NO_HANDSHAKE: Unreached = { kind: 'no_handshake', words: 'no handshake' }
 export const ANOTHER_PEER: Unreached = { kind: 'other_peer', words: 'another peer answered' }
+
+/** The error of a dial whose cause is already known. */
+export class UnreachedError extends Error {
+  override readonly name = 'UnreachedError'
+  readonly why: Unreached
+
+  constructor(why: Unreached, options?: ErrorOptions) {
+    super(why.words, options)
+    this.why = why
+  }
+}
 
 /** Another peer than the expected one answered. libp2p drops the name of noise's error and keeps only its words. */
 const OTHER_PEER = /UnexpectedPeer|does not match expected remote identity key/
 
 const kinds: readonly { readonly kind: UnreachedKind; readonly pattern: RegExp; readonly words: string }[] = [
-  { kind: 'unknown', pattern: new RegExp(NO_HANDSHAKE), words: NO_HANDSHAKE },
   { kind: 'refused', pattern: /ECONNREFUSED/, words: 'connection refused' },
   { kind: 'no_route', pattern: /ENETUNREACH|EADDRNOTAVAIL/, words: 'no route to this address' },
   {
@@ -63,12 +71,14 @@ const kinds: readonly { readonly kind: UnreachedKind; readonly pattern: RegExp; 
   {
     kind: 'handshake',
     pattern: /InvalidCryptoExchange|EncryptionFailed|ECONNRESET|closed|reset|unexpected end/i,
-    words: HANDSHAKE_ENDED,
+    words: 'the other side ended the handshake',
   },
 ]
 
 /** Classifies the error of one failed connection attempt by its message, and returns the cause as a kind and in words for people. */
 export function whyUnreached(error: unknown): Unreached {
+  if (error instanceof UnreachedError) return error.why
+
   const text = allMessages(error)
   const known = kinds.find(({ pattern }) => pattern.test(text))
   return known ?? { kind: 'unknown', words: text.slice(0, 200) }

@@ -8,7 +8,7 @@ import type { PeerRecord } from '../links/peer-records.ts'
 import { listeningAt, type Node } from '../transport/libp2p-node.ts'
 import type { AddressBook } from './address-book.ts'
 import { isLoopback, withoutPeer, withPeer } from './addresses.ts'
-import { isRefusal, isSilence, NO_HANDSHAKE, type Unreached, whyUnreached } from './dial-errors.ts'
+import { isRefusal, isSilence, NO_HANDSHAKE, type Unreached, UnreachedError, whyUnreached } from './dial-errors.ts'
 import { firstOpen, knock } from './knock.ts'
 import { isAlive } from './rendezvous.ts'
 
@@ -120,7 +120,7 @@ export class Dialer {
   async join(address: string, onSlow?: (error: Error) => void): Promise<string> {
     // Hundreds may join one peer at once. A client's address may be a tunnel, which must first start an ssh, and perhaps log in.
     const signal = AbortSignal.timeout(onSlow === undefined ? limits.dialMs : limits.patientDialMs)
-    const slow = onSlow && setTimeout(() => onSlow(new Error(NO_HANDSHAKE)), limits.dialMs).unref()
+    const slow = onSlow && setTimeout(() => onSlow(new UnreachedError(NO_HANDSHAKE)), limits.dialMs).unref()
 
     try {
       const connection = await this.#node.dial(multiaddr(address), { signal })
@@ -128,7 +128,9 @@ export class Dialer {
     } catch (error) {
       // The time is over; the book knows how far the dial has come.
       const [failure] = signal.aborted ? this.#book.failures([address]) : []
-      throw failure === undefined ? error : new Error(failure.reason, { cause: error })
+      throw failure === undefined
+        ? error
+        : new UnreachedError({ kind: failure.kind, words: failure.reason }, { cause: error })
     } finally {
       clearTimeout(slow)
     }
@@ -156,7 +158,7 @@ export class Dialer {
   /** A new connection at this address only. Throws if the peer doesn't answer there. */
   async connectAt({ peer }: PeerRecord, address: string): Promise<Connection> {
     // libp2p makes all dials to a peer wait for each other, so it gets no address that may be dead.
-    const open = await firstOpen([address], 0, (_, error) => this.#book.failed(address, whyUnreached(error).words))
+    const open = await firstOpen([address], 0, (_, error) => this.#book.failed(address, whyUnreached(error)))
     if (open === undefined) throw new Error(`${address} accepts no connection`)
 
     const signal = AbortSignal.timeout(limits.dialMs)
@@ -225,7 +227,7 @@ export class Dialer {
     const errors = new Map<string, unknown>()
     const onFailure = (address: string, error: unknown): void => {
       errors.set(address, error)
-      this.#book.failed(address, whyUnreached(error).words)
+      this.#book.failed(address, whyUnreached(error))
     }
     // Nobody counts the silence of a new peer yet, so its best address may take all its time, even if it is far away.
     const headStartMs = record.hasGreeted ? limits.headStartMs : limits.dialMs

@@ -79,7 +79,7 @@ export class Finder {
   /** Returns the same, and the best address of each peer that others have named and this one can't reach. */
   unreached(): FailedAddress[] {
     const { directory, where } = this.#peers
-    const unjoined = this.unjoined().map(({ address, why }) => ({ address, reason: why.words }))
+    const unjoined = this.unjoined().map(({ address, why }) => ({ address, reason: why.words, kind: why.kind }))
     const unmet = directory.unmet().flatMap(({ addrs }) => where.failures(where.bestFirst(addrs)).slice(0, 1))
     // A restarted agent has the address of its former process.
     return [...unjoined, ...unmet.filter(({ address }) => !directory.hasAgentAt(address))]

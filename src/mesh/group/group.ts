@@ -2,7 +2,6 @@
 
 import { barrierLimits, type Decision, describeEnding, type PlanRef, rosterOf } from '../../barrier/mod.ts'
 import { endpointOf, withoutPeer } from '../discovery/addresses.ts'
-import { HANDSHAKE_ENDED, NO_HANDSHAKE } from '../discovery/dial-errors.ts'
 import { createMesh } from '../mesh.ts'
 import type { Mesh, MeshEvent } from '../types.ts'
 import { meetingOf, payloadOf } from './data.ts'
@@ -195,13 +194,13 @@ class Membership implements Group {
     const unreached = this.#mesh.unreached?.() ?? []
     const problems = unreached
       .slice(0, FAILURES_MAX)
-      .map(({ address, reason }) =>
-        reason === HANDSHAKE_ENDED
+      .map(({ address, reason, kind }) =>
+        kind === 'handshake'
           ? secretAdvice(address)
           : `From ${this.name}, ${withoutPeer(address)} can't be reached: ${reason}`,
       )
     // If a handshake has begun, a process listens there, and its port is open.
-    if (unreached.some(({ reason }) => reason !== NO_HANDSHAKE && reason !== HANDSHAKE_ENDED)) {
+    if (unreached.some(({ kind }) => kind !== 'no_handshake' && kind !== 'handshake')) {
       problems.push('Start the process there, or set the port that it listens on to one that the firewall admits')
     }
     const { listenLater } = this.#settings.mesh

@@ -2,7 +2,7 @@
 
 import { namePattern } from '../../barrier/mod.ts'
 import { checkHello, type Hello, type Identity, release, wireVersion } from '../messages/wire.ts'
-import type { OtherRelease, PeerInfo } from '../types.ts'
+import type { Mismatch, OtherRelease, PeerInfo } from '../types.ts'
 
 export type Greeting =
   | { readonly ok: true; readonly hello: Hello }
@@ -11,8 +11,7 @@ export type Greeting =
       readonly expected: string
       readonly got: string
       readonly other?: OtherRelease
-      /** The name of an agent that has another version or run ID. */
-      readonly agent?: string
+      readonly mismatch?: Mismatch
     }
 
 /**
@@ -30,13 +29,19 @@ export function judgeHello(
     const refusal = refused(showRelease(version, wireVersion), showRelease(theirs.version, theirs.wire))
     const { name, role } = theirs
     const isAgent = role === 'agent' && theirs.run === run && typeof name === 'string' && namePattern.test(name)
-    return isAgent ? { ...refusal, agent: name, other: { name, version: showVersion(theirs.version) } } : refusal
+    if (!isAgent) return { ...refusal, mismatch: { isOtherRelease: true } }
+    return {
+      ...refusal,
+      mismatch: { isOtherRelease: true, agent: name },
+      other: { name, version: showVersion(theirs.version) },
+    }
   }
   const checked = checkHello(document)
   if (!checked.ok) return refused('a hello', checked.fault)
   const hello = checked.value
   if (hello.run !== run) {
-    return { ...refused(`run ${run}`, `run ${hello.run}`), ...(hello.role === 'agent' && { agent: hello.name }) }
+    const mismatch = { otherRun: hello.run, ...(hello.role === 'agent' && { agent: hello.name }) }
+    return { ...refused(`run ${run}`, `run ${hello.run}`), mismatch }
   }
   // Each process makes its own peer ID, so the rest must not change either.
   const { name, incarnation, role } = hello

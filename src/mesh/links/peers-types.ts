@@ -6,7 +6,7 @@ import type { Unreached } from '../discovery/dial-errors.ts'
 import type { Identity } from '../messages/wire.ts'
 import type { Gate } from '../transport/connection-gate.ts'
 import type { Node } from '../transport/libp2p-node.ts'
-import type { OtherRelease, PeerInfo, RefuseReason } from '../types.ts'
+import type { Mismatch, OtherRelease, PeerInfo, RefuseReason } from '../types.ts'
 
 export interface PeersEvents {
   /** It is linked or present. A link that opens or ends for a peer that stays is no event. */
@@ -25,7 +25,7 @@ export interface PeersEvents {
   onBadLine(peer: PeerInfo, dropouts: number): void
   /** Another peer named one that is new here: it may be on this host. */
   onHearsay(peer: string): void
-  onRefused(reason: RefuseReason, from: string, expected: string, got: string, agent?: string): void
+  onRefused(reason: RefuseReason, from: string, expected: string, got: string, mismatch?: Mismatch): void
   onOtherRelease?(other: OtherRelease): void
   /** Called regularly, before the links that nothing keeps are given up. */
   onLook?(): void

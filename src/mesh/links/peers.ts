@@ -455,7 +455,7 @@ export class Peers {
   #onHello(record: PeerRecord, connection: Connection, inbound: Inbound, document: unknown): number {
     const greeting = judgeHello(document, this.#self, record.hasGreeted ? record.info : undefined)
     if (!greeting.ok) {
-      this.#events.onRefused('hello', record.peer, greeting.expected, greeting.got, greeting.agent)
+      this.#events.onRefused('hello', record.peer, greeting.expected, greeting.got, greeting.mismatch)
       if (greeting.other !== undefined) this.#events.onOtherRelease?.(greeting.other)
       if (record.present) this.#down(record)
       void this.#turnAway(record)

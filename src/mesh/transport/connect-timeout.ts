@@ -45,7 +45,7 @@ export function withConnectTimeout<Components>(
       } catch (error) {
         const cause = silence.signal.aborted ? new NoAnswerError(address.toString()) : error
         // A dial that was cancelled says nothing about the address.
-        if (!options.signal.aborted) book.failed(address.toString(), whyUnreached(cause).words)
+        if (!options.signal.aborted) book.failed(address.toString(), whyUnreached(cause))
         throw cause
       } finally {
         book.handshakes -= opened

@@ -32,14 +32,16 @@ it('a connection that keeps failing is listed once, with both peers', () => {
 })
 
 it('an address that fails is listed once, with the reason and the peers that tried it', () => {
-  const unreachable = [{ address: '/ip4/10.0.0.7/tcp/4001/p2p/id-c', reason: 'no answer' }]
+  const unreachable = [{ address: '/ip4/10.0.0.7/tcp/4001/p2p/id-c', reason: 'no answer', kind: 'no_answer' as const }]
   const c = peer('c', { unreachable })
   const witnesses = ['b', 'a'].map((name) => witness(name, [peer('a'), peer('b'), c]))
   expect(describeConnections(witnesses)).toEqual(['! c cannot be reached at 10.0.0.7:4001 (no answer) from a, b'])
 })
 
 it('the address of a lost process is listed until its successor is connected', () => {
-  const unreachable = [{ address: '/ip4/10.0.0.7/tcp/4001/p2p/former', reason: 'no answer' }]
+  const unreachable = [
+    { address: '/ip4/10.0.0.7/tcp/4001/p2p/former', reason: 'no answer', kind: 'no_answer' as const },
+  ]
   const lost = peer('c', { peerId: 'former', connected: false, unreachable })
   expect(describeConnections([witness('a', [peer('a'), lost])])).toHaveLength(1)
   expect(describeConnections([witness('a', [peer('a'), lost, peer('c')])])).toEqual([])

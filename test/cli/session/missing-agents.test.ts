@@ -22,7 +22,7 @@ it('names the pair that cannot connect, with the reason of either side', () => {
   const witness = { peers: [n2, n1, n3] }
   const text =
     'Missing: n3. It runs, but has no connection to the leader, n1 (no answer). Open the TCP port of --listen'
-  const silentAt = (number: number) => [{ address: addressOf(number), reason: 'no answer' }]
+  const silentAt = (number: number) => [{ address: addressOf(number), reason: 'no answer', kind: 'no_answer' as const }]
 
   expect(explained([1, 2], [{ peers: [n1, n2], unreached: silentAt(3) }, witness])).toContain(text)
   expect(explained([1, 2], [{ peers: [n1, n2] }, witness, { peers: [n3, n2], unreached: silentAt(1) }])).toContain(text)
@@ -36,12 +36,13 @@ it('names that agent even if only one witness answers, and says that the others 
 
 it('only advises to open a port if the failure points to one', () => {
   const witness = { peers: [n2, n1, n3] }
-  const failing = (reason: string) => [{ peers: [n1, n2], unreached: [{ address: addressOf(3), reason }] }, witness]
+  const failing = (kind: 'large_packets' | 'name_not_found') => [
+    { peers: [n1, n2], unreached: [{ address: addressOf(3), reason: 'why', kind }] },
+    witness,
+  ]
 
-  expect(explained([1, 2], failing('large packets are lost: check the MTU'))).toMatch(
-    /\)\. Give the hosts .* same MTU$/,
-  )
-  expect(explained([1, 2], failing('name not found'))).not.toMatch(/port|secret/)
+  expect(explained([1, 2], failing('large_packets'))).toMatch(/\)\. Give the hosts .* same MTU$/)
+  expect(explained([1, 2], failing('name_not_found'))).not.toMatch(/port|secret/)
   expect(explained([1, 2], [{ peers: [n1, n2] }, witness])).not.toMatch(/port|secret/)
 })
 
@@ -66,7 +67,7 @@ it('adds nothing if all names are there, and one is taken twice', () => {
 })
 
 it('names an address at which nobody was met', () => {
-  const unreached = [{ address: addressOf(9), reason: 'connection refused' }]
+  const unreached = [{ address: addressOf(9), reason: 'connection refused', kind: 'refused' as const }]
   expect(explained([1], [{ peers: [n1], unreached }])).toContain(
     "10.0.0.9:4001. It can't be reached (connection refused)",
   )
@@ -89,7 +90,14 @@ it('stays short with 1,000 missing agents and many reasons', () => {
 
 it('a node forgets a rejected process once it has joined or stopped trying, and remembers only the latest', () => {
   const list = new TurnedAwayList()
-  const refusal = { type: 'refused', reason: 'hello', from: 'id', expected: 'Paceline 2', got: 'Paceline 1' } as const
+  const refusal = {
+    type: 'refused',
+    reason: 'hello',
+    from: 'id',
+    expected: 'Paceline 2',
+    got: 'Paceline 1',
+    isOtherRelease: true,
+  } as const
   list.note({ ...refusal, agent: 'n2' }, 0)
   list.note({ ...refusal, reason: 'handshake', from: '/ip4/10.0.0.3' }, 0)
   // A client has no name as an agent.

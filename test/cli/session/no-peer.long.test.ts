@@ -75,7 +75,7 @@ it('a command names both versions if a peer has another release, whatever else i
     undefined,
   )
   if (greeting.ok) throw new Error('The hello was accepted')
-  const refused = [{ type: 'refused', reason: 'hello', from: 'p', ...greeting }] as const
+  const refused = [{ type: 'refused', reason: 'hello', from: 'p', ...greeting, ...greeting.mismatch }] as const
   expect(describeSearch({ runId: 'r', peer: [], wait: 5000, noMdns: true, hasSecret: false, refused })).toBe(
     `A peer runs Paceline 0.1.0 (wire version 9), but this command is Paceline 7.0.0 (wire version ${wireVersion}): install the same version everywhere`,
   )

@@ -11,21 +11,22 @@ import { withConnectTimeout } from '../../../src/mesh/transport/connect-timeout.
 // The order must not depend on the subnets of this machine.
 vi.mock('node:os', () => ({ networkInterfaces: () => ({}) }))
 
+const SILENT = { kind: 'no_answer', words: 'no answer' } as const
 const [a, b, c, d] = [1, 2, 3, 4].map((at) => `/ip4/192.0.2.${at}/tcp/4001`) as [string, string, string, string]
 
 it('addresses that worked come first, then likely ones, then untried ones, then those that failed', () => {
   const book = new AddressBook()
-  book.failed(a, 'no answer')
+  book.failed(a, SILENT)
   book.noteLikely(c)
   book.worked(d)
   expect([a, b, c, d].sort((one, other) => book.compare(one, other))).toEqual([d, c, b, a])
-  expect(book.failures([a, b, c, d])).toEqual([{ address: a, reason: 'no answer' }])
+  expect(book.failures([a, b, c, d])).toEqual([{ address: a, reason: 'no answer', kind: 'no_answer' }])
 })
 
 it('an address that worked once stays before those that never did, and is not listed once it works again', () => {
   const book = new AddressBook()
   book.worked(b)
-  book.failed(b, 'no answer')
+  book.failed(b, SILENT)
   expect([a, b].sort((one, other) => book.compare(one, other))).toEqual([b, a])
   book.worked(b)
   expect(book.failures([b])).toEqual([])
@@ -39,7 +40,7 @@ it('a named host comes first even after a failure, then a named network, then th
   book.metAt(a, [a, b])
   book.noteOnNamedNetwork(c)
   book.named.add(d)
-  book.failed(d, 'no answer')
+  book.failed(d, SILENT)
   expect(order()).toEqual([d, c, b, a])
 
   book.triedLargePackets(d, 'lost')
@@ -49,7 +50,7 @@ it('a named host comes first even after a failure, then a named network, then th
 
 it('the book forgets the oldest addresses beyond its limit', () => {
   const book = new AddressBook()
-  book.failed(a, 'no answer')
+  book.failed(a, SILENT)
   for (let port = 1; port <= limits.addressesKnownMax; port += 1) book.worked(`/ip4/192.0.2.9/tcp/${port}`)
   expect(book.failures([a])).toEqual([])
 })
@@ -106,7 +107,7 @@ afterEach(() => void vi.useRealTimers())
 it('an address without an answer is given up, so that the next one gets its turn', async () => {
   const book = new AddressBook()
   expect(await dialOnce(60_000, 0, book)).toBe('NoAnswerError')
-  expect(book.failures([a])).toEqual([{ address: a, reason: 'no answer' }])
+  expect(book.failures([a])).toEqual([{ address: a, reason: 'no answer', kind: 'no_answer' }])
 })
 
 it('a busy peer may take longer for its handshake than an address has to answer', async () => {

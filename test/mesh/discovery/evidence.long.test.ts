@@ -56,7 +56,7 @@ it('a process that accepts connections and says nothing is not blamed on the sec
 
   const join = [`/ip4/127.0.0.1/tcp/${(suspended.address() as AddressInfo).port}`]
   const a = await world.peer('a', { ...options, secret: newSecret(), join })
-  expect(await a.untilRefused('join')).toMatchObject({ problem: 'unknown', got: 'no handshake' })
+  expect(await a.untilRefused('join')).toMatchObject({ problem: 'no_handshake', got: 'no handshake' })
 })
 
 it("a --join address has its newest cause, and its port isn't blamed once it has answered", async () => {

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { unreadLedgers, verifyLedgers } from '../../../io/mod.ts'
-import { describeFailure } from '../../../shared/system/failure.ts'
+import { problemIn } from '../../../shared/system/host-error.ts'
 import { auditTopic } from '../../../work/kinds/integrity/audit-topic.ts'
 import { auditedSchema, type Ledger } from '../../../work/kinds/integrity/data.ts'
 import { ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
@@ -47,9 +47,7 @@ export async function readOnHost(
   const found = await hosts
     .ask(target, { ledgers, options: { ...options, isTheirHost: isSure, signal: undefined } })
     .then((answer) => answerSchema.parse(answer))
-    .catch((error: unknown) =>
-      unreadLedgers(ledgers, options, `${target}: ${describeFailure(error).message.replace(`${target}: `, '')}`),
-    )
+    .catch((error: unknown) => unreadLedgers(ledgers, options, `${target}: ${problemIn(error)}`))
   return { ...found, folder: `${found.folder} on ${target}` }
 }
 

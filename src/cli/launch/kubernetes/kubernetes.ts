@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { PacelineError } from '../../../shared/errors.ts'
 import { listed, plural } from '../../../shared/format.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
+import { HostError } from '../../../shared/system/host-error.ts'
 import { printable, shellWord } from '../../../shared/width.ts'
 import { say } from '../../terminal/say.ts'
 import { Host, type Input, type Output, whyFailed } from '../remote/host.ts'
@@ -247,10 +248,13 @@ export class KubernetesLauncher implements Launcher {
   }
 
   async connect(target: string): Promise<Host> {
-    if (this.#stranded.includes(target)) throw failed(`${target}: the pod's node does not answer`)
+    if (this.#stranded.includes(target))
+      throw new HostError('KUBERNETES_FAILED', target, "the pod's node does not answer")
     const pod = this.#pods.find(({ name }) => name === target)
-    if (pod === undefined || pod.isTerminating) throw failed(`${target}: the pod is ${pod ? 'being deleted' : 'gone'}`)
-    if (pod.state !== 'running') throw failed(`${target}: the pod is not running: ${printable(pod.reason)}`)
+    if (pod === undefined || pod.isTerminating)
+      throw new HostError('KUBERNETES_FAILED', target, `the pod is ${pod ? 'being deleted' : 'gone'}`)
+    if (pod.state !== 'running')
+      throw new HostError('KUBERNETES_FAILED', target, `the pod is not running: ${printable(pod.reason)}`)
     const host = new PodHost(pod, this.#flags)
     if (this.#options.pods !== null && this.#bare.has(target)) await copyTo(host, inputsToCopy(this.#options.pods))
     this.#bare.delete(target)
@@ -385,8 +389,9 @@ class PodHost extends Host {
   protected spawn(words: readonly string[]): ChildProcess {
     const child = spawn('kubectl', this.#execArguments(words), { stdio: 'pipe', detached: true })
     createInterface(child.stderr).on('line', (line) => {
-      if (LOGGED_OUT.test(line)) this.refusal ??= failed(`${this.target}: ${printable(line)}. ${LOG_IN}`)
-      if (FORBIDDEN.test(line)) this.refusal ??= failed(`${this.target}: ${printable(line)}`)
+      if (LOGGED_OUT.test(line))
+        this.refusal ??= new HostError('KUBERNETES_FAILED', this.target, `${printable(line)}. ${LOG_IN}`)
+      if (FORBIDDEN.test(line)) this.refusal ??= new HostError('KUBERNETES_FAILED', this.target, printable(line))
     })
     return child
   }

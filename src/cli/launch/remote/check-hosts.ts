@@ -2,7 +2,7 @@
 
 import { someOf } from '../../../barrier/mod.ts'
 import { PacelineError, withLines } from '../../../shared/errors.ts'
-import { describeFailure } from '../../../shared/system/failure.ts'
+import { problemIn } from '../../../shared/system/host-error.ts'
 import { cleanupTooEarlyError } from '../../session/left-behind.ts'
 import { say } from '../../terminal/say.ts'
 import { chooseHome, type Home } from './home.ts'
@@ -72,7 +72,7 @@ export async function checkHosts(
         .then((host) => checkHost(planned, host, needs, (listing) => listings.set(planned, listing)))
         .catch((error: unknown) => {
           if (isNoProgram(error)) noProgram = error
-          return [problemIn(error, planned.target)]
+          return [problemIn(error)]
         }),
     ),
   )
@@ -125,11 +125,6 @@ function isNoProgram(error: unknown): error is PacelineError {
   return error instanceof PacelineError && error.code === 'NO_PROGRAM'
 }
 
-/** The message of an error, without the host's name. */
-export function problemIn(error: unknown, target: string): string {
-  return describeFailure(error).message.replace(`${target}: `, '')
-}
-
 /** Returns the error `HOSTS_NOT_READY`, with one table of all problems that keep a run from starting. */
 export function hostsNotReady(rows: readonly Problem[], hostCount: number): PacelineError {
   const count = new Set(rows.map(([target]) => target)).size
@@ -174,7 +169,7 @@ export async function checkHost(
     return { ...planned, host, facts: { ...facts, ...home }, program, grant: null, storage, mounts }
   } catch (error) {
     if (isNoProgram(error)) throw error
-    return [...problems, problemIn(error, planned.target)]
+    return [...problems, problemIn(error)]
   }
 }
 

@@ -1,7 +1,7 @@
 /** Paceline's folder on a host, for the program and for runs: the first of a few fixed places in which a program can be stored and run. */
 
 import { randomUUID } from 'node:crypto'
-import { PacelineError } from '../../../shared/errors.ts'
+import { HostError } from '../../../shared/system/host-error.ts'
 import type { Host } from './host.ts'
 import { askHost } from './survey.ts'
 
@@ -95,8 +95,5 @@ export async function chooseHome(
   if (home !== undefined) return { home, isInstalled: all('installed').length > 0, unfit }
 
   const cure = 'set PACELINE_HOME on the host to a folder of your own, such as at the top of ~/.bashrc'
-  throw new PacelineError(
-    'HOST_UNUSABLE',
-    `${host.target}: no folder for the program: ${unfit.join(', and ')}; ${cure}`,
-  )
+  throw new HostError('HOST_UNUSABLE', host.target, `no folder for the program: ${unfit.join(', and ')}; ${cure}`)
 }

@@ -3,9 +3,10 @@
 import { randomUUID } from 'node:crypto'
 import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { plural } from '../../../shared/format.ts'
+import { problemIn } from '../../../shared/system/host-error.ts'
 import { DATA_UMASK_VARIABLE, USER_UMASK_VARIABLE } from '../../../shared/system/user-umask.ts'
 import { say } from '../../terminal/say.ts'
-import { hostsNotReady, problemIn, type ReadyHost } from './check-hosts.ts'
+import { hostsNotReady, type ReadyHost } from './check-hosts.ts'
 import { chooseHome } from './home.ts'
 import type { Problem } from './host.ts'
 import { nameHosts } from './host-list.ts'
@@ -45,7 +46,7 @@ export async function installOnAll(hosts: readonly ReadyHost[], progress = new H
   const inTurn = fewAtOnce(COPIES_AT_ONCE)
   const install = async (ready: ReadyHost): Promise<void> => {
     const { target } = ready
-    const failed = (error: unknown): Problem => [target, problemIn(error, target)]
+    const failed = (error: unknown): Problem => [target, problemIn(error)]
     outcomes.set(ready, await inTurn(() => installOn(ready)).catch(failed))
   }
   const copyTo = async (some: readonly ReadyHost[], remark = ''): Promise<void> => {

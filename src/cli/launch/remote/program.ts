@@ -10,6 +10,7 @@ import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { PacelineError } from '../../../shared/errors.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
+import { HostError } from '../../../shared/system/host-error.ts'
 import { ownVersion } from '../../../shared/system/version.ts'
 import type { Home } from './home.ts'
 import { type Host, whyFailed } from './host.ts'
@@ -144,7 +145,7 @@ export async function installProgram(
     output.code === NOT_RUN
       ? `the program doesn't start: ${whyFailed(output)}; check that the host has glibc ${GLIBC_MIN} or later, and "ulimit -a" there`
       : `cannot copy the program to ${facts.home}/${version}: ${whyFailed(output)}; check the connection, and try again`
-  throw new PacelineError('NOT_INSTALLED', `${host.target}: ${text}`)
+  throw new HostError('NOT_INSTALLED', host.target, text)
 }
 
 /** Once for all hosts. */

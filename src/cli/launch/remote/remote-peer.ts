@@ -8,6 +8,7 @@ import { OWNER_ONLY } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { jsonIn } from '../../../shared/json-in.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
+import { HostError } from '../../../shared/system/host-error.ts'
 import { HERE, HERE_EVERY_MS, KILLED_SIGNAL, OWNS, STOP } from '../../../shared/system/parent.ts'
 import { say } from '../../terminal/say.ts'
 import { HOMES } from './home.ts'
@@ -18,7 +19,8 @@ import type { Answer } from './launcher.ts'
 const LEAVE_MS = 10_000
 
 /** The port was free when the hosts were checked, so another agent of this run has probably taken it. */
-const PORT_ADVICE = 'in use. If your list has this host under two names, leave one out. Otherwise choose another --port'
+const PORT_IN_USE =
+  'its port is in use. If your list has this host under two names, leave one out. Otherwise choose another --port'
 
 /**
  * `$1`: folder of the peer, others: the program and its arguments. The key comes through standard input and goes to the program
@@ -294,8 +296,9 @@ export class RemotePeer {
   async failure(): Promise<PacelineError> {
     const code = await this.#ended
     const { host, name, folder } = this.at
+    const errors = (await ask(host, ERRORS, folder)) ?? ''
     // A node advises --listen, which the user's command doesn't take.
-    const words = ((await ask(host, ERRORS, folder)) ?? '').replace('in use; choose another with --listen', PORT_ADVICE)
+    const words = errors.includes('[MESH_PORT_IN_USE]') ? `${PORT_IN_USE} [MESH_PORT_IN_USE]` : errors
     const text = `${name} ended with exit code ${code}${words === '' ? '' : `: ${words}`}`
     return new PacelineError('PEER_NOT_STARTED', text, { exitCode: code === 2 ? 2 : 1 })
   }
@@ -446,7 +449,7 @@ export async function fetchFiles(
 }
 
 function notFetched({ target }: Host): PacelineError {
-  return new PacelineError('NOT_FETCHED', `${target}: its files did not arrive whole`)
+  return new HostError('NOT_FETCHED', target, 'its files did not arrive whole')
 }
 
 /** The output of `FETCH`. Every method throws if it ends too early. */

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { agentsOf } from '../../../agent/control/ask-peers.ts'
 import type { PlanView } from '../../../agent/control/progress.ts'
 import type { Mesh, PeerInfo } from '../../../mesh/mod.ts'
-import { describeFailure } from '../../../shared/system/failure.ts'
+import { problemIn } from '../../../shared/system/host-error.ts'
 import { say } from '../../terminal/say.ts'
 import { checkHost, type Needs, type ReadyHost } from './check-hosts.ts'
 import type { Host } from './host.ts'
@@ -166,7 +166,7 @@ export class Restarts {
         told.clear()
       } else if (performance.now() - seenAt >= this.#leastAwayMs(watched, hasEnded)) {
         const ready = await this.#look(agent, tell).catch((error: unknown) => {
-          tell(`waiting for ${agent.target}: ${describeFailure(error).message.replace(`${agent.target}: `, '')}`)
+          tell(`waiting for ${agent.target}: ${problemIn(error)}`)
           return null
         })
         if (ready !== null) return ready

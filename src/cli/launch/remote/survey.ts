@@ -1,7 +1,7 @@
 /** Examines a host with one script before anything is started there. */
 
-import { PacelineError } from '../../../shared/errors.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
+import { HostError } from '../../../shared/system/host-error.ts'
 import { limitsIn, type ProcessLimits } from '../../../shared/system/process-limits.ts'
 import { sshCommand } from '../ssh/route.ts'
 import { type Host, type Output, outputOf, printedBy, whyFailed } from './host.ts'
@@ -87,10 +87,7 @@ export async function askHost(
 
   const what =
     output.code === 0 ? 'its login shell runs no commands' : `cannot run a shell script: ${whyFailed(output)}`
-  throw new PacelineError(
-    'HOST_UNUSABLE',
-    `${host.target}: ${what}; check what "${sshCommand(host.target)} sh -c pwd" prints`,
-  )
+  throw new HostError('HOST_UNUSABLE', host.target, `${what}; check what "${sshCommand(host.target)} sh -c pwd" prints`)
 }
 
 /** Throws a PacelineError `HOST_UNUSABLE` if the script hangs. `waitMs`: how long the script itself may wait. */
@@ -106,7 +103,7 @@ async function runCheck(
   if (output !== 'late') return output
 
   child.kill()
-  throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${describeHang(host)}`)
+  throw new HostError('HOST_UNUSABLE', host.target, describeHang(host))
 }
 
 /** Returns the message, with advice, for a host on which a check got no answer in time. */
@@ -127,12 +124,12 @@ function answersIn(text: string): Answers {
 export async function surveyHost(host: Host, port: number, folders: readonly string[]): Promise<HostFacts> {
   const all = await askHost(host, SCRIPT, [String(port), ...folders], [Buffer.from(`${INPUT}\n`)])
   if (all('input')[0] !== INPUT) {
-    const text = `${host.target}: its login shell takes the input of commands; let files such as ~/.bashrc read only from a terminal`
-    throw new PacelineError('HOST_UNUSABLE', text)
+    const text = 'its login shell takes the input of commands; let files such as ~/.bashrc read only from a terminal'
+    throw new HostError('HOST_UNUSABLE', host.target, text)
   }
   if (all('lacks').length > 0) {
-    const text = `${host.target}: its shell doesn't find ${all('lacks').join(', ')}; install what is missing, or correct PATH there`
-    throw new PacelineError('HOST_UNUSABLE', text)
+    const text = `its shell doesn't find ${all('lacks').join(', ')}; install what is missing, or correct PATH there`
+    throw new HostError('HOST_UNUSABLE', host.target, text)
   }
 
   const facts = readFacts(all)
@@ -154,7 +151,7 @@ done
 export async function mountsOn(host: Host, places: readonly string[]): Promise<string[]> {
   if (places.length === 0) return []
   const output = await runCheck(host, MOUNTS, places)
-  if (output.code !== 0) throw new PacelineError('HOST_UNUSABLE', `${host.target}: ${whyFailed(output)}`)
+  if (output.code !== 0) throw new HostError('HOST_UNUSABLE', host.target, whyFailed(output))
   const lines = output.stdout.toString('utf8').split('\n')
   return [...new Set(lines)].filter((line) => line.startsWith('/'))
 }

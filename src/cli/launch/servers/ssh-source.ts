@@ -1,7 +1,7 @@
 /** Reads a server through one shell on one SSH connection, which takes the same route as that to an agent's host. */
 
 import { unlessAborted } from '../../../shared/system/at-most.ts'
-import { describeFailure } from '../../../shared/system/failure.ts'
+import { problemIn } from '../../../shared/system/host-error.ts'
 import type { Host, Script } from '../remote/host.ts'
 import type { Launcher } from '../remote/launcher.ts'
 import { READ_SCRIPT, REPLY_END, type ShellReply, shellReplyIn } from './shell-reply.ts'
@@ -32,7 +32,7 @@ export class SshSource implements Source {
 
     this.#host ??= this.#launcher.connect(this.#target)
     const host = await unlessAborted(signal, this.#host).catch((error: unknown) => {
-      throw this.#withoutName(error)
+      throw new Error(problemIn(error))
     })
     this.#shell = new Shell(host)
     this.#factsDueAt = 0
@@ -54,14 +54,8 @@ export class SshSource implements Source {
       return reply
     } catch (error) {
       this.#endShell()
-      throw this.#withoutName(error)
+      throw new Error(problemIn(error))
     }
-  }
-
-  /** The errors of logins begin with the host. */
-  #withoutName(error: unknown): Error {
-    const { message } = describeFailure(error)
-    return new Error(message.startsWith(`${this.#target}: `) ? message.slice(this.#target.length + 2) : message)
   }
 
   #endShell(): void {

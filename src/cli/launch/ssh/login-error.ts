@@ -1,6 +1,6 @@
 /** Why a login failed and what to do about it, from the messages of ssh. Pure. */
 
-import { PacelineError } from '../../../shared/errors.ts'
+import { HostError } from '../../../shared/system/host-error.ts'
 import { type Route, sshCommand } from './route.ts'
 import { NO_HELPERS } from './unattended.ts'
 
@@ -91,7 +91,7 @@ const CAUSES: readonly Cause[] = [
 const CLOSED = /^Connection (closed|reset) by \S+ port \d+$/
 
 /** The error of a failed SSH login. From the messages of ssh, it tells the cause, what to do about it, and whether another try is safe. */
-export class LoginError extends PacelineError {
+export class LoginError extends HostError {
   readonly outcome: Outcome
   /** The connection ended before the host itself answered, so all hosts behind its gateway would fail alike. */
   readonly isAtGateway: boolean
@@ -109,7 +109,7 @@ export class LoginError extends PacelineError {
     const cure = cause?.cure ?? `check what "${sshCommand(target)} true" prints`
 
     const code = cause?.outcome === 'refused' ? 'LOGIN_REFUSED' : 'SSH_FAILED'
-    super(code, `${target}: ${what.replace(/\.$/, '')}; ${cure}`)
+    super(code, target, `${what.replace(/\.$/, '')}; ${cure}`)
     this.outcome = cause?.outcome ?? 'failed'
     // If PAM refuses on a jump host, its ssh and that of the host both see a close.
     const closes = lines.filter((line) => CLOSED.test(line)).length
