@@ -1,6 +1,7 @@
 /** The reasons for the verdict, as a list of ticks and crosses. Each topic gets one line. Pure. */
 
 import { isDeepStrictEqual } from 'node:util'
+import { lacksPutsOfAgent } from '../criteria/causes/puts.ts'
 import {
   type Check,
   checkRuleOf,
@@ -82,8 +83,8 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
 }
 
 /** A report always tells of a lost or killed agent. It needs no second line to say that this leaves the puts unchecked. */
-function followsLoss({ code, values }: Mention, { stages }: Run): boolean {
-  if (code !== 'PUTS_UNCHECKED' || values.doubt !== 'agent') return false
+function followsLoss(mention: Mention, { stages }: Run): boolean {
+  if (!lacksPutsOfAgent(mention)) return false
   return stages.some(({ excluded }) => excluded.some(({ reason }) => reason !== 'failed'))
 }
 

@@ -67,3 +67,8 @@ export const PUT_CAUSES = {
 export function isRoutinePutCheck({ code }: { readonly code: string }): boolean {
   return code === 'PUTS_FOUND' || code === 'PUTS_UNCHECKED'
 }
+
+/** Tells whether a cause says that the puts are unchecked because an agent was lost or late. */
+export function lacksPutsOfAgent({ code, values }: { readonly code: string; readonly values: CauseValues }): boolean {
+  return code === 'PUTS_UNCHECKED' && values.doubt === 'agent'
+}
