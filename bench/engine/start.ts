@@ -1,7 +1,8 @@
 /** Prints how long the engine takes from the order to set up a stage until its last lane could begin. Argument: the number of lanes. */
 
 import process from 'node:process'
-import { createEngine, now, resolveContainment } from '../../src/io/mod.ts'
+import { now, resolveContainment } from '../../src/io/mod.ts'
+import { createTestEngine } from '../../test/io/test-plan.ts'
 import { context, execute, objectSet, op } from '../../test/io/works.ts'
 import { median } from '../statistics.ts'
 import type { Figures } from './figures.ts'
@@ -12,7 +13,7 @@ const BASE = 'null://bench/'
 
 const settings = { prepared: [objectSet(BASE)], concurrency: Number(process.argv[2]), durationMs: 0 }
 const work = execute([op('read', `${BASE}*`)], settings)
-const engine = createEngine(resolveContainment(['null://'], false))
+const engine = createTestEngine(resolveContainment(['null://'], false))
 const times: number[] = []
 const before = process.cpuUsage()
 for (let sequence = 0; sequence < STARTS; sequence++) {

@@ -10,9 +10,10 @@
 
 import process from 'node:process'
 import { parseArgs } from 'node:util'
-import { createEngine, now, resolveContainment } from '../../src/io/mod.ts'
+import { now, resolveContainment } from '../../src/io/mod.ts'
 import { putNames } from '../../src/work/objects/collections.ts'
 import type { Engine, StageWork } from '../../src/work/types.ts'
+import { createTestEngine } from '../../test/io/test-plan.ts'
 import { withListedBucket } from '../listed-bucket.ts'
 
 const { values } = parseArgs({
@@ -70,7 +71,7 @@ const workload = {
 
 async function measureWork(): Promise<void> {
   const base = 'null://memory/'
-  const engine = createEngine(resolveContainment([base], false))
+  const engine = createTestEngine(resolveContainment([base], false))
   const set = { baseUris: [base], count: Number(values.objects), size, data, prefixShards: 16 } as const
   await measure(engine, 'prepare', {
     ...shared,
@@ -98,7 +99,7 @@ async function onBucketOf(keys: string, use: (engine: Engine, base: string) => P
   const { agentTag } = putNames(context, context.agent)
   await withListedBucket({ count: Number(keys), prefix: `data/${agentTag}_` }, async (endpoint) => {
     const base = 's3://bucket/data/'
-    const engine = createEngine(resolveContainment([base], false), { endpoint })
+    const engine = createTestEngine(resolveContainment([base], false), { endpoint })
     await use(engine, base)
     await engine.close()
   })

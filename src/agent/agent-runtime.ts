@@ -15,7 +15,7 @@ import {
 } from '../barrier/mod.ts'
 import {
   allowPlan,
-  createAgentEngine,
+  createEngine,
   Lease,
   now,
   type ReleasedStage,
@@ -32,13 +32,14 @@ import { PARENT_OUT_VARIABLE } from '../shared/system/parent.ts'
 import { uriFault } from '../shared/uri.ts'
 import type { Attempt } from '../work/attempts.ts'
 import type { Interruption } from '../work/inventory/interruption.ts'
+import { EMPTY_INVENTORY } from '../work/inventory/inventory.ts'
 import type { DirectUnits } from '../work/paths.ts'
 import { patienceOf } from '../work/progress.ts'
 import type { Action } from '../work/timed-command.ts'
 import type {
-  AgentEngine,
   ArmedStage,
   Containment,
+  Engine,
   PastStage,
   RestoreStep,
   StageContext,
@@ -102,7 +103,7 @@ interface Prepared {
   /** The plan that this agent runs. It is `agreed`, unless a load can't use direct I/O in a path of this agent. */
   readonly plan: Plan
   readonly units: DirectUnits
-  readonly engine: AgentEngine
+  readonly engine: Engine
   readonly containment: Containment
 }
 
@@ -193,22 +194,18 @@ export class AgentRuntime {
     const own = planWithUnits(plan, units)
     const stages = own.stages.map((stage) => stage.workFor(this.agent))
     this.#attempts = attemptsOf(this.start, stages)
-    const engine = createAgentEngine(containment, {
+    const names = this.start.members.map(({ name }) => name)
+    const engine = createEngine(containment, {
       endpoint,
       channel,
       works: own === plan ? works : worksOf(own),
       stages,
       interruptions: this.#interruptionsOf(own),
-      ...(own.objects && {
-        inventory: own.objects.beforeRun(
-          this.agent,
-          this.start.members.map(({ name }) => name),
-        ),
-      }),
+      inventory: own.objects?.beforeRun(this.agent, names) ?? EMPTY_INVENTORY,
       released: (sequence) => this.#released(own, sequence),
       surroundings: {
         commandsIn: own.stages.flatMap(({ position }) => (isFollowedByCommand(own, position) ? position : [])),
-        targets: [...new Set(this.start.members.flatMap(({ name }) => own.targetsFor(name)))],
+        targets: [...new Set(names.flatMap((name) => own.targetsFor(name)))],
       },
       opLog,
       logFile,
@@ -349,7 +346,7 @@ export class AgentRuntime {
 
   /**
    * Returns a released stage for the inventory: undefined if its release isn't known, null if it was left out. See
-   * `InventoryOptions.released`.
+   * `Released`.
    */
   #released(plan: Plan, sequence: number): ReleasedStage | null | undefined {
     const release = this.#releases.take(sequence)

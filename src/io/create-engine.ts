@@ -6,19 +6,17 @@
  */
 
 import { IoError, isIoErrorCode } from '../shared/io-errors.ts'
-import { isBlockDevice } from '../shared/system/paths.ts'
 import { crewOf } from '../work/crew.ts'
 import { withCommonFolders } from '../work/inventory/common-folders.ts'
 import type { Inventory } from '../work/inventory/inventory.ts'
 import { withSameFolders } from '../work/inventory/twins.ts'
 import { HANDED_OVER } from '../work/kinds/topics.ts'
-import { markDevices } from '../work/objects/raw-devices.ts'
 import { type AgentCause, causeOf, describeAgentCause, withCauses } from '../work/results/causes.ts'
 import type {
-  AgentEngine,
   ArmedStage,
   ArmingOptions,
   Containment,
+  Engine,
   PastStage,
   RestoreStep,
   Resumption,
@@ -80,21 +78,11 @@ interface ReadyStage extends CheckedStage {
  * Creates the engine that runs and measures the stages of one plan on an agent. `containment` says what every stage may access. Close the
  * engine, or its threads keep the process alive.
  */
-export function createEngine(containment: Containment, options: EngineOptions = {}): AgentEngine {
-  const { works, stages } = options
-  return new PlanEngine(containment, {
-    ...options,
-    ...(works && { works: works.map(withDevicesOfHost) }),
-    ...(stages && { stages: stages.map(withDevicesOfHost) }),
-  })
+export function createEngine(containment: Containment, options: EngineOptions): Engine {
+  return new PlanEngine(containment, options)
 }
 
-/** Marks the ops that lead to a block device outside /dev. A program that makes its own work hasn't looked for those. */
-function withDevicesOfHost(work: StageWork): StageWork {
-  return markDevices(work, isBlockDevice)
-}
-
-class PlanEngine implements AgentEngine {
+class PlanEngine implements Engine {
   readonly #runtime: PlanRuntime
   readonly #options: EngineOptions
   readonly #targets: TargetLog
@@ -117,13 +105,13 @@ class PlanEngine implements AgentEngine {
     this.#options = options
     this.#markResults = watchResultFolders(options.resultFolders)
     this.#targets = new TargetLog(this.#runtime.mounts, this.#runtime.knownMounts)
-    this.#targetsOfGroups = targetsOfGroups(options.works ?? [])
-    for (const { work, context } of options.interruptions?.flatMap(({ begun, next }) => begun.concat(next ?? [])) ??
-      []) {
+    this.#targetsOfGroups = targetsOfGroups(options.works)
+    const interrupted = options.interruptions.flatMap(({ begun, next }) => begun.concat(next ?? []))
+    for (const { work, context } of interrupted) {
       runnerOf(work).noteInterrupted?.(work, context, this.#runtime)
     }
     // If a preparation fails, the stage that needs it reports that.
-    this.#arming = Promise.allSettled((options.works ?? []).map((work) => runnerOf(work).ahead?.(work, this.#runtime)))
+    this.#arming = Promise.allSettled(options.works.map((work) => runnerOf(work).ahead?.(work, this.#runtime)))
   }
 
   recall(stages: readonly PastStage[]): void {
@@ -202,7 +190,7 @@ class PlanEngine implements AgentEngine {
   }
 
   async arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
-    const stage = await this.#enqueue(() => this.#arm(withDevicesOfHost(work), context))
+    const stage = await this.#enqueue(() => this.#arm(work, context))
     return { ...stage, run: (options) => withEditions(options, stage.run) }
   }
 
@@ -379,10 +367,11 @@ class PlanEngine implements AgentEngine {
   #beforeMounts(work: StageWork): StageWork {
     const runtime = this.#runtime
     const runner = runnerOf(work)
-    const { stages = [], surroundings } = this.#options
+    const { stages, surroundings } = this.#options
     const isCommand = (one: StageWork): boolean =>
       runtime.effectsOf(one).isUnknown === true && runnerOf(one).mountWaitMs?.(one) === null
-    if (runner.beforeMounts === undefined || !(stages.some(isCommand) || surroundings?.commandsIn.length)) return work
+    if (runner.beforeMounts === undefined || !(stages.some(isCommand) || surroundings.commandsIn.length > 0))
+      return work
 
     const isUnmounted = (uri: string): boolean => unmountedAmong([uri], runtime.containment.safeguards).size > 0
     return runner.beforeMounts(work, isUnmounted, runtime)
@@ -422,13 +411,13 @@ class PlanEngine implements AgentEngine {
 
   /** Adds what the engine knows about the storage, and tells the inventory what the stage has done. */
   async #completeResult(stage: ReadyStage, result: StageResult, signal: AbortSignal): Promise<StageResult> {
-    const { locks, markers, inventory, knownMounts } = this.#runtime
+    const { locks, markers, inventory, variants, knownMounts } = this.#runtime
     const { whole, context, effects } = stage
     const isMountDead = result.code === 'LANE_LOST'
 
     const mayLook = usesObjects(stage) && locks.haveFirstKeeper && !isMountDead && !signal.aborted
     const seesLocks = mayLook && (await markers.findLocks(context))
-    const mayTry = result.status === 'ok' && inventory.isAgreed && !signal.aborted
+    const mayTry = result.status === 'ok' && !signal.aborted
     const missesObjects = effects.loads !== undefined && result.failures.some((one) => one.class === 'missing')
     const unheld = missesObjects && !isMountDead ? await locks.findUnheld() : undefined
     const warnings = [...stage.warnings, unheld === undefined ? null : causeOf('OBJECTS_NOT_HELD', { folder: unheld })]
@@ -440,6 +429,7 @@ class PlanEngine implements AgentEngine {
       ...this.#withHostFacts(proven, { isFinal: true }),
       storage: isMountDead ? [] : await stage.describeTargets(),
     }
+    variants.noteEnd(context)
     inventory.noteEnd(whole, context, complete)
     return complete
   }

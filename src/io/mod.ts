@@ -1,20 +1,13 @@
 /**
  * The storage load engine. It does the work of one stage at a time, on files (with or without O_DIRECT), on object storage, or on nothing,
  * and measures every operation in nanoseconds. It doesn't know the plan's YAML or the messages between agents.
- *
- * ```ts
- * const engine = createEngine(resolveContainment(['file:///tmp/paceline'], false))
- * const stage = await engine.arm(work, context)
- * const result = await stage.run({ startAt: now(), signal: AbortSignal.timeout(60_000) })
- * await engine.close()
- * ```
  */
 
-export { createEngine, createEngine as createAgentEngine } from './create-engine.ts'
+export { createEngine } from './create-engine.ts'
 export { Channel } from './engine/channel/channel.ts'
 export { LoadStart, NOT_BEGUN, runAction, runAtOnce, withCommands } from './engine/commands/during.ts'
 export { checkOwnFile } from './engine/listings/own-files.ts'
-export type { ReleasedStage } from './engine/plan/inventory-keeper.ts'
+export type { ReleasedStage } from './engine/plan/ended-stages.ts'
 export { beforeLoad, withAmendedEditions, withEditions } from './engine/running/editor.ts'
 export { onStageClock } from './engine/running/late-start.ts'
 export { type DescribedAgent, haveStorageOf } from './engine/same-storage/descriptions.ts'

@@ -168,7 +168,7 @@ export class Restorer {
 
   /** Returns a prepare of only this set, with the lanes, credentials and headers of the stage that has prepared it. */
   #prepareOf({ set }: Repair): PrepareWork {
-    const earlier = (this.#options.stages ?? []).slice(0, this.#context.sequence - 1)
+    const earlier = this.#options.stages.slice(0, this.#context.sequence - 1)
     const prepares = earlier.flatMap((work) => this.#runtime.effectsOf(work).prepares ?? [])
     const work = prepares.findLast((one) => setsIn(one).some((other) => haveOnePlace(set, other)))
     if (work === undefined) throw new IoError('BAD_WORK', `No earlier stage has prepared ${set.baseUris[0]}`)

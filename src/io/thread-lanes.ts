@@ -7,7 +7,7 @@ import type { LaneWork } from '../work/lanes/lane-plan.ts'
 import { hasJobs, isWorkload } from '../work/lanes/lane-plan.ts'
 import { Ownership } from '../work/objects/ownership.ts'
 import { OPS } from '../work/operations.ts'
-import { deadServerMs, givenTimeoutMs, limitsOfUnmeasuredWork } from '../work/progress.ts'
+import { deadServerMs, limitsOfUnmeasuredWork } from '../work/progress.ts'
 import { Random } from '../work/random.ts'
 import { type AgentCause, causeOf } from '../work/results/causes.ts'
 import { OutageTracker } from '../work/results/outages.ts'
@@ -282,7 +282,7 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
       ? undefined
       : persistenceFor(job, giveUp, () => running !== null && lacksLease(running)),
     addresses,
-    timeoutMs: isWorkload(work) ? (givenTimeoutMs(work) ?? null) : null,
+    timeoutMs: isWorkload(work) ? (work.opTimeoutMs ?? null) : null,
     limits: limitsOfUnmeasuredWork(work),
     deadMs: isWorkload(work) ? null : deadServerMs(work),
     onSign: (sign) => Atomics.add(signs, SIGNS[sign], 1),

@@ -7,7 +7,6 @@ import { sha256 } from '../shared/sha256.ts'
 import { effectsOf } from '../work/kinds/effects.ts'
 import { type LeftBehind, leftBehindSchema } from '../work/kinds/table.ts'
 import type { DirectUnits } from '../work/paths.ts'
-import { onlySilence } from '../work/progress.ts'
 import type { ErrorLimitSpec, RetrySpec, SharingMode } from '../work/types.ts'
 import { checkBuckets } from './buckets.ts'
 import { checkCuts } from './cuts.ts'
@@ -257,7 +256,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, directUnits: Direct
       ...(!written.huge_pages && { hugePages: false }),
       ...(!written.check_puts && { checksPuts: false }),
       dynamicPutPool: written.dynamic_put_pool,
-      ...(written.op_timeout === undefined ? onlySilence() : { opTimeoutMs: written.op_timeout }),
+      opTimeoutMs: written.op_timeout,
       errorLimits: errorLimitsOf(error_handling),
       errorShareMax: error_handling.max_error_share,
       ...(error_handling.measure_throttling && {

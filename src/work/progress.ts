@@ -14,7 +14,7 @@ export interface TimeLimits {
    * `silenceMs` limits them.
    */
   readonly opTimeoutMs?: number | undefined
-  /** How long an operation may make no progress if `opTimeoutMs` is missing or has the same value, ms. Default: 60 s. */
+  /** How long an operation may make no progress if `opTimeoutMs` is missing, ms. Default: 60 s. */
   readonly silenceMs?: number | undefined
 }
 
@@ -26,27 +26,12 @@ export interface Patience {
 }
 
 /**
- * Returns the time limits of work without an `op_timeout`: only `ms` without progress ends an operation. `opTimeoutMs` is set too, because
- * released programs read it as a number, and may replace it with a limit of their own.
- */
-export function onlySilence(ms: number = SILENCE_MS): { readonly opTimeoutMs: number; readonly silenceMs: number } {
-  return { opTimeoutMs: ms, silenceMs: ms }
-}
-
-/** The `op_timeout` that the plan or a program has set, ms. Undefined if only silence is limited. */
-export function givenTimeoutMs({ opTimeoutMs, silenceMs }: TimeLimits): number | undefined {
-  return opTimeoutMs === silenceMs ? undefined : opTimeoutMs
-}
-
-/**
  * Returns how long work may make no progress, and how long a call that can't show progress may last. A given `op_timeout` is both.
  * Otherwise they are `silenceMs` and 30 times that.
  */
-export function patienceOf(limits: TimeLimits): Patience {
-  const givenMs = givenTimeoutMs(limits)
-  if (givenMs !== undefined) return { silenceMs: givenMs, longCallMs: givenMs }
+export function patienceOf({ opTimeoutMs, silenceMs = SILENCE_MS }: TimeLimits): Patience {
+  if (opTimeoutMs !== undefined) return { silenceMs: opTimeoutMs, longCallMs: opTimeoutMs }
 
-  const { silenceMs = SILENCE_MS } = limits
   return { silenceMs, longCallMs: LONG_CALL_TIMES * silenceMs }
 }
 

@@ -167,7 +167,7 @@ export interface WorkloadOp {
   readonly blocks?: 'written'
   /** The distribution by which some objects are chosen more often; with read and write, some blocks. Default: all equally often. */
   readonly skew?: SkewSpec
-  /** Its path is outside /dev, but leads to a block device on the agent's host. Plans and the engine set it; see objects/raw-devices.ts. */
+  /** Its path is outside /dev, but leads to a block device on the agent's host. The plan sets it; see objects/raw-devices.ts. */
   readonly leadsToDevice?: true
   /** The part of a raw device that a read or write uses, and who shares it. Default: all of it. */
   readonly device?: DeviceUse
@@ -323,7 +323,6 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   readonly verify: boolean
   /** False: the storage may discard what is put. Default: it must have it. */
   readonly checksPuts?: false
-  readonly opTimeoutMs: number
   /** The errors that end or slow down the load. Default: errors are only counted. */
   readonly errorLimits?: ErrorLimitSpec | null
   /** How failed operations are repeated. Default: they aren't. */
@@ -647,17 +646,14 @@ export interface Resumption {
   readonly cleanup: CleanupWork
 }
 
+export type RestoreStep = (signal: AbortSignal) => Promise<void>
+
 /** Runs the stages of one plan. Its lanes are kept from stage to stage. */
 export interface Engine {
   /** Gets a stage ready, so that only its start is missing. It replaces a stage that was armed and not run. */
   arm(work: StageWork, context: StageContext): Promise<ArmedStage>
   /** Ends the engine's threads, and releases its locks and devices. */
   close(): Promise<void>
-}
-
-export type RestoreStep = (signal: AbortSignal) => Promise<void>
-
-export interface AgentEngine extends Engine {
   /** Tells the engine of an agent that comes back which stages ran before. The next `arm` first learns what they have left. */
   recall(stages: readonly PastStage[]): void
   /** Checks ahead that `--allow` covers these stages. If it doesn't, every stage fails with NOT_ALLOWED. Call it before the first `arm`. */

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import { HeardCommands } from '../../src/agent/heard-commands.ts'
-import { Channel } from '../../src/io/mod.ts'
+import { TestPlan } from '../io/test-plan.ts'
 
 const HOUR_MS = 3_600_000
 const running = { name: 'fault', atMs: 5, ms: 0, exitCode: null, reason: '', hasEnded: false }
@@ -14,7 +14,7 @@ function waitOn(commands: HeardCommands, sequence: number, signal = new AbortCon
 }
 
 it('waits for the outcome, and keeps it if older news arrives later', async () => {
-  const commands = new HeardCommands(new Channel(), 'a', HOUR_MS)
+  const commands = new HeardCommands(new TestPlan().newChannel(), 'a', HOUR_MS)
   commands.passOn({ sequence: 1, actions: [ended] })
   const { done, onWaiting, onEnd } = waitOn(commands, 2)
   commands.passOn({ sequence: 2, actions: [running] })
@@ -28,7 +28,7 @@ it('waits for the outcome, and keeps it if older news arrives later', async () =
 })
 
 it('stops waiting if the stage is cancelled, or the plan has moved on', async () => {
-  const commands = new HeardCommands(new Channel(), 'a', HOUR_MS)
+  const commands = new HeardCommands(new TestPlan().newChannel(), 'a', HOUR_MS)
   const cancel = new AbortController()
   const cancelled = waitOn(commands, 1, cancel.signal)
   cancel.abort()
@@ -40,7 +40,7 @@ it('stops waiting if the stage is cancelled, or the plan has moved on', async ()
 })
 
 it('gives up a silent submitter, and does not wait for it in later stages', async () => {
-  const commands = new HeardCommands(new Channel(), 'a', 50)
+  const commands = new HeardCommands(new TestPlan().newChannel(), 'a', 50)
   await waitOn(commands, 1).done
   commands.stageBegins()
   const { done, onWaiting } = waitOn(commands, 2)
@@ -49,7 +49,7 @@ it('gives up a silent submitter, and does not wait for it in later stages', asyn
 })
 
 it('being cut off excuses the silence of a command only for a limited time', async () => {
-  const commands = new HeardCommands(new Channel(), 'a', 50)
+  const commands = new HeardCommands(new TestPlan().newChannel(), 'a', 50)
   const options = { signal: new AbortController().signal, crowdedMs: 0, patienceMs: 0, isCutOff: () => true }
   const outcomeWithin = (cutOffMaxMs: number) =>
     commands.outcomeOf(1, { name: 'fault', on: 'b' }, { ...options, cutOffMaxMs })

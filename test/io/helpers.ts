@@ -1,13 +1,15 @@
 /** Shared by tests of the engine: complete works, temp folders that are removed, and engines that are closed. */
 
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, realpathSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, realpathSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { createEngine, now, resolveContainment } from '../../src/io/mod.ts'
+import { LOCK } from '../../src/io/engine/targets/signed-files.ts'
+import { now, resolveContainment } from '../../src/io/mod.ts'
 import type { Edition } from '../../src/work/results/editions.ts'
 import type { Containment, Engine, StageProgress, StageResult, StageWork, WorkloadOp } from '../../src/work/types.ts'
 import { onCleanup } from '../cleanups.ts'
+import { createTestEngine, type TestOptions, TestPlan } from './test-plan.ts'
 import { context } from './works.ts'
 
 export * from './works.ts'
@@ -18,6 +20,14 @@ export function tempFolder(): string {
   const folder = realpathSync(mkdtempSync(path.join(os.tmpdir(), 'paceline-io-')))
   onCleanup(() => rmSync(folder, { recursive: true, force: true }))
   return folder
+}
+
+/** Tells whether a file or key isn't a lock or a marker. A plan keeps those beside its objects until its engine is closed. */
+export const isData = (name: string): boolean => !path.basename(name).startsWith(LOCK)
+
+/** Returns the sorted names in a folder, without locks and markers. */
+export function dataIn(folder: string): string[] {
+  return readdirSync(folder).filter(isData).sort()
 }
 
 export function allowing(...folders: readonly string[]): Containment {
@@ -76,10 +86,17 @@ export function mountDisk(sectorBytes: number): string {
 
 export const isRoot = process.getuid?.() === 0
 
-export function startEngine(containment: Containment): Engine {
-  const engine = createEngine(containment)
+/** Starts the engine of an agent, and closes it after the test. */
+export function startEngine(containment: Containment, options?: TestOptions, plan?: TestPlan): Engine {
+  const engine = createTestEngine(containment, options, plan)
   onCleanup(() => engine.close())
   return engine
+}
+
+/** Starts an engine for each agent of one plan. They hear each other, and learn from each other's reports. */
+export function startEngines(containment: Containment, agents: readonly string[]): Engine[] {
+  const plan = new TestPlan()
+  return agents.map(() => startEngine(containment, {}, plan))
 }
 
 export interface RunSettings {
@@ -92,7 +109,7 @@ export interface RunSettings {
 }
 
 export async function runStage(
-  engine: Engine,
+  engine: Pick<Engine, 'arm'>,
   work: StageWork,
   stageContext = context(),
   settings: RunSettings = {},

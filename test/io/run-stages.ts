@@ -2,15 +2,18 @@
 
 import { readFileSync } from 'node:fs'
 import process from 'node:process'
-import { createEngine, now, resolveContainment } from '../../src/io/mod.ts'
+import { now, resolveContainment } from '../../src/io/mod.ts'
 import type { StageResult, StageWork } from '../../src/work/types.ts'
+import { createTestEngine, TestPlan } from './test-plan.ts'
 import { agentOf } from './works.ts'
 
 const given: { folder: string; agents: string[]; works: StageWork[] } = JSON.parse(readFileSync(0, 'utf8'))
-const engines = given.agents.map(() => createEngine(resolveContainment([given.folder], false)))
+const plan = new TestPlan()
+const containment = resolveContainment([given.folder], false)
+const engines = given.agents.map(() => createTestEngine(containment, { stages: given.works }, plan))
 const results: StageResult[][] = []
-for (const [sequence, work] of given.works.entries()) {
-  const armed = engines.map((engine, at) => engine.arm(work, agentOf(given.agents, at, { sequence })))
+for (const work of given.works) {
+  const armed = engines.map((engine, at) => engine.arm(work, agentOf(given.agents, at)))
   const stages = await Promise.all(armed)
   await Promise.all(stages.map((stage) => stage.finishArming?.({ signal: AbortSignal.timeout(50_000) })))
   results.push(

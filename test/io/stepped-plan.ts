@@ -1,12 +1,16 @@
 /** Runs a plan on real agents without a mesh, one stage at a time, so that a test can act between two stages. */
 
 import { AgentRuntime } from '../../src/agent/agent-runtime.ts'
+import { ownAbout } from '../../src/agent/own-about.ts'
+import type { Member } from '../../src/barrier/mod.ts'
 import { resolveContainment } from '../../src/io/mod.ts'
 import { parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
+import { encodeReport } from '../../src/results/reports/stage-report.ts'
+import { receiptOf } from '../../src/work/inventory/effects.ts'
 import type { StageResult } from '../../src/work/types.ts'
 
 export interface SteppedPlan extends AsyncDisposable {
-  /** Runs the next stage, and returns each agent's result. */
+  /** Runs the next stage, releases its barrier, and returns each agent's result. */
   step(): Promise<StageResult[]>
   /** Runs the remaining stages. Returns the code of the first failure, or `ok`. */
   rest(): Promise<string>
@@ -31,11 +35,26 @@ export function startPlan(
   const common = { runId, containment, ownPlan: plan.hash, endpoint, start, versionOf: () => undefined }
   const runtimes = members.map((self) => new AgentRuntime({ ...common, self }))
 
+  const release = (sequence: number, results: readonly StageResult[]): void => {
+    const reports = results.map((result, at) => {
+      const { peer, name } = members[at] as Member
+      const payload = encodeReport({ result, offsetMs: 0, about: ownAbout(), receipt: receiptOf(result) })
+      return { peer, name, sequence, status: result.status, payload }
+    })
+    const outcome = { members, ready: members.map(({ peer }) => peer), excluded: [], reports, waitedMs: 0, startAt: 0 }
+    for (const runtime of runtimes) {
+      runtime.note({ ...decision, ...outcome, kind: 'release', policy: 'all_or_nothing', sequence })
+    }
+  }
+
   let done = 0
   const step = async (): Promise<StageResult[]> => {
     const position = plan.stages[done++]?.position ?? -1
     const options = { startAt: 0, signal: new AbortController().signal }
-    return await Promise.all(runtimes.map(async (runtime) => (await runtime.arm(position, members)).run(options)))
+    const running = runtimes.map(async (runtime) => (await runtime.arm(position, members)).run(options))
+    const results = await Promise.all(running)
+    release(position, results)
+    return results
   }
   return {
     step,

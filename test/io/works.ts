@@ -90,7 +90,6 @@ export function execute(ops: readonly WorkloadOp[], more: Partial<ExecuteWork> =
     sharing: 'concurrent',
     endpointStrategy: 'round_robin',
     verify: false,
-    opTimeoutMs: 60_000,
     perfLogIntervalMs: 1000,
     ...more,
   }

@@ -6,6 +6,7 @@ import { parsePlan } from '../../src/plan/mod.ts'
 import { decodeResult, encodeResult } from '../../src/work/results/result-codec.ts'
 import type { StageContext } from '../../src/work/types.ts'
 import { agentOf, startEngine } from '../io/helpers.ts'
+import { optionsOf, TestPlan } from '../io/test-plan.ts'
 
 /** `stages`: the keys of each. `more`: other keys of the plan. */
 export function planOf(target: string, stages: readonly string[], more = '', distributed = ''): string {
@@ -20,7 +21,8 @@ export function startAgents(yaml: string, names: readonly string[], more: Partia
     plan.placesFor('').map(({ uri }) => uri),
     true,
   )
-  const engines = names.map((agent) => ({ agent, engine: startEngine(allowed) }))
+  const common = new TestPlan()
+  const engines = names.map((agent) => ({ agent, engine: startEngine(allowed, optionsOf(plan, agent, names), common) }))
   let sequence = 0
   return async (members = names, signal = new AbortController().signal) => {
     const stage = plan.stages[sequence++]

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest'
 import { planOfProfile } from '../../src/cli/commands/profile/plan.ts'
 import { parsePlan } from '../../src/plan/mod.ts'
-import { givenTimeoutMs } from '../../src/work/progress.ts'
 import type { ExecuteWork } from '../../src/work/types.ts'
 
 function checkpointIn(plan: object, stage: object) {
@@ -11,10 +10,12 @@ function checkpointIn(plan: object, stage: object) {
 }
 
 it.each([
-  [{}, {}, { timeoutMs: null, opTimeoutMs: 60_000, silenceMs: 60_000 }],
-  [{ op_timeout: '1s' }, {}, { timeoutMs: null, opTimeoutMs: 60_000, silenceMs: 60_000 }],
-  [{ op_timeout: '5m' }, {}, { timeoutMs: null, opTimeoutMs: 300_000, silenceMs: 300_000 }],
+  [{}, {}, { timeoutMs: null, opTimeoutMs: undefined, silenceMs: 60_000 }],
+  [{ op_timeout: '1s' }, {}, { timeoutMs: null, opTimeoutMs: undefined, silenceMs: 60_000 }],
+  [{ op_timeout: '5m' }, {}, { timeoutMs: null, opTimeoutMs: undefined, silenceMs: 300_000 }],
   [{}, { timeout_secs: 90 }, { timeoutMs: 90_000, opTimeoutMs: 90_000 }],
+  // As long as the default limit of silence.
+  [{}, { timeout_secs: 60 }, { timeoutMs: 60_000, opTimeoutMs: 60_000 }],
 ])('only timeout_secs limits the length of a checkpoint: %j, %j', (plan, stage, limits) => {
   expect(checkpointIn(plan, stage)).toMatchObject(limits)
 })
@@ -25,15 +26,11 @@ it('the large files of a profile fit its time', () => {
   )
 })
 
-it('programs read opTimeoutMs as a number, which only limits length if the plan or the program sets it', () => {
+it('only op_timeout limits the length of an operation', () => {
   const workOf = (keys: string) =>
     parsePlan(`{ target: 'null://x/', workload: [{ op: put, path: a/, size: 1 }], ${keys} }`)
       .stages.at(-1)
       ?.workFor('a') as ExecuteWork
-  const usual = workOf('')
-  expect(usual.opTimeoutMs / 1000).toBe(60)
-  expect(givenTimeoutMs(usual)).toBeUndefined()
-  expect(givenTimeoutMs({ ...usual, opTimeoutMs: 500 })).toBe(500)
-  expect(givenTimeoutMs({ ...usual, opTimeoutMs: 60_000, silenceMs: undefined })).toBe(60_000)
-  expect(givenTimeoutMs(workOf('op_timeout: 60s'))).toBe(60_000)
+  expect(workOf('').opTimeoutMs).toBeUndefined()
+  expect(workOf('op_timeout: 60s').opTimeoutMs).toBe(60_000)
 })

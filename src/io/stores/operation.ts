@@ -1,6 +1,6 @@
 /** One operation of a lane: what to do, then what came of it. A lane uses its operations again and again. */
 
-import { givenTimeoutMs, SILENCE_MS, type TimeLimits } from '../../work/progress.ts'
+import { SILENCE_MS, type TimeLimits } from '../../work/progress.ts'
 import type { DataSpec, OpName, OpOptions, SizeSpec } from '../../work/types.ts'
 import type { RequestQueue } from '../system/queue.ts'
 import { type CallProgress, ObjectRef, type Store } from './types.ts'
@@ -159,7 +159,7 @@ export class Operation {
   /** Whether an operation that has ended took too long. A call on files can't be cut off, so it is judged afterwards. */
   isOverdue(limits: TimeLimits): boolean {
     const { silenceMs = SILENCE_MS } = limits
-    const opTimeoutMs = givenTimeoutMs(limits)
+    const { opTimeoutMs } = limits
     const ms = this.endedAt - this.begunAt
     if (opTimeoutMs !== undefined) return ms > opTimeoutMs
 

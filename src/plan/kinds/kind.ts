@@ -118,7 +118,6 @@ export interface PlanContext extends PlacesContext {
     | 'dynamicPutPool'
     | 'hugePages'
     | 'opTimeoutMs'
-    | 'silenceMs'
     | 'errorLimits'
     | 'errorShareMax'
     | 'throttling'

@@ -1,11 +1,11 @@
 /**
  * Says which ops work on a raw device. A path in /dev shows that by its name. Any other path, such as a link or a volume of Kubernetes,
- * needs a look at the host. This part can't look, so the plan and the engine do, and note the answer in the op.
+ * needs a look at the host. This part can't look, so the plan does, and notes the answer in the op.
  */
 
 import { isNamedLikeDevice, plainPath } from '../../shared/uri.ts'
 import { OPERATIONS } from '../operations.ts'
-import type { StageWork, WorkloadOp } from '../types.ts'
+import type { WorkloadOp } from '../types.ts'
 
 /** Tells whether a path leads to a block device on this host. */
 type DeviceTest = (path: string) => boolean
@@ -18,18 +18,6 @@ export function isOnRawDevice(op: Pick<WorkloadOp, 'op' | 'uris' | 'leadsToDevic
 /** Sets `leadsToDevice` if the op reads or writes a block device outside /dev. Otherwise it returns the same op. */
 export function markDevice(op: WorkloadOp, isBlockDevice: DeviceTest): WorkloadOp {
   return !isOnRawDevice(op) && hasBlocksAt(op, isBlockDevice) ? { ...op, leadsToDevice: true } : op
-}
-
-/** Calls `markDevice` for the ops of a stage, and of the stages that it validates. It returns the same work if no op changes. */
-export function markDevices(work: StageWork, isBlockDevice: DeviceTest): StageWork {
-  if ('ops' in work) {
-    const ops = work.ops.map((op) => markDevice(op, isBlockDevice))
-    return ops.every((op, at) => op === work.ops[at]) ? work : { ...work, ops }
-  }
-  if (!('works' in work) || work.works === undefined) return work
-
-  const works = work.works.map((one) => markDevices(one, isBlockDevice))
-  return works.every((one, at) => one === work.works?.[at]) ? work : { ...work, works }
 }
 
 function hasBlocksAt({ op, uris }: Pick<WorkloadOp, 'op' | 'uris'>, isDevice: DeviceTest): boolean {

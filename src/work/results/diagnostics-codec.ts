@@ -1,6 +1,5 @@
 /** How the diagnostics of a result travel: once, as codes with values. Released forms with sentences are converted here. Pure. */
 
-import { isDeepStrictEqual } from 'node:util'
 import { shortenKeepingKinds } from '../shorten.ts'
 import {
   type AgentCause,
@@ -14,15 +13,9 @@ import {
 } from './causes.ts'
 import { LIMITS_MAX, NOTE_CHARS_MAX, WARNINGS_MAX } from './result-schema.ts'
 
-/**
- * Returns a result's causes (its warnings as codes with values), cut down to what a peer accepts. If a program has changed the sentences in
- * `warnings` or `limits`, the causes are rebuilt from those.
- */
-export function diagnosticsToSend(result: Diagnosed): readonly AgentCause[] {
-  const { diagnostics = [] } = result
-  const { warnings, limits } = diagnosedWith(diagnostics)
-  const isUnchanged = isDeepStrictEqual([warnings, limits], [result.warnings, result.limits])
-  return fitted(isUnchanged ? diagnostics : ofSentences(result))
+/** Returns a result's causes (its warnings as codes with values), cut down to what a peer accepts. */
+export function diagnosticsToSend({ diagnostics = [] }: Diagnosed): readonly AgentCause[] {
+  return fitted(diagnostics)
 }
 
 /**

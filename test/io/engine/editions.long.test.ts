@@ -7,7 +7,7 @@ import { BUCKET_ENVIRONMENT, startBucket } from '../../../bench/calibration/stor
 import { Service } from '../../../bench/calibration/storage/service.ts'
 import type { Behavior } from '../../../bench/calibration/storage/timetable.ts'
 import { integrityOf } from '../../../src/criteria/kinds/integrity/findings.ts'
-import { createAgentEngine, now, resolveContainment, withCommands } from '../../../src/io/mod.ts'
+import { now, resolveContainment, withCommands } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { EDITION_MS } from '../../../src/work/limits.ts'
 import { type Edition, withSamples } from '../../../src/work/results/editions.ts'
@@ -19,6 +19,7 @@ import type { TimedCommand } from '../../../src/work/timed-command.ts'
 import type { StageContext, StageResult } from '../../../src/work/types.ts'
 import { context, countOf, onCleanup, tempFolder } from '../helpers.ts'
 import { hasFio } from '../kinds/fio/fio-program.ts'
+import { createTestEngine } from '../test-plan.ts'
 
 const GETS = 'type: execute, duration: 60s, concurrency: 4, workload: [{ op: get, path: "data/*", weight: 1 }]'
 const OBJECTS = { count: 10, bytes: 4096 }
@@ -34,7 +35,7 @@ function planOn(target: string, stages: readonly string[], more = '', endpoint: 
   const list = stages.map((keys, at) => `{ name: s${at}, ${keys} }`)
   const iterations = parsePlan(`target: ${target}\n${more}\nstages: [${list}]`).stages
   const containment = resolveContainment([target, `file://${realpathSync(tmpdir())}`], true)
-  const engine = createAgentEngine(containment, { endpoint })
+  const engine = createTestEngine(containment, { endpoint })
   onCleanup(() => engine.close())
   let sequence = 0
 

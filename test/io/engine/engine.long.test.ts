@@ -11,7 +11,9 @@ import {
   cleanup,
   context,
   countOf,
+  dataIn,
   execute,
+  isData,
   objectSet,
   onFiles,
   op,
@@ -39,6 +41,7 @@ function filesBelow(folder: string): string[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => path.relative(folder, path.join(entry.parentPath, entry.name)))
+    .filter(isData)
     .sort()
 }
 
@@ -72,8 +75,9 @@ describe('a plan on files', () => {
 
     const cleaned = await runStage(engine, cleanup([set], { putUris: [base] }), context({ sequence: 4 }))
     expect(cleaned.status).toBe('ok')
-    expect(filesBelow(folder)).toEqual([])
     expect(cleaned.objects.deleted).toBeGreaterThan(100)
+    await engine.close()
+    expect(readdirSync(`${folder}/data`)).toEqual([])
   })
 
   it('measures each op in its size bucket, bytes included', async () => {
@@ -219,14 +223,14 @@ describe('several agents', () => {
       runStage(engine, prepare([own], { sharing: 'isolated' }), agentOf(agents, i)),
     )
     expect(isolated.map(({ objects }) => objects.created)).toEqual([10, 10, 10])
-    expect(readdirSync(`${folder}/own`).sort()).toEqual(agents)
+    expect(dataIn(`${folder}/own`)).toEqual(agents)
     const work = execute([op('get', `file://${folder}/own/*.dat`)], { prepared: [own], sharing: 'isolated' })
     const [read] = await onAll(folder, ['b'], (engine) => runStage(engine, work, agentOf(agents, 1)))
     expect(read).toMatchObject({ status: 'ok', errorSamples: [] })
     await onAll(folder, agents, (engine, i) =>
       runStage(engine, cleanup([own], { sharing: 'isolated' }), agentOf(agents, i)),
     )
-    expect(readdirSync(`${folder}/own`)).toEqual([])
+    expect(dataIn(`${folder}/own`)).toEqual([])
   })
 
   it('do not use objects of an agent that was lost before it had created them', async () => {
@@ -257,7 +261,7 @@ describe('several agents', () => {
     const set = objectSet(base, { count: 50 })
     await runStage(engine, prepare([set]), agentOf(agents, 0))
     await onAll(folder, ['b'], (other) => runStage(other, prepare([set]), agentOf(agents, 1)))
-    expect(readdirSync(`${folder}/data`)).toHaveLength(34)
+    expect(dataIn(`${folder}/data`)).toHaveLength(34)
     const work = operations([op('get', `${base}*`), op('delete', `${base}*`)], 20, { prepared: [set] })
     const after = agentOf(agents, 0, { sequence: 2, unfinished: ['c'] })
     const ran = await runStage(engine, work, after)
@@ -272,7 +276,7 @@ describe('several agents', () => {
     const clean = async (members: readonly string[], unfinished: readonly string[]) => {
       // 17 of 50 objects. One of them disappears.
       await runStage(engine, prepare([set]), agentOf(agents, 0))
-      rmSync(`${folder}/data/${readdirSync(`${folder}/data`)[0]}`)
+      rmSync(`${folder}/data/${dataIn(`${folder}/data`)[0]}`)
       const after = agentOf(members, 0, { sequence: 2, unfinished })
       return await runStage(engine, cleanup([set], { mode: 'strict' }), after)
     }
@@ -297,7 +301,7 @@ describe('several agents', () => {
     const work = cleanup([own], { sharing: 'isolated', mode: 'strict' })
     const cleaned = await runStage(startEngine(allowing(folder)), work, context)
     expect(cleaned).toMatchObject({ status: 'ok', objects: { deleted: 20, missing: 10 } })
-    expect(readdirSync(`${folder}/own`)).toEqual([])
+    expect(dataIn(`${folder}/own`)).toEqual([])
   })
 
   it('clean up after a lost agent, but not after other agents', async () => {

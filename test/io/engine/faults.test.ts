@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process'
-import { chmodSync, closeSync, mkdirSync, openSync, readdirSync, unlinkSync, writeFileSync, writeSync } from 'node:fs'
+import { chmodSync, closeSync, mkdirSync, openSync, unlinkSync, writeFileSync, writeSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import {
   cleanup,
   context,
   countOf,
+  dataIn,
   execute,
   isRoot,
   objectSet,
@@ -67,7 +68,7 @@ describe('storage that misbehaves', () => {
     const { folder, base, engine } = onFiles()
     const set = objectSet(base, { count: 10 })
     await runStage(engine, prepare([set]))
-    for (const name of readdirSync(`${folder}/data`).slice(0, 3)) unlinkSync(`${folder}/data/${name}`)
+    for (const name of dataIn(`${folder}/data`).slice(0, 3)) unlinkSync(`${folder}/data/${name}`)
     const gets = (errorShareMax?: number) =>
       operations([op('get', `${base}*`)], 1000, {
         prepared: [set],

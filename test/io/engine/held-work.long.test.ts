@@ -4,15 +4,16 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createAgentEngine, Lease, now, sleep } from '../../../src/io/mod.ts'
+import { Lease, now, sleep } from '../../../src/io/mod.ts'
 import { allowing, context, countOf, op, operations, runStage, tempFolder, validation } from '../helpers.ts'
+import { createTestEngine } from '../test-plan.ts'
 
 const { signal } = new AbortController()
 
 function leasedEngine() {
   const folder = tempFolder()
   const lease = new Lease()
-  const engine = createAgentEngine(allowing(folder), { lease })
+  const engine = createTestEngine(allowing(folder), { lease })
   onTestFinished(() => engine.close())
   return { folder, lease, engine }
 }

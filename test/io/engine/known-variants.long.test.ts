@@ -1,59 +1,37 @@
 /** `verify` knows the only right value of each byte that the plan has written once, and accepts all rewrites. */
 
-import { randomUUID } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
 import { describe, expect, it } from 'vitest'
-import { createEngine } from '../../../src/io/create-engine.ts'
-import { Channel } from '../../../src/io/engine/channel/channel.ts'
-import { now, type ReleasedStage, resolveContainment } from '../../../src/io/mod.ts'
-import { receiptOf } from '../../../src/work/inventory/effects.ts'
-import type { StageContext, StageResult, StageWork } from '../../../src/work/types.ts'
+import { resolveContainment } from '../../../src/io/mod.ts'
+import type { StageContext, StageWork } from '../../../src/work/types.ts'
 import { planOf, startAgents } from '../../plan/agents.ts'
 import {
   agentOf,
   execute,
   isRoot,
   objectSet,
-  onCleanup,
   op,
   operations,
   prepare,
+  runStage,
   startDisk,
+  startEngine,
   tempFolder,
   tree,
 } from '../helpers.ts'
 import { keysBelow, sdk, startStorage } from '../stores/s3-servers.ts'
+import { TestPlan } from '../test-plan.ts'
 
 const EPOCH = { isEpoch: true, durationMs: null, verify: true }
 const SIZE = { kind: 'fixed', bytes: 8192 } as const
 
 /** Each call of the result runs a stage and gives its failed operations. As in a mesh, agents arm it before the barrier's results arrive. */
 function startPlan(uri: string, agents = ['a'], stages: readonly StageWork[] = []) {
-  let sequence = 0
-  let ended: StageResult[] = []
-  let last: Pick<ReleasedStage, 'work' | 'context'> | undefined
-  const releases = new Map<number, ReleasedStage>()
-  const releasedTo = (agent: string) => (number: number) => {
-    const stage = releases.get(number)
-    return stage && { ...stage, context: { ...stage.context, agent } }
-  }
-  const link = { id: randomUUID(), publish: () => {}, send: () => {} }
-  const engines = agents.map((agent) =>
-    createEngine(resolveContainment([uri], false), { channel: new Channel(link), stages, released: releasedTo(agent) }),
-  )
-  for (const engine of engines) onCleanup(() => engine.close())
+  const plan = new TestPlan()
+  const engines = agents.map(() => startEngine(resolveContainment([uri], false), { stages }, plan))
   return async (work: StageWork, more: Partial<StageContext> = {}): Promise<number> => {
-    sequence++
-    const armed = await Promise.all(engines.map((one, at) => one.arm(work, agentOf(agents, at, { sequence, ...more }))))
-    const receipts = new Map(ended.map((result, at) => [agents[at] ?? '', receiptOf(result)]))
-    if (last !== undefined) releases.set(sequence - 1, { ...last, receipts, late: [] })
-    for (; sequence < (more.sequence ?? 0); sequence++) {
-      const missed = { work: stages[sequence - 1] as StageWork, context: agentOf(['other'], 0, { sequence }) }
-      releases.set(sequence, { ...missed, receipts: new Map(), late: [] })
-    }
-    last = { work, context: agentOf(agents, 0, { sequence, ...more }) }
-    ended = await Promise.all(armed.map((one) => one.run({ startAt: now(), signal: new AbortController().signal })))
+    const ended = await Promise.all(engines.map((engine, at) => runStage(engine, work, agentOf(agents, at, more))))
     expect(ended.map(({ reason }) => reason).join('')).toBe('')
     if ('verify' in work && work.ops.some(({ op }) => op === 'get' || op === 'read'))
       expect(ended.some(({ verified }) => (verified?.reads ?? 0) > 0)).toBe(true)

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { zstdDecompressSync } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { createEngine, resolveContainment } from '../../../src/io/mod.ts'
+import { resolveContainment } from '../../../src/io/mod.ts'
 import {
   allowing,
   cleanup,
@@ -15,6 +15,7 @@ import {
   runStage,
   tempFolder,
 } from '../helpers.ts'
+import { createTestEngine } from '../test-plan.ts'
 
 function rowsOf(file: string): string[][] {
   const [, ...lines] = zstdDecompressSync(readFileSync(file)).toString().trimEnd().split('\n')
@@ -23,7 +24,7 @@ function rowsOf(file: string): string[][] {
 
 it('contains every operation, however fast lanes are', async () => {
   const file = `${tempFolder()}/op_log.tsv.zst`
-  const engine = createEngine(resolveContainment(['null://'], false), { opLog: file })
+  const engine = createTestEngine(resolveContainment(['null://'], false), { opLog: file })
   const work = operations([op('get', 'null://x/prepared-*', { rangeBytes: 4096 })], 20_000, {
     prepared: [objectSet('null://x/', { size: { kind: 'fixed', bytes: 65_536 } })],
   })
@@ -39,7 +40,7 @@ it('contains every operation, however fast lanes are', async () => {
 
 it('has the same latencies as the results', async () => {
   const folder = tempFolder()
-  const engine = createEngine(allowing(folder), { opLog: `${folder}/op_log.tsv.zst` })
+  const engine = createTestEngine(allowing(folder), { opLog: `${folder}/op_log.tsv.zst` })
   const base = `file://${folder}/data/`
   const set = objectSet(base, { count: 50 })
   const made = await runStage(engine, prepare([set]))
@@ -62,7 +63,7 @@ it('only causes a warning if it cannot be written, and leaves an existing file a
   const folder = tempFolder()
   const file = `${folder}/op_log.tsv.zst`
   writeFileSync(file, 'somebody else has this')
-  const engine = createEngine(resolveContainment(['null://'], false), { opLog: file })
+  const engine = createTestEngine(resolveContainment(['null://'], false), { opLog: file })
   const result = await runStage(engine, prepare([objectSet('null://x/', { count: 5000 })], { forceOverwrite: true }))
   expect(countOf(result, 'put').count).toBe(5000)
   expect(result.warnings).toEqual([expect.stringContaining(`The operation log ${file} is incomplete: EEXIST`)])
@@ -74,7 +75,7 @@ it('can get its file name after lanes are armed, or never', async () => {
   for (const wanted of [true, false]) {
     const file = `${tempFolder()}/op_log.tsv.zst`
     const named = Promise.withResolvers<string | null>()
-    const engine = createEngine(resolveContainment(['null://'], false), { opLog: named.promise })
+    const engine = createTestEngine(resolveContainment(['null://'], false), { opLog: named.promise })
     const work = operations([op('put', 'null://x/')], 50)
     const stage = await engine.arm(work, context())
     named.resolve(wanted ? file : null)

@@ -2,7 +2,6 @@
 
 import { existsSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { onlySilence } from '../../../src/work/progress.ts'
 import type { StageProgress, WorkloadOp } from '../../../src/work/types.ts'
 import {
   cleanup,
@@ -20,7 +19,7 @@ import {
 import { hangingMount } from './hanging-mount.ts'
 
 const MIB = 2 ** 20
-const LIMITS = { ...onlySilence(1000), concurrency: 1 }
+const LIMITS = { silenceMs: 1000, concurrency: 1 }
 const HANGS = { code: 'LANE_LOST', reason: expect.stringContaining('raise op_timeout') }
 
 function put(folder: string, bytes: number, more: Partial<WorkloadOp> = {}): WorkloadOp {
@@ -33,7 +32,7 @@ describe.skipIf(!isRoot || !existsSync('/dev/fuse'))('on a mount (needs root)', 
     const reports: StageProgress[] = []
     const onProgress = (one: StageProgress): void => void reports.push(one)
     // The mount needs 0.64 s for each MiB.
-    const work = execute([put(mount.folder, 8 * MIB)], { ...LIMITS, ...onlySilence(3000) })
+    const work = execute([put(mount.folder, 8 * MIB)], { ...LIMITS, silenceMs: 3000 })
     const result = await runStage(onFiles('direct', mount.folder).engine, work, context(), { onProgress })
 
     expect(countOf(result, 'put')).toEqual({ count: 1, bytes: 8 * MIB, errors: 0 })
@@ -80,7 +79,7 @@ describe.skipIf(!isRoot || !existsSync('/dev/fuse'))('on a mount (needs root)', 
 
   it('a sync on a mount that answers no probe fails long before the limit of long calls', async () => {
     await using mount = await hangingMount('--hangs-at=FSYNC')
-    const work = execute([put(mount.folder, 128 * 1024, { syncs: true })], { ...LIMITS, ...onlySilence(2000) })
+    const work = execute([put(mount.folder, 128 * 1024, { syncs: true })], { ...LIMITS, silenceMs: 2000 })
     const signal = AbortSignal.timeout(30_000)
 
     expect(await runStage(onFiles('direct', mount.folder).engine, work, context(), { signal })).toMatchObject(HANGS)

@@ -4,9 +4,10 @@
  */
 
 import process from 'node:process'
-import { createEngine, now, resolveContainment } from '../../../src/io/mod.ts'
+import { now, resolveContainment } from '../../../src/io/mod.ts'
 import { decodeResult, encodeResult } from '../../../src/work/results/result-codec.ts'
 import type { StageWork } from '../../../src/work/types.ts'
+import { createTestEngine } from '../test-plan.ts'
 import { cleanup, context, MANY_LANES, objectSet, op, operations, prepare, validation } from '../works.ts'
 
 const [base, link] = process.argv.slice(2)
@@ -16,7 +17,7 @@ if (base === undefined) throw new Error('Usage: smoke.ts BASE-URI [LINK-URI]')
 const OPERATIONS = 200
 
 const allowed = link === undefined ? base : base.slice(0, base.lastIndexOf('/', base.length - 2))
-const engine = createEngine(resolveContainment([allowed], false))
+const engine = createTestEngine(resolveContainment([allowed], false))
 const set = objectSet(base, { count: 50, size: { kind: 'fixed', bytes: 5000 } })
 const seen: Record<string, unknown> = {}
 let sequence = 0

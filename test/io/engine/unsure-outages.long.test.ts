@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest'
 import { op, operations, runStage } from '../helpers.ts'
-import { sendError, sharedEngine, startScript } from '../stores/s3-servers.ts'
+import { engineOfEachTest, sendError, startScript } from '../stores/s3-servers.ts'
 
-const engine = sharedEngine()
+const engine = engineOfEachTest()
 
 it.each([
   { oneIn: 4, ops: ['put'] },

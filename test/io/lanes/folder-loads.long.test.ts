@@ -16,6 +16,7 @@ import {
   prepare,
   runStage,
   startEngine,
+  startEngines,
   tempFolder,
   tree,
 } from '../helpers.ts'
@@ -36,7 +37,7 @@ function phases(base: string, mkdir: Partial<WorkloadOp> = {}, more: Partial<Exe
 /** Two agents without `--allow`. `run` returns the successes of both; no operation may fail. */
 function startAgents(more: Partial<Containment> = { isDefault: true }) {
   const folder = tempFolder()
-  const engines = AGENTS.map(() => startEngine({ ...allowing(folder), ...more }))
+  const engines = startEngines({ ...allowing(folder), ...more }, AGENTS)
   let sequence = 0
 
   const run = async (work: StageWork, ofSecond = work): Promise<number> => {

@@ -4,14 +4,15 @@
  */
 
 import process from 'node:process'
-import { createEngine, now, resolveContainment } from '../../../src/io/mod.ts'
+import { now, resolveContainment } from '../../../src/io/mod.ts'
 import type { StageWork } from '../../../src/work/types.ts'
+import { createTestEngine } from '../test-plan.ts'
 import { cleanup, context, objectSet, op, operations, prepare, validation } from '../works.ts'
 
 const [root] = process.argv.slice(2)
 if (root === undefined) throw new Error('Usage: forbidden.ts FOLDER-URI')
 const base = `${root}data/`
-const engine = createEngine(resolveContainment([root], false))
+const engine = createTestEngine(resolveContainment([root], false))
 const set = objectSet(base, { count: 2 })
 
 async function run(work: StageWork): Promise<unknown> {

@@ -6,10 +6,11 @@ import { expect, it } from 'vitest'
 import { newPool } from '../../../src/io/engine/tasks/run-task.ts'
 import { lanesOf } from '../../../src/io/lanes/assignments.ts'
 import { ringsFor, ringsOf } from '../../../src/io/lanes/rings.ts'
-import { createEngine, resolveContainment } from '../../../src/io/mod.ts'
+import { resolveContainment } from '../../../src/io/mod.ts'
 import { isOnDevice } from '../../../src/io/stores/mounts.ts'
 import { native } from '../../../src/io/system/native.ts'
 import { context, execute, objectSet, onCleanup, op, prepare, runStage, tempFolder } from '../helpers.ts'
+import { createTestEngine } from '../test-plan.ts'
 
 const nothing = resolveContainment(['null://'], false)
 
@@ -23,7 +24,7 @@ function threads(): string[] {
 }
 
 it('an engine that is closed while it arms a stage starts no more threads', async () => {
-  const engine = createEngine(nothing, { works: [workOf(4)] })
+  const engine = createTestEngine(nothing, { works: [workOf(4)] })
   const refused = expect(engine.arm(workOf(4), context())).rejects.toMatchObject({ code: 'CLOSED' })
   await engine.close()
   await refused
@@ -47,7 +48,7 @@ it('a stage that is being armed gets no threads from a pool that is closing', as
 })
 
 it.skipIf(native() === null)('each lane has a small thread, which ends with the stage', async () => {
-  const engine = createEngine(nothing)
+  const engine = createTestEngine(nothing)
   onCleanup(() => engine.close())
   await runStage(engine, workOf(1))
   const before = threads()
@@ -64,7 +65,7 @@ it.skipIf(process.versions.deno !== undefined)('a closed engine leaves no open f
   const base = `file://${tempFolder()}/`
   const counts: number[] = []
   for (let i = 0; i < 3; i++) {
-    const engine = createEngine(resolveContainment([base], false))
+    const engine = createTestEngine(resolveContainment([base], false))
     const set = objectSet(base, { count: 100 })
     expect((await runStage(engine, prepare([set], { concurrency: 20 }))).status).toBe('ok')
     await engine.close()

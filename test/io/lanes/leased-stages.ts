@@ -1,8 +1,9 @@
 /** node leased-stages.ts FOLDER: runs a prepare and two loads whose lease ends in their middle, and prints what they did as JSON. */
 
 import process from 'node:process'
-import { createAgentEngine, Lease, now, resolveContainment, sleep } from '../../../src/io/mod.ts'
+import { Lease, now, resolveContainment, sleep } from '../../../src/io/mod.ts'
 import type { StageResult, StageWork } from '../../../src/work/types.ts'
+import { createTestEngine } from '../test-plan.ts'
 import { context, objectSet, op, operations, prepare } from '../works.ts'
 
 export interface Held {
@@ -13,7 +14,7 @@ export interface Held {
 
 const [folder = ''] = process.argv.slice(2)
 const lease = new Lease()
-const engine = createAgentEngine(resolveContainment([folder], false), { lease })
+const engine = createTestEngine(resolveContainment([folder], false), { lease })
 
 async function held(work: StageWork, sequence: number): Promise<Held> {
   const stop = new AbortController()

@@ -1,13 +1,14 @@
 /** A program for paced-loads.long.test.ts: runs loads with fixed rates in a folder, and prints how many operations each has accounted for. */
 
 import process from 'node:process'
-import { createEngine, now, resolveContainment } from '../../../src/io/mod.ts'
+import { now, resolveContainment } from '../../../src/io/mod.ts'
 import type { ExecuteWork, StageWork } from '../../../src/work/types.ts'
+import { createTestEngine } from '../test-plan.ts'
 import { context, execute, objectSet, op, prepare } from '../works.ts'
 
 const base = `file://${process.argv[2]}/`
 const files = `${base}prepared-*`
-const engine = createEngine(resolveContainment([base], false))
+const engine = createTestEngine(resolveContainment([base], false))
 const set = objectSet(base, { count: 10, size: { kind: 'fixed', bytes: 20 * 4096 } })
 const equal = (opsPerSecond: number) => ({ opsPerSecond, arrivals: 'fixed' }) as const
 let sequence = 0

@@ -77,7 +77,8 @@ describe.skipIf(!canMount).each(CHOOSERS)('chosen by %s (needs root)', (_name, f
       epoch('stat', `file://${folder}/files/**`),
       epoch('get', `file://${folder}/files/**`),
       epoch('get', `direct://${folder}/files/full/**`),
-      epoch('delete', `file://${folder}/files/**`),
+      // The check of the puts would read some files before the stage.
+      epoch('delete', `file://${folder}/files/**`, { checksPuts: false }),
     ])
 
     const expected = {
@@ -123,7 +124,7 @@ describe.skipIf(!canMount).each(CHOOSERS)('chosen by %s (needs root)', (_name, f
       ...createEvenly('put', `file://${folder}/new/`),
       epoch('get', `file://${folder}/new/**`),
       epoch('rename', `file://${folder}/new/**`, { concurrency: 5 }),
-      cleanup([], { putUris: [`file://${folder}/new/`], concurrency: LANES }),
+      cleanup([], { putUris: [`file://${folder}/new/`], concurrency: LANES, checksPuts: false }),
     ])
 
     const namesOf = (kind: string): string[] =>

@@ -9,11 +9,9 @@ import { hot, misfits, zipf } from '../../work/skew-fit.ts'
 import {
   agentOf,
   allowing,
-  execute,
   isRoot,
   MANY_LANES,
   objectSet,
-  onFiles,
   op,
   operations,
   prepare,
@@ -182,10 +180,4 @@ it("a server's log shows the skew of 100 million objects, and that of the blocks
     hot(0.2, 0.8),
     40,
   )
-})
-
-it('the engine refuses a skew that it would ignore', async () => {
-  const { base, engine } = onFiles()
-  const result = await runStage(engine, execute([op('put', base, { skew: zipf(1) })]))
-  expect(result).toMatchObject({ code: 'BAD_WORK', reason: expect.stringContaining('has no meaning for a put') })
 })

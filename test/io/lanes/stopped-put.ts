@@ -2,14 +2,15 @@
 
 import { mkdirSync, readdirSync } from 'node:fs'
 import process from 'node:process'
-import { createAgentEngine, Lease, now, resolveContainment, sleep } from '../../../src/io/mod.ts'
+import { Lease, now, resolveContainment, sleep } from '../../../src/io/mod.ts'
+import { createTestEngine } from '../test-plan.ts'
 import { context, objectSet, prepare } from '../works.ts'
 
 async function filesLeftIn(folder: string, leaseEnd: number): Promise<number> {
   mkdirSync(folder)
   const files = (): number => readdirSync(folder).filter((name) => name.endsWith('.dat')).length
   const lease = new Lease()
-  const engine = createAgentEngine(resolveContainment([folder], false), { lease })
+  const engine = createTestEngine(resolveContainment([folder], false), { lease })
   const set = objectSet(`file://${folder}/`, { count: 1, size: { kind: 'fixed', bytes: 2 ** 31 } })
   const stage = await engine.arm(prepare([set], { concurrency: 1 }), context())
 

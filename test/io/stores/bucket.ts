@@ -3,9 +3,11 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import { refusalOf } from '../../../bench/calibration/storage/aws-rules.ts'
-import { createEngine, resolveContainment } from '../../../src/io/mod.ts'
+import { LOCK } from '../../../src/io/engine/targets/signed-files.ts'
+import { resolveContainment } from '../../../src/io/mod.ts'
 import type { Engine } from '../../../src/work/types.ts'
 import { onCleanup } from '../helpers.ts'
+import { createTestEngine } from '../test-plan.ts'
 import { CREDENTIALS, SECRETS, sendError, setEnvironment } from './s3-servers.ts'
 import { AZURE_KEY, hideClouds, listen } from './store-servers.ts'
 
@@ -22,7 +24,7 @@ export class Bucket {
   readonly objects = new Map<string, number>()
   /** Listed, although they don't exist. */
   readonly ghosts = new Map<string, number>()
-  /** Without those that were told "busy". */
+  /** Without those that were told "busy", and those about lock files. */
   readonly asked: Record<Asked, number> = { list: 0, look: 0, put: 0, part: 0, batch: 0, key: 0, other: 0 }
   /** Names on all pages. */
   listed = 0
@@ -49,7 +51,8 @@ export class Bucket {
 
     const refusal = this.#service === 's3' ? refusalOf(request, body, SECRETS) : null
     if (refusal !== null) return sendError(response, refusal.status, refusal.code)
-    if (this.#refuses(asked, key)) return sendError(response, BUSY[this.#service][0], BUSY[this.#service][1])
+    const isCounted = request.url?.includes(LOCK) !== true
+    if (this.#refuses(asked, key, isCounted)) return sendError(response, BUSY[this.#service][0], BUSY[this.#service][1])
     await this.hold(asked)
 
     response.setHeader('etag', '"tag"')
@@ -67,9 +70,9 @@ export class Bucket {
     }
   }
 
-  #refuses(asked: Asked, key: string): boolean {
+  #refuses(asked: Asked, key: string, isCounted = true): boolean {
     if (this.isBusy(asked, key)) return true
-    this.asked[asked]++
+    if (isCounted) this.asked[asked]++
     return false
   }
 
@@ -165,7 +168,7 @@ export async function startBucket(
   })
 
   const newEngine = (): Engine => {
-    const engine = createEngine(resolveContainment([base], false), { endpoint })
+    const engine = createTestEngine(resolveContainment([base], false), { endpoint })
     onCleanup(() => engine.close())
     return engine
   }

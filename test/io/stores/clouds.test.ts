@@ -8,7 +8,7 @@ import { buffer } from 'node:stream/consumers'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { impliedClouds } from '../../../src/io/mod.ts'
 import { readSettings, serversOf } from '../../../src/io/stores/remote.ts'
-import { countOf, tempFolder } from '../helpers.ts'
+import { countOf, isData, tempFolder } from '../helpers.ts'
 import { sendError, setEnvironment, startScript } from './s3-servers.ts'
 import { AZURE_KEY, doing, hideClouds, listen, stepThrough } from './store-servers.ts'
 
@@ -225,8 +225,8 @@ describe('Google', () => {
     ])
     for (const _ of first) expect((await next()).reason).toBe('')
     for (const op of ops) expect(countOf(await next(), op), op).toMatchObject({ count: 2, errors: 0 })
-    expect(objects.size).toBe(5)
+    expect([...objects.keys()].filter(isData)).toHaveLength(5)
     expect((await next()).reason).toBe('')
-    expect([...objects.keys()]).toEqual(['dir/foreign'])
+    expect([...objects.keys()].filter(isData)).toEqual(['dir/foreign'])
   })
 })

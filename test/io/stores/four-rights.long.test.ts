@@ -5,10 +5,11 @@ import { expect, it } from 'vitest'
 import { FOUR_RIGHTS } from '../../../bench/calibration/storage/aws-rules.ts'
 import { answerAsBucket, BUCKET_ENVIRONMENT } from '../../../bench/calibration/storage/bucket.ts'
 import { Service } from '../../../bench/calibration/storage/service.ts'
-import { createEngine, resolveContainment } from '../../../src/io/mod.ts'
+import { resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import type { StageContext } from '../../../src/work/types.ts'
 import { context, onCleanup, runStage } from '../helpers.ts'
+import { createTestEngine } from '../test-plan.ts'
 import { sendError, setEnvironment } from './s3-servers.ts'
 import { doing, hideClouds, listen, planText } from './store-servers.ts'
 
@@ -75,7 +76,7 @@ it.each(CASES)('after $name, the cleanup warns of $warns', async ({ keys, moreRi
   })
 
   const target = 's3://bucket/'
-  const engine = createEngine(resolveContainment([target], false), {
+  const engine = createTestEngine(resolveContainment([target], false), {
     endpoint: `http://127.0.0.1:${await listen(server)}`,
   })
   onCleanup(() => engine.close())

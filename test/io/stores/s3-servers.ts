@@ -5,11 +5,11 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo, Socket } from 'node:net'
 import { ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
 import { startFauxqs } from 'fauxqs'
-import { afterAll } from 'vitest'
 import { refusalOf } from '../../../bench/calibration/storage/aws-rules.ts'
-import { createEngine, resolveContainment } from '../../../src/io/mod.ts'
+import { resolveContainment } from '../../../src/io/mod.ts'
 import type { Engine } from '../../../src/work/types.ts'
-import { onCleanup } from '../helpers.ts'
+import { onCleanup, startEngine } from '../helpers.ts'
+import { LockFiles } from './lock-files.ts'
 
 export const CREDENTIALS = { accessKeyId: 'AKTESTKEY', secretAccessKey: 'a-secret-that-nobody-may-see' } as const
 
@@ -86,11 +86,21 @@ export async function keysBelow(place: Place): Promise<string[]> {
   return (page.Contents ?? []).map(({ Key = '' }) => Key.slice(prefix.length)).sort()
 }
 
-/** One engine for all tests of a file. It finds each test's server in the environment. */
-export function sharedEngine(): Engine {
-  const engine = createEngine(resolveContainment([`s3://${BUCKET}/`], false))
-  afterAll(() => engine.close())
-  return engine
+/** Stands for the engine of the running test, which it starts with its first stage. It finds the test's server in the environment. */
+export function engineOfEachTest(): Pick<Engine, 'arm'> {
+  let engine: Engine | null = null
+  const start = (): Engine => {
+    onCleanup(() => {
+      engine = null
+    })
+    return startEngine(resolveContainment([`s3://${BUCKET}/`], false))
+  }
+  return {
+    arm: (work, context) => {
+      engine ??= start()
+      return engine.arm(work, context)
+    },
+  }
 }
 
 export type Answer = (request: IncomingMessage, response: ServerResponse, count: number) => void
@@ -108,11 +118,17 @@ export interface ScriptedServer extends Place {
   kill(): void
 }
 
-/** The test writes each answer, unless AWS would refuse the request. Requests are read to their end first. The answer to a put has an ETag. */
+/**
+ * The test writes each answer, unless AWS would refuse the request. Requests are read to their end first. The answer to a put has an ETag.
+ * The test doesn't see the requests about lock files.
+ */
 export async function startScript(answer: Answer): Promise<ScriptedServer> {
   const requests: ScriptedServer['requests'][number][] = []
   const sockets = new Set<Socket>()
+  const locks = new LockFiles()
   const server = createServer((request, response) => {
+    if (locks.answer(request, response)) return
+
     const { method = '', url = '', headers } = request
     requests.push({ method, url, headers })
     const count = requests.length

@@ -10,13 +10,14 @@ import type { TLSSocket } from 'node:tls'
 import { crc32, zstdDecompressSync } from 'node:zlib'
 import { beforeEach, expect, it, vi } from 'vitest'
 import { AddressCounts } from '../../../src/io/lanes/counters/details.ts'
-import { allowPlan, createEngine, resolveContainment } from '../../../src/io/mod.ts'
+import { allowPlan, resolveContainment } from '../../../src/io/mod.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../src/io/stores/types.ts'
 import { describePlan, parsePlan } from '../../../src/plan/mod.ts'
 import { summarize, summarizeTimes } from '../../../src/work/results/stats.ts'
 import type { StoreOptions } from '../../../src/work/store-options.ts'
 import { countOf, objectSet, onCleanup, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
+import { createTestEngine } from '../test-plan.ts'
 import { SERVICES, startBucket } from './bucket.ts'
 import { sendError, setEnvironment, startScript } from './s3-servers.ts'
 import { doing, hasProgram, hideClouds, listen, makeAuthority, planText, stepThrough } from './store-servers.ts'
@@ -33,7 +34,7 @@ it('the time to first byte has the wait for the server, and not the transfer', a
     setTimeout(() => response.write('a', () => setTimeout(() => response.end('b'), 300)), 50)
   })
   const file = `${tempFolder()}/log`
-  const engine = createEngine(resolveContainment([base], false), { endpoint, opLog: file })
+  const engine = createTestEngine(resolveContainment([base], false), { endpoint, opLog: file })
   const prepared = [objectSet(base, { size: { kind: 'fixed', bytes: 2 } })]
   for (const name of ['get', 'put'] as const) {
     const { firstByte = [], stats } = await runStage(

@@ -3,11 +3,12 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { createServer, request as forward, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { createEngine, resolveContainment } from '../../../src/io/mod.ts'
+import { resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { decodeResult, encodeResult } from '../../../src/work/results/result-codec.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { context, onCleanup, runStage, tempFolder } from '../helpers.ts'
+import { createTestEngine, optionsOf } from '../test-plan.ts'
 import { CREDENTIALS, setEnvironment } from './s3-servers.ts'
 
 export const AZURE_KEY = Buffer.alloc(64, 'a key of a test').toString('base64')
@@ -125,7 +126,10 @@ export function planText(keys: object, stages: readonly object[]): string {
 /** Returns a function that runs the plan's next stage. */
 export function stepThrough(endpoint: string, keys: object, stages: readonly object[]): () => Promise<StageResult> {
   const plan = parsePlan(planText(keys, stages), 'plan.yaml')
-  const engine = createEngine(resolveContainment(plan.targetsFor('a'), false), { endpoint })
+  const engine = createTestEngine(resolveContainment(plan.targetsFor('a'), false), {
+    ...optionsOf(plan, 'a'),
+    endpoint,
+  })
   onCleanup(() => engine.close())
   let sequence = 0
   return async () => {

@@ -4,13 +4,14 @@
  */
 
 import process from 'node:process'
-import { createEngine, now, resolveContainment } from '../../../src/io/mod.ts'
+import { now, resolveContainment } from '../../../src/io/mod.ts'
 import { openFilesMax } from '../../../src/io/system/open-files.ts'
 import type { StageWork } from '../../../src/work/types.ts'
+import { createTestEngine } from '../test-plan.ts'
 import { context, objectSet, op, operations, prepare } from '../works.ts'
 
 const [folder = '', ...lanes] = process.argv.slice(2)
-const engine = createEngine(resolveContainment([folder], false))
+const engine = createTestEngine(resolveContainment([folder], false))
 const set = objectSet(`file://${folder}/data/`, { count: 1000, size: { kind: 'fixed', bytes: 8192 } })
 const seen: unknown[] = []
 

@@ -5,13 +5,14 @@
  */
 
 import process from 'node:process'
-import { createEngine, now, resolveContainment } from '../../../src/io/mod.ts'
+import { now, resolveContainment } from '../../../src/io/mod.ts'
+import { createTestEngine } from '../test-plan.ts'
 import { context, custom } from '../works.ts'
 
 const [file = ''] = process.argv.slice(2)
 const cancel = new AbortController()
 process.once('SIGTERM', () => cancel.abort())
-const engine = createEngine(resolveContainment([], true))
+const engine = createTestEngine(resolveContainment([], true))
 const stubborn = 'trap "" TERM; echo $$ > "$0.new"; mv "$0.new" "$0"; while :; do sleep 0.05; done'
 // In a separate session, like the jobs of fio: a signal to the command's process group doesn't reach it.
 const args = ['-c', `setsid sh -c '${stubborn}' "$0" & wait`, file]

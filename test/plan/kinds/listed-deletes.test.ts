@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { parsePlan } from '../../../src/plan/mod.ts'
-import { agentOf, allowing, countOf, runStage, startEngine, tempFolder } from '../../io/helpers.ts'
+import { agentOf, allowing, countOf, runStage, startEngine, startEngines, tempFolder } from '../../io/helpers.ts'
 import { planOf } from '../agents.ts'
 
 it('agents divide the objects that they list in the same place, and not those in a place of their own', async () => {
@@ -17,10 +17,16 @@ it('agents divide the objects that they list in the same place, and not those in
   const [planned] = parsePlan(planOf(`file://${root}/shared/`, [stage], '', agents)).stages
   const names = ['a', 'b', 'c']
 
+  const { signal } = new AbortController()
+  const arming = startEngines(allowing(root), names).map(async (engine, at) => {
+    const armed = await engine.arm(planned?.workFor(names[at] ?? '', names) ?? expect.unreachable(), agentOf(names, at))
+    await armed.finishArming?.({ signal })
+    return armed
+  })
+  // Agents wait until all have listed.
   const counts = []
-  for (const [at, name] of names.entries()) {
-    const work = planned?.workFor(name, names) ?? expect.unreachable()
-    counts.push(countOf(await runStage(startEngine(allowing(root)), work, agentOf(names, at)), 'delete').count)
+  for (const armed of await Promise.all(arming)) {
+    counts.push(countOf(await armed.run({ startAt: 0, signal }), 'delete').count)
   }
   expect(counts.map((count) => count > 0 && count < 40)).toEqual([true, true, false])
   expect([...readdirSync(`${root}/shared`), ...readdirSync(`${root}/own`)]).toEqual([])

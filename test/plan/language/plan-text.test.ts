@@ -6,10 +6,11 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { printableJson } from '../../../src/cli/terminal/json.ts'
-import { createEngine, now, resolveContainment } from '../../../src/io/mod.ts'
+import { now, resolveContainment } from '../../../src/io/mod.ts'
 import { describePlan, parsePlan, renderPlanDescription } from '../../../src/plan/mod.ts'
 import { printable } from '../../../src/shared/width.ts'
 import type { StageWork } from '../../../src/work/types.ts'
+import { createTestEngine } from '../../io/test-plan.ts'
 import { refusal } from '../helpers.ts'
 import { LOOKALIKES, type WrittenText, writtenTexts } from '../plan-texts.ts'
 
@@ -29,7 +30,7 @@ ${env.map(({ yaml }, at) => `        V${at}: ${yaml}\n`).join('')}
 }
 
 async function run(work: StageWork, allow: readonly string[]) {
-  const engine = createEngine(resolveContainment(allow, true))
+  const engine = createTestEngine(resolveContainment(allow, true))
   try {
     const context = { run: 'r', plan: 1, stage: 's', sequence: 1, agent: 'a', agentIndex: 0, agents: ['a'], seed: 1 }
     const stage = await engine.arm(work, context)

@@ -6,7 +6,7 @@ import { resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { doubtAboutReads } from '../../../src/results/record/cached-reads.ts'
 import { CacheHistory } from '../../../src/results/record/warm-share.ts'
-import { context, runStage, startEngine, tempFolder } from '../../io/helpers.ts'
+import { context, runStage, startEngines, tempFolder } from '../../io/helpers.ts'
 import { hasProgram } from '../../io/stores/store-servers.ts'
 import { summaryOf } from '../runs.ts'
 import type { Work } from '../samples.ts'
@@ -24,7 +24,7 @@ async function judge(stages: readonly string[], hosts = 'x'): Promise<'warm' | '
   const listed = stages.map((keys, at) => `{ name: s${at}, ${keys} }`)
   const yaml = `target: file://FOLDER/\nconcurrency: 2\nstages: [${listed}]`.replaceAll('FOLDER', folder)
   const agents = ['a', 'b'].slice(0, hosts.length)
-  const engines = agents.map(() => startEngine(resolveContainment([`file://${folder}/`], true)))
+  const engines = startEngines(resolveContainment([`file://${folder}/`], true), agents)
 
   const works: Work[][] = []
   for (const [at, stage] of parsePlan(yaml).stages.entries()) {

@@ -1,4 +1,4 @@
-/** A diagnostic travels once, as a code with values. Programs and older reports still have sentences. */
+/** A diagnostic travels once, as a code with values. Older reports still have sentences. */
 
 import { deflateSync, inflateSync } from 'node:zlib'
 import { expect, it } from 'vitest'
@@ -46,12 +46,6 @@ it('keeps a cause that decides a check, however many warnings came before it', (
   const many = Array.from({ length: 100 }, (_, count) => causeOf('RETRIED', { count }))
   const exceeded = causeOf('ERROR_SHARE_EXCEEDED', { percent: 1 })
   expect(received(withCauses(plain, [...many, exceeded])).diagnostics).toContainEqual(exceeded)
-})
-
-it('sends the sentences that a program has added, and not those that it has removed', () => {
-  const changed = { ...result, warnings: ['mine', ...result.warnings], limits: [] }
-  const diagnostics = [causeOf('OTHER_PROBLEM', { text: 'mine' }), retried]
-  expect(received(changed)).toEqual({ ...changed, diagnostics })
 })
 
 it('gives codes to the sentences of formats 1 and 2', () => {

@@ -18,7 +18,6 @@ import { auditTopic } from '../../../work/kinds/integrity/audit-topic.ts'
 import type { Ledger } from '../../../work/kinds/integrity/data.ts'
 import { checkedTopic, ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
 import { isOnRawDevice } from '../../../work/objects/raw-devices.ts'
-import { givenTimeoutMs } from '../../../work/progress.ts'
 import type { StageWork } from '../../../work/types.ts'
 import { agentOfWriter } from '../../../work/writers.ts'
 import { type AuditHosts, readOnHost } from './on-hosts.ts'
@@ -230,7 +229,7 @@ async function verifyLoad(
     const work = stage.workFor(agentOfWriter(writer))
     if (work.type !== 'integrity') throw damaged
     const { settleMs, store } = work
-    const opTimeoutMs = givenTimeoutMs(work)
+    const { opTimeoutMs } = work
     return await read(group as [Ledger], {
       ...options,
       ...{ all, settleMs, opTimeoutMs, ...(store === undefined ? {} : { store }) },

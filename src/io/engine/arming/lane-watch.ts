@@ -4,7 +4,6 @@ import { codeOf, IoError, type IoErrorCode, messageOf } from '../../../shared/io
 import { hasJobs, isPaced, spreadsEvenly, UNTIMED, urisOf } from '../../../work/lanes/lane-plan.ts'
 import { ABORT_GRACE_MS, LAST_LOOK_MS, QUIET_AFTER_START_MS, READING_MS } from '../../../work/limits.ts'
 import { OPS } from '../../../work/operations.ts'
-import { givenTimeoutMs } from '../../../work/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
 import { editionBits, withSoFar } from '../../../work/results/editions.ts'
 import { type CpuRoom, distinctTls } from '../../../work/results/evidence.ts'
@@ -291,7 +290,7 @@ export class LaneWatch {
     const afterwards = (watch: () => Promise<void>): void => {
       candidates.push(sleep(startAt + timedMs - now(), patience).then(watch))
     }
-    const opTimeoutMs = givenTimeoutMs(work)
+    const { opTimeoutMs } = work
     if (durationMs !== null && opTimeoutMs !== undefined) afterwards(() => sleep(opTimeoutMs + GRACE_MS, patience))
     else if (usesQueues) afterwards(() => untilCallHangs(launched, patience))
     if (durationMs === null && remote !== null) afterwards(() => this.#stopIfSilent(hasFaults, patience))

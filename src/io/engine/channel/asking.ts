@@ -64,13 +64,10 @@ export class Asking<Question, Answer extends object> {
     this.#stopListening = options.channel.listen(options.topic, (note, from) => this.#hear(note, from))
   }
 
-  /**
-   * Tells whether an agent has missed too many pings. That lasts until the agent says something. Without a direct link, all other agents
-   * are silent.
-   */
+  /** Tells whether an agent has missed too many pings. That lasts until the agent says something. */
   isSilent(agent: string): boolean {
-    const { channel, self, silentPings } = this.#options
-    return agent !== self && (!channel.isDirect || (this.#lines.get(agent)?.pings ?? 0) >= silentPings)
+    const { self, silentPings } = this.#options
+    return agent !== self && (this.#lines.get(agent)?.pings ?? 0) >= silentPings
   }
 
   /** Whether a question with this deadline would end as `over` at once. */

@@ -4,7 +4,6 @@
  * Silence proves nothing. A kind declares a topic for each sort of message that it sends.
  */
 
-import { randomUUID } from 'node:crypto'
 import { type Post, States, type Topic } from '../../../work/channel/topic.ts'
 import type { StageResult } from '../../../work/types.ts'
 
@@ -14,8 +13,8 @@ export interface ChannelLink {
   readonly id: string
   /** Spreads a state to all other agents, a few times a second at most. */
   publish(post: Post): void
-  /** Sends a post directly to the named agents, or to all others. Without it, all posts are published. */
-  send?(post: Post, to: readonly string[] | undefined): void
+  /** Sends a post directly to the named agents, or to all others. */
+  send(post: Post, to: readonly string[] | undefined): void
   /** Tells whether an agent is lost, so that nobody should wait for it. */
   isLost?(agent: string): boolean
   /** Gets every state that is news to this agent, including its own. */
@@ -37,15 +36,9 @@ export class Channel {
     hear(message: unknown, sender: string): void
   }>()
 
-  /** Without a link, this agent is alone. */
-  constructor(link: ChannelLink = { id: randomUUID(), publish: () => {} }) {
+  constructor(link: ChannelLink) {
     this.id = link.id
     this.#link = link
-  }
-
-  /** Whether messages can go directly to an agent. If not, the link is only good for a few messages a second. */
-  get isDirect(): boolean {
-    return this.#link.send !== undefined
   }
 
   /** Tells whether an agent is lost, so that nobody should wait for it. */
@@ -58,7 +51,6 @@ export class Channel {
    * not change afterwards.
    */
   send<Message>(topic: Topic<Message>, message: Message, to?: readonly string[]): void {
-    if (this.#link.send === undefined) return this.spread(topic, message)
     this.#link.send({ topic: topic.name, message }, to)
     this.#store(topic, message)
   }

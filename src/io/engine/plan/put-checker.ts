@@ -52,9 +52,9 @@ export class PutChecker implements KindState {
     this.#runtime = runtime
   }
 
-  /** Whether a stage checks at all. Without their reports, nobody knows what the other agents have deleted. */
+  /** Whether a stage checks at all. */
   isOn({ checksPuts }: ExecuteWork | CleanupWork): boolean {
-    return checksPuts !== false && this.#runtime.inventory.isAgreed
+    return checksPuts !== false
   }
 
   /** Notes the successful puts of a workload whose lanes have ended. */

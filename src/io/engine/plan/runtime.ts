@@ -14,8 +14,8 @@ import { OpLog } from '../../lanes/op-log.ts'
 import { keepCredentialsUntil } from '../../stores/http/kept-credentials.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { checkLoss, type Loss } from '../../system/containment.ts'
-import { Lease } from '../../system/lease.ts'
-import { Channel } from '../channel/channel.ts'
+import type { Lease } from '../../system/lease.ts'
+import type { Channel } from '../channel/channel.ts'
 import { Handover } from '../channel/handover.ts'
 import { Markers } from '../same-storage/markers.ts'
 import { KnownMounts } from '../targets/known-mounts.ts'
@@ -28,7 +28,8 @@ import { SignedFiles } from '../targets/signed-files.ts'
 import { newPool } from '../tasks/run-task.ts'
 import { Attendance } from './attendance.ts'
 import { InventoryKeeper, type InventoryOptions } from './inventory-keeper.ts'
-import { KeptListings, type Surroundings } from './kept-listings.ts'
+import { KeptListings } from './kept-listings.ts'
+import { StageVariants } from './stage-variants.ts'
 
 export interface Armed extends ArmedStage {
   /** Frees what the stage has set up. Called instead of `run` if the members change or the plan ends first. */
@@ -72,7 +73,7 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   /** The work of an agent that has missed the common start. Null if too little is left; `work` itself, the default, if it has no duration. */
   timeLeft?(work: Work, missedMs: number): Work | null
   /**
-   * Returns how long after the stage's start its load begins, ms. See `AgentEngine.loadAfterMs`; the other agents' states have arrived.
+   * Returns how long after the stage's start its load begins, ms. See `Engine.loadAfterMs`; the other agents' states have arrived.
    * Default: 0.
    */
   loadAfterMs?(work: Work, context: StageContext, runtime: PlanRuntime): number
@@ -108,28 +109,24 @@ export type RemoveLeft = (left: NonNullable<CleanupWork['leftBehind']>, cleaning
 /** The path for a log with this name among the agent's results; its folder exists. Null if no results are written here. */
 export type LogFile = (name: string) => Promise<string | null>
 
+/** What an agent tells the engine about its plan. */
 export interface EngineOptions extends InventoryOptions {
-  /** The plan's stages. If they need lanes, the engine starts their thread before the first stage is armed. */
-  readonly works?: readonly StageWork[]
-  /**
-   * The commands and targets of the whole plan. With this and `stages`, listings are kept from stage to stage. Default: each stage lists
-   * anew.
-   */
-  readonly surroundings?: Surroundings
-  /** S3 endpoint for `s3:` targets without a host. Default: from the environment and `~/.aws`. */
-  readonly endpoint?: string | null
-  /** A new file for a log of every operation (TSV, zstd); its name may be given later. Default: no log. */
-  readonly opLog?: string | Promise<string | null> | null
-  /** Gives the paths for the logs of fio. Default: they go where the job says. */
-  readonly logFile?: LogFile
-  /** Where the caller writes during the stages. The counters of those devices then include those writes. Default: nowhere. */
-  readonly resultFolders?: readonly string[]
-  /** Connects the stages with those of the other agents. Default: this agent is alone. */
-  readonly channel?: Channel
-  /** Whether another process may take this one's place, and must then recognize its volumes. Default: false. */
-  readonly mayBeReplaced?: boolean
-  /** The leader's permission to use the storage. No operation begins after its end. Default: it never ends. */
-  readonly lease?: Lease
+  /** The stages that will surely run. If they need lanes, the engine starts their thread before the first stage is armed. */
+  readonly works: readonly StageWork[]
+  /** S3 endpoint for `s3:` targets without a host. Null: from the environment and `~/.aws`. */
+  readonly endpoint: string | null
+  /** A new file for a log of every operation (TSV, zstd); its name may be given later. Null: no log. */
+  readonly opLog: string | Promise<string | null> | null
+  /** Gives the paths for the logs of fio. */
+  readonly logFile: LogFile
+  /** Where the agent writes during the stages. The counters of those devices then include those writes. */
+  readonly resultFolders: readonly string[]
+  /** Connects the stages with those of the other agents. */
+  readonly channel: Channel
+  /** Whether another process may take this one's place, and must then recognize its volumes. */
+  readonly mayBeReplaced: boolean
+  /** The leader's permission to use the storage. No operation begins after its end. */
+  readonly lease: Lease
 }
 
 /**
@@ -153,6 +150,7 @@ export class PlanRuntime {
   readonly markers: Markers
   readonly devices: PlanDevices
   readonly inventory: InventoryKeeper
+  readonly variants: StageVariants
   readonly listings: KeptListings
   readonly retention = new Retention((work) => this.effectsOf(work).cleans !== undefined)
   /** A counter of unfinished multipart uploads, in shared memory: see `StorageAccess`. */
@@ -178,32 +176,32 @@ export class PlanRuntime {
     options: EngineOptions,
     runnerOf: PlanRuntime['runnerOf'],
     closing: AbortSignal,
-    handedOver: readonly Topic[] = [],
+    handedOver: readonly Topic[],
   ) {
     this.containment = containment
-    this.endpoint = options.endpoint ?? null
-    this.channel = options.channel ?? new Channel()
+    this.endpoint = options.endpoint
+    this.channel = options.channel
     this.handover = new Handover(this.channel, { now, sleep }, handedOver)
-    this.knownMounts = new KnownMounts(this.channel, undefined, options.mayBeReplaced === true)
+    this.knownMounts = new KnownMounts(this.channel, undefined, options.mayBeReplaced)
     this.devices = new PlanDevices(containment, this.channel)
-    this.inventory = new InventoryKeeper(this, options, options.surroundings?.commandsIn)
-    this.opLog = options.opLog == null ? null : new OpLog(options.opLog)
-    this.logFile = options.logFile ?? (async () => null)
-    this.lease = options.lease ?? new Lease()
+    this.variants = new StageVariants(this.channel.id)
+    this.inventory = new InventoryKeeper(this, options)
+    this.opLog = options.opLog === null ? null : new OpLog(options.opLog)
+    this.logFile = options.logFile
+    this.lease = options.lease
     this.runnerOf = runnerOf
     this.closing = closing
     keepCredentialsUntil(closing)
-    // Engines without a common channel only know each other by the run ID.
-    const signed = new SignedFiles(this, (base) => this.retention.keeps(base), options.channel?.id)
+    const signed = new SignedFiles(this, (base) => this.retention.keeps(base), this.channel.id)
     this.locks = new Locks(signed, runnerOf, options.stages)
     this.markers = new Markers(signed)
 
     const { stages, surroundings } = options
     const changesOf = (work: StageWork): Changes => this.effectsOf(work).changes ?? null
-    this.listings = new KeptListings(this, stages && surroundings ? { stages, ...surroundings, changesOf } : null)
+    this.listings = new KeptListings(this, { stages, ...surroundings, changesOf })
 
-    this.retention.expect(options.works ?? [])
-    for (const work of options.works ?? []) this.claim(work)
+    this.retention.expect(options.works)
+    for (const work of options.works) this.claim(work)
   }
 
   /** Returns what a stage does to objects. Invalid work has no effects: its stage reports that when it is armed, and does nothing. */

@@ -136,7 +136,7 @@ export class KnownMounts {
 
   /** Sends the known mounts to the next agents if there is news. Call it when a stage starts. */
   tell(context: StageContext, closing: AbortSignal): void {
-    if (this.#isTold || !this.#channel.isDirect) return
+    if (this.#isTold) return
     this.#isTold = true
     const state = { agent: context.agent, sequence: context.sequence, all: [...this.#known.values()] }
     const send = (): void => this.#channel.send(mountsTopic, state, nextAgents(context, WITNESSES))

@@ -59,7 +59,7 @@ export class Locks {
   onWait: Waiting['onWait'] = () => {}
   readonly #signed: SignedFiles
   readonly #rulesOf: (work: StageWork) => LockRules
-  readonly #stages: readonly StageWork[] | undefined
+  readonly #stages: readonly StageWork[]
   /** By `keyOf`: the sequence of the last stage that changes the folder's objects. */
   #lastChanges: ReadonlyMap<string, number> | undefined
   /** This agent has seen that no other plan is in the way there. */
@@ -81,8 +81,8 @@ export class Locks {
   /** The IN_USE of the last validation. */
   #refusal: IoError | null = null
 
-  /** `stages`: the work of each sequence from 1 on. Without them, only a validation takes locks. */
-  constructor(signed: SignedFiles, rulesOf: (work: StageWork) => LockRules, stages?: readonly StageWork[]) {
+  /** `stages`: the work of each sequence from 1 on. */
+  constructor(signed: SignedFiles, rulesOf: (work: StageWork) => LockRules, stages: readonly StageWork[]) {
     this.#signed = signed
     this.#rulesOf = rulesOf
     this.#stages = stages
@@ -96,13 +96,13 @@ export class Locks {
     return [...Map.groupBy(needed, keyOf).values()].flatMap((same) => same.toSorted(byNeed).slice(0, 1))
   }
 
-  /** Returns the sequence of the plan's last stage that changes a folder's objects; 0 if none does, or if the stages are unknown. */
+  /** Returns the sequence of the plan's last stage that changes a folder's objects; 0 if none does. */
   #lastChangeOf(wanted: Wanted, context: StageContext): number {
     // A stage reports invalid work itself.
     const changedBy = (work: StageWork): Wanted[] =>
       orElse(() => this.#wantedBy([work], context), []).filter(({ onlyReads }) => onlyReads !== true)
     this.#lastChanges ??= new Map(
-      this.#stages?.flatMap((work, at) => changedBy(work).map((one) => [keyOf(one), at + 1])),
+      this.#stages.flatMap((work, at) => changedBy(work).map((one) => [keyOf(one), at + 1])),
     )
     return this.#lastChanges.get(keyOf(wanted)) ?? 0
   }
@@ -140,7 +140,7 @@ export class Locks {
    * doesn't tell whether another run holds them. The stage itself reports all other problems.
    */
   async takeFor(work: StageWork, context: StageContext, signal: AbortSignal, all?: readonly Wanted[]): Promise<void> {
-    if (this.#stages === undefined || this.#isForgone) return
+    if (this.#isForgone) return
 
     const { silenceMs } = patienceOf('opTimeoutMs' in work ? work : {})
     const take = async (wanted: Wanted): Promise<void> => {

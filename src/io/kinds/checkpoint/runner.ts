@@ -46,16 +46,12 @@ export const checkpoint: Runner<CheckpointStageWork> = {
 
 /**
  * Returns the variant of the contents that the stage writes or expects to read. Each part is written once, with the variant of its stage.
- * Undefined if a restore can't know it, because agents without a link have each used another one.
+ * Undefined if a restore can't know it, because this process hasn't run the stage that has written the parts.
  */
 function variantOf(
   { checkpoint: { stagesAgo } }: CheckpointStageWork,
   context: StageContext,
   runtime: PlanRuntime,
 ): number | undefined {
-  if (stagesAgo === null) return runtime.inventory.variantFor(context)
-
-  const sequence = context.sequence - stagesAgo
-  const isCommon = runtime.channel.isDirect || runtime.attendance.membersOf(sequence).began.length === 1
-  return isCommon ? runtime.inventory.variantUsedIn(sequence) : undefined
+  return stagesAgo === null ? runtime.variants.of(context) : runtime.variants.usedIn(context.sequence - stagesAgo)
 }

@@ -146,7 +146,7 @@ class ConsistencyStages {
       draft?.urge()
       channel.spread(brokenTopic, report)
       // Gossip takes its time, and this agent may not have it.
-      if (channel.isDirect) channel.send(brokenTopic, report, peers.others().slice(0, 3))
+      channel.send(brokenTopic, report, peers.others().slice(0, 3))
     }
     const heard = (): Report[] => channel.snapshot(brokenTopic)
     const onRoundsEnd = (): void => meter.endLoad()

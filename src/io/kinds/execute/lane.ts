@@ -2,7 +2,7 @@
 
 import { codeOf, describeOpError, IoError } from '../../../shared/io-errors.ts'
 import { listsNames, movesData, OPS } from '../../../work/operations.ts'
-import { givenTimeoutMs, patienceOf, type TimeLimits } from '../../../work/progress.ts'
+import { patienceOf, type TimeLimits } from '../../../work/progress.ts'
 import { causeOf } from '../../../work/results/causes.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import { wrongSizeError } from '../../lanes/compare-contents.ts'
@@ -457,7 +457,7 @@ export class ExecuteLane implements Script {
     if (retries == null || hasWrongData(op) || op.isCalledOff || isStopped(this.#lane)) return 0
     const pause = retryPause(retries, op.attempt, this.#lane.random)
     const at = op.endedAt + (pause ?? 0)
-    const allowedMs = givenTimeoutMs(this.#work) ?? op.movingMs + patienceOf(this.#work).silenceMs
+    const allowedMs = this.#work.opTimeoutMs ?? op.movingMs + patienceOf(this.#work).silenceMs
     if (pause === null || at >= Math.min(this.deadline, op.begunAt + allowedMs)) return 0
     return at
   }
@@ -509,7 +509,7 @@ function keepsOrder({ assignment, entries }: LaneContext): boolean {
  * the storage's fault.
  */
 function timedOut({ begunAt, endedAt, movingMs }: Operation, limits: TimeLimits): IoError {
-  const opTimeoutMs = givenTimeoutMs(limits)
+  const { opTimeoutMs } = limits
   const ms = endedAt - begunAt
   if (opTimeoutMs !== undefined)
     return new IoError('TIMED_OUT', `took ${Math.round(ms)} ms, the limit is ${opTimeoutMs} ms`)

@@ -8,8 +8,6 @@ import { type Resolved, resolve } from '../../../work/inventory/resolve.ts'
 import { writesOnce } from '../../../work/inventory/rewrites.ts'
 import type { Source } from '../../../work/inventory/sources.ts'
 import { knownPutsOf } from '../../../work/inventory/tallies.ts'
-import { skewFault } from '../../../work/kinds/execute/skew-fault.ts'
-import { jobsFault } from '../../../work/lanes/job-positions.ts'
 import { isOwnOp, laneGroups, urisOf } from '../../../work/lanes/lane-plan.ts'
 import { namesFolders } from '../../../work/objects/folder-paths.ts'
 import { isOnRawDevice } from '../../../work/objects/raw-devices.ts'
@@ -38,13 +36,13 @@ import {
   waitOfLanes,
   withWait,
 } from '../../engine/meters/warnings.ts'
-import { areFew } from '../../engine/plan/inventory-keeper.ts'
 import { watchListing } from '../../engine/plan/kept-listings.ts'
 import type { Armed, Runner } from '../../engine/plan/runtime.ts'
 import { withAmendedEditions } from '../../engine/running/editor.ts'
 import { forTimeLeft } from '../../engine/running/late-start.ts'
 import { partOf, type Scripted, timedPartOf, workOfLog } from '../../engine/scripts/scripts.ts'
 import { locksOfListing, locksOfWorkload } from '../../engine/targets/lock-rules.ts'
+import { areFew } from '../../engine/tasks/few-objects.ts'
 import { readsCached } from '../../engine/tasks/read-files.ts'
 import { compute, inThread } from '../../engine/tasks/run-task.ts'
 import { takenBy } from '../../lanes/counters/allowances.ts'
@@ -185,7 +183,6 @@ class Workload {
   }
 
   async #setUp(script: Scripted | undefined, signal: AbortSignal): Promise<SetUp> {
-    checkEntries(this.#work)
     if (script === undefined) await this.#readLog(signal)
     else this.#follow(script)
     if (this.#work.ops.some(isOnRawDevice)) await this.#useDevices()
@@ -316,8 +313,8 @@ class Workload {
   }
 
   get #startsTogether(): boolean {
-    const { runtime, context } = this.#stage
-    return context.agents.length === 1 || (runtime.inventory.isAgreed && this.#inventory.late.length === 0)
+    const { context } = this.#stage
+    return context.agents.length === 1 || this.#inventory.late.length === 0
   }
 
   get #dropsFiles(): boolean {
@@ -429,7 +426,7 @@ class Workload {
     await stage.expect(await writesOf(work, load))
     const jobs = jobsOfAgent(load, work)
     const ownParts = (lanes: number): Partial<LaunchedJob> => ({
-      variant: writesOnce(work) ? runtime.inventory.variantFor(context) : this.#script?.variant,
+      variant: writesOnce(work) ? runtime.variants.of(context) : this.#script?.variant,
       cursors: newCursors(work.ops.length, lanes),
       gateways: newGatewayLoads(work),
       entryTotals: newEntryTotals(work.ops.length),
@@ -531,17 +528,6 @@ class Workload {
       ...jobNotes(work, launched, result),
       this.#judgeReads(result),
     ])
-  }
-}
-
-/** For work that doesn't come from a plan. Throws IoError BAD_WORK. */
-function checkEntries(work: ExecuteWork): void {
-  for (const op of work.ops) {
-    const fault = skewFault(op, work)
-    if (fault !== null) throw new IoError('BAD_WORK', `The skew on ${op.uris.join(', ')} ${fault}`)
-
-    const ofJobs = work.jobs === undefined ? null : jobsFault(op)
-    if (ofJobs !== null) throw new IoError('BAD_WORK', `This stage can't have jobs: ${ofJobs}`)
   }
 }
 

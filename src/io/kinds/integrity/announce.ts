@@ -26,8 +26,7 @@ function witnessesOf(agent: string, agents: readonly string[]): { readonly names
 
 /**
  * Registers a writer before its first write: sends its ledger (the record of its writes) to the next seven agents, and waits until half of
- * them have it, or one for a restarted agent. Without direct connections between agents, only a restarted agent registers. Throws IoError
- * NOT_REACHABLE, or the reason of the signal.
+ * them have it, or one for a restarted agent. Throws IoError NOT_REACHABLE, or the reason of the signal.
  */
 export async function announce(
   ledger: Ledger,
@@ -36,8 +35,6 @@ export async function announce(
   signal: AbortSignal,
 ): Promise<void> {
   const isSuccessor = lateByMs !== undefined
-  if (!isSuccessor && !channel.isDirect) return
-
   const { names, needed } = witnessesOf(agent, agents)
   const send = (to: string): void => channel.send(ledgerTopic, { ...ledger, told: PROMPT }, [to])
   const late = new AbortController()

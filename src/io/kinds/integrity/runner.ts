@@ -14,7 +14,7 @@ import {
 } from '../../../work/kinds/integrity/data.ts'
 import { folderOf, hashOf, runOf } from '../../../work/kinds/integrity/folder.ts'
 import { ledgerTopic } from '../../../work/kinds/integrity/topic.ts'
-import { givenTimeoutMs, patienceOf, SILENCE_MS } from '../../../work/progress.ts'
+import { patienceOf, SILENCE_MS } from '../../../work/progress.ts'
 import { type AgentCause, causeOf, withCauses } from '../../../work/results/causes.ts'
 import { withSoFar } from '../../../work/results/editions.ts'
 import { failResult, type Removed } from '../../../work/results/result.ts'
@@ -205,7 +205,7 @@ class IntegrityStages {
 
   #open(work: IntegrityWork, lanes: number): Promise<Place> {
     const { bases, size, syncs, store } = work
-    const timeoutMs = givenTimeoutMs(work)
+    const timeoutMs = work.opTimeoutMs
     const { containment, endpoint, openUploads } = this.#runtime
     const heard = new Map<string, Region | undefined>()
     const find = (run: string, writer: string): Region | undefined => {
@@ -367,9 +367,7 @@ class IntegrityStages {
       const evidence = this.#removal.evidenceOf(run)
       const writers = this.#runtime.attendance.membersOf(sequence).began
       const heard = new Set(ledgers.flatMap((ledger) => (ledger.run === run ? ledger.writer : [])))
-      const idle = writers.filter(
-        (writer) => this.#channel.isDirect && !heard.has(writer) && hasNeverWritten(writer, writers, context.agents),
-      )
+      const idle = writers.filter((writer) => !heard.has(writer) && hasNeverWritten(writer, writers, context.agents))
       return { run, evidence, writers, idle, load: this.#latestLoadOf(run) }
     }
     for (const ledger of ledgers) this.#latestLoadOf(ledger.run)?.hear(ledger)
@@ -418,7 +416,7 @@ function quotaOf(
 
 /** Rejects if the last operations of a load take too long. */
 function untilEnded<T>(lanes: Promise<T>, { work, place, options }: Running): Promise<T> {
-  if (givenTimeoutMs(work) !== undefined) return within(work.opTimeoutMs, lanes, options.signal)
+  if (work.opTimeoutMs !== undefined) return within(work.opTimeoutMs, lanes, options.signal)
 
   return whileMoving(work.bases.join(', '), SILENCE_MS, () => place.progress?.() ?? 0, lanes, options.signal)
 }

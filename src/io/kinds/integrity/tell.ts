@@ -61,10 +61,9 @@ export function keepTelling(
     channel.spread(ledgerTopic, { ...ledger(), told: { everyMs: spreadMs, writesMax } })
     // The witnesses must not be left with a ledger that says that it may be old.
     told &&= { ...told, at: 0 }
-    if (channel.isDirect) tell()
+    tell()
   }
-  const spreads = !isSmall || !channel.isDirect
-  const spreading = spreads ? setInterval(spread, spreadMs) : undefined
+  const spreading = isSmall ? undefined : setInterval(spread, spreadMs)
   let telling: NodeJS.Timeout | undefined
   let tick = 0
   const tellLater = (): void => {
@@ -79,11 +78,11 @@ export function keepTelling(
       Math.round(tick * TELL_MS - elapsedMs),
     )
   }
-  if (channel.isDirect) tellLater()
+  tellLater()
   return (last) => {
     clearInterval(spreading)
     clearTimeout(telling)
-    if (spreads) channel.spread(ledgerTopic, last)
-    if (channel.isDirect) channel.send(ledgerTopic, last, witnesses)
+    if (!isSmall) channel.spread(ledgerTopic, last)
+    channel.send(ledgerTopic, last, witnesses)
   }
 }

@@ -47,7 +47,7 @@ export const prepare: Runner<PrepareWork> = {
     const stage = new LaneStage(context, runtime)
     return stage.arm(async () => {
       await stage.connect(work, { createsBuckets: true })
-      const variant = work.forceOverwrite ? runtime.inventory.variantFor(context) : 0
+      const variant = work.forceOverwrite ? runtime.variants.of(context) : 0
       const shares = sharesToCreate(inventory, work, context)
       const count = objectsIn(shares)
       if (makeUp !== undefined && count > 0) await checkOneStorage(inventory, work, context, runtime)

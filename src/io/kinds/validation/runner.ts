@@ -9,7 +9,7 @@ import { byTenant } from '../../../work/lanes/lane-plan.ts'
 import { fitsInMemory } from '../../../work/objects/amounts.ts'
 import { collectionsIn } from '../../../work/objects/collections.ts'
 import { parsePattern } from '../../../work/objects/glob.ts'
-import { givenTimeoutMs, limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
+import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
 import { type AgentCause, withCauses } from '../../../work/results/causes.ts'
 import { failResult } from '../../../work/results/result.ts'
 import { signedBy } from '../../../work/store-options.ts'
@@ -132,7 +132,7 @@ async function validate(
   retention.expect(works)
   const tenants = byTenant(targets).map((own) => {
     const options = signedBy(work.store, own[0]?.credentials)
-    return { own, options, remote: new RemoteProbe(runtime, options, signal, givenTimeoutMs(work)) }
+    return { own, options, remote: new RemoteProbe(runtime, options, signal, work.opTimeoutMs) }
   })
   const checks = tenants.flatMap(({ own, remote }) => own.map((target) => ({ target, remote })))
   // A folder that is written to may have to be created before it can be read.
@@ -174,7 +174,7 @@ async function validate(
   }
   // Deno may hide the size of the memory.
   const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
-  const deviceIds = runtime.inventory.isAgreed && context.agents.length > 1 ? runtime.devices.ids : []
+  const deviceIds = context.agents.length > 1 ? runtime.devices.ids : []
   const told = { output: fioVersion, ...(deviceIds.length > 0 && { forInventory: { deviceIds } }) }
   const result = withCauses({ ...resultSince(startedAt), ...told }, [...warnings, ...limits])
   return failures.length === 0 ? result : failResult(result, joinFailures(failures))

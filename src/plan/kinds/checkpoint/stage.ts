@@ -5,7 +5,7 @@ import { formatGibibytes, plural } from '../../../shared/format.ts'
 import { shortSizeText } from '../../../shared/quantities.ts'
 import type { CheckpointSpec } from '../../../work/kinds/checkpoint/data.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
-import { limitsOfUnmeasuredWork, onlySilence } from '../../../work/progress.ts'
+import { limitsOfUnmeasuredWork } from '../../../work/progress.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import { largerParts } from '../../language/part-size.ts'
 import type { Place } from '../../language/places.ts'
@@ -138,8 +138,8 @@ function workOf(on: Scene, op: OpTemplate, spec: CheckpointSpec, timeoutMs: numb
     ...workloadOf(on, [op], Math.ceil((spec.ranks ?? 1) / members.count)),
     ...(spec.stagesAgo === null ? {} : { dropsCache: true }),
     // A part may take minutes, and a checkpoint needs all of them.
-    ...onlySilence(limitsOfUnmeasuredWork(on.plan.settings).silenceMs),
-    ...(timeoutMs !== null && { opTimeoutMs: timeoutMs }),
+    ...limitsOfUnmeasuredWork(on.plan.settings),
+    opTimeoutMs: timeoutMs ?? undefined,
     errorShareMax: 0,
     checkpoint: { ...spec, ...(sharers === undefined ? {} : { sharers }) },
   }

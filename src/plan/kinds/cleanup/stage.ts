@@ -181,7 +181,6 @@ export function cleanupOf(on: Pick<Scene, 'plan' | 'whole' | 'place' | 'steps'>,
     ...uploadsOf(plan, whole),
     concurrency: lanesOf(on, ownLanes),
     opTimeoutMs: on.plan.settings.opTimeoutMs,
-    silenceMs: on.plan.settings.silenceMs,
     mode: modes.find((mode) => mode !== 'tolerant') ?? 'tolerant',
   }
 }

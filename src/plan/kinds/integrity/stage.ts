@@ -174,7 +174,6 @@ function workOf(
     ...(rate.throughput && { throughput: rate.throughput }),
     syncs: written.sync,
     opTimeoutMs: plan.settings.opTimeoutMs,
-    silenceMs: plan.settings.silenceMs,
     patienceMs: at.timeoutMs ?? patienceMs,
     ...(at.timeoutMs === null ? {} : { limitMs: at.timeoutMs }),
     ...(isLast && earlierRuns > 0 ? { earlierRuns } : {}),

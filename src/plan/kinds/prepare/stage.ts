@@ -100,7 +100,6 @@ function workOf(on: Scene, template: PrepareTemplate, ownLanes: number | undefin
     sharing,
     concurrency: lanesOf(on, ownLanes),
     opTimeoutMs: on.plan.settings.opTimeoutMs,
-    silenceMs: on.plan.settings.silenceMs,
     skipVerification: written.skip_verification,
     forceOverwrite: written.force_overwrite,
     strategy: written.prepare_strategy,

@@ -64,7 +64,6 @@ function workAt({ plan, whole, place }: Scene): ValidationWork {
     bytesNeeded: Math.round(sum(bytes)),
     space: { objects, trees, sharing: plan.settings.sharing, others },
     opTimeoutMs: plan.settings.opTimeoutMs,
-    silenceMs: plan.settings.silenceMs,
     commands: [...required.flatMap(({ commands }) => commands ?? []), ...own],
     ...(agents.length === 0 ? {} : { agents }),
     logs: needs.slice(0, firstCommand < 0 ? undefined : firstCommand).flatMap(({ logs }) => logs ?? []),

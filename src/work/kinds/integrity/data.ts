@@ -47,8 +47,7 @@ export interface IntegrityWork extends OnStores {
   /** Files: a write is acknowledged after fsync. */
   readonly syncs: boolean
   /** See TimeLimits. */
-  readonly opTimeoutMs: number
-  readonly silenceMs?: number | undefined
+  readonly opTimeoutMs?: number | undefined
   /** How long the audit waits for storage that doesn't answer. */
   readonly patienceMs: number
   /** How long the whole audit may take. Default: as long as the storage answers. */

@@ -23,6 +23,7 @@ function open(topic: Topic<Counted>, inResults: readonly Counted[] = []) {
   const channel = new Channel({
     id: 'plan',
     publish: (post) => seen.published.push(post),
+    send: (post) => seen.published.push(post),
     record: (post) => seen.recorded.push(post),
     lastResults: () => {
       seen.decoded++

@@ -2,11 +2,9 @@
 
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { createEngine } from '../../../../src/io/create-engine.ts'
 import { now, resolveContainment } from '../../../../src/io/mod.ts'
 import { mayAffect } from '../../../../src/work/inventory/changes.ts'
 import { parsePattern } from '../../../../src/work/objects/glob.ts'
-import { onlySilence } from '../../../../src/work/progress.ts'
 import type {
   Containment,
   ExecuteWork,
@@ -30,23 +28,30 @@ import {
   tempFolder,
 } from '../../helpers.ts'
 import { type Bucket, SERVICES, type Service, startBucket } from '../../stores/bucket.ts'
+import { createTestEngine } from '../../test-plan.ts'
 
 const epoch = (...ops: WorkloadOp[]): ExecuteWork => execute(ops, { durationMs: null, isEpoch: true })
 const { signal } = new AbortController()
 
-type RunAt = (sequence: number, more?: Partial<StageContext>) => Promise<StageResult & { listed: number }>
+/** With `armsTwice`, the stage is first armed in vain, as if its members had changed. `listed` is of the last arming. */
+type RunAt = (
+  sequence: number,
+  more?: Partial<StageContext>,
+  armsTwice?: boolean,
+) => Promise<StageResult & { listed: number }>
 
 function planOf(target: string, containment: Containment, stages: StageWork[], commandsIn: number[] = []): RunAt {
   const endpoint = target.startsWith('s3:') ? (process.env.STORAGE_EMULATOR_HOST ?? null) : null
-  const engine = createEngine(containment, { stages, endpoint, surroundings: { commandsIn, targets: [target] } })
+  const engine = createTestEngine(containment, { stages, endpoint, surroundings: { commandsIn, targets: [target] } })
   onCleanup(() => engine.close())
 
-  return async (sequence, more = {}) => {
+  return async (sequence, more = {}, armsTwice = false) => {
+    const arm = () =>
+      engine.arm(stages[sequence - 1] as StageWork, agentOf(['a', 'b'], 0, { sequence, working: 1, ...more }))
+    if (armsTwice) await (await arm()).finishArming?.({ signal })
+
     const counts = [0]
-    const stage = await engine.arm(
-      stages[sequence - 1] as StageWork,
-      agentOf(['a', 'b'], 0, { sequence, working: 1, ...more }),
-    )
+    const stage = await arm()
     await stage.finishArming?.({ signal, onListed: (count) => counts.push(count) })
     return { ...(await stage.run({ startAt: now(), signal })), listed: Math.max(...counts) }
   }
@@ -74,9 +79,9 @@ it('entries and stages share one listing of the names with their start', async (
   const step = operations([stat('f012*'), stat('f01*'), op('put', `${base}new/`)], 10)
   const run = planOf(base, resolveContainment([base], false), [step, step, epoch(stat('f01*7'), stat('f01/*')), step])
 
-  const results = [await run(1), await run(1), await run(2), await run(3), await run(4)]
-  expect(results.map(({ status, listed }) => `${status} ${listed}`)).toEqual(['ok 101', 'ok 0', 'ok 0', 'ok 0', 'ok 0'])
-  expect(countOf(results[3] as StageResult, 'stat')).toMatchObject({ count: 11, errors: 0 })
+  const results = [await run(1, {}, true), await run(2), await run(3), await run(4)]
+  expect(results.map(({ status, listed }) => `${status} ${listed}`)).toEqual(['ok 0', 'ok 0', 'ok 0', 'ok 0'])
+  expect(countOf(results[2] as StageResult, 'stat')).toMatchObject({ count: 11, errors: 0 })
   expect(bucket.listed).toBe(101)
 })
 
@@ -159,7 +164,7 @@ it('tells how far it is, and stops when it is cancelled', async () => {
 
 it('a silent server ends a listing', async () => {
   const { bucket, base, newEngine } = await filledBucket()
-  const stage = await newEngine().arm({ ...epoch(op('stat', `${base}old/*`)), ...onlySilence(500) }, context())
+  const stage = await newEngine().arm({ ...epoch(op('stat', `${base}old/*`)), silenceMs: 500 }, context())
   bucket.hold = () => new Promise(() => {})
 
   expect(await stage.run({ startAt: now(), signal })).toMatchObject({

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { expect, it, vi } from 'vitest'
 import { integrityOf } from '../../../../src/criteria/kinds/integrity/findings.ts'
 import { Channel } from '../../../../src/io/engine/channel/channel.ts'
-import { createAgentEngine, now, verifyLedgers, withCommands } from '../../../../src/io/mod.ts'
+import { now, verifyLedgers, withCommands } from '../../../../src/io/mod.ts'
 import type { Post } from '../../../../src/work/channel/topic.ts'
 import { brokenTopic } from '../../../../src/work/kinds/consistency/topic.ts'
 import type { IntegrityWork } from '../../../../src/work/kinds/integrity/data.ts'
@@ -13,6 +13,7 @@ import { ledgerTopic } from '../../../../src/work/kinds/integrity/topic.ts'
 import { topicOf } from '../../../../src/work/kinds/topics.ts'
 import type { StageContext, StageWork } from '../../../../src/work/types.ts'
 import { agentOf, allowing, cleanup, execute, onCleanup, op, tempFolder } from '../../helpers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 
 const AGENTS = ['a', 'b']
 const WAIT = { timeout: 30_000 }
@@ -30,7 +31,7 @@ function lab() {
     }
     const channel: Channel = new Channel({ id: 'plan', publish: send, send })
     live.set(agent, channel)
-    const engine = createAgentEngine(allowing(dir), { channel })
+    const engine = createTestEngine(allowing(dir), { channel })
     const killed = new AbortController()
     onCleanup(() => engine.close())
     const contextOf = (sequence: number, more: Partial<StageContext> = {}) =>

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { Channel } from '../../../../src/io/engine/channel/channel.ts'
 import { KnownMounts } from '../../../../src/io/engine/targets/known-mounts.ts'
 import { volumeMarks } from '../../../../src/io/engine/targets/volume-marks.ts'
 import { mountsTopic } from '../../../../src/work/channel/mounts.ts'
+import { TestPlan } from '../../test-plan.ts'
 
 const [uri, folder] = ['file:///mnt/data/bench/', '/mnt/data/bench']
 const volume = {
@@ -19,7 +19,7 @@ const other = { ...volume, fileSystem: 'tmpfs' }
 /** Whether a stage may run after each change of the mount. */
 function allowed(isRestarted: boolean, [first, ...later]: readonly (typeof volume)[]): boolean[] {
   let mount = isRestarted ? root : (first ?? null)
-  const channel = new Channel()
+  const channel = new TestPlan().newChannel()
   const mounts = new KnownMounts(channel, () => mount)
   mounts.note(uri, folder)
   if (isRestarted) {

@@ -46,7 +46,7 @@ function claim(
   const works = [prepare([objectSet(base)], { sharing }), execute([op('get', `${base}*`)], { sharing })]
   mkdirSync(`${folder}/${storage}/data`, { recursive: true })
   const signed = new SignedFiles({ containment: allowing(folder), endpoint: null })
-  const locks = new Locks(signed, runnerOf)
+  const locks = new Locks(signed, runnerOf, [])
   const markers = new Markers(signed)
   onCleanup(() => locks.close())
   const signal = new AbortController().signal
@@ -221,7 +221,7 @@ describe.each(['files', 'object storage'])('on %s', (kind) => {
     const access = { containment: resolveContainment([base], false), endpoint: null }
     const sets = [objectSet(base)]
     const open = (signed = new SignedFiles(access)): Locks => {
-      const locks = new Locks(signed, runnerOf)
+      const locks = new Locks(signed, runnerOf, [])
       onCleanup(() => locks.close())
       return locks
     }
@@ -268,7 +268,7 @@ it.skipIf(!hasBindfs)("a cleanup stops waiting for another run's lock if the mou
   const server = await bindfs(`${folder}/one`, `${folder}/mount`)
   const work = cleanup([objectSet(`file://${folder}/mount/data/`)], { opTimeoutMs: 1000 })
   const access = { containment: allowing(folder), endpoint: null }
-  const untilFree = await new Locks(new SignedFiles(access), runnerOf).guard(work, agentOf(['a'], 0))
+  const untilFree = await new Locks(new SignedFiles(access), runnerOf, []).guard(work, agentOf(['a'], 0))
   await freeze(server)
 
   await expect(untilFree(new AbortController().signal)).rejects.toMatchObject({ code: 'NOT_REACHABLE' })

@@ -3,13 +3,14 @@
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { createEngine, resolveContainment } from '../../../../src/io/mod.ts'
+import { resolveContainment } from '../../../../src/io/mod.ts'
 import { openSmallFiles } from '../../../../src/io/stores/small-files.ts'
 import { parsePlan } from '../../../../src/plan/mod.ts'
 import type { StageResult } from '../../../../src/work/types.ts'
 import { context, onCleanup, runStage } from '../../helpers.ts'
 import { sendError, setEnvironment } from '../../stores/s3-servers.ts'
 import { AZURE_KEY, doing, hideClouds, listen, planText } from '../../stores/store-servers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 
 beforeEach(hideClouds)
 
@@ -73,7 +74,7 @@ async function startBucket(target: string, refuses: 'objects' | 'versions' | 'no
   const run = async (stages: readonly object[], count = stages.length): Promise<StageResult[]> => {
     const plan = parsePlan(planText({ target, prepare }, stages), 'plan.yaml')
     const works = plan.stages.map((stage) => stage.workFor('a'))
-    const engine = createEngine(containment, { endpoint, works })
+    const engine = createTestEngine(containment, { endpoint, works })
     const results: StageResult[] = []
     try {
       for (const [at, work] of works.slice(0, count).entries()) {

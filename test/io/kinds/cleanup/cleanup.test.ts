@@ -5,12 +5,15 @@ import {
   allowing,
   cleanup,
   context,
+  dataIn,
+  isData,
   objectSet,
   op,
   operations,
   prepare,
   runStage,
   startEngine,
+  startEngines,
   tempFolder,
   tree,
 } from '../../helpers.ts'
@@ -22,12 +25,12 @@ it.each([1, 2])('removes a tree with hundreds of folders (%i agents)', async (co
   const trees = [
     tree(`file://${folder}/data/`, { width: 2, depth: 8, filesPerDir: 1, size: { kind: 'fixed', bytes: 0 } }),
   ]
-  const engines = agents.map(() => startEngine(allowing(folder)))
+  const engines = startEngines(allowing(folder), agents)
   const run = async (work: Parameters<typeof runStage>[1], sequence: number) =>
     await Promise.all(engines.map((engine, i) => runStage(engine, work, agentOf(agents, i, { sequence }))))
   const made = await run(prepare([], { trees }), 1)
   expect(made.reduce((sum, { objects }) => sum + objects.created, 0)).toBe(256)
-  expect(readdirSync(folder, { recursive: true })).toHaveLength(1 + 510 + 256)
+  expect(readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(isData)).toHaveLength(1 + 510 + 256)
   const cleaned = await run(cleanup([], { trees }), 2)
   expect(cleaned.map(({ objects }) => objects.deleted)).toEqual(agents.map(() => 256 / agents.length))
   // A busy machine is mentioned among the limits.
@@ -35,6 +38,7 @@ it.each([1, 2])('removes a tree with hundreds of folders (%i agents)', async (co
   expect(cleaned.map(({ status, warnings, limits }) => [status, warnings, notes(limits)])).toEqual(
     agents.map(() => ['ok', [], []]),
   )
+  for (const engine of engines) await engine.close()
   expect(readdirSync(folder, { recursive: true })).toEqual(['data'])
 })
 
@@ -78,6 +82,7 @@ it("names a foreign file in an agent's own folder, and a copy of a put, and dele
   const result = await runStage(engine, work, context({ sequence: 3 }))
   expect(result.objects.deleted).toBe(2)
   for (const path of foreign) expect(result.limits.join()).toContain(path.split('/')[1])
+  await engine.close()
   expect(readdirSync(folder, { recursive: true }).sort()).toEqual(['agent-1', 'up', ...foreign].sort())
 })
 
@@ -90,6 +95,6 @@ it("doesn't call the objects of a slower agent foreign, if two targets lead to o
   const engine = startEngine(allowing(folder))
   await runStage(engine, prepare(objects), context())
   const { limits } = await runStage(engine, cleanup(objects), agentOf(['a', 'b'], 0, { sequence: 2 }))
-  expect(readdirSync(`${folder}/data`)).toHaveLength(4)
+  expect(dataIn(`${folder}/data`)).toHaveLength(4)
   expect(limits.join()).not.toContain('did not create')
 })

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { parsePlan } from '../../../../src/cli/mod.ts'
 import { patternsOf } from '../../../../src/work/objects/glob.ts'
 import type { StageResult } from '../../../../src/work/types.ts'
-import { allowing, context, countOf, op, runStage, startEngine, tempFolder } from '../../helpers.ts'
-import { type Place, sdk, sharedEngine, startStorage } from '../../stores/s3-servers.ts'
+import { allowing, context, countOf, isData, op, runStage, startEngine, tempFolder } from '../../helpers.ts'
+import { engineOfEachTest, type Place, sdk, startStorage } from '../../stores/s3-servers.ts'
 
 /** A folder that a plan names, and another one that the same text would match if it were a pattern. */
 const FOLDERS = [
@@ -17,7 +17,7 @@ const FOLDERS = [
 
 interface Storage {
   readonly root: string
-  readonly engine: ReturnType<typeof startEngine>
+  readonly engine: Parameters<typeof runStage>[0]
   write(name: string): Promise<void>
   /** All objects, without the root folder. */
   names(): Promise<string[]>
@@ -35,12 +35,15 @@ function onDisk(): Storage {
     async names() {
       const entries = readdirSync(folder, { recursive: true, withFileTypes: true })
       const files = entries.filter((entry) => entry.isFile())
-      return files.map(({ parentPath, name }) => `${parentPath}/${name}`.slice(folder.length + 1)).sort()
+      return files
+        .map(({ parentPath, name }) => `${parentPath}/${name}`.slice(folder.length + 1))
+        .filter(isData)
+        .sort()
     },
   }
 }
 
-const onS3 = sharedEngine()
+const onS3 = engineOfEachTest()
 
 async function inBucket(): Promise<Storage> {
   const place: Place = await startStorage()
@@ -54,7 +57,9 @@ async function inBucket(): Promise<Storage> {
     },
     async names() {
       const { Contents = [] } = await client.send(new ListObjectsV2Command({ Bucket: place.bucket, Prefix: prefix }))
-      return Contents.map(({ Key = '' }) => Key.slice(prefix.length)).sort()
+      return Contents.map(({ Key = '' }) => Key.slice(prefix.length))
+        .filter(isData)
+        .sort()
     },
   }
 }

@@ -12,6 +12,7 @@ async function refusals(fileSystem: string, mounts: readonly string[][]): Promis
     (agent) =>
       new Channel({
         id: 'plan',
+        send: () => {},
         publish({ message }) {
           const state = soleMountTopic.schema.parse(message)
           for (const channel of channels) setImmediate(() => channel.receive(soleMountTopic, state, agent))

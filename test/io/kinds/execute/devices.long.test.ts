@@ -3,7 +3,6 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { closeSync, constants, existsSync, openSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { createEngine } from '../../../../src/io/create-engine.ts'
 import { holdDevice } from '../../../../src/io/stores/device/hold.ts'
 import type { ExecuteWork, StageResult } from '../../../../src/work/types.ts'
 import {
@@ -21,6 +20,7 @@ import {
   startEngine,
   tempFolder,
 } from '../../helpers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 
 const MIB = 2 ** 20
 const isZero = (bytes: Buffer): boolean => bytes.equals(Buffer.alloc(bytes.length))
@@ -76,7 +76,7 @@ describe.skipIf(!isRoot || !existsSync('/dev/loop-control'))('on a raw device', 
     const former = await runStage(startEngine(allowing(device)), on('read', device))
     /** After the restart, the device of `result` has the name `name`. A start at 0 is before this host's boot. */
     const write = async (name: string, result: StageResult | null, startAt = 0): Promise<StageResult> => {
-      const engine = createEngine(allowing(name))
+      const engine = createTestEngine(allowing(name))
       const ownResult = () =>
         result && { ...result, rawDevices: (result.rawDevices ?? []).map((one) => ({ ...one, name })) }
       // As an agent does while it waits for its admission.

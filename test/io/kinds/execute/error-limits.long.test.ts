@@ -5,7 +5,7 @@ import { ErrorLimits } from '../../../../src/io/kinds/execute/error-limits.ts'
 import { CONTROL } from '../../../../src/io/lanes/counters/board.ts'
 import type { ErrorLimitSpec, StageResult } from '../../../../src/work/types.ts'
 import { context, countOf, execute, objectSet, onFiles, op, operations, prepare, runStage } from '../../helpers.ts'
-import { sendError, sharedEngine, startScript } from '../../stores/s3-servers.ts'
+import { engineOfEachTest, sendError, startScript } from '../../stores/s3-servers.ts'
 
 const NONE: ErrorLimitSpec = { total: null, perSecond: null, windowMs: 1000, backoffMs: 5000 }
 
@@ -91,7 +91,7 @@ describe('a workload that meets errors', () => {
 })
 
 describe('a workload on S3 that meets errors', () => {
-  const engine = sharedEngine()
+  const engine = engineOfEachTest()
 
   it('ends for all lanes of the thread, and pauses without blocking them', async () => {
     const script = await startScript((request, response) => {

@@ -1,10 +1,21 @@
 /** After a load with faults, lanes repeat the operations that have failed. */
 
-import { readdirSync, renameSync } from 'node:fs'
+import { renameSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { context, countOf, execute, objectSet, onFiles, op, operations, prepare, runStage } from '../../helpers.ts'
-import { sendError, sharedEngine, startScript } from '../../stores/s3-servers.ts'
+import {
+  context,
+  countOf,
+  dataIn,
+  execute,
+  objectSet,
+  onFiles,
+  op,
+  operations,
+  prepare,
+  runStage,
+} from '../../helpers.ts'
+import { engineOfEachTest, sendError, startScript } from '../../stores/s3-servers.ts'
 
 describe('on files', () => {
   /** Gets of ten files, of which one is away. */
@@ -12,7 +23,7 @@ describe('on files', () => {
     const { base, engine } = onFiles()
     const prepared = [objectSet(base, { count: 10 })]
     await runStage(engine, prepare(prepared))
-    const file = fileURLToPath(base + readdirSync(fileURLToPath(base))[0])
+    const file = fileURLToPath(base + dataIn(fileURLToPath(base))[0])
     renameSync(file, `${file}.away`)
     let isAway = true
     const work = execute([op('get', `${base}prepared-*`)], { prepared, durationMs: 2000, takesLastLook: true })
@@ -39,7 +50,7 @@ describe('on files', () => {
 })
 
 describe('on object storage', () => {
-  const engine = sharedEngine()
+  const engine = engineOfEachTest()
 
   async function put(fails: (count: number) => boolean, takesLastLook = true) {
     const script = await startScript((_, response, count) => {

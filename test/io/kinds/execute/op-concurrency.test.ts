@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { allowing, countOf, MANY_LANES, op, operations, runStage, startEngine, tempFolder } from '../../helpers.ts'
-import { sharedEngine, startScript } from '../../stores/s3-servers.ts'
+import { engineOfEachTest, startScript } from '../../stores/s3-servers.ts'
 
 describe('an op with a concurrency of its own', () => {
   it.each([2, MANY_LANES])('keeps its weight among %i lanes', async (concurrency) => {
@@ -16,7 +16,7 @@ describe('an op with a concurrency of its own', () => {
     expect(puts / (puts + stats)).toBeLessThan(0.63)
   })
 
-  const engine = sharedEngine()
+  const engine = engineOfEachTest()
 
   it('never has more requests in progress', async () => {
     const [now, most] = [new Map<string, number>(), new Map<string, number>()]

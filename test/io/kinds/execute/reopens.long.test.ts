@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
-import { createAgentEngine, resolveContainment } from '../../../../src/io/mod.ts'
+import { resolveContainment } from '../../../../src/io/mod.ts'
 import { parsePlan } from '../../../../src/plan/mod.ts'
 import { context, onCleanup, runStage, tempFolder } from '../../helpers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 
 it('only random blocks of more files than a lane keeps open are said to include the opens', async () => {
   const target = `file://${tempFolder()}/`
@@ -14,7 +15,7 @@ it('only random blocks of more files than a lane keeps open are said to include 
   })
   const prepare = { ensure_objects: [{ base_uri: 'data/', count: 257, size: 4096 }] }
   const stages = [{ type: 'prepare' }, reads(32, 'random'), reads(1, 'random'), reads(32, 'sequential')]
-  const engine = createAgentEngine(resolveContainment([target], true), {})
+  const engine = createTestEngine(resolveContainment([target], true), {})
   onCleanup(() => engine.close())
 
   const said: boolean[] = []

@@ -5,7 +5,7 @@ import { retryPause } from '../../../../src/io/kinds/execute/retries.ts'
 import { Random } from '../../../../src/work/random.ts'
 import type { RetrySpec } from '../../../../src/work/types.ts'
 import { context, countOf, execute, objectSet, onFiles, op, operations, prepare, runStage } from '../../helpers.ts'
-import { sendError, sharedEngine, startScript } from '../../stores/s3-servers.ts'
+import { engineOfEachTest, sendError, startScript } from '../../stores/s3-servers.ts'
 
 const QUICK: RetrySpec = { max: 2, firstMs: 1, factor: 2, longestMs: 5, jitter: 0 }
 
@@ -33,7 +33,7 @@ describe('pauses between attempts', () => {
 })
 
 describe('repeated operations', () => {
-  const engine = sharedEngine()
+  const engine = engineOfEachTest()
 
   it('count as one error if the last attempt fails', async () => {
     const { base, engine } = onFiles()

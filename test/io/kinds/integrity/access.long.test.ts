@@ -11,15 +11,16 @@ import { parsePlan } from '../../../../src/cli/mod.ts'
 import { integrityOf } from '../../../../src/criteria/kinds/integrity/findings.ts'
 import { openPlace } from '../../../../src/io/kinds/integrity/access.ts'
 import { contentsOf } from '../../../../src/io/kinds/integrity/sectors.ts'
-import { createEngine, now } from '../../../../src/io/public.ts'
+import { now } from '../../../../src/io/mod.ts'
 import { resolveContainment } from '../../../../src/io/system/containment.ts'
 import { allowing, context, tempFolder } from '../../helpers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 
 it('the last audit counts the objects of an earlier run as lost if their folder is gone', async () => {
   const folder = tempFolder()
   const stage = '{ type: integrity, duration: 1s, objects: 2, size: 4KiB, sync: false, settle: 100ms, repeat: 2 }'
   const { stages } = parsePlan(`target: file://${folder}/\nstages: [${stage}]`)
-  const engine = createEngine(allowing(folder))
+  const engine = createTestEngine(allowing(folder))
   onTestFinished(() => engine.close())
   const audits = []
   let objects = 0

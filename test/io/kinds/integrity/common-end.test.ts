@@ -1,12 +1,13 @@
 /** An agent that is late for an integrity load finds out by how much, even if another agent is silent. */
 
 import { expect, it } from 'vitest'
-import { Channel } from '../../../../src/io/engine/channel/channel.ts'
+import type { Channel } from '../../../../src/io/engine/channel/channel.ts'
 import type { Handover } from '../../../../src/io/engine/channel/handover.ts'
 import { missedMsOf } from '../../../../src/io/kinds/integrity/common-end.ts'
 import { now } from '../../../../src/io/system/clock.ts'
 import { ledgerTopic } from '../../../../src/work/kinds/integrity/topic.ts'
 import type { RunOptions, StageContext } from '../../../../src/work/types.ts'
+import { TestPlan } from '../../test-plan.ts'
 import { ledgerOf } from './sample-ledger.ts'
 
 const ledger = { ...ledgerOf('b', 1), loadAfterMs: 1000 }
@@ -19,7 +20,7 @@ function missedMs(channel: Channel, askAgain: () => Promise<void>): Promise<numb
 }
 
 it.each(['before', 'after'])('needs only one ledger of the load, which arrives %s its question', async (when) => {
-  const channel = new Channel()
+  const channel = new TestPlan().newChannel()
   if (when === 'before') channel.receive(ledgerTopic, ledger, 'b')
   const missed = missedMs(channel, () => new Promise(() => {}))
   if (when === 'after') channel.receive(ledgerTopic, ledger, 'b')
@@ -28,5 +29,5 @@ it.each(['before', 'after'])('needs only one ledger of the load, which arrives %
 })
 
 it('has missed nothing if all have answered and none has begun the load', async () => {
-  expect(await missedMs(new Channel(), async () => {})).toBe(0)
+  expect(await missedMs(new TestPlan().newChannel(), async () => {})).toBe(0)
 })

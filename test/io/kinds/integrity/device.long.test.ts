@@ -7,7 +7,6 @@ import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { parsePlan } from '../../../../src/cli/mod.ts'
 import { integrityOf } from '../../../../src/criteria/kinds/integrity/findings.ts'
-import { createEngine } from '../../../../src/io/create-engine.ts'
 import { byteOffsetOf } from '../../../../src/io/kinds/integrity/device-regions.ts'
 import { verifyLedgers } from '../../../../src/io/mod.ts'
 import { now, type StageResult } from '../../../../src/io/public.ts'
@@ -15,6 +14,7 @@ import { resolveContainment } from '../../../../src/io/system/containment.ts'
 import type { Ledger } from '../../../../src/work/kinds/integrity/data.ts'
 import { recordsOf } from '../../../../src/work/kinds/integrity/ledger.ts'
 import { context, tempFolder } from '../../helpers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 
 const MIB = 2 ** 20
 const NO_ALARM = { lost: 0, corrupt: 0, diverged: 0, stale: 0, unchecked: 0 }
@@ -32,7 +32,7 @@ async function run(device: string, allow: string, keys: string, hasRestarted = f
   const stage = `{ type: integrity, duration: 3s, size: 8KiB, settle: 100ms, io_rate: { iops: 400 }, ${keys} }`
   const { stages } = parsePlan(`target: ${device}\noffset: 1MiB\nsize: 2MiB\nstages: [${stage}]`)
   const works = stages.map((planned) => planned.workFor('a'))
-  const engine = createEngine(resolveContainment([`file://${allow}`], false), { works })
+  const engine = createTestEngine(resolveContainment([`file://${allow}`], false), { works })
   const results: StageResult[] = []
   // A stage at the time 0 was before this host's boot.
   const past = { context: context({ sequence: 1, agent: 'a', agents: ['a'] }), startAt: 0, isFinished: false }

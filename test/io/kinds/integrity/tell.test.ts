@@ -11,12 +11,12 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 /** The writer is the last but one of the agents. */
-function writer(count: number, isDirect = true, startAt = now()) {
+function writer(count: number, startAt = now()) {
   const agents = Array.from({ length: count }, (_, at) => `${at}`)
   const state = { acknowledged: 0, stale: 0, serial: 0 }
   const told: { ledger: Ledger; to: readonly string[] | undefined | 'spread' }[] = []
   const note = ({ message }: Post, to: (typeof told)[number]['to']) => void told.push({ ledger: message as Ledger, to })
-  const channel = new Channel({ id: 'p', publish: (post) => note(post, 'spread'), ...(isDirect ? { send: note } : {}) })
+  const channel = new Channel({ id: 'p', publish: (post) => note(post, 'spread'), send: note })
   const ledger = (): Ledger => ({ ...ledgerOf('w', 1), ...state, serial: ++state.serial, at: Date.now() })
   return { state, told, end: keepTelling(channel, { agents, agentIndex: count - 2 }, startAt, ledger) }
 }
@@ -32,9 +32,9 @@ it.each(['acknowledged', 'stale'] as const)('a change of %s goes to all others w
 
 it('writers that began at different times tell at the same moments', () => {
   const startAt = now()
-  const early = writer(3, true, startAt)
+  const early = writer(3, startAt)
   vi.advanceTimersByTime(3)
-  const writers = [early, writer(3, true, startAt)]
+  const writers = [early, writer(3, startAt)]
   for (let ms = 0; ms < 40; ms++) {
     for (const { state } of writers) state.acknowledged++
     vi.advanceTimersByTime(1)
@@ -60,10 +60,4 @@ it('with many agents three are told at once, and the ledger for the others says 
     [false, 'spread'],
     [true, ['49', '0', '1']],
   ])
-})
-
-it('a link that only publishes gets five ledgers a second', () => {
-  const { told } = writer(3, false)
-  vi.advanceTimersByTime(1000)
-  expect(told.map(({ ledger }) => isPrompt(ledger))).toEqual(Array(5).fill(false))
 })

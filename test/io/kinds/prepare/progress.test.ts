@@ -2,11 +2,12 @@
 
 import { createServer } from 'node:http'
 import { expect, it } from 'vitest'
-import { createEngine, resolveContainment } from '../../../../src/io/mod.ts'
+import { resolveContainment } from '../../../../src/io/mod.ts'
 import type { StageProgress } from '../../../../src/work/types.ts'
 import { context, objectSet, onCleanup, prepare, runStage } from '../../helpers.ts'
 import { setEnvironment } from '../../stores/s3-servers.ts'
 import { hideClouds, listen } from '../../stores/store-servers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 
 const MIB = 2 ** 20
 const BASE = 's3://bucket/data/'
@@ -24,7 +25,7 @@ it('an upload that is half done shows, and many tiny objects that are done hardl
     }
     response.writeHead(200, { etag: '"1"' }).end()
   })
-  const engine = createEngine(resolveContainment([BASE], false), {
+  const engine = createTestEngine(resolveContainment([BASE], false), {
     endpoint: `http://127.0.0.1:${await listen(server)}`,
   })
   onCleanup(() => engine.close())

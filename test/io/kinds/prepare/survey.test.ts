@@ -42,9 +42,8 @@ it.each([
   const wrong = () => [...wanted].filter(([key, bytes]) => bucket.objects.get(key) !== bytes)
   const needed = wrong().length
 
-  const engine = newEngine()
   let existed = 0
-  for (const at of agents.keys()) existed += (await runStage(engine, work, agentOf(agents, at))).objects.existed
+  for (const at of agents.keys()) existed += (await runStage(newEngine(), work, agentOf(agents, at))).objects.existed
 
   expect(wrong()).toEqual([])
   expect(bucket.asked.put).toBe(needed)

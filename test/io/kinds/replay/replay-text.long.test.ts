@@ -6,10 +6,11 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { createEngine, resolveContainment } from '../../../../src/io/mod.ts'
+import { resolveContainment } from '../../../../src/io/mod.ts'
 import type { ReplaySpec, StageResult } from '../../../../src/work/types.ts'
 import { countOf, execute, runStage, tempFolder } from '../../helpers.ts'
 import { startScript } from '../../stores/s3-servers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 
 const HEAD = 'op\tendpoint\tfile\tbytes\terror\tstart\tend'
 
@@ -30,7 +31,7 @@ async function replayed(log: string | Buffer, more: Partial<ReplaySpec> = {}): P
   const folder = tempFolder()
   const file = `${folder}/log`
   writeFileSync(file, log)
-  const engine = createEngine(resolveContainment([`file://${folder}`, 's3://bucket', 'null://'], false))
+  const engine = createTestEngine(resolveContainment([`file://${folder}`, 's3://bucket', 'null://'], false))
   const replay = { log: file, speed: null, from: null, target: `file://${folder}/to/`, ...more }
   const result = await runStage(engine, execute([], { type: 'hybrid', durationMs: null, replay, concurrency: 1 }))
   await engine.close()

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { createEngine, resolveContainment } from '../../../../src/io/mod.ts'
+import { resolveContainment } from '../../../../src/io/mod.ts'
 import type { ExecuteWork, ReplaySpec, StageProgress, StageResult } from '../../../../src/work/types.ts'
 import {
   agentOf,
@@ -18,6 +18,7 @@ import {
   tempFolder,
 } from '../../helpers.ts'
 import { startStorage } from '../../stores/s3-servers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 
 function replay(spec: Partial<ReplaySpec> & { readonly log: string }, more: Partial<ExecuteWork> = {}): ExecuteWork {
   const whole = { speed: null, target: null, from: null, ...spec }
@@ -46,7 +47,7 @@ function rowsOf(log: string, folder: string): Row[] {
 async function recorded(): Promise<{ folder: string; log: string }> {
   const folder = tempFolder()
   const log = `${folder}/op_log.tsv.zst`
-  const engine = createEngine(allowing(folder), { opLog: log })
+  const engine = createTestEngine(allowing(folder), { opLog: log })
   const set = objectSet(`file://${folder}/from/data/`, { count: 20 })
   await runStage(engine, prepare([set]))
   const ops = [
@@ -73,7 +74,7 @@ describe('a log of Paceline', () => {
     [false, undefined],
   ])('says that it verified none of its reads if verify is %s', async (verify, verified) => {
     const { folder, log } = await recorded()
-    const engine = createEngine(allowing(folder))
+    const engine = createTestEngine(allowing(folder))
     const result = await runStage(engine, replay({ log, target: `file://${folder}/to/` }, { verify }))
     await engine.close()
     expect(result.verified).toEqual(verified)
@@ -86,7 +87,7 @@ describe('a log of Paceline', () => {
     const done: Row[] = []
     for (const [index] of agents.entries()) {
       const own = `${folder}/log-${index}.zst`
-      const engine = createEngine(allowing(folder), { opLog: own })
+      const engine = createTestEngine(allowing(folder), { opLog: own })
       const work = replay({ log, target: `file://${folder}/to/` }, { concurrency: 1 })
       results.push(await runStage(engine, work, agentOf(agents, index)))
       await engine.close()
@@ -104,7 +105,7 @@ describe('a log of Paceline', () => {
   it('of files can be repeated on S3, where lanes share threads', async () => {
     const { folder, log } = await recorded()
     const { base, bucket } = await startStorage()
-    const engine = createEngine(resolveContainment([`file://${folder}`, `s3://${bucket}`], false))
+    const engine = createTestEngine(resolveContainment([`file://${folder}`, `s3://${bucket}`], false))
     const result = await runStage(engine, replay({ log, target: base }, { concurrency: 16 }))
     await engine.close()
     const before = rowsOf(log, folder)
@@ -124,7 +125,7 @@ describe('a log of Paceline', () => {
   it('reads as much as before, in the same places, at the same intervals', async () => {
     const { folder, log } = await recorded()
     const again = `${folder}/again.zst`
-    const engine = createEngine(allowing(folder), { opLog: again })
+    const engine = createTestEngine(allowing(folder), { opLog: again })
     const result = await runStage(engine, replay({ log, speed: 2 }, { concurrency: 8 }))
     await engine.close()
     const [before, after] = [rowsOf(log, folder), rowsOf(again, folder)].map((rows) =>
@@ -146,7 +147,7 @@ it('its progress counts what has been done, not what waits for its time', async 
   const folder = tempFolder()
   const rows = ['00.0', '02.0'].map((second) => `GET\t1\tnull://x/a\t2026-01-01T00:00:${second}Z`)
   writeFileSync(`${folder}/log`, ['op\tbytes\tfile\tstart', ...rows, ''].join('\n'))
-  const engine = createEngine(resolveContainment([`file://${folder}`, 'null://'], false))
+  const engine = createTestEngine(resolveContainment([`file://${folder}`, 'null://'], false))
   const shares: unknown[] = []
   const onProgress = ({ done }: StageProgress) => shares.push(done)
   await runStage(engine, replay({ log: `${folder}/log`, speed: 1 }), agentOf(['a'], 0), { onProgress })
@@ -173,7 +174,7 @@ it('a result folder has the logs of all agents, whose clocks differ', async () =
   ]
   writeFileSync(`${folder}/run/summary.json`, JSON.stringify({ stages: [{ agents }] }))
   const again = `${folder}/again.zst`
-  const engine = createEngine(allowing(folder), { opLog: again })
+  const engine = createTestEngine(allowing(folder), { opLog: again })
   await runStage(engine, replay({ log: `${folder}/run`, speed: 10 }, { concurrency: 4 }))
   await engine.close()
   const done = rowsOf(again, `${folder}/to/`).sort((a, b) => a.start - b.start)
@@ -196,7 +197,7 @@ describe('logs of other tools', () => {
     const log = `${folder}/log.csv.zst`
     const text = [head, ...rows, ''].join('\n')
     writeFileSync(log, pack ? zstdCompressSync(text) : text)
-    const engine = createEngine(allowing(folder))
+    const engine = createTestEngine(allowing(folder))
     const target = more.target === undefined ? {} : { target: `file://${folder}/${more.target}` }
     const result = await runStage(engine, replay({ log, ...more, ...target }, { concurrency: 1 }))
     await engine.close()
@@ -236,7 +237,7 @@ describe('logs of other tools', () => {
     const packed = readFileSync(log)
     const part = `${folder}/part.zst`
     writeFileSync(part, packed.subarray(0, packed.length / 2))
-    const engine = createEngine(allowing(folder))
+    const engine = createTestEngine(allowing(folder))
     const result = await runStage(engine, replay({ log: part, target: `file://${folder}/to/` }))
     await engine.close()
     expect(result).toMatchObject({ status: 'ok', errorSamples: [] })
@@ -262,7 +263,7 @@ describe('logs of other tools', () => {
   ])('fail the stage if they have %s', async (_, lines, more, message) => {
     const folder = tempFolder()
     writeFileSync(`${folder}/log`, lines.join('\n'))
-    const engine = createEngine(allowing(folder))
+    const engine = createTestEngine(allowing(folder))
     const target = 'target' in more ? { target: `file://${folder}/${more.target}` } : {}
     const result = await runStage(engine, replay({ log: `${folder}/log`, ...more, ...target }))
     await engine.close()
@@ -278,7 +279,7 @@ describe('logs of other tools', () => {
   })
 
   it('are only read where the operator allows it', async () => {
-    const engine = createEngine(allowing(tempFolder()))
+    const engine = createTestEngine(allowing(tempFolder()))
     const result = await runStage(engine, replay({ log: '/etc/hostname' }))
     await engine.close()
     expect(result).toMatchObject({ status: 'failed', code: 'NOT_ALLOWED' })

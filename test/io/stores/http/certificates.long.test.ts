@@ -5,11 +5,12 @@ import tls from 'node:tls'
 import { crc32 } from 'node:zlib'
 import { beforeEach, expect, it, vi } from 'vitest'
 import { nodeArguments, parseCommandLine } from '../../../../src/cli/arguments/parse-arguments.ts'
-import { allowPlan, createEngine, resolveContainment } from '../../../../src/io/mod.ts'
+import { allowPlan, resolveContainment } from '../../../../src/io/mod.ts'
 import { certificateError, tlsOptionsFor } from '../../../../src/io/stores/http/certificates.ts'
 import { openRemote, readSettings } from '../../../../src/io/stores/remote.ts'
 import { parsePlan } from '../../../../src/plan/mod.ts'
 import { context, onCleanup, runStage, validation } from '../../helpers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 import { setEnvironment } from '../s3-servers.ts'
 import { AZURE_KEY, doing, hideClouds, listen, makeAuthority, planText } from '../store-servers.ts'
 
@@ -35,7 +36,7 @@ it.each(['s3://bucket/', 'az://account.blob.core.windows.net/container/', 'gs://
       planText({ target }, [{ name: 'check', type: 'validation' }, doing('put', 2, { op: 'put', size: 1 })]),
     )
     const run = (sequence: number, insecure: boolean) => {
-      const engine = createEngine(allowPlan({ ...resolveContainment([], false), insecure }, [target]), { endpoint })
+      const engine = createTestEngine(allowPlan({ ...resolveContainment([], false), insecure }, [target]), { endpoint })
       onCleanup(() => engine.close())
       return runStage(engine, plan.stages[sequence - 1]?.workFor('a') ?? expect.unreachable(), context())
     }
@@ -84,7 +85,9 @@ it.each([64 * 1024, 64 * 1024 + 1, 2 ** 20 + 5])('puts all %i bytes through TLS,
   setEnvironment({ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_CA_BUNDLE: undefined })
   const target = 's3://bucket/'
   const [stage] = parsePlan(planText({ target, concurrency: 1 }, [doing('put', 3, { op: 'put', size })])).stages
-  const engine = createEngine(allowPlan({ ...resolveContainment([], false), insecure: true }, [target]), { endpoint })
+  const engine = createTestEngine(allowPlan({ ...resolveContainment([], false), insecure: true }, [target]), {
+    endpoint,
+  })
   onCleanup(() => engine.close())
   await runStage(engine, stage?.workFor('a') ?? expect.unreachable(), context())
   expect(seen).toEqual(Array(3).fill({ size, isRight: true, port: seen[0]?.port }))
@@ -110,7 +113,7 @@ it.each([
   const target = 's3://bucket/'
   const puts = doing('put', 6, { op: 'put', size: 3_000_001 })
   const [stage] = parsePlan(planText({ target, concurrency: 6, threads: 2 }, [puts])).stages
-  const engine = createEngine(resolveContainment([target], false), { endpoint })
+  const engine = createTestEngine(resolveContainment([target], false), { endpoint })
   onCleanup(() => engine.close())
 
   const result = await runStage(engine, stage?.workFor('a') ?? expect.unreachable(), context())
@@ -152,7 +155,7 @@ it('names the file that lacks the CA, and suggests https for a port that hangs u
   const port = await listen(createServer({ key, cert }))
   setEnvironment({ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_CA_BUNDLE: other })
   const reasonFor = async (scheme: string, writes: boolean) => {
-    const engine = createEngine(resolveContainment(['s3://bucket/'], false), {
+    const engine = createTestEngine(resolveContainment(['s3://bucket/'], false), {
       endpoint: `${scheme}://127.0.0.1:${port}`,
     })
     onCleanup(() => engine.close())

@@ -7,7 +7,7 @@ import { ObjectRef } from '../../../../src/io/stores/types.ts'
 import { classOf } from '../../../../src/shared/io-errors.ts'
 import { type Lies, LyingS3 } from '../../../e2e/lying-s3.ts'
 import { cleanup, context, countOf, objectSet, onCleanup, op, operations, prepare, runStage } from '../../helpers.ts'
-import { type Answer, setEnvironment, sharedEngine, startScript } from '../s3-servers.ts'
+import { type Answer, engineOfEachTest, setEnvironment, startScript } from '../s3-servers.ts'
 import { AZURE_KEY, hideClouds } from '../store-servers.ts'
 
 beforeEach(hideClouds)
@@ -127,8 +127,8 @@ describe('an answer with status 200', () => {
 })
 
 describe('stages', () => {
-  const engine = sharedEngine()
-  const ofTwoAgents = [sharedEngine(), sharedEngine()]
+  const engine = engineOfEachTest()
+  const ofTwoAgents = [engineOfEachTest(), engineOfEachTest()]
   const server = new LyingS3()
   const set = objectSet(S3, { count: 30, size: { kind: 'fixed', bytes: 1 } })
   const work = cleanup([set], { putUris: [S3] })

@@ -9,12 +9,12 @@ import { breaksOff } from '../../../../src/io/stores/http/xml.ts'
 import { openRemote, readSettings } from '../../../../src/io/stores/remote.ts'
 import { ObjectRef, type Store } from '../../../../src/io/stores/types.ts'
 import { cleanup, objectSet, onCleanup, runStage } from '../../helpers.ts'
-import { type Answer, sendError, setEnvironment, sharedEngine, startScript } from '../s3-servers.ts'
+import { type Answer, engineOfEachTest, sendError, setEnvironment, startScript } from '../s3-servers.ts'
 import { AZURE_KEY, hideClouds } from '../store-servers.ts'
 
 beforeEach(hideClouds)
 
-const engine = sharedEngine()
+const engine = engineOfEachTest()
 
 const [S3, AZURE, GOOGLE] = ['s3://bucket/dir/', 'az://account/container/dir/', 'gs://bucket/dir/']
 const ALL = { start: '', hasObject: () => true }

@@ -4,8 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
-import { createEngine, now, resolveContainment } from '../../../../src/io/mod.ts'
-import { onlySilence } from '../../../../src/work/progress.ts'
+import { now, resolveContainment } from '../../../../src/io/mod.ts'
 import type { StageProgress } from '../../../../src/work/types.ts'
 import {
   cleanup,
@@ -20,13 +19,14 @@ import {
   runStage,
   tempFolder,
 } from '../../helpers.ts'
+import { createTestEngine } from '../../test-plan.ts'
 import { setEnvironment } from '../s3-servers.ts'
 import { hideClouds, listen } from '../store-servers.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB
 const BASE = 's3://bucket/data/'
-const LIMITS = { ...onlySilence(1500), concurrency: 2 }
+const LIMITS = { silenceMs: 1500, concurrency: 2 }
 const SILENT = { status: 'failed', reason: expect.stringContaining('raise op_timeout') }
 const KEYS = { AWS_ACCESS_KEY_ID: 'made-up', AWS_SECRET_ACCESS_KEY: 'made-up-secret' }
 
@@ -42,7 +42,7 @@ async function engineOn(
   hideClouds()
   setEnvironment({ ...variables, AWS_EC2_METADATA_DISABLED: 'true' })
   const endpoint = `http://127.0.0.1:${await listen(createServer(serve))}`
-  const engine = createEngine(resolveContainment([BASE], false), { endpoint })
+  const engine = createTestEngine(resolveContainment([BASE], false), { endpoint })
   onCleanup(() => engine.close())
   return engine
 }
@@ -86,7 +86,7 @@ describe('an operation', () => {
     })
     const result = await runStage(
       engine,
-      operations([op('put', BASE, sized(3 * MIB))], 1, { ...LIMITS, ...onlySilence(3000) }),
+      operations([op('put', BASE, sized(3 * MIB))], 1, { ...LIMITS, silenceMs: 3000 }),
     )
 
     expect(countOf(result, 'put')).toMatchObject({ count: 1, errors: 0 })

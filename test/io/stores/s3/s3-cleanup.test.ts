@@ -5,9 +5,10 @@ import type { AddressInfo } from 'node:net'
 import { expect, it } from 'vitest'
 import { laneTag } from '../../../../src/work/objects/collections.ts'
 import { cleanup, context, countOf, objectSet, onCleanup, op, operations, prepare, runStage } from '../../helpers.ts'
-import { BUCKET, sendError, setEnvironment, sharedEngine, startScript } from '../s3-servers.ts'
+import { LockFiles } from '../lock-files.ts'
+import { BUCKET, engineOfEachTest, sendError, setEnvironment, startScript } from '../s3-servers.ts'
 
-const engine = sharedEngine()
+const engine = engineOfEachTest()
 
 interface Version {
   readonly key: string
@@ -91,7 +92,10 @@ class Versions {
 async function startVersions(): Promise<{ readonly bucket: Versions; readonly base: string }> {
   const bucket = new Versions()
   const { base } = await startScript((_request, response) => response.end())
+  const locks = new LockFiles()
   const server = createServer(async (request, response) => {
+    if (locks.answer(request, response)) return
+
     let body = ''
     for await (const part of request) body += part
     bucket.answer(request.method ?? '', new URL(request.url ?? '', 'http://x'), body, response)

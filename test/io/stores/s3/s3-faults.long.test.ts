@@ -21,9 +21,9 @@ import {
   tree,
   validation,
 } from '../../helpers.ts'
-import { CREDENTIALS, sendError, setEnvironment, sharedEngine, startScript } from '../s3-servers.ts'
+import { CREDENTIALS, engineOfEachTest, sendError, setEnvironment, startScript } from '../s3-servers.ts'
 
-const engine = sharedEngine()
+const engine = engineOfEachTest()
 
 const BODY = Buffer.alloc(4096, 1)
 

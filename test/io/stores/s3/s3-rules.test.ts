@@ -9,9 +9,10 @@ import type { S3Store } from '../../../../src/io/stores/s3/store.ts'
 import { ObjectRef } from '../../../../src/io/stores/types.ts'
 import type { StageResult, WorkloadOp } from '../../../../src/work/types.ts'
 import { countOf, objectSet, onCleanup, op, operations, prepare, runStage } from '../../helpers.ts'
-import { type ScriptedServer, sendError, setEnvironment, sharedEngine, startScript } from '../s3-servers.ts'
+import { LockFiles } from '../lock-files.ts'
+import { engineOfEachTest, type ScriptedServer, sendError, setEnvironment, startScript } from '../s3-servers.ts'
 
-const engine = sharedEngine()
+const engine = engineOfEachTest()
 const MIB = 2 ** 20
 
 /** A put of 6 MiB in parts of 5 MiB. */
@@ -187,7 +188,10 @@ async function startReceiver(
   confirm = (crc: string): string | null => crc,
 ): Promise<{ readonly received: Received[]; readonly base: string }> {
   const received: Received[] = []
+  const locks = new LockFiles()
   const server = createServer((request, response) => {
+    if (locks.answer(request, response)) return
+
     const parts: Buffer[] = []
     request.on('data', (part) => parts.push(part))
     request.on('end', () => {

@@ -20,7 +20,7 @@ import {
   tree,
   validation,
 } from '../../helpers.ts'
-import { keysBelow, type Place, sdk, sharedEngine, startScript, startStorage } from '../s3-servers.ts'
+import { engineOfEachTest, keysBelow, type Place, sdk, startScript, startStorage } from '../s3-servers.ts'
 
 /** The content of an object, which is the same on every agent. */
 function contentOf(dir: string, name: string, size: number): Buffer {
@@ -37,7 +37,7 @@ async function download(place: Place, name: string): Promise<Buffer> {
   return Buffer.from((await Body?.transformToByteArray()) ?? [])
 }
 
-const engine = sharedEngine()
+const engine = engineOfEachTest()
 
 describe('objects on S3', () => {
   it('are created once, found again, read, written, listed and deleted', async () => {
