@@ -9,7 +9,8 @@ import { isRemote } from '../../shared/uri.ts'
 import { faultOfOneMount } from '../../work/kinds/table.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { runsHere } from '../arguments/where.ts'
-import { launchInOwnFolder, ownFolderIn } from '../launch/own-folder.ts'
+import { launchInOwnFolder } from '../launch/own-folder.ts'
+import { ownFolderIn } from '../session/own-folders.ts'
 import { endpointsOf, withLocalAgents } from './own-target.ts'
 
 /** Runs `paceline check`: tests what the target promises, with a generated plan in a temporary subfolder. Returns the exit code. */

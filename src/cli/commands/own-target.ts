@@ -1,5 +1,6 @@
 /** Looks at the target of a command that works in a new subfolder, such as `profile`. `verb`: that command's name. */
 
+import { randomBytes } from 'node:crypto'
 import { realpath } from 'node:fs/promises'
 import path from 'node:path'
 import { checkUnclaimed, checkWritable, lacksBucket, lookAtDevice, resolveContainment } from '../../io/mod.ts'
@@ -14,7 +15,6 @@ import { type Options, run } from '../arguments/command-table.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
 import { type hasLauncher, isSlurmTask, runsHere } from '../arguments/where.ts'
 import { type Disk, lookAtDisk } from '../launch/disk.ts'
-import { newRunId } from '../launch/own-folder.ts'
 import { commandLine, placeFlags, srunWords } from '../session/leftovers.ts'
 import { whileAnswering } from '../session/mounts.ts'
 
@@ -195,4 +195,13 @@ export async function writableDisk(
 /** Returns the error BAD_TARGET with the message "Cannot VERB TARGET: WHY". */
 export function badTarget(verb: string, target: string, why: string): PacelineError {
   return inputError('BAD_TARGET', `Cannot ${verb} ${target}: ${why}`)
+}
+
+/**
+ * Returns a new run ID that begins with the command's `name`. All tasks of srun (`isTask`) get the same ID, because they must make the same
+ * plan.
+ */
+function newRunId(name: string, isTask: boolean): string {
+  const { SLURM_JOB_ID, SLURM_STEP_ID } = process.env
+  return `${name}-${isTask ? `${SLURM_JOB_ID}-${SLURM_STEP_ID}` : randomBytes(4).toString('hex')}`
 }

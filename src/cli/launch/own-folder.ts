@@ -1,38 +1,20 @@
-/** Runs a generated plan in a new folder or prefix, and removes that however the run ends, or else says how. */
+/**
+ * Runs a generated plan in a new folder or prefix, and removes that however the run ends, or else says how. `own-objects.ts` does the
+ * removal on object storage.
+ */
 
-import { randomBytes } from 'node:crypto'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { supports } from '../../shared/schemes.ts'
-import { describeFailure } from '../../shared/system/failure.ts'
-import { printable } from '../../shared/width.ts'
-import { type Options, PORT_DEFAULT, run } from '../arguments/command-table.ts'
 import { isSlurmTask } from '../arguments/where.ts'
 import { tellEnd } from '../session/ending.ts'
-import { cleanupLine, describeLeftovers, leftByAbsent, type Started } from '../session/leftovers.ts'
-import { leavesOf, withOwnFolders } from '../session/own-data.ts'
-import { ownFolderName, removalCommand, removeHere } from '../session/own-folders.ts'
+import { ownFolderIn, removalCommand, removeHere } from '../session/own-folders.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { say } from '../terminal/say.ts'
+import { adviceOnDenial } from './denial-advice.ts'
 import { launch, type MadePlan } from './launch.ts'
+import { launchOnObjects, type OwnRun } from './own-objects.ts'
 
 /** Other signals that end a process and can be caught. Schedulers send some of them before a time limit. */
 const RARE_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGXCPU', 'SIGABRT'] as const
-
-/**
- * Returns a new run ID that begins with the command's `name`. All tasks of srun (`isTask`) get the same ID, because they must make the same
- * plan.
- */
-export function newRunId(name: string, isTask: boolean): string {
-  const { SLURM_JOB_ID, SLURM_STEP_ID } = process.env
-  return `${name}-${isTask ? `${SLURM_JOB_ID}-${SLURM_STEP_ID}` : randomBytes(4).toString('hex')}`
-}
-
-/** Returns the path of the subfolder in `parent` that only this run uses. `parent`: a full path, or a URI of object storage. */
-export function ownFolderIn(parent: string, runId: string): string {
-  return `${parent.replace(/\/+$/, '')}/${ownFolderName(runId)}`
-}
 
 /** How a command changes the end of its run. */
 export interface Ending {
@@ -49,148 +31,75 @@ export interface Ending {
  * With an `announcement`, the plan's details are left out before the run.
  */
 export async function launchInOwnFolder(
-  command: Options<'run'> & { readonly runId: string },
+  command: OwnRun['command'],
   made: MadePlan,
   parents: readonly string[],
-  { advise = () => [], exitOf = ({ exit }) => exit, show = tellEnd }: Partial<Ending> = {},
+  ending: Partial<Ending> = {},
 ): Promise<number> {
-  let exit: number | undefined
-  const tellOwn: typeof tellEnd = (end, runId, started) => {
-    exit = exitOf(end)
-    show({ ...end, exit }, runId, started, [...adviceOnDenial(end, parents), ...advise(end)])
+  const { advise = () => [], exitOf = ({ exit }) => exit, show = tellEnd } = ending
+  let toldExit: number | undefined
+  const tell: typeof tellEnd = (end, runId, started) => {
+    toldExit = exitOf(end)
+    show({ ...end, exit: toldExit }, runId, started, [...adviceOnDenial(end, parents), ...advise(end)])
   }
-  const launched = await launchAndRemove(command, made, parents, tellOwn)
-  return exit ?? launched
+
+  const folders = parents.map((parent) => ownFolderIn(parent, command.runId))
+  const exit = await launchAndRemove({ command, made, folders, tell })
+  return toldExit ?? exit
 }
 
-/**
- * Returns the next step, with `--set` for encryption or headers, if a bucket has denied the run's requests; otherwise none. A bucket policy
- * that demands a header only answers "access denied", and these commands have no plan to edit.
- */
-export function adviceOnDenial({ summary }: SessionEnd, parents: readonly string[]): string[] {
-  const isDenied = summary?.stages.some(
-    ({ agents, failures }) =>
-      // A denial with a cause, such as a wrong key or a wrong clock, has its own advice.
-      agents.some(({ code, cause }) => code === 'FORBIDDEN' && (!cause || cause === code)) ||
-      failures.some(({ classes }) => classes.includes('denied')),
-  )
-  if (!isDenied || !parents.some((parent) => supports(parent, 'encryption'))) return []
-
-  return [
-    "Check the permissions. If the bucket's policy demands encryption or a header, add one of these:",
-    '  --set encryption=sse-s3, --set encryption=sse-kms, or --set headers.NAME=VALUE',
-  ]
-}
-
-async function launchAndRemove(
-  command: Options<'run'> & { readonly runId: string },
-  made: MadePlan,
-  parents: readonly string[],
-  tellOwn: typeof tellEnd,
-): Promise<number> {
-  for (const signal of RARE_SIGNALS) {
-    // Without a listener for SIGTERM, nothing has been started yet.
-    process.on(signal, () => process.emit('SIGTERM') || process.kill(process.pid, 'SIGTERM'))
-  }
-  const own = parents.map((parent) => ownFolderIn(parent, command.runId))
-  const isFolder = own.every((one) => path.isAbsolute(one))
+/** Chooses who removes the folders: the agents in a second run, the tasks of srun, or the launcher. */
+async function launchAndRemove(run: OwnRun): Promise<number> {
+  const { command, made, folders } = run
   const isTask = isSlurmTask(command)
-  if (isTask && Number(process.env.SLURM_PROCID) === 0) {
-    const how = isFolder
-      ? `run "${removalCommand(own)}" on the nodes`
-      : `delete the objects below ${own.join('/ and ')}/`
-    say(`note: srun answers a second Ctrl-C with SIGKILL. In that case, ${how}`)
-  }
-  if (!isFolder) return await launchWithObjects(command, made, own, tellOwn)
+  stopOnRareSignals()
+  if (isTask && Number(process.env.SLURM_PROCID) === 0) warnOfSecondInterrupt(folders)
+
+  if (!areOnFiles(folders)) return await launchOnObjects(run)
+  if (isTask) return await launchAsTask(run)
+  return await launch(command, { ...made, tell: withoutCleanupOffer(run.tell), ownFolders: folders })
+}
+
+/** Runs the plan as one task of srun. No launcher reaches the other nodes, so the first task on each node removes the folders there. */
+async function launchAsTask({ command, made, folders, tell }: OwnRun): Promise<number> {
   let isHurried = false
-  // Without its plan, an end offers no --cleanup-run.
-  const tell: typeof tellEnd = ({ source: _, ...end }, runId, started) => {
+  const noteAndTell: typeof tellEnd = (end, runId, started) => {
     isHurried = end.status === 'interrupted'
-    tellOwn(end, runId, started)
+    tell(end, runId, started)
   }
-  if (!isTask) return await launch(command, { ...made, tell, ownFolders: own })
+
   try {
-    return await launch(command, { ...made, tell })
+    return await launch(command, { ...made, tell: withoutCleanupOffer(noteAndTell) })
   } finally {
     // Further tasks on a node start no peer, and end while the plan runs. Tasks on other nodes may still write; the last removes the rest.
-    if (Number(process.env.SLURM_LOCALID) === 0) for (const line of await removeHere(own, isHurried)) say(line)
-  }
-}
-
-/** Only agents can delete objects, so a second run does that. */
-async function launchWithObjects(
-  command: Options<'run'> & { readonly runId: string },
-  made: MadePlan,
-  own: readonly string[],
-  tellOwn: typeof tellEnd,
-): Promise<number> {
-  const unfinished: [SessionEnd, Started][] = []
-  const tell: typeof tellEnd = (end, runId, started) => {
-    if (end.status === 'accepted' || describeLeftovers(end, runId, started).length === 0) tellOwn(end, runId, started)
-    else unfinished.push([end, started])
-  }
-  const exit = await launch(command, { ...made, tell })
-  for (const [end, started] of unfinished) {
-    const { source: _, ...tidy } = end
-    // Only a stage that names its own data keeps evidence of a loss. Prepared and put objects go, whatever the verdict is.
-    const mayKeepEvidence = end.source?.stages.some((stage) => leavesOf(stage, end.summary) !== undefined)
-    const hasEvidence =
-      (mayKeepEvidence === true && end.summary?.verdict === 'data_lost') ||
-      end.summary?.stages.some(({ causes }) => causes.some(({ code }) => code === 'EVIDENCE_KEPT'))
-    const cleanup = hasEvidence ? made.text : withOwnFolders(made.text, end)
-    // After a second Ctrl-C, the user doesn't want to wait for another run.
-    const cleaned = end.status === 'interrupted' ? null : await cleanUp(command, cleanup, own)
-    const left = cleaned === null || hasEvidence ? null : leftAfter(cleaned, end, command.runId, started)
-    const aftermath = { steps: end.aftermath?.steps ?? [], data: left ?? [], isRemoved: left?.length === 0 }
-    tellOwn(left === null ? end : { ...tidy, aftermath }, command.runId, started)
-  }
-  return exit
-}
-
-/** Lines about what the hosts that didn't answer may have left. Null if the cleanup has failed in another way, so that the run's own lines hold. */
-function leftAfter(
-  { exit, source, summary }: SessionEnd,
-  ofRun: SessionEnd,
-  runId: string,
-  started: Started,
-): string[] | null {
-  if (exit === 0) return []
-  if (source === undefined || summary?.status !== 'completed' || ofRun.results === null) return null
-
-  const isIncomplete = summary.stages.some(({ causes }) => causes.some(({ code }) => code === 'REMOVAL_INCOMPLETE'))
-  const sentences = leftByAbsent(source, summary).map(({ sentence }) => sentence)
-  if (sentences.length === 0 || isIncomplete) return null
-
-  return [
-    printable(`${sentences.join(' ')} To delete such objects later:`),
-    cleanupLine(ofRun.results.dir, ofRun, runId, started),
-  ]
-}
-
-/** Runs the plan's cleanup alone, on the hosts that answer. `own`: the run's folders. Null if it couldn't start. */
-async function cleanUp(command: Options<'run'>, text: string, own: readonly string[]): Promise<SessionEnd | null> {
-  say('Removing what this run has written; press Ctrl-C to quit now')
-  const out = await mkdtemp(path.join(tmpdir(), 'paceline-cleanup-'))
-  try {
-    // The other tasks of srun have ended.
-    const where = isSlurmTask(command) ? { agents: 1, port: PORT_DEFAULT } : {}
-    const { kill, backAfter } = run.schema.parse({}).options
-    const quiet = { out, json: true, http: null, linger: null, servers: null, detach: false, kill, backAfter }
-    let cleaned: SessionEnd | null = null
-    const tell = (end: SessionEnd): void => {
-      cleaned = end
+    if (Number(process.env.SLURM_LOCALID) === 0) {
+      for (const line of await removeHere(folders, isHurried)) say(line)
     }
-    // The plan's own sentence would warn of objects that were there before, but these folders are new.
-    const announcement = `Deleting the objects below ${own.join('/ and ')}/.`
-    await launch(
-      { ...command, ...where, ...quiet, cleanupRun: command.runId, runId: null },
-      { text, tell, announcement },
-    )
-    return cleaned
-  } catch (error) {
-    say(`warning: ${describeFailure(error).message}`)
-    return null
-  } finally {
-    await rm(out, { recursive: true, force: true })
   }
+}
+
+/** The folders are removed as a whole, so the last screen must not offer `--cleanup-run`. */
+function withoutCleanupOffer(tell: typeof tellEnd): typeof tellEnd {
+  return (end, runId, started) => tell({ ...end, commandHandlesData: true }, runId, started)
+}
+
+function areOnFiles(folders: readonly string[]): boolean {
+  return folders.every((folder) => path.isAbsolute(folder))
+}
+
+/** Makes the rare signals stop the run as SIGTERM does, so that its folders are removed. */
+function stopOnRareSignals(): void {
+  const stop = (): void => {
+    const hasListener = process.emit('SIGTERM')
+    // Without a listener for SIGTERM, nothing has been started yet.
+    if (!hasListener) process.kill(process.pid, 'SIGTERM')
+  }
+  for (const signal of RARE_SIGNALS) process.on(signal, stop)
+}
+
+function warnOfSecondInterrupt(folders: readonly string[]): void {
+  const how = areOnFiles(folders)
+    ? `run "${removalCommand(folders)}" on the nodes`
+    : `delete the objects below ${folders.join('/ and ')}/`
+  say(`note: srun answers a second Ctrl-C with SIGKILL. In that case, ${how}`)
 }

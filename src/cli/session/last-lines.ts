@@ -121,8 +121,9 @@ function describeData(end: SessionEnd, leftovers: readonly string[]): string[] {
   if (left.length > 0 || isGood || end.mayGoOn) return [...describeDeleted(end), ...left]
 
   if (end.hasWrittenNothing) return ['Nothing was written.']
-  if (end.aftermath?.isRemoved || hasCleanedLast(end)) return ['The test data was removed.']
-  return keepsData(end) ? ['The plan has no cleanup, so its test data stays.'] : []
+  const isToldByPlan = end.commandHandlesData !== true
+  if (end.aftermath?.isRemoved || (isToldByPlan && hasCleanedLast(end))) return ['The test data was removed.']
+  return isToldByPlan && keepsData(end) ? ['The plan has no cleanup, so its test data stays.'] : []
 }
 
 /** The result of a run that only deletes. Results don't count the data whose names only its kind of stage knows. */

@@ -33,6 +33,8 @@ export type SavePlan = (yaml: string) => string | null
  * wrote nothing. `save` stores the plan for that command if there is no result folder.
  */
 export function describeLeftovers(end: SessionEnd, runId: string, command: Started, save?: SavePlan): string[] {
+  if (end.commandHandlesData) return []
+
   const { source: plan, summary } = end
   const hasStarted = end.results !== null || summary !== null || end.lacksObjects === true
   // A cleanup would find nothing of the run there.

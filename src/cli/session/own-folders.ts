@@ -24,6 +24,11 @@ export function ownFolderName(runId: string): string {
   return `paceline-${runId}`
 }
 
+/** Returns the path of the subfolder in `parent` that only this run uses. `parent`: a full path, or a URI of object storage. */
+export function ownFolderIn(parent: string, runId: string): string {
+  return `${parent.replace(/\/+$/, '')}/${ownFolderName(runId)}`
+}
+
 /**
  * Tells whether `folder` is an absolute path that ends in this run's own folder name. No other folder is ever removed, whoever names it.
  */

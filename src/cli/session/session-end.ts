@@ -50,6 +50,11 @@ export interface SessionEnd {
   readonly isLostForAll?: boolean
   readonly summary: RunSummary | null
   readonly source?: Plan
+  /**
+   * The command removes or keeps the run's data itself, and says so. The last lines then offer neither `--cleanup-run` nor `--resume`, and
+   * don't conclude from the plan what has become of the data.
+   */
+  readonly commandHandlesData?: boolean
   /** Tells this run of the plan from all others. Missing if it never started. */
   readonly planId?: string | undefined
   /** A resume was refused, because needed objects are gone. The others are still there. */

@@ -2,8 +2,9 @@
 
 import type { Plan } from '../../../plan/mod.ts'
 import { plural } from '../../../shared/format.ts'
+import { adviceOnDenial } from '../../launch/denial-advice.ts'
 import { launch, type MadePlan } from '../../launch/launch.ts'
-import { adviceOnDenial, launchInOwnFolder } from '../../launch/own-folder.ts'
+import { launchInOwnFolder } from '../../launch/own-folder.ts'
 import { tellEnd } from '../../session/ending.ts'
 import { printJson } from '../../terminal/json.ts'
 import { say } from '../../terminal/say.ts'
@@ -68,8 +69,8 @@ async function start(
     ])
 
   if (!hasTemporaryData(line, site, stages)) {
-    const tell: typeof tellEnd = ({ source: _, ...end }, runId, started) =>
-      show(end, runId, started, line.data === null ? [] : adviceOnDenial(end, places))
+    const tell: typeof tellEnd = (end, runId, started) =>
+      show({ ...end, commandHandlesData: true }, runId, started, line.data === null ? [] : adviceOnDenial(end, places))
     return await launch(command, { ...made, tell })
   }
   if (!line.noCleanup) return await launchInOwnFolder(command, made, places, { show })
@@ -79,8 +80,8 @@ async function start(
     const hasBegun = (end.summary?.stages.length ?? 0) > 1
     if (end.results === null || end.mayGoOn || !hasBegun) return show(end, runId, started, denial)
 
-    // Without its plan, an end offers no second line that deletes the data.
-    const { source: _, ...kept } = end
+    // `linesOnKept` has the command that deletes the data.
+    const kept = { ...end, commandHandlesData: true }
     show(kept, runId, started, [...denial, ...linesOnKept(line, targets, stages, end, end.results.dir, started)])
   }
   return await launch(command, { ...made, tell })

@@ -227,9 +227,9 @@ function tell(end: SessionEnd, launcher: Launcher, { command, runId, state, foun
   const ofNow = { ...command, hostsFile: null, ...launcher.flagsFor(found.targets), port: state?.port ?? command.port }
   const flags = { ...(started?.command ?? ofNow), json: command.json }
 
-  // A run's own folder is removed as a whole. Without its plan, an end offers no cleanup.
-  const { source: _, ...withoutPlan } = end
-  tellEnd(started?.ownFolders.length ? withoutPlan : end, runId, flags)
+  // A run's own folder is removed as a whole.
+  const commandHandlesData = (started?.ownFolders.length ?? 0) > 0
+  tellEnd({ ...end, commandHandlesData }, runId, flags)
 }
 
 /** Not while the plan runs: with `rejoin`, these peers may still be replaced. */

@@ -22,6 +22,7 @@ const LASTING = ['BAD_WORK', 'BAD_URI', 'SAME_OBJECTS', ...REFUSALS]
 export function describeResuming(end: SessionEnd, runId: string, command: Started): string[] {
   const { source: plan, results, summary } = end
   if (plan === undefined || results === null || end.status === 'completed' || end.mayGoOn || end.isGenerated) return []
+  if (end.commandHandlesData) return []
   // The lines about leftovers have the command that repeats a cleanup.
   if (command.cleanupRun !== null) return []
 
