@@ -120,14 +120,14 @@ export interface ScriptedServer extends Place {
 
 /**
  * The test writes each answer, unless AWS would refuse the request. Requests are read to their end first. The answer to a put has an ETag.
- * The test doesn't see the requests about lock files.
+ * The test only gets the requests about lock files and markers if it `seesLocks`.
  */
-export async function startScript(answer: Answer): Promise<ScriptedServer> {
+export async function startScript(answer: Answer, { seesLocks = false } = {}): Promise<ScriptedServer> {
   const requests: ScriptedServer['requests'][number][] = []
   const sockets = new Set<Socket>()
   const locks = new LockFiles()
   const server = createServer((request, response) => {
-    if (locks.answer(request, response)) return
+    if (!seesLocks && locks.answer(request, response)) return
 
     const { method = '', url = '', headers } = request
     requests.push({ method, url, headers })

@@ -14,7 +14,7 @@ import { twinsAmong } from '../../../src/work/inventory/twins.ts'
 import { effectsOf } from '../../../src/work/kinds/effects.ts'
 import type { ObjectSet } from '../../../src/work/types.ts'
 import { agentOf, context, objectSet, onCleanup, prepare } from '../../io/helpers.ts'
-import { sendError, startScript } from '../../io/stores/s3-servers.ts'
+import { type Answer, sendError, startScript } from '../../io/stores/s3-servers.ts'
 
 describe('reads of the earlier set', () => {
   const crew = { ...agentOf(['a', 'b'], 0), targets: ['file:///a/', 'file:///b/'] }
@@ -111,12 +111,13 @@ describe('a marker', () => {
   /** As for credentials that may not list the bucket, a missing object gives 403. `refused`: requests that get it too. */
   async function onSeparateFolders(refused: RegExp | null): Promise<string[][]> {
     const written = new Set<string>()
-    const { base, endpoint } = await startScript(({ method, url = '' }, response) => {
+    const answer: Answer = ({ method, url = '' }, response) => {
       if (refused?.test(`${method} ${url}`)) return sendError(response, 403, 'AccessDenied')
       if (method === 'PUT') written.add(url)
       if (!written.has(url)) return sendError(response, 403, 'AccessDenied')
       response.end(method === 'GET' ? `${context().run}\nstamp` : '')
-    })
+    }
+    const { base, endpoint } = await startScript(answer, { seesLocks: true })
     return await findSame(base, ['a', 'b'], endpoint)
   }
 

@@ -6,7 +6,18 @@ import { openRemote, readSettings } from '../../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../../src/io/stores/types.ts'
 import { classOf } from '../../../../src/shared/io-errors.ts'
 import { type Lies, LyingS3 } from '../../../e2e/lying-s3.ts'
-import { cleanup, context, countOf, objectSet, onCleanup, op, operations, prepare, runStage } from '../../helpers.ts'
+import {
+  cleanup,
+  context,
+  countOf,
+  isData,
+  objectSet,
+  onCleanup,
+  op,
+  operations,
+  prepare,
+  runStage,
+} from '../../helpers.ts'
 import { type Answer, engineOfEachTest, setEnvironment, startScript } from '../s3-servers.ts'
 import { AZURE_KEY, hideClouds } from '../store-servers.ts'
 
@@ -139,6 +150,8 @@ describe('stages', () => {
   })
   afterAll(() => server.close())
 
+  const objectsLeft = (): number => [...server.objects.keys()].filter(isData).length
+
   async function fill(lies: Lies): Promise<void> {
     server.reset(lies)
     setEnvironment({ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_ENDPOINT_URL: endpoint })
@@ -159,7 +172,7 @@ describe('stages', () => {
   ])('delete one by one after %j', async (lies) => {
     await fill(lies)
     expect(await runStage(engine, work)).toMatchObject({ status: 'ok', warnings: [], objects: { deleted: 35 } })
-    expect(server.objects.size).toBe(0)
+    expect(objectsLeft()).toBe(0)
   })
 
   it('name the objects that stay although their deletes were acknowledged', async () => {
@@ -175,10 +188,10 @@ describe('stages', () => {
     const agents = ['b', context().agent]
     for (const [agentIndex, agent] of agents.entries()) {
       const own = ofTwoAgents[agentIndex] ?? engine
-      expect(server.objects.size).toBeGreaterThan(0)
+      expect(objectsLeft()).toBeGreaterThan(0)
       expect((await runStage(own, work, context({ agent, agents, agentIndex }))).warnings).toEqual([])
     }
-    expect(server.objects.size).toBe(0)
+    expect(objectsLeft()).toBe(0)
   })
 
   it('say that a cleanup is unchecked if its listing fails', async () => {
