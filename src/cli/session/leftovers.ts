@@ -201,7 +201,7 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
 /** A validation removes its probes, and no cleanup deletes what a command has written. */
 function mayWriteObjects({ stages }: Plan, { sequence }: StageSummary): boolean {
   const planned = stages[sequence - 1]
-  return planned?.validates !== true && planned?.type !== 'custom'
+  return planned?.validates !== true && planned?.isCommand !== true
 }
 
 /** A stage gets these errors before it writes. With IN_USE, the objects there are another run's, and a cleanup would delete them. */
