@@ -10,7 +10,7 @@ const smoke = ['test/e2e/policies.test.ts']
 /** Linux shares the CPUs equally among login sessions, so the many sessions of these would starve all suites but each other. */
 const launchers = [
   'test/hosts/{ssh,ssh-aborts,ssh-follow,ssh-outages,ssh-restarts,ssh-resume,ssh-table,readme,untidy-site,site-traits,site-networks,two-users}.test.ts',
-  'test/hosts/{beside,dead-host-cleanup,install-guide,load,many-hosts,old-node,servers,ssh-addresses,watching}.test.ts',
+  'test/hosts/{beside,dead-host-cleanup,install-guide,load,lost-majority,many-hosts,old-node,servers,ssh-addresses,watching}.test.ts',
   'test/clusters/{kubernetes,slurm}.test.ts',
 ]
 /** These judge rates or races on hosts of their own or in a crowd of peers, so nothing runs beside them. */

@@ -144,6 +144,7 @@ export function partsWith(seed: number): Part[] {
     'sim -- --editions --runs 200 --workers 1',
     'sim -- --editions --silences --runs 200 --workers 1',
     "verdicts:mutations -- --only 'a failed request for a success'",
+    'sim -- --ends --editions --runs 200 --workers 1',
     'sim -- --groups --runs 200 --workers 1',
     'sim -- --large --editions --restarts --runs 100 --workers 1',
   ]

@@ -1,6 +1,6 @@
 /** When this agent was cut off from the others, for the results of its stages. */
 
-import type { CoreStatus } from '../barrier/mod.ts'
+import { type CoreStatus, majorityOf } from '../barrier/mod.ts'
 import type { MeshEvent } from '../mesh/mod.ts'
 import type { Outage } from '../results/mod.ts'
 
@@ -41,7 +41,8 @@ export class Outages {
     // An agent that goes on alone has elected itself. It hasn't come back, and the others may all have died.
     if (status().unilateral) return
 
-    const isOutage = at - lost.at >= LEADERLESS_MS_MIN && !hasLeaderFailed(lost, status(), at)
+    const isOutage =
+      at - lost.at >= LEADERLESS_MS_MIN && !hasLeaderFailed(lost, status(), at) && !wereOthersPaused(lost, status(), at)
     if (isOutage) this.#ended.push({ from: lost.heardAt, until: at })
   }
 
@@ -71,6 +72,19 @@ export class Outages {
 function hasLeaderFailed({ leader, wasClosed, at }: Loss, status: CoreStatus, now: number): boolean {
   if (wasClosed && !isConnected(status, leader)) return true
   return now - at < Math.min(ELECTION_MS_MAX, silenceOf(status, leader))
+}
+
+/** The members that say that they were suspended at the loss explain it, if the others are too few for a leader. */
+function wereOthersPaused({ at }: Loss, status: CoreStatus, now: number): boolean {
+  const lostMs = now - at
+  const paused = new Set(
+    status.peers.flatMap(({ member, pause }) =>
+      pause !== undefined && pause.fromMs >= lostMs && pause.untilMs <= lostMs ? member.peer : [],
+    ),
+  )
+  const { members } = status
+  const awake = members.filter(({ peer }) => isConnected(status, peer) && !paused.has(peer))
+  return members.some(({ peer }) => paused.has(peer)) && awake.length < majorityOf(members.length)
 }
 
 /** In ms. 0 for this peer, and for one that it has never met. */

@@ -53,6 +53,7 @@ import {
   onPeerUp,
   onQuery,
   onUnreachable,
+  tellPause,
   tickLiveness,
 } from './leadership/liveness.ts'
 import { onReceiving, watchProgress } from './leadership/stuck.ts'
@@ -62,6 +63,7 @@ import { electorate, isMember, openPlan, samePlan } from './membership.ts'
 import { paced } from './pace.ts'
 import { askAbort, onAbortRequest } from './plan/aborting.ts'
 import { finishStage, onCrowd } from './plan/course.ts'
+import { dropHopelessLeader, givingUpWakeAt, tickGivingUp } from './plan/giving-up.ts'
 import { advance, digestSoon, greet, leaderWakeAt, tickLeader } from './plan/leader.ts'
 import { forgetLeaseBasis, settleLease } from './plan/lease.ts'
 import { onLoadStart, onOwnStage, startLoadIfDue } from './plan/load-start.ts'
@@ -195,6 +197,7 @@ function take(step: Step, input: Input): void {
       if (onPeerUp(step, input.member) && step.state.leader?.peer === input.member.peer) {
         leaderGone(step, 'it was restarted', 0)
       }
+      tellPause(step, input.member.peer)
       greet(step, [input.member.peer])
       remind(step, input.member.peer)
       awaitGreeting(step)
@@ -206,11 +209,12 @@ function take(step: Step, input: Input): void {
       if (step.state.leader?.peer === input.peer) leaderGone(step, 'its connection closed', 0)
       return
     case 'unreachable':
-      onUnreachable(step, input.peer)
+      onUnreachable(step, input)
       if (step.state.peers.get(input.peer)?.connected === false) stopAwaiting(step, input.peer)
       return
     case 'evidence':
-      return onEvidence(step, input, input.evidence)
+      onEvidence(step, input, input.evidence)
+      return dropHopelessLeader(step)
     case 'receiving':
       withPeer(step, input.peer, (known) => noteSignOfLife(step, known))
       return onReceiving(step, input.peer)
@@ -358,6 +362,9 @@ function dispatch(step: Step, known: PeerState, message: Message): void {
       return onQuery(step, from, message)
     case 'answer':
       return
+    case 'paused':
+      known.pause = { from: step.now - message.fromMs, until: step.now - message.untilMs }
+      return
     case 'leave':
       noteStoppedAlone(step, from, message)
       return onLeave(step, known)
@@ -421,6 +428,7 @@ function tick(step: Step): void {
   tickElection(step)
   tickLiveness(step)
   tickMember(step)
+  tickGivingUp(step)
   tickArming(step)
   tickSubmits(step)
   tickJoining(step)
@@ -473,14 +481,16 @@ function discountLateness(step: Step, lateMs: number): void {
     collection.until = Math.min(now + paced(state, limits.collectMs), collection.until + 2 * lateMs)
   if (state.plan !== null) extendAbort(step, state.plan, lateMs)
   if (campaign !== null) campaign.retryAt = Math.min(campaign.retryAt + 2 * lateMs, campaign.latestAt)
-  if (lateMs > limits.pauseMs && !isStarved) afterPause(step)
+  if (lateMs > limits.pauseMs && !isStarved) afterPause(step, lateMs)
 }
 
 /**
  * Restarts the timers after this process was suspended: the others weren't silent, it just didn't hear them. Drops its outdated campaign.
  */
-function afterPause(step: Step): void {
+function afterPause(step: Step, pausedMs: number): void {
   const { state, now } = step
+  state.pause = { from: now - pausedMs, until: now }
+  tellPause(step)
   forgiveSilence(step)
   state.leaderHeardAt = Math.max(state.leaderHeardAt, now)
   state.campaign = null
@@ -547,6 +557,7 @@ function wakeAt(step: Step): number | null {
     electionWakeAt(step),
     livenessWakeAt(step),
     memberWakeAt(step),
+    givingUpWakeAt(step),
     armingWakeAt(step),
     leaderWakeAt(step),
     submitsWakeAt(step),

@@ -36,8 +36,11 @@ export type Input =
   | { readonly type: 'peer_up'; readonly member: Member }
   /** The last connection to it broke, or none could be opened. */
   | { readonly type: 'peer_down'; readonly peer: PeerId }
-  /** Its host refused the connection that `probe` asked for: nothing listens there, or another incarnation does. */
-  | { readonly type: 'unreachable'; readonly peer: PeerId }
+  /**
+   * The connection that `probe` asked for was refused. `isProven`: no firewall can be the cause, because another process answers at its
+   * address, or it ran on this host and is gone.
+   */
+  | { readonly type: 'unreachable'; readonly peer: PeerId; readonly isProven?: boolean }
   | ({ readonly type: 'evidence'; readonly evidence: Evidence } & ProcessId)
   /** More of a message from this peer has come, but not all of it yet. Send it about once a second while a slow message arrives. */
   | { readonly type: 'receiving'; readonly peer: PeerId }
@@ -215,8 +218,12 @@ export type Output =
   /** The core has left the run; the driver may stop. */
   | { readonly type: 'left' }
 
-/** Why a member is missing. `dead`: its process is gone. `restarted`: its process is a new one that isn't a member. */
-export type AbsenceReason = 'left' | 'left the plan' | 'restarted' | 'dead' | 'not connected' | 'not answering'
+/**
+ * Why a member is missing. `dead`: its process is gone. `restarted`: its process is a new one that isn't a member. `refusing connections`:
+ * it has died, or a firewall rejects them.
+ */
+export type AbsenceReason =
+  'left' | 'left the plan' | 'restarted' | 'dead' | 'refusing connections' | 'not connected' | 'not answering'
 
 /** A plan without a leader: an election is in progress, or a majority of the members is missing. */
 export interface Leaderless {
@@ -255,6 +262,8 @@ export interface CoreStatus {
     readonly member: Member
     readonly connected: boolean
     readonly lastHeardMs: number
+    /** Only if it has said that it was suspended: how long ago its last pause began and ended. */
+    readonly pause?: { readonly fromMs: number; readonly untilMs: number } | undefined
   }[]
   /** Leader's clock minus own, ms, and the round trip it was measured with; null before the first measurement. */
   readonly clock: { readonly offsetMs: number; readonly roundTripMs: number } | null

@@ -150,8 +150,13 @@ export const limits = {
   farewellMakerAsks: 4,
   /** A leader that leaves a group waits this long for others that leave too. */
   lingerMs: 50,
-  /** A group whose majority has ended gives up after this time, in which a newer list of members may still arrive. */
+  /** A peer whose majority has ended gives up after this time without a leader, in which a newer list of members may still arrive. */
   hopelessMs: 1000,
+  /** Without a majority, refused connections prove an end after this time. A firewall that is being reloaded refuses too. */
+  refusedMs: 20_000,
+  /** Meanwhile the peer tries again at this interval. After a longer gap between two refusals, the time begins anew. */
+  refusalAgainMs: 1000,
+  refusalGapMs: 5000,
   /** A returning peer fetches decisions at this rate, half of what the mesh lets a peer send. */
   returnCharsPerMs: 8000,
   /** It gives up if the plan hasn't asked for its name for this much longer than a member may be silent. */

@@ -31,6 +31,12 @@ export interface Query {
   deadlineAt: number
 }
 
+/** A time in which a process was suspended, own clock. */
+export interface Pause {
+  readonly from: number
+  readonly until: number
+}
+
 export interface PeerState {
   member: Member
   connected: boolean
@@ -58,6 +64,8 @@ export interface PeerState {
   plan: PlanRef | null
   /** When it last told this candidate that it has no newer decision; null if it never did. */
   noNewsAt: number | null
+  /** The last time in which it was suspended, by its own word; null if it has told of none. */
+  pause: Pause | null
   /** Offsets to its clock, the best sample first. */
   offsets: readonly OffsetSample[]
 }
@@ -257,6 +265,10 @@ export interface PlanState {
   /** When this peer began to wait at the barrier of `position`, for the start of its load, or for the start to be decided. */
   waitingSince: number
   unilateral: boolean
+  /** When this peer, without a majority, may next probe the members that refuse connections. */
+  probeAt: number
+  /** This peer is about to go on alone, and waits until then for the editions that its driver keeps. */
+  lastQuestion: { readonly nonce: number; until: number } | null
   abortReason: Ending | null
   /** This peer does no more work, because of `abortReason`. It was asked to abort, or a leader has stopped it. */
   isStopped: boolean
@@ -443,6 +455,10 @@ export interface CoreState {
   readonly ended: Map<string, EndProof>
   /** The processes that still ran long after their last sign of life. */
   readonly workedOn: Set<string>
+  /** The processes that a minority needn't wait for, and when it learned that (leadership/proof.ts). */
+  readonly proofs: Map<string, number>
+  /** The processes whose host refuses connections, while that isn't proof yet: the first and the latest refusal. */
+  readonly refusals: Map<string, { readonly since: number; readonly lastAt: number }>
   /** Peers with an open query. */
   asked: Set<PeerId>
   promised: Ballot
@@ -508,6 +524,8 @@ export interface CoreState {
   expectedWakeAt: number | null
   /** The process was late. If it is late again before this time, it lacks processor time. */
   starvedUntil: number
+  /** The last time in which this process was suspended. */
+  pause: Pause | null
   crowd: Crowd
   rejected: Map<string, number>
 }
@@ -520,6 +538,8 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     connectedCount: 0,
     ended: new Map(),
     workedOn: new Set(),
+    proofs: new Map(),
+    refusals: new Map(),
     asked: new Set(),
     promised: NO_BALLOT,
     termSeen: 0,
@@ -559,6 +579,7 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     left: false,
     expectedWakeAt: null,
     starvedUntil: now,
+    pause: null,
     crowd: { peers: [], connectMs: 0 },
     rejected: new Map(),
   }
@@ -582,6 +603,7 @@ export function newPeer(member: Member, now: number): PeerState {
     query: null,
     plan: null,
     noNewsAt: null,
+    pause: null,
     offsets: [],
   }
 }

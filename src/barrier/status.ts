@@ -4,8 +4,8 @@ import type { CoreStatus } from './interface.ts'
 import { bestSample } from './leadership/offset.ts'
 import { nameOf, stageAt } from './membership.ts'
 import { awaitedNote, vacantNames } from './plan/absence.ts'
+import { leaderless } from './plan/giving-up.ts'
 import { standingsOf } from './plan/leader.ts'
-import { leaderless } from './plan/member.ts'
 import { waitingSubmissions } from './plan/submission.ts'
 import type { CoreState } from './state.ts'
 
@@ -31,10 +31,11 @@ export function describe(state: CoreState, now: number): CoreStatus {
     leaderless: leaderless(state, now),
     ...(plan && awaitedNote(plan, now)),
     ...(vacant.length > 0 && plan?.group === null && { vacant }),
-    peers: [...state.peers.values()].map(({ member, connected, lastHeardAt }) => ({
+    peers: [...state.peers.values()].map(({ member, connected, lastHeardAt, pause }) => ({
       member,
       connected,
       lastHeardMs: now - lastHeardAt,
+      ...(pause && { pause: { fromMs: now - pause.from, untilMs: now - pause.until } }),
     })),
     clock: own ?? (best === undefined ? null : { offsetMs: best.offsetMs, roundTripMs: best.roundTripMs }),
     rejected: Object.fromEntries(state.rejected),

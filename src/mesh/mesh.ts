@@ -147,7 +147,7 @@ class RunningMesh implements Mesh {
       onFrame: (peer, document, at, bytes) => this.#onFrame(peer, document, at, bytes),
       onHearsay: (peer) => this.#finder.lookFor(peer),
       onBadLine: (peer, dropouts) => this.#onBadLine(peer, dropouts),
-      onUnreachable: (peer) => this.#driver?.feed({ type: 'unreachable', peer }),
+      onUnreachable: (peer, isProven) => this.#driver?.feed({ type: 'unreachable', peer, isProven }),
       onPath: (news) => this.#driver?.feed(news),
       onEvidence: ({ peerId, incarnation }, evidence) => this.noteEvidence({ peer: peerId, incarnation }, evidence),
       onUnreached: (address, why, name) => {

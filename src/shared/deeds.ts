@@ -7,6 +7,7 @@ const DEEDS: Readonly<Record<string, string>> = {
   left: 'left',
   'left the plan': 'left',
   restarted: 'restarted',
+  'refusing connections': 'refused connections',
   'not connected': STOPPED_ANSWERING,
   'not answering': STOPPED_ANSWERING,
 }
@@ -14,4 +15,9 @@ const DEEDS: Readonly<Record<string, string>> = {
 /** Returns the verb, such as "died", for the reason that the barrier core gives for an absence. */
 export function deedOf(reason: string): string {
   return Object.hasOwn(DEEDS, reason) ? (DEEDS[reason] ?? reason) : reason
+}
+
+/** Tells whether an agent that is missing for this reason may still be running, and take part again. */
+export function mayComeBack(reason: string): boolean {
+  return reason === 'refusing connections' || deedOf(reason) === STOPPED_ANSWERING
 }

@@ -109,3 +109,22 @@ it("an agent that goes on alone isn't said to have come back", () => {
 
   expect(outages.take()).toEqual([])
 })
+
+it.each([
+  ['the only other agent', { b: 0 }, ['b'], []],
+  ['both other agents', { b: 0, c: 0 }, ['b', 'c'], []],
+  ['one of two other agents', { b: 0, c: 0 }, ['c'], [{ from: 97_000, until: 104_000 }]],
+])('a time without a leader is no outage if too many others were suspended: %s', (_, silences, paused, expected) => {
+  let time = 100_000
+  const outages = new Outages(() => time)
+  const note = (type: string, known: CoreStatus): void =>
+    outages.note({ type, ballot: { term: 1, peer: 'b' } } as Parameters<Outages['note']>[0], () => known)
+  note('leader_lost', status(Object.fromEntries(Object.keys(silences).map((name) => [name, 3000])), ''))
+
+  time += 4000
+  const after = status(silences, '')
+  const pause = { fromMs: 6500, untilMs: 5 }
+  const peers = after.peers.map((one) => (paused.includes(one.member.name) ? { ...one, pause } : one))
+  note('leader_elected', { ...after, peers })
+  expect(outages.take()).toEqual(expected)
+})

@@ -166,6 +166,7 @@ export class Arbitrary {
     editions: () => ({ type: 'editions', plan: this.#plan(), nonce: this.#small(), reports: this.#reports() }),
     deposit: () => ({ type: 'deposit', plan: this.#plan(), sequence: this.#sequence(), status: 'ok', payload: 'x' }),
     deposited: () => ({ type: 'deposited', plan: this.#plan(), sequence: this.#sequence() }),
+    paused: () => ({ type: 'paused', fromMs: this.#small(), untilMs: this.#small() }),
     query: () => ({ type: 'query', nonce: this.#small() }),
     answer: () => ({ type: 'answer', nonce: this.#small(), plan: this.#planOrNone() }),
     leave: () => ({ type: 'leave' }),

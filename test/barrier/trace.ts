@@ -174,6 +174,8 @@ function details(message: Message): string[] {
       return [showDecision(message.decision), ...showStart(message.startAt)]
     case 'ready':
       return [at(message.plan, message.sequence), message.status, ...(message.stopped === undefined ? [] : ['stopped'])]
+    case 'paused':
+      return [`for ${Math.round(message.fromMs - message.untilMs)} ms`]
     case 'query':
       return [`#${message.nonce}`]
     case 'answer':

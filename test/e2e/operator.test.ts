@@ -332,23 +332,40 @@ describe('without a majority', () => {
   })
 
   it('status, log and submit show which members are missing, why, and how much time is left', async () => {
-    await using cluster = await Cluster.of(['a', 'b'], { args: ['--once'] })
+    await using cluster = await Cluster.create()
+    const [a] = ['a', 'b'].map((name) => cluster.start(name, { args: ['--once'] }))
+    await cluster.met()
     await hold(cluster, 'a')
-    const settings = ['agent_barrier_timeout: 12s']
-    const submit = await cluster.submit(heldPlan(cluster, { policy: 'all_or_nothing', settings }), ['--agents', '2'])
+    const submit = await cluster.submit(heldPlan(cluster, { policy: 'all_or_nothing' }), ['--agents', '2'])
     await untilWaiting(cluster, ['b'], HELD)
-    expect(await cluster.kill('a', 'SIGTERM')).toEqual({ code: 5, signal: null })
+    a?.kill('SIGSTOP')
     await cluster.until('b says so', () => cluster.of('node.warning', 'b').length > 0)
-    const words = /no majority: 1 of 2 members can be reached, waiting for a \(left\); stops in \d+ s/
+    const words = /no majority: 1 of 2 members can be reached, waiting for a \(not answering\); stops in \d+ s/
     expect(cluster.of('node.warning', 'b')).toMatchObject([
       { code: 'NO_LEADER', message: expect.stringMatching(words) },
     ])
     const status = cluster.command(['status', '--run-id', cluster.runId, '--no-mdns'])
     expect((await status.ended).code).toBe(0)
     expect(status.stdout).toMatch(new RegExp(`^! b: ${words.source}$`, 'm'))
+    await submit.says('for it to come back')
+    expect(submit.stderr).toMatch(/a stopped answering, so too few agents remain\. Waiting up to \d+ s for it/)
+
+    await cluster.kill('a')
     expect(await cluster.ended('b')).toEqual({ code: 3, signal: null })
     expect((await submit.ended).code).toBe(3)
-    expect(submit.stderr).toMatch(/a left, so too few agents remain\. Waiting up to \d+ s for it to come back/)
+    expect(submit.stderr).toMatch(/The agent a died during \S+, and 1 of 2 can't go on alone/)
+  })
+
+  it('nobody waits for an agent that has left', async () => {
+    await using cluster = await Cluster.of(['a', 'b'], { args: ['--once'] })
+    await hold(cluster, 'a')
+    const settings = ['agent_barrier_timeout: 1h']
+    const submit = await cluster.submit(heldPlan(cluster, { policy: 'all_or_nothing', settings }), ['--agents', '2'])
+    await untilWaiting(cluster, ['b'], HELD)
+    expect(await cluster.kill('a', 'SIGTERM')).toEqual({ code: 5, signal: null })
+    expect(await cluster.ended('b')).toEqual({ code: 3, signal: null })
+    expect((await submit.ended).code).toBe(3)
+    expect(submit.stderr).not.toContain('to come back')
     expect(submit.stderr).toMatch(/The agent a left during \S+, and 1 of 2 can't go on alone/)
   })
 

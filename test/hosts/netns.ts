@@ -170,6 +170,16 @@ export class HostNetwork implements AsyncDisposable {
     nft(host, `add rule ${TABLE} cuts iifname != "lo" tcp dport ${port} reject with icmpx admin-prohibited`)
   }
 
+  /** A firewall that resets the connections between two hosts to this port, old and new, as a closed port does, until `heal`. */
+  reset(one: Host, other: Host, port: number): void {
+    for (const [host, from] of [
+      [one, other],
+      [other, one],
+    ] as const) {
+      nft(host, `add rule ${TABLE} cuts ip saddr ${from.address} tcp dport ${port} reject with tcp reset`)
+    }
+  }
+
   /** The IP at the other end of each open TCP connection of a host. */
   connectedTo(host: Host): string[] {
     const lines = tool('ip', inside(host, 'ss', '-Htn', 'state', 'established'))

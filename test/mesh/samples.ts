@@ -160,6 +160,7 @@ const byType: { readonly [T in MessageType]: Extract<Message, { type: T }> } = {
       },
     },
   },
+  paused: { type: 'paused', fromMs: 7000, untilMs: 0 },
   name_taken: { type: 'name_taken' },
   farewell: { type: 'farewell', plan, sequence: 2 },
   farewell_reply: { type: 'farewell_reply', plan, sequence: 2 },

@@ -82,6 +82,13 @@ const stuck: Setting = {
   hasLongPaths: true,
 }
 
+const refusals: Setting = {
+  name: 'the wait for a member that refuses connections',
+  file: 'refusals.pml',
+  defines: {},
+  hasLongPaths: true,
+}
+
 export const settings: readonly Setting[] = [
   barriers,
   start,
@@ -93,6 +100,7 @@ export const settings: readonly Setting[] = [
   cutOff,
   silence,
   stuck,
+  refusals,
 ]
 
 /** Three bits per state: the table is full, and the search ends, after about 55 million states. */
@@ -162,6 +170,14 @@ export const lies: readonly Lie[] = [
   { name: 'each ping restarts the wait for a stuck message', define: 'LIE_PING_EXTENDS', setting: stuck },
   { name: 'a message counts as stuck while others move', define: 'LIE_QUEUE_COUNTS', setting: stuck },
   { name: 'a pause counts as the time of a stuck message', define: 'LIE_PAUSE_COUNTS', setting: stuck },
+  { name: 'one refused connection proves an end', define: 'LIE_REFUSAL_PROVES', setting: refusals },
+  { name: 'refused connections count on after an answer', define: 'LIE_ANSWER_IGNORED', setting: refusals },
+  { name: 'refused connections count on after a silence', define: 'LIE_GAP_COUNTS', setting: refusals },
+  {
+    name: "a member that refuses connections is awaited despite the launcher's word",
+    define: 'LIE_LAUNCHER_IGNORED',
+    setting: refusals,
+  },
 ]
 
 export const longLies: readonly Lie[] = [

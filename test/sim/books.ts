@@ -4,6 +4,7 @@
  */
 
 import type { Ballot, Decision, Exclusion, Member, PeerId, ReleaseDecision, StageSpec } from '../../src/barrier/mod.ts'
+import { majority } from './ballots.ts'
 import type { Proc } from './proc.ts'
 
 export interface GivenReady {
@@ -71,6 +72,8 @@ export interface ProcBook {
   isStopped: boolean
   /** When it was first asked to abort since its last plan, by its own clock. */
   abortAskedAt: number | null
+  /** Another peer has told it of an abort since it began to prepare for its plan. */
+  hasHeardOfAbort: boolean
   /** Its stage waits for the common start. */
   isArmed: boolean
   /** Reports in the releases that it made alone. */
@@ -113,6 +116,7 @@ export class Books {
       unilateral: false,
       isStopped: false,
       abortAskedAt: null,
+      hasHeardOfAbort: false,
       isArmed: false,
       reportedAlone: new Set(),
       waitingSince: 0,
@@ -157,6 +161,20 @@ export class Books {
   /** It is still preparing for a plan. */
   isArming(proc: Proc): boolean {
     return this.ofPeer(proc).proposed?.armed === false
+  }
+
+  /** Tells whether so many members of this peer's open slot have ended, or left its plan, that no majority is left. */
+  isDoomed(proc: Proc, uid: string): boolean {
+    const book = this.ofPlan(uid)
+    const members = votersAt(book, this.ofPeer(proc).slots) ?? []
+    const remaining = [...this.#procs].filter(([other, { plan, unilateral, slotsBefore }]) => {
+      const hasLeft =
+        book.ended.has(other) || book.gaveUp.has(other) || (plan === uid && (unilateral || slotsBefore > 0))
+      return (
+        (other === proc || (other.state !== 'gone' && !hasLeft)) && members.some((one) => isSame(one, other.member))
+      )
+    })
+    return remaining.length < majority(members.length)
   }
 
   peers(): Iterable<[Proc, ProcBook]> {

@@ -41,6 +41,9 @@ export class Checker implements Watcher {
       this.#agreement.abortAsked(input.ending)
       this.books.ofPeer(proc).abortAskedAt ??= proc.clock.at(this.#options.now())
     }
+    if (input.type === 'message' && (input.message.type === 'abort_request' || 'stopped' in input.message)) {
+      this.books.ofPeer(proc).hasHeardOfAbort = true
+    }
     if (input.type === 'load_armed') this.books.ofPeer(proc).isArmed = true
     if (input.type === 'armed') this.#arming.armed(proc, input.plan)
     if (input.type === 'ready') {

@@ -10,7 +10,7 @@ import { Bandwidth } from './bandwidth.ts'
 import { Clock } from './clock.ts'
 import { Links } from './links.ts'
 import { Narrows } from './narrows.ts'
-import { Network } from './network.ts'
+import { type CutMode, Network } from './network.ts'
 import type { Prng } from './prng.ts'
 import type { ClusterOptions, Proc, Watcher } from './proc.ts'
 import { Queue } from './queue.ts'
@@ -179,7 +179,7 @@ export class Cluster {
 
   // --- the network ---
 
-  cut(from: string, to: string, mode: 'drop' | 'hold'): void {
+  cut(from: string, to: string, mode: CutMode): void {
     this.network.cut(from, to, mode)
     this.#trace(null, '*', `cut ${from}>${to} (${mode})`)
     this.after(this.#prng.between(2000, 20_000), () => {
@@ -193,6 +193,16 @@ export class Cluster {
           if (other.host === b && proc) this.#links.disconnected(proc, other)
       }
     })
+  }
+
+  /** Puts a process behind a firewall that closes its connections, and refuses new ones in both directions, until `heal`. */
+  reject(proc: Proc): void {
+    this.#trace(proc, '*', 'its firewall rejects')
+    for (const host of this.hosts) {
+      this.network.cut(proc.host, host, 'reject')
+      this.network.cut(host, proc.host, 'reject')
+    }
+    this.#links.breakAll(proc)
   }
 
   /** Closes the connections of a process, which are then made again. */

@@ -5,6 +5,7 @@ import { stopWith } from '../barrier/stops.ts'
 import { Checker } from './checker.ts'
 import { Cluster } from './cluster.ts'
 import { withEditions, witnessesOf } from './editions.ts'
+import { fewMembers, tellEnd, withEnds } from './ends.ts'
 import { SimFailure } from './failure.ts'
 import { IncarnationRule } from './incarnations.ts'
 import { hasLoads, withLoads } from './loads.ts'
@@ -17,6 +18,7 @@ import { PromiseRule } from './promises.ts'
 import { withRestarts } from './restarts.ts'
 import { AbortRule } from './rules/abort-rule.ts'
 import { EditionRule } from './rules/edition-rule.ts'
+import { HopelessRule } from './rules/hopeless-rule.ts'
 import { LoadRule } from './rules/load-rule.ts'
 import { MembershipRule } from './rules/membership-rule.ts'
 import { SilenceRule } from './rules/silence-rule.ts'
@@ -35,6 +37,8 @@ export interface HistoryOptions {
   readonly editions?: boolean
   /** Barriers wait for silent members. */
   readonly silences?: boolean
+  /** Few members lose their majority, and learn of the ends early, late or never. */
+  readonly ends?: boolean
   /** Stages have common starts and leases. Default: the seed decides. */
   readonly loads?: boolean
 }
@@ -46,11 +50,12 @@ export interface History {
 
 /** Runs one history. Throws SimFailure. */
 export function runHistory(seed: number, options: HistoryOptions = {}): History {
-  let scenario = makeScenario(seed, options.members)
+  let scenario = makeScenario(seed, options.members ?? (options.ends === true ? fewMembers(seed) : undefined))
   if (options.restarts === true) scenario = withRestarts(scenario)
   if (options.editions === true) scenario = withEditions(scenario)
   if (options.loads ?? hasLoads(seed)) scenario = withLoads(scenario)
   if (options.silences === true) scenario = withSilences(scenario)
+  if (options.ends === true) scenario = withEnds(scenario)
   const act = new Performance(scenario, options)
   try {
     return act.play()
@@ -117,6 +122,7 @@ class Performance {
       cluster.watchers.push(this.#steady, new MembershipRule(cluster, this.#checker))
     }
     if (!scenario.clocksJump) cluster.watchers.push(new SilenceRule(cluster, this.#checker))
+    if (options.ends === true && !scenario.clocksJump) cluster.watchers.push(new HopelessRule(cluster, this.#checker))
     if (options.editions === true) {
       this.#witnesses = new Witnesses(cluster, witnessesOf(scenario))
       cluster.watchers.push(this.#witnesses, new EditionRule(cluster, this.#checker, this.#witnesses))
@@ -188,7 +194,13 @@ class Performance {
     switch (trouble) {
       case 'crash':
       case 'power':
-        return cluster.crash(proc, trouble === 'crash' ? 'kill' : 'power')
+        cluster.crash(proc, trouble === 'crash' ? 'kill' : 'power')
+        if (this.#scenario.launcherMs !== undefined) tellEnd(cluster, proc, this.#scenario.launcherMs)
+        return
+      case 'reject':
+        for (const host of cluster.hosts) this.#steady.cut(proc.host, host, lastsMs)
+        cluster.reject(proc)
+        return cluster.after(lastsMs, () => cluster.heal())
       case 'restart':
         cluster.crash(proc, this.#prng.chance(0.8) ? 'kill' : 'power')
         this.#rebootAfter(proc.host, lastsMs)

@@ -168,10 +168,10 @@ describe.each(['all_or_nothing', 'majority', 'best_effort'] as const)('one of tw
   it.each(['kill', 'power'] as const)('only ends its load if the plan is known to be doomed: %s', (ending) => {
     const story = new Story({ policy, count: 2 })
     story.cluster.crash(story.on('b'), ending)
-    story.wait(MINUTE - 100)
+    story.wait(19_000)
     expect(story.endings()).toEqual({})
 
-    story.wait(10_000)
+    story.wait(ending === 'kill' ? 3000 : MINUTE)
     expect(story.endings()).toEqual(ending === 'kill' && policy !== 'best_effort' ? { a: 'quorum_lost' } : {})
   })
 })

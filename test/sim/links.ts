@@ -71,12 +71,14 @@ export class Links {
 
   probe(proc: Proc, peer: PeerId): void {
     const wanted = this.#world.procs.filter((other) => other.member.peer === peer).at(-1)
-    if (wanted === undefined || !this.#world.network.connects(proc.host, wanted.host)) return
+    if (wanted === undefined) return
+    const isRejected = this.#world.network.rejects(proc.host, wanted.host)
+    if (!isRejected && !this.#world.network.connects(proc.host, wanted.host)) return
     const roundTrip = this.#world.network.delay() + this.#world.network.delay()
     this.#world.after(roundTrip, () => {
-      if (wanted.state === 'up') this.connect(proc, wanted)
-      else if (wanted.state === 'gone' && wanted.ending !== 'power')
+      if (isRejected || (wanted.state === 'gone' && wanted.ending !== 'power'))
         this.#world.arrive(proc, { type: 'unreachable', peer })
+      else if (wanted.state === 'up') this.connect(proc, wanted)
     })
   }
 

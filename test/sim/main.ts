@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
 import { rareWithEditions } from './editions.ts'
+import { rareWithEnds } from './ends.ts'
 import { exitCodes, type FailureKind, SimFailure } from './failure.ts'
 import { runHistory } from './fuzz.ts'
 import { type GroupHistory, rareInGroups, runGroupHistory } from './groups/history.ts'
@@ -19,6 +20,7 @@ interface Kind {
   readonly restarts: boolean
   readonly editions: boolean
   readonly silences: boolean
+  readonly ends: boolean
   readonly paths: boolean
   readonly isLarge: boolean
   readonly members: number | null
@@ -69,12 +71,13 @@ function tryHistory(
 ): Found | null {
   if (kind.isLarge) pretendLarge()
   try {
-    const { isGroup, members, restarts, editions, silences } = kind
+    const { isGroup, members, restarts, editions, silences, ends } = kind
     const run = isGroup ? runGroupHistory : kind.paths ? runPathHistory : runHistory
     const options = {
       restarts,
       editions,
       silences,
+      ends,
       ...(members === null ? {} : { members }),
       ...(trace === undefined ? {} : { trace }),
     }
@@ -99,6 +102,7 @@ async function main(): Promise<void> {
       restarts: { type: 'boolean', default: false },
       editions: { type: 'boolean', default: false },
       silences: { type: 'boolean', default: false },
+      ends: { type: 'boolean', default: false },
       paths: { type: 'boolean', default: false },
       large: { type: 'boolean', default: false },
       'keep-going': { type: 'boolean', default: false },
@@ -107,8 +111,8 @@ async function main(): Promise<void> {
     },
   })
   const members = values.members === undefined ? null : wholeNumber('--members', values.members)
-  const { groups: isGroup, restarts, editions, silences, paths } = values
-  const kind = { isGroup, restarts, editions, silences, paths, members, isLarge: values.large }
+  const { groups: isGroup, restarts, editions, silences, ends, paths } = values
+  const kind = { isGroup, restarts, editions, silences, ends, paths, members, isLarge: values.large }
   if (values.seed !== undefined) {
     one(wholeNumber('--seed', values.seed), kind, values.trace)
     return
@@ -123,8 +127,9 @@ async function main(): Promise<void> {
   process.exitCode = 1
 }
 
-function rareIn({ isGroup, restarts, editions, silences, paths }: Kind): readonly string[] | undefined {
+function rareIn({ isGroup, restarts, editions, silences, ends, paths }: Kind): readonly string[] | undefined {
   if (paths) return rareWithPaths
+  if (ends) return editions ? [...rareWithEnds, 'editions in a unilateral release'] : rareWithEnds
   if (silences) return rareWithSilences
   if (isGroup) return rareInGroups
   if (editions) return restarts ? [...rareWithEditions, 'editions in a change'] : rareWithEditions
@@ -191,11 +196,11 @@ async function many(from: number, runs: number, workers: number, kind: Kind, kee
   return tally
 }
 
-function tell(found: Found, { isGroup, restarts, editions, silences, paths, members, isLarge }: Kind): void {
+function tell(found: Found, { isGroup, restarts, editions, silences, ends, paths, members, isLarge }: Kind): void {
   const size = members === null ? '' : ` --members ${members}`
   const flag = isGroup ? ' --groups' : paths ? ' --paths' : restarts ? ' --restarts' : ''
   process.stdout.write(`FAILED ${found.kind} seed=${found.seed} git=${commit()}\n  ${found.message}\n`)
-  const more = `${editions ? ' --editions' : ''}${silences ? ' --silences' : ''}${isLarge ? ' --large' : ''}`
+  const more = `${editions ? ' --editions' : ''}${silences ? ' --silences' : ''}${ends ? ' --ends' : ''}${isLarge ? ' --large' : ''}`
   process.stdout.write(`  replay: npm run sim -- --seed ${found.seed}${size}${flag}${more} --trace\n`)
 }
 

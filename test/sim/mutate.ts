@@ -108,6 +108,7 @@ function simulate(folder: string, mutation: Mutation | null, runs: number, worke
     ...(mutation?.inGroups === true ? ['--groups'] : []),
     ...(mutation?.withRestarts === true ? ['--restarts'] : []),
     ...(mutation?.withEditions === true ? ['--editions'] : []),
+    ...(mutation?.withEnds === true ? ['--ends'] : []),
     ...(mutation?.withPaths === true ? ['--paths'] : []),
     ...(mutation?.withSilences === true ? ['--silences'] : []),
   ]

@@ -23,6 +23,8 @@ export interface Mutation {
   readonly withEditions?: boolean
   /** Histories whose barriers wait for silent members find it. */
   readonly withSilences?: boolean
+  /** Histories of few members that lose their majority find it. */
+  readonly withEnds?: boolean
   /** Histories with a faulty path find it. */
   readonly withPaths?: boolean
   /** The scenario in test/barrier/scenarios that finds it, if no history does. */

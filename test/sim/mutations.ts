@@ -4,6 +4,7 @@ import type { Mutation } from './mutation.ts'
 import { liesOfAborts } from './mutations/lies-of-aborts.ts'
 import { liesOfAgreement } from './mutations/lies-of-agreement.ts'
 import { liesOfEditions } from './mutations/lies-of-editions.ts'
+import { liesOfEnds } from './mutations/lies-of-ends.ts'
 import { liesOfGroups } from './mutations/lies-of-groups.ts'
 import { liesOfLeases } from './mutations/lies-of-leases.ts'
 import { liesOfLiveness } from './mutations/lies-of-liveness.ts'
@@ -27,4 +28,5 @@ export const mutations: readonly Mutation[] = [
   ...liesOfSilence,
   ...liesOfAborts,
   ...liesOfPaths,
+  ...liesOfEnds,
 ]

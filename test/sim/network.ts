@@ -23,8 +23,11 @@ export const fairWeather: Weather = {
   delayMaxMs: 0.6,
 }
 
-/** What a cut does to messages. `hold`: they arrive after the repair, as with TCP. `drop`: they are lost. */
-export type CutMode = 'drop' | 'hold'
+/**
+ * What a cut does to messages. `hold`: they arrive after the repair, as with TCP. `drop`: they are lost. `reject`: they are lost, and new
+ * connections are refused.
+ */
+export type CutMode = 'drop' | 'hold' | 'reject'
 
 /** When two hosts could last not reach each other, in one direction at least; `to` is null while they still can't. */
 export interface Absence {
@@ -70,6 +73,10 @@ export class Network {
 
   passes(from: string, to: string): boolean {
     return this.#cuts.size === 0 || !this.#cuts.has(`${from}>${to}`)
+  }
+
+  rejects(from: string, to: string): boolean {
+    return this.#cuts.get(`${from}>${to}`) === 'reject'
   }
 
   /** True if the hosts can connect, which takes both directions. */

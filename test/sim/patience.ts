@@ -1,4 +1,4 @@
-/** Nobody may give up on the others or continue alone before an election had time to finish. */
+/** Nobody may give up on the others or continue alone before an election had time to finish, unless no majority is left. */
 
 import type { Output } from '../../src/barrier/mod.ts'
 import type { Books } from './books.ts'
@@ -37,7 +37,7 @@ export class PatienceRule implements Watcher {
   }
 
   #givesUp(proc: Proc, uid: string): void {
-    if (this.#alone.get(proc) === uid) return
+    if (this.#alone.get(proc) === uid || this.#books.isDoomed(proc, uid)) return
     const { stages } = this.#books.ofPlan(uid)
     const waitsFor = stages[this.#books.ofPeer(proc).position - 1]?.barrier
     const open = (stages[this.#books.openAt(proc) - 1] ?? stages[0])?.barrier

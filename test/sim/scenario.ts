@@ -27,6 +27,8 @@ export type Trouble =
   | 'reboot'
   /** It is cut off, and a process with its name starts on another host. */
   | 'twin'
+  /** Its firewall closes its connections, and refuses new ones. */
+  | 'reject'
 
 /** A fault that waits for a certain output, to hit rare moments. */
 export interface Trigger {
@@ -92,6 +94,8 @@ export interface Scenario {
   readonly longMs?: number
   /** How long hosts need to arm the load of every other stage, ms. Default: stages have no common start. */
   readonly loadArmMs?: ReadonlyMap<string, number>
+  /** A launcher tells all processes of each crash after this time, ms. Default: there is none. */
+  readonly launcherMs?: number | undefined
   readonly failShare: number
   readonly stragglerShare: number
   /** Restarted peers keep their peer ID and only change their incarnation. */

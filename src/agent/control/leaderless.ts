@@ -1,6 +1,7 @@
 /** Describes a peer that waits at a barrier without a leader. Pure. */
 
-import { type Leaderless, someOf } from '../../barrier/mod.ts'
+import { type Leaderless, majorityOf, someOf } from '../../barrier/mod.ts'
+import { mayComeBack } from '../../shared/deeds.ts'
 
 /** An election takes less than this, so a shorter time without a leader isn't reported. */
 export const LEADERLESS_AFTER_MS = 2000
@@ -12,10 +13,9 @@ export const LEADERLESS_AFTER_MS = 2000
 export function describeLeaderless(leaderless: Leaderless): string {
   const { members, missing, givesUpInMs, next } = leaderless
   const who = someOf(missing.map(({ name, reason }) => `${name} (${reason})`))
-  const what =
-    2 * (members - missing.length) > members
-      ? `no leader among ${members} members yet${who === '' ? '' : `; missing: ${who}`}`
-      : `no majority: ${members - missing.length} of ${members} members can be reached, waiting for ${who}`
+  const what = mayElect(leaderless)
+    ? `no leader among ${members} members yet${who === '' ? '' : `; missing: ${who}`}`
+    : `no majority: ${members - missing.length} of ${members} members can be reached, ${isHopeless(leaderless) ? 'without' : 'waiting for'} ${who}`
 
   const parts = [what]
   if (givesUpInMs !== null) {
@@ -27,4 +27,20 @@ export function describeLeaderless(leaderless: Leaderless): string {
 /** The names of the members whose processes are known to have ended. */
 export function endedMembers({ missing }: Leaderless): string[] {
   return missing.flatMap(({ name, reason }) => (['dead', 'left', 'restarted'].includes(reason) ? name : []))
+}
+
+/** Tells whether the members that aren't missing are a majority. */
+export function mayElect({ members, missing }: Leaderless): boolean {
+  return members - missing.length >= majorityOf(members)
+}
+
+/** Returns the missing members that may come back. */
+export function awaitedMembers({ missing }: Leaderless): Leaderless['missing'] {
+  return missing.filter(({ reason }) => mayComeBack(reason))
+}
+
+/** Tells whether too few members would remain for a majority, even if all came back that can. */
+export function isHopeless(leaderless: Leaderless): boolean {
+  const { members, missing } = leaderless
+  return members - missing.length + awaitedMembers(leaderless).length < majorityOf(members)
 }

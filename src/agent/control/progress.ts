@@ -506,7 +506,10 @@ function describeErrors({ agents }: PlanView, ops: number, errors: number): stri
 function describeSilence({ agents, loadAt }: PlanView, now: number): string {
   if (loadAt === null) return agents.some(({ progress }) => progress?.command) ? '' : 'preparing the load'
 
-  const working = agents.filter(({ state, heardAt }) => state === 'working' && heardAt !== undefined)
+  // Without a leader, no digest says that an agent is ready.
+  const working = agents.filter(
+    ({ state, heardAt, progress }) => state === 'working' && heardAt !== undefined && progress?.isOver !== true,
+  )
   const ms = now - Math.max(...working.flatMap(({ heardAt }) => heardAt ?? []))
   if (working.length === 0 || ms < silentAfterMs(agents)) return ''
   // `describeSilent` names them, with their time.

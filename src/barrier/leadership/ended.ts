@@ -2,23 +2,21 @@
  * Only proof makes a process dead. A silent one may have lost nothing but the mesh, and still use the storage.
  *
  * The core sees a farewell and a refused connection itself. The driver adds what it learns in other ways, such as from a launcher. That
- * changes no member and no vote: it only says whether a lost member may work on.
+ * changes no member and no vote: it says whether a lost member may work on, and whether a minority must wait for it (proof.ts).
  */
 
 import type { Evidence } from '../interface.ts'
-import { limits } from '../limits.ts'
 import { heartbeatSpec, silenceMs } from '../membership.ts'
 import { memberOf } from '../protocol/members.ts'
 import type { Member, ProcessId } from '../protocol/plans.ts'
 import type { CoreState, EndProof } from '../state.ts'
 import type { Step } from '../step.ts'
+import { forgetOldest, hasLeft, keyOf, noteProof, noteRefusal } from './proof.ts'
 
 /** A lost process may take 2 s of work with it, and its last sign of life may be 1 s older. */
 const IN_TIME_MS_MIN = 3000
 
 const WEAKEST_FIRST: readonly EndProof[] = ['late', 'presumed', 'in_time']
-
-const keyOf = ({ peer, incarnation }: ProcessId): string => `${peer} ${incarnation}`
 
 /** Tells whether this peer has any proof that the process has ended. Silence isn't a proof. */
 export function hasEnded(state: CoreState, id: ProcessId): boolean {
@@ -35,12 +33,8 @@ export function hasEndedInTime(state: CoreState, id: ProcessId): boolean {
  * Tells whether it is proved, and not only presumed, that the process ended without working on after its newest edition. A process that
  * announced its leave counts too.
  */
-export function hasSurelyEndedInTime({ peers, ended }: CoreState, id: ProcessId): boolean {
-  if (ended.get(keyOf(id)) === 'in_time') return true
-
-  // Another incarnation proves nothing by itself: it may be an earlier one, if this peer hasn't met the member yet.
-  const known = peers.get(id.peer)
-  return known?.member.incarnation === id.incarnation && known.verdict === 'left'
+export function hasSurelyEndedInTime(state: CoreState, id: ProcessId): boolean {
+  return state.ended.get(keyOf(id)) === 'in_time' || hasLeft(state, id)
 }
 
 /** Forgets all evidence about the end of a process, because a message from it refutes any proof. */
@@ -54,11 +48,14 @@ export function onEvidence(step: Step, id: ProcessId, evidence: Evidence): void 
   const { state, now } = step
   switch (evidence.kind) {
     case 'refusal':
+      noteRefusal(step, id)
       // After a silence, it may have been cut off first, and worked on until now.
       return noteEnded(state, [id], wasSilentAt(step, id, now) ? 'late' : 'in_time')
     case 'gone':
+      noteProof(step, id)
       return noteEnded(state, [id], 'presumed')
     case 'folder':
+      noteProof(step, id)
       return noteEnded(state, [id], 'in_time')
     case 'running':
       if (wasSilentAt(step, id, now - evidence.msAgo)) state.workedOn.add(keyOf(id))
@@ -88,13 +85,6 @@ export function noteEnded({ ended, self }: CoreState, processes: readonly Proces
     if (key !== keyOf(self) && !isWeaker) ended.set(key, proof)
   }
   forgetOldest(ended)
-}
-
-function forgetOldest(processes: Set<string> | Map<string, EndProof>): void {
-  for (const oldest of processes.keys()) {
-    if (processes.size <= limits.peersMax) break
-    processes.delete(oldest)
-  }
 }
 
 /** Returns the part of a message that tells the leader that these members have ended; empty if there are none. */

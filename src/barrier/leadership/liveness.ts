@@ -5,6 +5,7 @@
  */
 
 import { askPromise } from '../agreement/consensus.ts'
+import type { Input } from '../interface.ts'
 import { limits } from '../limits.ts'
 import {
   announcedStart,
@@ -25,7 +26,8 @@ import type { Message } from '../protocol/messages.ts'
 import type { Member, PeerId } from '../protocol/plans.ts'
 import { type CoreState, newPeer, type PeerState, type PlanState, type Query } from '../state.ts'
 import type { Step } from '../step.ts'
-import { noteAlive, noteEnded, onEvidence } from './ended.ts'
+import { noteAlive, onEvidence } from './ended.ts'
+import { noteProof, noteRefusal, refute } from './proof.ts'
 import { awaitedUntil, endSilence, isSilent, mayTimeOut, queriesMax } from './silence.ts'
 
 /** Records that a peer is connected. Returns true if it was restarted: it is a new incarnation, without the promises of the old one. */
@@ -43,7 +45,7 @@ export function onPeerUp(step: Step, member: Member): boolean {
   if (known === undefined) forgetGone(state)
   else {
     endQuery(state, known)
-    noteEnded(state, [known.member], 'presumed')
+    onEvidence(step, known.member, { kind: 'gone' })
   }
   state.peers.set(member.peer, newPeer(member, now))
   return known !== undefined
@@ -72,13 +74,17 @@ export function onPeerDown(step: Step, peer: PeerId): void {
 }
 
 /**
- * Handles a connection that the host of a queried peer has refused. That is an answer, so it asks again at once. After a few refusals it
+ * Handles a connection that the host of a peer has refused. That answers a query, so it asks again at once. After a few refusals it
  * declares the peer dead.
  */
-export function onUnreachable(step: Step, peer: PeerId): void {
+export function onUnreachable(step: Step, { peer, isProven }: Extract<Input, { type: 'unreachable' }>): void {
   const known = step.state.peers.get(peer)
-  if (known === undefined || known.connected || known.query === null) return
+  if (known === undefined || known.connected) return
+  if (isProven) noteProof(step, known.member)
+  else noteRefusal(step, known.member)
+
   const { query } = known
+  if (query === null) return
   if (query.attempts < queriesMax(step.state)) ask(step, known, query)
   else {
     onEvidence(step, known.member, { kind: 'refusal' })
@@ -94,6 +100,7 @@ export function noteSignOfLife(step: Step, known: PeerState): void {
   if (state.lead !== null && state.plan !== null) endSilence(step, state.plan, known)
   if (isSilent(step, known)) known.backAt = now
   noteAlive(state, known.member)
+  refute(step, known.member)
   known.lastHeardAt = now
   known.silentSince = now
   known.unansweredSince = null
@@ -250,6 +257,18 @@ function listenedTo(state: CoreState): Iterable<PeerState> {
 /** Restarts the count of silence for all connected peers. Call it after this process was suspended. */
 export function forgiveSilence({ state, now }: Step): void {
   for (const known of state.peers.values()) if (known.connected) known.silentSince = now
+}
+
+/**
+ * Tells the members of a small run when this process was last suspended. Those that had no leader meanwhile would otherwise believe that
+ * they were cut off. With `only`, it tells just that peer, whose connection may have closed during the pause.
+ */
+export function tellPause(step: Step, only?: PeerId): void {
+  const { state, now } = step
+  if (state.pause === null || isLarge(state)) return
+
+  const members = openAttendees(state).flatMap(({ peer }) => (peer === (only ?? peer) ? peer : []))
+  step.sendEach(members, { type: 'paused', fromMs: now - state.pause.from, untilMs: now - state.pause.until })
 }
 
 /** Members that may need a query: all others if this peer leads, else those with an open query. */

@@ -7,6 +7,7 @@ import type { Crowd, Input, PlanStatus } from '../interface.ts'
 import { isNamed, rosterOf } from '../invariants.ts'
 import { handoverTarget, loseLeader, measureClock, scheduleElection } from '../leadership/following.ts'
 import { bestSample, errorOf } from '../leadership/offset.ts'
+import { hasLeft, isProven } from '../leadership/proof.ts'
 import { awaitAgain } from '../leadership/silence.ts'
 import { limits } from '../limits.ts'
 import {
@@ -28,6 +29,7 @@ import { admittedBy, changesAt, isChange, makeUpOf, makeUpsAt, slotOf } from '..
 import { type CoreState, type GroupState, type HeldReport, newPeer, type PlanState, type Returning } from '../state.ts'
 import type { Step } from '../step.ts'
 import { emitStop } from './aborting.ts'
+import { withSilence } from './absence.ts'
 import { canHelp, reopen, runMakeUp } from './make-up.ts'
 import { carriedFinals, dropCarried, heldReports, keptReports, reportsOf, settleEditions } from './reports.ts'
 import { unreportedNote } from './unreported.ts'
@@ -84,6 +86,8 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
     announcedStart: null,
     waitingSince: now,
     unilateral: false,
+    probeAt: now,
+    lastQuestion: null,
     abortReason: null,
     isStopped: false,
     stopped: new Set(),
@@ -425,8 +429,8 @@ export function releaseAlone(step: Step): void {
   const stage = stageAt(plan, plan.position)
   assert(stage?.barrier.policy === 'best_effort', 'only best_effort is released without the others')
   const excluded = changesAt(plan.log, plan.position).flatMap((change) => (change.makeUp ? change.excluded : []))
-  for (const { peer, name } of plan.members) {
-    if (peer !== state.self.peer) excluded.push({ peer, name, reason: reasonFor(step, peer) })
+  for (const member of plan.members) {
+    if (member.peer !== state.self.peer) excluded.push(excludedAlone(step, plan, member))
   }
   // Members that are only cut off do their own shares, and may be measuring by now.
   const isLast = !plan.unilateral && excluded.every(({ reason }) => reason !== 'unreachable')
@@ -459,10 +463,12 @@ export function releaseAlone(step: Step): void {
   startNext(step, plan, now, EQUAL_CLOCK)
 }
 
-/** A peer that continues alone can only say for sure what it was told. */
-function reasonFor({ state }: Step, peer: PeerId): Exclusion['reason'] {
-  const verdict = state.peers.get(peer)?.verdict
-  return verdict === 'dead' || verdict === 'left' ? verdict : 'unreachable'
+/** A peer that continues alone only calls a member dead with proof. In the stage of the loss, it says what a leader would say of it. */
+function excludedAlone(step: Step, plan: PlanState, member: Member): Exclusion {
+  const { peer, name } = member
+  const reason = hasLeft(step.state, member) ? 'left' : isProven(step.state, member) ? 'dead' : 'unreachable'
+  if (plan.position !== plan.openSequence) return { peer, name, reason }
+  return withSilence(step, plan, { peer, name, reason, ...(reason === 'dead' && { hasEnded: true }) })
 }
 
 /**

@@ -1,48 +1,39 @@
-/** How every peer deals with its leader: pings, ready messages, catching up, and what to do without one. */
+/** How every peer deals with its leader: pings, ready messages, and catching up. */
 
 import { askDecisions, giveDecisions } from '../agreement/catchup.ts'
-import { farewellMs } from '../agreement/last-decision.ts'
-import type { AbsenceReason, Leaderless } from '../interface.ts'
-import { hasEnded } from '../leadership/ended.ts'
 import { firstInLine, follow, pingPeer, rejectBallot } from '../leadership/following.ts'
-import { isUnanswering, noteHeard, querySilent } from '../leadership/hearsay.ts'
+import { noteHeard, querySilent } from '../leadership/hearsay.ts'
 import { inviteToPlan } from '../leadership/liveness.ts'
 import { addRelayed, addSample, bestSample, offsetSample } from '../leadership/offset.ts'
-import { keepSilences, lostAfterMsOf, noteWatched } from '../leadership/silence.ts'
+import { keepSilences, noteWatched } from '../leadership/silence.ts'
 import { noteMoved } from '../leadership/stuck.ts'
 import { ownReady } from '../leadership/voting.ts'
 import { limits } from '../limits.ts'
 import {
   attendees,
   countsFor,
-  groupOf,
   isMember,
-  mayRejoin,
   nameOf,
   openPlan,
   plannedHeartbeats,
   planUnderWay,
   samePlan,
   showPlan,
-  silenceMs,
-  stageAt,
   stoppedNote,
 } from '../membership.ts'
 import { isLarge, quickPingMs } from '../pace.ts'
 import { sameBallot, showBallot } from '../protocol/ballot.ts'
 import type { Message } from '../protocol/messages.ts'
-import type { Member, PeerId } from '../protocol/plans.ts'
+import type { PeerId } from '../protocol/plans.ts'
 import { isOfLastPass, passOf } from '../protocol/slots.ts'
 import type { CoreState, PeerState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { askAbort, noteStopped } from './aborting.ts'
 import { noteAwaited, noteSigns } from './absence.ts'
-import { finish, releaseAlone } from './course.ts'
 import { digestSoon, greet } from './leader.ts'
-import { needsLease, renewSendersLease, takeRenewal } from './lease.ts'
-import { noteStage, startLoad } from './load-start.ts'
+import { renewSendersLease, takeRenewal } from './lease.ts'
+import { noteStage } from './load-start.ts'
 import { unpackHeartbeat } from './packed-heartbeat.ts'
-import { limitRules, majorityOf } from './policy.ts'
 import { carriedFinals, reportsOf } from './reports.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
@@ -260,7 +251,7 @@ export function sendLateReport(step: Step, sequence: number): void {
   })
 }
 
-/** Pings the leader when that is due. If this peer has waited too long without a majority, it ends the plan or continues alone. */
+/** Pings the leader when that is due. */
 export function tickMember(step: Step): void {
   const { state, now } = step
   if (state.leader !== null && state.lead === null && now >= state.pingAt) {
@@ -269,8 +260,6 @@ export function tickMember(step: Step): void {
     state.pingAt = now + pingPauseMs(step, state.leader.peer, quick)
     pingPeer(step, state.leader.peer)
   }
-  const lostAt = quorumLostAt(state)
-  if (lostAt !== null && now >= lostAt) loseQuorum(step)
 }
 
 /** A leader on another host doesn't know that this one is crowded, and expects the usual pings. */
@@ -285,13 +274,9 @@ function pingPauseMs({ state, dice }: Step, leader: PeerId, isQuick: boolean): n
   return Math.max(intervalMs, crowdMs)
 }
 
-/** Returns when this peer next pings its leader, or gives up waiting for a majority; null if neither is ahead. */
-export function memberWakeAt(step: Step): number | null {
-  const { state } = step
-  const pingAt = state.leader !== null && state.lead === null ? state.pingAt : null
-  const lostAt = quorumLostAt(state)
-  if (pingAt === null || lostAt === null) return pingAt ?? lostAt
-  return Math.min(pingAt, lostAt)
+/** Returns when this peer next pings its leader; null if it follows none. */
+export function memberWakeAt({ state }: Step): number | null {
+  return state.leader !== null && state.lead === null ? state.pingAt : null
 }
 
 /** Sends a new leader what only the old one may have known: this peer's report, and a request to abort. */
@@ -350,146 +335,4 @@ function isLateReport(plan: PlanState, from: PeerId, sequence: number): boolean 
   const decision = plan.decisions[sequence]
   if (decision?.kind !== 'release' || decision.policy !== 'best_effort') return false
   return !carriedFinals(plan, sequence).some((report) => report.peer === from)
-}
-
-/** When this peer gives up on the others, or null. It doesn't while a slow message arrives: that may be the decision that it lacks. */
-function quorumLostAt(state: CoreState): number | null {
-  const lostAt = patienceEndsAt(state)
-  return lostAt === null || state.received === null ? lostAt : Math.max(lostAt, state.received.at + limits.receivingMs)
-}
-
-/**
- * When this peer has waited long enough for the others: after `agent_barrier_timeout`, and after an election had time to finish. Null
- * while it has a leader or waits for nobody.
- */
-function patienceEndsAt(state: CoreState): number | null {
-  const { plan } = state
-  if (plan !== null && groupOf(plan) !== null) return groupLostAt(state, plan)
-  if (plan === null) return null
-  if (plan.running && (plan.load !== 'armed' || plan.unilateral)) return workLostAt(state, plan)
-  const stage = stageAt(plan, plan.position)
-  const timeoutMs = stage?.barrier.barrierTimeoutMs ?? plan.spec.agentReadyTimeoutMs
-  // A peer that continues alone doesn't need a leader.
-  if (plan.unilateral) return plan.waitingSince + timeoutMs
-  if (state.lead !== null || state.leader !== null || plan.decisions[plan.position] !== undefined) return null
-  // A wait that may take hours must survive an outage in its last minute as it would in its first.
-  const mayWaitLong = plan.running || (stage !== undefined && limitRules(stage.barrier).timeout !== 'always')
-  const leaderlessMs = mayWaitLong ? timeoutMs : Math.min(timeoutMs, silenceMs(state))
-  const awaitedMs = awaitedByOthersMs(state, plan)
-  const lostAt = Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + Math.max(leaderlessMs, awaitedMs))
-  if (stage === undefined || !mayRejoin(stage) || isHopeless(state, plan)) return lostAt
-  // It may be this peer that is cut off, and the others wait for it.
-  return Math.max(lostAt, state.leaderlessSince + (stage.barrier.rejoinMs ?? 0) + farewellMs(state))
-}
-
-/** For how long the others wait for this peer, if it is the one that is cut off. They may be at the next barrier by now. */
-function awaitedByOthersMs(state: CoreState, plan: PlanState): number {
-  const stage = stageAt(plan, plan.position)
-  if (stage === undefined || limitRules(stage.barrier).timeout === 'always' || isHopeless(state, plan)) return 0
-  return Math.max(lostAfterMsOf(stage), lostAfterMsOf(stageAt(plan, plan.position + 1)))
-}
-
-/** When this peer gives up while its stage runs: if the plan is doomed, or its work gets no lease. Null if it works on. */
-function workLostAt(state: CoreState, plan: PlanState): number | null {
-  const barrier = stageAt(plan, plan.position)?.barrier
-  if (barrier === undefined || barrier.policy === 'best_effort') return null
-
-  const { barrierTimeoutMs, rejoinMs } = barrier
-  // Nobody gives a lease to a peer that continues alone.
-  if (plan.unilateral) return needsLease(plan) || isHopeless(state, plan) ? plan.runningSince + barrierTimeoutMs : null
-  if (state.leader !== null) return null
-
-  const aloneSince = Math.max(plan.runningSince, state.leaderlessSince)
-  if (isHopeless(state, plan)) return aloneSince + barrierTimeoutMs
-  if (plan.lease === null || !needsLease(plan)) return null
-
-  const patienceMs = limitRules(barrier).timeout === 'always' ? barrierTimeoutMs : limits.leaselessMs
-  const returnMs = rejoinMs === undefined ? 0 : rejoinMs + farewellMs(state)
-  return Math.max(Math.max(aloneSince, plan.lease.until) + patienceMs, aloneSince + returnMs)
-}
-
-/** The processes of so many members have ended that no majority is left. */
-function isHopeless(state: CoreState, plan: PlanState): boolean {
-  const ended = plan.members.filter((one) => one.peer !== state.self.peer && isOut(absence(state, plan, one)))
-  return plan.members.length - ended.length < majorityOf(plan.members.length)
-}
-
-/** A group gives up soon if the processes of most members have ended, and else after a meeting has waited without a leader. */
-function groupLostAt(state: CoreState, plan: PlanState): number | null {
-  if (state.leader !== null) return null
-  if (isHopeless(state, plan))
-    return state.leaderlessSince + (mayLackDecision(state, plan) ? farewellMs(state) : limits.hopelessMs)
-  const patienceMs = stageAt(plan, plan.position)?.barrier.barrierTimeoutMs ?? 0
-  return plan.running ? null : Math.max(plan.waitingSince, state.leaderlessSince) + patienceMs
-}
-
-/** The members that have ended may have left in order. Then one that is still there has the decision, and waits for this peer. */
-function mayLackDecision(state: CoreState, plan: PlanState): boolean {
-  return plan.members.some((member) => {
-    if (member.peer === state.self.peer || isOut(absence(state, plan, member))) return false
-    return (state.peers.get(member.peer)?.noNewsAt ?? Number.NEGATIVE_INFINITY) < state.leaderlessSince
-  })
-}
-
-function isOut(reason: AbsenceReason | null): boolean {
-  return reason !== null && reason !== 'not connected' && reason !== 'not answering'
-}
-
-/**
- * Describes a plan without a leader: which members are missing, and how long this peer keeps waiting. Null if it has a leader or needs
- * none.
- */
-export function leaderless(state: CoreState, now: number): Leaderless | null {
-  const plan = openPlan(state)
-  if (plan === null || state.leader !== null || state.lead !== null) return null
-  const lostAt = quorumLostAt(state)
-  const policy = stageAt(plan, Math.max(1, plan.position))?.barrier.policy
-  const sinceMs = Math.max(0, now - state.leaderlessSince)
-  return {
-    plan: plan.ref,
-    sinceMs,
-    members: plan.members.length,
-    missing: missingMembers({ state, now }, plan),
-    givesUpInMs: lostAt === null ? null : Math.max(0, lostAt - now),
-    next: policy === 'best_effort' && plan.position > 0 ? 'unilateral' : 'quorum_lost',
-  }
-}
-
-/** Returns the members against which this peer has evidence. One that it has neither asked nor heard of isn't among them. */
-function missingMembers(moment: Pick<Step, 'state' | 'now'>, plan: PlanState): Leaderless['missing'] {
-  const { state } = moment
-  return plan.members.flatMap((member) => {
-    if (member.peer === state.self.peer) return []
-    const reason = absence(state, plan, member) ?? (isUnanswering(moment, plan, member.peer) ? 'not answering' : null)
-    return reason === null ? [] : [{ name: member.name, reason }]
-  })
-}
-
-/** Null if the member seems to be present. */
-function absence(state: CoreState, plan: PlanState, { peer, incarnation }: Member): AbsenceReason | null {
-  const known = state.peers.get(peer)
-  if (known === undefined) return 'not connected'
-  if (known.verdict === 'left') return 'left'
-  if (known.member.incarnation !== incarnation) return 'restarted'
-  if (plan.gone.has(peer)) return 'left the plan'
-  if (hasEnded(state, { peer, incarnation })) return 'dead'
-  if (!known.connected) return 'not connected'
-  return known.verdict === 'silent' ? 'not answering' : null
-}
-
-function loseQuorum(step: Step): void {
-  const { state } = step
-  const { plan } = state
-  if (plan === null) return
-  const stage = stageAt(plan, plan.position)
-  const ending = { code: 'too_few', members: plan.members.length, agents: missingMembers(step, plan), more: 0 } as const
-  if (state.leader === null) {
-    state.campaign = null
-    state.electionAt = step.now + limits.campaignRetryMaxMs
-  }
-  // A stopped peer must not continue alone with the next stage.
-  if (plan.isStopped) return finish(step, 'quorum_lost', ending, true)
-  if (stage?.barrier.policy !== 'best_effort') finish(step, 'quorum_lost', ending, true)
-  else if (plan.running) startLoad(step, plan, step.now)
-  else releaseAlone(step)
 }

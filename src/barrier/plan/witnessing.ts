@@ -100,6 +100,7 @@ function onEditions({ state, now }: Step, plan: PlanState, from: PeerId, message
   // The witness may not have heard yet that a process has worked on.
   noteEnded(state, ended ?? [], 'presumed')
   keepEditions(plan, reports)
+  if (from === state.self.peer && plan.lastQuestion?.nonce === nonce) plan.lastQuestion.until = now
 
   const collection = state.lead?.collection
   if (collection?.nonce !== nonce) return

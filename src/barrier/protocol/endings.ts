@@ -14,7 +14,15 @@ export const policy = z.enum(['all_or_nothing', 'majority', 'best_effort'])
 export const exclusionReason = z.enum(['dead', 'failed', 'straggler', 'left', 'unreachable'])
 export const absentee = z.strictObject({
   name,
-  reason: z.enum(['left', 'left the plan', 'restarted', 'dead', 'not connected', 'not answering']),
+  reason: z.enum([
+    'left',
+    'left the plan',
+    'restarted',
+    'dead',
+    'refusing connections',
+    'not connected',
+    'not answering',
+  ]),
 })
 export const pathFault = z.strictObject({
   leader: name,

@@ -306,6 +306,8 @@ export type Message =
       readonly payload: string
     }
   | { readonly type: 'deposited'; readonly plan: PlanRef; readonly sequence: number }
+  /** The sender was suspended: how long ago that began and ended. It only explains a time without a leader. */
+  | { readonly type: 'paused'; readonly fromMs: number; readonly untilMs: number }
   | { readonly type: 'query'; readonly nonce: number }
   | { readonly type: 'answer'; readonly nonce: number; readonly plan: PlanRef | null }
   /** `stopped`: the sender has left its last plan alone, because it was asked to abort it for that reason. */

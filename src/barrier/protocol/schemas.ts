@@ -326,6 +326,7 @@ const memberMessages = [
     packed: packedDigest.optional(),
   }),
   z.strictObject({ type: z.literal('ready'), plan, ...readyNote }),
+  z.strictObject({ type: z.literal('paused'), fromMs: duration, untilMs: duration }),
   z.strictObject({ type: z.literal('query'), nonce: count }),
   z.strictObject({ type: z.literal('answer'), nonce: count, plan: plan.nullable() }),
   z.strictObject({ type: z.literal('submit'), spec }),
@@ -416,7 +417,14 @@ const status = z.strictObject({
   leaderless: leaderless.nullable(),
   awaited,
   vacant: names.optional(),
-  peers: z.array(z.strictObject({ member, connected: z.boolean(), lastHeardMs: time })),
+  peers: z.array(
+    z.strictObject({
+      member,
+      connected: z.boolean(),
+      lastHeardMs: time,
+      pause: z.strictObject({ fromMs: time, untilMs: time }).optional(),
+    }),
+  ),
   clock: z.strictObject({ offsetMs: time, roundTripMs: time }).nullable(),
   rejected: z.record(z.string(), count),
 })

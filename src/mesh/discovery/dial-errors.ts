@@ -129,3 +129,9 @@ export function isRefusal(error: unknown): boolean {
   if (OTHER_PEER.test(text)) return true
   return text.includes('ECONNREFUSED') && !/timed? ?out|EHOSTUNREACH|ENETUNREACH/i.test(text)
 }
+
+/** Tells whether a dial's error says that another peer has answered at each address. Unlike a refusal, no firewall causes that. */
+export function isTakenOver(error: unknown): boolean {
+  if (error instanceof AggregateError && error.errors.length > 0) return error.errors.every(isTakenOver)
+  return OTHER_PEER.test(allMessages(error))
+}

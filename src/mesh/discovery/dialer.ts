@@ -8,7 +8,15 @@ import type { PeerRecord } from '../links/peer-records.ts'
 import { listeningAt, type Node } from '../transport/libp2p-node.ts'
 import type { AddressBook } from './address-book.ts'
 import { isLoopback, withoutPeer, withPeer } from './addresses.ts'
-import { isRefusal, isSilence, NO_HANDSHAKE, type Unreached, UnreachedError, whyUnreached } from './dial-errors.ts'
+import {
+  isRefusal,
+  isSilence,
+  isTakenOver,
+  NO_HANDSHAKE,
+  type Unreached,
+  UnreachedError,
+  whyUnreached,
+} from './dial-errors.ts'
 import { firstOpen, knock } from './knock.ts'
 import { isAlive } from './rendezvous.ts'
 
@@ -19,8 +27,8 @@ export interface DialerActs {
   onFailed(record: PeerRecord): void
   /** Asks the peer, through others, to dial this one. False if nobody can pass that on. */
   call(record: PeerRecord): boolean
-  /** Nothing listens at its addresses any more. */
-  onUnreachable(peer: string): void
+  /** Its addresses refuse connections. `isProven`: its process is gone, so the cause isn't a firewall. */
+  onUnreachable(peer: string, isProven: boolean): void
   /** The first dial to a peer that others have named has failed. */
   onUnreached(record: PeerRecord, address: string, why: Unreached): void
 }
@@ -186,8 +194,9 @@ export class Dialer {
     if (record.addrs.length === 0) return
     const signal = AbortSignal.timeout(limits.probeMs)
     for (let waitMs: number = limits.probeAgainMs; !record.up && !signal.aborted && !this.#closed; waitMs *= 2) {
-      if (await this.#isGone(record, waitMs >= limits.probeDialMs, signal)) {
-        if (!this.#closed && !record.mayHaveFirewall) this.#acts.onUnreachable(record.peer)
+      const found = await this.#lookFor(record, waitMs >= limits.probeDialMs, signal)
+      if (found !== null) {
+        if (!this.#closed && !record.mayHaveFirewall) this.#acts.onUnreachable(record.peer, found === 'ended')
         return
       }
       if (!record.up) await sleep(waitMs, undefined, { ref: false })
@@ -195,24 +204,25 @@ export class Dialer {
   }
 
   /**
-   * True if nobody listens any more. A dying process closes its connections one by one, and its port last. A dial costs more than
-   * a look at the port, so only a peer whose port stays open is dialled.
+   * Finds out whether the peer's process has ended, or its port refuses connections; null if it may be there. A dying process closes its
+   * connections one by one, and its port last. A dial costs more than a look at the port, so only a peer whose port stays open is dialled.
    */
-  async #isGone(record: PeerRecord, staysOpen: boolean, signal: AbortSignal): Promise<boolean> {
+  async #lookFor(record: PeerRecord, staysOpen: boolean, signal: AbortSignal): Promise<'ended' | 'refused' | null> {
     if (this.isConnected(record)) {
       await this.#acts.greet(record)
-      return false
+      return null
     }
-    if (hasEnded(record)) return true
+    if (hasEnded(record)) return 'ended'
     const targets = this.targets(record)
     const knocked = await knock(targets, limits.probeMs, this.#book.unproven(targets))
-    if (knocked === 'refused') return true
-    if (knocked === 'open' && !staysOpen) return false
+    if (knocked === 'refused') return 'refused'
+    if (knocked === 'open' && !staysOpen) return null
     try {
       await this.#open(record, { signal })
-      return false
+      return null
     } catch (error) {
-      return isRefusal(error)
+      if (isTakenOver(error)) return 'ended'
+      return isRefusal(error) ? 'refused' : null
     }
   }
 

@@ -14,7 +14,7 @@ export interface PeersEvents {
   onDown(peer: PeerInfo): void
   /** A frame from a peer that is up, not checked yet. `at`: when it arrived, on this process's clock. */
   onFrame(peer: PeerInfo, document: unknown, at: number, bytes: number): void
-  onUnreachable(peer: string): void
+  onUnreachable(peer: string, isProven: boolean): void
   /** More of a slow message has come from the peer, or the path of its link was tried with large packets. */
   onPath?(news: Extract<Input, { type: 'receiving' | 'path_tried' }>): void
   /** The host of a lost peer refuses connections, or its successor has said hello. */

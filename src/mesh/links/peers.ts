@@ -84,7 +84,7 @@ export class Peers {
         if (record.present) this.#down(record)
       },
       call: (record) => this.kept.call(record),
-      onUnreachable: (peer) => events.onUnreachable(peer),
+      onUnreachable: (peer, isProven) => events.onUnreachable(peer, isProven),
       onUnreached,
     })
     const sayAlive = (record: PeerRecord): void => this.#tell(record, alive)

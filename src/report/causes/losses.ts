@@ -2,7 +2,7 @@
 
 import { describeLoss, describeSplit, type EndingOf, someOf, type TooFew } from '../../barrier/mod.ts'
 import type { RunSummary, StageSummary } from '../../criteria/mod.ts'
-import { deedOf, STOPPED_ANSWERING } from '../../shared/deeds.ts'
+import { deedOf, mayComeBack, STOPPED_ANSWERING } from '../../shared/deeds.ts'
 
 type Run = Partial<Pick<RunSummary, 'machines'>>
 type Excluded = StageSummary['excluded'][number]
@@ -66,5 +66,5 @@ export function describeTooFew({ members, agents, more }: TooFew, run: Run, duri
 
 /** Tells whether none of the missing agents can still be working. */
 export function haveAllEnded({ agents, more }: TooFew): boolean {
-  return more === 0 && agents.every(({ reason }) => deedOf(reason) !== STOPPED_ANSWERING)
+  return more === 0 && agents.every(({ reason }) => !mayComeBack(reason))
 }

@@ -88,14 +88,14 @@ function reasonFaults(evidence: Evidence, execution: Execution, part: Part): str
   }
 }
 
-/** Checks that it was right to continue alone: the policy allows it, it has waited, and there was no majority. */
+/** Checks that it was right to continue alone: the policy allows it, it has waited if a majority could return, and there was none. */
 function aloneFaults(evidence: Evidence, execution: Execution, part: Part): string[] {
   const first = releasesOf(part).find(({ unilateral }) => unilateral)
   if (first === undefined) return []
   const { sequence, policy, time } = first
   if (policy !== 'best_effort') return [`released barrier ${sequence} alone under ${policy}`]
   const waitedMs = time - (finishOf(execution, part.peer.name, sequence)?.time ?? time)
-  if (waitedMs < evidence.options.barrierTimeoutMs - READY_SLACK_MS) {
+  if (waitedMs < evidence.options.barrierTimeoutMs - READY_SLACK_MS && !hasMajorityEnded(execution, part, time)) {
     return [`released barrier ${sequence} alone after ${waitedMs.toFixed(0)} ms`]
   }
   return quorumWasLost(evidence, execution, part, time) ? [] : [`continued alone, but there was a majority`]
@@ -113,11 +113,29 @@ function abortIsFounded(evidence: Evidence, execution: Execution, before: number
   return before - first >= evidence.options.barrierTimeoutMs
 }
 
-/** So many of the last known members were missing that the rest was no majority. */
-function quorumWasLost(evidence: Evidence, execution: Execution, part: Part, at: number): boolean {
+function lastMembers(execution: Execution, part: Part): string[] {
   const agreed = releasesOf(part).filter(({ unilateral }) => !unilateral)
   const dropped = eventsOf(part, 'share.taken').flatMap(({ excluded }) => excluded)
-  const members = (agreed.at(-1)?.members ?? execution.roster).filter((name) => !dropped.includes(name))
+  return (agreed.at(-1)?.members ?? execution.roster).filter((name) => !dropped.includes(name))
+}
+
+/** So many of the last known members had ended, or left the plan, that no majority could come about. */
+function hasMajorityEnded(execution: Execution, part: Part, at: number): boolean {
+  const members = lastMembers(execution, part)
+  const remaining = members.filter((name) => {
+    const other = partOf(execution, name)
+    if (other === undefined || other === part) return other === part
+    const hasLeft = [endOf(other), releasesOf(other).find(({ unilateral }) => unilateral)].some(
+      (one) => one && one.time <= at,
+    )
+    return !hasLeft && !other.peer.troubles.some((one) => isFinal(one) && one.since <= at)
+  })
+  return remaining.length < majorityOf(members.length)
+}
+
+/** So many of the last known members were missing that the rest was no majority. */
+function quorumWasLost(evidence: Evidence, execution: Execution, part: Part, at: number): boolean {
+  const members = lastMembers(execution, part)
   const goneAlone = (name: string) => {
     const other = partOf(execution, name)
     return other !== undefined && releasesOf(other).some(({ unilateral, time }) => unilateral && time <= at)

@@ -119,17 +119,33 @@ describe('the live block', () => {
       plan: { number: 1, uid: 'u' },
       sinceMs: 3000,
       members: 2,
-      missing: [{ name: 'b', reason: 'left' }],
+      missing: [{ name: 'b', reason: 'not answering' }],
       givesUpInMs: 41_200,
       next: 'quorum_lost',
     } as const
     expect(block(80, { agents, leaderless }).slice(4)).toEqual([
-      '  b left, so too few agents remain',
+      '  b stopped answering, so too few agents remain',
       '  Waiting up to 42 s for it to come back; Ctrl-C stops now',
     ])
     expect(plainStatus(view({ agents, leaderless }), NOW)).toMatch(
-      /s left, b left, so too few agents remain\. Waiting up to 42 s for it to come back; Ctrl-C stops now$/,
+      /s left, b stopped answering, so too few agents remain\. Waiting up to 42 s for it to come back; Ctrl-C stops now$/,
     )
+  })
+
+  it.each([
+    [2, { b: 'dead' }, 'unilateral', 'Going on alone'],
+    [2, { b: 'left' }, 'quorum_lost', 'Stopping'],
+    [
+      2,
+      { b: 'refusing connections' },
+      'quorum_lost',
+      'Waiting up to 9 s in case a firewall is the cause; Ctrl-C stops now',
+    ],
+    [3, { b: 'dead', c: 'not answering' }, 'quorum_lost', 'Waiting up to 9 s for c to come back; Ctrl-C stops now'],
+  ] as const)('only waits for agents that can come back: %i members, %o', (members, reasons, next, line) => {
+    const missing = Object.entries(reasons).map(([name, reason]) => ({ name, reason }))
+    const leaderless = { plan: { number: 1, uid: 'u' }, sinceMs: 3000, members, missing, givesUpInMs: 9000, next }
+    expect(block(100, { agents: [agent('a', 'ready'), agent('b')], leaderless }).at(-1)).toBe(`  ${line}`)
   })
 
   it.each([

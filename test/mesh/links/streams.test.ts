@@ -186,7 +186,7 @@ it('a peer of this host whose process has ended counts as unreachable without a 
   peers.directory.meetHere({ peer, addrs, who: peers.identity(), pid }, 2)
   await peers.probe(peer)
   peers.close()
-  expect(onUnreachable).toHaveBeenCalledWith(peer)
+  expect(onUnreachable).toHaveBeenCalledWith(peer, true)
 })
 
 it('a peer dials only a few others of a crowded host at once, and drops the rest when it no longer leads', async () => {

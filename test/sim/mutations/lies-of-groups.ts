@@ -55,7 +55,7 @@ const lies: readonly Mutation[] = [
   },
   {
     name: 'a member gives up while a leader still holds the last decision for it',
-    edits: [edit('plan/member.ts', 'mayLackDecision(state, plan) ?', 'false ?')],
+    edits: [edit('plan/giving-up.ts', 'mayLackDecision(state, plan) ?', 'false ?')],
     test: { file: 'farewell.long.test.ts', name: 'hears first' },
   },
   {

@@ -25,7 +25,7 @@ export const liesOfLeases: readonly Mutation[] = [
   },
   {
     name: 'a member without a lease gives up within rejoin',
-    edits: [edit('plan/member.ts', 'aloneSince + returnMs', 'aloneSince')],
+    edits: [edit('plan/giving-up.ts', 'aloneSince + returnMs', 'aloneSince')],
     test: { file, name: 'gives up without a lease' },
   },
   {
@@ -58,6 +58,12 @@ export const liesOfLeases: readonly Mutation[] = [
   },
   {
     name: 'a load stops without a decision although the others are only silent',
-    edits: [edit('plan/member.ts', 'if (isHopeless(state, plan)) return aloneSince', 'if (true) return aloneSince')],
+    edits: [
+      edit(
+        'plan/giving-up.ts',
+        'if (plan.lease === null || !needsLease(plan)) return NEVER',
+        'if (plan.lease === null || !needsLease(plan)) return state.leader === null ? state.leaderlessSince + barrier.barrierTimeoutMs : NEVER',
+      ),
+    ],
   },
 ]

@@ -22,7 +22,7 @@ export const liesOfLongWork: readonly Mutation[] = [
   },
   {
     name: 'the time without a majority counts from the start of a long wait',
-    edits: [edit('plan/member.ts', 'mayWaitLong ? timeoutMs', 'false ? timeoutMs')],
+    edits: [edit('plan/giving-up.ts', 'mayWaitLong ? timeoutMs', 'false ? timeoutMs')],
     test: { file, name: 'survives an outage late' },
   },
 ]

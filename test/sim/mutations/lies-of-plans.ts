@@ -93,7 +93,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a member that waits gives up at once when it has no leader',
     edits: [
       edit(
-        'plan/member.ts',
+        'plan/giving-up.ts',
         'Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince',
         'Math.max(plan.waitingSince, state.leaderlessSince',
       ),
@@ -103,7 +103,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a member that has waited long gives up as soon as it loses its leader',
     edits: [
       edit(
-        'plan/member.ts',
+        'plan/giving-up.ts',
         'Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + Math.max(leaderlessMs, awaitedMs))',
         'plan.waitingSince + timeoutMs',
       ),
@@ -113,7 +113,7 @@ export const liesOfPlans: readonly Mutation[] = [
     name: 'a member uses the timeout of another stage',
     edits: [
       edit(
-        'plan/member.ts',
+        'plan/giving-up.ts',
         'const timeoutMs = stage?.barrier.barrierTimeoutMs ??',
         'const timeoutMs = stageAt(plan, 1)?.barrier.barrierTimeoutMs ??',
       ),
@@ -211,11 +211,7 @@ export const liesOfPlans: readonly Mutation[] = [
   {
     name: 'without a quorum, peers continue alone under every policy',
     edits: [
-      edit(
-        'plan/member.ts',
-        "if (stage?.barrier.policy !== 'best_effort') finish(",
-        'if (stage === undefined) finish(',
-      ),
+      edit('plan/giving-up.ts', "stageAt(plan, plan.position)?.barrier.policy === 'best_effort'", 'plan.position > 0'),
       edit(
         'plan/course.ts',
         "  assert(stage?.barrier.policy === 'best_effort', 'only best_effort is released without the others')\n",
@@ -264,13 +260,7 @@ export const liesOfPlans: readonly Mutation[] = [
   },
   {
     name: 'a peer without a leader waits for ever',
-    edits: [
-      edit(
-        'plan/member.ts',
-        'if (lostAt !== null && now >= lostAt) loseQuorum(step)',
-        'if (lostAt !== null && now >= lostAt + 1e12) loseQuorum(step)',
-      ),
-    ],
+    edits: [edit('plan/giving-up.ts', ', patienceEndsAt(state, plan))', ', NEVER)')],
   },
   {
     name: 'a leader counts as silent as soon as heartbeats get shorter',

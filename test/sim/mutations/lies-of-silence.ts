@@ -70,7 +70,7 @@ export const liesOfSilence: readonly Mutation[] = [
   },
   {
     name: 'a member gives up while the others wait for it',
-    edits: [edit('plan/member.ts', 'Math.max(leaderlessMs, awaitedMs)', 'leaderlessMs')],
+    edits: [edit('plan/giving-up.ts', 'Math.max(leaderlessMs, awaitedMs)', 'leaderlessMs')],
     test: { file, name: "doesn't give up while" },
   },
   {

@@ -137,7 +137,7 @@ export class AbortRule implements Watcher {
     }
     this.#cluster.after(barrierLimits.stopAloneMs + SLACK_MS, () => {
       // A leader that waits for its own stage may have nobody to tell.
-      const awaitsItself = proc.stage !== null && this.#cluster.statusOf(proc).role === 'leader'
+      const awaitsItself = this.#checker.books.ofPeer(proc).running && this.#cluster.statusOf(proc).role === 'leader'
       if (awaitsItself) this.#cluster.after(barrierLimits.stopMs + barrierLimits.collectMs, check)
       else check()
     })

@@ -123,6 +123,13 @@ export class CourseRule {
     if (!isAlone || named.includes(proc.member.peer) || !(others ?? []).every((peer) => named.includes(peer))) {
       violated('7 honesty', `${proc.member.peer} continues alone, and says ${showDecision(decision)}`)
     }
+    for (const { peer } of decision.excluded.filter(({ reason }) => reason === 'dead')) {
+      const member = before?.find((one) => one.peer === peer)
+      const isAlive = [...this.#books.peers()].some(
+        ([one]) => member && one.state !== 'gone' && isSame(one.member, member),
+      )
+      if (isAlive) violated('7 honesty', `${proc.member.peer}, alone, calls ${peer} dead`)
+    }
     for (const { peer, sequence, serial } of decision.reports) {
       if (serial !== undefined) continue
       const key = readyKey(sequence, peer)
@@ -154,7 +161,9 @@ export class CourseRule {
   }
 
   #mustHaveWaited(proc: Proc, timeoutMs: number): void {
-    const waited = this.#ownNow(proc) - this.#books.ofPeer(proc).waitingSince
+    const { plan, waitingSince } = this.#books.ofPeer(proc)
+    if (plan !== null && this.#books.isDoomed(proc, plan)) return
+    const waited = this.#ownNow(proc) - waitingSince
     if (waited < timeoutMs - 1) violated('4 policy', `${proc.member.peer} gave up after ${waited.toFixed(0)} ms`)
   }
 
@@ -259,6 +268,7 @@ export class CourseRule {
     book.ended.set(proc, status)
     own.plan = null
     own.abortAskedAt = null
+    own.hasHeardOfAbort = false
   }
 
   /** The results of finished stages are in a decision or in the final output. */
@@ -279,7 +289,8 @@ export class CourseRule {
     const own = this.#books.ofPeer(proc)
     const name = proc.member.peer
     const stage = book.stages[own.position - 1]
-    if (!own.unilateral && !own.isStopped && own.abortAskedAt === null && stage?.barrier.policy === 'best_effort') {
+    const knowsAbort = own.isStopped || own.abortAskedAt !== null || own.hasHeardOfAbort
+    if (!own.unilateral && !knowsAbort && stage?.barrier.policy === 'best_effort') {
       violated('4 policy', `${name} stops at a best_effort barrier instead of going on`)
     }
     if (this.#options.calm) violated('5 progress', `${name} loses a quorum although all is well`)
@@ -300,16 +311,10 @@ export class CourseRule {
 
   /** Work without a lease goes on through any outage, unless most members are really out of the plan. */
   #checkWorkEnded(proc: Proc, book: PlanBook): void {
-    const { position, isArmed, isReady, unilateral, slots } = this.#books.ofPeer(proc)
+    const { position, isArmed, isReady, unilateral } = this.#books.ofPeer(proc)
     if (isArmed || isReady || unilateral || book.stages[position - 1]?.isLeased === true) return
 
-    const members = votersAt(book, slots) ?? []
-    const remaining = [...this.#books.peers()].filter(([other, { plan, unilateral, slotsBefore }]) => {
-      const hasStayed = other.state !== 'gone' && plan === book.uid && !unilateral && slotsBefore === 0
-      return hasStayed && members.some((member) => isSame(member, other.member))
-    })
-    if (remaining.length >= majority(members.length))
-      violated('5 progress', `${proc.member.peer} ends its load in an outage`)
+    if (!this.#books.isDoomed(proc, book.uid)) violated('5 progress', `${proc.member.peer} ends its load in an outage`)
   }
 
   #ownNow(proc: Proc): number {

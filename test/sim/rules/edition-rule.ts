@@ -1,6 +1,12 @@
 /** Rule 6 for running stages: a decision has the newest edition of each process without a final report, and no work twice. */
 
-import { barrierLimits, type Decision, type Output, type StageReport } from '../../../src/barrier/mod.ts'
+import {
+  barrierLimits,
+  type Decision,
+  type Output,
+  type ReleaseDecision,
+  type StageReport,
+} from '../../../src/barrier/mod.ts'
 import { LAST_SERIAL } from '../../../src/barrier/protocol/editions.ts'
 import { showDecision } from '../../barrier/trace.ts'
 import { sameBallot } from '../ballots.ts'
@@ -48,6 +54,9 @@ export class EditionRule implements Watcher {
 
   carried(proc: Proc, output: Output): void {
     if (output.type === 'editions_wanted' && output.asker === proc.member.peer) this.#asked(proc, output)
+    if (output.type === 'decided' && output.unilateral && output.decision.kind === 'release') {
+      this.#checkAlone(proc, output.decision)
+    }
     if (output.type !== 'send' || output.message.type !== 'propose') return
     const { ballot, decision } = output.message
     if (decision.kind === 'start' || decision.sequence === 0) return
@@ -75,6 +84,27 @@ export class EditionRule implements Watcher {
     const key = `${plan.uid}#${this.#checker.books.ofPeer(leader).slots}`
     const questions = this.#questions.get(key) ?? new Map<Proc, Question>()
     this.#questions.set(key, questions.set(leader, { at: leader.clock.at(this.#cluster.now), held }))
+  }
+
+  /** The first release of a peer that goes on alone has the newest edition that it held of each other member. */
+  #checkAlone(proc: Proc, decision: ReleaseDecision): void {
+    const { slots, decided } = this.#checker.books.ofPeer(proc)
+    if (decision.sequence !== decided) return
+
+    const book = this.#checker.books.ofPlan(decision.plan.uid)
+    const question = this.#questions.get(`${book.uid}#${slots}`)?.get(proc)
+    const ranks = new Map(decision.reports.map((report) => [nameOfWork(decision.plan, report), rankOf(report)]))
+    for (const member of (votersAt(book, slots) ?? []).filter((one) => !isSame(one, proc.member))) {
+      const of = { ...member, sequence: decision.sequence }
+      const work = nameOfWork(decision.plan, of)
+      const held = question?.held.get(work)?.get(proc) ?? this.#witnesses.serialAt(proc, decision.plan, of)
+      const rank = ranks.get(work) ?? -1
+      const isIdle = book.readies.get(readyKey(decision.sequence, member.peer))?.isIdle === true
+      // It may have had the edition of a make-up before the decision that begins it.
+      if (rank < held && held < SERIALS_PER_PASS && !isIdle)
+        violated('6 nothing lost', `${proc.member.peer}, alone, drops edition ${held} of ${work}`)
+      if (rank >= 0 && rank < LAST_SERIAL) this.#checker.tally.add('editions in a unilateral release')
+    }
   }
 
   /** Returns the rank of each piece of work, in this decision or an earlier one. */
