@@ -86,8 +86,8 @@ export interface Agent {
   stageEnded(): Promise<void>
   /** Returns the members that may still be working when the latest plan has ended like this. */
   stillWorking(end: Event<'plan_finished'>): Unreported[]
-  /** Resolves when the submission's plan has ended here and its results are written; at once if it isn't the latest plan. */
-  untilWritten(submission: string): Promise<void>
+  /** Resolves when the submission's plan has ended here: to true if its results are written. False at once if it isn't the latest plan. */
+  untilWritten(submission: string): Promise<boolean>
   /** Tells all members of the submission's plan what its submitter says about its commands. */
   passOn(submission: string, news: CommandNews): void
 }
@@ -157,7 +157,7 @@ export function startAgent(options: AgentOptions): Agent {
     passOn: (submission, news) => work?.passOn(submission, news),
     stageEnded: async () => await work?.stages.ended(),
     stillWorking: (end) => work?.stages.stillWorking(end) ?? [],
-    untilWritten: async (submission) => await work?.untilWritten(submission),
+    untilWritten: async (submission) => (await work?.untilWritten(submission)) ?? false,
     handOver: async () => await work?.stages.handOver(describeEnding(LEFT)),
     leave: async (exit) => {
       await withdraw()
@@ -180,7 +180,7 @@ class PlanWork {
   readonly exchange: EditionExchange
   readonly #options: AgentOptions
   readonly #start: StartDecision
-  readonly #written = Promise.withResolvers<void>()
+  readonly #written = Promise.withResolvers<boolean>()
   readonly #runtime: AgentRuntime
   readonly #kills: OwnKills
   readonly #recorder = new Recorder<Journal>((what, error) => this.#warn(`Could not write ${what}`, error))
@@ -318,8 +318,8 @@ class PlanWork {
     this.#return?.resolve(isBack)
   }
 
-  async untilWritten(submission: string): Promise<void> {
-    if (submission === this.#start.spec.submission) await this.#written.promise
+  async untilWritten(submission: string): Promise<boolean> {
+    return submission === this.#start.spec.submission && (await this.#written.promise)
   }
 
   async stopped(): Promise<void> {
@@ -362,7 +362,11 @@ class PlanWork {
     await this.#recorder.written
     await this.#recorder.closeEditions()
     const results = await this.#ownResults()
-    const onFailure = (error: unknown) => this.#warn('Could not complete the results', error)
+    let isWritten = results !== null
+    const onFailure = (error: unknown): void => {
+      isWritten = false
+      this.#warn('Could not complete the results', error)
+    }
     const reason = describeEnding(ending)
     const completion = {
       end: { status, ending, unilateral, ...(stillWorking && { stopped: this.#allBut(stillWorking) }) },
@@ -385,7 +389,7 @@ class PlanWork {
     if (this.#return === null) planFinished(exit)
     else void this.#return.promise.then((isBack) => isBack || planFinished(exit))
     // Last, because a client that learns of it may stop this peer.
-    this.#written.resolve()
+    this.#written.resolve(isWritten)
     return exit
   }
 

@@ -136,7 +136,7 @@ function eventsOf(name: string, at: number, policy: PlanOptions['policy']): Logg
     events.push(say(to, 'barrier.waiting', { sequence, stage }))
     events.push(released(sequence, releasedAt(sequence)))
   }
-  const end = { status: 'completed', exit: 0, ending: null, unilateral: false }
+  const end = { status: 'completed', exit: 0, reason: '', unilateral: false }
   return [...events, say(releasedAt(STAGES) + 30, 'run.finished', end)]
 }
 

@@ -1,7 +1,7 @@
 /** The result folder of the submitter or of a node can't be written. */
 
-import { existsSync } from 'node:fs'
-import { readFile, rm, writeFile } from 'node:fs/promises'
+import { existsSync, readdirSync } from 'node:fs'
+import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
@@ -16,7 +16,7 @@ distributed:
     - { name: second, order: 2, type: execute, duration: 3s }
 `
 
-async function submitted(cluster: Cluster) {
+async function submitted(cluster: Cluster, startNode = (): unknown => cluster.start('a')) {
   const out = path.join(cluster.folder, 'submitter')
   const submit = await cluster.submit(PLAN, ['--wait', '60s', '--agents', '1'])
   // It checks the folder before it looks for peers.
@@ -24,7 +24,7 @@ async function submitted(cluster: Cluster) {
   await sleep(200)
   await rm(out, { recursive: true })
   await writeFile(out, 'no folder can be made here')
-  cluster.start('a')
+  await startNode()
   await submit.says('Cannot write the results')
   return { out, submit }
 }
@@ -47,6 +47,29 @@ it('if the folder never becomes writable, submit shows the tables and where the 
   expect(await submit.ended).toMatchObject({ code: 1 })
   expect(submit.stdout).toMatch(/second/)
   expect(submit.stderr).toContain('Every agent has the results in its own result folder')
+})
+
+it('if no agent could write its folder either, submit offers --attach, and that fetches the results', async () => {
+  await using cluster = await Cluster.create()
+  const { submit } = await submitted(cluster, async () => {
+    const own = cluster.outOf('a')
+    cluster.start('a')
+    while (!existsSync(own) || readdirSync(own).length === 0) await sleep(20)
+    await rename(own, `${own}-gone`)
+    await writeFile(own, '')
+  })
+  expect(await submit.ended).toMatchObject({ code: 1 })
+  expect(submit.stderr).not.toContain('has the results')
+
+  const [, offer = ''] = /^ {2}paceline (submit --attach .*) FOLDER$/m.exec(submit.stderr) ?? []
+  const out = path.join(cluster.folder, 'second')
+  expect(await cluster.command([...offer.split(' '), out]).ended).toMatchObject({ code: 0 })
+  const [folder = ''] = readdirSync(out)
+  const { stages } = JSON.parse(await readFile(path.join(out, folder, 'summary.json'), 'utf8'))
+  expect(stages).toMatchObject([
+    { name: 'first', counted: ['a'] },
+    { name: 'second', counted: ['a'] },
+  ])
 })
 
 it("a node that can't write its results doesn't end with 0", async () => {

@@ -445,7 +445,7 @@ export const CATALOGUE: readonly Explanation[] = [
 
 /** Texts with the same words that explain no measurement: help, and the refusals of a command that can't start. */
 export const NO_EXPLANATIONS: readonly Explanation['sentence'][] = [
-  ['barrier/plan/leader.ts', 'use fewer agents or a shorter stage'],
+  ['barrier/ending-words.ts', 'use fewer agents or a shorter stage'],
   ['barrier/plan/submission.ts', 'or start fewer agents on one host'],
   ['cli/arguments/planless-commands.ts', 'find out whether a host'],
   ['cli/commands/load/several-targets.ts', 'Name it once'],

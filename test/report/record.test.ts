@@ -143,7 +143,12 @@ it.each([
 })
 
 it('says once why a plan was aborted', () => {
-  const aborted = ran(yamlOf('A'), { status: 'aborted', verdict: 'failed', reason: 'full', notReached: ['cleanup'] })
+  const aborted = ran(yamlOf('A'), {
+    status: 'aborted',
+    verdict: 'failed',
+    ending: { code: 'other', text: 'full' },
+    notReached: ['cleanup'],
+  })
   expect(shownRecord(recordOf([aborted])).notes.filter(({ text }) => text.includes('was stopped: full'))).toHaveLength(
     1,
   )

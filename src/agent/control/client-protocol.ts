@@ -51,7 +51,7 @@ const requestSchema = z.discriminatedUnion('type', [
     type: z.literal('try_paths'),
     peers: z.array(z.object({ peer: name, addrs: z.array(z.string()) })).max(barrierLimits.membersMax),
   }),
-  /** The peer closes the stream when the submission's plan has ended there, and its own results are written. */
+  /** The peer closes the stream when the submission's plan has ended there. Before, it answers `written` if its own results are. */
   z.object({ type: z.literal('written'), submission: z.string().max(128) }),
   /** The launcher of this agent's process has seen it end. `ranMsAgo`: when it last saw it run. */
   z.object({ type: z.literal('ended'), peer: name, ranMsAgo: z.number().nonnegative().optional() }),
@@ -234,6 +234,7 @@ const documentSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('aborting'), plan: schemas.plan }),
   /** Answer to an abort while plans are only waiting for agents: they are cancelled. */
   z.object({ type: z.literal('withdrawn') }),
+  z.object({ type: z.literal('written') }),
   z.object({ type: z.literal('status'), status: peerStatus }),
   /** The node's time in Unix ms, and the leader's clock minus its own, if it knows that. */
   z.object({ type: z.literal('clock'), now: z.number().min(0).max(1e15), leaderOffsetMs: z.number().nullable() }),

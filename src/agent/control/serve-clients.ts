@@ -103,10 +103,11 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
       if (request.submission === undefined && request.uid === undefined)
         return await abort(channel, request.ending, options)
       return await abortOwn(channel, request, options)
-    case 'written':
+    case 'written': {
       // The client may give up first.
-      await Promise.race([options.untilWritten(request.submission), documents.next()])
-      return await channel.close()
+      const outcome = await Promise.race([options.untilWritten(request.submission), documents.next()])
+      return outcome === true ? await sendLast(channel, { type: 'written' }) : await channel.close()
+    }
     case 'ended':
       noteEnded(options.mesh, request.peer, request.ranMsAgo)
       return await channel.close()

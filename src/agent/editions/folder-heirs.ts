@@ -30,7 +30,7 @@ export async function watchFolder(
   mesh: Mesh,
   dir: string,
   owner: Owner,
-  ended: Promise<void>,
+  ended: Promise<unknown>,
   stop: (reason: string) => void,
 ): Promise<void> {
   let isOver = false

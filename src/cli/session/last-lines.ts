@@ -1,5 +1,6 @@
 /** The lines above the verdict of a run that has failed or was stopped: its cause, the next step, and what became of the test data. Pure. */
 
+import { someOf } from '../../barrier/mod.ts'
 import { VERDICTS, type Verdict } from '../../criteria/mod.ts'
 import { tenantsOf } from '../../plan/mod.ts'
 import { describeEnd, describeStop, describeUnconfirmed, endOf, type PlanEndText } from '../../report/mod.ts'
@@ -8,7 +9,8 @@ import { plural } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import { printable } from '../../shared/width.ts'
-import { describeLeftovers, type SavePlan, type Started } from './leftovers.ts'
+import { flagWords } from '../arguments/parse-arguments.ts'
+import { commandLine, describeLeftovers, type SavePlan, type Started } from './leftovers.ts'
 import { describeResuming } from './resume/offer.ts'
 import type { SessionEnd } from './session-end.ts'
 import { shortPath } from './short-path.ts'
@@ -49,7 +51,7 @@ export function lastLinesOf(
   const unwritten = endOfFolder(end)
   const { cause = '', step = '' } = ofPlan ?? unwritten ?? {}
   const fix = printable(step)
-  const ofHosts = end.aftermath?.steps ?? []
+  const ofHosts = [...(end.aftermath?.steps ?? []), ...describeCopies(end, runId, command)]
 
   // The screen has one next step. A resume also stops the agents that are left, fetches their files, and needs the test data.
   const resume = describeResuming(end, runId, command)
@@ -106,12 +108,26 @@ export function whyOf({ status, reason, ending = null, summary, additions = [], 
 }
 
 /** Null if the result folder is whole. */
-function endOfFolder({ unwritten, aftermath }: SessionEnd): PlanEndText | null {
+function endOfFolder({ unwritten }: SessionEnd): PlanEndText | null {
   if (unwritten === undefined) return null
 
-  const fix = unwritten.isFull ? 'Free some space there, or use another --out.' : 'Use another --out.'
-  const elsewhere = aftermath?.steps.length ? '' : ' Every agent has the results in its own result folder.'
-  return { cause: `${describeUnwritten(unwritten)} [${unwritten.code}]`, step: fix + elsewhere }
+  const step = unwritten.isFull ? 'Free some space there, or use another --out.' : 'Use another --out.'
+  return { cause: `${describeUnwritten(unwritten)} [${unwritten.code}]`, step }
+}
+
+/** Says where the results are if `submit` couldn't write them. The agents of `run` end with it, and their launcher names what they have kept. */
+function describeCopies({ unwritten, writtenBy = [], summary }: SessionEnd, runId: string, command: Started): string[] {
+  if (unwritten === undefined || !('peer' in command)) return []
+
+  const isOfAll = summary?.agents.every((name) => writtenBy.includes(name)) === true
+  if (isOfAll) return ['Every agent has the results in its own result folder.']
+  if (writtenBy.length > 0) return [`The results are in the own result folder of ${someOf(writtenBy)}.`]
+
+  const { peer, secretFile, noMdns } = command
+  return [
+    'No agent has confirmed that it wrote its own result folder. While the nodes run, this fetches the results from their memory:',
+    commandLine(['paceline', 'submit', ...flagWords({ attach: true, runId, peer, secretFile, noMdns, out: 'FOLDER' })]),
+  ]
 }
 
 /** What a good run has left, it has announced. So only a bad one says that nothing is left. */

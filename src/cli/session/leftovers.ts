@@ -20,7 +20,7 @@ import { flagWords } from '../arguments/parse-arguments.ts'
 import { hasLauncher, isSlurmTask } from '../arguments/where.ts'
 import { type Left, leavesOf, ownDataLeft, withOwnFolders } from './own-data.ts'
 import type { SessionEnd } from './session.ts'
-import { hasCleaned, isReached, lacksReports, unreachedAgents } from './unreached.ts'
+import { hasCleaned, isReached, lacksReports, mayWorkOn, unreachedAgents } from './unreached.ts'
 
 /** The command line that started or followed the plan. */
 export type Started = Options<'run'> | Options<'submit'>
@@ -185,8 +185,8 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
     )
     // Without a quorum, the stage that was running may be missing from the results.
     const mayHaveWorked = summary.status === 'quorum_lost' && summary.stages.length > 0
-    const lacksDeletes = sinceCleanup.some((stage) => plan.stages[stage.sequence - 1]?.cleans && lacksReports(stage))
-    if (lacksDeletes) return 'may have left objects'
+    if (sinceCleanup.some((stage) => plan.stages[stage.sequence - 1]?.cleans && lacksDeletes(stage)))
+      return 'may have left objects'
     if (hasWorked || mayHaveWorked) return amountOfAttempts(plan, summary, sinceCleanup)
   }
   if (cleanupAt < 0) return null
@@ -194,8 +194,16 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   const unreached = unreachedAgents(plan, summary, cleanupAt)
   if (unreached.length === 0) return null
   // Where agents may have one storage, the others may have deleted everything.
-  const isKnown = hasOwnFiles(plan, summary.agents) && !lacksReports(summary.stages[cleanupAt])
+  // An agent that went on alone has run its own cleanup.
+  const wentOn = unreached.some((agent) => summary.stages.some((stage) => mayWorkOn(agent, stage)))
+  const isKnown = hasOwnFiles(plan, summary.agents) && !wentOn && !lacksReports(summary.stages[cleanupAt])
   return `${isKnown ? amountOf(plan, summary.stages, unreached, true) : 'may have left objects'} of ${someOf(unreached)}`
+}
+
+/** Tells whether a cleanup's figures may lack deletes. An agent that was cut off may still reach the storage, and delete without a report. */
+function lacksDeletes(cleanup: StageSummary): boolean {
+  const { absent, excluded } = cleanup
+  return lacksReports(cleanup) || absent.length > 0 || excluded.some(({ reason }) => reason !== 'failed')
 }
 
 /** A validation removes its probes, and no cleanup deletes what a command has written. */

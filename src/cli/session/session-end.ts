@@ -37,6 +37,8 @@ export interface SessionEnd {
   readonly isWhole: boolean
   /** Why the result folder isn't whole, if writing it has failed. */
   readonly unwritten?: Unwritten
+  /** Only with `unwritten`: the agents that have confirmed that their own result folders are whole. */
+  readonly writtenBy?: readonly string[]
   /** The plan was aborted in its validation, which removes its own probes. */
   readonly hasWrittenNothing?: boolean
   readonly aftermath?: Aftermath

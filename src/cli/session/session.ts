@@ -200,8 +200,9 @@ class Session {
       const decisions = this.#decisions.map(({ decision }) => decision)
       const ofMembers = end.kind === 'lost' ? null : untilWritten(mesh, this.#submission, decisions)
       this.#isClosing = true
-      const closed = { ...(await this.#close(end)), ...(this.#whyUnwritten && { unwritten: this.#whyUnwritten }) }
-      await Promise.race([ofMembers, signals.second])
+      const own = await this.#close(end)
+      const writtenBy = (await Promise.race([ofMembers, signals.second.then(() => null)])) ?? []
+      const closed = { ...own, ...(this.#whyUnwritten && { unwritten: this.#whyUnwritten, writtenBy }) }
       return abort.signal.aborted && closed.exit !== 0 ? { ...closed, exit: exitAfterSignal(closed.exit) } : closed
     } finally {
       hasEnded = true

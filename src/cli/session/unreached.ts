@@ -25,7 +25,7 @@ export function unreachedAgents(plan: Plan, summary: RunSummary, cleanupAt: numb
 }
 
 /** Nothing holds an agent that `best_effort` has lost without a proof of its end. */
-function mayWorkOn(name: string, { policy, unseen = [] }: StageSummary): boolean {
+export function mayWorkOn(name: string, { policy, unseen = [] }: StageSummary): boolean {
   return (
     policy === 'best_effort' &&
     unseen.some(({ agent, why }) => agent === name && ['worked_on', 'no_report'].includes(why))

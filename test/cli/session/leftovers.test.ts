@@ -1,8 +1,8 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { describeLeftovers, type Started } from '../../../src/cli/session/leftovers.ts'
 import { QUIT_BY_HAND } from '../../../src/cli/session/session.ts'
-import type { RunSummary } from '../../../src/criteria/mod.ts'
+import type { RunSummary, StageSummary } from '../../../src/criteria/mod.ts'
 import { parsePlan, withLeftBehind } from '../../../src/plan/mod.ts'
 import { integrityFolder } from '../../../src/work/kinds/integrity/folder.ts'
 import { type AgentCause, causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
@@ -141,4 +141,45 @@ it('offers the command after a refused resume only if objects are gone', () => {
 
   expect(linesIf(true)[1]).toBe('  paceline run /old/plan.yaml --cleanup-run r --agents 2')
   expect(linesIf(false)).toEqual([])
+})
+
+describe('after a cleanup', () => {
+  const planOn = (target: string, more = ''): string => `target: ${target}
+${more}
+stages:
+  - { type: execute, workload: [{ op: put, path: new/, size: 1 }] }
+  - { type: cleanup }
+`
+  const figures = (op: string, count: number) => [{ op, count, bytes: count, errors: 0 }]
+  const BOTH = ['a', 'b']
+
+  /** Both agents have put 100 objects, and a has deleted 100. */
+  function firstLine(
+    yaml: string,
+    ofPuts: Partial<StageSummary>,
+    ofCleanup: Partial<StageSummary>,
+  ): string | undefined {
+    const run = summaryOf(yaml, [{ seconds: 1 }, { seconds: 1 }], { agents: BOTH })
+    const [puts, cleanup] = run.stages as [StageSummary, StageSummary]
+    const stages = [
+      { ...puts, agents: puts.agents.map((one) => ({ ...one, ops: figures('put', 100) })), ...ofPuts },
+      { ...cleanup, agents: [{ ...cleanup.agents[0], ops: figures('delete', 100) }], ...ofCleanup },
+    ] as StageSummary[]
+    return linesOf(yaml, { ...run, stages })[0]
+  }
+
+  it.each<[string, Partial<StageSummary>, string]>([
+    ['all agents have reported', {}, 'has left about 100 objects'],
+    ['b was cut off before it', { absent: ['b'] }, 'may have left objects'],
+    ['b was cut off during it', { excluded: [{ name: 'b', reason: 'dead' }] }, 'may have left objects'],
+  ])('of a bucket that still lists objects, if %s', (_, ofCleanup, amount) => {
+    const causes = [{ code: 'OBJECTS_LEFT', values: {}, agents: ['a'] }]
+    expect(firstLine(planOn('s3://bucket/t/'), {}, { causes, ...ofCleanup })).toContain(amount)
+  })
+
+  it("doesn't count the objects of an agent that may have cleaned up alone", () => {
+    const yaml = planOn('file:///mnt/test/', 'distributed: { shared_filesystem: false }')
+    const unseen = [{ agent: 'b', why: 'worked_on', fromMs: 0 }] as const
+    expect(firstLine(yaml, { policy: 'best_effort', unseen: [...unseen] }, {})).toContain('may have left objects of b')
+  })
 })

@@ -181,20 +181,27 @@ async function leave(peers: LocalPeers, names: readonly string[], leaving: Leavi
   const { end } = leaving
   if (kept.length === 0 && (end?.isWhole === true || end?.status === 'interrupted')) await peers.removeScratch()
   else {
-    const copy = end?.unwritten === undefined ? [] : await linesOnOwnResults(peers, names)
+    const copy = end?.unwritten === undefined ? [] : await linesOnOwnResults(peers, names, end.writtenBy ?? [])
     if (copy.length === 0) say(`Peer logs: ${peers.scratch}`)
     leaving.aftermath.steps.push(...copy)
   }
   await useKeptRows(leaving)
 }
 
-/** If the command couldn't write its result folder, each agent's own has the same results. That of a lost agent has fewer decisions. */
-async function linesOnOwnResults(peers: LocalPeers, names: readonly string[]): Promise<string[]> {
+/** If the command couldn't write its result folder, those of the agents in `writtenBy` have the same results. Others may have a part. */
+async function linesOnOwnResults(
+  peers: LocalPeers,
+  all: readonly string[],
+  writtenBy: readonly string[],
+): Promise<string[]> {
+  const [names, has] = writtenBy.length > 0 ? [writtenBy, 'has'] : [all, 'may have a part of']
   const folders = (await Promise.all(names.map((name) => peers.resultsOf(name)))).flat()
   const bytesIn = (folder: string): number =>
     statSync(path.join(folder, 'decisions.jsonl'), { throwIfNoEntry: false })?.size ?? 0
   const [fullest] = folders.filter(bytesIn).sort((a, b) => bytesIn(b) - bytesIn(a))
-  return fullest === undefined ? [] : ["An agent's copy has the results:", commandLine(['paceline', 'report', fullest])]
+  return fullest === undefined
+    ? []
+    : [`An agent's copy ${has} the results:`, commandLine(['paceline', 'report', fullest])]
 }
 
 async function removeOwnFolders(folders: readonly string[], { end, aftermath }: Leaving): Promise<void> {
