@@ -51,6 +51,6 @@ function readsUnwrittenBlocks({ uris, blocks }: WorkloadOp, { prepared, trees }:
 
   return uris.every((uri) => {
     const sets = [...prepared, ...trees].filter(({ baseUris }) => baseUris.some((base) => uri.startsWith(base)))
-    return devicePath(uri) !== null || (sets.length > 0 && sets.every(({ isHollow }) => isHollow))
+    return devicePath(uri) !== null || (sets.length > 0 && sets.every(({ isSparse }) => isSparse))
   })
 }

@@ -74,8 +74,8 @@ interface Prepared {
   readonly size: SizeSpec
   readonly data: DataSpec
   /** Sparse files: they get their size without being written. Default: no. */
-  readonly isHollow?: boolean
-  /** With `isHollow`: their blocks are allocated, if the file system can do that. Default: no. */
+  readonly isSparse?: boolean
+  /** With `isSparse`: their blocks are allocated, if the file system can do that. Default: no. */
   readonly isReserved?: boolean
   /** They are in a data set (objects/data-sets.ts), so the plan's cleanups leave them. Default: no. */
   readonly isKept?: boolean

@@ -35,7 +35,7 @@ it('a set exists from its prepare until the next cleanup', () => {
 it('the inventory compares a set only with the ranges in its folder', () => {
   const [sets = []] = setsOfGets([...Array.from({ length: 100 }, (_, at) => prepare(at)), get(0)])
   let looks = 0
-  const lots = withAssumedSets(EMPTY_INVENTORY, sets).lots.map((range) => ({
+  const ranges = withAssumedSets(EMPTY_INVENTORY, sets).ranges.map((range) => ({
     ...range,
     get set() {
       looks += 1
@@ -43,7 +43,7 @@ it('the inventory compares a set only with the ranges in its folder', () => {
     },
   }))
 
-  expect(withAssumedSets({ ...EMPTY_INVENTORY, lots }, sets).lots.length).toBe(100)
+  expect(withAssumedSets({ ...EMPTY_INVENTORY, ranges }, sets).ranges.length).toBe(100)
   expect(looks).toBeLessThan(10 * 100)
 })
 

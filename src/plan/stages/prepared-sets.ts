@@ -96,7 +96,7 @@ export class PreparedSets {
 /** What some folders contain from one stage on. No range leads from these folders to another one. */
 interface Contents {
   readonly from: number
-  readonly lots: Inventory['lots']
+  readonly ranges: Inventory['ranges']
 }
 
 /** The inventory before each stage. It is kept by folder, so that a prepare costs the same however many others the plan has. */
@@ -112,11 +112,11 @@ class History {
 
   change(set: PreparedSet, from: number, change: (before: Inventory) => Inventory): void {
     const before = inventoryOf(foldersOfSet(set).map((folder) => this.#byFolder.get(folder)?.at(-1)))
-    const { lots } = change(before)
-    if (isDeepStrictEqual(lots, before.lots)) return
+    const { ranges } = change(before)
+    if (isDeepStrictEqual(ranges, before.ranges)) return
 
-    const contents = { from, lots }
-    for (const folder of new Set([...before.lots, ...lots].flatMap(foldersOfRange))) {
+    const contents = { from, ranges }
+    for (const folder of new Set([...before.ranges, ...ranges].flatMap(foldersOfRange))) {
       const all = this.#byFolder.get(folder) ?? []
       all.push(contents)
       this.#byFolder.set(folder, all)
@@ -125,7 +125,7 @@ class History {
   }
 
   clear(from: number): void {
-    for (const all of this.#filled) all.push({ from, lots: [] })
+    for (const all of this.#filled) all.push({ from, ranges: [] })
     this.#filled.clear()
   }
 
@@ -141,5 +141,5 @@ class History {
 }
 
 function inventoryOf(contents: readonly (Contents | undefined)[]): Inventory {
-  return { ...EMPTY_INVENTORY, lots: [...new Set(contents)].flatMap((one) => one?.lots ?? []) }
+  return { ...EMPTY_INVENTORY, ranges: [...new Set(contents)].flatMap((one) => one?.ranges ?? []) }
 }

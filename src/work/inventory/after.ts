@@ -35,8 +35,8 @@ export function afterStage(inventory: Inventory, effects: Effects, outcome: Outc
 
 /** Prepared objects stay expected: finding missing or wrong ones is the purpose of a failover test. */
 function afterCommand(inventory: Inventory): Inventory {
-  const ranges = joinRanges(inventory.lots.map((range) => ({ ...range, mayRemain: isGone(range) })))
-  return withTallies({ ...inventory, lots: ranges }, ({ tally }) => ({ ...tally, hasMetCommand: true }))
+  const ranges = joinRanges(inventory.ranges.map((range) => ({ ...range, mayRemain: isGone(range) })))
+  return withTallies({ ...inventory, ranges }, ({ tally }) => ({ ...tally, hasMetCommand: true }))
 }
 
 function afterWork(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {

@@ -39,6 +39,6 @@ export function withUnknownFileAuthors(inventory: Inventory): Inventory {
   const isOwnFile = ({ author, set }: ObjectRange): boolean => author === 'this run' && !set.baseUris.every(isRemote)
   return {
     ...inventory,
-    lots: inventory.lots.map((range) => (isOwnFile(range) ? { ...range, author: 'unknown' } : range)),
+    ranges: inventory.ranges.map((range) => (isOwnFile(range) ? { ...range, author: 'unknown' } : range)),
   }
 }

@@ -28,7 +28,7 @@ export function storedPutsIn({ written }: Inventory): Written[] {
 }
 
 /** Tells whether objects that this run has prepared must still be on real storage. */
-export function hasOwnPrepared({ lots: ranges }: Inventory): boolean {
+export function hasOwnPrepared({ ranges }: Inventory): boolean {
   return ranges.some(
     ({ state, author, set }) =>
       state === 'there' &&
@@ -139,7 +139,7 @@ interface Prepared {
 
 function findPrepared(
   uri: string,
-  { lots: ranges }: Inventory,
+  { ranges }: Inventory,
   { sharing, store }: ExecuteWork | CleanupWork,
   { agent }: StageContext,
 ): Prepared | null {

@@ -63,7 +63,7 @@ export function setsInUse(work: Parameters<typeof setsIn>[0]): PreparedSet[] {
  */
 export function choicesOf(inventory: Inventory, work: ExecuteWork, crew: Crew): Choice[][] {
   const sets = new ByFolder(setsInUse(work), foldersOfSet)
-  const visible = inventory.lots.flatMap((range) => {
+  const visible = inventory.ranges.flatMap((range) => {
     const near = range.state === 'cleaned' ? [] : sets.in(foldersOfSet(range.set))
     const seen = near.find(({ baseUris }) => baseUris.join() === range.set.baseUris.join()) ?? near[0]
     if (seen === undefined) return []
@@ -112,7 +112,7 @@ function reachedBy(op: WorkloadOp, set: PreparedSet, inventory: Inventory, work:
   if (proven.length > 0) return { ...set, baseUris: proven }
 
   const moved = throughEndpointOf(op, set, work)
-  return moved === set || inventory.lots.some((range) => isTwin(set, moved, range)) ? set : moved
+  return moved === set || inventory.ranges.some((range) => isTwin(set, moved, range)) ? set : moved
 }
 
 /** A pattern that picks single folders among 100 million takes seconds, and each step of a curve asks again. */

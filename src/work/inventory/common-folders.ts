@@ -56,7 +56,7 @@ export function hasOwnEndpoints({ prepares, loads }: Effects): boolean {
 export function marksOf(inventory: Inventory, { prepares, marks = [] }: Effects, crew: Crew): Mark[] {
   const { agents } = crew
   const present = new Set(agents)
-  const ofLost = inventory.lots.filter(({ makers }) => makers.agents.some((agent) => !present.has(agent)))
+  const ofLost = inventory.ranges.filter(({ makers }) => makers.agents.some((agent) => !present.has(agent)))
 
   const sets = prepares === undefined || prepares.sharing === 'isolated' ? [] : setsIn(prepares)
   const twins = prepares === undefined ? [] : foldersOfTwins(inventory, { prepares }, crew)

@@ -66,7 +66,7 @@ export function damageOf(before: Inventory, { begun, isClean }: Ended, removals:
   const isIntact = isClean || begun[0]?.effects.cleans !== undefined
   return {
     pieces: all.filter((one) => typeof one !== 'string'),
-    maybeShort: isIntact ? [] : before.lots.filter((range) => mayBeLeftShort(range, before)),
+    maybeShort: isIntact ? [] : before.ranges.filter((range) => mayBeLeftShort(range, before)),
     losses: all.filter((one) => typeof one === 'string'),
   }
 }
@@ -188,10 +188,10 @@ export function restorationOf(
 ): Restoration {
   const { pieces, maybeShort, losses } = damageOf(before, interruption, removals)
 
-  const repairs = before.lots.flatMap((range) => {
+  const repairs = before.ranges.flatMap((range) => {
     const all = maybeShort.includes(range) ? range.numbers : numbersIn(range, pieces)
     const own = madeBy(agent, { ...range, numbers: all })
-    const set = { ...range.set, data: range.forms[0] ?? range.set.data, isHollow: range.filling === 'hollow' }
+    const set = { ...range.set, data: range.forms[0] ?? range.set.data, isSparse: range.filling === 'sparse' }
     return own.count === 0 ? [] : { set, all, own, variant: Math.max(0, range.variant) }
   })
 

@@ -48,7 +48,7 @@ export function idealOutcome({ loads }: Effects, crew: Crew): Outcome {
 }
 
 /** Says why a prepare can't work, because the names of its sets clash. The text continues "this stage". Null if it can work. */
-export function prepareFault({ lots: ranges }: Inventory, work: PrepareWork): string | null {
+export function prepareFault({ ranges }: Inventory, work: PrepareWork): string | null {
   const sets = setsIn(work)
   const clash = clashAmong(sets)
   if (clash !== undefined) {
@@ -65,7 +65,7 @@ export function prepareFault({ lots: ranges }: Inventory, work: PrepareWork): st
 export function clashAmong(sets: readonly PreparedSet[]): PreparedSet | undefined {
   return sets.find((set, at) => {
     const rivals = sets.slice(0, at).filter((other) => sharedNames(set, other)?.count !== 0)
-    return distinct([set, ...rivals].map(({ size, data, isHollow }) => [size, data, isHollow])).length > 1
+    return distinct([set, ...rivals].map(({ size, data, isSparse }) => [size, data, isSparse])).length > 1
   })
 }
 
@@ -113,7 +113,7 @@ export function entryFaults(inventory: Inventory, work: ExecuteWork, crew: Crew,
 
     const shortage = performers.includes(crew.agent) && shortageOf(position, work, crew, () => choicesAt(position))
     if (shortage) return [{ position, text: shortage, isCertain: false }]
-    if (isFed(op, work) || (!inventory.lots.some(isGone) && possibleSources(op, work).sets.length > 0)) return []
+    if (isFed(op, work) || (!inventory.ranges.some(isGone) && possibleSources(op, work).sets.length > 0)) return []
 
     const fault = lackOf(op, choicesAt(position), inventory, work, crew, hindsight)
     return fault === null ? [] : [{ position, ...fault }]
@@ -187,11 +187,11 @@ function lackOf(
   const paths = pathsOf(op)
   const named = setsIn(work).filter((set) => canUse(op, set) && matchesAny(collectionOf(set), paths) === true)
   // A path with `**` also lists the sets of steps.
-  const exists = inventory.lots.some(
+  const exists = inventory.ranges.some(
     (range) => !isGone(range) && range.set.subfolder !== undefined && areNear(foldersOfOp(op), foldersOfSet(range.set)),
   )
   if (named.length > 0 && !exists) {
-    const wasCleaned = named.some((set) => inventory.lots.some((range) => alsoIn(set, range).count > 0))
+    const wasCleaned = named.some((set) => inventory.ranges.some((range) => alsoIn(set, range).count > 0))
     return certain(
       wasCleaned
         ? 'an earlier cleanup deletes those objects. Prepare them again before it'
@@ -220,7 +220,7 @@ function hasDeletedAllPuts(op: WorkloadOp, inventory: Inventory, crew: Crew): bo
     remover.sharers === undefined &&
     findsAll(remover, maker.op) &&
     makersFor(remover, inventory, crew).length === 1 &&
-    !inventory.lots.some(({ set }) => areNear(foldersOfOp(remover), foldersOfSet(set)))
+    !inventory.ranges.some(({ set }) => areNear(foldersOfOp(remover), foldersOfSet(set)))
   return inventory.removals.every((one) => !mayReach(one.op, maker.op, crew) || takesOnlyThose(one.op))
 }
 

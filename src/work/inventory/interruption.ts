@@ -80,13 +80,13 @@ function afterPossibleWrites(inventory: Inventory, { effects: { loads }, crew }:
   if (loads === undefined || loads.replay != null) return inventory
 
   const effects = { loads: { ...loads, ops: loads.ops.filter((op) => !takesAway(op)) } }
-  const { lots: ranges, putsVariant } = afterRestored(inventory, { effects, crew })
-  return { ...inventory, lots: ranges, putsVariant }
+  const { ranges, putsVariant } = afterRestored(inventory, { effects, crew })
+  return { ...inventory, ranges, putsVariant }
 }
 
 /** Object storage has all that it has acknowledged. Files and devices may have lost what wasn't synced. */
 function afterPowerCut(inventory: Inventory, unsynced: readonly number[]): Inventory {
-  const ranges = inventory.lots.map((range) =>
+  const ranges = inventory.ranges.map((range) =>
     range.set.baseUris.every(isRemote)
       ? range
       : { ...range, variant: UNKNOWN_VARIANT, trails: afterCrash(range.trails) },
@@ -97,7 +97,7 @@ function afterPowerCut(inventory: Inventory, unsynced: readonly number[]): Inven
     variant: UNKNOWN_VARIANT,
   }
 
-  return withTallies({ ...inventory, lots: ranges, devices }, ({ sizes, tally }) =>
+  return withTallies({ ...inventory, ranges, devices }, ({ sizes, tally }) =>
     unsynced.some((sequence) => sequence in sizes) ? NO_TALLY : tally,
   )
 }

@@ -14,8 +14,8 @@ import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../types.ts'
 export interface ObjectRange {
   /** Their places, names and sizes. */
   readonly set: PreparedSet
-  /** Folders that `set` lacks, but that lead to them too. An earlier set on all endpoints has said so, or a marker has proved it. The name is released. */
-  readonly otherWays: readonly string[]
+  /** Folders that `set` lacks, but that lead to them too. An earlier set on all endpoints has said so, or a marker has proved it. */
+  readonly otherFolders: readonly string[]
   readonly numbers: Selection
   /** `deleted`: by a workload. After a cleanup, their paths are free for other objects. */
   readonly state: 'there' | 'unsure' | 'deleted' | 'cleaned'
@@ -34,8 +34,8 @@ export interface ObjectRange {
   readonly forms: readonly DataSpec[]
   /** Sizes that they may have instead of those of the set. */
   readonly otherSizes: readonly SizeSpec[]
-  /** `hollow`: the files are sparse, and nothing was written to them. `patchy`: some blocks may lack contents. */
-  readonly filling: 'whole' | 'patchy' | 'hollow'
+  /** `sparse`: the files have their size, but nothing was written to them. `patchy`: some blocks may lack contents. */
+  readonly filling: 'whole' | 'patchy' | 'sparse'
   /** See work/contents/variants.ts. It is only known for data that was written once, completely. */
   readonly variant: number
   /** Who has written their contents. Only wrong data in those of `this run` proves that the storage has changed it. */
@@ -136,8 +136,8 @@ export interface CommonDevice {
 }
 
 export interface Inventory {
-  /** All prepared objects. The name is released, through `EngineOptions`. */
-  readonly lots: readonly ObjectRange[]
+  /** All prepared objects. */
+  readonly ranges: readonly ObjectRange[]
   readonly written: readonly Written[]
   readonly removals: readonly Removal[]
   /** Writes of blocks outside of epochs, which may have stopped anywhere. */
@@ -168,7 +168,7 @@ export interface Inventory {
 }
 
 export const EMPTY_INVENTORY: Inventory = {
-  lots: [],
+  ranges: [],
   written: [],
   removals: [],
   openWrites: [],

@@ -25,10 +25,10 @@ export function leftoversOf(
 ): Leftovers[] {
   const { makeUp } = crew
   const sets = setsIn(work)
-  const goneLast = inventory.lots.toSorted((a, b) => Number(isGone(a)) - Number(isGone(b)))
+  const goneLast = inventory.ranges.toSorted((a, b) => Number(isGone(a)) - Number(isGone(b)))
   // An earlier run may have left the objects that a later stage will prepare.
-  const { lots: ranges } = withAssumedSets(
-    withAssumedSets({ ...inventory, lots: goneLast }, setsInUse(work)),
+  const { ranges } = withAssumedSets(
+    withAssumedSets({ ...inventory, ranges: goneLast }, setsInUse(work)),
     sets,
     'unsure',
   )

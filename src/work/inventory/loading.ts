@@ -84,12 +84,12 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
 
   const rewritten = rewrittenBy(work, choices)
   const afterRewrite = (range: ObjectRange): ObjectRange => {
-    const hasGaps = inventory.lots.some(
+    const hasGaps = inventory.ranges.some(
       (other) => other.state !== 'there' && other.state !== 'cleaned' && haveOnePlace(other.set, range.set),
     )
     return { ...range, variant: UNKNOWN_VARIANT, ...(hasGaps && { hasOtherWriters: true }) }
   }
-  const ranges = inventory.lots.flatMap((range) =>
+  const ranges = inventory.ranges.flatMap((range) =>
     (changes.get(range) ?? []).reduce(
       (pieces, { numbers, to }) => pieces.flatMap((piece) => changePiece(piece, numbers, to)),
       [rewritten.has(range) ? afterRewrite(range) : range],
@@ -99,7 +99,7 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
   const putsVariant = rewritten.hasPuts ? UNKNOWN_VARIANT : inventory.putsVariant
   const open = work.ops.filter((op) => effectOf(op) === 'rewrite' && op.weight > 0 && !isWholeEpoch(work))
   const openWrites = distinct([...inventory.openWrites, ...open])
-  const next: Inventory = { ...inventory, lots: joinRanges(ranges), putsVariant, openWrites }
+  const next: Inventory = { ...inventory, ranges: joinRanges(ranges), putsVariant, openWrites }
   const noted = entries.reduce((known, entry) => withEntry(known, entry, entries), next)
   const hasFailed = noted.written.some(({ op }) => op.op === 'put' && hasFailedTaker(op, work, choices, outcome))
   return withTallies(hasFailed ? withPutDoubt(noted, 'deletes') : noted, (one) =>
@@ -171,12 +171,12 @@ function ofWrite({ op, work, outcome }: Ended, { range, numbers, performers }: C
   const isInBlocks = (size: SizeSpec): boolean => size.kind === 'fixed' && size.bytes % block === 0
   const isComplete = isWholeEpoch(work) && troubledAmong(performers, outcome).length === 0
   if (!isComplete || ![range.set.size, ...range.otherSizes].every(isInBlocks)) {
-    return { range, numbers, to: ({ filling }) => (filling === 'hollow' ? { filling: 'patchy' } : {}) }
+    return { range, numbers, to: ({ filling }) => (filling === 'sparse' ? { filling: 'patchy' } : {}) }
   }
 
   // Agents may see a file under different paths, which give it different contents. A page must then have one writer.
   const sharesPages = performers.length > 1 && block % PAGE_BYTES !== 0
-  const isExact = range.filling === 'hollow' && writesOnce(work) && !sharesPages && haveWrittenAll(performers, outcome)
+  const isExact = range.filling === 'sparse' && writesOnce(work) && !sharesPages && haveWrittenAll(performers, outcome)
   const variant = isExact ? outcome.variant : UNKNOWN_VARIANT
   return { range, numbers, to: () => ({ filling: 'whole', variant, author: 'this run' }) }
 }
@@ -190,7 +190,7 @@ function ofTrails(entry: Ended, choice: Choice): Change {
 }
 
 /** A listing may find prepared objects by another way, such as `data/size-4KiB/*`, or another endpoint. */
-function* ofListed({ op, work, outcome }: Ended, { lots: ranges }: Inventory): Iterable<Change> {
+function* ofListed({ op, work, outcome }: Ended, { ranges }: Inventory): Iterable<Change> {
   const { crew } = outcome
   const performers = performersAmong(crew.agents, op)
   const mayRemove = effectOf(op) === 'rename' ? troubledAmong(performers, outcome) : performers
@@ -250,7 +250,7 @@ function afterReplay(inventory: Inventory, work: ExecuteWork, outcome: Outcome):
 
   const isTroubled = troubledAmong(crew.agents, outcome).length > 0
 
-  let { lots: ranges } = known
+  let { ranges } = known
   for (const [at, set] of setsIn(work).entries()) {
     for (const change of changes.filter((one) => one.set === at)) {
       const named = change.ranges.map(({ first, end }) => slice(allBelow(end), first)).reduce(union, NO_NUMBERS)
@@ -260,7 +260,7 @@ function afterReplay(inventory: Inventory, work: ExecuteWork, outcome: Outcome):
     }
   }
   // The log of an earlier run with the same ID may name the objects of puts.
-  return withTallies({ ...known, lots: ranges }, () => NO_TALLY)
+  return withTallies({ ...known, ranges }, () => NO_TALLY)
 }
 
 function afterLogged(range: ObjectRange, { op, objects, min, max }: LoggedChange): Partial<ObjectRange> {

@@ -54,9 +54,9 @@ export class ByFolder<Item> {
   }
 }
 
-/** Returns all folders through which these prepared objects are known to be reachable: those of their set, and those in `otherWays`. */
-export function foldersOfRange({ set, otherWays }: ObjectRange): readonly string[] {
-  return otherWays.length === 0 ? foldersOfSet(set) : [...foldersOfSet(set), ...otherWays]
+/** Returns all folders through which these prepared objects are known to be reachable: those of their set, and those in `otherFolders`. */
+export function foldersOfRange({ set, otherFolders }: ObjectRange): readonly string[] {
+  return otherFolders.length === 0 ? foldersOfSet(set) : [...foldersOfSet(set), ...otherFolders]
 }
 
 /** Returns the folder in which each of the op's paths begins, before any wildcard, in the form of `placeOf`. */
@@ -93,10 +93,10 @@ export function onOtherEndpoints(set: PreparedSet, crew: Crew): PreparedSet | nu
 
 /**
  * Tells whether one of the folders of `set` is known to hold the objects of `range`: it is a folder of the range's own set, or is in
- * `otherWays`.
+ * `otherFolders`.
  */
 export function leadsTo(set: PreparedSet, range: ObjectRange): boolean {
-  return haveOnePlace(set, range.set) || range.otherWays.some((folder) => foldersOfSet(set).includes(folder))
+  return haveOnePlace(set, range.set) || range.otherFolders.some((folder) => foldersOfSet(set).includes(folder))
 }
 
 /**

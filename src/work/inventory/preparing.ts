@@ -42,7 +42,7 @@ const UNKNOWN_MAKERS: Makers = { agents: [], rotation: 0, arePresumed: true }
 function newRange({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Makers): ObjectRange {
   return {
     set,
-    otherWays: [],
+    otherFolders: [],
     numbers: allBelow(collectionOf(set).count),
     state: 'there',
     missingMax: null,
@@ -52,7 +52,7 @@ function newRange({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Mak
     formerMakers: [],
     forms: [set.data],
     otherSizes: [],
-    filling: set.isHollow === true ? 'hollow' : 'whole',
+    filling: set.isSparse === true ? 'sparse' : 'whole',
     variant: UNKNOWN_VARIANT,
     author: 'another',
     wereMissing: false,
@@ -64,7 +64,7 @@ function newRange({ sharers: _, isRepeat: __, ...set }: PreparedSet, makers: Mak
  * Tells whether a set counts as prepared: the inventory knows all its names, and at least one of these objects isn't deleted and was
  * prepared with the set's size.
  */
-export function hasObjectsOf({ lots: ranges }: Inventory, set: PreparedSet): boolean {
+export function hasObjectsOf({ ranges }: Inventory, set: PreparedSet): boolean {
   if (unknownIn(set, ranges).count > 0) return false
   return ranges.some(
     (range) => !isGone(range) && alsoIn(set, range).count > 0 && distinct([set.size, range.set.size]).length === 1,
@@ -90,7 +90,7 @@ export function withAssumedSets(
   sets: readonly PreparedSet[],
   state: ObjectRange['state'] = 'there',
 ): Inventory {
-  const ranges = [...inventory.lots]
+  const ranges = [...inventory.ranges]
   const byFolder = new ByFolder(ranges, foldersOfRange)
   for (const set of sets) {
     const numbers = unknownIn(set, byFolder.in(foldersOfSet(set)))
@@ -100,7 +100,7 @@ export function withAssumedSets(
     ranges.push(range)
     byFolder.add(range)
   }
-  return { ...inventory, lots: ranges }
+  return { ...inventory, ranges }
 }
 
 /**
@@ -130,11 +130,11 @@ function shareOfMaker(agent: string, set: PreparedSet, { agents, rotation }: Mak
  * where it needs contents. A sparse file has the right size, and a file system doesn't always show its holes. With `skipVerification`, only
  * force counts.
  */
-export function mustOverwrite({ lots: ranges }: Inventory, work: Preparation): boolean {
+export function mustOverwrite({ ranges }: Inventory, work: Preparation): boolean {
   if (work.forceOverwrite || work.skipVerification) return work.forceOverwrite
 
   const sparse = ranges.filter((range) => !isGone(range) && range.filling !== 'whole')
-  return setsIn(work).some((set) => set.isHollow !== true && sparse.some((range) => alsoIn(set, range).count > 0))
+  return setsIn(work).some((set) => set.isSparse !== true && sparse.some((range) => alsoIn(set, range).count > 0))
 }
 
 /**
@@ -146,7 +146,7 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
   if (work.skipVerification && !overwrites) return withAssumedSets(inventory, setsIn(work))
 
   // Another set may be the same files, seen through another mount.
-  let ranges = inventory.lots.map((range) =>
+  let ranges = inventory.ranges.map((range) =>
     overwrites || range.variant !== 0 ? { ...range, variant: UNKNOWN_VARIANT } : range,
   )
   const makers = makersIn(inventory, work, outcome.crew)
@@ -161,14 +161,14 @@ export function afterPrepare(inventory: Inventory, work: Preparation, outcome: O
     ranges = withMade(before, { ...made, author }, overwrites, outcome, madeUp)
   }
   const replaced = setsIn(work).reduce((known, set) => withMaybeReplaced(known, set, outcome), withUris(ranges))
-  return { ...inventory, lots: joinRanges(replaced) }
+  return { ...inventory, ranges: joinRanges(replaced) }
 }
 
 /**
  * Returns, for each set of a prepare, the agents that create its objects round-robin, and where the rotation starts. If the same agents
  * have prepared it before, each gets the same objects again, because each host may have its own storage.
  */
-export function makersIn({ lots: ranges }: Inventory, work: Preparation, crew: Crew): Makers[] {
+export function makersIn({ ranges }: Inventory, work: Preparation, crew: Crew): Makers[] {
   const { sharing } = work
   let before = 0
 
@@ -232,7 +232,7 @@ function withMade(
     const isExact = isWritten && !(overwrites && old !== null)
     const fresh = {
       ...made,
-      otherWays: old === null || old.state === 'cleaned' ? [] : foldersBeside(set, old),
+      otherFolders: old === null || old.state === 'cleaned' ? [] : foldersBeside(set, old),
       numbers,
       formerMakers: former === null ? [] : otherMakers(former, makers),
       variant: isExact ? variant : UNKNOWN_VARIANT,
@@ -262,7 +262,7 @@ function withMade(
 
 function foldersBeside(set: PreparedSet, old: ObjectRange): string[] {
   const own = foldersOfSet(set)
-  return [...foldersOfSet(old.set), ...old.otherWays].filter((folder) => !own.includes(folder))
+  return [...foldersOfSet(old.set), ...old.otherFolders].filter((folder) => !own.includes(folder))
 }
 
 /** For twins about which no marker has told. If they are on one storage, the later has replaced objects of the earlier. */
@@ -294,8 +294,8 @@ function isKeptForSure(range: ObjectRange, { size }: PreparedSet): boolean {
 
 /** A prepare keeps an object that has the right size, whatever its contents are. */
 function afterKeeping(former: ObjectRange, fresh: ObjectRange): ObjectRange {
-  const { set, otherWays, numbers, makers, formerMakers } = fresh
-  if (isKeptForSure(former, set)) return { ...former, set, otherWays, numbers, makers, formerMakers }
+  const { set, otherFolders, numbers, makers, formerMakers } = fresh
+  if (isKeptForSure(former, set)) return { ...former, set, otherFolders, numbers, makers, formerMakers }
 
   const sizes = [former.set.size, ...former.otherSizes]
   const mayKeep = sizes.some(
@@ -326,13 +326,13 @@ function halfMade(done: ObjectRange, former: ObjectRange | null, agent: string):
  */
 export function afterEarlierPrepare(inventory: Inventory, work: Preparation, crew: Crew): Inventory {
   const receipts = new Map([crew.agent, ...crew.agents].map((agent) => [agent, ONLY_FINISHED]))
-  const { lots: ranges } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
+  const { ranges } = afterPrepare(inventory, work, { crew, receipts, late: [], variant: UNKNOWN_VARIANT })
   const presumed = (range: ObjectRange): ObjectRange => ({
     ...range,
     author: 'another',
     makers: { ...range.makers, arePresumed: true },
   })
-  return { ...inventory, lots: ranges.map(presumed) }
+  return { ...inventory, ranges: ranges.map(presumed) }
 }
 
 /**
@@ -343,7 +343,7 @@ export function afterEarlierLoads(inventory: Inventory, ops: readonly WorkloadOp
   const mayBeTaken = ({ set }: ObjectRange): boolean => ops.some((op) => takesAway(op) && mayMatch(op, set))
   return {
     ...inventory,
-    lots: inventory.lots.map((range) => (mayBeTaken(range) ? { ...range, state: 'unsure' } : range)),
+    ranges: inventory.ranges.map((range) => (mayBeTaken(range) ? { ...range, state: 'unsure' } : range)),
   }
 }
 
@@ -356,14 +356,14 @@ export function afterCleanup(inventory: Inventory, work: CleanupWork, outcome: O
     return { ...newRange(range.set, UNKNOWN_MAKERS), numbers: range.numbers, state: 'cleaned' }
   }
 
-  let { lots: ranges } = inventory
+  let { ranges } = inventory
   for (const set of setsIn(work)) ranges = ranges.flatMap((range) => changePiece(range, alsoIn(set, range), cleaned))
 
   // Writes of blocks may have changed files that the plan doesn't own.
   const written = inventory.written.filter(({ op }) => !isDone || effectOf(op) === 'rewrite')
   return {
     ...inventory,
-    lots: joinRanges(ranges),
+    ranges: joinRanges(ranges),
     written: written.map((one) => ({ ...one, mayMix: one.mayMix && !isDone, tally: NO_TALLY })),
   }
 }

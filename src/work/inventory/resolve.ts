@@ -223,7 +223,7 @@ class Resolver {
   }
 
   #indexOf(range: ObjectRange, { baseUris }: PreparedSet): number {
-    const key = `${this.#inventory.lots.indexOf(range)} ${baseUris}`
+    const key = `${this.#inventory.ranges.indexOf(range)} ${baseUris}`
     const index = this.#indexes.get(key) ?? this.#indexes.size
     this.#indexes.set(key, index)
     return index

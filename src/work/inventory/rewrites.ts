@@ -58,7 +58,7 @@ export function mayRewrite({ prepares, loads }: Effects): boolean {
 export function withoutVariants(inventory: Inventory): Inventory {
   return {
     ...inventory,
-    lots: inventory.lots.map((range) => ({ ...range, variant: UNKNOWN_VARIANT })),
+    ranges: inventory.ranges.map((range) => ({ ...range, variant: UNKNOWN_VARIANT })),
     putsVariant: UNKNOWN_VARIANT,
     devices: { ...inventory.devices, variant: UNKNOWN_VARIANT },
   }

@@ -20,7 +20,7 @@ export interface KnownPuts extends Pick<Inventory, 'written' | 'commonFolders'> 
  * files prove that they share one. So do the plan's `isShared` and its lock files, for all folders below the targets.
  */
 export function knownPutsOf(inventory: Inventory, { isShared }: ExecuteWork, crew: Crew): KnownPuts {
-  const { written, commonFolders, seeingLocks, lots: ranges } = inventory
+  const { written, commonFolders, seeingLocks, ranges } = inventory
   const locked = seeingLocks.includes(crew.agent) ? ranges.filter(({ set }) => set.sharers === undefined) : []
 
   const targets = (crew.targets ?? []).map((uri) => {

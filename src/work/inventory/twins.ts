@@ -53,7 +53,7 @@ export function withComparedFolders(inventory: Inventory, effects: Effects, outc
  * Returns the base folders of twins: the sets of a prepare or a cleanup that have the same object names as a set on another endpoint, and
  * those other sets. Empty for other stages, and for an unforced prepare with `skipVerification`.
  */
-export function foldersOfTwins({ lots: ranges }: Inventory, { prepares, cleans }: Effects, crew: Crew): string[] {
+export function foldersOfTwins({ ranges }: Inventory, { prepares, cleans }: Effects, crew: Crew): string[] {
   // Such a prepare only names what an earlier run has left.
   if (prepares?.skipVerification && !prepares.forceOverwrite) return []
 
@@ -111,15 +111,15 @@ export function provenUris({ baseUris }: PreparedSet, { sameFolders }: Inventory
 }
 
 /**
- * Returns the range with more folders in `otherWays`: those that marker files have proved to be the same as its own. It is unchanged
+ * Returns the range with more folders in `otherFolders`: those that marker files have proved to be the same as its own. It is unchanged
  * without a proof, or if its set has several base folders.
  */
 export function withProvenUris(range: ObjectRange, inventory: Inventory): ObjectRange {
   const baseUris = provenUris(range.set, inventory)
   if (baseUris.length === 0) return range
 
-  const all = new Set([...foldersOfSet({ ...range.set, baseUris }), ...range.otherWays])
-  return { ...range, otherWays: [...all].filter((folder) => !foldersOfSet(range.set).includes(folder)) }
+  const all = new Set([...foldersOfSet({ ...range.set, baseUris }), ...range.otherFolders])
+  return { ...range, otherFolders: [...all].filter((folder) => !foldersOfSet(range.set).includes(folder)) }
 }
 
 /** Leaves each object only in the first range that has it, if markers have since proved that the ranges' folders are one. */

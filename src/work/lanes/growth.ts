@@ -70,8 +70,8 @@ export function removesAny({ ops }: ExecuteWork): boolean {
 }
 
 /** Tells whether a set's files get their size without taking space. */
-export function isSparse({ isHollow, isReserved }: PreparedSet): boolean {
-  return isHollow === true && isReserved !== true
+export function takesNoSpace({ isSparse, isReserved }: PreparedSet): boolean {
+  return isSparse === true && isReserved !== true
 }
 
 /**
@@ -167,5 +167,5 @@ function makesFiles(op: WorkloadOp, work: ExecuteWork): boolean {
   const { size } = op
   const replaced = size === null ? [] : setsInUse(work).filter((set) => canUse(op, set) && mayMatch(op, set))
   const isLarger = (set: PreparedSet): boolean => size !== null && meanBytes({ size }) > meanBytes(set)
-  return replaced.length === 0 || replaced.some((set) => isSparse(set) || isLarger(set))
+  return replaced.length === 0 || replaced.some((set) => takesNoSpace(set) || isLarger(set))
 }

@@ -60,7 +60,7 @@ export abstract class Collection {
     this.data = spec.data
     this.size = spec.size
     this.sharers = spec.sharers
-    this.isSparse = spec.isHollow === true
+    this.isSparse = spec.isSparse === true
     this.isReserved = spec.isReserved === true
     this.isKept = spec.isKept === true
     this.id = `${this.logicalBases.join(' ')} ${subfolder}${kind}${mask}`

@@ -59,11 +59,11 @@ it('a get accepts the size that a later set has left through another endpoint', 
 it('two sets on separate storages stay two after a cleanup has removed a set on all endpoints', async () => {
   const twoSets = caseOf({ first: 12, second: 6 }).plan.stages
   const given = caseOf({ all: 12 }, { name: 'early', type: 'cleanup' }, ...twoSets)
-  let ranges: Inventory['lots'] = []
+  let ranges: Inventory['ranges'] = []
   await playPure(given, (before, effects, outcome) => {
     const withoutMarkers = new Map([['agent-1', { isFinished: true }]])
     const inventory = afterStage(before, effects, { ...outcome, receipts: withoutMarkers })
-    ranges = inventory.lots
+    ranges = inventory.ranges
     return inventory
   })
 
@@ -77,5 +77,5 @@ it('a run that skips the prepares also accepts the size of the later set', () =>
   const { plan } = caseOf({ first: 6, second: 6 }, { name: 'read', type: 'execute', epochs: 1, workload })
   const inventory = parsePlan(JSON.stringify({ ...plan, skip: ['prepare'] })).objects?.beforeRun('agent-1', ['agent-1'])
 
-  expect(inventory?.lots.map(({ otherSizes }) => otherSizes)).toEqual([[{ kind: 'fixed', bytes: 8192 }], []])
+  expect(inventory?.ranges.map(({ otherSizes }) => otherSizes)).toEqual([[{ kind: 'fixed', bytes: 8192 }], []])
 })

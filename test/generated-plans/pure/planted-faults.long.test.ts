@@ -11,13 +11,13 @@ const SEEDS_MAX = 1500
 const LIKELY_SEEDS = [2, 7, 36, 194, 206]
 const SEEDS = new Set([...LIKELY_SEEDS, ...Array.from({ length: SEEDS_MAX }, (_, at) => at + 1)])
 
-type ObjectRange = ReturnType<typeof afterStage>['lots'][number]
+type ObjectRange = ReturnType<typeof afterStage>['ranges'][number]
 
 const withRanges =
   (change: (range: ObjectRange) => Partial<ObjectRange>): typeof afterStage =>
   (...given) => {
     const next = afterStage(...given)
-    return { ...next, lots: next.lots.map((range) => ({ ...range, ...change(range) })) }
+    return { ...next, ranges: next.ranges.map((range) => ({ ...range, ...change(range) })) }
   }
 
 const FAULTS: Record<string, typeof afterStage> = {

@@ -152,5 +152,5 @@ it('expects in each object the size that its stage has put', async () => {
 it('does not expect objects in a cleanup of an earlier run, if that run may have deleted them', () => {
   const stages = [PREPARE, PREPARE.replace('data/', 'kept/'), READ.replace('get', 'delete'), 'type: cleanup']
   const plan = parsePlan(planOf('s3://bucket/', stages, 'cleanup_run: earlier'))
-  expect(plan.objects?.beforeRun('a', ['a']).lots.map(({ state }) => state)).toEqual(['unsure', 'there'])
+  expect(plan.objects?.beforeRun('a', ['a']).ranges.map(({ state }) => state)).toEqual(['unsure', 'there'])
 })

@@ -73,7 +73,7 @@ describe.each([[['a']], [['a', 'b']]])('with the agents %s', (agents) => {
   })
 
   it('one wrong byte is found after an epoch has filled the files', async () => {
-    const { uri, base, folder, prepared, read } = onFiles('file', { isHollow: true })
+    const { uri, base, folder, prepared, read } = onFiles('file', { isSparse: true })
     const run = startPlan(uri, agents)
     const fill = execute([op('write', `${base}*`)], { ...EPOCH, prepared })
     await run(prepare(prepared))

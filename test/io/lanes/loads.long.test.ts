@@ -82,7 +82,7 @@ describe.each([
       { order: 'random', count: 2 },
     ] as const
     const prepared = cases.map(({ order, count }) =>
-      objectSet(`file://${folder}/${order}/`, { count, size: fixed(31 * blockBytes), isHollow: true }),
+      objectSet(`file://${folder}/${order}/`, { count, size: fixed(31 * blockBytes), isSparse: true }),
     )
     const all = (name: 'read' | 'write') =>
       cases.map(({ order }) => op(name, `file://${folder}/${order}/*`, { order, blockBytes, syncs: 'end' }))
@@ -139,9 +139,9 @@ describe.each([
 
   it('a prepare writes the files that an earlier one has left sparse', () => {
     const folder = tempFolder()
-    const sets = (isHollow: boolean) => [
-      objectSet(`file://${folder}/small/`, { count: 4, size: fixed(100_000), isHollow }),
-      objectSet(`file://${folder}/large/`, { count: 1, size: fixed(64 * 2 ** 20), isHollow }),
+    const sets = (isSparse: boolean) => [
+      objectSet(`file://${folder}/small/`, { count: 4, size: fixed(100_000), isSparse }),
+      objectSet(`file://${folder}/large/`, { count: 1, size: fixed(64 * 2 ** 20), isSparse }),
     ]
     const sparse = prepare(sets(true))
     const full = prepare(sets(false), { concurrency: 2 })

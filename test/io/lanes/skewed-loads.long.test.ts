@@ -110,7 +110,7 @@ describe.skipIf(!hasStrace).each(CHOOSERS)('chosen by %s (needs strace)', (_name
   it('a file may have more than 2 ** 32 blocks', { timeout: 180_000 }, () => {
     const folder = tempFolder()
     const blocks = 2 ** 35
-    const prepared = [objectSet(`file://${folder}/`, { count: 1, size: fixed(3 * blocks), isHollow: true })]
+    const prepared = [objectSet(`file://${folder}/`, { count: 1, size: fixed(3 * blocks), isSparse: true })]
     const skew = hot(100 / blocks, 1)
     const reads = operations([op('read', `file://${folder}/*`, { skew, blockBytes: 3 })], OPS, { prepared })
 

@@ -53,7 +53,7 @@ function play(
 const reads = execute([op('get', `${BASE}*`)], { prepared })
 const deletes = execute([op('delete', `${BASE}*`)], { prepared })
 const ofTwo = play(EMPTY_INVENTORY, prepare(prepared), { a: DONE, b: DONE })
-const inState = ({ lots: ranges }: Inventory, wanted: string): number[] =>
+const inState = ({ ranges }: Inventory, wanted: string): number[] =>
   ranges.filter(({ state }) => state === wanted).flatMap(({ numbers }) => numbersOf(numbers))
 
 it.each([
@@ -176,7 +176,7 @@ it('sets with 2 and 4 shards have half of their objects in common', () => {
 })
 
 it('a prepare of contents keeps no sparse file', () => {
-  const sparse = play(EMPTY_INVENTORY, prepare([objectSet(BASE, { count: 300, isHollow: true })]))
+  const sparse = play(EMPTY_INVENTORY, prepare([objectSet(BASE, { count: 300, isSparse: true })]))
   expect([sparse, ofTwo].map((inventory) => mustOverwrite(inventory, prepare(prepared)))).toEqual([true, false])
 })
 
@@ -202,8 +202,8 @@ it('keeps a few ranges for 100 million objects, however many stages delete', () 
     inventory = play(inventory, { ...deletes, prepared: sets }, { a: took(1000), b: took(1000) })
   inventory = play(inventory, { ...deletes, prepared: sets }, { a: took(1_000_000), b: took(123_456) })
 
-  expect(inventory.lots.map(({ numbers }) => numbers.count)).toEqual([1_223_456, 98_776_544])
-  for (const { numbers } of inventory.lots) expect(numbers.table?.words.byteLength).toBeLessThan(100_000)
+  expect(inventory.ranges.map(({ numbers }) => numbers.count)).toEqual([1_223_456, 98_776_544])
+  for (const { numbers } of inventory.ranges) expect(numbers.table?.words.byteLength).toBeLessThan(100_000)
 })
 
 it.each([

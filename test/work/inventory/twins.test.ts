@@ -32,7 +32,7 @@ describe('reads of the earlier set', () => {
     const later = prepare([objectSet('file:///b/data/', { count, prefixShards: shards, size: LATER_SIZE })])
 
     const first = fold(EMPTY_INVENTORY, effectsOf(earlier), outcomeOf({ a: DONE, b: DONE }))
-    return fold(first, effectsOf(later), outcomeOf(told)).lots
+    return fold(first, effectsOf(later), outcomeOf(told)).ranges
   }
 
   it('accept only its own size if a marker has found separate storages', () => {

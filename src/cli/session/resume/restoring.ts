@@ -37,11 +37,11 @@ export function damagesOf(plan: Plan, run: RunSummary): Damage[] {
   return viewers.map((viewer) => {
     // Only the agents know how far a timed delete has come.
     const known = inventoryAfter(plan, released, viewer)
-    const ranges = known.lots.map(
+    const ranges = known.ranges.map(
       (range): ObjectRange => (range.state === 'unsure' ? { ...range, state: 'there' } : range),
     )
     const begun = interrupted.map((sequence) => effectsIn(plan, sequence, viewer))
-    return damageOf({ ...known, lots: ranges }, { begun, isClean: hasEndedCleanly(run) }, removals)
+    return damageOf({ ...known, ranges }, { begun, isClean: hasEndedCleanly(run) }, removals)
   })
 }
 

@@ -115,7 +115,7 @@ function commonUris([one, other]: readonly [ObjectRange, ObjectRange], inventory
 export async function findDoubleRemoval({ ops, store }: ExecuteWork, stage: ProvingStage): Promise<IoError | null> {
   const { inventory, context } = stage
   const takers = ops.filter((op) => takesAway(op) && op.weight > 0)
-  const ranges = takers.length === 0 ? [] : inventory.lots.filter((range) => !isGone(range))
+  const ranges = takers.length === 0 ? [] : inventory.ranges.filter((range) => !isGone(range))
   const pairs = twinsAmong(ranges, context).filter(([{ set }]) => takers.some((op) => mayMatch(op, set)))
   const folders = [...new Set(pairs.flat().flatMap(({ set }) => set.baseUris.map(asFolder)))]
 

@@ -9,7 +9,7 @@ const FEW_OBJECTS = 20_000
 
 /** Tells whether the inventory and the work together have at most FEW_OBJECTS prepared objects. */
 export function areFew(inventory: Inventory, work: LaneWork | undefined): boolean {
-  const known = inventory.lots.map(({ set }) => set)
+  const known = inventory.ranges.map(({ set }) => set)
   const named = work === undefined ? [] : setsIn(work)
   const count = [...known, ...named].reduce((sum, set) => sum + collectionOf(set).count, 0)
   return count <= FEW_OBJECTS

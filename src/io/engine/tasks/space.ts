@@ -6,7 +6,7 @@ import { parseUri } from '../../../shared/uri.ts'
 import { canUse } from '../../../work/inventory/choices.ts'
 import type { Repair } from '../../../work/inventory/damage.ts'
 import { effectsOf } from '../../../work/kinds/effects.ts'
-import { type Growth, growthOf, isSparse, paceOf, removesAny } from '../../../work/lanes/growth.ts'
+import { type Growth, growthOf, paceOf, removesAny, takesNoSpace } from '../../../work/lanes/growth.ts'
 import { mayMatch, meanBytes } from '../../../work/objects/amounts.ts'
 import { type Collection, collectionOf, collectionsOf, type PreparedSet } from '../../../work/objects/collections.ts'
 import { Permutation } from '../../../work/objects/permutation.ts'
@@ -45,7 +45,7 @@ export function checkSpace(
   // Several stages may prepare the same objects. The largest set counts.
   for (const { set, collection } of collectionsWithSets(space, context)) {
     const copies = space.sharing === 'isolated' && set.sharers === undefined ? (context.agentsOnHost ?? 1) : 1
-    const needs = needsOf(collection, !isSparse(set) || isFilledWhole(set, works) ? meanBytes(set) : 0, copies)
+    const needs = needsOf(collection, !takesNoSpace(set) || isFilledWhole(set, works) ? meanBytes(set) : 0, copies)
     if (bytesIn(needs) > bytesIn(prepared.get(collection.id))) prepared.set(collection.id, needs)
   }
 
@@ -57,7 +57,7 @@ export function checkSpace(
 /** Checks that there is room for the objects that a resumed plan prepares again. `folder`: see `agentFolder`. Throws IoError NO_SPACE. */
 export function checkSpaceForRepairs(repairs: readonly Repair[], folder: string, safeguards?: Safeguards): void {
   const needs = repairs.flatMap(({ set, all }) =>
-    needsOf(collectionOf(set, folder), isSparse(set) ? 0 : meanBytes(set), 1, all),
+    needsOf(collectionOf(set, folder), takesNoSpace(set) ? 0 : meanBytes(set), 1, all),
   )
   checkFreeSpace(needs, 'free some space', safeguards)
 }
@@ -70,9 +70,9 @@ export function growthOfPrepare(work: PrepareWork, context: StageContext, isExac
   if (work.skipVerification && !work.forceOverwrite) return []
 
   return collectionsWithSets(work, context).flatMap(({ set, collection }) =>
-    needsOf(collection, isSparse(set) ? 0 : meanBytes(set), 1).map((need): Growth => {
+    needsOf(collection, takesNoSpace(set) ? 0 : meanBytes(set), 1).map((need): Growth => {
       const { folder, ...amount } = missingOf(isExact ? need : { ...need, existingShare: () => 0 })
-      const pace = paceOf(isSparse(set) ? { kind: 'fixed', bytes: 0 } : set.size, work.concurrency)
+      const pace = paceOf(takesNoSpace(set) ? { kind: 'fixed', bytes: 0 } : set.size, work.concurrency)
       const others = work.sharing !== 'isolated' ? 'together' : set.sharers === undefined ? 'alike' : 'apart'
       return { uri: `file://${folder}`, least: amount, most: amount, ...pace, others }
     }),

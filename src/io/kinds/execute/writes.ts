@@ -47,7 +47,7 @@ export async function writesOf(work: ExecuteWork, load: Load): Promise<Writes> {
 async function holesIn(source: Source | undefined, work: ExecuteWork, load: Load): Promise<number> {
   if (source?.kind !== 'objects') return 0
 
-  const prepared = source.prepared.filter(({ set }) => set.isHollow === true)
+  const prepared = source.prepared.filter(({ set }) => set.isSparse === true)
   const looks = samplesIn({ ...source, prepared }, work, load, SAMPLES).map(holesOf)
   return await within(LOOK_MS, Promise.all(looks)).then(sum, () => Number.POSITIVE_INFINITY)
 }

@@ -86,7 +86,7 @@ function keptObjects(own: PrepareTemplate | null, { source, keys }: Reading): Pr
     refuse('a data set has no directory_structure and no key_prefix_shards')
   for (const { baseUri, set } of own.objects) {
     if (!isKeptBase(baseUri ?? '')) refuse(`each base_uri must end with a folder such as ${KEPT_START}1MiB/`)
-    if (set.isHollow === true) refuse('later runs would read the holes of fill: none')
+    if (set.isSparse === true) refuse('later runs would read the holes of fill: none')
   }
   return { ...own, objects: own.objects.map((one) => ({ ...one, set: { ...one.set, isKept: true } })) }
 }

@@ -63,11 +63,7 @@ function mayBeDeviceElsewhere(
  * Returns a warning if a read may meet holes, because an earlier timed or counted write may have filled only a part of its sparse files.
  * Otherwise null. Call it only for an op without `blocks: written`.
  */
-export function holesNotice(
-  op: WorkloadOp,
-  { lots: ranges, openWrites }: Inventory,
-  choices: () => Choice[],
-): string | null {
+export function holesNotice(op: WorkloadOp, { ranges, openWrites }: Inventory, choices: () => Choice[]): string | null {
   if (transferOf(op.op) !== 'get' || !ranges.some(({ filling }) => filling === 'patchy')) return null
 
   const patchy = openWrites.length === 0 ? [] : choices().filter(({ range }) => range.filling === 'patchy')

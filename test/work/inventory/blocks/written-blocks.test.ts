@@ -229,8 +229,8 @@ describe('validate', () => {
 it('sparse files need no space if all their writes are timed', () => {
   const base = `file://${tempFolder()}/`
   const timed = execute([op('write', `${base}*`)])
-  const check = (isHollow: boolean, ...works: ExecuteWork[]) => {
-    const objects = [objectSet(base, { count: 1000, size: { kind: 'fixed', bytes: 2 ** 42 }, isHollow })]
+  const check = (isSparse: boolean, ...works: ExecuteWork[]) => {
+    const objects = [objectSet(base, { count: 1000, size: { kind: 'fixed', bytes: 2 ** 42 }, isSparse })]
     const space = { objects, trees: [], sharing: 'concurrent', others: [] } as const
     return checkSpace({ ...validation(base, true), space, works }, context())
   }
