@@ -22,8 +22,8 @@ export async function findDirectUnits(
 ): Promise<DirectUnits> {
   const paths = plan.pathsFor?.(agent) ?? []
   const units = new Map<string, number>()
-  // The sizes of a replay are only known when its log is read.
-  let mayBuffer = paths.length > 0 && plan.stages.some(({ workFor }) => 'replay' in workFor(agent))
+  // The sizes of logged operations are only known when the log is read.
+  let mayBuffer = paths.length > 0 && plan.stages.some(({ workFor }) => 'loggedOps' in workFor(agent))
 
   for (const place of plan.placesFor(agent)) {
     const around = paths.filter((path) => place.uri.startsWith(`direct://${asFolder(path)}`))

@@ -126,7 +126,7 @@ interface LaneKind<Work extends LaneWork = LaneWork> {
 
 const workload: LaneKind<ExecuteWork> = {
   // Replays have no load: their log says what to do.
-  describe: (job, work) => (job.replay === null ? describeWorkload(job, work) : []),
+  describe: (job, work) => (job.logPart === null ? describeWorkload(job, work) : []),
   script: (lane, work) => new ExecuteLane(lane, work),
 }
 

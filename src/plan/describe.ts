@@ -93,7 +93,9 @@ export function describePlan(
     memoryBytes: memories[at]?.bytes ?? 0,
     run: runs[at] ?? null,
   }))
-  const logs = new Set(shares.flat().flatMap(({ work }) => ('replay' in work ? `file://${work.replay?.log}` : [])))
+  const logs = new Set(
+    shares.flat().flatMap(({ work }) => ('loggedOps' in work ? `file://${work.loggedOps?.log}` : [])),
+  )
   const places = plan.alike(names).flatMap(([name = '']) => plan.placesFor(name).map(({ uri }) => uri))
   const targets = [...new Set(places)].filter((uri) => !uri.startsWith(nowhere) && !logs.has(uri))
   const paths = [...new Set(names.flatMap((name) => plan.pathsFor?.(name) ?? []))]

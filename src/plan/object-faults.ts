@@ -114,7 +114,7 @@ function* faultsOf(
     const outcome = idealOutcome(all, crew)
     inventory = afterStage(inventory, all, mayBeLeftOut ? { ...outcome, receipts: new Map() } : outcome)
     if (all.cleans !== undefined) mayHaveAnything = false
-    mayHaveAnything ||= all.isUnknown === true || loads?.replay != null
+    mayHaveAnything ||= all.isUnknown === true || loads?.loggedOps != null
   }
 }
 

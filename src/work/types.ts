@@ -262,8 +262,8 @@ export interface PrepareWork extends TimeLimits, OnStores {
   readonly checksum?: 'crc32' | 'md5' | 'none'
 }
 
-/** Where the operations of a replay come from. */
-export interface ReplaySpec {
+/** The log from which a workload takes its operations, in place of entries. Only agents can read it, so plans don't know what it does. */
+export interface LoggedOps {
   /** Path of an operation log on this host. */
   readonly log: string
   /** The factor by which the replay is faster than the log: 2 is twice as fast. Null: as fast as possible. */
@@ -351,7 +351,7 @@ export interface ExecuteWork extends TimeLimits, KindWork, OnStores {
   /** The puts of a script are synced before they count as done. The kind that makes the script sets this. Default: no. */
   readonly syncsScripted?: boolean
   /** Repeat a log instead of choosing from `ops`. Default: null. */
-  readonly replay?: ReplaySpec | null
+  readonly loggedOps?: LoggedOps | null
 }
 
 export interface CleanupWork extends TimeLimits, OnStores {

@@ -247,7 +247,7 @@ function effectsAt({ stages }: Plan, sequence: number, agents: readonly string[]
 /** Puts into a prepared tree replace its files, and add none. */
 function onlyReplaces(plan: Plan, { sequence, members }: StageSummary): boolean {
   const { loads } = effectsAt(plan, sequence, members)
-  if (loads === undefined || loads.replay != null) return false
+  if (loads === undefined || loads.loggedOps != null) return false
   return loads.ops.every((op) => op.op !== 'put' || possibleSources(op, loads).sets.length > 0)
 }
 

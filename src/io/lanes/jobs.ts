@@ -66,7 +66,7 @@ export interface ReplayLog {
 }
 
 /** One agent's part of a log, in one stage. */
-export interface ReplayPart {
+export interface LogPart {
   readonly log: ReplayLog
   /** Uint32: positions of its operations. */
   readonly own: SharedArrayBuffer
@@ -78,7 +78,7 @@ export interface ReplayPart {
   readonly times: SharedArrayBuffer | null
 }
 
-/** Numbers for each operation in `ReplayPart.times`. */
+/** Numbers for each operation in `LogPart.times`. */
 export const NOTED_LENGTH = 3
 
 /** What one lane does in a stage, and where it counts. */
@@ -215,8 +215,8 @@ export interface Job {
   readonly listings: readonly Listing[]
   /** This agent's operations, if the stage is an epoch. */
   readonly epochLength?: number | undefined
-  /** Null if the stage repeats no log. */
-  readonly replay: ReplayPart | null
+  /** The operations that a log or a script gives this agent. Null if its lanes choose them. */
+  readonly logPart: LogPart | null
   /** Null if no accelerators set the pace. */
   readonly accelerators: SharedArrayBuffer | null
   /** For a cleanup: one for each of its collections. */

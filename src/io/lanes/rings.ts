@@ -88,7 +88,7 @@ export function ringsFor(lanes: number, isOneQueue: boolean, cores = os.availabl
  * and would delay the lanes of the same thread.
  */
 function savesCpuTime(work: ExecuteWork): boolean {
-  if (isPaced(work) || work.replay != null || work.pace !== undefined) return false
+  if (isPaced(work) || work.loggedOps != null || work.pace !== undefined) return false
 
   return work.ops.every(({ op, rangeBytes, blockBytes, uris, syncs = false, concurrency }) => {
     if ((op === 'write' || work.verify) && (blockBytes ?? rangeBytes ?? 0) > RING_CONTENTS_MAX) return false

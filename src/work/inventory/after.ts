@@ -20,7 +20,7 @@ export function afterStage(inventory: Inventory, effects: Effects, outcome: Outc
   const sameFolders = [...receipts.values()].flatMap(({ forInventory }) => forInventory?.sameFolders ?? [])
   const proven = withSameFolders(afterMarkers(afterDeviceIds(inventory, outcome), effects, outcome), sameFolders)
   const worked = afterWork(withComparedFolders(proven, effects, outcome), effects, outcome)
-  const next = afterRefill(worked, isUnknown || loads?.replay != null ? null : fills.map(placeOf), crew)
+  const next = afterRefill(worked, isUnknown || loads?.loggedOps != null ? null : fills.map(placeOf), crew)
   const seeing = crew.agents.filter((agent) => receipts.get(agent)?.forInventory?.seesLocks === true)
 
   const hasAbsence = late.length > 0 || crew.agents.some((agent) => !receipts.has(agent))

@@ -52,7 +52,7 @@ export function damageOf(before: Inventory, { begun, isClean }: Ended, removals:
   const all = begun.flatMap(({ effects: { loads }, crew }): (Piece | string)[] => {
     // The repeated prepare creates whatever is missing.
     if (loads === undefined || begun[0]?.effects.prepares !== undefined) return []
-    if (loads.replay != null) return removals.seen === 'some' ? ['has deleted objects that its log names'] : []
+    if (loads.loggedOps != null) return removals.seen === 'some' ? ['has deleted objects that its log names'] : []
     if (loads.ops.every((op) => effectOf(op) === 'read' || isOnRawDevice(op))) return []
 
     const work = withCommonFolders(loads, before)

@@ -56,7 +56,7 @@ function afterRestored(inventory: Inventory, { effects, crew }: StageEffects): I
   const { loads, scripts } = effects
   const outcome = { crew, receipts: new Map(), late: [], variant: UNKNOWN_VARIANT }
   if (scripts !== undefined) return inventory
-  if (loads === undefined || loads.replay != null) return afterStage(inventory, effects, outcome)
+  if (loads === undefined || loads.loggedOps != null) return afterStage(inventory, effects, outcome)
 
   // Reads of written blocks follow the repetition, as its figures do.
   const partly = { ...effects, loads: { ...loads, isEpoch: false, tracksWrites: false } }
@@ -77,7 +77,7 @@ function afterRestored(inventory: Inventory, { effects, crew }: StageEffects): I
 
 /** A stage that has probably not begun excuses other contents, but no missing object. */
 function afterPossibleWrites(inventory: Inventory, { effects: { loads }, crew }: StageEffects): Inventory {
-  if (loads === undefined || loads.replay != null) return inventory
+  if (loads === undefined || loads.loggedOps != null) return inventory
 
   const effects = { loads: { ...loads, ops: loads.ops.filter((op) => !takesAway(op)) } }
   const { ranges, putsVariant } = afterRestored(inventory, { effects, crew })
@@ -134,7 +134,7 @@ export function needsOf(inventory: Inventory, later: readonly StageEffects[]): N
     if (cleans !== undefined) break
     if (prepares !== undefined && (prepares.forceOverwrite || !prepares.skipVerification))
       remade.push(...setsIn(prepares))
-    if (loads === undefined || loads.replay != null || loads.ops.some(isOnRawDevice)) continue
+    if (loads === undefined || loads.loggedOps != null || loads.ops.some(isOnRawDevice)) continue
 
     for (const [at, choices] of choicesOf(inventory, loads, crew).entries()) {
       const entry = loads.ops[at] as WorkloadOp

@@ -69,7 +69,7 @@ const toDeleted = (): Partial<ObjectRange> => ({
 /** Returns the inventory after a workload or a replay, with the objects that it has put, rewritten, renamed or deleted. */
 export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
   const inventory = withAssumedSets(before, setsInUse(work))
-  if (work.replay != null) return afterReplay(withPutDoubt(inventory, 'replay'), work, outcome)
+  if (work.loggedOps != null) return afterReplay(withPutDoubt(inventory, 'replay'), work, outcome)
   if (work.ops.every(({ op }) => OPERATIONS[op].does === 'read')) return inventory
   if (work.ops.some(isOnRawDevice)) return afterDeviceWrites(inventory, work, outcome)
 
@@ -278,7 +278,7 @@ function afterLogged(range: ObjectRange, { op, objects, min, max }: LoggedChange
 
 /** An unknown log may name any object below its target. */
 function anyChanges(work: ExecuteWork): LoggedChange[] {
-  const target = work.replay?.target
+  const target = work.loggedOps?.target
   return setsIn(work).flatMap((one, set) => {
     if (target != null && !areNear([placeOf(asFolder(target))], foldersOfSet(one))) return []
 

@@ -42,7 +42,7 @@ export function rewrittenBy({ ops }: ExecuteWork, choices: readonly (readonly Ch
  */
 export function mayRewrite({ prepares, loads }: Effects): boolean {
   if (loads === undefined) return prepares?.forceOverwrite === true
-  if (loads.replay != null) return true
+  if (loads.loggedOps != null) return true
 
   return loads.ops.some((op) => {
     if (effectOf(op) === 'rewrite') return true

@@ -39,6 +39,6 @@ export function lanesFault({ mayOverload }: ExecuteWork, wanted: number, { most,
 
 /** Tells whether a workload only reads and writes blocks with direct I/O. False for a replay, or at the pace of accelerators. */
 export function hasOnlyDirectBlocks(work: LaneWork): boolean {
-  if (!isWorkload(work) || work.replay != null || work.pace !== undefined) return false
+  if (!isWorkload(work) || work.loggedOps != null || work.pace !== undefined) return false
   return work.ops.every(({ op }) => OPERATIONS[op].isOnBlocks) && urisOf(work).every((uri) => supports(uri, 'direct'))
 }

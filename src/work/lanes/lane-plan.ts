@@ -23,8 +23,8 @@ export function isLaneWork(work: StageWork): work is LaneWork {
  * a replay works wherever its log says.
  */
 export function mayRequest(work: LaneWork): boolean {
-  const replay = isWorkload(work) ? work.replay : null
-  return replay == null ? needsRequests(work) : replay.target === null || isRemote(replay.target)
+  const loggedOps = isWorkload(work) ? work.loggedOps : null
+  return loggedOps == null ? needsRequests(work) : loggedOps.target === null || isRemote(loggedOps.target)
 }
 
 /** Returns how many lanes an agent has if it performs all ops of a stage, including the lanes of ops with a rate of their own. */
@@ -202,7 +202,7 @@ export const UNTIMED = { warmupMs: 0, durationMs: null, perfLogIntervalMs: 1000 
  * without that list, and for a replay, whose log names an endpoint for each operation.
  */
 export function spreadsEvenly(work: LaneWork): boolean {
-  if (!isWorkload(work) || work.endpoints === undefined || work.replay != null) return false
+  if (!isWorkload(work) || work.endpoints === undefined || work.loggedOps != null) return false
   const { endpoints } = work
   return work.ops.every(({ uris }) =>
     endpoints.every((_, at) => uris.some((uri) => endpointIndex(uri, endpoints) === at)),

@@ -73,7 +73,7 @@ export function memoryOf(work: StageWork, hasModule: boolean): StageMemory {
     threads,
     keptBytes: threads * (THREAD_BYTES + histograms) + requests * REQUEST_BYTES,
     entriesBytes,
-    listingsBytes: isWorkload(work) && work.replay == null ? entriesBytes : 0,
+    listingsBytes: isWorkload(work) && work.loggedOps == null ? entriesBytes : 0,
     otherBytes:
       histograms +
       fileLanesBytes(work, hasModule) +
@@ -82,8 +82,8 @@ export function memoryOf(work: StageWork, hasModule: boolean): StageMemory {
 }
 
 function fileLanesBytes(work: LaneWork, hasModule: boolean): number {
-  const replay = isWorkload(work) ? work.replay : null
-  const hasFiles = replay == null ? needsQueues(work) : replay.target === null || !isRemote(replay.target)
+  const loggedOps = isWorkload(work) ? work.loggedOps : null
+  const hasFiles = loggedOps == null ? needsQueues(work) : loggedOps.target === null || !isRemote(loggedOps.target)
   if (!hasFiles) return 0
   const buffer = Math.ceil((transferBytes(work) + PAGE_BYTES) / LARGE_PAGE_BYTES) * LARGE_PAGE_BYTES
   const buffers = mayGetFillers(work) ? 2 : 1
@@ -99,7 +99,7 @@ function fileLanesBytes(work: LaneWork, hasModule: boolean): number {
 }
 
 function entriesOf(work: ExecuteWork): number {
-  if (work.replay != null) return REPLAYED_OPS_MAX
+  if (work.loggedOps != null) return REPLAYED_OPS_MAX
   return work.ops.reduce((sum, op) => sum + listedBy(op, work), 0)
 }
 

@@ -50,7 +50,7 @@ export function threadsFor(work: LaneWork, lanes: number, context: Agents, host:
 
 /** Returns the most threads that any agent takes on any host, if the work has requests. A replay is judged before its log is read. */
 export function mostThreads(work: LaneWork): number {
-  const needed = isWorkload(work) && work.replay != null ? THREADS_MAX : Math.ceil(neededBy(work, null))
+  const needed = isWorkload(work) && work.loggedOps != null ? THREADS_MAX : Math.ceil(neededBy(work, null))
   return Math.max(1, Math.min(work.threads ?? needed, mostLanes(work), THREADS_MAX))
 }
 

@@ -161,8 +161,8 @@ describe('no read is wrong', () => {
     await run(prepare(prepared))
     const rows = ['op\tbytes\tendpoint\tfile\tstart', `PUT\t8192\t\t${base}prepared-00000001.dat\t2025-01-01T00:00:00Z`]
     writeFileSync(`${root}/log.tsv`, `${rows.join('\n')}\n`)
-    const replay = { log: `${root}/log.tsv`, speed: null, target: null, from: null }
-    await run(execute([], { type: 'hybrid', durationMs: null, replay }))
+    const loggedOps = { log: `${root}/log.tsv`, speed: null, target: null, from: null }
+    await run(execute([], { type: 'hybrid', durationMs: null, loggedOps }))
     expect(await run(read)).toBe(0)
   })
 

@@ -65,7 +65,7 @@ function jobFor(work: ExecuteWork): Job {
       isSparse: false,
     })),
     listings: [],
-    replay: null,
+    logPart: null,
     accelerators: null,
     leftovers: [],
     kept: {

@@ -15,7 +15,7 @@ it.each([
   ['speed: 0', null, 'repeats /l as fast as possible, 16 lanes per agent'],
 ])('a stage with "%s" has speed %s', (more, speed, text) => {
   const plan = parsePlan(planWith(`log: /l${more === '' ? '' : `, ${more}`}`))
-  expect(plan.stages[0]?.workFor('a')).toMatchObject({ type: 'hybrid', ops: [], replay: { log: '/l', speed } })
+  expect(plan.stages[0]?.workFor('a')).toMatchObject({ type: 'hybrid', ops: [], loggedOps: { log: '/l', speed } })
   expect(describePlan(plan).stages[0]?.work).toBe(text)
 })
 

@@ -202,7 +202,7 @@ export class LaneStage {
       cursors: new SharedArrayBuffer(4 * 2),
       sources: [],
       listings: [],
-      replay: null,
+      logPart: null,
       accelerators: null,
       leftovers: [],
       kept: {

@@ -60,10 +60,10 @@ export async function watchTouches(
   }
 }
 
-function filesToVisit({ sources, listings, replay }: LoadFiles): number {
+function filesToVisit({ sources, listings, logPart }: LoadFiles): number {
   const parts = sources.flatMap((source) => (source.kind === 'objects' ? source.prepared : []))
   const ofOtherSizes = sum(parts, ({ set, numbers }) => (set.size.kind === 'fixed' ? 0 : numbers.count))
-  return ofOtherSizes + sum(listings, ({ count }) => count) + (replay?.log.count ?? 0)
+  return ofOtherSizes + sum(listings, ({ count }) => count) + (logPart?.log.count ?? 0)
 }
 
 /**

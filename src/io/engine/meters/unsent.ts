@@ -12,7 +12,7 @@ import { mergeStats, timedIn } from '../../../work/results/stats.ts'
 import type { OpStats, WorkloadOp } from '../../../work/types.ts'
 import { takenBy } from '../../lanes/counters/allowances.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
-import type { LaneAssignment, ReplayPart } from '../../lanes/jobs.ts'
+import type { LaneAssignment, LogPart } from '../../lanes/jobs.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { stoppedAt } from '../../lanes/stop-time.ts'
 import { BACKLOG_STEPS, type Due, Schedule } from '../../system/schedule.ts'
@@ -51,9 +51,9 @@ export function unsentOf(lanes: Lanes, at: number): Unsent[] {
   return [...groups.values()].flatMap((assignment) => {
     const { schedule, ops, allowance } = assignment
     if (schedule === undefined) return []
-    if (job.replay !== null) {
+    if (job.logPart !== null) {
       const taken = Atomics.load(new Int32Array(job.cursors), 0)
-      return unsentOfLog(job.replay, taken, work.replay?.speed ?? 1, untilMs)
+      return unsentOfLog(job.logPart, taken, work.loggedOps?.speed ?? 1, untilMs)
     }
 
     const left = lefts.get(allowance) ?? workLeft(lanes, assignment)
@@ -102,7 +102,7 @@ export function dealOut(due: readonly Due[], entries: readonly WeightedOp[], unt
 }
 
 /** In a long backlog, one operation stands for each slice. */
-function unsentOfLog({ log, own }: ReplayPart, taken: number, speed: number, untilMs: number): Unsent[] {
+function unsentOfLog({ log, own }: LogPart, taken: number, speed: number, untilMs: number): Unsent[] {
   const positions = new Uint32Array(own)
   const starts = new Float64Array(log.starts)
   const kinds = new Uint8Array(log.ops)

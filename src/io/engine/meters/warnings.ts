@@ -86,7 +86,7 @@ function waitWarnings(launched: Launched, at: number): AgentCause[] {
 
 /** Returns the operation of these lanes as a noun that takes an s. Undefined for a mix or a replay. */
 function onlyOpOf({ job: { work } }: Launched, assignments: readonly LaneAssignment[]): string | undefined {
-  if (!isWorkload(work) || work.replay != null) return undefined
+  if (!isWorkload(work) || work.loggedOps != null) return undefined
 
   const [op, ...others] = new Set(assignments.flatMap(({ ops }) => ops.map((position) => work.ops[position]?.op)))
   return others.length > 0 ? undefined : nounOf(op)

@@ -4,7 +4,7 @@ import { IoError } from '../../../shared/io-errors.ts'
 import { kindOf, schemeOf } from '../../../shared/schemes.ts'
 import { asFolder, parseUri } from '../../../shared/uri.ts'
 import { isWriting } from '../../../work/operations.ts'
-import type { ReplaySpec } from '../../../work/types.ts'
+import type { LoggedOps } from '../../../work/types.ts'
 import type { ReplayLog } from '../../lanes/jobs.ts'
 import { forEachInSlices, packNames } from '../listings/listing.ts'
 import { type ReplayRows, readReplayRows } from './log-rows.ts'
@@ -13,7 +13,7 @@ import { type ReplayRows, readReplayRows } from './log-rows.ts'
  * Reads an operation log for a replay: sorts its operations by time, maps their objects to the target, and packs them into shared memory.
  * Throws IoError BAD_LOG if the log can't be read, or says nothing about the places of its objects.
  */
-export async function readReplayLog({ log, from, target }: ReplaySpec): Promise<ReplayLog> {
+export async function readReplayLog({ log, from, target }: LoggedOps): Promise<ReplayLog> {
   const rows = await readReplayRows(log)
   const { uris, warnings } = rows
   const objects = [...uris.keys()]

@@ -2,7 +2,7 @@
 
 import { OPS } from '../../../work/operations.ts'
 import type { ExecuteWork, OpName, StageResult, WorkloadOp } from '../../../work/types.ts'
-import { NOTED_LENGTH, type ReplayLog, type ReplayPart } from '../../lanes/jobs.ts'
+import { type LogPart, NOTED_LENGTH, type ReplayLog } from '../../lanes/jobs.ts'
 import type { LaneStage } from '../arming/lane-stage.ts'
 
 /** When the operation at a position of the log began and ended, in ms since the start. Null unless it succeeded, or ended without an answer. */
@@ -40,7 +40,7 @@ export interface TraceFormat {
 }
 
 /** Returns the operations of a log that agent number `agentIndex` of `agents` replays, with the shared memory that its lanes need. */
-export function partOf(log: ReplayLog, agentIndex: number, agents: number): ReplayPart {
+export function partOf(log: ReplayLog, agentIndex: number, agents: number): LogPart {
   // Plain loops, because this runs on the main thread for up to ten million rows.
   const shares = new Uint32Array(log.shares)
   let own = 0
@@ -64,7 +64,7 @@ export function partOf(log: ReplayLog, agentIndex: number, agents: number): Repl
  * Assigns all operations of a log to this agent, for a stage that has chosen them itself. Returns them as a part to replay, with a function
  * that says after the stage when each began and ended.
  */
-export function timedPartOf(log: ReplayLog): { readonly part: ReplayPart; readonly times: Times } {
+export function timedPartOf(log: ReplayLog): { readonly part: LogPart; readonly times: Times } {
   const memory = new SharedArrayBuffer(8 * NOTED_LENGTH * log.count)
   const noted = new Float64Array(memory).fill(-1)
   const times: Times = (position) => {
@@ -87,9 +87,10 @@ export function workOfLog(
   const { bases: uris } = log.names
   const kinds = new Set(used)
   const ops = OPS.filter((_, kind) => kinds.has(kind)).map((op) => opOf(op, uris, log))
-  const { replay, rate } = work
+  const { loggedOps, rate } = work
   const seconds = (new Float64Array(log.starts).at(-1) ?? 0) / 1000
-  const opsPerSecond = replay?.speed == null ? null : (log.count / agents / Math.max(0.001, seconds)) * replay.speed
+  const opsPerSecond =
+    loggedOps?.speed == null ? null : (log.count / agents / Math.max(0.001, seconds)) * loggedOps.speed
   return { ...work, ops, rate: { ...rate, opsPerSecond } }
 }
 

@@ -95,7 +95,7 @@ export function locksOfWorkload(work: ExecuteWork, context: StageContext): Wante
     }
   }
 
-  if (work.replay != null) return setsIn(work).map((set) => wanted(set))
+  if (work.loggedOps != null) return setsIn(work).map((set) => wanted(set))
   return work.ops.flatMap((op) => possibleSources(op, work).sets.map((set) => wanted(set, op)))
 }
 

@@ -15,7 +15,7 @@ import { OPS, transferOf } from '../../../work/operations.ts'
 import type { AgentCause } from '../../../work/results/causes.ts'
 import { mayFill, type Safeguards, type Space, spaceOf } from '../../../work/safeguards.ts'
 import type { PrepareWork, StageContext, StageWork, ValidationWork, WorkloadOp } from '../../../work/types.ts'
-import type { ReplayPart } from '../../lanes/jobs.ts'
+import type { LogPart } from '../../lanes/jobs.ts'
 import { checkFreeSpace, missingOf, SMALLER_OBJECTS, type SpaceNeed, sizeOfFile } from '../../system/free-space.ts'
 
 /** In larger sets, this many objects stand for all when we look for those that exist. */
@@ -85,7 +85,7 @@ export function growthOfPrepare(work: PrepareWork, context: StageContext, isExac
  * It then looks at them, and blocks the thread.
  */
 export function growthOfLog(
-  { log, own, times }: ReplayPart,
+  { log, own, times }: LogPart,
   context: StageContext,
   lanes: number,
   isExact: boolean,
@@ -155,7 +155,7 @@ function needsOfLoads(works: readonly StageWork[], context: StageContext): Space
   for (const work of works) {
     const { loads, cleans, isUnknown } = effectsOf(work)
     if (cleans !== undefined || isUnknown === true) break
-    if (loads === undefined || loads.replay != null) continue
+    if (loads === undefined || loads.loggedOps != null) continue
 
     const growths = growthOf(loads, context)
     const isOpen = ({ least }: Growth): boolean => least.inodes === 0

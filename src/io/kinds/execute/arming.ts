@@ -59,7 +59,7 @@ export class WorkloadArming {
   }
 
   async setUp(script: Scripted | undefined): Promise<SetUp> {
-    const isReplayOnPath = this.#work.replay?.directUnit !== undefined
+    const isReplayOnPath = this.#work.loggedOps?.directUnit !== undefined
     if (!isReplayOnPath) return await this.#open(script, this.#stage.runtime.closing)
 
     // Such a replay looks at its files, which other agents may write until the stage before has ended.

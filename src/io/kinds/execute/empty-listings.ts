@@ -14,14 +14,14 @@ import type { Job } from '../../lanes/jobs.ts'
 export function emptyListings(
   { stats }: StageResult,
   { ops }: ExecuteWork,
-  job: Pick<Job, 'entryTotals' | 'replay'>,
+  job: Pick<Job, 'entryTotals' | 'logPart'>,
 ): AgentCause[] {
   return ops.flatMap(({ op, uris: [uri = ''] }, position) => {
     if (!listsNames(op) || kindOf(uri) === 'nothing') return []
 
     // The operations of a log belong to no entry, and the recorded program may have listed some empty folders too.
     const ofLog = stats.find((row) => row.op === op && row.names === 0)?.count ?? 0
-    const count = job.replay === null ? entryTotalOf(job, position) : ofLog
+    const count = job.logPart === null ? entryTotalOf(job, position) : ofLog
     return count === 0 ? [] : causeOf('EMPTY_LISTINGS', { uri, count })
   })
 }

@@ -105,10 +105,10 @@ export class ExecuteLane implements Script {
   constructor(lane: LaneContext, work: ExecuteWork) {
     this.#lane = lane
     this.#work = work
-    const { replay, accelerators } = lane.job
+    const { logPart, accelerators } = lane.job
     const { pace } = work
     this.#accelerators = accelerators === null || pace === undefined ? null : new Accelerators(accelerators, pace, work)
-    this.#replay = replay === null ? null : new ReplayScript(lane, replay, work)
+    this.#replay = logPart === null ? null : new ReplayScript(lane, logPart, work)
     this.#pace = lane.assignment.schedule === undefined ? null : new LanePace(lane, work, this, this.#replay)
     this.takesOne = this.#isStepped || keepsOrder(lane) || this.#pace?.choosesAhead === false
     this.#picker = new Picker(lane)

@@ -31,11 +31,11 @@ import { completeResult, type Measured } from './load-result.ts'
 import type { MissedObjects } from './missed-objects.ts'
 import { jobsOfAgent, reopenNotes } from './open-files.ts'
 import { stripeNotes } from './stripes.ts'
-import { replayOf, sourcesOf, type Workload } from './workload.ts'
+import { logPartOf, sourcesOf, type Workload } from './workload.ts'
 import { writesOf } from './writes.ts'
 
 /** What the lanes of one agent choose from or follow. */
-type Supply = Pick<LaunchedJob, 'context' | 'sources' | 'listings' | 'replay'>
+type Supply = Pick<LaunchedJob, 'context' | 'sources' | 'listings' | 'logPart'>
 
 interface Parts extends Omit<Measured, 'halves'> {
   readonly stage: LaneStage
@@ -53,7 +53,7 @@ export async function launchLoad(
 ): Promise<LaunchedLoad> {
   const { work } = workload
   const { runtime, context, warnings } = stage
-  const supply = { context, sources: sourcesOf(workload), listings, replay: replayOf(workload) }
+  const supply = { context, sources: sourcesOf(workload), listings, logPart: logPartOf(workload) }
 
   const epochLength = await measureEpoch(supply, work, stage)
   const addTouches = await watchTouchesOf(workload, supply, stage)
@@ -149,7 +149,7 @@ async function watchTouchesOf(workload: Workload, supply: Supply, stage: LaneSta
   const { work } = workload
   const hasDropFailed = stage.warnings.some(({ code }) => code === 'CACHE_NOT_DROPPED')
   // Nothing drops the files of a log.
-  const isDropped = work.dropsCache === true && work.replay == null && !hasDropFailed
+  const isDropped = work.dropsCache === true && work.loggedOps == null && !hasDropFailed
   return await watchTouches(supply, work, isDropped, stage.runtime)
 }
 
@@ -167,7 +167,7 @@ function launchLanes(workload: Workload, supply: Supply, epochLength: number, st
     readsMixedFiles: readsMixedFiles(workload),
     listings: supply.listings,
     epochLength: work.isEpoch === true ? epochLength : undefined,
-    replay: supply.replay,
+    logPart: supply.logPart,
     accelerators: work.pace === undefined ? null : acceleratorMemory(work.pace, lanes),
   })
   return stage.launch(work, ownParts, jobs)
@@ -191,9 +191,9 @@ function shareDone(seconds: number, work: ExecuteWork, launched: Launched, epoch
   const ms = seconds * 1000
   const byTime = durationMs === null ? 0 : ms / (durationMs + warmupMs)
 
-  if (job.replay !== null || isEpoch === true) {
+  if (job.logPart !== null || isEpoch === true) {
     const { ops, errors } = totalsOf(boards)
-    const length = job.replay === null ? epochLength : job.replay.own.byteLength / Uint32Array.BYTES_PER_ELEMENT
+    const length = job.logPart === null ? epochLength : job.logPart.own.byteLength / Uint32Array.BYTES_PER_ELEMENT
     return length === 0 ? 1 : Math.min(1, Math.max(byTime, (ops + errors) / length))
   }
   if (durationMs === null && opsMax === null) return null

@@ -58,7 +58,7 @@ export function completeResult(watched: StageResult, measured: Measured, options
 /** Adds how much was verified, if this agent verifies any reads. */
 function withVerified(result: StageResult, work: ExecuteWork, { job, boards }: Launched): StageResult {
   // Only the log knows whether a replay reads. Paceline doesn't know the contents of its objects, so it verifies none.
-  const hasReplayedReads = work.replay != null && result.stats.some(({ op }) => op === 'get')
+  const hasReplayedReads = work.loggedOps != null && result.stats.some(({ op }) => op === 'get')
   const reads = hasReplayedReads || work.ops.some((op) => isOwnOp(op, job.context) && isRead(op))
   if (!work.verify || !reads) return result
 
@@ -100,7 +100,7 @@ function withLostDevice(result: StageResult, workload: Workload): StageResult {
 /** Tells the inventory what a replay may have changed. */
 function withLoggedChanges(result: StageResult, workload: Workload): StageResult {
   const { work } = workload
-  if (work.replay == null) return result
+  if (work.loggedOps == null) return result
   // A trace only uses names of its own.
   if (workload.kind !== 'log') return { ...result, forInventory: { log: { puts: false, changes: [] } } }
 

@@ -9,7 +9,7 @@ import { namesFolders } from '../../../work/objects/folder-paths.ts'
 import { patternsOf } from '../../../work/objects/glob.ts'
 import { isOnRawDevice } from '../../../work/objects/raw-devices.ts'
 import { isWriting, OPERATIONS, OPS } from '../../../work/operations.ts'
-import type { ExecuteWork, ReplaySpec, StageContext, WorkloadOp } from '../../../work/types.ts'
+import type { ExecuteWork, LoggedOps, StageContext, WorkloadOp } from '../../../work/types.ts'
 import { forEachInSlices, openReader, pagesIn } from '../../engine/listings/listing.ts'
 import { queryOf } from '../../engine/listings/op-listing.ts'
 import type { ListedObjects } from '../../engine/listings/survey.ts'
@@ -39,7 +39,7 @@ export async function* lossesOfWorkload(
   runtime: PlanRuntime,
   isAhead: boolean,
 ): AsyncGenerator<Loss> {
-  if (work.replay != null) return yield* lossesOfReplay(work, work.replay, context, runtime, isAhead)
+  if (work.loggedOps != null) return yield* lossesOfReplay(work, work.loggedOps, context, runtime, isAhead)
   // A device has stricter rules, which apply when it is held.
   const destroying = work.ops.filter((op) => OPERATIONS[op.op].destroys !== undefined && !isOnRawDevice(op))
   if (destroying.length === 0) return
@@ -129,7 +129,7 @@ async function listingOf(
 /** A log names each object, so it only destroys those that exist before it starts. */
 async function* lossesOfReplay(
   work: ExecuteWork,
-  spec: ReplaySpec,
+  spec: LoggedOps,
   context: StageContext,
   runtime: PlanRuntime,
   isAhead: boolean,

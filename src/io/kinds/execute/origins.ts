@@ -24,7 +24,7 @@ export function noteSuspect({ putNotes: { suspects } }: LaneContext, { error, at
 
 /** Returns the error for an operation that has answered more than its object's size, if it is a get, and this run has written the object. */
 export function ownTooLongError(op: Operation, job: Job): IoError | undefined {
-  const isChecked = op.step === 'get' && job.replay === null && !('checksPuts' in job.work)
+  const isChecked = op.step === 'get' && job.logPart === null && !('checksPuts' in job.work)
   return isChecked && originOf(op, job) !== 'unknown' ? tooLongError(op.answer, op.ref.size) : undefined
 }
 
@@ -39,7 +39,7 @@ export function hasWrongData({ verifies, error }: Operation): boolean {
  */
 export function originOf({ ref, region, error, action }: Operation, job: Job): Failure['origin'] {
   if (job.readsMixedFiles === true) return 'unknown'
-  if (job.replay !== null || region !== null) return 'written'
+  if (job.logPart !== null || region !== null) return 'written'
   if (error instanceof WrongByte && error.followsRightOnes) return 'recognized'
   if (isOwnPrepared(ref, job.sources[action?.position ?? -1])) return 'prepared'
 

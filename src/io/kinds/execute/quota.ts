@@ -14,10 +14,10 @@ import type { LaunchedJob } from '../../lanes/launched.ts'
  */
 export function quotaOf(
   work: ExecuteWork,
-  { context, replay, epochLength }: Pick<LaunchedJob, 'context' | 'replay' | 'epochLength'>,
+  { context, logPart, epochLength }: Pick<LaunchedJob, 'context' | 'logPart' | 'epochLength'>,
 ): Pick<StageResult, 'quota'> {
   if (context.mayFallBehind !== true) return {}
-  if (replay !== null) return { quota: { share: replay.own.byteLength / Uint32Array.BYTES_PER_ELEMENT } }
+  if (logPart !== null) return { quota: { share: logPart.own.byteLength / Uint32Array.BYTES_PER_ELEMENT } }
 
   const groups = laneGroups(work, context).map((group) => quotaOfGroup(group, work))
   const quota: Quota = {

@@ -24,9 +24,9 @@ import { checkOps, needsObjectStorage } from './possible-ops.ts'
 
 export const workload: Runner<ExecuteWork> = {
   ...onLanes,
-  ahead({ replay }, runtime) {
-    if (replay != null) {
-      const reading = runtime.stateOf(ReplayLogs).read(replay, runtime.containment)
+  ahead({ loggedOps }, runtime) {
+    if (loggedOps != null) {
+      const reading = runtime.stateOf(ReplayLogs).read(loggedOps, runtime.containment)
       // Errors are reported when the stage needs the log: an earlier stage may still write it.
       reading.catch(() => {})
     }
@@ -62,9 +62,9 @@ export const workload: Runner<ExecuteWork> = {
 }
 
 /** Tells whether a workload has a given number or order of operations. */
-function hasFixedCourse({ opsMax, versionedOpsMax, replay, isEpoch, pace }: ExecuteWork): boolean {
+function hasFixedCourse({ opsMax, versionedOpsMax, loggedOps, isEpoch, pace }: ExecuteWork): boolean {
   const isCounted = opsMax !== null || versionedOpsMax !== undefined
-  return isCounted || replay != null || isEpoch === true || pace !== undefined
+  return isCounted || loggedOps != null || isEpoch === true || pace !== undefined
 }
 
 /**

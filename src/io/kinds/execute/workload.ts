@@ -9,13 +9,13 @@ import { isOnRawDevice } from '../../../work/objects/raw-devices.ts'
 import { OPERATIONS } from '../../../work/operations.ts'
 import { type AgentCause, causeOf } from '../../../work/results/causes.ts'
 import type { LoggedChange } from '../../../work/results/result-schema.ts'
-import type { ExecuteWork, ReplaySpec } from '../../../work/types.ts'
+import type { ExecuteWork, LoggedOps } from '../../../work/types.ts'
 import { dropForWorkload, isRead } from '../../engine/arming/drop-cache.ts'
 import type { LaneStage } from '../../engine/arming/lane-stage.ts'
 import { partOf, type Scripted, type Times, timedPartOf, workOfLog } from '../../engine/scripts/scripts.ts'
 import { areFew } from '../../engine/tasks/few-objects.ts'
 import { compute } from '../../engine/tasks/run-task.ts'
-import type { ReplayPart } from '../../lanes/jobs.ts'
+import type { LogPart } from '../../lanes/jobs.ts'
 import { allowReads } from '../../system/containment.ts'
 import { asBuffered, filesRead, whyLogIsBuffered } from '../replay/buffered-log.ts'
 import { ReplayLogs } from '../replay/log-cache.ts'
@@ -44,7 +44,7 @@ interface OnDevices {
 interface FromLog {
   readonly kind: 'log'
   readonly work: ExecuteWork
-  readonly part: ReplayPart
+  readonly part: LogPart
   readonly changes: LoggedChange[]
 }
 
@@ -52,7 +52,7 @@ interface FromLog {
 interface FromScript {
   readonly kind: 'script'
   readonly work: ExecuteWork
-  readonly part: ReplayPart
+  readonly part: LogPart
   readonly script: Scripted
   readonly times: Times
 }
@@ -87,7 +87,7 @@ export function sourcesOf(workload: Workload): readonly Source[] {
 }
 
 /** Returns the operations that the lanes follow. Null if they choose their own. */
-export function replayOf(workload: Workload): ReplayPart | null {
+export function logPartOf(workload: Workload): LogPart | null {
   return workload.kind === 'log' || workload.kind === 'script' ? workload.part : null
 }
 
@@ -104,7 +104,7 @@ export async function dropCached(
 
 function openByKind(work: ExecuteWork, opening: Opening): Promise<Workload> {
   if (opening.script !== undefined) return openScript(opening.script, opening.stage)
-  if (work.replay != null) return openLog(work, work.replay, opening)
+  if (work.loggedOps != null) return openLog(work, work.loggedOps, opening)
   if (work.ops.some(isOnRawDevice)) return openDevices(work, opening)
   return openObjects(work, opening)
 }
@@ -135,7 +135,7 @@ async function openDevices(planned: ExecuteWork, { stage, inventory }: Opening):
 
 async function openLog(
   planned: ExecuteWork,
-  spec: ReplaySpec,
+  spec: LoggedOps,
   { stage, signal }: Opening,
 ): Promise<FromLog | FromScript> {
   const { context, runtime } = stage

@@ -21,17 +21,17 @@ const SAMPLES = 16
 const LOOK_MS = 10_000
 const SECTOR_BYTES = 512
 
-type Load = Pick<Job, 'context' | 'sources' | 'listings' | 'replay'>
+type Load = Pick<Job, 'context' | 'sources' | 'listings' | 'logPart'>
 
 /** Returns what a workload's puts, mkdirs and writes into sparse files add, or those of its log. */
 export async function writesOf(work: ExecuteWork, load: Load): Promise<Writes> {
-  const { replay, context, sources } = load
-  if (replay !== null) {
-    const growths = growthOfLog(replay, context, work.concurrency, false)
+  const { logPart, context, sources } = load
+  if (logPart !== null) {
+    const growths = growthOfLog(logPart, context, work.concurrency, false)
     const watched = { what: 'The check of free space', uris: growths.map(({ uri }) => uri), ms: work.silenceMs }
     return {
       growths,
-      exactly: (signal) => inOwnThread({ ...watched, signal }, 'growthOfLog', replay, context, work.concurrency, true),
+      exactly: (signal) => inOwnThread({ ...watched, signal }, 'growthOfLog', logPart, context, work.concurrency, true),
     }
   }
 

@@ -57,7 +57,10 @@ export async function scriptOfTrace(
   const spec = work.kvCache
   if (spec === undefined || spec.folders.length === 0) {
     const advice = 'add a target, such as file:///mnt/bench/, or null://x/ to count only the hits'
-    throw new IoError('BAD_LOG', `${work.replay?.log} is a trace of a KV cache, and its blocks need a place: ${advice}`)
+    throw new IoError(
+      'BAD_LOG',
+      `${work.loggedOps?.log} is a trace of a KV cache, and its blocks need a place: ${advice}`,
+    )
   }
   const cache = new Cache(spec, trace.blocks, laneTag(context, 0))
   const route = router(trace)
@@ -69,7 +72,7 @@ export async function scriptOfTrace(
   warnings.push(...checkSpaceIn(spec.folders, bytes, safeguards))
   const log = { ...(await ownLog(cache.rows, spec.folders)), warnings }
   const { counts, prefixes } = cache
-  const speed = work.replay?.speed ?? null
+  const speed = work.loggedOps?.speed ?? null
   const soFar = new PrefixLoads(prefixes, speed)
   return {
     work: workOfLog(work, log, 1, [GET, PUT]),

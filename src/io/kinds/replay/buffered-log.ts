@@ -10,7 +10,7 @@ import { type NotDirect, whyNotDirect } from '../../../work/paths.ts'
 import { limitsOfUnmeasuredWork, patienceOf } from '../../../work/progress.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import { forEachInSlices } from '../../engine/listings/listing.ts'
-import type { ReplayLog, ReplayPart } from '../../lanes/jobs.ts'
+import type { LogPart, ReplayLog } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import { whileAnswering } from '../../system/answering.ts'
 import { fsPath } from '../../system/names.ts'
@@ -23,11 +23,11 @@ const LOOKS_AT_ONCE = 64
  * Throws IoError LANE_LOST if the mount hangs.
  */
 export async function whyLogIsBuffered(
-  part: ReplayPart,
+  part: LogPart,
   work: ExecuteWork,
   signal: AbortSignal,
 ): Promise<NotDirect | null> {
-  const { target = null, directUnit: unit } = work.replay ?? {}
+  const { target = null, directUnit: unit } = work.loggedOps ?? {}
   if (target === null || unit === undefined) return null
 
   const path = localPath(target) ?? target
@@ -42,7 +42,7 @@ export async function whyLogIsBuffered(
  * Finds the gets whose sizes aren't multiples of `unit`. `partial`: the size of one that reads a part of what the log has put. `smallest`:
  * for each name, the size of the smallest one that reads a file from before the replay; 0 if there is none.
  */
-async function oddReadsIn({ log, own }: ReplayPart, unit: number) {
+async function oddReadsIn({ log, own }: LogPart, unit: number) {
   const [ops, nameOf, sizes] = [new Uint8Array(log.ops), new Uint32Array(log.nameOf), new Float64Array(log.bytes)]
   const putBytes = new Float64Array(log.names.count).fill(-1)
   const smallest = new Float64Array(log.names.count)
@@ -102,7 +102,7 @@ export function asBuffered(log: ReplayLog): ReplayLog {
 }
 
 /** Returns the path of each file that an agent gets in its part of a replay, once. */
-export function* filesRead({ log, own }: ReplayPart): Iterable<string> {
+export function* filesRead({ log, own }: LogPart): Iterable<string> {
   const [ops, nameOf, pathOf] = [new Uint8Array(log.ops), new Uint32Array(log.nameOf), pathsIn(log)]
   const isSeen = new Uint8Array(log.names.count)
 

@@ -7,7 +7,7 @@ import { UNKNOWN_VARIANT } from '../../../work/contents/variants.ts'
 import { isWriting, OPS } from '../../../work/operations.ts'
 import type { DataSpec, ExecuteWork } from '../../../work/types.ts'
 import { anyVariant } from '../../contents/content.ts'
-import { NOTED_LENGTH, type ReplayPart } from '../../lanes/jobs.ts'
+import { type LogPart, NOTED_LENGTH } from '../../lanes/jobs.ts'
 import { isUnanswered, type LaneAction, type LaneContext } from '../../lanes/lane.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
 import type { Operation } from '../../stores/operation.ts'
@@ -39,14 +39,14 @@ export class ReplayScript {
   readonly #sizes: Float64Array
   readonly #times: Float64Array | null
 
-  constructor(lane: LaneContext, { log, own, sizes, ended, times }: ReplayPart, work: ExecuteWork) {
-    const { replay, ops } = work
+  constructor(lane: LaneContext, { log, own, sizes, ended, times }: LogPart, work: ExecuteWork) {
+    const { loggedOps, ops } = work
     this.#times = times === null ? null : new Float64Array(times)
     this.#lane = lane
     this.#own = new Uint32Array(own)
     this.#after = new Uint32Array(log.after)
     this.#ended = new Int32Array(ended)
-    this.#speed = replay?.speed ?? 1
+    this.#speed = loggedOps?.speed ?? 1
     this.#names = new ListedNames(log.names)
     this.#stores = log.names.bases.map((base) => lane.openStore(base))
     this.#ops = new Uint8Array(log.ops)

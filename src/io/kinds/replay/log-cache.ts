@@ -3,7 +3,7 @@
 import { dirname } from 'node:path'
 import { IoError } from '../../../shared/io-errors.ts'
 import { limitsOfUnmeasuredWork, patienceOf, type TimeLimits } from '../../../work/progress.ts'
-import type { Containment, ReplaySpec } from '../../../work/types.ts'
+import type { Containment, LoggedOps } from '../../../work/types.ts'
 import type { KindState } from '../../engine/plan/runtime.ts'
 import { checkReplayRows } from '../../engine/scripts/log-rows.ts'
 import { readReplayLog } from '../../engine/scripts/schedule.ts'
@@ -24,7 +24,7 @@ export class ReplayLogs implements KindState {
    * Returns the parsed log or trace, from the cache if possible. Throws IoError if the log isn't allowed, can't be read, or would take for
    * ever.
    */
-  async read(spec: ReplaySpec, containment: Containment, limits: TimeLimits = {}): Promise<ReplayLog | Trace> {
+  async read(spec: LoggedOps, containment: Containment, limits: TimeLimits = {}): Promise<ReplayLog | Trace> {
     checkAllowed(`file://${spec.log}`, containment)
     const log = await whileReading(spec.log, limits, () => this.#read(spec))
     checkPauses('arrivals' in log ? log.arrivals : new Float64Array(log.starts), spec)
@@ -35,7 +35,7 @@ export class ReplayLogs implements KindState {
     this.#known.clear()
   }
 
-  async #read(spec: ReplaySpec): Promise<ReplayLog | Trace> {
+  async #read(spec: LoggedOps): Promise<ReplayLog | Trace> {
     const key = JSON.stringify([spec.log, spec.from, spec.target])
     const known = await this.#known.get(key)?.catch(() => null)
     if (known != null) return known
@@ -72,7 +72,7 @@ async function traceFormatOf(file: string): Promise<TraceFormat | null> {
 }
 
 /** If a clock was set while the log was written, the replay could wait for years. */
-function checkPauses(times: Float64Array, { log, speed }: ReplaySpec): void {
+function checkPauses(times: Float64Array, { log, speed }: LoggedOps): void {
   if (speed === null) return
   const daysBefore = (at: number): number => ((times[at] ?? 0) - (times[at - 1] ?? 0)) / speed / DAY_MS
   const at = times.findIndex((_, at) => at > 0 && daysBefore(at) > PAUSE_DAYS_MAX)

@@ -39,7 +39,7 @@ export const validation: Runner<ValidationWork> = {
     const { works = [] } = work
     runtime.retention.expect(works)
     // By now, the plan's own replays may have created what their logs name.
-    if (isFinished) for (const one of works) if ('replay' in one) runtime.harmless.add(JSON.stringify(one.replay))
+    if (isFinished) for (const one of works) if ('loggedOps' in one) runtime.harmless.add(JSON.stringify(one.loggedOps))
     // A storage that keeps all that is written has no locks.
     if (ownResult()?.diagnostics?.some(({ code }) => code === 'PROBE_LEFT')) runtime.locks.forgo()
     else await runtime.locks.resume(work, context, runtime.closing)

@@ -42,7 +42,7 @@ export const replayWithTraces = stageKind({
   },
   needs: (work, place) => ({
     ...replay.needs?.(work, place),
-    ...(work.replay?.target == null ? { folders: work.kvCache?.folders ?? [] } : {}),
+    ...(work.loggedOps?.target == null ? { folders: work.kvCache?.folders ?? [] } : {}),
   }),
   effects: effectsOf,
 })
@@ -55,7 +55,7 @@ export function isNamedLikeTrace(log: string): boolean {
 function effectsOf(stage: StageWorks<ExecuteWork>): Effects {
   const effects = replay.effects(stage)
   const works = stage.iterations.flat().map(({ work }) => work)
-  const { log = '', target = null } = works[0]?.replay ?? {}
+  const { log = '', target = null } = works[0]?.loggedOps ?? {}
   const blocks = works.flatMap(({ kvCache }) => kvCache?.folders ?? []).filter(isStored)
   if (effects.sentences === undefined || blocks.length === 0) return effects
   if (target !== null && !isNamedLikeTrace(log)) return effects

@@ -1,7 +1,7 @@
 /** Replay stages repeat the operations of a log. Only the agents can look into it. */
 
 import { plural } from '../../../shared/format.ts'
-import type { ExecuteWork, ReplaySpec } from '../../../work/types.ts'
+import type { ExecuteWork, LoggedOps } from '../../../work/types.ts'
 import { valueAt } from '../../language/plain-values.ts'
 import { target as place, speed, text } from '../../language/schema-values.ts'
 import { asFolder } from '../../language/storage.ts'
@@ -42,30 +42,30 @@ export const replay = stageKind({
     const work = (on: Scene): ExecuteWork => ({
       ...workloadOf(on, [], lanesOf(on, written.concurrency), written.threads),
       type: 'hybrid',
-      replay: { log, speed: written.speed, target, from, ...(isPath && unitOf(target, on)) },
+      loggedOps: { log, speed: written.speed, target, from, ...(isPath && unitOf(target, on)) },
     })
     return { metrics: ['ops', 'throughput', 'p99'], parts: [{ work }] }
   },
-  describe({ replay, concurrency }) {
-    const { log, speed, target } = replay ?? {}
+  describe({ loggedOps, concurrency }) {
+    const { log, speed, target } = loggedOps ?? {}
     const pace =
       speed === null ? 'as fast as possible' : speed === 1 ? 'at its own speed' : `at ${speed} times its speed`
     return `repeats ${log} ${pace}${target === null ? '' : ` on ${target}`}, ${plural(concurrency, 'lane')} per agent`
   },
-  needs: ({ replay }) => ({
-    folders: replay?.target == null ? [] : [asFolder(replay.target)],
-    logs: replay == null ? [] : [replay.log],
+  needs: ({ loggedOps }) => ({
+    folders: loggedOps?.target == null ? [] : [asFolder(loggedOps.target)],
+    logs: loggedOps == null ? [] : [loggedOps.log],
   }),
   effects: effectsOf,
 })
 
-function unitOf(target: string, { plan }: Scene): Pick<ReplaySpec, 'directUnit'> {
+function unitOf(target: string, { plan }: Scene): Pick<LoggedOps, 'directUnit'> {
   const around = pathAround(target, plan)
   return around === undefined ? {} : { directUnit: around.unit }
 }
 
 function effectsOf({ iterations, isCleaned }: StageWorks<ExecuteWork>): Effects {
-  const { log = '', target = null } = iterations.flat()[0]?.work.replay ?? {}
+  const { log = '', target = null } = iterations.flat()[0]?.work.loggedOps ?? {}
   if (target !== null && !isStored(target)) return {}
   const stay = isCleaned ? 'The cleanup leaves the objects of a log.' : 'What it writes stays there.'
   return { sentences: [logSentence('This plan', { log, target }, stay)] }

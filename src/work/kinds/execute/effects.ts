@@ -30,9 +30,9 @@ export function claimsOfWorkload(work: ExecuteWork): Pick<Effects, 'owns' | 'fil
 }
 
 /** Also for the entries of other agents. */
-function changesOfWorkload({ ops, replay, sharing, prepared, trees }: ExecuteWork): Changes {
+function changesOfWorkload({ ops, loggedOps, sharing, prepared, trees }: ExecuteWork): Changes {
   // A log may name any object.
-  if (replay != null) return null
+  if (loggedOps != null) return null
 
   const folders = ops.filter((op) => !['read', 'rewrite', 'annotate'].includes(effectOf(op))).flatMap(placesOf)
 

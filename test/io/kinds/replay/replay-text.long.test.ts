@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { resolveContainment } from '../../../../src/io/mod.ts'
-import type { ReplaySpec, StageResult } from '../../../../src/work/types.ts'
+import type { LoggedOps, StageResult } from '../../../../src/work/types.ts'
 import { countOf, execute, runStage, tempFolder } from '../../helpers.ts'
 import { startScript } from '../../stores/s3-servers.ts'
 import { createTestEngine } from '../../test-plan.ts'
@@ -27,13 +27,16 @@ interface Replayed {
 }
 
 /** Repeats a log in a new folder. */
-async function replayed(log: string | Buffer, more: Partial<ReplaySpec> = {}): Promise<Replayed> {
+async function replayed(log: string | Buffer, more: Partial<LoggedOps> = {}): Promise<Replayed> {
   const folder = tempFolder()
   const file = `${folder}/log`
   writeFileSync(file, log)
   const engine = createTestEngine(resolveContainment([`file://${folder}`, 's3://bucket', 'null://'], false))
   const replay = { log: file, speed: null, from: null, target: `file://${folder}/to/`, ...more }
-  const result = await runStage(engine, execute([], { type: 'hybrid', durationMs: null, replay, concurrency: 1 }))
+  const result = await runStage(
+    engine,
+    execute([], { type: 'hybrid', durationMs: null, loggedOps: replay, concurrency: 1 }),
+  )
   await engine.close()
   const files = readdirSync(folder).includes('to') ? readdirSync(`${folder}/to`).sort() : []
   return { result, log: file, files, sizeOf: (name) => statSync(`${folder}/to/${name}`).size }

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { resolveContainment } from '../../../../src/io/mod.ts'
-import type { ExecuteWork, ReplaySpec, StageProgress, StageResult } from '../../../../src/work/types.ts'
+import type { ExecuteWork, LoggedOps, StageProgress, StageResult } from '../../../../src/work/types.ts'
 import {
   agentOf,
   allowing,
@@ -20,9 +20,9 @@ import {
 import { startStorage } from '../../stores/s3-servers.ts'
 import { createTestEngine } from '../../test-plan.ts'
 
-function replay(spec: Partial<ReplaySpec> & { readonly log: string }, more: Partial<ExecuteWork> = {}): ExecuteWork {
+function replay(spec: Partial<LoggedOps> & { readonly log: string }, more: Partial<ExecuteWork> = {}): ExecuteWork {
   const whole = { speed: null, target: null, from: null, ...spec }
-  return execute([], { type: 'hybrid', durationMs: null, replay: whole, ...more })
+  return execute([], { type: 'hybrid', durationMs: null, loggedOps: whole, ...more })
 }
 
 interface Row {
@@ -192,7 +192,7 @@ describe('logs of other tools', () => {
   const row = (name: string, bytes: number, endpoint: string, file: string, ms: number, error = '') =>
     ['0', '1', name, 'c', '1', bytes, endpoint, file, error, new Date(ms).toISOString(), '', '', '5'].join('\t')
 
-  async function replayed(rows: readonly string[], more: Partial<ReplaySpec>, pack = true) {
+  async function replayed(rows: readonly string[], more: Partial<LoggedOps>, pack = true) {
     const folder = tempFolder()
     const log = `${folder}/log.csv.zst`
     const text = [head, ...rows, ''].join('\n')

@@ -22,7 +22,7 @@ import {
 } from './groups.ts'
 import { groupsOfLog } from './log-groups.ts'
 
-export type LoadFiles = Pick<Job, 'context' | 'sources' | 'listings' | 'replay'>
+export type LoadFiles = Pick<Job, 'context' | 'sources' | 'listings' | 'logPart'>
 
 /** Each band of a Zipf distribution ends at this many times its first rank. */
 const BAND_FACTOR = 4
@@ -34,8 +34,8 @@ const SIZED_MAX = 8
  * equally often, with their number and their share of the op's operations. Deletes get no group, and neither do a workload's rmdirs.
  */
 export function fileGroups(load: LoadFiles, work: ExecuteWork): FileGroup[] {
-  const { context, replay } = load
-  if (replay !== null) return groupsOfLog(replay, work, context)
+  const { context, logPart } = load
+  if (logPart !== null) return groupsOfLog(logPart, work, context)
 
   return describeWorkload({ ...load, lanes: 1 }, work).flatMap((entry) =>
     entry.name === 'delete' || entry.name === 'rmdir'

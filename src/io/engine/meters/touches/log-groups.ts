@@ -2,7 +2,7 @@
 
 import { OPS, transferOf } from '../../../../work/operations.ts'
 import type { ExecuteWork, StageContext } from '../../../../work/types.ts'
-import type { ReplayPart } from '../../../lanes/jobs.ts'
+import type { LogPart } from '../../../lanes/jobs.ts'
 import { type FileGroup, listedFiles } from './groups.ts'
 
 /** What the agent has used of a file. */
@@ -14,7 +14,7 @@ const USED = { nothing: 0, name: 1, data: 2 } as const
  * before.
  */
 export function groupsOfLog(
-  { log, own }: ReplayPart,
+  { log, own }: LogPart,
   work: ExecuteWork,
   { sequence, agentIndex }: StageContext,
 ): FileGroup[] {
