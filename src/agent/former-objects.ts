@@ -13,7 +13,7 @@ export async function refuseFormerObjects(
   ms: number,
 ): Promise<void> {
   const objects = formerObjectsOf(plan, agent)
-  const sizes = await Promise.all(objects.map((one) => sizeOfObject(one, access, plan.store ?? {}, ms)))
+  const sizes = await Promise.all(objects.map((one) => sizeOfObject(one, access, plan.store, ms)))
 
   const found = objects.find(({ bytes }, at) => sizes[at] === bytes)
   if (found !== undefined) throw new IoError('FORMER_SIZE', found.refusal)

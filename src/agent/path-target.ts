@@ -20,7 +20,7 @@ export async function findDirectUnits(
   containment: Containment,
   ms: number,
 ): Promise<DirectUnits> {
-  const paths = plan.pathsFor?.(agent) ?? []
+  const paths = plan.pathsFor(agent)
   const units = new Map<string, number>()
   // The sizes of logged operations are only known when the log is read.
   let mayBuffer = paths.length > 0 && plan.stages.some(({ workFor }) => 'loggedOps' in workFor(agent))

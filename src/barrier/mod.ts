@@ -33,7 +33,7 @@ export {
   type Standing,
   type Verdict,
 } from './plan/policy.ts'
-export { compareBallots, sameBallot, showBallot } from './protocol/ballot.ts'
+export { showBallot } from './protocol/ballot.ts'
 export type * from './protocol/decisions.ts'
 export { isFinal, newestReports, rankOf } from './protocol/editions.ts'
 export type { Blamed, Ending, EndingOf, StopRequest, TooFew } from './protocol/endings.ts'

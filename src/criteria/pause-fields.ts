@@ -12,9 +12,7 @@ export const pauseFields = {
   watchesPauses: z
     .boolean()
     .default(false)
-    .describe(
-      'whether the stage looks for pauses. Execute, hybrid, integrity, consistency, replay, checkpoint and fio stages do',
-    ),
+    .describe('whether the stage looks for pauses. All do, except validation, prepare, cleanup and custom stages'),
   pauses: z
     .array(span)
     .default([])

@@ -98,7 +98,7 @@ export function describePlan(
   )
   const places = plan.alike(names).flatMap(([name = '']) => plan.placesFor(name).map(({ uri }) => uri))
   const targets = [...new Set(places)].filter((uri) => !uri.startsWith(nowhere) && !logs.has(uri))
-  const paths = [...new Set(names.flatMap((name) => plan.pathsFor?.(name) ?? []))]
+  const paths = [...new Set(names.flatMap((name) => plan.pathsFor(name)))]
   const { effects, notices } = announcePlan(plan, agents, hostBytes, false, shares)
   return {
     hash: plan.hash,
@@ -133,7 +133,7 @@ export function announcePlan(
   const grows =
     wanted.kind === 'all' && effectsOf(plan, sharesOf(plan, { kind: 'count', count: 2 })).join() !== effects.join()
   if (grows) effects.push('These numbers are for one agent, and grow with more. --agents N shows those of N agents.')
-  if (plan.store?.createBucket !== undefined) effects.push('This plan creates missing buckets. They stay.')
+  if (plan.store.createBucket !== undefined) effects.push('This plan creates missing buckets. They stay.')
 
   const ofAgents = [agentsNotice(plan, agents), rejoinNotice(plan, agents)].filter((text) => text !== null)
   const cached = new Set(shares.flat().map(({ work }) => cacheNote(work, hostBytes) ?? ''))

@@ -101,7 +101,7 @@ export interface Plan {
   /** The same of the plan without its private texts. Results and logs only get this one, because the other would confirm a guessed password. */
   readonly shownHash: string
   /** What it says about requests to object storage. */
-  readonly store?: StoreOptions
+  readonly store: StoreOptions
   /** Its keys `keep_free` and `require_mount`. */
   readonly safeguards: Safeguards
   /** All iterations, in order. */
@@ -111,12 +111,12 @@ export interface Plan {
   /** URIs at which an agent's paths begin; none if each path of the plan is absolute. */
   readonly targetsFor: (agentName: string) => readonly string[]
   /** The agent's folders that are written as paths. Their URIs begin with direct://, except in loads that can't use it. */
-  readonly pathsFor?: (agentName: string) => readonly string[]
+  readonly pathsFor: (agentName: string) => readonly string[]
   /** All places that the plan names for an agent, and the logs that it repeats. */
   readonly placesFor: (agentName: string) => ValidationWork['targets']
   /** The data that the plan owns on an agent, which a cleanup deletes. */
   readonly claimFor: (agentName: string) => Claim
-  readonly objects?: PlanObjects
+  readonly objects: PlanObjects
   readonly wanted: Wanted
   /** Null if one agent is enough. */
   readonly neededAgents: NeededAgents | null

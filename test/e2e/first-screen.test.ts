@@ -2,8 +2,8 @@
 
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { histogramOf } from '../../src/work/results/fine-histogram.ts'
 import { type MadeUpFeed, madeUpFeed } from '../agent/live/made-up-feed.ts'
+import { histogramOf } from '../work/results/histogram-of.ts'
 import { expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 
 const MARKUP = '<img src=x>&amp;'

@@ -7,7 +7,7 @@ import { afterStage } from '../../work/inventory/after.ts'
 import type { Receipt } from '../../work/inventory/effects.ts'
 import { idealOutcome } from '../../work/inventory/foresight.ts'
 import type { StageEffects } from '../../work/inventory/interruption.ts'
-import { EMPTY_INVENTORY, type Inventory } from '../../work/inventory/inventory.ts'
+import type { Inventory } from '../../work/inventory/inventory.ts'
 import { effectsOf } from '../../work/kinds/effects.ts'
 
 /** An agent, whose inventory it is, and all agents of the run. */
@@ -28,7 +28,7 @@ export function effectsIn(plan: Plan, sequence: number, { agent, agents }: Viewe
  * workload has taken, so it counts as done according to plan.
  */
 export function inventoryAfter(plan: Plan, stages: readonly StageSummary[], viewer: Viewer): Inventory {
-  let inventory = plan.objects?.beforeRun(viewer.agent, viewer.agents) ?? EMPTY_INVENTORY
+  let inventory = plan.objects.beforeRun(viewer.agent, viewer.agents)
   for (const stage of stages.filter(({ skipped }) => !skipped)) {
     const { effects, crew } = effectsIn(plan, stage.sequence, viewer)
     const ideal = idealOutcome(effects, crew)

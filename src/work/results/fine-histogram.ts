@@ -31,15 +31,6 @@ export function cellStartNs(cell: number): number {
   return (cell - shift * CELLS_IN_OCTAVE) * 2 ** shift
 }
 
-export function histogramOf(latenciesNs: Iterable<number>): FineHistogram | undefined {
-  const counts = new Array<number>(CELLS).fill(0)
-  for (const ns of latenciesNs) {
-    const cell = cellOf(ns)
-    counts[cell] = (counts[cell] as number) + 1
-  }
-  return trimmed(counts)
-}
-
 /** Drops the empty cells at both ends. `first`: the cell of `counts[0]`. Undefined if all are empty. */
 export function trimmed(counts: readonly number[], first = 0): FineHistogram | undefined {
   let from = 0

@@ -5,9 +5,10 @@ import { doneShare, newPlanView, timeShare, totalsOf, withProgress } from '../..
 import { StageSamples } from '../../../src/agent/live/live-samples.ts'
 import { ProgressReports } from '../../../src/agent/progress-reports.ts'
 import { sum } from '../../../src/shared/numbers.ts'
-import { histogramInText, histogramOf } from '../../../src/work/results/fine-histogram.ts'
+import { histogramInText } from '../../../src/work/results/fine-histogram.ts'
 import type { StageProgress } from '../../../src/work/types.ts'
 import { History } from '../../results/histories.ts'
+import { histogramOf } from '../../work/results/histogram-of.ts'
 
 const OPS = 5000
 const ONE_MS = histogramOf(Array(100).fill(1e6))

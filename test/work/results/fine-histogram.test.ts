@@ -8,7 +8,6 @@ import {
   type FineHistogram,
   HistogramSum,
   histogramInText,
-  histogramOf,
   histogramText,
   partOfHistogram,
   percentileOf,
@@ -17,6 +16,7 @@ import { BIN_BOUNDS_NS, binsOfHistogram } from '../../../src/work/results/latenc
 import { sampleInLine, sampleLine } from '../../../src/work/results/sample-cells.ts'
 import { sampleOf } from '../../results/operations.ts'
 import { Prng } from '../../sim/prng.ts'
+import { histogramOf } from './histogram-of.ts'
 
 function anyLatencies(prng: Prng): number[] {
   const [lowest, factor] = [10 ** (2.5 + 7 * prng.next()), 10 ** (3 * prng.next())]
