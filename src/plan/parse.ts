@@ -257,7 +257,7 @@ function contextOf(source: PlanSource, written: WrittenPlan, directUnits: Direct
       ...(!written.check_puts && { checksPuts: false }),
       dynamicPutPool: written.dynamic_put_pool,
       opTimeoutMs: written.op_timeout,
-      errorLimits: errorLimitsOf(error_handling),
+      errorLimits: errorLimitsOf(source, error_handling),
       errorShareMax: error_handling.max_error_share,
       ...(error_handling.measure_throttling && {
         throttling: { isLimited: source.has(['error_handling', 'max_error_share']) },
@@ -377,8 +377,14 @@ const RETRY_KEYS = [
 ] as const
 
 /** Returns the limits on the number and the rate of errors. Null if the plan sets neither, so that errors are only counted. */
-function errorLimitsOf(written: WrittenErrorHandling): ErrorLimitSpec | null {
+function errorLimitsOf(source: PlanSource, written: WrittenErrorHandling): ErrorLimitSpec | null {
   const { max_total_errors: total = null, error_rate_threshold: perSecond = null } = written
+  for (const key of perSecond === null ? ['backoff_duration', 'error_rate_window'] : []) {
+    const path = ['error_handling', key]
+    if (source.has(path))
+      source.refuse(path, 'has no effect without error_rate_threshold. Add that, or remove this key')
+  }
+
   if (total === null && perSecond === null) return null
   return { total, perSecond, windowMs: written.error_rate_window * 1000, backoffMs: written.backoff_duration }
 }

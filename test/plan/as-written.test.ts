@@ -34,6 +34,8 @@ it.each([
   [`workload: [{ ${READ} }, { op: rmdir, path: data/ }]`, 'Add a mkdir'],
   [`workload: [{ ${READ} }]\nconcurrency: 4096`, 'needs 4,096 lanes'],
   [`workload: [{ ${READ} }]\nerror_handling: { max_retries: 5 }`, 'without retry_on_error: true'],
+  [`workload: [{ ${READ} }]\nerror_handling: { backoff_duration: 2s }`, 'without error_rate_threshold'],
+  [`workload: [{ ${PUT}, fill: zero, compress_factor: 2 }]`, 'not by compress_factor 2'],
   [`workload: [{ ${READ} }]\nduration: 1s\nuntil_steady: {}`, 'until_steady.round'],
   [
     `workload: [{ ${READ} }]\nsteps: { io_rate: auto }\nstop_when: { p99_above: 5ms, gain_below: 5% }`,

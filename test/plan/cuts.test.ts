@@ -26,12 +26,9 @@ describe('contents and sizes', () => {
     ).toEqual(note)
   })
 
-  it.each(['compress_factor: 3', 'compress_factor: 64', 'compress_factor: 100, fill: zero'])(
-    '%s needs no note',
-    (keys) => {
-      expect(ofPut(`size: 1MiB, ${keys}`)).toEqual([])
-    },
-  )
+  it.each(['compress_factor: 3', 'compress_factor: 64'])('%s needs no note', (keys) => {
+    expect(ofPut(`size: 1MiB, ${keys}`)).toEqual([])
+  })
 
   it('a dedup_factor is limited in large objects too', () => {
     expect(ofPut('size: 400GiB, dedup_factor: 200000')).toEqual(oneWith('a block has at most 65535 copies'))

@@ -340,7 +340,7 @@ describe('error_handling', () => {
   const workOf = (handling: string) => parsePlan(`${text}${handling}`, 'p.yaml').stages[1]?.workFor('a')
 
   it('has no effect without limits and retries', () => {
-    expect(workOf('{ backoff_duration: 2s }')).toMatchObject({ errorLimits: null, retries: null })
+    expect(workOf('{ retry_on_error: false }')).toMatchObject({ errorLimits: null, retries: null })
   })
 
   it('sets limits, and retries with the defaults of sai3-bench', () => {

@@ -20,13 +20,12 @@ export function isFarFrom(wanted: number, used: number): boolean {
 
 /** Refuses a `compress_factor` or a mean size that the objects at `path` can't have, and adds a notice about such a `dedup_factor`. */
 export function noteOtherContents(source: PlanSource, path: Path, size: SizeSpec, data: DataSpec): void {
-  const hasData = data.fill !== 'zero'
-  for (const why of [otherMean(size), hasData ? otherCompression(data) : null]) {
+  for (const why of [otherMean(size), otherCompression(data)]) {
     if (why !== null) source.refuse(path, `: ${why}`)
   }
 
   // Plans of sai3-bench have such factors, and must still run.
-  const note = hasData ? otherDedup(size, data) : null
+  const note = data.fill === 'zero' ? null : otherDedup(size, data)
   if (note !== null) source.notice(path, `: ${note}`)
 }
 
@@ -46,6 +45,11 @@ function otherDedup(size: SizeSpec, data: DataSpec): string | null {
 }
 
 function otherCompression(data: DataSpec): string | null {
+  if (data.fill === 'zero') {
+    const why = `with fill: zero, objects compress to almost nothing, and not by compress_factor ${data.compressFactor}`
+    return data.compressFactor === 1 ? null : `${why}. Remove one of these keys`
+  }
+
   const ratio = PAGE_BYTES / formOf(data).filled
   if (!isFarFrom(data.compressFactor, ratio)) return null
 
