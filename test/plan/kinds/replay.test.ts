@@ -44,7 +44,7 @@ it('the command makes a plan that checks the log first', () => {
   const plan = parsePlan(planOfLog(log, { speed, target, from, concurrency }))
   expect(plan.stages.map((stage) => stage.workFor('a'))).toMatchObject([
     { type: 'validation', logs: ['/a b/l'], targets: [{ uri: 'direct:///new/', writes: true }] },
-    { concurrency: 4, replay: { log: '/a b/l', speed: null, target: 'direct:///new/', from: null } },
+    { concurrency: 4, loggedOps: { log: '/a b/l', speed: null, target: 'direct:///new/', from: null } },
   ])
 })
 

@@ -48,7 +48,7 @@ interface FromLog {
   readonly changes: LoggedChange[]
 }
 
-/** Lanes do the operations that a kind has chosen before the start, as for a checkpoint or a trace of a KV cache. */
+/** Lanes do the operations that a kind has chosen before the start. */
 interface FromScript {
   readonly kind: 'script'
   readonly work: ExecuteWork
