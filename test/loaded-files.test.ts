@@ -6,21 +6,22 @@ import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { root } from './docs/pages.ts'
 
-const PROGRAM = `
+const programWith = (then: string): string => `
   import { registerHooks } from 'node:module'
   import { pathToFileURL } from 'node:url'
 
   const loaded = []
   registerHooks({ load: (url, context, next) => loaded.push(url) && next(url, context) })
   for (const file of process.argv.slice(1)) await import(pathToFileURL(file))
+  ${then}
   const sources = pathToFileURL('src/').href
   console.log(JSON.stringify(loaded.filter((url) => url.startsWith(sources)).map((url) => url.slice(sources.length))))`
 
-/** Imports the files that match in a new process, and returns the parts of src that it has loaded. */
-async function partsLoadedBy(pattern: string): Promise<string[]> {
+/** Imports the files that match in a new process, runs the code `then`, and returns the parts of src that it has loaded. */
+async function partsLoadedBy(pattern: string, then = ''): Promise<string[]> {
   // The scripts of the page only run in a browser.
   const files = globSync(pattern, { cwd: root }).filter((file) => !file.startsWith('src/report/page/'))
-  const args = ['--input-type=module', '--eval', PROGRAM, ...files]
+  const args = ['--input-type=module', '--eval', programWith(then), ...files]
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: root })
   return [...new Set<string>(JSON.parse(stdout).map((file: string) => file.split('/')[0]))].sort()
 }
@@ -35,6 +36,15 @@ describe.skipIf('Deno' in globalThis)('a process that imports', () => {
 
   it('results loads no parser of plans', async () => {
     expect(await partsLoadedBy('src/results/mod.ts')).toEqual(['barrier', 'criteria', 'results', 'shared', 'work'])
+  })
+
+  it("report, and reading a folder of today's format, load no parser of plans", async () => {
+    const reading = (sample: string): string =>
+      `const { readForReport } = await import(pathToFileURL('src/results/mod.ts'))
+      await readForReport('test/released/formats/${sample}')`
+
+    expect(await partsLoadedBy('src/report/mod.ts', reading('12/puts'))).not.toContain('plan')
+    expect(await partsLoadedBy('src/report/mod.ts', reading('11/loads'))).toContain('plan')
   })
 
   it('all files of work loads nothing else but shared', async () => {

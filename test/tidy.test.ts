@@ -257,22 +257,43 @@ describe('each thing has one mechanism', () => {
   })
 
   it('results, reports and live views read the outline instead of parsing a plan', () => {
-    // Results may use the types of plans. Only the reader of formats 1 and 2 calls the parser, or has it called.
+    // Results may use the types of plans. Only for an old or damaged folder do they load the parser, through plan-outline.ts.
     const parses = /^import (?!type)[^']* from '(yaml|[./]+\/plan\/[^']*)'|\bimport\(/m
     const below = /^src\/(criteria|results|report|agent\/live)\//
-    expect(filesWith(parses, below)).toEqual(['src/results/folder/plan-outline.ts', 'src/results/folder/reader.ts'])
-    expect(filesWith(/\boutlineIn\(/, below)).toEqual([
+    expect(filesWith(parses, below)).toEqual([
+      'src/results/folder/migrations/shown.ts',
       'src/results/folder/plan-outline.ts',
       'src/results/folder/reader.ts',
     ])
+    expect(filesWith(/\boutlineIn\(/, below)).toEqual([
+      'src/results/folder/migrations/plan.ts',
+      'src/results/folder/plan-outline.ts',
+      'src/results/folder/reader.ts',
+    ])
+  })
+
+  it("only the migrations know a result format's number", () => {
+    const others = /^src\/(?!results\/folder\/migrations\/)/
+    // These read the field `format` of something else: a credential file, a column of a table, and a flag.
+    const reads =
+      /(?<!\b(source|column|command))\.format\b(?![.(])|\bformat [<>=!]=* *\d|\{[^{}]*\bformat\b[^{}]*\}(: RunSummary| = (\w+\.)?(run|summary))/
+    expect(filesWith(reads, others)).toEqual([])
+    // These define it, or write it into a summary or a report.
+    expect(filesWith(/\bFORMAT\b/, others)).toEqual([
+      'src/criteria/summary-schema.ts',
+      'src/results/folder/so-far.ts',
+      'src/results/reports/stage-report.ts',
+      'src/results/verdict/run-summary.ts',
+    ])
+    expect(filesWith(/[<>=!]=* FORMAT\b(?<! = FORMAT)|\bFORMAT [<>=!]=/, others)).toEqual([])
   })
 
   it('only the readers of old folders read the view `diagnostics`', () => {
     // In the result of one agent, that field has the causes themselves.
     const reads = /(?<!\bresult)\.diagnostics\b|[{,]\s*diagnostics\s*[,}=]/
     expect(filesWith(reads, ABOVE_LIBRARIES)).toEqual([
-      'src/results/folder/old-causes.ts',
-      'src/results/folder/old-formats.ts',
+      'src/results/folder/migrations/causes.ts',
+      'src/results/folder/migrations/first-formats.ts',
     ])
   })
 

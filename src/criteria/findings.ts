@@ -113,8 +113,6 @@ export interface Findings<Own = object> {
   endsAtOnce?(stage: Own): boolean
   /** Its rate follows a log or its consumers, so a change of the rate says nothing about the storage. */
   setsOwnPace?(stage: Own, type: string): boolean
-  /** Up to format 5, its `seconds` lasted until its last answer, however late that came. */
-  waitedForLastAnswer?(stage: { readonly type: string }): boolean
 }
 
 /** A row of the table of metrics. It reaches the terminal, the page, summary.json, `expect`, comparisons and /metrics. */

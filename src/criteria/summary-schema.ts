@@ -24,14 +24,6 @@ import { runDisturbanceSchema } from './timeline-fields.ts'
  */
 export const FORMAT = 12
 
-/**
- * Tells whether a result folder is judged by the rules of format 5 and later. In those, the worst of several runs counts for `max` and
- * `errors`, instead of their median, and a step is also judged by the agents that didn't report.
- */
-export function countsWaiting(format: number): boolean {
-  return format >= 5
-}
-
 const number = z.number()
 const text = z.string().max(100_000)
 const names = z.array(text)
@@ -84,13 +76,24 @@ export const summarySchema = z.object({
       'the `paceline load` command as it was typed, without [private texts](../guide/results.md#passing-results-on)',
     ),
   plan: number.describe('1 for the first plan submitted under this run ID, and so on'),
-  hash: text.describe('SHA-256 of `plan-shown.yaml`, or of `plan.yaml` if the folder has only that'),
+  hash: text.describe(
+    'SHA-256 of `plan-shown.yaml`, or of `plan.yaml` if the folder has only that. [Older folders](../guide/results.md#older-formats) differ',
+  ),
   status: z
     .enum(['completed', 'aborted', 'quorum_lost', 'excluded', 'running'])
     .describe(
       'how the plan ended for the peer (agent or command) that wrote this file; `running` if that peer was killed before the end',
     ),
   verdict: verdictSchema.default('unfinished'),
+  isJudgedLater: z
+    .literal(true)
+    .optional()
+    .describe("true if a later release than the run's own has [made the verdict](../guide/results.md#older-formats)"),
+  storedVerdict: verdictSchema
+    .optional()
+    .describe(
+      'the verdict that a [damaged folder](../guide/results.md#a-damaged-folder) has stored; only in the output of `--json`',
+    ),
   reason: text.describe('why the plan did not complete'),
   ending: schemas.ending
     .nullable()

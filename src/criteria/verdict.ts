@@ -53,12 +53,23 @@ export function onlyUnchecked({ verdict, checks }: Pick<RunSummary, 'verdict' | 
 }
 
 /**
- * Returns the text after the verdict in a run's last line: `place`, which says where the results are. If the run is NOT MET only because of
- * unchecked limits, that is said first.
+ * Returns the text after the verdict in a run's last line: `place`, which says where the results are. The stored verdict of a damaged
+ * folder is said first, or that the run is NOT MET only because of unchecked limits.
  */
-export function besideVerdict(run: Pick<RunSummary, 'verdict' | 'checks'> | null, place: string): string {
-  const unchecked = run === null ? '' : onlyUnchecked(run)
-  return unchecked === '' ? place : `${unchecked}   ${place}`
+export function besideVerdict(
+  run: Pick<RunSummary, 'verdict' | 'storedVerdict' | 'checks'> | null,
+  place: string,
+): string {
+  const remark = run === null ? '' : besideDamage(run) || onlyUnchecked(run)
+  return remark === '' ? place : `${remark}   ${place}`
+}
+
+/** Returns "stored verdict: PASSED" for a damaged folder. If that verdict is worse, it stands, and this says UNFINISHED. Empty for a whole folder. */
+export function besideDamage({ verdict, storedVerdict }: Pick<RunSummary, 'verdict' | 'storedVerdict'>): string {
+  if (storedVerdict === undefined) return ''
+  return verdict === 'unfinished'
+    ? `stored verdict: ${inCapitals(storedVerdict)}`
+    : 'as stored; the folder is UNFINISHED'
 }
 
 /**

@@ -11,19 +11,12 @@ import { readablePlan } from './parse.ts'
 import { numbersOfSteps } from './pitfalls.ts'
 import type { Plan } from './types.ts'
 
-/** The first format of results whose plans have today's sizes. */
-const BINARY_SINCE_FORMAT = 12
 const BARE_UNIT = /(?<=\d\s*)[kmgtp](?=\s*(?:\/\s*s\s*)?$)/i
 /** With a mix of sizes, the first objects may have one that hasn't changed. */
 const OBJECTS_TRIED = 100
 
-/** Returns the plan of a result folder with the sizes that its run has used. `format`: that of the folder. */
-export function planAsItRan(yaml: string, format: number): string {
-  return format < BINARY_SINCE_FORMAT ? withFormerSizes(yaml) : yaml
-}
-
 /** Rewrites each size such as `4k` as `4KB`. It returns the same text if there is none. */
-function withFormerSizes(yaml: string): string {
+export function withFormerSizes(yaml: string): string {
   if (!/\d\s*[kmgtp]\b/i.test(yaml)) return yaml
 
   const { value: written } = new YamlText(yaml)

@@ -9,7 +9,7 @@ export {
   renderPlanDescription,
   tenantsOf,
 } from './describe.ts'
-export { formerObjectsOf, planAsItRan } from './former-sizes.ts'
+export { formerObjectsOf } from './former-sizes.ts'
 export { planInFolder } from './in-folder.ts'
 export { planSchema } from './keys/schema.ts'
 export { isDueAt, type Kill, readKill } from './kills.ts'

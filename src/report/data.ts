@@ -3,7 +3,6 @@
 import { someOf } from '../barrier/mod.ts'
 import { LATENCY_METRICS, metricOf, PERCENTILE_METRICS, rowOf, trendInWords } from '../criteria/mod.ts'
 import { medianRate } from '../results/checks/hosts/rates.ts'
-import { shownPlan, withLoads } from '../results/folder/plan-outline.ts'
 import type { RunSummary, StageSummary } from '../results/mod.ts'
 import { formatDate, formatSeconds, listed, plural, withoutZeros } from '../shared/format.ts'
 import { AGENT_CURVES_MAX, curvesOf } from './curves.ts'
@@ -51,8 +50,7 @@ export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = fals
   const series = seriesOf(stages, samplesOf(summary.stages, perf), folder.observed)
   const heatMap = heatMapOf(folder.latencyRows ?? [], series)
   const machines = folder.machines && machinesOverTime(folder.machines, series, moments.origin)
-  const loaded = withLoads(summary, plan)
-  const overview = { ...overviewOf(loaded, isLive), ...(folder.shownMachines && { machines: folder.shownMachines }) }
+  const overview = { ...overviewOf(summary, isLive), ...(folder.shownMachines && { machines: folder.shownMachines }) }
   const seconds = lastMoment(stages, agents)
   const tested = testedOf(summary)
   const versions = [...new Set(summary.machines.map(({ version }) => version))].join(', ') || madeBy
@@ -90,8 +88,8 @@ export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = fals
     tested,
     record: whatWasTested(summary, moments.origin, seconds),
     focus: focusOf(summary).filter((one) => series.some(({ sequence }) => sequence === one.sequence)),
-    sweeps: shownSweeps(sweepsOfRun(loaded)),
-    loads: Object.fromEntries([...loadsInWords(loaded)].filter(([sequence]) => measured.has(sequence))),
+    sweeps: shownSweeps(sweepsOfRun(summary)),
+    loads: Object.fromEntries([...loadsInWords(summary)].filter(([sequence]) => measured.has(sequence))),
     hasSlowHosts: summary.answers.some(({ points }) =>
       points.some(({ isChosen, slow }) => isChosen && slow !== undefined),
     ),
@@ -103,7 +101,7 @@ export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = fals
     ...(machines && { machines }),
     curves,
     latencies: LATENCY_METRICS.map(latencyColumnOf),
-    yaml: shownPlan(plan),
+    yaml: plan,
     ...(unconfirmed.length > 0 && { unconfirmed }),
     ...(summary.resumed !== undefined && { resumes: summary.resumed.length }),
     notes: [...notes, ...overview.facts.map((line) => `${line}.`)],

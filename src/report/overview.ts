@@ -2,6 +2,7 @@
 
 import { someOf } from '../barrier/mod.ts'
 import {
+  besideDamage,
   FINDINGS,
   inCapitals,
   onlyUnchecked,
@@ -34,6 +35,8 @@ import { inStages, warningsOf, warningText } from './warnings.ts'
 
 /** Above this share of the data read, the storage is said to have delivered all of it. The share is only measured to 2 %. */
 const REACHED_ALL = 0.98
+const JUDGED_LATER =
+  "An earlier release measured this run, and left no verdict for these results, so they were judged by today's rules"
 const RUNNING = { word: 'RUNNING', text: 'running', mark: '●', tone: 'running' } as const
 
 /**
@@ -99,6 +102,7 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
       summary,
     ),
     facts: [
+      ...(summary.isJudgedLater ? [JUDGED_LATER] : []),
       ...resumedLines(summary),
       ...storageLines(summary),
       ...tlsLines(ran),
@@ -115,7 +119,9 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
 /** Returns the words that stand beside the verdict. They don't repeat the verdict or say "with problems", because the checks name those. */
 function wordsBeside(summary: RunSummary): Pick<Overview['verdict'], 'text' | 'unchecked'> {
   const words = verdictWords(summary).replace(' with problems', '')
-  const text = summary.verdict === 'doubtful' && words === 'completed' ? summary.verdict : words
+  const own = summary.verdict === 'doubtful' && words === 'completed' ? summary.verdict : words
+  const stored = besideDamage(summary)
+  const text = stored === '' ? own : `${own} (${stored})`
   const unchecked = onlyUnchecked(summary)
   return unchecked === '' ? { text } : { text, unchecked }
 }

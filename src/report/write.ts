@@ -2,7 +2,6 @@
 
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { withoutOldTexts } from '../results/folder/old-texts.ts'
 import { type RunSummary, readForReport, readRemains, writeWhole } from '../results/mod.ts'
 import type { Progress } from '../shared/progress.ts'
 import { ownVersion } from '../shared/system/version.ts'
@@ -23,7 +22,7 @@ export async function writeReport(dir: string, rebuilt?: RunSummary, progress?: 
     rebuilt?.damaged === undefined
       ? await readForReport(dir, undefined, { inspected: rebuilt, progress })
       : await readRemains(dir, rebuilt)
-  const shown = await withMachines(dir, await withoutOldTexts(dir, folder))
+  const shown = await withMachines(dir, folder)
   await writeWhole(path.join(dir, 'report.html'), reportPage(shown, files))
 }
 

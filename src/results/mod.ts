@@ -65,6 +65,8 @@ export {
   readAnySummary as readSummary,
   unpackJournal,
 } from './folder/journal.ts'
+export { type Counting, countingOf } from './folder/migrations/counting.ts'
+export { planAsItRan } from './folder/migrations/shown.ts'
 export { OBSERVATIONS_MAX, type Observation, observationSchema } from './folder/observed.ts'
 export { OWNER_ONLY, PLAN, planFileIn, SHOWN_PLAN } from './folder/plan-files.ts'
 export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'

@@ -1,7 +1,8 @@
 /** Old result folders and prepared objects have the sizes that `4k` meant before it became a power of two. */
 
 import { expect, it } from 'vitest'
-import { describePlan, formerObjectsOf, parsePlan, planAsItRan } from '../../src/plan/mod.ts'
+import { describePlan, formerObjectsOf, parsePlan } from '../../src/plan/mod.ts'
+import { outlineAsItRan, withSizesAsItRan } from '../../src/results/folder/migrations/plan.ts'
 import { outlineIn } from '../../src/results/folder/plan-outline.ts'
 import { parseByteRate, parseSize, parseThroughput } from '../../src/shared/quantities.ts'
 
@@ -21,16 +22,17 @@ it('the plan of an old folder keeps its decimal sizes, and nothing else changes'
     .replace('1k, max: 1.5M', '1KB, max: 1.5MB')
     .replace('2m/s', '2MB/s')
     .replace('[8k]', '[8KB]')
-  const former = parsePlan(planAsItRan(PLAN, 11))
+  const former = parsePlan(withSizesAsItRan(PLAN, { format: 11 }))
 
   expect(describePlan(former).stages).toEqual(describePlan(parsePlan(written)).stages)
-  expect(outlineIn(PLAN, [{ name: 'a' }], 11)).toEqual(outlineIn(written, [{ name: 'a' }]))
+  expect(outlineAsItRan(PLAN, { format: 11, agents: ['a'] })).toEqual(outlineIn(written, [{ name: 'a' }]))
   expect(former.yaml).toContain('"4k/"')
 })
 
 it("leaves the plans of today's folders, and those without such sizes, as they are", () => {
-  expect(planAsItRan(PLAN, 12)).toBe(PLAN)
-  for (const text of ['duration: 5m # a comment', 'size: [4k', '']) expect(planAsItRan(text, 3)).toBe(text)
+  expect(withSizesAsItRan(PLAN, { format: 12 })).toBe(PLAN)
+  for (const text of ['duration: 5m # a comment', 'size: [4k', ''])
+    expect(withSizesAsItRan(text, { format: 3 })).toBe(text)
 })
 
 it.each([

@@ -111,7 +111,8 @@ export function madeUpRun(sketch: RunSketch): { start: StartDecision; decisions:
       payload: encodeReport({
         offsetMs: skewOf(startedBy) - skewOf(name),
         about: { ...MACHINE, host: `host-of-${name}` },
-        kill: sketch.kill,
+        // Only reports up to format 9 have this field, and those up to format 5 no `format`.
+        ...(sketch.kill !== undefined && { format: undefined, kill: sketch.kill }),
         kills: sketch.kills?.[name],
         killedBy: stage.killedBy?.[name],
         skipped: work.skipped,

@@ -3,6 +3,7 @@
 import type { PlanRef, StageReport, StartDecision } from '../../barrier/mod.ts'
 import { NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import { now } from '../../mesh/mod.ts'
+import { shownPlan } from '../../results/folder/plan-outline.ts'
 import { clientName, clientRowsOf } from '../../results/machines/clients.ts'
 import { MachineHistory } from '../../results/machines/history.ts'
 import { type Decided, Editions, inWholeRun, type ResultFolder, ResultsSoFar } from '../../results/mod.ts'
@@ -169,7 +170,7 @@ export class WatchedPlan implements ShownPlan {
     const unseen = folder.perf.filter(({ at }) => at > this.#rowsUntil)
     for (const row of clientRowsOf(folder.summary, unseen)) this.machines.clients.add(row)
     this.#rowsUntil = unseen.at(-1)?.at ?? this.#rowsUntil
-    return { ...folder, machines: this.machines }
+    return { ...folder, plan: shownPlan(this.#record.start.spec.yaml), machines: this.machines }
   }
 
   #end() {

@@ -3,7 +3,6 @@
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { comparedKeysOf } from '../../plan/compared/keys.ts'
-import { planAsItRan } from '../../plan/former-sizes.ts'
 import {
   answersOfRun,
   identityOf,
@@ -16,9 +15,15 @@ import {
   readMeasuredRows,
   whyUntried,
 } from '../../report/mod.ts'
-import { withoutOldTexts } from '../../results/folder/old-texts.ts'
-import { withLoads } from '../../results/folder/plan-outline.ts'
-import { damageError, hasResultFiles, planFileIn, readDecisions, readInspected, readPerf } from '../../results/mod.ts'
+import {
+  damageError,
+  hasResultFiles,
+  planAsItRan,
+  planFileIn,
+  readDecisions,
+  readInspected,
+  readPerf,
+} from '../../results/mod.ts'
 import { plural } from '../../shared/format.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
@@ -119,23 +124,21 @@ function withPlanKeys(runs: readonly Folder[]): ReadRun[] {
 }
 
 async function readRun(dir: string): Promise<Folder> {
-  const stored = await withProgress((progress) => readInspected(dir, progress))
-  const { summary } = await withoutOldTexts(dir, { summary: stored })
+  const summary = await withProgress((progress) => readInspected(dir, progress))
   if (summary.damaged !== undefined) throw damageError(dir, summary.damaged)
 
   const decisions = await readDecisions(dir)
   const [start] = decisions
   const yaml = await readFile(planFileIn(dir), 'utf8')
   const log = await readPerf(dir, summary)
-  const loaded = withLoads(summary, yaml)
-  const machines = await readMeasuredRows(dir, { summary: loaded, decisions, perf: log })
-  const run = measuredRun(loaded, { folder: path.basename(path.resolve(dir)), log, machines })
+  const machines = await readMeasuredRows(dir, { summary, decisions, perf: log })
+  const run = measuredRun(summary, { folder: path.basename(path.resolve(dir)), log, machines })
 
   return {
     ...run,
     dir,
     runId: summary.run,
-    yaml: planAsItRan(yaml, summary.format),
+    yaml: await planAsItRan(yaml, summary),
     whyUntried: whyUntried(summary),
     answers: answersOfRun(summary),
     identity: identityOf(summary, start, log.length > 0),

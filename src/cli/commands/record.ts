@@ -12,7 +12,6 @@ import {
   recordPage,
   shownRecord,
 } from '../../report/mod.ts'
-import { withoutOldTexts } from '../../results/folder/old-texts.ts'
 import { PLAN, readInspected, SHOWN_PLAN, writeWhole } from '../../results/mod.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import type { Options } from '../arguments/command-table.ts'
@@ -62,7 +61,7 @@ async function runsIn(dir: string): Promise<(string | RecordedRun)[]> {
 async function readRun(folder: string): Promise<RecordedRun> {
   const about = { name: path.basename(folder), folder }
   try {
-    const { summary } = await withoutOldTexts(folder, { summary: await readInspected(folder) })
+    const summary = await readInspected(folder)
     return { ...about, outline: summary.outline, summary, reason: '' }
   } catch (error) {
     const { expected, message } = describeFailure(error)

@@ -10,7 +10,7 @@ import { WindowReader } from '../../report/window/windows.ts'
 import { ResultsError } from '../../results/folder/errors.ts'
 import { FILE_LIST, readFileList } from '../../results/folder/file-list.ts'
 import { JOURNAL } from '../../results/folder/journal.ts'
-import { withoutOldTexts } from '../../results/folder/old-texts.ts'
+import { layoutOf } from '../../results/folder/migrations/layout.ts'
 import { readSummary, sizeOf } from '../../results/folder/reader.ts'
 import { stageRowsIn } from '../../results/folder/stage-rows.ts'
 import { describeDamage, hasResultFiles, readDecisions, writeWhole } from '../../results/mod.ts'
@@ -63,7 +63,7 @@ export async function readWindows(dir: string, windows: readonly TimeWindow[], p
   }
 
   try {
-    const { summary } = await withoutOldTexts(dir, { summary: await readSummary(dir) })
+    const summary = await readSummary(dir)
     const decisions = await readDecisions(dir)
     const reader = new WindowReader(summary, decisions, windows)
     await checkLogs(dir, names, summary)
@@ -81,12 +81,12 @@ export async function readWindows(dir: string, windows: readonly TimeWindow[], p
 }
 
 /** A log that was cut short would look like a storage that stood still. The full check of a folder would read all rows once more. */
-async function checkLogs(dir: string, names: readonly string[], { format, status }: RunSummary): Promise<void> {
+async function checkLogs(dir: string, names: readonly string[], summary: RunSummary): Promise<void> {
   // A writer that is killed leaves incomplete logs. The notes of a window say what its rows lack.
-  if (status === 'running') return
+  if (summary.status === 'running') return
 
   const { files } = names.includes(FILE_LIST) ? await readFileList(dir) : { files: {} as Record<string, number> }
-  const file = format < 3 ? 'perf_log.tsv' : 'perf_log_all.tsv'
+  const file = layoutOf(summary).hasTotalLog ? 'perf_log_all.tsv' : 'perf_log.tsv'
   const isCutShort = (await sizeOf(dir, file)) < (files[file] ?? 0)
   if (names.includes(file) && !isCutShort) return
 

@@ -1,6 +1,5 @@
 /** `paceline report`: rebuilds the report of a result folder and prints its tables or windows, lists or compares runs, or joins them. */
 
-import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { besideVerdict, type Damage, VERDICTS } from '../../criteria/mod.ts'
 import {
@@ -12,16 +11,7 @@ import {
   writeReport,
 } from '../../report/mod.ts'
 import { copyKeptSamples } from '../../results/folder/kept-samples.ts'
-import { withoutOldTexts } from '../../results/folder/old-texts.ts'
-import { withLoads } from '../../results/folder/plan-outline.ts'
-import {
-  describeDamage,
-  planFileIn,
-  type RunSummary,
-  rebuildResults,
-  reportsToJoin,
-  tornEditionFiles,
-} from '../../results/mod.ts'
+import { describeDamage, type RunSummary, rebuildResults, reportsToJoin, tornEditionFiles } from '../../results/mod.ts'
 import { PacelineError, usageError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
@@ -50,7 +40,7 @@ export async function runReport(command: Options<'report'>, words: readonly stri
   if (isParent || command.csv !== null) return await listFolders(given, command)
 
   const [dir = command.dir, ...others] = new Set([...command.join, ...given])
-  const { summary } = await withoutOldTexts(dir, { summary: await rebuild(dir, others) })
+  const summary = await rebuild(dir, others)
   if (others.length > 0) say(`Joined the results of ${others.length + 1} folders in ${printable(dir)}`)
   if (command.json) printJson(summary)
   else {
@@ -60,11 +50,9 @@ export async function runReport(command: Options<'report'>, words: readonly stri
       ? `report: ${printable(page)}`
       : verdictLine(summary.verdict, besideVerdict(summary, page), look.color)
     const { line } = summary
-    // A damaged folder may lack its plan. Rows then have the lanes that the agents have reported.
-    const shown = withLoads(summary, await readFile(planFileIn(dir), 'utf8').catch(() => ''))
-    const overview = { ...overviewOf(shown), machines: await readShownMachines(dir, shown) }
+    const overview = { ...overviewOf(summary), machines: await readShownMachines(dir, summary) }
     const table =
-      line === undefined ? [renderOverview(overview, look)] : [printable(line), renderPhases(shown, overview, look)]
+      line === undefined ? [renderOverview(overview, look)] : [printable(line), renderPhases(summary, overview, look)]
     process.stdout.write(`${[...table, last].join('\n\n')}\n`)
   }
   return summary.damaged === undefined ? 0 : VERDICTS.unfinished.exit
@@ -118,6 +106,9 @@ async function warnOfTornEditions(dir: string): Promise<void> {
 
 function tellRestored(files: readonly Damage[]): void {
   process.stderr.write(`warning: ${printable(describeDamage(files))}: restored from the other files\n`)
+  if (files.some(({ file }) => file === 'summary.json')) {
+    process.stderr.write("note: the stored verdict is lost, so the run was judged by today's rules\n")
+  }
 }
 
 function warnOfDamage(dir: string, { damaged }: RunSummary): void {

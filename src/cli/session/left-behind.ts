@@ -5,9 +5,9 @@ import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { barrierLimits } from '../../barrier/mod.ts'
-import { type Plan, parsePlan, planAsItRan, readablePlan, withLeftBehind } from '../../plan/mod.ts'
+import { type Plan, parsePlan, readablePlan, withLeftBehind } from '../../plan/mod.ts'
 import { agentsWithHosts } from '../../results/checks/removal.ts'
-import { type RunSummary, readHeard, safeName } from '../../results/mod.ts'
+import { planAsItRan, type RunSummary, readHeard, safeName } from '../../results/mod.ts'
 import { PacelineError, usageError } from '../../shared/errors.ts'
 import { sum } from '../../shared/numbers.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
@@ -78,7 +78,7 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
 
     const worked = all.find((one) => hasWorked(one.plan, one.summary))
     // Steps over the size have their sizes in the names of their folders.
-    if (worked !== undefined) yaml = planAsItRan(yaml, worked.summary.format)
+    if (worked !== undefined) yaml = await planAsItRan(yaml, worked.summary)
     if (own !== null) facts = { ...(await namesOf(own, dir)), lacksNames: false, ...factsOf(own, flags) }
     else if (!hasFacts && worked !== undefined) {
       facts = { ...facts, ...factsOf(worked, flags), ...(await otherPlanOf(worked, plan, out)) }

@@ -3,7 +3,6 @@
 import { rowOf } from '../../criteria/mod.ts'
 import { listed, plural } from '../../shared/format.ts'
 import { mergedSentence } from '../warnings.ts'
-import { countingDifferences } from './across-formats.ts'
 import { countedRuns } from './difference.ts'
 import { type Group, letterOf } from './groups.ts'
 import { type Grid, isMeasured, isTelling, nameOfMetric } from './rows.ts'
@@ -47,7 +46,7 @@ export function warningsOf(grid: Grid, { groups, steps, settingsOf }: Study, nam
     ...differences([...names.keys()], sweepsAgents),
     ...profileSizes([...names.keys()]),
     ...changedRates(steps, names),
-    ...recounts(grid, names),
+    ...recounts(steps, names),
     ...[...names].flatMap(([{ troubled }, { full }]) =>
       troubled.map(({ name, outcome }) => `${full}: stage ${name} is ${outcome}`),
     ),
@@ -169,22 +168,16 @@ function changedRates(steps: readonly MatchedStep[], names: RunNames): string[] 
   })
 }
 
-/** One sentence for each way in which the oldest and the newest result format count figures differently. */
-function recounts({ rows }: Grid, names: RunNames): string[] {
-  const found = [...Map.groupBy(rows, (row) => row.step)].flatMap(([{ name, inRuns }, own]) => {
-    const [older, ...later] = [...inRuns].sort(([, a], [, b]) => a.counting.format - b.counting.format)
-    const newer = later.at(-1)
-    if (older === undefined || newer === undefined) return []
-
-    const metrics = new Set([...own.map(({ metric }) => metric), 'ops', 'p99', 'pause'])
-    const rules = [...metrics].flatMap((metric) => countingDifferences(older[1], newer[1], metric, null))
-    return rules.map(({ how }) => ({ name, text: `only ${names.get(newer[0])?.full} ${how}` }))
+/** Names the runs that counted their figures in another way than a newer run with the same step. */
+function recounts(steps: Study['steps'], names: RunNames): string[] {
+  const older = steps.flatMap(({ inRuns }) => {
+    const newest = Math.max(...[...inRuns.values()].map(({ counting }) => counting.generation))
+    return [...inRuns].flatMap(([run, { counting }]) => (counting.generation < newest && names.get(run)?.full) || [])
   })
+  if (older.length === 0) return []
 
-  return [...Map.groupBy(found, ({ text }) => text)].map(
-    ([text, own]) =>
-      `the result formats differ: ${text}, which may change ${listed([...new Set(own.map(({ name }) => name))])}`,
-  )
+  const runs = listed([...new Set(older)])
+  return [`the result formats differ: ${runs} counted in another way, which may explain or hide any change`]
 }
 
 /** One sentence for each cause, which begins with the columns that have it. */

@@ -1,7 +1,6 @@
 /** The one place that decides whether a figure is better, worse or the same in one set of runs as in another: for rows, trends and `--fail-above`. Pure. */
 
 import { metricOf } from '../../criteria/mod.ts'
-import { factorOfFormats } from './across-formats.ts'
 import {
   type Estimate,
   estimateOf,
@@ -51,8 +50,7 @@ export interface Sample {
 export interface Decided extends Difference {
   /** The change that equal runs only reach as often as `--fail-above` may raise a false alarm. */
   readonly noise: number | null
-  /** `change` without what the result formats explain. */
-  readonly ownChange: number | null
+  /** The runs counted in different ways. */
   readonly mayBeOfFormat: boolean
 }
 
@@ -70,7 +68,7 @@ export function sampleOf(figure: Figure, all: readonly MeasuredRun[]): Sample | 
   const measurements = runs.flatMap((run) => measurementIn(run, figure) ?? [])
   const [step] = runs
     .flatMap((run) => figure.step.inRuns.get(run) ?? [])
-    .sort((a, b) => a.counting.format - b.counting.format)
+    .sort((a, b) => a.counting.generation - b.counting.generation)
   if (step === undefined || measurements.length === 0) return null
 
   const value = typicalOf(measurements.map((one) => one.value))
@@ -153,7 +151,7 @@ export function isHalvedRate(metric: string, ratio: number): boolean {
  * `tries`: the number of ways in which this figure was compared. It widens every interval.
  */
 export function differenceOf(
-  { metric, op }: Pick<Figure, 'metric' | 'op'>,
+  { metric }: Pick<Figure, 'metric'>,
   base: Sample,
   other: Sample,
   tests: number,
@@ -161,20 +159,17 @@ export function differenceOf(
 ): Decided {
   const ratio = base.value === other.value ? 1 : other.value / base.value
   const estimate = ratioOf(base, other, metric)
-  const factor = factorOfFormats(base.step, other.step, metric, op)
-  const own = withoutFactor(ratio, factor ?? 1, metric)
+  const mayBeOfFormat = countDifferently(base.step, other.step)
 
-  const scale = own === ratio ? 1 : own / ratio
-  const intervalAt = (chance: number): Interval | null =>
-    estimate && scaled(intervalOf(estimate, chance / tries), scale)
+  const intervalAt = (chance: number): Interval | null => estimate && intervalOf(estimate, chance / tries)
   const alarmChance = ALARM_CHANCES[estimate?.source ?? 'seconds']
   const interval = intervalAt(CHANCE)
 
-  const isObvious = isBeyondDoubt(metric, own, interval)
-  let answer = isObvious ? directionOf(metric, own) : findingIn(metric, interval)
+  const isObvious = isBeyondDoubt(metric, ratio, interval)
+  let answer = isObvious ? directionOf(metric, ratio) : findingIn(metric, interval)
   if (base.value === 0 && other.value === 0) answer = 'same'
   // The formats may hide a change, or explain it.
-  if (factor === null || (factor > 1 && answer === 'same')) answer = 'unknown'
+  if (mayBeOfFormat) answer = 'unknown'
 
   // What is sure also raises an alarm, so the first sentence never claims more than the exit code.
   const strict = intervalAt(Math.min(CHANCE / tests, alarmChance))
@@ -186,10 +181,13 @@ export function differenceOf(
     source: estimate?.source ?? null,
     answer,
     isSure: isChange(answer) && isProven,
-    noise: noiseOf(own, intervalAt(alarmChance)),
-    ownChange: Number.isFinite(own) ? own - 1 : null,
-    mayBeOfFormat: factor === null,
+    noise: noiseOf(ratio, intervalAt(alarmChance)),
+    mayBeOfFormat,
   }
+}
+
+function countDifferently(a: MeasuredStep | undefined, b: MeasuredStep | undefined): boolean {
+  return a !== undefined && b !== undefined && a.counting.generation !== b.counting.generation
 }
 
 /** Tells whether a relative change, up or down, is larger than the `noise` of a decision. A `change` of null rose from 0, and always is. */
@@ -199,16 +197,17 @@ export function exceedsNoise(change: number | null, noise: number | null | undef
 
 /**
  * Returns what a difference means for `--fail-above`: null unless it is worse by more than the share `limit`. Otherwise it says whether the
- * loss is real (`worse`), within the `noise`, or `unknown`. It reads only released fields, which saved comparisons have too.
+ * loss is real (`worse`), within the `noise`, or `unknown`. Runs that counted in different ways are always `unknown`.
  */
 export function alarmOf(metric: string, judged: JudgedDifference, limit: number): 'worse' | 'noise' | 'unknown' | null {
-  const { change, ownChange = change, noise, mayBeOfFormat, verdict } = judged
-  const sign = metricOf(metric)?.better === 'lower' ? 1 : -1
-  if (ownChange === null ? verdict !== 'worse' : sign * ownChange <= limit) return null
-
+  const { change, noise, mayBeOfFormat, verdict } = judged
   if (mayBeOfFormat) return 'unknown'
-  if (ownChange === null || isHalvedRate(metric, 1 + ownChange)) return 'worse'
-  if (noise !== undefined) return exceedsNoise(ownChange, noise) ? 'worse' : 'noise'
+
+  const sign = metricOf(metric)?.better === 'lower' ? 1 : -1
+  if (change === null ? verdict !== 'worse' : sign * change <= limit) return null
+
+  if (change === null || isHalvedRate(metric, 1 + change)) return 'worse'
+  if (noise !== undefined) return exceedsNoise(change, noise) ? 'worse' : 'noise'
   // A longer stage gives no estimate for metrics that aren't logged, so the limit alone decides.
   return LOGGED[metric] === undefined ? 'worse' : 'unknown'
 }
@@ -219,12 +218,12 @@ export function alarmOf(metric: string, judged: JudgedDifference, limit: number)
  */
 export function verdictOf(
   metric: string,
-  { answer, ownChange, noise }: Pick<Decided, 'answer' | 'ownChange' | 'noise'>,
+  { answer, change, noise }: Pick<Decided, 'answer' | 'change' | 'noise'>,
 ): JudgedDifference['verdict'] {
   if (answer !== 'unknown') return answer
 
-  const differs = exceedsNoise(ownChange, Math.max(SAME_WITHIN, noise ?? 0))
-  return differs ? directionOf(metric, 1 + (ownChange ?? 1)) : 'same'
+  const differs = exceedsNoise(change, Math.max(SAME_WITHIN, noise ?? 0))
+  return differs ? directionOf(metric, 1 + (change ?? 1)) : 'same'
 }
 
 /** Tells whether the answer is "better" or "worse", as opposed to the same or unknown. */
@@ -255,10 +254,6 @@ function excludesOne({ low, high }: Interval): boolean {
   return low > 1 || high < 1
 }
 
-function scaled({ low, high }: Interval, factor: number): Interval {
-  return { low: low * factor, high: high * factor }
-}
-
 /** Every run of one side is above every run of the other, so no single outlier makes the difference. */
 function areApart(base: Sample, other: Sample): boolean {
   const before = base.measurements.map(({ value }) => value)
@@ -270,13 +265,4 @@ function areApart(base: Sample, other: Sample): boolean {
 function noiseOf(ratio: number, interval: Interval | null): number | null {
   if (interval === null) return null
   return ratio < 1 ? 1 - ratio / interval.high : ratio / interval.low - 1
-}
-
-/** What is left of a change for the worse if the first value looked better by `factor`. */
-function withoutFactor(ratio: number, factor: number, metric: string): number {
-  // Below 1, the first rate is known to be too low, which would hide a regression.
-  if (factor <= 1 || !Number.isFinite(ratio)) return ratio * factor
-
-  if (metricOf(metric)?.better === 'higher') return Math.max(ratio, Math.min(1, ratio * factor || 0))
-  return Math.min(ratio, Math.max(1, ratio / factor))
 }

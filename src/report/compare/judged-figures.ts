@@ -112,7 +112,7 @@ function measureOf(figure: Figure, runs: readonly MeasuredRun[], sides: Sides): 
   // From five runs on, levels are compared. Half the rate of the oldest run still fails, even if that run was an outlier.
   const ends = differenceOf(figure, base, other, 1)
   const history = historyOf(figure, sides.history)
-  const levels = history?.scatter && !isHalvedRate(metric, 1 + (ends.ownChange ?? 0)) ? history : null
+  const levels = history?.scatter && !isHalvedRate(metric, 1 + (ends.change ?? 0)) ? history : null
   const decided = levels?.run ?? ends
 
   const compared = [...before, ...after]
@@ -128,10 +128,9 @@ function measureOf(figure: Figure, runs: readonly MeasuredRun[], sides: Sides): 
 }
 
 function releasedOf(metric: string, decided: Decided): JudgedDifference {
-  const { change, ownChange, noise, mayBeOfFormat } = decided
+  const { change, noise, mayBeOfFormat } = decided
   return {
     change,
-    ...(ownChange !== null && ownChange !== change && { ownChange }),
     ...(mayBeOfFormat && { mayBeOfFormat }),
     ...(noise !== null && { noise }),
     verdict: verdictOf(metric, decided),
@@ -143,5 +142,5 @@ function changeOfErrors(figure: Figure, ...sides: readonly (readonly MeasuredRun
   const change = before === 0 ? null : after / before - 1
   const answer = before === after ? 'same' : 'unknown'
 
-  return { change, verdict: verdictOf('errors', { answer, ownChange: change, noise: null }) }
+  return { change, verdict: verdictOf('errors', { answer, change, noise: null }) }
 }

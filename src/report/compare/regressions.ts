@@ -9,7 +9,7 @@ import type { ComparedMeasure, Comparison } from './types.ts'
 export interface Judgement {
   /** Changes up to this share are accepted: 0.1 for 10 %. */
   readonly limit: number
-  /** Metrics of measured stages that are worse by more than that. */
+  /** Metrics of measured stages that are worse by more than that, or that the runs counted in different ways. */
   readonly changes: readonly JudgedChange[]
   /** Sentences: what couldn't be judged. Missing if everything was. */
   readonly unjudged?: readonly string[]

@@ -176,9 +176,7 @@ export interface JudgedDifference {
   readonly change: number | null
   /** The share by which equal runs may differ, 0.04 for 4 %. Missing if it isn't known. */
   readonly noise?: number
-  /** If the first run has an older format: what is left of `change` if its figure is counted as that of the last run. */
-  readonly ownChange?: number
-  /** A rule of the newer result format may explain any change for the worse. */
+  /** The runs counted in different ways, which may explain or hide any change. */
   readonly mayBeOfFormat?: true
   /** It can't say "can't tell", which `answer` can. */
   readonly verdict: 'better' | 'worse' | 'same'

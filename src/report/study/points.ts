@@ -4,7 +4,6 @@ import {
   type Answer,
   type AnswerPoint,
   causesOfMainLoad,
-  countsWaiting,
   type Depth,
   FINDINGS,
   LANES,
@@ -97,7 +96,7 @@ export function loadedPoints(summary: RunSummary): LoadedPoint[] {
     return [...Map.groupBy(ofStage, ({ part }) => part).values()].flatMap(withoutFollowers)
   })
   const inOrder = points.toSorted((a, b) => (a.sequences[0] ?? 0) - (b.sequences[0] ?? 0))
-  return withInFlight(withRepeatsJoined(inOrder, summary.format))
+  return withInFlight(withRepeatsJoined(inOrder))
 }
 
 /** If the limits of entries give several steps of a phase the same depth, its steps keep the plan's values, so that each has its row. */
@@ -200,7 +199,7 @@ export function keyOf(load: Load, parts: readonly string[] = Object.keys(load).s
 }
 
 /** Stages of one sweep with equal loads become one point, as the runs of `repeat` do. Other equal stages stay apart. */
-function withRepeatsJoined(points: readonly LoadedPoint[], format: number): LoadedPoint[] {
+function withRepeatsJoined(points: readonly LoadedPoint[]): LoadedPoint[] {
   const sweeps = new Set(points.flatMap(({ stage, phase }) => (stage?.sweep === undefined ? [] : phase)))
   const groups = Map.groupBy(points, (point) =>
     sweeps.has(point.phase) && point.steady === null ? point.phase + keyOf(point.load) : point,
@@ -218,7 +217,7 @@ function withRepeatsJoined(points: readonly LoadedPoint[], format: number): Load
       repeat: first.repeat ?? 'run',
       sequences: repeats.flatMap(({ sequences }) => sequences),
       counted: results.map(({ sequence }) => sequence),
-      metrics: joinReadings(results, countsWaiting(format)),
+      metrics: joinReadings(results),
       all: repeats.flatMap(({ all }) => all),
       results,
     }

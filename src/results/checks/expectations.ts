@@ -27,7 +27,6 @@ import {
 } from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
 import type { Iteration } from '../figures/points.ts'
-import { unwatchedIn } from './format-5.ts'
 import type { Evidence } from './iteration.ts'
 import { leaseExcuse } from './lease-waits.ts'
 import {
@@ -178,8 +177,7 @@ function evidenceWithGaps(
   const gain = unseenGain(expectation, evidence.value, point.results)
   if (gain !== undefined) return { ...evidence, isLowerBound: true, uncheckedBy: gain }
 
-  const uncheckedBy =
-    unseenCause(expectation, point) ?? evidence.uncheckedBy ?? unfinished ?? unwatchedIn(expectation, point.all)
+  const uncheckedBy = unseenCause(expectation, point) ?? evidence.uncheckedBy ?? unfinished
   return {
     ...evidence,
     uncheckedBy,
@@ -264,20 +262,4 @@ function compare(
     cause: causeOf(outcome.code, values, { check: keyOf(expectation), ...figures }),
     entry: { text: describeLimit(values), value: describeReached(values), isMet },
   }
-}
-
-/**
- * Turns the outcomes of limits that a folder of format 1 or 2 has recorded into causes. These formats lack the percentiles that their runs
- * judged, so the limits can't be judged again. An entry's text only finds the name of its check.
- */
-export function recordedCauses(expectations: readonly MetricExpectation[], results: readonly StageSummary[]): Cause[] {
-  const entries = results.flatMap((iteration) => iteration.expectations)
-
-  return entries.map(({ text, value, isMet }, at): Cause => {
-    const known = expectations.find((one) => describeLimit(valuesOfLimit(one)) === text) ?? expectations[at]
-    const side = text.includes(' above ') ? 'above' : 'below'
-    const check = known === undefined ? `expectation_${at + 1}_${side}` : keyOf(known)
-
-    return causeOf(isMet ? 'RECORDED_MET' : 'RECORDED_MISSED', { limit: text, value }, { check })
-  })
 }

@@ -18,7 +18,6 @@ import { isCapped } from '../../work/results/histogram.ts'
 import { timedIn } from '../../work/results/stats.ts'
 import { agentsOfStep } from '../figures/curves.ts'
 import { isMedianCapped } from '../figures/step-load.ts'
-import { withReplaced } from './format-5.ts'
 import type { Evidence } from './iteration.ts'
 import { agentsAt, isIdleByPlan } from './workers.ts'
 
@@ -53,7 +52,7 @@ function measuredFor(
   const countsFaults = metricOf(expectation.metric)?.atLeast !== undefined
   if (countsFaults) return ofFaults(expectation, point.all)
 
-  return withReplaced(ofTotals(expectation, point), expectation, point.results)
+  return ofTotals(expectation, point)
 }
 
 /** Returns the cause for a limit without a value: no operation succeeded or, if the metric isn't one of operations, it wasn't measured. */

@@ -33,15 +33,14 @@ function verifiedIn({ verified, causes, agents }: StageSummary): Cause[] {
 
 /**
  * Returns the last iteration with a load if a plan with `verify: true` completed, and no stage tried to verify. That iteration gets the
- * warning. Undefined otherwise, and for early formats, which don't count verified reads.
+ * warning. Undefined otherwise.
  */
 export function lastLoadIfUnverified({
-  format,
   status,
   outline,
   stages,
-}: Pick<RunSummary, 'format' | 'status' | 'outline' | 'stages'>): StageSummary | undefined {
-  if (outline.mustVerify !== true || format < 6 || status !== 'completed') return undefined
+}: Pick<RunSummary, 'status' | 'outline' | 'stages'>): StageSummary | undefined {
+  if (outline.mustVerify !== true || status !== 'completed') return undefined
   if (stages.some(({ verified }) => verified !== undefined)) return undefined
 
   const loads = outline.stages.flatMap(({ metrics, iterations }) => (metrics.length > 0 ? iterations : []))

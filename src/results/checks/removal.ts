@@ -12,10 +12,9 @@ import {
 } from '../../criteria/mod.ts'
 import { listed } from '../../shared/format.ts'
 
-type Run = Pick<RunSummary, 'format' | 'status' | 'outline' | 'agents' | 'machines' | 'stages'>
+type Run = Pick<RunSummary, 'status' | 'outline' | 'agents' | 'machines' | 'stages'>
 type Removal = NonNullable<Outline['removal']>
 
-const FIRST_FORMAT = 10
 const NAMED_MAX = 20
 
 /**
@@ -23,9 +22,9 @@ const NAMED_MAX = 20
  * belong to the last iteration. Empty for other runs, and for a plan that didn't complete, which has failed anyway.
  */
 export function removalCauses(run: Run): Cause[] {
-  const { format, status, outline, agents, stages } = run
+  const { status, outline, agents, stages } = run
   const { removal } = outline
-  if (removal === undefined || format < FIRST_FORMAT || status !== 'completed') return []
+  if (removal === undefined || status !== 'completed') return []
 
   const absent = absentFrom(removal, agents)
   const unseen =

@@ -2,7 +2,7 @@
 
 import type { Exclusion } from '../../barrier/mod.ts'
 import type { Absence, EndedAttempt, RunSummary, StageSummary } from '../../criteria/mod.ts'
-import { type DecisionLine, figuredAgents, returnedAt, type StageRecord } from '../reports/plan-record.ts'
+import { type DecisionLine, figuredAgents, type StageRecord } from '../reports/plan-record.ts'
 
 /**
  * Returns the field `away` of a summary: for each time that a plan with `rejoin` lost an agent, when that was, when the agent came back,
@@ -52,31 +52,13 @@ export function absencesOf(
  */
 export function returnOf(lost: Exclusion, stage: StageRecord): { until: number; isInTime: boolean } | undefined {
   const { name, backAt, dueAt } = lost
-  if (backAt === undefined || dueAt === undefined) return returnAtBarrier(lost, stage)
+  if (backAt === undefined || dueAt === undefined) return undefined
   const isLast = stage.decision?.excluded.findLast((one) => one.name === name && one.backAt !== undefined) === lost
   const { lateByMs } = (isLast && figuredAgents(stage).find(({ agent }) => agent === name)?.result) || {}
   // Agents and leaders have different clocks, and the start of the stage is known in both.
   const { openedAt = Number.NEGATIVE_INFINITY } = stage.decision?.kind === 'release' ? stage.decision : {}
   const until = Math.max(backAt, lateByMs === undefined ? backAt : openedAt + lateByMs)
   return { until, isInTime: until <= dueAt }
-}
-
-/** Only decisions of format 4 admit an agent without `openedAt`. They have no `backAt` either if the barrier didn't have to wait. */
-function returnAtBarrier(lost: Exclusion, { decision }: StageRecord): ReturnType<typeof returnOf> {
-  if (decision?.kind !== 'release' || decision.openedAt !== undefined) return undefined
-  if (!wasReplacedAtBarrier(lost, returnedAt(decision))) return undefined
-  return { until: lost.backAt ?? decision.startAt, isInTime: true }
-}
-
-/**
- * Tells whether the barrier that lost an agent also admitted it again. In format 4, which records no deadline, that means that the agent
- * was back in time.
- */
-export function wasReplacedAtBarrier(
-  { name, reason }: StageSummary['excluded'][number],
-  { returned = [] }: Pick<StageSummary, 'returned'>,
-): boolean {
-  return (reason === 'dead' || reason === 'left') && returned.includes(name)
 }
 
 /** The next attempt begins with all agents. Undefined until its first iteration has a report. */

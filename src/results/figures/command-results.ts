@@ -62,12 +62,12 @@ export function withActions(
   stage: StageSummary,
   planned: NonNullable<IterationOutline['actions']>,
   submitted: readonly Action[],
-  { agents, reports, isBeforeEditions }: StageRecord,
+  { agents, reports }: StageRecord,
 ): StageSummary {
   if (planned.length === 0 || stage.skipped !== '') return stage
   const known = [...stage.actions, ...submitted.map((action) => ({ ...action, on: SUBMITTER }))]
   const causes: Cause[] = []
-  const isCutShort = isBeforeEditions ? stage.outcome === 'aborted' : !isReleased(stage)
+  const isCutShort = !isReleased(stage)
   const actions = planned.flatMap(({ name, on, atMs }) => {
     const action = known.find((one) => one.name === name)
     if (action !== undefined) return action

@@ -44,14 +44,10 @@ export interface CurveRules {
   readonly stepKind: StageOutline['stepKind']
   readonly isPeak: boolean
   readonly acceptsBusy: StageOutline['acceptsBusy']
-  /** Older formats keep the answers that they chose among steps with different agents. */
-  readonly needsAllAgents: boolean
   /** The iterations of all stages with this stage's `sweep` name. Empty if no other stage has it. */
   readonly wholeSweep: readonly StageSummary[]
-  /** The metric by which the knee judges the latency. */
-  readonly latency: 'p99' | 'mean'
-  /** Agents whose work nobody expects in an iteration. Null for older formats, which judge a step by the agents that reported. */
-  readonly excusedIn: ((result: StageSummary) => readonly string[]) | null
+  /** Agents whose work nobody expects in an iteration. */
+  readonly excusedIn: (result: StageSummary) => readonly string[]
 }
 
 /**
@@ -76,7 +72,7 @@ export function chooseAnswerPoints(
   for (const group of groups.values()) markAnswer(group, headline, rules)
 
   // Each stage of such a sweep keeps its own answer, but the mark leaves its limits unchecked.
-  if (rules.needsAllAgents && rules.wholeSweep.length > 0) {
+  if (rules.wholeSweep.length > 0) {
     const together = points.filter(({ role, steps }) => role === 'answer' && turnsIn(steps).length === 0)
     markLackingSteps(together, rules.wholeSweep, ({ steps }) => agentsOfStep(steps))
   }
@@ -189,9 +185,9 @@ function markOutside(point: Point, outside: Outside): void {
   point.outsideBy = outside
 }
 
-/** Since format 5, the last step of a search measures its answer again. */
-function endsWithAnswer({ limit, excusedIn }: CurveRules): boolean {
-  return limit?.isSearch === true && excusedIn !== null
+/** The last step of a search measures its answer again. */
+function endsWithAnswer({ limit }: CurveRules): boolean {
+  return limit?.isSearch === true
 }
 
 /** If 400 ops/s were within the limit, and later 380 weren't, the storage can't keep up 400. */
@@ -212,7 +208,7 @@ function markRefuted(search: readonly Point[]): void {
 
 /** The same facts that the members had when they decided whether the curve goes on. */
 function stepRunOf(result: StageSummary, { steps }: Point, { excusedIn }: CurveRules): StepRun {
-  const excused = excusedIn === null ? result.members : excusedIn(result)
+  const excused = excusedIn(result)
   const expected = result.members.slice(0, agentsOfStep(steps)).filter((name) => !excused.includes(name))
 
   return {
@@ -246,7 +242,7 @@ function loadFactsOf(result: StageSummary): Omit<StepRun, 'workers'> {
 function markAnswer(points: readonly Point[], headline: string, rules: CurveRules): void {
   const steps = points.filter(({ role }) => role === 'answer')
   // A search for a rate measures its answer again, with the agents that it has then.
-  if (rules.needsAllAgents && !endsWithAnswer(rules) && steps.length > 1) {
+  if (!endsWithAnswer(rules) && steps.length > 1) {
     const sweep = steps.flatMap(({ results }) => results)
     markLackingSteps(steps, sweep, (step) => agentsOfStep(step.steps))
   }
@@ -286,7 +282,7 @@ function kneeIn(curve: readonly Point[], headline: string, rules: CurveRules): P
   if (rules.isPeak || rules.limit !== undefined) return undefined
 
   // A knee weighs rate against latency, which says nothing about other headlines.
-  return headline === 'ops' || headline === 'throughput' ? kneeOf(curve, headline, rules.latency) : undefined
+  return headline === 'ops' || headline === 'throughput' ? kneeOf(curve, headline) : undefined
 }
 
 /** The first point if none has the metric. */
@@ -301,13 +297,13 @@ function bestOf(points: readonly Point[], metric: string): Point | undefined {
  * The step that gets most of the highest rate with little of the highest latency. Say that three steps reach 300, 900 and 1,000 ops/s
  * with 1, 2 and 10 ms. The second has 90 % of the rate for 20 % of the latency, and no step has a larger difference.
  */
-function kneeOf(curve: readonly Point[], rateMetric: string, latencyMetric: string): Point | undefined {
+function kneeOf(curve: readonly Point[], rateMetric: string): Point | undefined {
   const measured = curve.flatMap((point) => {
     const rate = valueAt(point, rateMetric)
-    const latency = valueAt(point, latencyMetric)
+    const latency = valueAt(point, 'p99')
     if (rate === undefined || latency === undefined) return []
 
-    // Older formats have steps that lack an agent. So rates are those of one agent, unless their number is the setting.
+    // A step may lack an agent whose loss was asked for. So rates are those of one agent, unless their number is the setting.
     const { counted = [], partial = [] } = point.results.at(-1) ?? {}
     const agents = point.steps[0]?.setting === 'agents' ? 1 : Math.max(1, counted.length + partial.length)
     return [{ point, rate: rate / agents, latency }]

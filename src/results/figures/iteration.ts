@@ -17,7 +17,6 @@ import { cacheEvidenceSchema } from '../../work/results/evidence.ts'
 import type { EndpointTotals, OpStats } from '../../work/results/result-schema.ts'
 import { addEndpoints, addFirstBytes, summarizeTimes } from '../../work/results/stats.ts'
 import type { StageResult } from '../../work/types.ts'
-import { heardOfLost } from '../reports/format-5.ts'
 import { memo } from '../reports/memo.ts'
 import {
   type AgentStage,
@@ -36,7 +35,7 @@ import { byOp, jobsIn, mergeIgnoringBucket, summaryOfOp } from './by-op.ts'
 import { actionsOf } from './command-results.ts'
 import { deviceShares, serverShares } from './device-shares.ts'
 import { failuresOf } from './failures.ts'
-import { killedAt, missedUpToFormat9 } from './kills.ts'
+import { killedAt } from './kills.ts'
 import { mergedStats } from './merged.ts'
 import { putCheckIn } from './put-check.ts'
 import { trendsIn } from './rates/rate-note.ts'
@@ -119,8 +118,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     return { name, reason, ...(back && { isBackInTime: back.isInTime }), ...known }
   })
   const absent = start.members.map(({ name }) => name).filter((name) => !stage.members.includes(name))
-  const lost = heardOfLost(stage).map(({ agent, heard }) => ({ agent, result: { ...heard, errorSamples: [] } }))
-  const failures = failuresOf([...processes, ...lost])
+  const failures = failuresOf(processes)
   const seconds = stageSeconds(stage)
   const startSpreadMs = startSpread(beginnings(figured))
   const startSpreadErrorMs = startSpreadError(beginnings(figured))
@@ -143,10 +141,10 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     partial,
     missing,
     absent,
-    ...killedAt(stage, record),
+    ...killedAt(stage),
     excluded,
     ...returnedAt(decision),
-    ...unseenIn(stage, record.format, planned),
+    ...unseenIn(stage, planned),
     seconds,
     waitedMs: decision?.kind === 'release' ? decision.waitedMs : 0,
     startSpreadMs,
@@ -178,7 +176,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     ...loadsIn(stage, hasNeighbour),
     agents: agents.map((agent) => ({
       ...agentOf(agent, decision?.kind === 'release' ? decision.startAt : null),
-      ...(!stage.isBeforeEditions && spansOf(agent)),
+      ...spansOf(agent),
     })),
   }
 
@@ -191,7 +189,6 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     ...wrongDataIn(stage, record),
     ...putCheckIn(stage),
     ...(onlySetsUp ? [] : trendsIn(stage, facts, outlined?.type ?? '', planned)),
-    ...(facts.killed === undefined ? missedUpToFormat9(stage) : []),
   ]
   const effects = causes.map(({ code }) => rowOf(code)?.effect)
   const measured = {

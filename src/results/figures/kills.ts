@@ -1,8 +1,8 @@
 /** What came of the flags `--kill` that the agents' reports name. Pure. */
 
-import { type Cause, causeOf, type RunSummary, type StageSummary } from '../../criteria/mod.ts'
+import type { RunSummary, StageSummary } from '../../criteria/mod.ts'
 import { attemptsBefore } from '../reports/plan-note.ts'
-import { figuredAgents, figuredProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
+import { figuredProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 
 type AskedKill = NonNullable<RunSummary['kills']>[number]
 
@@ -15,9 +15,9 @@ function deadAt({ decision }: StageRecord): string[] {
  * Returns the field `killed`: the agents that `--kill` ended at an iteration's barrier. It is missing if there are none. An agent that has
  * crashed before its barrier doesn't count, because it has no report that names a flag.
  */
-export function killedAt(stage: StageRecord, record: PlanRecord): Pick<StageSummary, 'killed'> {
-  const marked = figuredProcesses(stage).flatMap(({ agent, killedBy }) => (killedBy === undefined ? [] : agent))
-  const killed = deadAt(stage).filter((name) => marked.includes(name) || wasKilledUpToFormat9(name, stage, record))
+export function killedAt(stage: StageRecord): Pick<StageSummary, 'killed'> {
+  const marked = figuredProcesses(stage).flatMap(({ agent, killedBy, victim = [] }) => (killedBy ? agent : victim))
+  const killed = deadAt(stage).filter((name) => marked.includes(name))
   return killed.length === 0 ? {} : { killed }
 }
 
@@ -58,35 +58,4 @@ function outcomesAt(flag: string, times: number, sequence: number, stage: StageR
     ...[...new Set(victims)].map((agent): AskedKill => ({ flag, sequence, outcome: 'killed', agent })),
     ...lacking,
   ]
-}
-
-/** Up to format 9, a node had one flag, and its reports didn't say whether that flag ended it. */
-function wasKilledUpToFormat9(name: string, stage: StageRecord, record: PlanRecord): boolean {
-  const { formerKills, machines, lines, outline } = record
-  if (formerKills.size === 0 || outline.isKillMissed === true) return false
-
-  // `--kill` waits for the end of the work, so an agent that was lost before it has crashed.
-  const own = figuredProcesses(stage).filter(({ agent }) => agent === name)
-  if (own.length > 0 && own.every(({ partial }) => partial)) return false
-
-  // Before its first report, only the flags of the other agents are known.
-  const flags = machines.has(name) ? [formerKills.get(name)] : [...formerKills.values()]
-  const starter = lines.find(({ sequence }) => sequence === stage.sequence - 1)?.leader
-  const whos = name === starter ? [name, 'leader'] : [name]
-  return flags.some((flag) => whos.includes(formerVictimOf(flag, stage) ?? ''))
-}
-
-/**
- * Returns the cause KILL_MISSED if a report up to format 9 has a `--kill` flag that names this released stage. Call it only for a stage at
- * whose barrier nobody was killed.
- */
-export function missedUpToFormat9(stage: StageRecord): Cause[] {
-  const kill = figuredAgents(stage).find((one) => formerVictimOf(one.kill, stage) !== undefined)?.kill
-  return kill === undefined || stage.decision?.kind !== 'release' ? [] : [causeOf('KILL_MISSED', { kill })]
-}
-
-/** Undefined if the flag names another stage. */
-function formerVictimOf(flag: string | undefined, { sequence, name }: StageRecord): string | undefined {
-  const [, who, stage] = /^([^@]*)@(.*)$/s.exec(flag ?? '') ?? []
-  return stage === `${sequence}` || stage === name ? who : undefined
 }

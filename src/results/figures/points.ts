@@ -21,9 +21,8 @@ export interface Iteration extends IterationOutline {
  * Joins the iterations of a stage that have the same settings into points, with the median of their runs or of their steady window. It
  * leaves out set-ups and skipped iterations. For repeated runs and steady rules, it sets `repeated` or `steady` in the result of the
  * point's last iteration that ran to its end.
- * `countsWaiting`: the results have format 5 or later, in which the worst run counts for `max` and `errors`.
  */
-export function pointsOf(stage: StageOutline, iterations: readonly Iteration[], countsWaiting: boolean): Point[] {
+export function pointsOf(stage: StageOutline, iterations: readonly Iteration[]): Point[] {
   const groups = Map.groupBy(
     iterations.filter(({ role }) => role !== 'setup'),
     pointKeyOf,
@@ -31,8 +30,7 @@ export function pointsOf(stage: StageOutline, iterations: readonly Iteration[], 
   const points: Point[] = []
   for (const group of groups.values()) {
     const [first] = group.filter(({ result }) => result.skipped === '')
-    if (first !== undefined)
-      points.push({ ...pointOf(stage, first, group, countsWaiting), all: ranAt(first, iterations) })
+    if (first !== undefined) points.push({ ...pointOf(stage, first, group), all: ranAt(first, iterations) })
     // In a curve, `ended` is about its steps, not about the rounds of one step.
     if (first?.repeat?.word === 'round' && first.steps.length > 0) continue
     const last = points.findLast(({ part }) => part === group[0]?.part)
@@ -58,7 +56,6 @@ function pointOf(
   stage: StageOutline,
   { part, steps, repeat, role }: Iteration,
   group: readonly Iteration[],
-  countsWaiting: boolean,
 ): Omit<Point, 'all'> {
   const ran = group.map(({ result }) => result).filter(({ skipped }) => skipped === '')
   const whole = ran.filter(({ outcome }) => outcome === 'complete' || outcome === 'degraded')
@@ -67,7 +64,7 @@ function pointOf(
   // Before it is steady, storage is often faster than it can stay.
   const latest = rule === null ? whole : whole.slice(-rule.window)
   const results = whole.length === 0 ? ran : latest
-  const metrics = joinReadings(results, countsWaiting)
+  const metrics = joinReadings(results)
   const steady = rule === null ? null : steadinessOf(whole.map(rateOf), rule)
 
   const last = whole.at(-1)
@@ -110,13 +107,9 @@ function rateOf({ agents, counted, partial }: StageSummary): number {
 /**
  * Joins the metrics of repeated iterations into one reading for each metric and operation, with the lowest and highest value. The median
  * counts, so that one unusual iteration changes nothing, unless the metric asks for the worst.
- * `countsWaiting`: false before format 5, where `max` and `errors` take the median too. `isWorst`: the worst counts for all metrics.
+ * `isWorst`: the worst counts for all metrics.
  */
-export function joinReadings(
-  results: readonly Pick<StageSummary, 'name' | 'metrics'>[],
-  countsWaiting: boolean,
-  isWorst = false,
-): Reading[] {
+export function joinReadings(results: readonly Pick<StageSummary, 'name' | 'metrics'>[], isWorst = false): Reading[] {
   const groups = Map.groupBy(
     results.flatMap(({ metrics }) => metrics),
     ({ name, op }) => `${name} ${op}`,
@@ -130,14 +123,14 @@ export function joinReadings(
     const isOfOps = metric?.ofOp !== undefined
     // The iteration without a value may have been the worst. One without this operation wasn't.
     if (unknown > 0 && metric?.takesWorst && !isOfOps) return []
-    const takesWorst = isWorst || (metric?.takesWorst && (countsWaiting || !isOfOps))
+    const takesWorst = isWorst || metric?.takesWorst
     const worst = readings.find(({ value }) => value === (metric?.better === 'higher' ? lowest : highest)) ?? first
     const worstIn = worst.worstIn ?? results.find(({ metrics }) => metrics.includes(worst))?.name
     return [
       {
         ...worst,
         value: takesWorst ? worst.value : median,
-        ...(takesWorst && countsWaiting && lowest < highest ? { worstIn } : {}),
+        ...(takesWorst && lowest < highest ? { worstIn } : {}),
         lowest,
         highest,
         ...(unknown > 0 ? { unknown } : {}),

@@ -14,7 +14,6 @@ type IsOfPart = (row: OpStats) => boolean
 export function stageSeconds(stage: StageRecord, part?: IsOfPart): number {
   const processes = figuredProcesses(stage)
   const longest = Math.max(0, ...processes.map((one) => ownSeconds(one, part)))
-  if (stage.isBeforeEditions) return longest
 
   const finished = new Set(processes.filter(isWhole).map(({ agent }) => agent))
   const measuring = processes.filter((one) => ownSeconds(one, part) > 0)

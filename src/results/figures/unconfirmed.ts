@@ -6,9 +6,6 @@ import type { AgentStage, PlanRecord, StageRecord } from '../reports/plan-record
 
 type MayStillWork = NonNullable<RunSummary['mayStillWork']>
 
-/** Older folders don't say who has confirmed an abort. */
-const FIRST_FORMAT = 11
-
 /**
  * Returns the field `mayStillWork` of an aborted plan: each agent whose end neither the decision nor a report confirms. `stopped`: the
  * agents that the writer of the results knows to have stopped.
@@ -16,7 +13,7 @@ const FIRST_FORMAT = 11
 export function mayStillWorkIn(record: PlanRecord, stopped: readonly string[]): Pick<RunSummary, 'mayStillWork'> {
   const stage = record.stages.find(({ decision }) => decision?.kind === 'abort')
   const decision = stage?.decision?.kind === 'abort' ? stage.decision : null
-  if (decision === null ? record.format < FIRST_FORMAT : decision.unreported === undefined) return {}
+  if (decision !== null && decision.unreported === undefined) return {}
 
   const all =
     stage === undefined || decision === null ? withoutDecision(record) : afterDecision(record, stage, decision)

@@ -24,13 +24,9 @@ const DELAY_MS = 1000
  * figures if all of it failed. Both are missing if every member has one final report. timeline/left-open.ts adds the disturbances whose end
  * nobody saw.
  */
-export function unseenIn(
-  stage: StageRecord,
-  format: number,
-  planned?: IterationOutline,
-): Pick<StageSummary, 'unseen' | 'atWorst'> {
+export function unseenIn(stage: StageRecord, planned?: IterationOutline): Pick<StageSummary, 'unseen' | 'atWorst'> {
   const { decision, members } = stage
-  if (decision?.kind !== 'release' || stage.isBeforeEditions) return {}
+  if (decision?.kind !== 'release') return {}
 
   const processes = figuredProcesses(stage)
   const byAgent = Map.groupBy(processes, ({ agent }) => agent)
@@ -50,9 +46,8 @@ export function unseenIn(
     startAt: Math.max(starts.length === 0 ? 0 : Math.min(...starts) - leaderOffsetMs, decision.openedAt ?? 0),
     isLong: processes.some(({ result }) => result.pauses !== undefined && knownSpanOf(result).untilMs > LOST_MS_MAX),
   }
-  const excluded = format < 7 ? decision.excluded.map(withSuccessorAsProof) : decision.excluded
   const found = eventful.flatMap((agent) => {
-    const losses = excluded.filter(({ name, reason }) => name === agent && isLoss(reason))
+    const losses = decision.excluded.filter(({ name, reason }) => name === agent && isLoss(reason))
     return unseenOf(byAgent.get(agent) ?? [], losses, load).map((one) => ({ agent, ...one }))
   })
 
@@ -84,11 +79,6 @@ function quotaOfAlike(agent: string, processes: readonly AgentStage[], planned?:
   const alike = processes.find((one) => one.result.quota && workGroupOf(one.agent, planned.otherWork) === group)
   const { share: _, ...quota } = alike?.result.quota ?? {}
   return quota
-}
-
-/** Format 6 looked for no proof of a death. Its runs took any successor for one, and keep their verdicts. */
-function withSuccessorAsProof(loss: Exclusion): Exclusion {
-  return loss.backAt === undefined ? loss : { ...loss, isSilent: undefined }
 }
 
 /** An edition of a warm-up has no measured time either, but it looks for pauses. */

@@ -5,16 +5,14 @@ import { sum } from '../../shared/numbers.ts'
 import { isRemote } from '../../shared/uri.ts'
 import type { Failure } from '../../work/results/result-schema.ts'
 import type { StageResult } from '../../work/types.ts'
-import { heardIn } from '../reports/format-5.ts'
-import { attemptsBefore } from '../reports/plan-note.ts'
 import { newestProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
 
 /**
  * Returns the causes for the wrong data that `verify` has read in an iteration: WRONG_DATA if it proves that the storage has changed the
  * data, and WRONG_DATA_UNSURE if not. It counts the reads of the warm-up too, and those of agents whose work is in no total.
  */
-export function wrongDataIn(stage: StageRecord, { stages, start, format }: PlanRecord): Cause[] {
-  const reads = [...newestProcesses(stage), ...heardIn(stage)].flatMap(({ agent, result }) =>
+export function wrongDataIn(stage: StageRecord, { stages }: PlanRecord): Cause[] {
+  const reads = newestProcesses(stage).flatMap(({ agent, result }) =>
     result.failures.flatMap((one) => (one.origin === undefined ? [] : { agent, ...one })),
   )
   if (reads.length === 0) return []
@@ -22,9 +20,8 @@ export function wrongDataIn(stage: StageRecord, { stages, start, format }: PlanR
   const hasWrittenAll = [...earlier, stage].every(hasFinishedWrites)
 
   const isProof = ({ origin, code, object = '' }: Failure): boolean => {
-    if (origin === 'written') return code !== 'TRUNCATED' || hasWrittenAll || (format >= 8 && isRemote(object))
-    if (origin === 'prepared') return format >= 8 || seemsPrepared(object, stage, earlier, start)
-    return origin === 'recognized'
+    if (origin === 'written') return code !== 'TRUNCATED' || hasWrittenAll || isRemote(object)
+    return origin === 'prepared' || origin === 'recognized'
   }
   const unexplained = sum(newestProcesses(stage), ({ result }) => unexplainedIn(result))
 
@@ -39,27 +36,6 @@ export function wrongDataIn(stage: StageRecord, { stages, start, format }: PlanR
       agents: [...new Set(own.map(({ agent }) => agent))],
     })
   })
-}
-
-/** Up to format 7, agents didn't say whether the run had written a prepared object. Only the counts of all earlier stages can. */
-function seemsPrepared(
-  object: string,
-  stage: StageRecord,
-  earlier: readonly StageRecord[],
-  { spec }: PlanRecord['start'],
-): boolean {
-  const preparedIn = earlier.find((one) => newestProcesses(one).some(({ result }) => result.objects.created > 0))
-  if (preparedIn === undefined) return false
-
-  // A prepare syncs nothing, so a power cut may have damaged its files.
-  const hasCrashedSince = attemptsBefore(spec).some(
-    ({ isClean, sequence }) => !isClean && sequence > preparedIn.sequence && sequence <= stage.sequence,
-  )
-  if (hasCrashedSince && !isRemote(object)) return false
-
-  // A prepare keeps any object of the right size, and fio writes contents of its own.
-  const before = earlier.flatMap(newestProcesses).map(({ result }) => result)
-  return before.every(({ objects, fioJson, parts }) => objects.existed === 0 && !fioJson && parts === undefined)
 }
 
 /** An edition reads the counters of its lanes directly, but their reasons come in messages, a moment later. */

@@ -25,7 +25,7 @@ export class DeferredFolder extends ResultsFolder {
 
   private constructor(journal: Journal, init: ResultsInit) {
     // The journal's decisions.jsonl gets the same lines again, at the same places.
-    super(journal.folder.dir, init, true)
+    super(journal.folder.dir, init, { isNew: true })
     this.#journal = journal
   }
 

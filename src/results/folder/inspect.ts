@@ -17,6 +17,7 @@ import { FILE_LIST, type FileList, readFileList } from './file-list.ts'
 import { agentFolder, stagePrefix } from './files/atomic-files.ts'
 import { readHeard } from './heard-log.ts'
 import { decisionsInJournal, JOURNAL, lastDecided } from './journal.ts'
+import { layoutOf } from './migrations/layout.ts'
 import { PLAN, SHOWN_PLAN } from './plan-files.ts'
 import { thinnedPerf } from './read-thinned.ts'
 import {
@@ -26,7 +27,7 @@ import {
   readDecisions,
   readLatencyRows,
   readObserved,
-  readSummary,
+  readStoredSummary,
   readText,
   sizeOf,
   unreadableError,
@@ -34,6 +35,7 @@ import {
 
 /** What could be read. */
 export interface Inspected {
+  /** As stored: only `shownSummary` makes it fit to be shown. */
   readonly summary: RunSummary | null
   readonly list: FileList | null
   /** From the journal, if there is one. */
@@ -75,8 +77,8 @@ export async function inspect(dir: string, progress: Progress = () => {}): Promi
     throw unreadableError(path.join(dir, SUMMARY), new Error(`it has no ${SUMMARY}`))
   }
   const hasJournal = files.has(JOURNAL)
-  const summary = hasJournal && !files.has(SUMMARY) ? null : await files.read(SUMMARY, readSummary)
-  const hasList = files.has(FILE_LIST) || (hasEnded(summary) && summary.format >= 4)
+  const summary = hasJournal && !files.has(SUMMARY) ? null : await files.read(SUMMARY, readStoredSummary)
+  const hasList = files.has(FILE_LIST) || (hasEnded(summary) && layoutOf(summary).hasFileList)
   const list = hasList ? await files.read(FILE_LIST, readFileList) : null
   // An agent writes its journal first, so this order also holds while it is at work.
   const logged = (await files.read(DECISIONS, readDecisions)) ?? []
@@ -107,7 +109,8 @@ export async function inspect(dir: string, progress: Progress = () => {}): Promi
 
 type Witnesses = Pick<Inspected, 'summary' | 'list' | 'lines'>
 
-function hasEnded(summary: RunSummary | null): summary is RunSummary {
+/** Tells whether a folder has the summary of a plan that has ended. Only such a summary has a final verdict. */
+export function hasEnded(summary: RunSummary | null): summary is RunSummary {
   return summary !== null && summary.status !== 'running'
 }
 
@@ -115,8 +118,7 @@ function hasEnded(summary: RunSummary | null): summary is RunSummary {
 async function outlineOf(files: Files, yaml: string | null, { summary, lines }: Witnesses): Promise<Outline> {
   const ofPlan = async (): Promise<Outline> =>
     yaml === null ? NO_OUTLINE : await outlineOfPlan(yaml, lines[0]?.members ?? [])
-  // Formats 1 and 2 have no such file.
-  if (summary !== null && summary.format < 3 && !files.has(OUTLINE)) return summary.outline
+  if (summary !== null && !layoutOf(summary).hasOutline && !files.has(OUTLINE)) return summary.outline
   const read = async (dir: string) =>
     checkJson(dir, OUTLINE, outlineSchema, await readText(path.join(dir, OUTLINE), null))
   return (await files.read(OUTLINE, read)) ?? summary?.outline ?? (await ofPlan())
@@ -187,12 +189,13 @@ function expectedReports({ summary, list, lines }: Witnesses): string[] {
 
 /** Only for a plan that has ended: a writer that is killed leaves incomplete logs. */
 async function inspectTables(files: Files, summary: RunSummary): Promise<void> {
-  const { format, stages } = summary
+  const { stages } = summary
   const tables = stages.flatMap(({ sequence, name, agents }) => {
     const table = `${stagePrefix(sequence, name)}_results.tsv`
     return [table, ...agents.map((agent) => `${agentFolder(agent.name)}/${table}`)]
   })
-  const logs = stages.length === 0 ? [] : ['perf_log.tsv', 'latency.hlog', ...(format < 3 ? [] : ['perf_log_all.tsv'])]
+  const total = layoutOf(summary).hasTotalLog ? ['perf_log_all.tsv'] : []
+  const logs = stages.length === 0 ? [] : ['perf_log.tsv', 'latency.hlog', ...total]
   for (const name of [DECISIONS, ...logs, ...tables]) {
     if ((await files.read(name, () => files.endsWithLine(name))) === false) files.note(name, 'cut short')
   }

@@ -25,14 +25,17 @@ import { withEnding } from './migrations/end-of-plan.ts'
 import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
 import { planFileIn } from './plan-files.ts'
 import {
+  asShown,
   checkJson,
   linesIn,
   type ResultFolder,
   readDecisions,
   readOutline,
   readResults,
+  readStoredSummary,
   readSummary,
   readText,
+  shownSummary,
   sizeOf,
   throwDamaged,
 } from './reader.ts'
@@ -320,10 +323,10 @@ export async function unpackJournal(dir: string): Promise<RunSummary | null> {
  * Tells whether a folder's journal has a decision or an end that its summary.json lacks. The times of the files can't tell: they are
  * coarse, a copy changes them, and the agent goes on while a summary is made.
  */
-async function isJournalAhead(dir: string): Promise<boolean> {
+export async function isJournalAhead(dir: string): Promise<boolean> {
   if ((await sizeOf(dir, JOURNAL)) === 0) return false
   if ((await sizeOf(dir, 'summary.json')) === 0) return true
-  const decided = lastDecided(await readSummary(dir))
+  const decided = lastDecided(await readStoredSummary(dir))
   // A journal that has an end is removed once it is unpacked.
   for await (const { decision, end } of entriesIn(dir))
     if (end !== undefined || (decision?.sequence ?? 0) > decided) return true
@@ -346,11 +349,12 @@ async function inMemory(dir: string): Promise<{ results: ResultsSoFar; end: Resu
 /** The summary of a result folder, also if it only has a journal. Throws ResultsError. */
 export async function readAnySummary(dir: string): Promise<RunSummary> {
   const read = await inMemory(dir)
-  return read === null ? await readSummary(dir) : read.results.summary(read.end)
+  return read === null ? await readSummary(dir) : await shownSummary(dir, read.results.summary(read.end))
 }
 
 /** The results in a folder, also if it only has a journal. Throws ResultsError. */
 export async function readAnyResults(dir: string): Promise<ResultFolder> {
   const read = await inMemory(dir)
-  return read === null ? await readResults(dir) : read.results.folder(read.end)
+  if (read === null) return await readResults(dir)
+  return await asShown(dir, { ...read.results.folder(read.end), plan: read.results.start.spec.yaml })
 }

@@ -13,6 +13,7 @@ import type { Latency } from '../tables/latency-log.ts'
 import { type PerfGroup, type PerfRow, rowHasOnlyPercentiles } from '../tables/perf-log.ts'
 import { planFileIn } from './plan-files.ts'
 import {
+  asShown,
   collectBatches,
   latenciesIn,
   perfRowsIn,
@@ -22,6 +23,7 @@ import {
   readObserved,
   readRest,
   readResults,
+  readStoredSummary,
   readText,
   sizeOf,
 } from './reader.ts'
@@ -62,11 +64,17 @@ export async function readForReport(
  */
 export async function readRemains(dir: string, summary: RunSummary): Promise<ResultFolder> {
   const isLarge = (await sizeOf(dir, 'latency.hlog')) > LOG_BYTES_MAX
+  const { decisions, plan } = await asShown(dir, {
+    // `summary` is shown already, so it no longer has the hash and the texts that must be found here.
+    summary: await readStoredSummary(dir).catch(() => summary),
+    decisions: await readDecisions(dir).catch(() => []),
+    plan: await readText(planFileIn(dir), '').catch(() => ''),
+  })
   return {
     summary,
-    decisions: await readDecisions(dir).catch(() => []),
+    decisions,
     observed: await readObserved(dir).catch(() => []),
-    plan: await readText(planFileIn(dir), '').catch(() => ''),
+    plan,
     perf: await readPerf(dir, summary).catch(() => []),
     latencyRows: await readLatencyRows(dir, summary).catch(() => []),
     latencies: await (isLarge ? mergedLatencies(dir, summary) : collectBatches(latenciesIn(dir))).catch(() => []),
@@ -76,7 +84,7 @@ export async function readRemains(dir: string, summary: RunSummary): Promise<Res
 /** Reads the rows of a result folder's perf_log.tsv. Those of a large log are joined into longer intervals. Throws ResultsError. */
 export async function readPerf(dir: string, summary: RunSummary): Promise<PerfRow[]> {
   if ((await sizeOf(dir, 'perf_log.tsv')) > LOG_BYTES_MAX) return await thinnedPerf(dir, summary)
-  return await collectBatches(perfRowsIn(dir, summary.format))
+  return await collectBatches(perfRowsIn(dir, summary))
 }
 
 /** Returns how many intervals of each agent the charts of a report's page have room for, in a run with this many agents. */
@@ -107,16 +115,13 @@ export async function thinnedPerf(dir: string, summary: RunSummary, progress?: P
   return rows
 }
 
-async function joinedRows(
-  dir: string,
-  { format, stages, agents }: RunSummary,
-  progress?: Progress,
-): Promise<PerfRow[]> {
+async function joinedRows(dir: string, summary: RunSummary, progress?: Progress): Promise<PerfRow[]> {
+  const { stages, agents } = summary
   const seconds = stages.reduce((sum, stage) => sum + stage.seconds, 0)
   const secondsMin = seconds / pointsOfEach(agents.length)
   const done: PerfRow[] = []
   const open = new Map<string, JoinedRow>()
-  for await (const rows of perfRowsIn(dir, format, (share) => progress?.('Reading the log', share))) {
+  for await (const rows of perfRowsIn(dir, summary, (share) => progress?.('Reading the log', share))) {
     for (const row of rows) {
       const last = open.get(row.agent)
       if (last?.take(row) === true) continue

@@ -4,8 +4,8 @@ import { createReadStream } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { z } from 'zod'
-import { FORMAT, type Outline, outlineSchema, type RunSummary, summarySchema } from '../../criteria/mod.ts'
+import type { z } from 'zod'
+import { type Outline, outlineSchema, type RunSummary, summarySchema } from '../../criteria/mod.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import type { MachineHistory } from '../machines/history.ts'
 import { type DecisionLine, decisionLineSchema } from '../reports/plan-record.ts'
@@ -21,9 +21,11 @@ import {
 import { isPerfLogHead, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
 import { ResultsError } from './errors.ts'
 import { withEnding } from './migrations/end-of-plan.ts'
+import { nameReaderOf, type OfFormat } from './migrations/layout.ts'
+import type { Read } from './migrations/private-texts.ts'
+import { migrateForShowing } from './migrations/shown.ts'
+import { hasLostChecks, migrateSummary, refuseNewerFormat } from './migrations/summary.ts'
 import { type Observation, observationSchema } from './observed.ts'
-import { concludeAgain, withOldCauses } from './old-causes.ts'
-import { upgradeSummary, withReturns } from './old-formats.ts'
 import { planFileIn } from './plan-files.ts'
 import { parseSummaryLines } from './summary-text.ts'
 
@@ -43,7 +45,7 @@ export interface ResultFolder {
   readonly latencyRows?: readonly LatencyRow[]
   /** What the clients and the servers did over time. Only a page needs it, so `readResults` leaves it out. */
   readonly machines?: MachineHistory
-  /** The YAML of the plan. It may have private texts, which a page must not show. */
+  /** The YAML of the plan, without its private texts. */
   readonly plan: string
 }
 
@@ -56,21 +58,35 @@ export async function readResults(dir: string): Promise<ResultFolder> {
   for (const name of ['perf_log.tsv', 'latency.hlog']) await checkSize(path.join(dir, name))
   return {
     ...rest,
-    perf: await collectBatches(perfRowsIn(dir, rest.summary.format)),
+    perf: await collectBatches(perfRowsIn(dir, rest.summary)),
     latencies: await collectBatches(latenciesIn(dir)),
   }
 }
 
 /** Reads a result folder except for perf_log.tsv and latency.hlog, which may be too large for memory. */
 export async function readRest(dir: string): Promise<Omit<ResultFolder, 'perf' | 'latencies'>> {
-  const summary = await readSummary(dir)
-  return {
+  const summary = await readStoredSummary(dir)
+  const read = await asShown(dir, {
     summary,
-    latencyRows: await readLatencyRows(dir, summary),
     decisions: await readDecisions(dir),
-    observed: await readObserved(dir),
     plan: await readText(planFileIn(dir), ''),
-  }
+  })
+  return { ...read, latencyRows: await readLatencyRows(dir, summary), observed: await readObserved(dir) }
+}
+
+/** The summary in a result folder, as it may be shown. Throws ResultsError if it isn't one, is damaged, or too new for this version. */
+export async function readSummary(dir: string): Promise<RunSummary> {
+  return await shownSummary(dir, await readStoredSummary(dir))
+}
+
+/** Returns a summary that was read or made from a result folder as it may be shown. */
+export async function shownSummary(dir: string, summary: RunSummary): Promise<RunSummary> {
+  return (await asShown(dir, { summary })).summary
+}
+
+/** Returns what was read from a result folder as it may be shown. Every reader calls it last, and once. A damaged folder may lack its plan. */
+export async function asShown<Own extends Read>(dir: string, read: Own): Promise<Own> {
+  return await migrateForShowing(read, read.plan ?? (await readText(planFileIn(dir), '').catch(() => '')))
 }
 
 /** Collects all batches of an async iterable into one array. */
@@ -82,16 +98,16 @@ export async function collectBatches<T>(parts: AsyncIterable<readonly T[]>): Pro
 
 type OnShare = (share: number) => void
 
-/** The rows of perf_log.tsv or perf_log_all.tsv, some at a time. `format`: that of the folder. */
+/** The rows of perf_log.tsv or perf_log_all.tsv, some at a time. */
 export async function* perfRowsIn(
   dir: string,
-  format: number,
+  run: OfFormat,
   onShare?: OnShare,
   name = 'perf_log.tsv',
 ): AsyncGenerator<PerfRow[]> {
   const readerFor = (head: string): ReturnType<typeof perfRowReader> => {
     if (!isPerfLogHead(head)) throwDamaged(dir, name, 'it is not a performance log')
-    return perfRowReader(format, head)
+    return perfRowReader(head, nameReaderOf(run, head))
   }
   let read: ReturnType<typeof perfRowReader> | undefined
   for await (const lines of linesIn(dir, name, onShare)) {
@@ -174,28 +190,18 @@ async function readLines<T>(dir: string, name: string, schema: z.ZodType<T>): Pr
   return documents
 }
 
-/** The format doesn't tell: an old folder that was written again has format 5, and causes. */
-const HAS_CAUSES = z.object({ stages: z.array(z.object({ causes: z.array(z.unknown()) })) })
-
-/** The summary in a result folder. Throws ResultsError if it isn't one, is damaged, or too new for this version. */
-export async function readSummary(dir: string): Promise<RunSummary> {
+/** Reads summary.json in today's form, but with the private texts and the hash that an old folder has stored. Throws ResultsError. */
+export async function readStoredSummary(dir: string): Promise<RunSummary> {
   const document = await readSummaryDocument(dir)
-  const { format } = checkDocument(dir, 'summary.json', z.object({ format: z.number() }), document)
-  if (format > FORMAT) {
-    throw new ResultsError('RESULTS_NEWER', `${dir} was written by a newer version of Paceline: update to open it`)
-  }
+  refuseNewerFormat(dir, document)
+
   const summary = withEnding(checkDocument(dir, 'summary.json', summarySchema, document))
-  if (format < 3) {
-    const yaml = await readText(path.join(dir, 'plan.yaml'), '')
-    return upgradeSummary(summary, document, await outlineOfPlan(yaml, summary.agents, format))
-  }
-  if (format > 3 && summary.checks.length === 0) throwDamaged(dir, 'summary.json', 'it has no checks')
-  if (format < 5) return concludeAgain(withReturns(summary))
-  return HAS_CAUSES.safeParse(document).success ? summary : withOldCauses(summary)
+  if (hasLostChecks(summary)) throwDamaged(dir, 'summary.json', 'it has no checks')
+  return await migrateSummary(summary, document, () => readText(planFileIn(dir), ''))
 }
 
-/** 1,000 agents add about 4 MB to a summary with each iteration, and no string may have more than 512 MiB. */
-async function readSummaryDocument(dir: string): Promise<unknown> {
+/** Parses summary.json, and checks nothing. 1,000 agents add about 4 MB with each iteration, and no string may have more than 512 MiB. */
+export async function readSummaryDocument(dir: string): Promise<unknown> {
   const name = 'summary.json'
   if ((await sizeOf(dir, name)) <= FILE_BYTES_MAX)
     return parseJson(dir, name, await readText(path.join(dir, name), null))
@@ -206,29 +212,21 @@ async function readSummaryDocument(dir: string): Promise<unknown> {
   })
 }
 
-/**
- * Reads a result folder's outline.json. Formats 1 and 2 have no such file: then the outline is made from the plan's YAML and the names of
- * its members.
- */
+/** Reads a result folder's outline.json. If that is missing, the outline is made from the plan's YAML and the names of its members. */
 export async function readOutline(dir: string, yaml: string, members: readonly string[]): Promise<Outline> {
   const text = await readText(path.join(dir, 'outline.json'), '')
-  return text === '' ? await outlineOfPlan(yaml, members, 2) : checkJson(dir, 'outline.json', outlineSchema, text)
+  return text === '' ? await outlineOfPlan(yaml, members) : checkJson(dir, 'outline.json', outlineSchema, text)
 }
 
 /** Loads the functions that need the parser of plans. A program that only reads results of today's format does without. */
 export const loadParser = () => import('./plan-outline.ts')
 
 /** Parses a plan, and returns its outline. It is only for a folder that has none, because it has to load the parser. */
-export async function outlineOfPlan(
-  yaml: string,
-  members: readonly string[],
-  format: number = FORMAT,
-): Promise<Outline> {
+export async function outlineOfPlan(yaml: string, members: readonly string[]): Promise<Outline> {
   const { outlineIn } = await loadParser()
   return outlineIn(
     yaml,
     members.map((name) => ({ name })),
-    format,
   )
 }
 

@@ -5,22 +5,25 @@ import path from 'node:path'
 import type { Decision, StageReport, StartDecision } from '../../barrier/mod.ts'
 import type { Damage, RunSummary } from '../../criteria/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
-import { type AgentReport, readReports } from './agent-report.ts'
+import { hasAddedWork } from './added-work.ts'
+import { readReports } from './agent-report.ts'
 import { damageError, withDamage, withDisagreement } from './damage.ts'
 import type { Disagreement } from './decision-logs.ts'
-import { editionFilesIn, readEditions, removeEditions } from './editions/edition-journal.ts'
-import { hasNewSamples } from './file-list.ts'
+import { readEditions, removeEditions } from './editions/edition-journal.ts'
 import { readHeard } from './heard-log.ts'
-import { type Inspected, inspect } from './inspect.ts'
-import { JOURNAL, readAnySummary, replayJournal, unpackJournal } from './journal.ts'
-import { readObserved } from './reader.ts'
-import { decisionOf, endOf, specOf, stageReport, startOf } from './restored.ts'
+import { hasEnded, type Inspected, inspect } from './inspect.ts'
+import { isJournalAhead, JOURNAL, readAnySummary, replayJournal, unpackJournal } from './journal.ts'
+import { readObserved, shownSummary } from './reader.ts'
+import { replayFiles } from './replay-files.ts'
+import { restoreTables } from './restore-tables.ts'
+import { endOf, specOf, stageReport, startOf } from './restored.ts'
 import { ResultsSoFar } from './so-far.ts'
 import type { OpenFolder, ResultsEnd, ResultsInit } from './types.ts'
 import { ResultsFolder, writeOutline } from './writer.ts'
 
 /**
- * Rebuilds a result folder from its decisions and reports, if other files are old, damaged or missing; `onRestored` gets those.
+ * Rebuilds a result folder from its decisions and reports, if other files are old, damaged or missing; `onRestored` gets those. A stored
+ * verdict stands: the run is only judged if the folder has none, or has got more work since.
  * Decisions and reports never change, so this can be interrupted. If some of them aren't whole, all files stay as they are, because
  * new results would lack that work: `onMissing` gets their names, and the summary has `damaged` and doesn't pass. Throws
  * ResultsError if `dir` has no results that can be read. `joined`: reports from other folders, which this one keeps from now on.
@@ -33,40 +36,40 @@ export async function rebuildResults(
   joined: readonly StageReport[] = [],
 ): Promise<RunSummary> {
   const packed = await inspect(dir, progress)
-  const isUnpacked = packed.hasJournal && packed.lost.length === 0
+  const isUnpacked = packed.hasJournal && packed.lost.length === 0 && (await needsUnpacking(dir, packed))
   if (isUnpacked) {
     await writeOutline(dir, packed.outline)
     await unpackJournal(dir)
   }
   const found = isUnpacked ? await inspect(dir, progress) : packed
-  const { summary, lost, restorable } = found
+  const { summary, lost } = found
   if (lost.length > 0) {
     onMissing(lost.map(({ file }) => file))
     return await damagedSummary(dir, found)
   }
-  const hasEditions = joined.length > 0 || (await editionFilesIn(dir)).length > 0
-  const hasNews = hasEditions || hasNewReports(found) || (await hasNewSamples(dir, found.list))
-  const isCurrent = summary !== null && summary.status !== 'running' && !hasNews
-  const rebuilt = isCurrent && restorable.length === 0 ? summary : await rebuild(dir, found, progress, joined)
+
+  const restored = restoredFrom(dir, found)
+  const isFinal = hasEnded(summary) && !(await hasAddedWork(dir, found, restored.init, joined))
+  const rebuilt = isFinal
+    ? await restoreTables(dir, { ...found, summary }, restored, progress)
+    : await rebuild(dir, found, progress, joined)
   // While the plan may be running, its peer still writes these files.
   if (rebuilt.status !== 'running') await removeEditions(dir)
   if (packed.restorable.length > 0) onRestored(packed.restorable)
-  return rebuilt
+  return await shownSummary(dir, rebuilt)
 }
 
-/** A report may have been copied from the folder of another peer. */
-function hasNewReports({ summary, list, reports }: Inspected): boolean {
-  const files = [...reports.values()].flat()
-  // Formats 1 to 3 have no list, and one report for each agent.
-  if (list === null) return files.length !== summary?.stages.flatMap(({ agents }) => agents).length
-  return files.some((file) => list.files[file] === undefined)
+/** The journal of a killed agent stays after it was unpacked. */
+async function needsUnpacking(dir: string, { summary, restorable }: Inspected): Promise<boolean> {
+  const lacksDecisions = restorable.some(({ file }) => file === 'decisions.jsonl')
+  return !hasEnded(summary) || lacksDecisions || (await isJournalAhead(dir))
 }
 
 /** Makes the results again, now that two decision logs are known to differ. The outline keeps that for later rebuilds. Throws ResultsError. */
 export async function rebuildWithDisagreement(dir: string, disagreement: Disagreement): Promise<RunSummary> {
   const found = await inspect(dir)
   if (found.lost.length > 0) return withDisagreement(await damagedSummary(dir, found), disagreement)
-  return await rebuild(dir, { ...found, outline: { ...found.outline, disagreement } })
+  return await shownSummary(dir, await rebuild(dir, { ...found, outline: { ...found.outline, disagreement } }))
 }
 
 /**
@@ -76,7 +79,7 @@ export async function rebuildWithDisagreement(dir: string, disagreement: Disagre
 export async function rebuildWithStopped(dir: string, stopped: readonly string[]): Promise<RunSummary> {
   const found = await inspect(dir)
   if (found.lost.length > 0) return await damagedSummary(dir, found)
-  return await rebuild(dir, found, undefined, [], stopped)
+  return await shownSummary(dir, await rebuild(dir, found, undefined, [], stopped))
 }
 
 /** The summary of a folder, with `damaged` if a file isn't whole. It writes nothing. Throws ResultsError. */
@@ -86,11 +89,18 @@ export async function readInspected(dir: string, progress?: Progress): Promise<R
   return isWhole ? await readAnySummary(dir) : await damagedSummary(dir, found)
 }
 
-/** The stored summary, or else one of the iterations whose reports are all whole: the others would seem to lack an agent. */
+/** Returns the summary of a folder that isn't whole, with its damaged files. */
 async function damagedSummary(dir: string, found: Inspected): Promise<RunSummary> {
-  const { summary, lines, hasJournal, lost, restorable } = found
+  const { summary, lost, restorable } = found
   const damaged = [...lost, ...restorable]
-  if (summary !== null) return withDamage(summary, damaged)
+  const known = summary ?? (await summaryOfRemains(dir, found, damaged))
+  const stored = hasEnded(summary) && !summary.isJudgedLater ? { storedVerdict: summary.verdict } : {}
+  return await shownSummary(dir, { ...withDamage(known, damaged), ...stored })
+}
+
+/** Makes a summary of the iterations whose reports are all whole: the others would seem to lack an agent. */
+async function summaryOfRemains(dir: string, found: Inspected, damaged: readonly Damage[]): Promise<RunSummary> {
+  const { lines, hasJournal, lost } = found
   const isLost = (name: string): boolean => lost.some(({ file }) => file === name)
   if (lines.length === 0 || lines.some(({ sequence }, at) => sequence !== at)) throw damageError(dir, damaged)
   const { init, end } = restoredFrom(dir, found)
@@ -98,7 +108,7 @@ async function damagedSummary(dir: string, found: Inspected): Promise<RunSummary
   const marked = (made: RunSummary): RunSummary => {
     // Only the outline says which checks apply to a stage.
     const checks = made.checks.filter(({ result }) => result !== 'held' || !isLost('outline.json'))
-    return withDamage({ ...made, checks }, damaged)
+    return { ...made, checks }
   }
   if (hasJournal) return marked(results.summary((await replayJournal(dir, init, results)).end))
   await restore(results, dir, found, init.start)
@@ -178,34 +188,15 @@ async function restoreOwn(results: ResultsFolder): Promise<void> {
   for (const { sequence, action } of actions) results.addAction(sequence, action)
 }
 
-/** One stage after another, because the reports of a long run don't fit into memory. */
+/** Passes all raw data of a folder to `results`, with the editions (partial results) that no report has replaced. */
 async function restore(
   results: ResultsFolder | ResultsSoFar,
   dir: string,
-  { reports, lines }: Inspected,
+  found: Inspected,
   start: StartDecision,
   progress?: Progress,
 ): Promise<void> {
-  const last = lines.at(-1)?.sequence ?? 0
-  let late: readonly AgentReport[] = []
-  for (const line of lines) {
-    progress?.('Making the results again', line.sequence / lines.length)
-    const own = await readReports(dir, reports.get(line.sequence) ?? [])
-    const delivered = own.filter(({ undelivered }) => !undelivered)
-    // The decision after the one that an agent was late for contains its report.
-    const isHeld = (report: AgentReport) => report.late && line.sequence < last
-    const here = [...late, ...delivered.filter((report) => !isHeld(report))]
-    late = delivered.filter(isHeld)
-    // An agent that sends a late report may be late for this barrier too.
-    const ready = here.filter((report) => !report.late).map(({ agent }) => agent)
-    const decision = line.sequence === 0 ? start : decisionOf(line, here, ready)
-    await results.add(decision, line.unilateral === true, line.waitedMs ?? 0)
-    for (const report of own) if (report.undelivered) results.addUndelivered(stageReport(report))
-  }
-  for (const [sequence, files] of reports) {
-    if (sequence <= last) continue
-    for (const report of await readReports(dir, files)) results.addUndelivered(stageReport(report))
-  }
+  await replayFiles(results, dir, found, start, progress)
   for (const edition of await readEditions(dir, start)) results.addUndelivered(edition)
 }
 

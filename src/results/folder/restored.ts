@@ -7,6 +7,7 @@ import { sha256 } from '../../shared/sha256.ts'
 import type { DecisionLine } from '../reports/plan-record.ts'
 import type { AgentReport } from './agent-report.ts'
 import { ResultsError } from './errors.ts'
+import { migrateRelease } from './migrations/reports.ts'
 
 export type Report = Pick<AgentReport, 'agent' | 'process' | 'sequence' | 'payload'>
 type End = Pick<RunSummary, 'run' | 'status' | 'ending' | 'unilateral'>
@@ -97,7 +98,7 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
     at: line.returnedAt?.[index] ?? 0,
   }))
   const { openedAt } = line
-  return {
+  return migrateRelease({
     ...common,
     kind: 'release',
     ready,
@@ -106,7 +107,7 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
     ...(line.lacksWitness && { lacksWitness: true }),
     waitedMs: line.waitedMs ?? 0,
     startAt: line.startAt ?? 0,
-  }
+  })
 }
 
 /**

@@ -1,12 +1,21 @@
 /** The results of a running plan in memory, with the same content as its result folder. */
 
 import type { StartDecision } from '../../barrier/mod.ts'
-import type { Outline, RunSummary } from '../../criteria/mod.ts'
-import { figuredAgents, PlanRecord, type StageRecord } from '../reports/plan-record.ts'
+import { FORMAT, type Outline, type RunSummary } from '../../criteria/mod.ts'
+import {
+  figuredAgents,
+  PlanRecord,
+  type ReadReport,
+  type SentReport,
+  type StageRecord,
+} from '../reports/plan-record.ts'
+import type { ReportContent } from '../reports/stage-report.ts'
 import { latenciesOf } from '../tables/latency-log.ts'
 import { addLatencyRow, columnSeconds, type LatencyRow, latencyRowOf } from '../tables/latency-rows.ts'
 import { perfRowsOf, totalOf } from '../tables/perf-log.ts'
 import { summaryOf } from '../verdict/run-summary.ts'
+import { migrateReport, reportFormatOf } from './migrations/reports.ts'
+import { markFormat } from './migrations/summary.ts'
 import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
 import type { ResultFolder } from './reader.ts'
 import type { ResultsEnd } from './types.ts'
@@ -15,10 +24,18 @@ import type { ResultsEnd } from './types.ts'
 export class ResultsSoFar extends PlanRecord {
   readonly observed: Observation[] = []
   readonly #runId: string
+  /** That of the reports so far. */
+  #format: RunSummary['format'] = FORMAT
 
   constructor(runId: string, start: StartDecision, outline: Outline) {
     super(start, outline)
     this.#runId = runId
+  }
+
+  protected override decode(sent: SentReport, stage: StageRecord, read: ReadReport): ReportContent {
+    const report = read(sent.payload)
+    this.#format = reportFormatOf(report)
+    return migrateReport(report, sent, stage, this)
   }
 
   /** Keeps an observation. Returns false, and drops it, if there are too many already. */
@@ -35,15 +52,15 @@ export class ResultsSoFar extends PlanRecord {
   }
 
   summary(end: ResultsEnd): RunSummary {
-    return summaryOf(this, this.#runId, end)
+    return markFormat(summaryOf(this, this.#runId, end), this.#format)
   }
 
-  /** Returns the results in the form in which `readResults` reads a result folder. */
+  /** Returns the results in the form in which `readResults` reads a result folder. `plan` is empty, because the start's has private texts. */
   folder(end: ResultsEnd, observed: readonly Observation[] = this.observed): ResultFolder {
     const logs = { perf: perfRowsOf(this.stages), latencies: latenciesOf(this.stages) }
     const summary = this.summary(end)
     const latencyRows = this.#latencyRows(columnSeconds(summary.stages))
-    return { summary, decisions: this.lines, observed, ...logs, latencyRows, plan: this.start.spec.yaml }
+    return { summary, decisions: this.lines, observed, ...logs, latencyRows, plan: '' }
   }
 
   #latencyRows(seconds: number): LatencyRow[] {

@@ -15,20 +15,20 @@ const TOTAL_LOG = 'perf_log_all.tsv'
 
 /**
  * Yields the rows of all agents together (`total`), or those of each agent, some at a time and in the order of their file. A folder
- * without a log of the total, as of formats 1 and 2, always gives those of each agent. `onShare` gets the share that has been read, 0..1.
+ * without a log of the total always gives those of each agent. `onShare` gets the share that has been read, 0..1.
  * Throws ResultsError.
  */
 export async function* stageRowsIn(
   dir: string,
-  { format, stages }: RunSummary,
+  summary: RunSummary,
   of: 'total' | 'agents',
   onShare?: (share: number) => void,
 ): AsyncGenerator<StageRow[]> {
   const file = of === 'total' && (await sizeOf(dir, TOTAL_LOG)) > 0 ? TOTAL_LOG : 'perf_log.tsv'
-  const byName = Map.groupBy(stages, ({ name }) => name)
+  const byName = Map.groupBy(summary.stages, ({ name }) => name)
   const lastOfAgent = new Map<string, StageRow>()
 
-  for await (const rows of perfRowsIn(dir, format, onShare, file)) {
+  for await (const rows of perfRowsIn(dir, summary, onShare, file)) {
     yield rows.flatMap((row) => {
       const startAt = Math.round(row.at - 1000 * row.second)
       const stage = nearestStage(byName.get(row.stage) ?? [], startAt)

@@ -61,7 +61,7 @@ export async function openResults(init: ResultsInit): Promise<OpenFolder> {
     await rm(dir, { recursive: true }).catch(() => {})
     throw error
   }
-  return new ResultsFolder(dir, init, true)
+  return new ResultsFolder(dir, init, { isNew: true })
 }
 
 /** Writes a result folder's outline.json. Throws ResultsError. */
@@ -82,12 +82,20 @@ const STAGES_REMEMBERED = 2
  */
 const SUMMARY_BYTES_PER_MS = 2000
 
+interface FolderOptions {
+  readonly isNew?: boolean
+  /** The paths in the folder of the only tables and logs to write. End with `finishTables` then. */
+  readonly only?: ReadonlySet<string>
+}
+
 /**
  * Writes the files of a result folder as the decisions of its plan come in: the reports and tables of each stage, the logs, and
  * summary.json.
  */
 export class ResultsFolder implements OpenFolder {
   readonly dir: string
+  /** See `FolderOptions`. */
+  readonly #only: FolderOptions['only']
   /** The results so far, in memory. */
   readonly #record: ResultsSoFar
   /** The files that only grow. */
@@ -119,8 +127,9 @@ export class ResultsFolder implements OpenFolder {
   #summaryDue = 0
 
   /** Writes nothing yet. Unless the folder `isNew`, its old logs stay until `finish` or `replaceLogs`. */
-  constructor(dir: string, { runId, start, outline }: ResultsInit, isNew = false) {
+  constructor(dir: string, { runId, start, outline }: ResultsInit, { isNew = false, only }: FolderOptions = {}) {
     this.dir = dir
+    this.#only = only
     this.#record = new ResultsSoFar(runId, start, outline)
     this.#logs = {
       perf: new GrowingFile(path.join(dir, 'perf_log.tsv'), isNew, PERF_LOG_HEAD),
@@ -208,12 +217,7 @@ export class ResultsFolder implements OpenFolder {
    * Throws ResultsError.
    */
   async finish(end: ResultsEnd): Promise<RunSummary> {
-    const undelivered = this.#undelivered.splice(0)
-    this.#isFinishing = true
-    await this.#remember([...undelivered, ...this.#unlogged])
-    for (const stage of this.#unlogged) if (!stage.isForgotten) this.#unsaved.add(stage)
-    this.#changed(undelivered.filter((report) => this.#record.addUndelivered(report)).map(({ sequence }) => sequence))
-    await this.#saveStages()
+    await this.#saveLastStages()
     await this.#logs.observed.flush(true)
     this.#summaryDue = 0
     await this.#saveSummary(end)
@@ -228,13 +232,33 @@ export class ResultsFolder implements OpenFolder {
     return summary
   }
 
+  /**
+   * Writes the tables and logs that are left, but no summary, and returns the agents' files of samples that the logs were made from. Throws
+   * ResultsError.
+   */
+  async finishTables(): Promise<Iterable<string>> {
+    await this.#saveLastStages()
+    await this.replaceLogs()
+    return (await this.#sampleFiles) ?? []
+  }
+
+  /** Adds the undelivered reports, and writes the stages that have waited for them. */
+  async #saveLastStages(): Promise<void> {
+    const undelivered = this.#undelivered.splice(0)
+    this.#isFinishing = true
+    await this.#remember([...undelivered, ...this.#unlogged])
+    for (const stage of this.#unlogged) if (!stage.isForgotten) this.#unsaved.add(stage)
+    this.#changed(undelivered.filter((report) => this.#record.addUndelivered(report)).map(({ sequence }) => sequence))
+    await this.#saveStages()
+  }
+
   summary(end: ResultsEnd): RunSummary {
     return this.#record.summary(end)
   }
 
   /** Replaces old logs with their new versions. */
   async replaceLogs(): Promise<void> {
-    for (const log of Object.values(this.#logs)) await log.replace()
+    for (const log of Object.values(this.#logs)) if (this.#isWanted(log)) await log.replace()
   }
 
   /** Removes new versions of logs that won't be finished. */
@@ -264,8 +288,11 @@ export class ResultsFolder implements OpenFolder {
     await mergeAhead(stage, yielder)
     // The summary is kept, and needs data that is dropped below.
     summaryOfStage(stage, this.#record)
-    for (const { result } of stage.reports) this.#heard.addResult(result)
-    await writeAllWhole(this.#stageFiles(stage), yielder)
+    if (this.#only === undefined) for (const { result } of stage.reports) this.#heard.addResult(result)
+    await writeAllWhole(
+      this.#stageFiles(stage).filter((one) => this.#isWanted(one)),
+      yielder,
+    )
     for (const row of stage.agents) this.#savedRows.add(row)
     for (const [report, stem] of stemsOf(stage)) this.#savedAs.set(report, stem)
 
@@ -332,7 +359,7 @@ export class ResultsFolder implements OpenFolder {
     for (const [report, name] of stemsOf(stage)) {
       if (this.#savedAs.get(report) === name) continue
       const { agent, result, late, delivered, payload } = report
-      const process = stage.isBeforeEditions ? undefined : report.process
+      const process = report.process === agent ? undefined : report.process
       yield this.#file(`${name}_report.json`, () =>
         agentReportText({ agent, process, sequence, late, undelivered: !delivered, payload }),
       )
@@ -356,6 +383,10 @@ export class ResultsFolder implements OpenFolder {
     }
     await writeWhole(path.join(this.dir, 'summary.json'), parts(this.summary(end)))
     this.#summaryDue = now + bytes / SUMMARY_BYTES_PER_MS
+  }
+
+  #isWanted({ file }: { readonly file: string }): boolean {
+    return this.#only?.has(path.relative(this.dir, file)) ?? true
   }
 
   #file(name: string, text: () => string): FileToWrite {

@@ -76,8 +76,7 @@ interface StageFacts {
   readonly points: readonly MeasuredPoint[]
   readonly checks: readonly Check[]
   readonly doubts: readonly DirectedDoubt[]
-  /** Null before format 7, which doesn't say which files were used. Such runs keep the verdicts of their release. */
-  readonly caches: CacheHistory | null
+  readonly caches: CacheHistory
 }
 
 /**
@@ -85,7 +84,7 @@ interface StageFacts {
  * are weighed, and whether anything else prevents the acceptance.
  */
 export function judgeRun(run: RunSummary): JudgedRun {
-  const caches = run.format < 7 ? null : new CacheHistory(run.stages)
+  const caches = new CacheHistory(run.stages)
   const stages = run.outline.stages.map((stage) => factsOf(stage, run, caches))
 
   const otherChecks = run.checks.filter((check) => !stages.some(({ checks }) => checks.includes(check)))
@@ -214,10 +213,7 @@ function doubtsAboutLimit(
   const ofCaches = judged.flatMap((iteration) => {
     // What the counters or the mount have shown needs no estimate beside it.
     const isShown = doubts.some(({ direction, iterations }) => direction === 'better' && iterations.includes(iteration))
-    const causes = [
-      doubtAboutWrites(iteration, limit),
-      isShown || caches === null ? null : doubtAboutReads(iteration, limit, caches),
-    ]
+    const causes = [doubtAboutWrites(iteration, limit), isShown ? null : doubtAboutReads(iteration, limit, caches)]
     return causes.flatMap((cause) => (cause === null ? [] : doubtOf(cause, [iteration])))
   })
   return doubtsAbout(limit, judged, [...doubts, ...ofCaches])

@@ -14,7 +14,7 @@ import {
   type StartDecision,
   schemas,
 } from '../../barrier/mod.ts'
-import { FORMAT, KIND_FILES, type Outline } from '../../criteria/mod.ts'
+import { KIND_FILES, type Outline } from '../../criteria/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
 import type { Action } from '../../work/timed-command.ts'
@@ -41,8 +41,6 @@ export interface StageRecord {
   readonly reports: AgentStage[]
   /** One for each name, sorted: its processes together. */
   readonly agents: AgentStage[]
-  /** Its reports are of format 5 or older, so lost processes have none. */
-  isBeforeEditions: boolean
   /** Members of this stage, by name. */
   readonly members: readonly string[]
   decision: Exclude<Decision, StartDecision> | null
@@ -117,6 +115,8 @@ export interface CountedKill extends ToldKill {
   readonly times: number
 }
 
+export type SentReport = Pick<AgentStage, 'agent' | 'payload'>
+
 /** Reads the payload of a report; throws if it is damaged. */
 export type ReadReport = (payload: string) => ReportContent
 
@@ -124,16 +124,12 @@ export type ReadReport = (payload: string) => ReportContent
 export class PlanRecord {
   readonly start: StartDecision
   outline: Outline
-  /** Results that are made again from the reports of formats 1 to 5 have format 5: they weren't measured by later rules. */
-  format: 5 | 6 | 7 | 8 | 9 | 10 | 11 | typeof FORMAT = FORMAT
   readonly lines: DecisionLine[] = []
   /** By agent: what it runs on, from its first report. */
   readonly machines = new Map<string, About>()
   readonly #attemptOfMachine = new Map<string, number>()
   /** By attempt, from 0: the values of `--kill` on any node, by their text. */
   readonly killFlags = new Map<number, Map<string, CountedKill>>()
-  /** Up to format 9, by agent: the value of `--kill` on its node. */
-  readonly formerKills = new Map<string, string>()
   /** By sequence: the submitter's commands in a folder of format 4 or older. Later, the reports contain them. */
   readonly actions = new Map<number, readonly Action[]>()
   readonly #stages: StageRecord[] = []
@@ -204,13 +200,15 @@ export class PlanRecord {
       for (const { field } of KIND_FILES) delete result[field]
       agent.result = result
       agent.payload = ''
-      if (stage.decision?.excluded.length === 0) agent.witnessed = undefined
     }
   }
 
   /** Restores what `forget` dropped, unless some of it can't be read. `saved`: the reports in the stage's files. */
-  remember(stage: StageRecord, saved: readonly Pick<AgentStage, 'agent' | 'payload'>[]): void {
-    const read = saved.map((one) => ({ ...one, result: ifReadable(decodeReport, one.payload)?.result }))
+  remember(stage: StageRecord, saved: readonly SentReport[]): void {
+    const read = saved.map((one) => ({
+      ...one,
+      result: ifReadable(() => this.decode(one, stage, decodeReport), one.payload)?.result,
+    }))
     const found = stage.reports.map(({ agent, result }) =>
       read.find(
         (one) =>
@@ -227,9 +225,14 @@ export class PlanRecord {
     stage.isForgotten = false
   }
 
+  /** Decodes an agent's report of a stage; throws if it is damaged. The reader of result folders migrates old reports here. */
+  protected decode({ payload }: SentReport, _stage: StageRecord, read: ReadReport): ReportContent {
+    return read(payload)
+  }
+
   /** An agent's first machine in its newest attempt counts. `resumed` has those of the earlier attempts. */
   #noteMachine(agent: string, about: About, sequence: number): void {
-    const attempt = this.format < 8 ? 0 : this.#attemptOf(sequence)
+    const attempt = this.#attemptOf(sequence)
     if (attempt <= (this.#attemptOfMachine.get(agent) ?? -1)) return
 
     this.#attemptOfMachine.set(agent, attempt)
@@ -259,13 +262,9 @@ export class PlanRecord {
     if (stage.isForgotten) return false
 
     try {
-      const report = read(payload)
+      const report = this.decode({ agent, payload }, stage, read)
       const { result } = report
-      if (report.format === undefined) this.format = 5
-      this.format = ([6, 7, 8, 9, 10, 11] as const).find((format) => format === report.format) ?? this.format
-      stage.isBeforeEditions = this.format < 6
       this.#noteMachine(agent, report.about, sequence)
-      if (report.kill !== undefined) this.formerKills.set(agent, report.kill)
       if (report.kills !== undefined) this.#noteKills(report.kills, sequence)
 
       const partial = isPartial(result)
@@ -294,7 +293,6 @@ export class PlanRecord {
       policy: ofPast?.policy ?? spec?.barrier.policy ?? 'all_or_nothing',
       hasActions: Boolean(planned?.actions?.length),
       plannedSeconds: planned?.expectedSeconds ?? null,
-      isBeforeEditions: this.format < 6,
       reports: [],
       agents: [],
       members: beginsAttempt(this.start.spec, sequence) ? this.start.members.map(({ name }) => name) : this.#members,
@@ -320,8 +318,6 @@ function madeAt({ result }: AgentStage): number {
 function keep(stage: StageRecord, report: AgentStage): boolean {
   const { reports } = stage
   const own = reports.filter(({ agent }) => agent === report.agent)
-  if (stage.isBeforeEditions && own.length > 0) return false
-
   const same = own.filter((one) => one.process === report.process)
   const weightOf = (one: AgentStage): number => (one.delivered ? 2 : isAddedToAbort(one, stage) ? 1 : 0)
   const replaces = (a: AgentStage, b: AgentStage): boolean => madeAt(a) >= madeAt(b) && weightOf(a) >= weightOf(b)
@@ -367,14 +363,14 @@ function hasSameReports(a: AgentStage, b: AgentStage): boolean {
  * the same results. Until the stage has a decision, the processes that only this peer knows count too. After an abort, a newer report that
  * was added from an agent's folder takes the place of the decision's.
  */
-export function figuredProcesses(stage: Pick<StageRecord, 'reports' | 'decision' | 'isBeforeEditions'>): AgentStage[] {
+export function figuredProcesses(stage: Pick<StageRecord, 'reports' | 'decision'>): AgentStage[] {
   const { reports } = stage
   const decided = new Set(reports.filter(({ delivered }) => delivered).map(({ process }) => process))
   const added = new Set(reports.filter((one) => isAddedToAbort(one, stage)).map(({ process }) => process))
 
   return reports.filter((one) => {
     if (added.has(one.process)) return isAddedToAbort(one, stage)
-    return one.delivered || (!hasAgreedFigures(stage) && !decided.has(one.process))
+    return one.delivered || (stage.decision === null && !decided.has(one.process))
   })
 }
 
@@ -385,12 +381,7 @@ function isAddedToAbort({ isAdded }: AgentStage, { decision }: Pick<StageRecord,
 
 /** Returns one entry for each agent whose work the results of a stage contain, with the reports of its processes joined. */
 export function figuredAgents(stage: StageRecord): AgentStage[] {
-  return stage.agents.filter((one) => one.delivered || isAddedToAbort(one, stage) || !hasAgreedFigures(stage))
-}
-
-/** Up to format 5, an abort didn't carry the work that it stopped. */
-function hasAgreedFigures({ decision, isBeforeEditions }: Pick<StageRecord, 'decision' | 'isBeforeEditions'>): boolean {
-  return decision !== null && (decision.kind === 'release' || !isBeforeEditions)
+  return stage.agents.filter((one) => one.delivered || isAddedToAbort(one, stage) || stage.decision === null)
 }
 
 /** The newest report of each process, whether or not it is in the figures. */

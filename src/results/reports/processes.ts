@@ -20,7 +20,6 @@ export interface AgentStage extends ReportContent {
   readonly joined?: readonly AgentStage[]
   /** Without samples and histograms once `forget` has dropped them. */
   result: StageResult
-  witnessed?: ReportContent['witnessed']
   /** Kept for the timeline, if the stage has commands or this agent saw a pause. */
   readonly samples?: StageResult['perf'] | undefined
   /** It reported after the barrier had been released without it. */

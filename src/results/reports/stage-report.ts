@@ -15,7 +15,6 @@ import { checkResult, decodeResult, decodeResultWith, encodeResult } from '../..
 import { samplesThatFit } from '../../work/results/sample-cells.ts'
 import { commandNewsSchema, type ToldAction } from '../../work/timed-command.ts'
 import type { StageResult } from '../../work/types.ts'
-import { type Witnessed, witnessedSchema } from './format-5-schema.ts'
 import { smallerReports } from './smaller-reports.ts'
 import { type StepLoad, stepLoadSchema } from './step-load-schema.ts'
 
@@ -44,14 +43,12 @@ export interface ReportContent {
   readonly kills?: readonly ToldKill[] | undefined
   /** The flags that end this process as soon as it has handed over this report. */
   readonly killedBy?: readonly string[] | undefined
-  /** Up to format 9: the one value of `--kill` on its node. */
-  readonly kill?: string | undefined
+  /** Another agent that `--kill` has ended before it could report. No agent sends this: only the migration of an old report adds it. */
+  readonly victim?: string | undefined
   /** What the agent has heard of the submitter's commands. Missing if the stage has none, and up to format 4. */
   readonly commands?: readonly ToldAction[] | undefined
   /** No decision contained it: a launcher or `report --join` has taken it from an agent's folder. See `markedAsAdded`. */
   readonly isAdded?: true | undefined
-  /** Only in format 5: what the agent has heard of the loads of other processes. */
-  readonly witnessed?: Witnessed | undefined
 }
 
 export type ToldKill = Pick<Kill, 'flag' | 'at'>
@@ -78,10 +75,8 @@ const envelope = z.object({
   outages: z.array(z.object({ from: z.number(), until: z.number() })).optional(),
   kills: z.array(z.object({ flag: killFlag, at: z.number().or(z.literal('every')).nullable() })).optional(),
   killedBy: z.array(killFlag).min(1).optional(),
-  kill: killFlag.optional(),
   commands: commandNewsSchema.shape.actions.optional(),
   isAdded: z.literal(true).optional(),
-  witnessed: witnessedSchema.optional(),
   /** Text of `encodeResult`. */
   result: z.string(),
 })

@@ -272,9 +272,12 @@ export function microsecondsCell(us: number): string {
 
 /**
  * Returns a fast parser for the lines of perf_log.tsv, which may have millions. It gives null for a line that isn't a row.
- * `format`: that of the log's folder. `head`: the log's first line, which `isPerfLogHead` has accepted.
+ * `head`: the log's first line, which `isPerfLogHead` has accepted. `readName` turns the cell of an agent or a stage into its name.
  */
-export function perfRowReader(format: number, head: string = PERF_LOG_HEAD): (line: string) => PerfRow | null {
+export function perfRowReader(
+  head: string = PERF_LOG_HEAD,
+  readName: (cell: string) => string = textOfCell,
+): (line: string) => PerfRow | null {
   const added = head.split('\t').length - FORMAT_9_COLUMNS.length
   const [hasLatencies, hasMachine] = ['loads', 'machine'].map((name) => added > ADDED_COLUMNS.indexOf(name))
   // The figures of the host follow from `machine`.
@@ -285,7 +288,7 @@ export function perfRowReader(format: number, head: string = PERF_LOG_HEAD): (li
   const nameOf = (cell: string): string => {
     const known = names.get(cell)
     if (known !== undefined) return known
-    const name = format === 1 ? cell : textOfCell(cell)
+    const name = readName(cell)
     names.set(cell, name)
     return name
   }

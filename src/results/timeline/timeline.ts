@@ -16,7 +16,6 @@ import { isRemote } from '../../shared/uri.ts'
 import { withActions } from '../figures/command-results.ts'
 import { summaryOfStage } from '../figures/iteration.ts'
 import { withLostShares } from '../figures/lost-shares.ts'
-import { heardOfLost, replacedOf } from '../reports/format-5.ts'
 import { memo } from '../reports/memo.ts'
 import {
   type AgentStage,
@@ -63,7 +62,7 @@ export function withTimeline(
   planned: IterationOutline | undefined,
   targets: readonly string[],
 ): StageSummary {
-  const agents = [...figuredProcesses(record), ...heardOfLost(record)]
+  const agents = figuredProcesses(record)
   if (stage.skipped !== '' || !agents.some(({ result }) => result.pauses !== undefined)) return stage
 
   const startAt = startOf(agents)
@@ -95,7 +94,6 @@ export function withTimeline(
     ...(lost.length > 0 &&
       afterLosses(
         stage,
-        record,
         lost.flatMap(([, open]) => open),
       )),
   }
@@ -107,17 +105,10 @@ export function withTimeline(
 }
 
 /** `open`: the disturbances in which processes were lost. */
-function afterLosses(
-  stage: StageSummary,
-  record: StageRecord,
-  open: readonly Unseen[],
-): Pick<StageSummary, 'unseen' | 'replaced'> {
+function afterLosses(stage: StageSummary, open: readonly Unseen[]): Pick<StageSummary, 'unseen' | 'replaced'> {
   const longestMs = Math.max(0, ...open.map(({ atMostMs = Number.POSITIVE_INFINITY }) => atMostMs))
   const mayHideMs = Number.isFinite(longestMs) && !stage.unseen?.some(lacksWork) ? longestMs : null
-  if (stage.unseen !== undefined) return { unseen: [...stage.unseen, ...open], replaced: { mayHideMs, ops: [] } }
-
-  const heard = heardOfLost(record)
-  return heard.length === 0 ? {} : { replaced: replacedOf(stage, figuredProcesses(record), heard, mayHideMs) }
+  return stage.unseen === undefined ? {} : { unseen: [...stage.unseen, ...open], replaced: { mayHideMs, ops: [] } }
 }
 
 /** A command whose outcome is unknown has its planned time. */

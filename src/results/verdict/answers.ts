@@ -16,14 +16,6 @@ import {
 import type { Point } from '../figures/curves.ts'
 import { joinReadings } from '../figures/points.ts'
 
-/** The rules that differ between the formats of results. */
-export interface AnswerRules {
-  /** Older formats keep the order of metrics that they were released with. */
-  readonly hasHeadlines: boolean
-  /** Older formats keep the steps that they chose, and the median of `max` and `errors`. */
-  readonly countsWaiting: boolean
-}
-
 interface Concluded {
   readonly points: readonly Point[]
   /** The metrics by which its kind is judged. */
@@ -39,15 +31,15 @@ interface Concluded {
  * Returns a stage's entry in `answers` of summary.json: its figures with the headline first, its points and its verdict. The list is empty
  * if nothing was measured and nothing is expected.
  */
-export function answerOf(stage: StageOutline, concluded: Concluded, rules: AnswerRules): Answer[] {
+export function answerOf(stage: StageOutline, concluded: Concluded): Answer[] {
   const { points, results, verdict } = concluded
   const expectations = results.flatMap((iteration) => iteration.expectations)
   if (points.every(({ metrics }) => metrics.length === 0) && expectations.length === 0) return []
 
   const chosen = points.filter(({ isChosen }) => isChosen)
-  const parts = worstOfTurns(chosen, rules)
+  const parts = worstOfTurns(chosen)
   const main = mainMetricsOf(concluded)
-  const headline = rules.hasHeadlines ? headlineOfStage(stage, parts, main) : undefined
+  const headline = headlineOfStage(stage, parts, main)
 
   const rank = (reading: Reading): number => {
     if (reading === headline) return -1
@@ -100,9 +92,9 @@ function answerInWords({ results, stated }: Concluded): string {
 }
 
 /** One point for each part. Only a part with turns has several chosen points. */
-function worstOfTurns(chosen: readonly Point[], { countsWaiting }: AnswerRules): Point[] {
+function worstOfTurns(chosen: readonly Point[]): Point[] {
   return [...Map.groupBy(chosen, ({ part }) => part).values()].flatMap((own) => {
     const turns = own.map(({ metrics, results }) => ({ metrics, name: results[0]?.name ?? '' }))
-    return own.slice(0, 1).map((first) => ({ ...first, metrics: joinReadings(turns, countsWaiting, true) }))
+    return own.slice(0, 1).map((first) => ({ ...first, metrics: joinReadings(turns, true) }))
   })
 }

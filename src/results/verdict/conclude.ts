@@ -4,7 +4,6 @@ import {
   type Cause,
   causeOf,
   checksFrom,
-  countsWaiting,
   demandsRate,
   FINDINGS,
   isMeasurement,
@@ -19,7 +18,7 @@ import {
 } from '../../criteria/mod.ts'
 import { chaosCauses } from '../checks/chaos.ts'
 import { runCompletenessCauses } from '../checks/complete.ts'
-import { appliesToEachStep, type Gaps, judgeExpectations, keyOf, recordedCauses } from '../checks/expectations.ts'
+import { appliesToEachStep, type Gaps, judgeExpectations, keyOf } from '../checks/expectations.ts'
 import { hostCausesIn } from '../checks/hosts/causes.ts'
 import type { Checked } from '../checks/iteration.ts'
 import { wasRateHeldUp } from '../checks/lease-waits.ts'
@@ -32,19 +31,12 @@ import { checksOfStage, concernsAnswer, isToldByPeak } from '../checks/stage-che
 import { lackingStepIn, withinLimitCauses } from '../checks/within-limit.ts'
 import { bottlenecksOf } from '../diagnosis/bottlenecks.ts'
 import { wasThrottled } from '../figures/busy.ts'
-import {
-  answersOfEachSize,
-  type CurveRules,
-  chooseAnswerPoints,
-  isSearch,
-  type Point,
-  stepsForRate,
-} from '../figures/curves.ts'
+import { answersOfEachSize, chooseAnswerPoints, isSearch, type Point, stepsForRate } from '../figures/curves.ts'
 import { type Iteration, pointKeyOf, pointsOf } from '../figures/points.ts'
 import { describeUnsteady } from '../figures/steady.ts'
 import { exceedsErrorShare } from '../figures/step-load.ts'
 import { type Circumstances, disturbancesOf, excuseOf, lossesIn, type MetLimit } from '../timeline/excuses.ts'
-import { type AnswerRules, answerOf } from './answers.ts'
+import { answerOf } from './answers.ts'
 import { showBrokenLimits, standingIn } from './earlier-attempts.ts'
 import { dropVainAdvice } from './lanes-advice.ts'
 import { markPeaks } from './peaks.ts'
@@ -54,20 +46,14 @@ const USUAL_METRICS = ['ops', 'throughput', 'p99']
 
 type Conclusions = Pick<RunSummary, 'answers' | 'checks' | 'disturbances'>
 
-/** What each stage needs to know about its run. Older formats keep the knee that their runs had, which was judged by the mean. */
-interface Run extends AnswerRules, Pick<CurveRules, 'latency'> {
+/** What each stage needs to know about its run. */
+interface Run {
   /** The iterations that have results. */
   readonly bySequence: ReadonlyMap<number, StageSummary>
   /** The iterations at whose barrier `--kill` ended an agent, or an agent came back. */
   readonly losses: readonly StageSummary[]
   /** The causes about slow and failing hosts and endpoints, by sequence. The iterations of one load may be in several stages. */
   readonly hostCauses: ReadonlyMap<number, readonly Cause[]>
-  /** Whether the recorded outcomes of its limits stand, because formats 1 and 2 can't be judged again. */
-  readonly isRecorded: boolean
-  /** Whether its agents looked for outages of less than a tenth of the operations, as they do from format 8 on. */
-  readonly seesSmallShares: boolean
-  /** Whether a measurement needs an operation, and a sweep all its agents, as they do from format 12 on. */
-  readonly needsEvidence: boolean
   /** The stages of the plan. */
   readonly planned: readonly StageOutline[]
   /** The URIs of the plan's storage. */
@@ -89,12 +75,6 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
     bySequence: new Map(stages.map((stage) => [stage.sequence, stage])),
     losses: stages.filter(({ killed, returned }) => killed !== undefined || returned !== undefined),
     hostCauses: hostCausesIn(run),
-    isRecorded: run.format < 3,
-    seesSmallShares: run.format >= 8,
-    needsEvidence: run.format >= 12,
-    hasHeadlines: run.format >= 4,
-    countsWaiting: countsWaiting(run.format),
-    latency: run.format < 4 ? 'mean' : 'p99',
     planned: run.outline.stages,
     targets: run.outline.targets ?? [],
     away: run.away ?? [],
@@ -145,16 +125,14 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   // 1. Join the runs of each step into a point, and choose the points that answer for the stage.
   const { limit, stepKind, isPeak = false } = stage
   const excusedIn = (one: StageSummary) => lossesIn(one, run.losses).excused
-  const points = metrics.length === 0 ? [] : pointsOf(stage, iterations, run.countsWaiting)
+  const points = metrics.length === 0 ? [] : pointsOf(stage, iterations)
   const wanted = chooseAnswerPoints(points, metrics, {
     limit,
     stepKind,
     isPeak,
     acceptsBusy: stage.acceptsBusy,
-    latency: run.latency,
-    needsAllAgents: run.needsEvidence,
     wholeSweep: wholeSweepOf(stage, run),
-    excusedIn: run.countsWaiting ? excusedIn : null,
+    excusedIn,
   })
   if (isPeak) markPeaks(points, run.hostCauses)
 
@@ -171,13 +149,13 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     excusedIn,
     isUnanswered,
     lackedByStep: lackingSteps[0]?.values.missing?.toString(),
-    seesSmallShares: run.seesSmallShares && !FINDINGS.some((kind) => kind.hidesFailures?.(stage.type)),
+    seesSmallShares: !FINDINGS.some((kind) => kind.hidesFailures?.(stage.type)),
     scaled: scaledIn(stage, points),
   }
   if (stepKind === 'list' || stepKind === 'search') markRateSteps(points, limitsOf(stage), wanted[0] ?? '', gaps)
   for (const point of points) addCausesOfPoint(point, stage, run)
   for (const result of results) dropVainAdvice(result)
-  const expected = run.isRecorded ? recordedCauses(stage.expect, results) : judgeInto(results, stage, points, gaps)
+  const expected = judgeInto(results, stage, points, gaps)
 
   // 3. Excuse what the user asked for. An agent can also be lost at the barrier of a step that was left out.
   const eventful = iterations.filter(({ result }) => result.skipped === '' || result.outcome !== 'complete')
@@ -193,10 +171,10 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
     stage,
     iterations: excused,
     lacking,
-    expected: [...expected, ...limited, ...standing, ...(run.needsEvidence ? nothingMeasured(excused) : [])],
+    expected: [...expected, ...limited, ...standing, ...nothingMeasured(excused)],
   })
   const stated = limit === undefined ? lackingSteps : limited
-  const answers = answerOf(stage, { points, wanted, results, stated, verdict: verdictOf(checks) }, run)
+  const answers = answerOf(stage, { points, wanted, results, stated, verdict: verdictOf(checks) })
 
   return { answers, checks, disturbances: excused.flatMap(({ disturbances }) => disturbances) }
 }

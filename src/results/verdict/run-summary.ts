@@ -1,7 +1,7 @@
 /** Makes the content of summary.json, in the order of the folders: reports, figures, timeline, checks, verdict. Pure. */
 
 import { describeEnding } from '../../barrier/mod.ts'
-import type { RunSummary } from '../../criteria/mod.ts'
+import { FORMAT, type RunSummary } from '../../criteria/mod.ts'
 import { absencesOf } from '../figures/absences.ts'
 import { killsOf } from '../figures/kills.ts'
 import { storageOf } from '../figures/target-storage.ts'
@@ -28,7 +28,7 @@ export function summaryOf(record: PlanRecord, runId: string, end: End): RunSumma
   const resumed = [...attemptsBefore(start.spec)]
   const { label, line } = noteOf(start.spec)?.origin ?? {}
   const run = conclude({
-    format: record.format,
+    format: FORMAT,
     run: runId,
     ...(label !== undefined && { label }),
     ...(line !== undefined && { line }),

@@ -3,8 +3,6 @@
  *
  *   node test/released/results/make.ts                      those that are missing
  *   node test/released/results/make.ts COMMIT [NAME...]     these again
- *
- * A new run has other figures and warnings, so corrections.ts may need other entries for it.
  */
 
 import { execFileSync, spawn } from 'node:child_process'

@@ -1,126 +1,164 @@
-/** `paceline report` says about each folder of a release what that release said, in every field, except for what corrections.ts names. */
+/** A stored verdict is the record: every folder of a release opens with all that it has stored, also after it has lost a table. */
 
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { globSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
-import { describe, expect, it } from 'vitest'
-import { FORMAT, type RunSummary } from '../../../src/criteria/mod.ts'
+import { fileURLToPath } from 'node:url'
+import { expect, it } from 'vitest'
+import { FORMAT, type RunSummary, type Verdict, verdictOf, worstOf } from '../../../src/criteria/mod.ts'
 import { overviewOf } from '../../../src/report/mod.ts'
-import { rebuildResults } from '../../../src/results/mod.ts'
-import { CORRECTIONS, type Correction } from './corrections.ts'
+import { readStoredSummary } from '../../../src/results/folder/reader.ts'
+import { readSummary, rebuildResults } from '../../../src/results/mod.ts'
+import { tempFolder } from '../../io/helpers.ts'
 import { type Difference, differences } from './differences.ts'
 import { RELEASES, type Sample, samplesOf, unpack } from './samples.ts'
 import { scenariosOf } from './scenarios.ts'
 
-const SAMPLES = new Map<string, Sample>(
+const released = fileURLToPath(new URL('..', import.meta.url))
+
+const PACKED = new Map<string, Sample>(
   RELEASES.flatMap((release) =>
     Object.entries(samplesOf(release)).map(([name, sample]) => [`${release}/${name}`, sample]),
   ),
 )
+const FOLDERS = globSync('**/summary.json', { cwd: released }).map((file) => path.dirname(file))
+const ALL = [...PACKED.keys(), ...FOLDERS.sort()]
 
-interface Found extends Difference {
-  readonly sample: string
-  readonly isOfRebuild: boolean
+/** The files that can be made again, without the summary. */
+const TABLES = /^(perf_log(_all)?\.tsv|latency\.hlog|(latency_over_time|events)\.tsv|outline\.json)$|_results\.tsv$/
+
+/** The samples to which today's rules give another verdict than their release did. */
+const OTHER_VERDICT_TODAY: Readonly<Record<string, Verdict>> = {
+  // Errors during a fault that the plan asks for are its result.
+  'fee0bd6/failover': 'passed',
+  'fee0bd6/pause': 'passed',
+  // A load without a fixed rate on saturated CPUs doesn't show what the storage can do.
+  'fee0bd6/profile': 'doubtful',
+  // Nothing shows the work of the lost process, so the limit on pauses is unchecked.
+  '3380ace/restart': 'not_met',
 }
 
-interface Reported {
-  /** From the whole folder. */
-  readonly read: RunSummary
-  /** From the decisions and the agents' reports, after a file was lost. */
-  readonly rebuilt: RunSummary
-  readonly found: readonly Found[]
+function filesIn(dir: string): Sample {
+  const files = readdirSync(dir, { recursive: true, withFileTypes: true }).filter((one) => one.isFile())
+  const paths = files.map(({ parentPath, name }) => path.join(parentPath, name))
+  return Object.fromEntries(paths.map((file) => [path.relative(dir, file), readFileSync(file, 'utf8')]))
 }
 
-async function report(sample: string, files: Sample): Promise<Reported> {
-  const dir = mkdtempSync(path.join(tmpdir(), 'paceline-released-'))
-  const asPrinted = async (): Promise<RunSummary> => JSON.parse(JSON.stringify(await rebuildResults(dir)))
-  try {
-    unpack(files, dir)
-    const read = await asPrinted()
-    rmSync(path.join(dir, 'perf_log.tsv'))
-    const rebuilt = await asPrinted()
-
-    const released = JSON.parse(files['summary.json'] ?? '')
-    const found = [read, rebuilt].flatMap((today) =>
-      differences(released, today).map((one) => ({ ...one, sample, isOfRebuild: today === rebuilt })),
-    )
-    return { read, rebuilt, found }
-  } finally {
-    rmSync(dir, { recursive: true })
-  }
+function copyOf(name: string): { dir: string; files: Sample; stored: Partial<RunSummary> } {
+  const files = PACKED.get(name) ?? filesIn(path.join(released, name))
+  const dir = tempFolder()
+  unpack(files, dir)
+  return { dir, files, stored: JSON.parse(files['summary.json'] ?? '') }
 }
 
-const known = new Map<string, Reported>()
-
-async function reported(sample: string): Promise<Reported> {
-  const made = known.get(sample) ?? (await report(sample, SAMPLES.get(sample) ?? {}))
-  known.set(sample, made)
-  return made
+function remove(dir: string, names: readonly string[]): void {
+  for (const name of names) rmSync(path.join(dir, name))
 }
 
-function explains(correction: Correction, found: Found): boolean {
-  if (correction.isOfRebuild && !found.isOfRebuild) return false
-  return correction.samples.test(found.sample) && correction.path.test(found.path) && correction.allows(found)
+/** Tells whether the migration may say this differently than the stored summary. No count, percentile or stored verdict is among these. */
+function isMigration({ path, released, today }: Difference, { format = FORMAT }: Partial<RunSummary>): boolean {
+  // Warnings that explain the checks of formats 1 to 4 are added.
+  if (format < 5 && /\.diagnostics\[[^.]*\]$/.test(path)) return released === undefined
+  // Format 1 has no verdict, and called a stage complete although operations failed or an agent was absent.
+  return format === 1 && path.endsWith('.outcome') && released === 'complete' && today === 'degraded'
 }
 
-/** What some formats lack. If a reader took the default of such a field for a result, it would disagree with the reports. */
-function derivedIn({ verdict, answers, stages }: RunSummary): unknown {
-  return {
-    verdict,
-    answers: answers.map(({ name, verdict }) => ({ name, verdict })),
-    stages: stages.map(({ outcome, absent, excluded, failures }) => ({
-      outcome,
-      absent,
-      excluded,
-      failed: failures.map(({ op, failed }) => [op, failed]),
-    })),
-  }
+function changesIn(summary: RunSummary, stored: Partial<RunSummary>): Difference[] {
+  return differences(stored, JSON.parse(JSON.stringify(summary))).filter((one) => !isMigration(one, stored))
 }
 
-it("each release has a sample of each of its features, and the last one has at least the format before today's", async () => {
+/** Showing a folder hides private texts, and so renames commands. All its numbers and outcomes stay. */
+function outcomesOf({ outline: _, ...summary }: RunSummary): string {
+  const isOutcome = (key: string): boolean => ['verdict', 'result', 'outcome', 'status'].includes(key)
+  return JSON.stringify(summary, (key, value) => (typeof value === 'string' && !isOutcome(key) ? '' : value))
+}
+
+/** The count and the percentiles of each row of a table of results. */
+function figuresInTable(text = ''): string[] {
+  const [head = [], ...rows] = text.split('\n').map((line) => line.split('\t'))
+  const isKept = (_: string, at: number): boolean => /^(operation|count|p\d\d_us)$/.test(head[at] ?? '')
+  return rows.map((row) => row.filter(isKept).join(' '))
+}
+
+function countsOf({ stages = [] }: Partial<RunSummary>): unknown {
+  return stages.map(({ name, ops }) => [name, ops.map(({ op, count, p50Us, p99Us }) => [op, count, p50Us, p99Us])])
+}
+
+it('each release has a sample of each of its features, and each format has a folder', () => {
   const wanted = RELEASES.flatMap((release) => scenariosOf(release).map(({ name }) => `${release}/${name}`))
-  expect([...SAMPLES.keys()].sort()).toEqual(wanted.sort())
-  expect((await reported(`${RELEASES.at(-1)}/loads`)).read.format).toBeGreaterThanOrEqual(FORMAT - 1)
+  expect([...PACKED.keys()].sort()).toEqual(wanted.sort())
+
+  const formatOf = (text = ''): number => JSON.parse(text).format
+  const last = PACKED.get(`${RELEASES.at(-1)}/loads`)
+  expect(formatOf(last?.['summary.json'])).toBeGreaterThanOrEqual(FORMAT - 1)
+  const formats = FOLDERS.map((name) => formatOf(readFileSync(path.join(released, name, 'summary.json'), 'utf8')))
+  expect(new Set(formats).size).toBe(FORMAT)
 })
 
-it.each([...SAMPLES.keys()])('%s keeps its summary, read or rebuilt', async (sample) => {
-  const { read, rebuilt, found } = await reported(sample)
-  expect([read.damaged, rebuilt.damaged, rebuilt.format]).toEqual([undefined, undefined, Math.max(5, read.format)])
-  expect(found.filter((one) => !CORRECTIONS.some((correction) => explains(correction, one)))).toEqual([])
-  expect(derivedIn(read)).toEqual(derivedIn(rebuilt))
+it.each(ALL)('%s opens as it was stored, also after it has lost tables', async (name) => {
+  const { dir, files, stored } = copyOf(name)
+
+  const opened = await rebuildResults(dir)
+  expect(opened.damaged).toBeUndefined()
+  const migrated = await readStoredSummary(dir)
+  expect(changesIn(migrated, stored)).toEqual([])
+  expect(outcomesOf(opened)).toBe(outcomesOf(migrated))
+  expect(opened.isJudgedLater).toBe(stored.verdict === undefined || undefined)
+  // No check may claim a worse verdict than the run has.
+  expect(worstOf([verdictOf(opened.checks), opened.verdict])).toBe(opened.verdict)
+  expect(await readSummary(dir)).toEqual(opened)
+  expect(filesIn(dir)).toEqual(files)
+
+  const tables = Object.keys(files).filter((file) => TABLES.test(file))
+  remove(dir, tables)
+  expect(await rebuildResults(dir)).toEqual(opened)
+
+  const restored = filesIn(dir)
+  expect(tables.filter((file) => !(file in restored))).toEqual([])
+  for (const [file, text] of Object.entries(files)) {
+    if (file.endsWith('_results.tsv')) expect(figuresInTable(restored[file]), file).toEqual(figuresInTable(text))
+    else if (!tables.includes(file) && file !== 'files.json') expect(restored[file], file).toBe(text)
+  }
+
+  if ('files.json' in files) remove(dir, ['files.json'])
+  expect(await rebuildResults(dir)).toEqual(opened)
+  expect(await readSummary(dir)).toEqual(opened)
+})
+
+it.each(ALL)("%s without its summary is judged by today's rules, and says so", async (name) => {
+  const { dir, stored } = copyOf(name)
+  const { verdict } = await readSummary(dir)
+  remove(dir, ['summary.json'])
+
+  const judged = await rebuildResults(dir)
+  expect(countsOf(judged)).toEqual(countsOf(stored))
+  expect(judged.verdict).toBe(OTHER_VERDICT_TODAY[name] ?? stored.verdict ?? verdict)
+  const isOld = stored.format !== FORMAT
+  expect(overviewOf(judged).facts.some((line) => line.includes("judged by today's rules"))).toBe(isOld)
+  expect(await readSummary(dir)).toEqual(judged)
 })
 
 it('the reasons for the verdicts of the last release are shown as in lines.txt', async () => {
   const lines: string[] = []
 
-  for (const sample of [...SAMPLES.keys()].filter((name) => name.startsWith(`${RELEASES.at(-1)}/`))) {
-    const { verdict, checks, remarks } = overviewOf((await reported(sample)).read)
-    lines.push(`${sample}: ${verdict.word}`, ...checks.map(({ mark, text }) => `${mark} ${text}`), ...remarks, '')
+  for (const name of ALL.filter((one) => one.startsWith(`${RELEASES.at(-1)}/`))) {
+    const { verdict, checks, remarks } = overviewOf(await readSummary(copyOf(name).dir))
+    lines.push(`${name}: ${verdict.word}`, ...checks.map(({ mark, text }) => `${mark} ${text}`), ...remarks, '')
   }
   await expect(lines.join('\n')).toMatchFileSnapshot('lines.txt')
 })
 
-it('each correction is needed', async () => {
-  const all: Found[] = []
-  for (const sample of SAMPLES.keys()) all.push(...(await reported(sample)).found)
-
-  const explanations = all.map((one) => CORRECTIONS.filter((correction) => explains(correction, one)))
-  const needed = new Set(explanations.filter(({ length }) => length === 1).flat())
-  expect(CORRECTIONS.filter((one) => !needed.has(one)).map(({ why }) => why)).toEqual([])
+it("failed operations of format 1 don't pass", async () => {
+  expect((await readSummary(copyOf('13608b9/errors').dir)).verdict).toBe('doubtful')
 })
 
-describe('a field that a format lacks is not taken for a value', () => {
-  it("failed operations of format 1 don't pass", async () => {
-    expect((await reported('13608b9/errors')).read.verdict).toBe('doubtful')
-  })
+it("an agent of format 4 is in time if its barrier didn't have to wait for it", async () => {
+  const { dir, files } = copyOf('3380ace/restart')
+  // Spaces keep the size that files.json knows.
+  const decisions = (files['decisions.jsonl'] ?? '').replace(/,"(lostAt|backAt)":[\d.]+/g, ({ length }) =>
+    ' '.repeat(length),
+  )
+  unpack({ 'decisions.jsonl': decisions }, dir)
+  remove(dir, ['summary.json'])
 
-  it("an agent of format 4 is in time if its barrier didn't have to wait for it", async () => {
-    const files = SAMPLES.get('3380ace/restart') ?? {}
-    // Spaces keep the size that files.json knows.
-    const decisions = (files['decisions.jsonl'] ?? '').replace(/,"(lostAt|backAt)":[\d.]+/g, ({ length }) =>
-      ' '.repeat(length),
-    )
-    const { rebuilt } = await report('', { ...files, 'decisions.jsonl': decisions })
-    expect(rebuilt).toMatchObject({ verdict: 'passed', away: [{ agent: 'agent-3', backIn: 2, isInTime: true }] })
-  })
+  expect((await rebuildResults(dir)).away).toMatchObject([{ agent: 'agent-3', backIn: 2, isInTime: true }])
 })

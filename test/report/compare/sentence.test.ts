@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { compareMany, judge, type MeasuredRun, withJudgement } from '../../../src/report/mod.ts'
+import { countingOf } from '../../../src/results/mod.ts'
 import { planOf } from '../../results/runs.ts'
 import { Prng } from '../../sim/prng.ts'
 import { type Generated, generatedRun, loggedRun, normal, ONE_STAGE, SWEEP } from './generated.ts'
@@ -12,14 +13,14 @@ const thrice = (label: string, more: Generated): MeasuredRun[] => [1, 2, 3].map(
 const atDepth = (depth: number): string => `${ONE_STAGE}concurrency: ${depth}`
 
 /** As if `paceline load` of this result format had made it, with this many jobs. */
-function ofLine(run: MeasuredRun, format: number, jobs: string): MeasuredRun {
+function ofLine(run: MeasuredRun, format: 8 | 9, jobs: string): MeasuredRun {
   const steps = run.steps.map((step) => ({
     ...step,
     isOfLine: true,
     jobsFrom: 'auto' as const,
     load: { ...step.load, jobs },
     inFlight: { ...step.inFlight, jobs },
-    counting: { ...step.counting, format },
+    counting: countingOf({ format }),
   }))
   return { ...run, steps }
 }

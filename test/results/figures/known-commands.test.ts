@@ -50,6 +50,6 @@ it.each([
   const results = new ResultsSoFar('made-up', start)
   for (const decision of decisions) results.add(decision, false, 0)
   const summary = results.summary({ status: 'completed', ending: null, unilateral: false })
-  const isMissed = summary.stages[0]?.diagnostics.some(({ code }) => code === 'KILL_MISSED')
+  const isMissed = summary.checks.some(({ causes }) => causes.some(({ code }) => code === 'KILL_MISSED'))
   expect([summary.stages[0]?.killed, isMissed, summary.verdict]).toEqual([killed, killed === undefined, verdict])
 })

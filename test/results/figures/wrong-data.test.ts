@@ -3,7 +3,8 @@
 import { expect, it } from 'vitest'
 import { causeOf, exitAfterSignal, exitOf, interruptedName, type RunSummary } from '../../../src/criteria/mod.ts'
 import { stageNames } from '../../../src/report/warnings.ts'
-import { decodeReport, encodeReport } from '../../../src/results/reports/stage-report.ts'
+import type { ReadReport } from '../../../src/results/reports/plan-record.ts'
+import { decodeReport } from '../../../src/results/reports/stage-report.ts'
 import type { Failure } from '../../../src/work/results/result-schema.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { ResultsSoFar } from '../outlined.ts'
@@ -18,8 +19,8 @@ function verdictAfter(existed: number, result: Partial<StageResult>, format?: 7)
   }))
   const { start, decisions } = madeUpRun({ agents: ['a'], stages })
   const results = new ResultsSoFar('made-up', start)
-  for (const decision of decisions) results.add(decision, false, 0)
-  if (format !== undefined) results.format = format
+  const read: ReadReport = (payload) => ({ ...decodeReport(payload), ...(format && { format }) })
+  for (const decision of decisions) results.add(decision, false, 0, read)
   return results.summary({ status: 'completed', ending: null, unilateral: false }).verdict
 }
 
@@ -55,7 +56,7 @@ function stageWith(end: Partial<StageSketch>, told: readonly Failure[], ofC?: Pa
     const reports = (decision.kind === 'start' ? [] : decision.reports).map((one) =>
       one.name === 'c'
         ? one
-        : { ...one, payload: encodeReport({ ...decodeReport(one.payload), format: undefined, witnessed }) },
+        : { ...one, payload: JSON.stringify({ ...JSON.parse(one.payload), format: undefined, witnessed }) },
     )
     results.add(decision.kind === 'start' ? decision : { ...decision, reports }, false, 0)
   }

@@ -153,7 +153,9 @@ const ALL = ['1/quickstart', '1/majority', '2/mixed', '3/answers', ...WITH_CHECK
 
 it.each(ALL)('the checks of the sample %s get causes, and no sentence decides anything', async (name) => {
   const summary = await readSummary(path.join(folder, name))
-  expect(summary.checks.filter(({ causes }) => causes.length === 0)).toEqual([])
+  // Today's rules weigh this one otherwise, so it keeps only its stored text.
+  const unexplained = summary.checks.filter(({ causes }) => causes.length === 0).map((check) => check.name)
+  expect(unexplained).toEqual(name === '4/checks' ? ['client_had_room'] : [])
   expect(sameInOtherWords(() => conclude(structuredClone(summary))).verdict).toBe(summary.verdict)
 })
 
@@ -274,6 +276,12 @@ it('the sample of format 6 has the work of its lost processes, also when it is r
     { unseen: [], ops: [{ count: 2094 }], agents: [{}, { processes: [{ isFinal: false }, { isFinal: true }] }, {}] },
     { unseen: [], ops: [{ count: 581 }], agents: [{}, {}, { processes: [{ isFinal: false }] }] },
   ])
+})
+
+it('a folder that has lost raw data is UNFINISHED, beside its stored verdict', async () => {
+  await rm(path.join(folder, '10/chaos/observed.jsonl'))
+  const stdout = expect.stringMatching(/UNFINISHED +stored verdict: PASSED/)
+  await expect(paceline('report', '10/chaos')).rejects.toMatchObject({ code: 1, stdout })
 })
 
 it('"paceline verify" names a file that is missing, and does not pass', async () => {

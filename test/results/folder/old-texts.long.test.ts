@@ -6,10 +6,19 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished } from 'vitest'
+import { shownPlan } from '../../../src/plan/shown.ts'
+import { sha256 } from '../../../src/shared/sha256.ts'
 import { contains } from '../marks.ts'
 
 const sample = fileURLToPath(new URL('../../released/private-texts-11/', import.meta.url))
 const main = fileURLToPath(new URL('../../../bin/paceline.js', import.meta.url))
+const plan = readFileSync(path.join(sample, 'plan.yaml'), 'utf8')
+
+/** The hash of the whole plan would confirm a guessed text, and so would its beginning. */
+function expectNothingPrivate(all: string): void {
+  expect(contains(Buffer.from(all), 'm4rk')).toBe(false)
+  expect(contains(Buffer.from(all), sha256(plan).slice(0, 8))).toBe(false)
+}
 
 /** Runs `paceline report` beside a copy of the sample in `run`, and returns what it has printed and written to the file `page`. */
 async function reportOf(words: string, page: string, removed?: string): Promise<string> {
@@ -36,17 +45,28 @@ it.each([
 ])('report %s shows none of them', async (words, page, shown) => {
   const all = await reportOf(words, page)
   expect(all).toContain(shown)
-  expect(contains(Buffer.from(all), 'm4rk')).toBe(false)
+  expectNothingPrivate(all)
+})
+
+it('the hash that is shown is that of the shown plan, and the stored one is that of the whole plan', async () => {
+  expect(JSON.parse(readFileSync(path.join(sample, 'summary.json'), 'utf8')).hash).toBe(sha256(plan))
+  expect(await reportOf('run --json', '')).toContain(`"hash": "${sha256(shownPlan(plan))}"`)
+})
+
+it('a damaged folder shows its stored verdict, and none of them', async () => {
+  const all = await reportOf('run', 'run/report.html', 'observed.jsonl')
+  expect(all).toMatch(/^\S* ?FAILED.*as stored; the folder is UNFINISHED/m)
+  expectNothingPrivate(all)
 })
 
 it('a page that is made without the stored summary shows none of them', async () => {
   const all = await reportOf('run', 'run/report.html', 'summary.json')
   expect(all).toContain('restart the server')
-  expect(contains(Buffer.from(all), 'm4rk')).toBe(false)
+  expectNothingPrivate(all)
 })
 
 it('a page that is made without the plan shows no command line', async () => {
   const all = await reportOf('run', 'run/report.html', 'plan.yaml')
   expect(all).toContain('plan.yaml is missing')
-  expect(contains(Buffer.from(all), 'm4rk')).toBe(false)
+  expectNothingPrivate(all)
 })

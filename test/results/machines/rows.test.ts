@@ -67,7 +67,7 @@ it('each agent has its figures, the total has none, and a thinned log has the sa
   const [names, cells] = [PERF_LOG_HEAD, perfLine(whole[0] as PerfRow)].map((line) => line.slice(0, -1).split('\t'))
   for (const last of ['p99_us', 'max_us', 'loads']) {
     const count = (names?.indexOf(last) ?? 0) + 1
-    const row = perfRowReader(10, names?.slice(0, count).join('\t'))(cells?.slice(0, count).join('\t') ?? '')
+    const row = perfRowReader(names?.slice(0, count).join('\t'))(cells?.slice(0, count).join('\t') ?? '')
     expect([row?.agent, row?.machine]).toEqual([whole[0]?.agent, undefined])
   }
 })

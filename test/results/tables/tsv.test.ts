@@ -1,6 +1,7 @@
 /** Any text in a TSV file reaches its readers: CSV parsers, tools that split at tabs, and spreadsheets. */
 
 import { describe, expect, it } from 'vitest'
+import { nameReaderOf } from '../../../src/results/folder/migrations/layout.ts'
 import { PERF_LOG_HEAD, type PerfRow, perfLine, perfRowReader } from '../../../src/results/tables/perf-log.ts'
 import { textOfCell, tsvTable } from '../../../src/results/tables/tsv.ts'
 import { Prng } from '../../sim/prng.ts'
@@ -55,7 +56,7 @@ describe('texts in a TSV file', () => {
   it('come back as stage names of the performance log', () => {
     for (const seed of seeds) {
       const name = anyText(new Prng(seed))
-      const row = perfRowReader(2)(perfLine({ ...ROW, stage: name }).slice(0, -1))
+      const row = perfRowReader()(perfLine({ ...ROW, stage: name }).slice(0, -1))
       expect(row?.stage, `seed ${seed}`).toBe(shown(name))
     }
   })
@@ -75,7 +76,9 @@ describe('texts in a TSV file', () => {
     const old = perfLine({ ...ROW, stage: 'STAGE' })
       .slice(0, -1)
       .replace('STAGE', '"reads"')
-    expect(perfRowReader(1)(old)?.stage).toBe('"reads"')
+    const stageIn = (head: string) => perfRowReader(PERF_LOG_HEAD, nameReaderOf({ format: 1 }, head))(old)?.stage
+    // A log with today's first line was restored, so it has quotes.
+    expect([stageIn('agent_id'), stageIn(PERF_LOG_HEAD.trimEnd())]).toEqual(['"reads"', 'reads'])
   })
 })
 
@@ -101,7 +104,7 @@ const ROW: PerfRow = {
 }
 
 describe('numbers in the performance log', () => {
-  const read = perfRowReader(5)
+  const read = perfRowReader()
   const line = perfLine({ ...ROW, stage: 'read' }).slice(0, -1)
   const column = PERF_LOG_HEAD.split('\t').indexOf('max_us')
   const withMax = (cell: string) => read(line.split('\t').with(column, cell).join('\t'))

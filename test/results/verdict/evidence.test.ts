@@ -5,7 +5,6 @@ import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { besideTable } from '../../../src/report/load/beside.ts'
 import { notesOf, partsOf } from '../../../src/report/shown-answers.ts'
-import { conclude } from '../../../src/results/verdict/conclude.ts'
 import { causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
 import { ResultsSoFar } from '../outlined.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
@@ -41,10 +40,6 @@ describe('a measured stage without an operation', () => {
     ],
   ])("hasn't failed: %s", (_, yaml, works) => {
     expect(summaryOf(yaml, works).verdict).not.toBe('failed')
-  })
-
-  it('keeps its verdict in a folder of an older format', () => {
-    expect(conclude({ ...summaryOf(planOf('type: execute'), [NOTHING]), format: 11 }).verdict).toBe('passed')
   })
 })
 
@@ -120,10 +115,6 @@ describe('a sweep in which a step lacks an agent', () => {
     it("doesn't lack an agent that was lost before it", () => {
       expect(limitsIn(withLoss(SERIES, RISING, 0))).toEqual(['held', 'held', 'held'])
     })
-
-    it('keeps its checks in a folder of an older format', () => {
-      expect(limitsIn(conclude({ ...withLoss(SERIES, RISING, 2), format: 11 }))).toEqual(['held', 'unchecked', 'held'])
-    })
   })
 
   it('compares steps that all have the same agents', () => {
@@ -133,10 +124,6 @@ describe('a sweep in which a step lacks an agent', () => {
   it('lacks no agent that a step leaves out on purpose', () => {
     const summary = withLoss(planOf('type: execute, steps: { agents: [1, 2] }'), RISING, 1)
     expect(chosenIn(summary)).toEqual(['2'])
-  })
-
-  it('keeps its answer in a folder of an older format', () => {
-    expect(chosenIn(conclude({ ...withLoss(planOf(SWEEP), RISING, 3), format: 11 }))).toEqual(['4'])
   })
 })
 

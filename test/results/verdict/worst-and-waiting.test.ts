@@ -2,16 +2,15 @@
 
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
-import { judge } from '../../../src/report/compare/regressions.ts'
+import { judge, verdictOfJudgement } from '../../../src/report/compare/regressions.ts'
 import { overviewOf } from '../../../src/report/overview.ts'
 import { valueCell } from '../../../src/report/tables.ts'
-import { conclude } from '../../../src/results/verdict/conclude.ts'
 import { causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
 import { isCapped } from '../../../src/work/results/histogram.ts'
 import { plainResult } from '../../../src/work/results/result.ts'
 import { compareRuns } from '../../report/compare/two-runs.ts'
 import { gets, planOf, summaryOf } from '../runs.ts'
-import { statsOf, type Work } from '../samples.ts'
+import { statsOf } from '../samples.ts'
 
 const stage = (keys: string): string => planOf(`name: s, type: execute, ${keys}`)
 const checkOf = ({ checks }: RunSummary, name: string) => checks.find((one) => one.name === name)
@@ -33,7 +32,6 @@ it('judges max by the worst run and names it, and p99 by the median', () => {
   expect(checkOf(run, 'p99_below')?.result).toBe('held')
   expect(checkOf(run, 'max_below')).toMatchObject({ result: 'broken', text: expect.stringContaining('in s-run-2') })
   expect(notesOf(run)).toContain('max: worst in s-run-2, with 8.00 ms')
-  expect(checkOf(conclude({ ...run, format: 4 }), 'max_below')?.result).toBe('held')
 })
 
 it('judges errors by the worst run', () => {
@@ -74,55 +72,30 @@ it('does not choose a step in which all lanes of an agent hung', () => {
   ])
 })
 
-it('does not fail a comparison because only the newer format counts timeouts', () => {
-  const older = (errors: number) => conclude({ ...summaryOf(stage('duration: 1s'), [failing(errors)]), format: 4 })
-  const newer = summaryOf(stage('duration: 1s'), [timeouts])
-  expect(compareRuns(older(10), newer).warnings.join()).toContain('the result formats differ')
-  expect(judge(compareRuns(older(10), newer), 0.1).changes).toEqual([])
-  expect(judge(compareRuns(older(0), newer), 0.1).changes.map(({ name }) => name)).toEqual(['p99'])
-})
-
 const paced = {
   measuring: { ...plainResult({ startedAt: 0, endedAt: 1 }).measuring, latencyFrom: 'intended_start' },
 } as const
-const paused = (ms: number) => gets(100, 3000, { pauses: [{ op: 'get', fromMs: 0, ms }] })
-const ofTwo = (work: Work, last = {}) =>
-  summaryOf(
-    work.result?.pauses
-      ? planOf('type: integrity, duration: 9s').replace('null://x/', 's3://bucket/')
-      : stage('duration: 9s'),
-    [work],
-    { agents: ['a', 'b'], last },
-  )
-const withoutB = { works: { a: gets(100) }, excluded: [{ name: 'b', reason: 'dead' }] }
 
 it.each([
-  ['keeps the work of lost processes', () => [ofTwo(gets(100), withoutB), ofTwo(gets(100, 9))], 0],
-  ["divides its work by the stage's whole time", () => [ofTwo(gets(100, 1, { seconds: 0.4 })), ofTwo(gets(100))], 0],
-  ['counts the wait of every operation that was due', () => [ofTwo(gets(100)), ofTwo(gets(100, 9, paced))], 0],
-  ['gives each operation of a fixed rate', () => [ofTwo(gets(100, 1, paced)), ofTwo(gets(100, 9, paced))], 1],
-  ['measures a pause as a client felt it', () => [ofTwo(paused(1500)), ofTwo(paused(3000))], 0],
-])('a comparison says that only format 6 %s, and takes that for no regression', (rule, make, olderAt) => {
-  const compared = (format: 5 | 6) => {
-    const [base, other] = make().map((run, at) => (at === olderAt ? { ...run, format } : run))
-    return compareRuns(base as RunSummary, other as RunSummary)
-  }
-  const isWorse = (format: 5 | 6): boolean =>
-    compared(format).stages.some(({ measures }) =>
-      measures.some((one) => one.verdict === 'worse' && !one.mayBeOfFormat),
-    )
+  [4, 5, 10, 'doubtful'],
+  [5, 12, 10, 'doubtful'],
+  [5, 12, 100, 'doubtful'],
+  [12, 5, 100, 'doubtful'],
+  [5, 5, 10, 'not_met'],
+  [6, 12, 10, 'not_met'],
+  [6, 12, 100, 'passed'],
+] as const)('after 100 gets in format %i, a run of format %i with %i gets is %s', (before, after, count, verdict) => {
+  const run = (format: RunSummary['format'], ops: number) => ({
+    ...summaryOf(stage('duration: 9s'), [gets(ops)]),
+    format,
+  })
+  const compared = compareRuns(run(before, 100), run(after, count))
 
-  expect(compared(5).warnings.join()).toContain(rule)
-  expect([isWorse(5), isWorse(6)]).toEqual([false, true])
-})
-
-it('still finds a regression across formats, and lists a change that a rule may explain', () => {
-  const older = { ...ofTwo(gets(100), withoutB), format: 5 } as const
-  expect(judge(compareRuns(older, ofTwo(gets(10, 9))), 0.1).changes).toMatchObject([
-    { verdict: 'worse' },
-    { verdict: 'worse' },
-    { name: 'p99', verdict: 'unknown', mayBeOfFormat: true },
-  ])
+  expect(verdictOfJudgement(judge(compared, 0.1))).toBe(verdict)
+  expect(compared.warnings.some((text) => text.includes('counted in another way'))).toBe(verdict === 'doubtful')
+  // Nothing corrects the figures.
+  const ops = compared.stages.flatMap(({ measures }) => measures).find(({ metric }) => metric === 'ops')
+  expect(ops?.change).toBeCloseTo(count / 100 - 1)
 })
 
 it.each([
@@ -150,32 +123,3 @@ it('tables say "at least" for the latencies that a histogram has capped', () => 
   for (let seconds = 3580; seconds < 3620; seconds++)
     expect(valueCell(seconds * 1e6, 'us').text.startsWith('at least')).toBe(isCapped(seconds * 1e9))
 })
-
-it('corrects the rate of an older integrity stage whose last answer was slow', () => {
-  const run = (count: number, seconds: number) => ofTwo(gets(count, 1, { seconds, pauses: [] }))
-  const verdictAfter = (count: number) =>
-    compareRuns({ ...run(9000, 18), format: 5 }, run(count, 9))
-      .stages.flatMap(({ measures }) => measures)
-      .find(({ metric }) => metric === 'ops')?.verdict
-
-  expect([9000, 4500, 18_000].map(verdictAfter)).toEqual(['same', 'worse', 'better'])
-})
-
-it.each([
-  [5, 'tmpfs', 0, 'unknown'],
-  [5, 'ext4', 30_000, 'unknown'],
-  [5, 'ext4', 0, 'worse'],
-  [6, 'tmpfs', 30_000, 'worse'],
-] as const)(
-  'after a fio job of format %i on %s with a delay of %i ms, a loss is %s',
-  (format, type, delayMs, verdict) => {
-    const job = (count: number, fileSystem: string, afterMs: number): RunSummary => {
-      const run = ofTwo(gets(count))
-      for (const agent of run.stages.flatMap(({ agents }) => agents))
-        Object.assign(agent, { parts: [{ name: 'read', afterMs, ms: 1000 }], reach: { fileSystems: [fileSystem] } })
-      return run
-    }
-    const compared = compareRuns({ ...job(100, type, delayMs), format }, job(10, 'ext4', 0))
-    expect(judge(compared, 0.1).changes[0]?.verdict).toBe(verdict)
-  },
-)

@@ -288,7 +288,6 @@ export const integrity = {
     metric === 'pause' && loads.some((one) => one.type === 'integrity' && feltPauseMs(one) > 0),
   table: (stages: readonly Own[]) => examplesTable(stages.flatMap((one) => one.integrity?.examples ?? [])),
   isAfterPauses: true,
-  waitedForLastAnswer: ({ type }) => type === 'integrity',
   // Its own checks say what it couldn't test.
   mayBeEmpty: (type) => type === 'integrity',
 } as const satisfies Findings<Own>

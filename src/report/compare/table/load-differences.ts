@@ -25,8 +25,6 @@ export interface LoadDifferences {
   readonly formerLoad: string | null
 }
 
-/** The first format whose lines have jobs, and even gaps for a single rate. */
-const FORMAT_OF_JOBS = 9
 const GAPS = 'io_rate.distribution'
 
 /**
@@ -84,7 +82,7 @@ function partsThatDiffer(sides: readonly MeasuredStep[]): string[] {
 function formerFlag(part: string, all: readonly (MeasuredStep | undefined)[]): string | null {
   const sides = all.filter((side) => side !== undefined)
   const { older = [], newer = [] } = Object.groupBy(sides, ({ counting }) =>
-    counting.format < FORMAT_OF_JOBS ? 'older' : 'newer',
+    counting.hasFormerDefaults ? 'older' : 'newer',
   )
   if (older.length === 0 || newer.length === 0 || !sides.every(({ isOfLine }) => isOfLine)) return null
 

@@ -2,7 +2,6 @@
 
 import {
   type AnswerPoint,
-  countsWaiting,
   FINDINGS,
   type Figures,
   headlineOf,
@@ -19,7 +18,7 @@ import {
   trendInWords,
 } from '../../../criteria/mod.ts'
 import { isBelowRate } from '../../../results/figures/step-load.ts'
-import { joinReadings, type PerfRow } from '../../../results/mod.ts'
+import { type Counting, countingOf, joinReadings, type PerfRow } from '../../../results/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
 import { countsInTotals } from '../../../work/operations.ts'
 import type { MeasuredRow } from '../../machines/rows.ts'
@@ -28,7 +27,6 @@ import { type RateOverTime, rateOverTime } from '../../study/chart-over-time.ts'
 import { type Loaded, type LoadedPoint, loadedPoints, loadInFlight } from '../../study/points.ts'
 import { isPreconditioning, type Marks, marksOf } from '../../study/sweeps.ts'
 import { type Samples, samplesOf } from '../../timeline/stage-samples.ts'
-import { type Counting, countingOf } from './counting.ts'
 import { slicesOf } from './slices.ts'
 
 export interface Measurement extends Reading {
@@ -132,14 +130,12 @@ function roleOf(point: LoadedPoint): Role {
 }
 
 function stepsOfPoint(
-  { format, outline }: RunSummary,
+  summary: RunSummary,
   point: LoadedPoint,
   suffix: string,
   samples: readonly Samples[],
 ): MeasuredStep[] {
-  const { part, steps, isWhole, isChosen, counted, results, stage, phase, load, inFlight, isLoadKnown, jobsFrom } =
-    point
-  const expectedSeconds = stage?.iterations.find(({ sequence }) => sequence === counted[0])?.expectedSeconds ?? null
+  const { part, steps, isWhole, isChosen, results, phase, load, inFlight, isLoadKnown, jobsFrom } = point
   const causes = results.flatMap((result) => result.causes)
   const role = roleOf(point)
   // The metrics leave a neighbour out. It has its own item among the entries.
@@ -159,7 +155,7 @@ function stepsOfPoint(
     inFlight,
     isLoadKnown,
     jobsFrom,
-    isOfLine: outline.name === 'load',
+    isOfLine: summary.outline.name === 'load',
     hasReachedRate: load.io_rate !== undefined && isWhole && !isBelowRate(causes),
     rateChanges: causes.filter(({ code }) => rowOf(code)?.shown === 'with_figures').map(trendInWords),
     marks: marksOf(point),
@@ -167,7 +163,7 @@ function stepsOfPoint(
     concurrency: concurrencyOf(ofMain),
     operations: operationsOf(ofMain),
     measurements: measurementsOf(point.metrics, results, usableLogs(results, samples)),
-    counting: countingOf(results, format, expectedSeconds),
+    counting: countingOf(summary),
     overTime: role.headline === null ? null : rateOverTime(results[0], samples),
   }
 
@@ -181,8 +177,7 @@ function stepsOfPoint(
       concurrency: null,
       overTime: null,
       operations: operationsOf(alone),
-      measurements: measurementsOf(joinReadings(alone, countsWaiting(format)), alone, []),
-      counting: countingOf(alone, format, expectedSeconds),
+      measurements: measurementsOf(joinReadings(alone), alone, []),
     }),
   )
   return [whole, ...entries]

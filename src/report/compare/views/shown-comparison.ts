@@ -123,15 +123,15 @@ export function judgedGroups({ limit, changes, unjudged = [] }: Judgement): Show
     verdict === 'worse' ? 'failing' : 'harmless',
   )
   const groups = Map.groupBy([...failing, ...harmless], ({ verdict, change, noise, mayBeOfFormat }) => {
-    if (mayBeOfFormat) return ', but the result formats count this differently. Repeat the older run'
+    if (mayBeOfFormat) return 'Measured in both, but the result formats count this differently. Repeat the older run'
 
     // Half the rate is worse whatever the noise is.
     const isWithoutNoise = noise === undefined || Math.abs(change ?? 0) <= noise
-    return verdict === 'worse' && isWithoutNoise ? '' : `, ${CHANCES[verdict]}`
+    return `Worse by more than ${share}${verdict === 'worse' && isWithoutNoise ? '' : `, ${CHANCES[verdict]}`}`
   })
   return [
-    ...[...groups].map(([why, own]) => ({
-      title: `Worse by more than ${share}${why}:`,
+    ...[...groups].map(([title, own]) => ({
+      title: `${title}:`,
       items: own.map(({ stage, op, name, change }) => `${stage}, ${op}: ${name} ${changeText(change)}`),
     })),
     ...(harmless.length === 0 ? [] : [{ title: 'A list with a "but" doesn\'t fail the comparison.', items: [] }]),

@@ -54,7 +54,7 @@ export function hasEvenLoad(
   planned: IterationOutline | undefined,
 ): boolean {
   // Older formats don't say when a lost agent has worked.
-  if (stage.isBeforeEditions || planned?.role === 'setup' || !isMeasurement(facts)) return false
+  if (planned?.role === 'setup' || !isMeasurement(facts)) return false
   if (FINDINGS.some((kind) => kind.setsOwnPace?.(facts, type))) return false
 
   // From then on, the load is another one.

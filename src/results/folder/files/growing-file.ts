@@ -16,7 +16,7 @@ const CHUNK_CHARS = 64 * 1024
 export class GrowingFile {
   /** Whether an append waits until the disk has the file. */
   syncs = true
-  readonly #file: string
+  readonly file: string
   readonly #head: string
   /** A new version is written here until `replace` is called; null if the file is written directly. */
   #temporary: string | null
@@ -25,7 +25,7 @@ export class GrowingFile {
 
   /** Writes nothing yet. `isNew`: the file doesn't exist. Otherwise the old one stays until `replace`. `head` precedes the first line. */
   constructor(file: string, isNew: boolean, head = '') {
-    this.#file = file
+    this.file = file
     this.#head = head
     this.#temporary = isNew ? null : `${file}.${randomBytes(4).toString('hex')}.tmp`
   }
@@ -64,12 +64,12 @@ export class GrowingFile {
         await handle.truncate(file.#length ?? 0).catch(() => {})
         await handle.close().catch(() => {})
       }
-      throw unwritableError((files[0] as GrowingFile).#file, error)
+      throw unwritableError((files[0] as GrowingFile).file, error)
     }
   }
 
   async #begin(): Promise<Append> {
-    const handle = await open(this.#temporary ?? this.#file, constants.O_WRONLY | constants.O_CREAT, ownFileMode())
+    const handle = await open(this.#temporary ?? this.file, constants.O_WRONLY | constants.O_CREAT, ownFileMode())
     return { file: this, handle, length: this.#length ?? 0, text: this.#length === null ? this.#head : '' }
   }
 
@@ -89,10 +89,10 @@ export class GrowingFile {
   async replace(): Promise<void> {
     if (this.#temporary === null || this.#length === null) return
     try {
-      await rename(this.#temporary, this.#file)
+      await rename(this.#temporary, this.file)
       this.#temporary = null
     } catch (error) {
-      throw unwritableError(this.#file, error)
+      throw unwritableError(this.file, error)
     }
   }
 }

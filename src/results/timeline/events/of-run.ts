@@ -14,9 +14,6 @@ import { EventFinder, type FoundEvents } from './finder.ts'
 import type { Happening } from './happenings.ts'
 import { CALM_MS_MAX, happeningsWith, throttlingOf } from './of-process.ts'
 
-/** The first format of result folders that has events. */
-const FIRST_FORMAT = 11
-
 type Found = FoundEvents & { readonly version: number }
 
 /** The rows of an iteration are dropped from memory, so its events are kept until its record changes. */
@@ -51,10 +48,8 @@ function eventsOf(stage: StageRecord, record: PlanRecord): FoundEvents {
   return foundIn.get(stage) as Found
 }
 
-/** Returns the fields `events` and `eventsLeftOut` of a summary. Results of older releases keep their summary, so they get none. */
+/** Returns the fields `events` and `eventsLeftOut` of a summary. */
 export function eventsIn(record: PlanRecord): Pick<RunSummary, 'events' | 'eventsLeftOut'> {
-  if (record.format < FIRST_FORMAT) return {}
-
   const found = record.stages.map((stage) => eventsOf(stage, record))
   const leftOut = sum(found, (one) => one.leftOut) + sum(record.stages, droppedByAgents)
   // An agent that is late may still work while the next iteration runs.
@@ -69,8 +64,6 @@ function droppedByAgents(stage: StageRecord): number {
 
 /** Returns an iteration's summary with the `dip` of each command after which the load got slower. */
 export function withCommandDips(summary: StageSummary, stage: StageRecord, record: PlanRecord): StageSummary {
-  if (record.format < FIRST_FORMAT) return summary
-
   const { dips } = eventsOf(stage, record)
   if (dips.size === 0) return summary
 

@@ -25,7 +25,7 @@ function noteOf(load: Load, dice: Dice): Cause['values'] | undefined {
     return { process: `${at}`, delivered: true, offsetMs: 0, result } as Partial<AgentStage>
   })
 
-  const stage = { reports, decision: null, isBeforeEditions: false } as StageRecord
+  const stage = { reports, decision: null } as StageRecord
   const planned = { role: 'answer', expectedSeconds: drainShare ? null : warmupSeconds + seconds } as IterationOutline
   const count = sum(reports, ({ result }) => sum(result?.perf ?? [], ({ ops }) => ops))
   const ops = [{ op: 'get', count, bytes: count * size }] as never

@@ -1,49 +1,67 @@
 /**
  * Takes the private texts of a plan out of results up to format 11. Those have them in the descriptions of custom stages, in the names of
- * commands, in the list of headers, and in the quoted output of programs. It loads the parser of plans, so mod.ts leaves it out.
+ * commands, in the list of headers, and in the quoted output of programs. Their `hash` is that of the whole plan, which confirms a
+ * guessed password. Pure.
  */
 
-import type { Outline, RunSummary } from '../../criteria/mod.ts'
-import { shellWord } from '../../shared/width.ts'
-import { masked, masksOf, programOf } from '../../work/private-texts.ts'
-import { planFileIn } from './plan-files.ts'
-import { privatePartsOf, runsCommand, type WrittenCommand } from './plan-outline.ts'
-import { readText } from './reader.ts'
+import type { Outline, RunSummary } from '../../../criteria/mod.ts'
+import { sha256 } from '../../../shared/sha256.ts'
+import { shellWord } from '../../../shared/width.ts'
+import { masked, masksOf, programOf } from '../../../work/private-texts.ts'
+import { privatePartsOf, runsCommand, shownPlan, type WrittenCommand } from '../plan-outline.ts'
+
+/** What was read from a result folder. */
+export interface Read {
+  readonly summary: RunSummary
+  readonly decisions?: readonly unknown[]
+  readonly plan?: string
+}
 
 /** A command without a name was called after this much of its line. */
 const NAME_CHARS = 200
 /** Fields that may quote a program or a server. */
 const QUOTING = ['reason', 'message']
 
-/**
- * Returns what was read from a result folder without the private texts of its plan. The files stay as they are. Results of format 12 and
- * later are returned unchanged, because the plan that reports use has no such texts.
- */
-export async function withoutOldTexts<Read extends { readonly summary: RunSummary }>(
-  dir: string,
-  read: Read,
-): Promise<Read> {
-  const { outline, format } = read.summary
-  const parts = privatePartsOf(await readText(planFileIn(dir), '').catch(() => ''))
-  if (parts === null) return format < 12 ? withoutAnyCommands(read) : read
+/** Returns what was read from a result folder without the private texts of its plan, which is `yaml`, and with the hash of the shown plan. */
+export function withoutPrivateTexts<Own extends Read>(read: Own, yaml: string): Own {
+  const { format, hash } = read.summary
+  const shown = shownPlan(yaml)
+  const hidden = read.plan === undefined ? read : { ...read, plan: shown }
+  const isHashed = hash === sha256(yaml)
+  // Such a folder has lost its plan, or only the shown one. Its results never had private texts.
+  if (format >= 12 && !isHashed) return hidden
 
-  const { texts, commands } = parts
+  const parts = privatePartsOf(yaml)
+  const clean = parts === null ? withoutAnyCommands(hidden) : withoutParts(hidden, parts.texts, parts.commands)
+  // If the plan is missing or damaged, nobody knows whether the stored hash gives something away.
+  return withHash(clean, isHashed ? sha256(shown) : '')
+}
+
+/** The start in `decisions` has the hash too. */
+function withHash<Own extends Read>(read: Own, hash: string): Own {
+  if (hash === read.summary.hash) return read
+
+  const decisions = read.decisions && withTexts(read.decisions, (text, key) => (key === 'hash' ? hash : text))
+  return { ...read, summary: { ...read.summary, hash }, ...(decisions && { decisions }) }
+}
+
+function withoutParts<Own extends Read>(read: Own, texts: readonly string[], commands: readonly WrittenCommand[]): Own {
   if (texts.length === 0) return read
 
   const names = newNames(commands)
-  const summary = { ...read.summary, outline: shownOutline(outline, commands) }
+  const summary = { ...read.summary, outline: shownOutline(read.summary.outline, commands) }
 
   // A word of a script may be one of ours too, such as "storage". So other sentences only lose the words that they may have quoted.
-  const quotes = [...quotesIn(summary), ...names.map(([former]) => former)]
+  const quotes = [...quotesIn(read), ...names.map(([former]) => former)]
   const quoted = new Map([...masksOf({}, texts)].filter(([word]) => quotes.some((quote) => quote.includes(word))))
   return withTexts({ ...read, summary }, (text, key) =>
     key === 'plan' || !text.includes(' ') ? text : masked(withNames(text, names), quoted),
   )
 }
 
-function quotesIn(summary: RunSummary): string[] {
+function quotesIn({ summary, decisions }: Read): string[] {
   const quotes = new Set<string>()
-  withTexts(summary, (text, key) => {
+  withTexts([summary, decisions], (text, key) => {
     if (QUOTING.includes(key)) quotes.add(text)
     return text
   })
@@ -54,15 +72,12 @@ function quotesIn(summary: RunSummary): string[] {
  * Without the plan, which a user may have removed on purpose, nobody knows the private texts. So this hides all reasons, and cuts the names
  * of commands to their first word.
  */
-function withoutAnyCommands<Read extends { readonly summary: RunSummary }>(read: Read): Read {
+function withoutAnyCommands<Own extends Read>(read: Own): Own {
   const { outline } = read.summary
   const iterations = outline.stages.flatMap((stage) => stage.iterations)
   const lines = new Set(iterations.flatMap(({ actions = [] }) => actions.map(({ name }) => name)))
   const names = [...lines].map((line, at): [string, string] => [line, `${programOf(line)} #${at + 1}`])
-  const reasons = quotesIn(read.summary).map((quote): [string, string] => [
-    quote,
-    'hidden, because the plan is missing',
-  ])
+  const reasons = quotesIn(read).map((quote): [string, string] => [quote, 'hidden, because the plan is missing'])
 
   const all = [...names, ...reasons].filter(([text]) => text.includes(' ')).sort(([a], [b]) => b.length - a.length)
   const summary = { ...read.summary, outline: shownOutline(outline, []) }

@@ -1,6 +1,6 @@
 /**
- * Reads summaries of older formats into today's form. A field that they lack is derived from those that they have, because its default
- * would be taken for a result.
+ * Gives summaries of formats 1 and 2 the fields that they lack. Each is derived from those that they have, because its default would be
+ * taken for a result. Pure.
  */
 
 import { z } from 'zod'
@@ -11,20 +11,19 @@ import {
   type RunSummary,
   readingsOf,
   type StageSummary,
-} from '../../criteria/mod.ts'
-import { countsInTotals } from '../../work/operations.ts'
-import { wasReplacedAtBarrier } from '../figures/absences.ts'
-import { failureCause, failuresOf } from '../figures/failures.ts'
-import { diagnosticOf } from '../verdict/views.ts'
-import { concludeAgain } from './old-causes.ts'
+} from '../../../criteria/mod.ts'
+import { countsInTotals } from '../../../work/operations.ts'
+import { failureCause, failuresOf } from '../../figures/failures.ts'
+import { diagnosticOf } from '../../verdict/views.ts'
 
 /** Releases whose stages have no `expectations` took fio's completion latency. */
 const laterRelease = z.object({ stages: z.array(z.object({ expectations: z.array(z.unknown()) })) })
 
-/** Brings a summary of format 1 or 2 up to date. `written`: summary.json as it was written. `planned`: the outline of its plan. */
-export function upgradeSummary(summary: RunSummary, written: unknown, planned: Outline): RunSummary {
-  // In these releases, `stop_when` only ended a curve. It was no limit that a run could miss.
-  const outline = { ...planned, stages: planned.stages.map(({ limit: _, ...stage }) => stage) }
+/** Returns a summary of format 1 or 2 with an outline, metrics and diagnostics. `written`: summary.json as it was written. `planned`: the outline of its plan. */
+export function withMissingFields(summary: RunSummary, written: unknown, planned: Outline): RunSummary {
+  // These releases didn't count what they verified or deleted. And `stop_when` only ended a curve: it was no limit that a run could miss.
+  const { mustVerify: _verify, removal: _removal, ...kept } = planned
+  const outline = { ...kept, stages: planned.stages.map(({ limit: _, ...stage }) => stage) }
   const stages = summary.stages
     .map(upgradedStage)
     .map((stage) => (summary.format === 1 ? withTroubles(stage, summary.agents) : stage))
@@ -32,16 +31,7 @@ export function upgradeSummary(summary: RunSummary, written: unknown, planned: O
     for (const stage of stages)
       if (stage.jobs.length > 0) stage.diagnostics.push(diagnosticOf(causeOf('FIO_COMPLETION_LATENCY', {}), stage))
   }
-  return concludeAgain({ ...summary, outline, stages })
-}
-
-/** Returns a copy of an old summary with `isBackInTime`, which format 4 lacks, for each lost agent that the same barrier admitted again. */
-export function withReturns(summary: RunSummary): RunSummary {
-  const stages = summary.stages.map((stage) => ({
-    ...stage,
-    excluded: stage.excluded.map((one) => (wasReplacedAtBarrier(one, stage) ? { ...one, isBackInTime: true } : one)),
-  }))
-  return { ...summary, stages }
+  return { ...summary, outline, stages }
 }
 
 /** Format 1 has no `failures` and no `absent`, and calls a stage with either complete. `agents`: those that began the run. */

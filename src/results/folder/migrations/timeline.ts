@@ -6,13 +6,13 @@ import {
   isMeasurement,
   type StageOutline,
   type StageSummary,
-} from '../../criteria/mod.ts'
-import { slowLoadOf } from './recovery.ts'
+} from '../../../criteria/mod.ts'
+import { slowLoadOf } from '../../timeline/recovery.ts'
 
 /**
  * Returns an iteration of formats 1 to 4 with `disturbances` and `windows` that are made from its other fields. These summaries don't say
  * when operations failed, so errors span the whole stage. A stage with commands is one fault window if it has a limit on `pause` or
- * `recovery`, or is no measurement. Their runs judged it that way, so they keep their verdict.
+ * `recovery`, or is no measurement. Their runs judged it that way.
  */
 export function withFormerTimeline(stage: StageSummary, planned: StageOutline | undefined): StageSummary {
   if (stage.disturbances !== undefined || stage.windows !== undefined) return stage
