@@ -1,5 +1,6 @@
 /** Runs stages on one engine for each agent, and prints their results as JSON. It reads `{ folder, agents, works }` from its input. */
 
+import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import process from 'node:process'
 import { now, resolveContainment } from '../../src/io/mod.ts'
@@ -8,7 +9,7 @@ import { createTestEngine, TestPlan } from './test-plan.ts'
 import { agentOf } from './works.ts'
 
 const given: { folder: string; agents: string[]; works: StageWork[] } = JSON.parse(readFileSync(0, 'utf8'))
-const plan = new TestPlan()
+const plan = new TestPlan(randomUUID())
 const containment = resolveContainment([given.folder], false)
 const engines = given.agents.map(() => createTestEngine(containment, { stages: given.works }, plan))
 const results: StageResult[][] = []

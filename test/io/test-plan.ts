@@ -18,23 +18,29 @@ import type { ArmedStage, Containment, Engine, PastStage, StageContext, StageWor
 
 export type TestOptions = Partial<Omit<EngineOptions, 'released'>>
 
-/** All plans have this ID, so a test's engines only meet each other's locks if their run IDs differ. */
-const PLAN_ID = 'test-plan'
-
 /** Stands for a stage that a test has jumped over. */
 const LEFT_OUT: StageWork = { type: 'validation', targets: [], bytesNeeded: 0, commands: [] }
 
 /** What the agents of one plan have in common. It stands in for the mesh: it passes on their messages, and keeps their reports. */
 export class TestPlan {
+  readonly #id: string
   /** By agent. */
   readonly #channels = new Map<string, Channel>()
   /** By sequence, and then by agent. */
   readonly #receipts = new Map<number, Map<string, Receipt>>()
 
+  /**
+   * By default, all plans have one ID, so a test's engines only meet each other's locks if their run IDs differ. Stages with the same
+   * sequence then write the same bytes.
+   */
+  constructor(id = 'test-plan') {
+    this.#id = id
+  }
+
   /** Returns a channel that reaches the other agents once it has joined. Nobody waits for an agent that the test doesn't run. */
   newChannel(): Channel {
     const send = (post: Post, to?: readonly string[]): void => this.#deliver(post, channel, to)
-    const channel = new Channel({ id: PLAN_ID, publish: send, send, isLost: (agent) => !this.#channels.has(agent) })
+    const channel = new Channel({ id: this.#id, publish: send, send, isLost: (agent) => !this.#channels.has(agent) })
     return channel
   }
 

@@ -1,6 +1,8 @@
 /** Complete works, for tests and the programs that they start. */
 
 import os from 'node:os'
+import { isBlockDevice } from '../../src/shared/system/paths.ts'
+import { markDevice } from '../../src/work/objects/raw-devices.ts'
 import type {
   CleanupWork,
   CustomWork,
@@ -47,7 +49,7 @@ export function tree(base: string, more: Partial<TreeSpec> = {}): TreeSpec {
 
 export function op(name: WorkloadOp['op'], uri: string, more: Partial<WorkloadOp> = {}): WorkloadOp {
   const size = name === 'put' ? ({ kind: 'fixed', bytes: 4096 } as const) : null
-  return {
+  const plain: WorkloadOp = {
     op: name,
     weight: 1,
     uris: [uri],
@@ -58,6 +60,8 @@ export function op(name: WorkloadOp['op'], uri: string, more: Partial<WorkloadOp
     partBytes: null,
     ...more,
   }
+  // As a plan does.
+  return markDevice(plain, isBlockDevice)
 }
 
 export function prepare(objects: readonly ObjectSet[], more: Partial<PrepareWork> = {}): PrepareWork {

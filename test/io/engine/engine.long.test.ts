@@ -128,6 +128,7 @@ describe('a plan on files', () => {
     const later = await runStage(engine, execute([op('get', base)], { trees: [spec] }), context({ sequence: 3 }))
     expect(later.errorSamples).toEqual([])
     await runStage(engine, cleanup([], { trees: [spec] }), context({ sequence: 4 }))
+    await engine.close()
     expect(readdirSync(`${folder}/data`)).toEqual([])
   })
 

@@ -8,6 +8,7 @@ import type { StageContext, StageWork } from '../../../src/work/types.ts'
 import { planOf, startAgents } from '../../plan/agents.ts'
 import {
   agentOf,
+  context,
   execute,
   isRoot,
   objectSet,
@@ -31,6 +32,13 @@ function startPlan(uri: string, agents = ['a'], stages: readonly StageWork[] = [
   const plan = new TestPlan()
   const engines = agents.map(() => startEngine(resolveContainment([uri], false), { stages }, plan))
   return async (work: StageWork, more: Partial<StageContext> = {}): Promise<number> => {
+    // The plan's stages between the first and a given `sequence` were run by another agent.
+    const missed = stages.slice(1, (more.sequence ?? 1) - 1).map((other, at) => {
+      const away = context({ sequence: at + 2, agent: 'a', agents: ['other'], agentIndex: -1 })
+      return { work: other, context: away, startAt: 0, isFinished: false, ownResult: () => null }
+    })
+    if (missed.length > 0) engines[0]?.recall(missed)
+
     const ended = await Promise.all(engines.map((engine, at) => runStage(engine, work, agentOf(agents, at, more))))
     expect(ended.map(({ reason }) => reason).join('')).toBe('')
     if ('verify' in work && work.ops.some(({ op }) => op === 'get' || op === 'read'))

@@ -4,7 +4,7 @@
  */
 
 import { execFile, execFileSync } from 'node:child_process'
-import { chmodSync, chownSync, mkdirSync, readdirSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, mkdirSync, truncateSync, unlinkSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
@@ -12,6 +12,7 @@ import {
   cleanup,
   context,
   countOf,
+  dataIn,
   execute,
   isRoot,
   MANY_LANES,
@@ -112,7 +113,7 @@ describe.each(SCHEMES)('%s:// with %i lanes', (scheme, concurrency) => {
     const { folder, base, engine } = onFiles(scheme)
     const set = objectSet(base, { count: 2 })
     await runStage(engine, prepare([set], { concurrency }))
-    for (const name of readdirSync(`${folder}/data`)) unlinkSync(`${folder}/data/${name}`)
+    for (const name of dataIn(`${folder}/data`)) unlinkSync(`${folder}/data/${name}`)
     execFileSync('mkfifo', [`${folder}/data/prepared-00000000.dat`])
     mkdirSync(`${folder}/data/prepared-00000001.dat`)
     const ran = await runStage(engine, operations([op('get', `${base}*`)], 20, { prepared: [set], concurrency }))
@@ -146,7 +147,7 @@ describe.each(SCHEMES)('%s:// with %i lanes', (scheme, concurrency) => {
       expect(ran.errorSamples).toEqual([{ message: expect.stringContaining('ENOSPC'), count: puts.errors }])
       const cleaned = await runStage(engine, cleanup([set], { putUris: [base], concurrency }))
       expect(cleaned).toMatchObject({ status: 'ok', errorSamples: [] })
-      expect(readdirSync(`${folder}/data`)).toEqual([])
+      expect(dataIn(`${folder}/data`)).toEqual([])
     },
   )
 
@@ -173,7 +174,7 @@ describe.each(SCHEMES)('%s:// with %i lanes', (scheme, concurrency) => {
       const cleaned = await runStage(engine, cleanup([set], { putUris: [base], concurrency }))
       expect(cleaned).toMatchObject({ status: 'failed', code: 'CLEANUP_INCOMPLETE', reason: readOnly })
       expect([cleaned.objects.deleted, countOf(cleaned, 'delete').errors]).toEqual([0, 10])
-      expect(readdirSync(`${folder}/data`)).toHaveLength(10)
+      expect(dataIn(`${folder}/data`)).toHaveLength(10)
     },
   )
 
@@ -200,6 +201,6 @@ describe.each(SCHEMES)('%s:// with %i lanes', (scheme, concurrency) => {
     for (const { text } of [seen.validation, seen.prepare, seen.gets, seen.cleanup]) {
       expect(text).toContain('permission denied')
     }
-    expect(readdirSync(`${folder}/data`)).toHaveLength(2)
+    expect(dataIn(`${folder}/data`)).toHaveLength(2)
   })
 })

@@ -1,6 +1,6 @@
 /** The phases of mdtest for folders: create, stat, rename, remove. */
 
-import { mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { now } from '../../../src/io/mod.ts'
 import { renameTag } from '../../../src/work/objects/collections.ts'
@@ -10,6 +10,7 @@ import {
   allowing,
   cleanup,
   context,
+  custom,
   execute,
   op,
   operations,
@@ -119,14 +120,15 @@ it('entries of one stage divide the folders, and renames give the names back', a
 })
 
 it('a path that matches a file means files, unless it ends with a slash', async () => {
-  const { folder, base, run } = startAgents()
+  const { folder, base, run } = startAgents({ isDefault: true, allowExec: true })
   mkdirSync(`${folder}/foreign`)
   await expect(run(epoch([op('stat', `${base}*`)]))).rejects.toThrow('For existing folders, end it with */')
 
   await run(operations([op('mkdir', base)], 20))
   await expect(run(epoch([op('get', `${base}*`)]))).rejects.toThrow('get has no objects')
 
-  writeFileSync(`${folder}/file`, '')
+  // The plan keeps its listing unless one of its stages may have changed the folder.
+  await run(custom('touch', [`${folder}/file`]))
   expect(await run(epoch([op('stat', `${base}*`)]))).toBe(1)
   expect(await run(epoch([op('stat', `${base}*/`)]))).toBe(41)
 })

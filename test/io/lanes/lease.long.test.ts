@@ -1,11 +1,10 @@
 /** Lanes on files keep to their lease and to the common end. test/hosts/mesh-outages.test.ts has object storage. */
 
 import { execFileSync } from 'node:child_process'
-import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { now } from '../../../src/io/mod.ts'
-import { context, countOf, execute, objectSet, onFiles, op, prepare, runStage, tempFolder } from '../helpers.ts'
+import { context, countOf, dataIn, execute, objectSet, onFiles, op, prepare, runStage, tempFolder } from '../helpers.ts'
 import type { Held } from './leased-stages.ts'
 
 const script = fileURLToPath(new URL('leased-stages.ts', import.meta.url))
@@ -57,7 +56,7 @@ it.each([
     expect(result.lateByMs).toBeGreaterThan(lateMs)
     expect(count).toBeGreaterThanOrEqual(least)
     expect(count).toBeLessThanOrEqual(most)
-    expect(readdirSync(`${folder}/data`)).toHaveLength(100 - count)
+    expect(dataIn(`${folder}/data`)).toHaveLength(100 - count)
   },
 )
 

@@ -24,7 +24,7 @@ export class Bucket {
   readonly objects = new Map<string, number>()
   /** Listed, although they don't exist. */
   readonly ghosts = new Map<string, number>()
-  /** Without those that were told "busy", and those about lock files. */
+  /** Without those that were told "busy". */
   readonly asked: Record<Asked, number> = { list: 0, look: 0, put: 0, part: 0, batch: 0, key: 0, other: 0 }
   /** Names on all pages. */
   listed = 0
@@ -34,6 +34,8 @@ export class Bucket {
   /** Other objects are read as zeros. Default: probes and lock files. */
   keepsContents: (key: string) => boolean = (key) => key.includes('.paceline-')
   mayList = true
+  /** Requests about lock files are neither counted nor told "busy". */
+  sparesLocks = false
   /** Each object then has one version. */
   hasVersions = false
   readonly #service: Service
@@ -51,8 +53,9 @@ export class Bucket {
 
     const refusal = this.#service === 's3' ? refusalOf(request, body, SECRETS) : null
     if (refusal !== null) return sendError(response, refusal.status, refusal.code)
-    const isCounted = request.url?.includes(LOCK) !== true
-    if (this.#refuses(asked, key, isCounted)) return sendError(response, BUSY[this.#service][0], BUSY[this.#service][1])
+    const isSpared = this.sparesLocks && request.url?.includes(LOCK) === true
+    if (!isSpared && this.#refuses(asked, key))
+      return sendError(response, BUSY[this.#service][0], BUSY[this.#service][1])
     await this.hold(asked)
 
     response.setHeader('etag', '"tag"')
@@ -70,9 +73,9 @@ export class Bucket {
     }
   }
 
-  #refuses(asked: Asked, key: string, isCounted = true): boolean {
+  #refuses(asked: Asked, key: string): boolean {
     if (this.isBusy(asked, key)) return true
-    if (isCounted) this.asked[asked]++
+    this.asked[asked]++
     return false
   }
 
@@ -156,6 +159,7 @@ export async function startBucket(
   service: Service = 's3',
 ): Promise<{ bucket: Bucket; base: string; newEngine: () => Engine }> {
   const bucket = new Bucket(service)
+  bucket.sparesLocks = true
   const base = BASES[service]
   const endpoint = `http://127.0.0.1:${await listen(createServer((request, response) => bucket.answer(request, response)))}`
 

@@ -27,6 +27,7 @@ it.each(SERVICES)('goes on until all is done (%s)', async (service) => {
 
   expect(await runStage(engine, cleanup([set]))).toMatchObject({ status: 'ok', objects: { deleted: 10 } })
   expect(bucket.asked).toMatchObject({ batch: 3, key: 10 })
+  await engine.close()
   expect(bucket.objects.size).toBe(0)
 })
 
@@ -45,7 +46,9 @@ it('repeats only the part of an upload that was refused', async () => {
 
   const partBytes = 5 * 2 ** 20
   const set = objectSet(base, { count: 1, size: { kind: 'fixed', bytes: partBytes + 1 } })
-  expect((await runStage(newEngine(), prepare([set], { store: { partBytes } }))).status).toBe('ok')
+  const engine = newEngine()
+  expect((await runStage(engine, prepare([set], { store: { partBytes } }))).status).toBe('ok')
+  await engine.close()
   expect([...bucket.objects.values()]).toEqual([partBytes + 1])
 })
 

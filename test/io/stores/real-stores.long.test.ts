@@ -3,6 +3,7 @@
 import { createHmac, randomUUID } from 'node:crypto'
 import { expect, it } from 'vitest'
 import { ContentPool, contentKey } from '../../../src/io/contents/content.ts'
+import { LOCK } from '../../../src/io/engine/targets/signed-files.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../src/io/stores/types.ts'
 import type { OpName } from '../../../src/work/operations.ts'
@@ -43,8 +44,9 @@ async function checkAll(server: string, root: string, more: object = {}): Promis
     ['get', 9, { path, range_size: '4KiB' }, /^206 GET/, 9],
     ['get', 1, { path: 'large/*' }, /^200 GET .*large/, 1],
     ['get', 2, { path: 'large/*', part_size: '2MB', part_concurrency: 4 }, /^206 GET .*large/, 12],
-    ['list', 1, { path: 'small/', page_size: 7 }, /^200 GET .*(max-keys|maxresults)=7&/, 3],
-    ['versions', 1, { path: 'small/', page_size: 7 }, /^200 GET .*(max-keys|maxresults)=7&/, 3],
+    // The pages also have the plan's lock file.
+    ['list', 1, { path: 'small/', page_size: 9 }, /^200 GET .*(max-keys|maxresults)=9&/, 3],
+    ['versions', 1, { path: 'small/', page_size: 9 }, /^200 GET .*(max-keys|maxresults)=9&/, 3],
     ['stat', 9, { path }, /^200 HEAD/, 9],
     ['list', 3, { path: 'small/' }, /^200 GET .*prefix=/, 3],
     ['put', 6, { path: 'new/', size: '1100KiB', versions: 2 }, /^20. PUT .*new/, 6],
@@ -78,7 +80,8 @@ async function checkAll(server: string, root: string, more: object = {}): Promis
     doing('own', 1, { op: 'delete', path: 'new/obj*' }),
     CLEANUP,
   ])
-  const logged = (pattern: RegExp): string[] => lines.splice(0).filter((line) => pattern.test(line))
+  const logged = (pattern: RegExp): string[] =>
+    lines.splice(0).filter((line) => pattern.test(line) && !line.includes(LOCK))
   expect(good(await next()).objects.created).toBe(21)
   expect(logged(/^20. PUT .*(partNumber|blockid)=/)).toHaveLength(3)
   good(await next())

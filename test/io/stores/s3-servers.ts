@@ -112,7 +112,7 @@ export interface ScriptedServer extends Place {
     readonly url: string
     readonly headers: IncomingMessage['headers']
   }[]
-  /** Connections so far. */
+  /** Connections so far, without those for lock files. */
   connections(): number
   /** Ends the server and all its connections, as if it was killed. */
   kill(): void
@@ -126,8 +126,12 @@ export async function startScript(answer: Answer, { seesLocks = false } = {}): P
   const requests: ScriptedServer['requests'][number][] = []
   const sockets = new Set<Socket>()
   const locks = new LockFiles()
+  const forLocks = new Set<Socket>()
   const server = createServer((request, response) => {
-    if (!seesLocks && locks.answer(request, response)) return
+    if (!seesLocks && locks.answer(request, response)) {
+      forLocks.add(request.socket)
+      return
+    }
 
     const { method = '', url = '', headers } = request
     requests.push({ method, url, headers })
@@ -161,7 +165,7 @@ export async function startScript(answer: Answer, { seesLocks = false } = {}): P
     ...placeAt(endpoint, BUCKET, `s3://${BUCKET}/dir/`),
     requests,
     kill,
-    connections: () => connections,
+    connections: () => connections - forLocks.size,
   }
 }
 

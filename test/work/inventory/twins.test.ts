@@ -12,6 +12,7 @@ import type { Receipt } from '../../../src/work/inventory/effects.ts'
 import { EMPTY_INVENTORY } from '../../../src/work/inventory/inventory.ts'
 import { twinsAmong } from '../../../src/work/inventory/twins.ts'
 import { effectsOf } from '../../../src/work/kinds/effects.ts'
+import { hashHex } from '../../../src/work/random.ts'
 import type { ObjectSet } from '../../../src/work/types.ts'
 import { agentOf, context, objectSet, onCleanup, prepare } from '../../io/helpers.ts'
 import { type Answer, sendError, startScript } from '../../io/stores/s3-servers.ts'
@@ -91,7 +92,7 @@ describe('a load that deletes', () => {
 describe('a marker', () => {
   function findSame(root: string, names: string[], endpoint: string | null = null): Promise<string[][]> {
     const keepsAll = () => true
-    const signed = new SignedFiles({ containment: resolveContainment([root], false), endpoint }, keepsAll)
+    const signed = new SignedFiles({ containment: resolveContainment([root], false), endpoint }, keepsAll, 'plan')
     onCleanup(() => signed.close())
 
     const bases = names.map((name) => `${root}${name}/`)
@@ -115,7 +116,7 @@ describe('a marker', () => {
       if (refused?.test(`${method} ${url}`)) return sendError(response, 403, 'AccessDenied')
       if (method === 'PUT') written.add(url)
       if (!written.has(url)) return sendError(response, 403, 'AccessDenied')
-      response.end(method === 'GET' ? `${context().run}\nstamp` : '')
+      response.end(method === 'GET' ? `${context().run} ${hashHex('plan')}\nstamp` : '')
     }
     const { base, endpoint } = await startScript(answer, { seesLocks: true })
     return await findSame(base, ['a', 'b'], endpoint)

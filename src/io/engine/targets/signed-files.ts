@@ -59,7 +59,7 @@ export class SignedFiles {
   readonly #access: StorageAccess
   readonly #planId: string
 
-  constructor(access: StorageAccess, isKept: (base: string) => boolean = () => false, planId = '') {
+  constructor(access: StorageAccess, isKept: (base: string) => boolean, planId: string) {
     this.#access = access
     this.isKept = isKept
     this.#planId = planId
@@ -73,7 +73,7 @@ export class SignedFiles {
   async open(wanted: WantedFolder, context: StageContext): Promise<Folder> {
     const { run, attempts = [] } = context
     this.introduce(context)
-    const signatureOf = (id: string): string => (id === '' ? run : `${run} ${hashHex(id)}`)
+    const signatureOf = (id: string): string => `${run} ${hashHex(id)}`
     this.signature = signatureOf(this.#planId)
     this.#signatures = [this.signature, ...attempts.map(({ id }) => signatureOf(id))]
 

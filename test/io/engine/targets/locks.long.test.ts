@@ -8,6 +8,8 @@ import { Locks } from '../../../../src/io/engine/targets/locks.ts'
 import { SignedFiles } from '../../../../src/io/engine/targets/signed-files.ts'
 import { runnerOf } from '../../../../src/io/kinds/table.ts'
 import { resolveContainment } from '../../../../src/io/mod.ts'
+import type { StorageAccess } from '../../../../src/io/stores/remote.ts'
+import { hashHex } from '../../../../src/work/random.ts'
 import type { SharingMode, StageWork } from '../../../../src/work/types.ts'
 import {
   agentOf,
@@ -27,6 +29,8 @@ import { bindfs, freeze, hasBindfs } from '../../kinds/consistency/bindfs.ts'
 import { keysBelow, startStorage } from '../../stores/s3-servers.ts'
 import { endedHolder, killedLock } from './left-locks.ts'
 
+const signedFiles = (access: StorageAccess): SignedFiles => new SignedFiles(access, () => false, 'plan')
+
 let folder: string
 beforeEach(() => {
   folder = tempFolder()
@@ -45,7 +49,7 @@ function claim(
   const base = `file://${folder}/${storage}/data/`
   const works = [prepare([objectSet(base)], { sharing }), execute([op('get', `${base}*`)], { sharing })]
   mkdirSync(`${folder}/${storage}/data`, { recursive: true })
-  const signed = new SignedFiles({ containment: allowing(folder), endpoint: null })
+  const signed = signedFiles({ containment: allowing(folder), endpoint: null })
   const locks = new Locks(signed, runnerOf, [])
   const markers = new Markers(signed)
   onCleanup(() => locks.close())
@@ -132,7 +136,7 @@ it('a run that was killed on this host is replaced at once', async () => {
   const all = [claim(0), claim(1)]
   await ended(...all)
   await Promise.all(all.map(({ made }) => made))
-  expect(readFileSync(mark(), 'utf8')).toMatch(/^own\n/)
+  expect(readFileSync(mark(), 'utf8')).toMatch(/^own \w+\n/)
   expect(performance.now()).toBeLessThan(3000)
 })
 
@@ -146,7 +150,7 @@ it('without proof of its end, a silent run keeps its lock for two minutes, and t
 
   await pass([later], 10_000)
   await later.made
-  expect(readFileSync(mark(), 'utf8')).toMatch(/^own\n/)
+  expect(readFileSync(mark(), 'utf8')).toMatch(/^own \w+\n/)
   expect(told).toContain(null)
 })
 
@@ -184,7 +188,7 @@ it('a plan that goes on after IN_USE touches no object until a validation succee
 it('the second agent keeps the lock alive if the first one is lost within a stage', async () => {
   vi.useRealTimers()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] })
-  leave(`own\n${endedHolder('local')}\n`)
+  leave(`own ${hashHex('plan')}\n${endedHolder('local')}\n`)
   utimesSync(mark(), 1, 1)
   const second = claim(1, 'own', { isAlone: true })
   await second.made
@@ -206,7 +210,7 @@ it('the next agent takes over the files of a lost one, and leaves none', async (
   const [lost, heir] = [claim(0), claim(1)]
   await Promise.all([lost.made, heir.made])
   await heir.locks.inherit(agentOf(['b'], 0, { run: 'own', heirOf: ['a'] }))
-  expect(readFileSync(mark(), 'utf8')).toMatch(/^own\n/)
+  expect(readFileSync(mark(), 'utf8')).toMatch(/^own \w+\n/)
   await heir.locks.close()
   expect(files()).toEqual([])
 })
@@ -220,13 +224,13 @@ describe.each(['files', 'object storage'])('on %s', (kind) => {
     const base = bucket?.base ?? `file://${folder}/`
     const access = { containment: resolveContainment([base], false), endpoint: null }
     const sets = [objectSet(base)]
-    const open = (signed = new SignedFiles(access)): Locks => {
+    const open = (signed = signedFiles(access)): Locks => {
       const locks = new Locks(signed, runnerOf, [])
       onCleanup(() => locks.close())
       return locks
     }
     const lock = async (run: string, works: StageWork[] = [prepare(sets)], agents = ['a'], at = 0): Promise<Locks> => {
-      const signed = new SignedFiles(access)
+      const signed = signedFiles(access)
       const locks = open(signed)
       const context = agentOf(agents, at, { run })
       await locks.make({ works }, context, signal, (one) => new Markers(signed).findOthers(one, context, signal))
@@ -268,7 +272,7 @@ it.skipIf(!hasBindfs)("a cleanup stops waiting for another run's lock if the mou
   const server = await bindfs(`${folder}/one`, `${folder}/mount`)
   const work = cleanup([objectSet(`file://${folder}/mount/data/`)], { opTimeoutMs: 1000 })
   const access = { containment: allowing(folder), endpoint: null }
-  const untilFree = await new Locks(new SignedFiles(access), runnerOf, []).guard(work, agentOf(['a'], 0))
+  const untilFree = await new Locks(signedFiles(access), runnerOf, []).guard(work, agentOf(['a'], 0))
   await freeze(server)
 
   await expect(untilFree(new AbortController().signal)).rejects.toMatchObject({ code: 'NOT_REACHABLE' })

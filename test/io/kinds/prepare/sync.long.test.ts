@@ -1,10 +1,10 @@
 /** A prepare of files ends when the device has the data. */
 
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, existsSync, readdirSync, readFileSync } from 'node:fs'
+import { copyFileSync, existsSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { hangingMount } from '../../engine/hanging-mount.ts'
-import { context, isRoot, objectSet, onCleanup, onFiles, prepare, runStage, tempFolder } from '../../helpers.ts'
+import { context, dataIn, isRoot, objectSet, onCleanup, onFiles, prepare, runStage, tempFolder } from '../../helpers.ts'
 import { hasStrace, traceStages } from '../../traced-stages.ts'
 
 const canMount = isRoot && existsSync('/dev/fuse')
@@ -41,7 +41,7 @@ it.skipIf(!canMount)('a copy of the device has all files as soon as the prepare 
   await runStage(engine, prepare([objectSet(`file://${folder}/data/`, { count: 50 })]))
   copyFileSync(image, `${image}.copy`)
 
-  const contentsIn = (dir: string): string[] => readdirSync(dir).map((name) => readFileSync(`${dir}/${name}`, 'hex'))
+  const contentsIn = (dir: string): string[] => dataIn(dir).map((name) => readFileSync(`${dir}/${name}`, 'hex'))
   const copied = contentsIn(`${mountImage(`${image}.copy`)}/data`)
   expect(copied).toHaveLength(50)
   expect(copied).toEqual(contentsIn(`${folder}/data`))

@@ -24,6 +24,7 @@ import {
 import { CREDENTIALS, engineOfEachTest, sendError, setEnvironment, startScript } from '../s3-servers.ts'
 
 const engine = engineOfEachTest()
+const ofOtherPlan = engineOfEachTest()
 
 const BODY = Buffer.alloc(4096, 1)
 
@@ -80,7 +81,8 @@ describe('an S3 server that refuses', () => {
     const made = await runStage(engine, prepare([objectSet(script.base)], { forceOverwrite: true }))
     expect(made).toMatchObject({ status: 'failed', code: 'PREPARE_INCOMPLETE' })
     expect(script.requests.length - before).toBeLessThanOrEqual(4)
-    const ran = await runStage(engine, gets(script.base, 10))
+    // This plan knows that its prepare has failed, and would send no gets.
+    const ran = await runStage(ofOtherPlan, gets(script.base, 10))
     expect(ran.status).toBe('ok')
     expect(countOf(ran, 'get')).toEqual({ count: 0, bytes: 0, errors: 10 })
     expect(messagesOf(ran)).toContain('access was denied')
@@ -161,7 +163,7 @@ describe('an S3 server that refuses', () => {
     expect(script.requests).toEqual([])
     const pair = 'aws_access_key_id = AKFILE\naws_secret_access_key = from/file+1\naws_session_token = tok'
     writeFileSync(`${home}/credentials`, `[default]\naws_access_key_id = x\n[ours.dot]\n${pair}\n`)
-    const ran = await runStage(engine, gets(script.base, 3))
+    const ran = await runStage(ofOtherPlan, gets(script.base, 3))
     expect(countOf(ran, 'get').count).toBe(3)
     const headers = script.requests[0]?.headers
     expect(headers?.authorization).toContain('Credential=AKFILE/')

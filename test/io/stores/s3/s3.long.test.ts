@@ -1,4 +1,3 @@
-import { readdirSync } from 'node:fs'
 import { GetObjectCommand, HeadObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
 import { describe, expect, it } from 'vitest'
 import { ContentPool, contentKey } from '../../../../src/io/contents/content.ts'
@@ -9,6 +8,8 @@ import {
   cleanup,
   context,
   countOf,
+  dataIn,
+  isData,
   objectSet,
   op,
   operations,
@@ -38,6 +39,7 @@ async function download(place: Place, name: string): Promise<Buffer> {
 }
 
 const engine = engineOfEachTest()
+const dataBelow = async (place: Place): Promise<string[]> => (await keysBelow(place)).filter(isData)
 
 describe('objects on S3', () => {
   it('are created once, found again, read, written, listed and deleted', async () => {
@@ -46,7 +48,7 @@ describe('objects on S3', () => {
     const set = objectSet(base, { count: 30, size: { kind: 'fixed', bytes: 5000 } })
     const checked = await runStage(engine, validation(base, true))
     expect(checked).toMatchObject({ status: 'ok', reason: '' })
-    expect(await keysBelow(place)).toEqual([])
+    expect(await dataBelow(place)).toEqual([])
     const made = await runStage(engine, prepare([set]))
     expect(made).toMatchObject({ status: 'ok', objects: { created: 30, existed: 0 }, repeated: 0 })
     const again = await runStage(engine, prepare([set]))
@@ -62,11 +64,11 @@ describe('objects on S3', () => {
     expect(ran).toMatchObject({ status: 'ok', errorSamples: [] })
     for (const { op } of ops) expect(countOf(ran, op).count, op).toBeGreaterThan(0)
     expect(ran.stats.every(({ totalNs, count }) => totalNs > count * 1000)).toBe(true)
-    const written = (await keysBelow(place)).filter((name) => name.startsWith('obj_'))
+    const written = (await dataBelow(place)).filter((name) => name.startsWith('obj_'))
     expect(written).toHaveLength(countOf(ran, 'put').count)
     const cleaned = await runStage(engine, cleanup([set], { putUris: [base], concurrency: 5 }))
     expect(cleaned).toMatchObject({ status: 'ok', objects: { deleted: 30 + written.length } })
-    expect(await keysBelow(place)).toEqual([])
+    expect(await dataBelow(place)).toEqual([])
   })
 
   it('can be used together with files in one stage', async () => {
@@ -84,7 +86,7 @@ describe('objects on S3', () => {
     const putUris = sets.flatMap(({ baseUris }) => baseUris)
     const cleaned = await runStage(both, cleanup(sets, { putUris, concurrency: 4 }))
     expect(cleaned).toMatchObject({ status: 'ok', errorSamples: [], objects: { missing: 0 } })
-    expect([await keysBelow(place), readdirSync(`${folder}/data`)]).toEqual([[], []])
+    expect([await dataBelow(place), dataIn(`${folder}/data`)]).toEqual([[], []])
   })
 
   it('are looked for before a prepare starts to measure', async () => {
@@ -124,7 +126,7 @@ describe('objects on S3', () => {
     }
     expect(results.map(({ measuring }) => measuring.requestThreads)).toEqual([3, 3, 3])
     expect(results.map((result) => countOf(result, 'put').count)).toEqual([40, 20, 0])
-    expect([results[2]?.objects.deleted, await keysBelow(place)]).toEqual([60, []])
+    expect([results[2]?.objects.deleted, await dataBelow(place)]).toEqual([60, []])
   })
 
   it.each([8, 80])('keep their own contents while %i of them are written at the same time', async (concurrency) => {
@@ -152,13 +154,13 @@ describe('objects on S3', () => {
     const ran = await runStage(engine, operations([parts], 1))
     expect(ran).toMatchObject({ status: 'ok', errorSamples: [] })
     expect(countOf(ran, 'put')).toEqual({ count: 1, bytes: 11_000_001, errors: 0 })
-    const uploaded = (await keysBelow(place)).find((key) => key.startsWith('up-')) ?? ''
+    const uploaded = (await dataBelow(place)).find((key) => key.startsWith('up-')) ?? ''
     expect((await download(place, uploaded)).equals(contentOf(base, uploaded, 11_000_001))).toBe(true)
     const Key = `${base}${uploaded}`.slice(`s3://${place.bucket}/`.length)
     const { ETag } = await sdk(place).send(new HeadObjectCommand({ Bucket: place.bucket, Key }))
     expect(ETag).toMatch(/-3"$/)
     await runStage(engine, cleanup([small, large], { putUris: [`${base}up-`] }))
-    expect(await keysBelow(place)).toEqual([])
+    expect(await dataBelow(place)).toEqual([])
   })
 
   it('created by other clients are listed and read, whatever their names', async () => {
@@ -176,7 +178,7 @@ describe('objects on S3', () => {
     expect(bytes).toBe(12 * count)
     const all = await runStage(engine, operations([op('delete', `${place.base}**`)], 20))
     expect(all.objects.deleted).toBe(odd.length)
-    expect(await keysBelow(place)).toEqual([])
+    expect(await dataBelow(place)).toEqual([])
   })
 
   it('are listed page by page', async () => {
@@ -186,7 +188,7 @@ describe('objects on S3', () => {
     expect(await runStage(engine, prepare([set], quick))).toMatchObject({ status: 'ok', objects: { created: 1010 } })
     const all = await runStage(engine, operations([op('delete', `${place.base}*`)], 2000, { concurrency: 16 }))
     expect(all.objects.deleted).toBe(1010)
-    expect(await keysBelow(place)).toEqual([])
+    expect(await dataBelow(place)).toEqual([])
   })
 
   it('of a tree, of several agents, or none at all work as on files', async () => {
@@ -198,11 +200,11 @@ describe('objects on S3', () => {
     for (const i of agents.keys())
       results.push(await runStage(engine, prepare([], { trees: [spec] }), agentOf(agents, i)))
     expect(results.map(({ objects }) => objects.created)).toEqual([6, 6])
-    expect(await keysBelow(place)).toContain('d1_w1.dir/d2_w1.dir/file_00000000.dat')
+    expect(await dataBelow(place)).toContain('d1_w1.dir/d2_w1.dir/file_00000000.dat')
     const empty = await runStage(engine, operations([op('get', `${base}nothing-*`)], 1))
     expect(empty).toMatchObject({ status: 'failed', code: 'NO_OBJECTS' })
     await runStage(engine, cleanup([], { trees: [spec] }), context())
-    expect(await keysBelow(place)).toEqual([])
+    expect(await dataBelow(place)).toEqual([])
   })
 
   it('are verified: a get with different content fails', async () => {
@@ -229,9 +231,9 @@ describe('objects on S3', () => {
     const both = startEngine(resolveContainment([base, named], false))
     const work = operations([op('put', base, { uris: [`${base}x-`, `${named}x-`] })], 60, { concurrency: 16 })
     expect(countOf(await runStage(both, work), 'put')).toMatchObject({ count: 60, errors: 0 })
-    expect(await keysBelow(place)).toHaveLength(60)
+    expect(await dataBelow(place)).toHaveLength(60)
     const cleaned = await runStage(both, cleanup([], { putUris: [`${base}x-`, `${named}x-`], concurrency: 16 }))
     expect(cleaned).toMatchObject({ status: 'ok', objects: { deleted: 60 } })
-    expect(await keysBelow(place)).toEqual([])
+    expect(await dataBelow(place)).toEqual([])
   })
 })
