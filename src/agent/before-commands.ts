@@ -6,12 +6,14 @@
  * submitter runs its own when it reads that. So no command runs for a step that the agents leave out.
  */
 
+import type { CoreStatus } from '../barrier/mod.ts'
 import { NOT_BEGUN } from '../io/mod.ts'
 import type { PlannedCommand } from '../plan/types.ts'
 import { IoError } from '../shared/io-errors.ts'
 import { unlessAborted } from '../shared/system/at-most.ts'
 import type { Action, ToldAction } from '../work/timed-command.ts'
 import { COMMAND_NEWS_MS } from './control/client-protocol.ts'
+import { isHopeless } from './control/leaderless.ts'
 import { leaderlessMaxMs } from './control/leaderless-limit.ts'
 import type { HeardCommands } from './heard-commands.ts'
 import type { ReleasedStage } from './stage-start.ts'
@@ -68,7 +70,7 @@ export class BeforeCommands {
         crowdedMs: mesh.crowdedMs?.() ?? 0,
         // An agent may be silent for as long as the barrier waits for it.
         patienceMs: on === null ? 0 : (barrier?.lostAfterMs ?? 0),
-        isCutOff: () => mesh.status().leader === null,
+        isCutOff: () => awaitsLeader(mesh.status()),
         // An agent that goes on alone has already waited for the others.
         cutOffMaxMs: mesh.status().unilateral ? 0 : leaderlessMaxMs(barrier),
       })
@@ -99,6 +101,11 @@ export class BeforeCommands {
   #tell(): void {
     this.#heard.tellOwn({ sequence: this.#stage.event.sequence, actions: [...this.#own.values()] })
   }
+}
+
+/** Tells whether this agent has no leader, but can still get one. */
+function awaitsLeader({ leader, leaderless }: CoreStatus): boolean {
+  return leader === null && (leaderless === null || !isHopeless(leaderless))
 }
 
 function faultOf({ name, on }: PlannedCommand, outcome: Action | null): IoError {

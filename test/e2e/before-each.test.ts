@@ -257,7 +257,7 @@ describe("the step doesn't run", () => {
     const { cluster } = scene
     scene.onCommand = () => Promise.all([cluster.kill('b'), cluster.kill('c')])
     const stages = [{ type: 'execute', duration: '300ms', before: [{ ...scene.command, on: 'c' }] }]
-    const barrier = { type: 'best_effort', agent_barrier_timeout: '10s' }
+    const barrier = { type: 'best_effort', agent_barrier_timeout: '1h' }
     await submitToThree(scene, { ...GETS, barrier, stages })
 
     await cluster.until('a has ended', () => cluster.of('run.finished', 'a').length === 1, PATIENT.timeout)

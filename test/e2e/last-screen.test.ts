@@ -223,24 +223,18 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
     expect(filesIn(folder).filter((name) => name.includes('obj_'))).toEqual([])
   })
 
-  it('a killed agent of two in a plan, and Ctrl-C during the wait for it', async () => {
+  it('a killed agent of two in a plan, which ends at once', async () => {
     const folder = await workplace()
-    const { child, ended } = await untilWorking(folder, typeLine(folder, 'paceline run plan.yaml --agents 2'))
-    let output = ''
-    child.stdout?.on('data', (text: string) => {
-      output += text
-    })
+    const { ended } = await untilWorking(folder, typeLine(folder, 'paceline run plan.yaml --agents 2'))
     process.kill(agentIn(folder, 'agent-2'), 'SIGKILL')
-    await expect.poll(() => output, { timeout: 60_000 }).toContain('Ctrl-C stops now')
-    child.stdin?.write('\u0003')
 
     const { lines } = await ended
     expectEnd(lines, [
-      "agent-2 died during execute, and 1 of 2 can't go on alone. Stopped by Ctrl-C.",
+      "agent-2 died during execute, and 1 of 2 can't go on alone.",
       'With --set barrier.type=best_effort, a run survives such a loss. To go on at stage 2 (execute):',
       /^ {2}paceline run --resume /,
       DATA_STAYS,
-      /^UNFINISHED /,
+      /^FAILED /,
     ])
     await expectSuccess(folder, commandIn(lines, '--resume'))
   })
@@ -248,7 +242,7 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
   it('a killed agent of two', async () => {
     const folder = await workplace()
     const killOne = async (flags: string) => {
-      const line = `${LOAD} --duration 5s --agents 2 --set barrier.agent_barrier_timeout=5s ${flags}`
+      const line = `${LOAD} --duration 5s --agents 2 ${flags}`
       const { ended } = await untilWorking(folder, typeLine(folder, line))
       process.kill(agentIn(folder, 'agent-2'), 'SIGKILL')
       return await ended

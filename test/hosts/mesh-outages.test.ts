@@ -208,10 +208,11 @@ test.each([
 
     expect((await command.ended).code).toBe(word === 'abort' ? 1 : 130)
     const said = `${command.stdout} ${command.stderr}`.replace(/\s+/g, ' ')
-    // If h1 knows of the death before it stops, the last screen names that instead.
-    const namesDeath = word === 'Ctrl-C' && fate === 'killed' && said.includes('h2 died during')
+    // If h1 has been refused by h2 before it stops, the last screen names that instead.
+    const namesDeath = word === 'Ctrl-C' && fate === 'killed' && said.includes('h2 refused connections during')
     expect(said).toContain(namesDeath ? "can't go on alone. Stopped by Ctrl-C" : 'stopped by themselves')
-    expect(/h2 (may go on|didn't confirm the abort)/.test(said)).toBe(fate === 'cut off')
+    // So soon after the kill, the refused connections may still be those of a firewall.
+    expect(said).toMatch(/h2 (may go on|didn't confirm the abort)/)
 
     const run = await lab.summary()
     expect(run).toMatchObject({ status: 'aborted', verdict: 'unfinished' })

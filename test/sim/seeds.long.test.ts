@@ -85,3 +85,7 @@ it('a seed always gives the same history', () => {
     expect(traces[0]?.length).toBeGreaterThan(1000)
   }
 })
+
+it("seed 1479 with ends: a peer that stops alone doesn't take a firewall's refusal for the other's stop", () => {
+  expect(runHistory(1479, { ends: true, editions: true }).simulatedMs).toBeGreaterThan(0)
+})

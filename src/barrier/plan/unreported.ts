@@ -3,6 +3,7 @@
 import type { PlanStatus } from '../interface.ts'
 import { isNamed } from '../invariants.ts'
 import { hasEnded } from '../leadership/ended.ts'
+import { hasLeft, isProven } from '../leadership/proof.ts'
 import { samePlan, silenceMs, stageAt } from '../membership.ts'
 import type { Exclusion, Unreported } from '../protocol/decisions.ts'
 import { finalsOf, workKey } from '../protocol/editions.ts'
@@ -33,7 +34,7 @@ export function unreportedAtAbort(
   if (plan.openSequence === 0) return []
 
   const members = unreportedMembers(state, plan).map((member) => {
-    const end = endOf(state, plan, member)
+    const end = endOf(member, hasStopped(state, plan, member))
     // A member that is behind or alone does other work than that of the open stage.
     const forMs = end.state === 'stopped' || hasBestEffort(plan) ? null : workLeftMs(member.peer)
     return forMs === null ? end : { ...end, forMs }
@@ -54,18 +55,26 @@ export function unreportedNote(
 
   // Without a decision, a member that was ready may go on with the next stage.
   const others = plan.members.filter(({ peer }) => peer !== state.self.peer)
-  return { unreported: [...others.map((member) => endOf(state, plan, member)), ...excludedAtWork(step, plan)] }
+  // This peer may be the one behind a firewall, so a refused connection isn't enough.
+  const ends = others.map((one) =>
+    endOf(one, hasSaidStopped(state, plan, one) || hasLeft(state, one) || isProven(state, one)),
+  )
+  return { unreported: [...ends, ...excludedAtWork(step, plan)] }
 }
 
-function endOf(state: CoreState, plan: PlanState, member: Member): Unreported {
-  return { peer: member.peer, name: member.name, state: hasStopped(state, plan, member) ? 'stopped' : 'unknown' }
+function endOf({ peer, name }: Member, isStopped: boolean): Unreported {
+  return { peer, name, state: isStopped ? 'stopped' : 'unknown' }
 }
 
-/** Tells whether the member is known to do no more work in this plan. */
+/** Leader: tells whether the member is known to do no more work in this plan. */
 function hasStopped(state: CoreState, plan: PlanState, member: Member): boolean {
+  return hasSaidStopped(state, plan, member) || hasEnded(state, member)
+}
+
+function hasSaidStopped(state: CoreState, plan: PlanState, member: Member): boolean {
   if (member.peer === state.self.peer) return plan.isStopped && !plan.running
   const hasLeftPlan = plan.gone.has(member.peer) && !hasBestEffort(plan)
-  return plan.stopped.has(member.peer) || hasLeftPlan || hasEnded(state, member)
+  return plan.stopped.has(member.peer) || hasLeftPlan
 }
 
 /** Tells whether a barrier up to the open one lets a member go on alone. */
