@@ -28,12 +28,17 @@ export class EndedPeers {
     this.#isRunning = end === null && sequence <= stages.length
   }
 
-  /** Tells the other agents that this agent's peer has ended. Call it as soon as its exit code arrives. */
-  async exited(agent: string): Promise<void> {
+  /** False before the plan's start and after its end, when nobody needs to be told. */
+  get isRunning(): boolean {
+    return this.#isRunning
+  }
+
+  /** Tells the other agents that this agent's peer has ended. `at`: when its connection to the launcher ended, by `performance.now()`. */
+  async exited(agent: string, at = performance.now()): Promise<void> {
     const peer = this.#started.get(agent)
     if (peer === undefined) return
 
-    this.#ranAt.set(peer, performance.now())
+    this.#ranAt.set(peer, at)
     await this.#tell(peer)
   }
 

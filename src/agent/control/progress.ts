@@ -503,17 +503,14 @@ function describeErrors({ agents }: PlanView, ops: number, errors: number): stri
   return `${plural(errors, 'error')} (${formatShare(errors / (ops + errors))})${why}`
 }
 
-function describeSilence({ agents, loadAt }: PlanView, now: number): string {
+function describeSilence({ agents, loadAt, leaderless }: PlanView, now: number): string {
   if (loadAt === null) return agents.some(({ progress }) => progress?.command) ? '' : 'preparing the load'
 
-  // Without a leader, no digest says that an agent is ready.
-  const working = agents.filter(
-    ({ state, heardAt, progress }) => state === 'working' && heardAt !== undefined && progress?.isOver !== true,
-  )
+  const working = agents.filter(({ state, heardAt }) => state === 'working' && heardAt !== undefined)
   const ms = now - Math.max(...working.flatMap(({ heardAt }) => heardAt ?? []))
   if (working.length === 0 || ms < silentAfterMs(agents)) return ''
-  // `describeSilent` names them, with their time.
-  if (silentIn(working).length === working.length) return 'rate unknown'
+  // Other lines name the agents that are silent or missing. Without a leader, a healthy agent that waits still counts as working.
+  if (leaderless !== null || silentIn(working).length === working.length) return 'rate unknown'
 
   const who = working.length === agents.length ? 'the agents' : someOf(working.map(({ name }) => name))
   return `no news from ${who} for ${withoutZeros(formatSeconds(Math.round(ms / 1000)))}`

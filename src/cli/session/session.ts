@@ -241,6 +241,10 @@ class Session {
   async #cutOffEnd(): Promise<FollowEnd> {
     const how = await (this.#options.cutOff ?? new Promise<never>(() => {}))
     const { names = ['the agents'] } = this.#options
+    // Agents that have completed the plan alone are idle, perhaps before this command has read their last words.
+    const { sequence, stages, unilateral } = this.#view
+    const isComplete = this.#decisions.at(-1)?.decision.kind === 'release' && sequence > stages.length
+    if (how === 'ended' && isComplete) return { kind: 'finished', status: 'completed', ending: null, unilateral }
     return { kind: 'lost', silent: how === 'ended' ? [] : names }
   }
 

@@ -125,8 +125,8 @@ export const WORK_CAUSES = {
   },
   RELEASED_ALONE: {
     ...failure,
-    when: 'This agent passed the barrier without a majority, so only its own work is included',
-    text: 'Released without a quorum: one agent went on alone, and only its work is included',
+    when: "This agent passed the barrier without a majority, so the other agents' work is only included as far as they had reported it to this one",
+    text: 'Released without a quorum: one agent went on alone, with the results that it had',
   },
   ABORTED: { ...afterEnd, when: 'The plan was aborted: {reason}', text: 'aborted: {reason}' },
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },

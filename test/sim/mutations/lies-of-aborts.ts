@@ -47,9 +47,7 @@ export const liesOfAborts: readonly Mutation[] = [
   },
   {
     name: 'abort: a silent member counts as stopped',
-    edits: [
-      edit('plan/unreported.ts', '|| hasLeftPlan ||', "|| state.peers.get(member.peer)?.verdict === 'silent' ||"),
-    ],
+    edits: [edit('plan/unreported.ts', '|| hasLeftPlan\n', "|| state.peers.get(member.peer)?.verdict === 'silent'\n")],
     withEditions: true,
   },
   {

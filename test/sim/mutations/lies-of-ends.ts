@@ -69,6 +69,13 @@ export const liesOfEnds: readonly Mutation[] = [
     withEditions: true,
   },
   {
+    name: 'a peer that stops alone takes a refused connection for a stop',
+    edits: [edit('plan/unreported.ts', 'isProven(state, one)', 'hasEnded(state, one)')],
+    from: 1470,
+    withEnds: true,
+    withEditions: true,
+  },
+  {
     name: 'refusals before and after a silence add up',
     edits: [edit('leadership/proof.ts', ' || now - known.lastAt > paced(state, limits.refusalGapMs)', '')],
     test: { file, name: 'begins the count again' },

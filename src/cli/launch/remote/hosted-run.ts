@@ -9,6 +9,7 @@ import { exitAfterSignal } from '../../../criteria/mod.ts'
 import type { Mesh } from '../../../mesh/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../../shared/exit-codes.ts'
+import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { joinAsClient } from '../../session/mesh-options.ts'
 import { removePartialFolders, withLossInPartial } from '../../session/partial-results.ts'
@@ -24,7 +25,7 @@ import { HostedPeer } from './hosted-peer.ts'
 import { abortCommand, attachCommand } from './launcher.ts'
 import { leaveHosts, type RunOnHosts } from './leave-hosts.ts'
 import { GIVE_UP_MS, Lookout, type Outcome } from './lookout.ts'
-import type { RemotePeer } from './remote-peer.ts'
+import { type RemotePeer, stateOf } from './remote-peer.ts'
 import { type HostedAgent, type RestartOptions, Restarts } from './restarts.ts'
 import { forgetPeers, noteEnd } from './run-state.ts'
 
@@ -36,6 +37,8 @@ const LAST_LOOK_MS = 3000
 const MISSED_AFTER_MS = 15_000
 /** A connection may break again while the results are fetched. */
 const FETCHES_MAX = 3
+/** If this machine loses its network, the connections of all peers end at once. */
+const LOOKS_AT_ONCE = 8
 /** A group may shrink with each decision, but a single agent is never the majority of a larger one. */
 const GROUP_MIN = 2
 
@@ -63,6 +66,7 @@ export interface HostedRunOptions extends Omit<RunOnHosts, 'gone'> {
 export class HostedRun {
   readonly #options: HostedRunOptions
   readonly #peers: HostedPeer[]
+  readonly #inTurn = fewAtOnce(LOOKS_AT_ONCE)
   #lookout: Lookout
   #restarts: Restarts | null = null
   #ended: EndedPeers | null = null
@@ -118,9 +122,18 @@ export class HostedRun {
   }
 
   async #tellExit(process: RemotePeer): Promise<void> {
-    if (await process.isCutOff()) return
+    const isCutOff = await process.isCutOff()
+    const closedAt = performance.now()
     // The connection of a process that was replaced may end late.
-    if (this.#peers.some(({ at }) => at === process.at)) await this.#ended?.exited(process.at.name)
+    const peer = this.#peers.find(({ at }) => at === process.at)
+    if (peer === undefined || (isCutOff && !(await this.#inTurn(() => this.#isFoundEnded(peer))))) return
+    await this.#ended?.exited(process.at.name, closedAt)
+  }
+
+  /** SSH reports a process that a signal has killed like a broken connection, so only its host can tell. `Restarts` asks it anyway. */
+  async #isFoundEnded(peer: HostedPeer): Promise<boolean> {
+    if (this.#restarts !== null || this.#ended?.isRunning !== true || peer.isRefused()) return false
+    return (await stateOf(peer.at)) === 'ended'
   }
 
   /** Notes that the user has asked to stop the plan, and shouldn't wait long for hosts that can't be told. */
