@@ -53,7 +53,7 @@ export function adviceOnFailure(code: string, cause: string): string {
 
 /**
  * Returns what the user can do about a plan that didn't complete, from the summary of its last stage. Empty if there is no advice.
- * `maySetBarrier`: the plan's command takes `--set barrier`. `hasLoss`: the storage has lost objects, which explains why some are missing.
+ * `barrier`: how to name the barrier's keys; null if the plan's command doesn't take them. `hasLoss`: the storage has lost objects, which explains why some are missing.
  */
 export function adviceOnAbort(
   {
@@ -64,7 +64,7 @@ export function adviceOnAbort(
     sequence,
     ops,
   }: Pick<StageSummary, 'agents' | 'excluded' | 'members' | 'policy' | 'sequence' | 'ops'>,
-  maySetBarrier: boolean,
+  barrier: BarrierKey | null,
   hasLoss = false,
 ): string {
   for (const { status, partial, code = '', cause = '' } of agents) {
@@ -82,18 +82,20 @@ export function adviceOnAbort(
   const isBeforeWork = sequence === 1 && ops.length === 0
   if (isBeforeWork && !reasons.has('straggler')) return 'restart the lost agents, and run the plan again'
 
-  if (!maySetBarrier) {
+  if (barrier === null) {
     return `run the command again once the ${reasons.has('straggler') ? 'slow' : 'lost'} hosts are healthy, or without them`
   }
 
   // `majority` only helps if more than half of the members stay.
   const next = policy === 'all_or_nothing' && 2 * excluded.length < members.length ? 'majority' : 'best_effort'
-  if (!reasons.has('straggler')) return adviceOnLoss(next)
+  if (!reasons.has('straggler')) return adviceOnLoss(next, barrier)
 
-  return `wait longer (--set barrier.agent_barrier_timeout=TIME), or leave slow agents behind (--set barrier.type=${next})`
+  return `wait longer (${barrier}.agent_barrier_timeout=TIME), or leave slow agents behind (${barrier}.type=${next})`
 }
 
+type BarrierKey = '--set barrier' | 'barrier'
+
 /** Names the policy with which a run goes on after the loss that has ended this one. */
-export function adviceOnLoss(policy: 'majority' | 'best_effort'): string {
-  return `with --set barrier.type=${policy}, a run survives such a loss`
+export function adviceOnLoss(policy: 'majority' | 'best_effort', barrier: BarrierKey): string {
+  return `with ${barrier}.type=${policy}, a run survives such a loss`
 }

@@ -122,6 +122,10 @@ export const agentSchema = z.object({
   reason: text.describe('why the agent failed'),
   code: text.optional().describe("the [error code](troubleshooting.md) of the agent's failure"),
   cause: text.optional().describe('the code of the underlying error, such as `ENOSPC`'),
+  reply: z
+    .object({ status: number, code: text })
+    .optional()
+    .describe('the HTTP `status` and the `code` with which object storage answered, if that made the agent fail'),
   late: z.boolean().describe('true if the agent finished after the barrier was released'),
   partial: z
     .boolean()
@@ -351,6 +355,10 @@ export const firstFields = {
     .array(z.object({ op: z.string().max(20), ...times.shape }))
     .default([])
     .describe('time to first byte of gets and puts on object storage, µs'),
+  hasExpired: z
+    .literal(true)
+    .optional()
+    .describe('true if there were failures, and expired credentials explain them all'),
   failures: z
     .array(failures)
     .default([])

@@ -88,7 +88,10 @@ export function exitAfterSignal(exit: number): number {
 }
 
 /** Says how a run ended, for the text after the verdict on the page: "completed, but an expectation isn't met". */
-export function verdictWords(run: Pick<RunSummary, 'status' | 'verdict' | 'unilateral' | 'checks'>): string {
+export function verdictWords(
+  run: Pick<RunSummary, 'status' | 'verdict' | 'unilateral' | 'checks'>,
+  { namesProblems = true } = {},
+): string {
   const { status, verdict, unilateral, checks } = run
   const alone = unilateral ? ' alone, without a quorum' : ''
   const end = status === 'running' ? 'unfinished' : status
@@ -98,7 +101,7 @@ export function verdictWords(run: Pick<RunSummary, 'status' | 'verdict' | 'unila
   if (verdict === 'unfinished') return `completed${alone}, but its results are incomplete`
   const lowering = checks.filter((one) => one.verdict !== 'passed')
   const unmet = lowering.filter(isExpectation).length
-  const hasProblems = lowering.length > unmet
+  const hasProblems = namesProblems && lowering.length > unmet
   const notMet = unmet === 0 ? '' : `${unmet === 1 ? "an expectation isn't" : `${unmet} expectations aren't`} met`
   const why = onlyUnchecked(run) || notMet
   const but = why === '' ? '' : `, but ${why}`

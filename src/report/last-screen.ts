@@ -21,13 +21,13 @@ export interface LastScreen {
   readonly machines?: ShownMachines | undefined
   /** The command words the kills of `--kill` itself. */
   readonly tellsKills: boolean
-  /** An error that the command's last lines tell, so that its check needs no line. */
-  readonly toldError?: string | undefined
+  /** The code of a cause that the command's last lines tell, so that its check needs no line. */
+  readonly toldCause?: string | undefined
 }
 
 /** Returns the results for the last screen. The lines about how the plan ended aren't part of them. */
 export function renderLastScreen(whole: RunSummary, screen: LastScreen, look: TableOptions): string {
-  const { toldError } = screen
+  const { toldCause } = screen
   const summary = screen.tellsKills ? withoutKills(whole) : whole
   const overview = overviewOf(summary)
   const parts = partsOf(summary).map(withLeadingStep)
@@ -38,9 +38,7 @@ export function renderLastScreen(whole: RunSummary, screen: LastScreen, look: Ta
     ...overview,
     machines: screen.machines,
     headlines: overview.headlines.flatMap((line) => withOperations(line, parts)),
-    checks: overview.checks.filter(
-      ({ isEnd, text }) => !isEnd && (toldError === undefined || !text.includes(toldError)),
-    ),
+    checks: overview.checks.filter(({ isEnd, code }) => !isEnd && (toldCause === undefined || code !== toldCause)),
     incomplete: [],
     setUp: [],
     tables: overview.tables.filter(({ title }) => title !== FIRST_BYTE_TITLE),

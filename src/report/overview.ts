@@ -31,7 +31,7 @@ import type { Overview, TonedText } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
 import { firstReasons, reasonsOf } from './shown-checks.ts'
 import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
-import { inStages, warningsOf, warningText } from './warnings.ts'
+import { inStages, warningLine, warningsOf, warningText } from './warnings.ts'
 
 /** Above this share of the data read, the storage is said to have delivered all of it. The share is only measured to 2 %. */
 const REACHED_ALL = 0.98
@@ -110,15 +110,16 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
       ...reachedLines(parts),
     ],
     warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
-    remarks: remarks.filter(({ code }) => rowOf(code)?.shown !== 'in_events').map(warningText),
+    remarks: [],
   }
-  const shown = withAdviceOnce(withDiagnosis(overview, summary), summary.line)
+  const untold = remarks.filter(({ code }) => rowOf(code)?.shown !== 'in_events').map(warningLine)
+  const shown = withAdviceOnce(withDiagnosis(overview, summary), untold, summary.line)
   return { ...shown, reasons: firstReasons(shown.checks) }
 }
 
 /** Returns the words that stand beside the verdict. They don't repeat the verdict or say "with problems", because the checks name those. */
 function wordsBeside(summary: RunSummary): Pick<Overview['verdict'], 'text' | 'unchecked'> {
-  const words = verdictWords(summary).replace(' with problems', '')
+  const words = verdictWords(summary, { namesProblems: false })
   const own = summary.verdict === 'doubtful' && words === 'completed' ? summary.verdict : words
   const stored = besideDamage(summary)
   const text = stored === '' ? own : `${own} (${stored})`

@@ -21,6 +21,7 @@ import {
 } from '../criteria/mod.ts'
 import { formatPercent, formatSeconds, formatShare, plural } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
+import { lineOf } from './causes/said.ts'
 import { type ChartedPart, chartOf } from './charts.ts'
 import { afterKnee, headlineOfLoad, kneeLines, stepsText, valueText } from './headlines.ts'
 import { isStillRising, shownKnee } from './leading-step.ts'
@@ -205,7 +206,7 @@ const PEAK_LIMITS: Readonly<Record<PeakLimit, string>> = {
   unknown: 'limit unknown',
 }
 
-export const PEAK_ADVICE = {
+const PEAK_ADVICE = {
   hosts: 'Use more hosts, or stop other programs on them',
   depthFlag: 'Raise --concurrency',
   depthKey: 'Add a higher step',
@@ -215,17 +216,18 @@ export const PEAK_ADVICE = {
 
 function peakLine(limit: PeakLimit, { points, chosen, isOfProfile }: ChartedPart): TonedText {
   const wasBusy = points.slice(points.indexOf(chosen)).some((point) => point.wasBusy)
-  const endings = {
-    storage: wasBusy ? ', which answered "busy"' : '',
-    client: `: the storage may have more. ${PEAK_ADVICE.hosts}`,
-    depth: `: the storage may have more. ${isOfProfile ? PEAK_ADVICE.depthFlag : PEAK_ADVICE.depthKey}`,
-    space: `: the storage may have more. ${isOfProfile ? PEAK_ADVICE.spaceFlag : PEAK_ADVICE.spaceKey}`,
-    unknown: ': the storage may have more',
+  const ending = limit !== 'storage' ? ': the storage may have more' : wasBusy ? ', which answered "busy"' : ''
+  const advice = {
+    storage: '',
+    client: PEAK_ADVICE.hosts,
+    depth: isOfProfile ? PEAK_ADVICE.depthFlag : PEAK_ADVICE.depthKey,
+    space: isOfProfile ? PEAK_ADVICE.spaceFlag : PEAK_ADVICE.spaceKey,
+    unknown: '',
   }
   // The row has the depth, but not a second setting.
   const where = chosen.steps.length > 1 ? `at ${stepsText(chosen)}, ` : ''
 
-  return { text: where + PEAK_LIMITS[limit] + endings[limit] }
+  return lineOf({ text: where + PEAK_LIMITS[limit] + ending, advice: advice[limit] })
 }
 
 /** What the row of a step says about it. Empty for most. */

@@ -12,6 +12,7 @@ import {
   type RunSummary,
   resultOf,
   rowOf,
+  sentenceOf,
   VERDICTS,
   verdictSchema,
   weightOf,
@@ -23,10 +24,11 @@ import { blameOnlyCulprits } from './causes/culprits.ts'
 import { codesOf } from './causes/failures.ts'
 import { isWarning, type Mention, mentionsIn, mentionsOfCheck } from './causes/mentions.ts'
 import { describeEnd, followsEnd, isToldByEnd } from './causes/plan-end.ts'
+import { lineOf } from './causes/said.ts'
 import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
 import { isNoteOfStage } from './headlines.ts'
-import type { ShownCheck } from './shown.ts'
-import { inStages, stageNames, type Warning, warningOf, warningText } from './warnings.ts'
+import type { Said, ShownCheck } from './shown.ts'
+import { inStages, saidOf, stageNames, type Warning, warningLine, warningOf } from './warnings.ts'
 
 /** The page begins with at most this many lines of reasons. */
 const REASONS_MAX = 5
@@ -48,9 +50,8 @@ type Outcome = Pick<Check, 'name' | 'result' | 'verdict'>
  * `isRunning`: the evidence for unchecked checks may still come, so they are left out.
  */
 export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
-  const told = isRunning ? '' : describeEnd(run)
-  // The results of a plan don't say which command ran it, and `accept` doesn't take this flag. So the advice only names the key.
-  const end = run.line === undefined ? told.replaceAll('--set barrier.', 'barrier.') : told
+  // The results of a plan don't say which command ran it, and `accept` doesn't take --set barrier. So the advice only names the key.
+  const end = isRunning ? '' : describeEnd(run, run.line === undefined ? { barrier: 'barrier' } : {})
   // A condition of a valid measurement only shows if it didn't hold.
   const checks = run.checks.filter((check) => check.result !== 'held' || isRequirement(check))
   const isDue = ({ result }: Check): boolean => !isRunning || result !== 'unchecked'
@@ -64,9 +65,8 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
   const remarks: Warning[] = []
 
   for (const [topic, ...shorter] of withStallsTogether(topicsOf(blameOnlyCulprits(mentions, run), run.stages))) {
-    const outcomes = [topic, ...shorter].flatMap(outcomesOf)
-    if (outcomes.length > 0) {
-      lines.push(shownCheck(outcomes, topicText(topic, run) + describeShorter(shorter)))
+    if ([topic, ...shorter].some((one) => outcomesOf(one).length > 0)) {
+      lines.push(lineOfTopic(topic, run, shorter))
       continue
     }
 
@@ -75,7 +75,7 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
 
     const own = warningOf(topic, run)
     const warning = { ...own, text: own.text + describeShorter(shorter) }
-    if (rowOf(warning.code)?.shown === 'as_answer') lines.push({ ...ANSWER, text: warningText(warning) })
+    if (rowOf(warning.code)?.shown === 'as_answer') lines.push({ ...ANSWER, ...warningLine(warning) })
     else remarks.push(warning)
   }
 
@@ -192,23 +192,30 @@ function outcomesOf({ told, explained }: Topic): Outcome[] {
   )
 }
 
-function lineOfTopic(topic: Topic, run: Run): ShownCheck {
-  return shownCheck(outcomesOf(topic), topicText(topic, run))
+/** `shorter`: the topics that share its line. */
+function lineOfTopic(topic: Topic, run: Run, shorter: readonly Topic[] = []): ShownCheck {
+  const said = saidOfTopic(topic, run)
+  const line = lineOf({ ...said, afterAdvice: (said.afterAdvice ?? '') + describeShorter(shorter) })
+  return { ...shownCheck([topic, ...shorter].flatMap(outcomesOf), line.text), ...line, code: topic.told[0].code }
 }
 
-function topicText(topic: Topic, run: Run): string {
+function saidOfTopic(topic: Topic, run: Run): Said {
   const { told } = topic
   const [first] = told
   const check = first.decides
-  if (check === undefined || isWarning(first)) return warningText(warningOf(topic, run)) + errorCodesOf(told, run)
-  if (isExpectation(check)) return expectationText(check, [first])
+  if (check === undefined || isWarning(first))
+    return { ...saidOf(warningOf(topic, run)), afterAdvice: errorCodesOf(told, run) }
+  if (isExpectation(check)) {
+    if (resultOf(first) !== 'unchecked') return { text: expectationText(check, [first]), advice: '' }
+    const { text, advice } = sentenceOf(first)
+    return { text: `${check.stage ?? 'run'}: not checked: ${text}`, advice }
+  }
 
   const equal = told.filter(({ values }) => isDeepStrictEqual(values, first.values))
   const stages = stageNames(equal, run)
-  const text = describeCause(first) + placeText(check, stages, run)
-
   const others = stageNames(told, run).filter((name) => !stages.includes(name))
-  return others.length === 0 ? text : `${text}. The same applies to ${listed(others)}, with other values`
+  const same = others.length === 0 ? '' : `. The same applies to ${listed(others)}, with other values`
+  return { ...sentenceOf(first), afterAdvice: placeText(check, stages, run) + same }
 }
 
 /** "read: expected p99 below 10 ms, got 12 ms". */

@@ -115,8 +115,23 @@ export interface Headline {
   readonly notes: readonly TonedText[]
 }
 
+export interface Said {
+  readonly text: string
+  readonly advice: string
+  /** Words between the sentence and its advice, such as its stages. */
+  readonly beforeAdvice?: string
+  readonly afterAdvice?: string
+}
+
+export interface SaidLine extends TonedText {
+  /** The parts of `text`. */
+  readonly said?: Said | undefined
+}
+
 /** A reason for the verdict. Its text names its stages. It has no tone if it is only listed. */
-export interface ShownCheck extends TonedText {
+export interface ShownCheck extends SaidLine {
+  /** Of the cause that it tells. */
+  readonly code?: string
   /** Of the checks in summary.json that it stands for. None for a slow host. */
   readonly names: readonly string[]
   readonly result: 'held' | 'unchecked' | 'broken'

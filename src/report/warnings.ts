@@ -1,13 +1,15 @@
 /** Makes one sentence of the causes that several agents and iterations share. Pure. */
 
 import { someOf } from '../barrier/mod.ts'
-import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../criteria/mod.ts'
+import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf } from '../criteria/mod.ts'
 import { formatCount, listed, plural } from '../shared/format.ts'
 import type { CauseValues } from '../work/results/cause-row.ts'
 import { blameOnlyCulprits } from './causes/culprits.ts'
 import { type Mention, mentionsOfIterations, sortAndShorten } from './causes/mentions.ts'
 import { followsEnd } from './causes/plan-end.ts'
+import { lineOf } from './causes/said.ts'
 import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
+import type { Said, SaidLine } from './shown.ts'
 
 export interface Warning extends Sentence {
   readonly code: string
@@ -42,8 +44,16 @@ export function warningTopics(run: RunSummary): Map<string, Topic> {
 }
 
 /** Returns a warning as one text, with its stages and its advice. */
-export function warningText({ text, advice, stages }: Warning): string {
-  return withAdvice({ text: stages.length === 0 ? text : `${text} ${inStages(stages)}`, advice })
+export function warningText(warning: Warning): string {
+  return warningLine(warning).text
+}
+
+export function warningLine(warning: Warning): SaidLine {
+  return lineOf(saidOf(warning))
+}
+
+export function saidOf({ text, advice, stages }: Warning): Said {
+  return { text, beforeAdvice: stages.length === 0 ? '' : ` ${inStages(stages)}`, advice }
 }
 
 /** Names stages in brackets, for the end of a sentence: "(stages read, mixed)". */
@@ -93,20 +103,14 @@ export function mergedSentence(told: Topic['told'], all: readonly string[]): Sen
   const differs = Object.keys(ranges).length > 1 || (rule?.same !== undefined && told.length > 1)
   if (differs) return exampleOf(ranked[0] ?? first, told, all)
 
-  const { text, advice } = sentenceAbout({ ...first, agents, values: { ...first.values, ...ranges } }, who)
+  const { text, advice } = sentenceOf({ ...first, agents, values: { ...first.values, ...ranges } }, who)
   const worst = rule !== undefined && agents.length > NAMED_MAX ? `; the worst first: ${someOf(agentsOf(ranked))}` : ''
   return { text: text + worst, advice }
 }
 
-/** Returns the sentence of a cause, with `who` for its agents. "All 16 agents" only keeps its capital at the start. */
-function sentenceAbout(cause: Mention, who: string): Sentence {
-  const { text, advice } = sentenceOf(cause, who)
-  return { text: who.startsWith('All ') ? text.replace(` ${who}`, ` a${who.slice(1)}`) : text, advice }
-}
-
 /** "a: Only 9 of 20 ops/s were reached; likewise b, c". */
 function exampleOf(example: Mention, told: readonly Mention[], all: readonly string[]): Sentence {
-  const { text, advice } = sentenceAbout(example, describeAgents(example.agents, all))
+  const { text, advice } = sentenceOf(example, describeAgents(example.agents, all))
 
   const others = agentsOf(told).filter((name) => !example.agents.includes(name))
   const rest = others.length === 0 ? plural(told.length - 1, 'more time') : someOf(others)
@@ -165,9 +169,9 @@ export function stageNames(mentions: readonly Mention[], { stages, answers, resu
 }
 
 /** "a, b", "All 16 agents", "15 of 16 agents (all but g)". */
-function describeAgents(who: readonly string[], all: readonly string[]): string {
+function describeAgents(who: readonly string[], all: readonly string[]): Parameters<typeof sentenceOf>[1] {
   if (who.length <= NAMED_MAX) return who.join(', ')
-  if (who.length === all.length) return `All ${formatCount(all.length)} agents`
+  if (who.length === all.length) return { all: formatCount(all.length) }
   const others = all.filter((name) => !who.includes(name))
   return `${formatCount(who.length)} of ${formatCount(all.length)} agents${others.length === 1 ? ` (all but ${others.join()})` : ''}`
 }

@@ -87,6 +87,13 @@ export function classOf(error: unknown): ErrorClass {
 interface IoErrorOptions extends ErrorOptions {
   /** Only needed if neither the cause nor the code tells it. */
   readonly errorClass?: ErrorClass
+  readonly reply?: Reply
+}
+
+/** An error response of object storage. `code` is the server's own, and empty in the response to a HEAD. */
+export interface Reply {
+  readonly status: number
+  readonly code: string
 }
 
 /** An error of the storage engine. `code` is stable, and `message` says what failed, where, and what to do. */
@@ -94,11 +101,13 @@ export class IoError extends Error {
   override readonly name = 'IoError'
   readonly code: IoErrorCode
   declare readonly errorClass?: ErrorClass
+  declare readonly reply?: Reply
 
   constructor(code: IoErrorCode, message: string, options?: IoErrorOptions) {
     super(message, options)
     this.code = code
     if (options?.errorClass !== undefined) this.errorClass = options.errorClass
+    if (options?.reply !== undefined) this.reply = options.reply
   }
 }
 
@@ -114,6 +123,12 @@ export function codeOf(error: unknown): string {
 /** The code of the innermost cause that has one: `ENOSPC` for a write that failed because of it. */
 export function causeCodeOf(error: unknown): string {
   return (error instanceof Error && error.cause !== undefined ? causeCodeOf(error.cause) : '') || codeOf(error)
+}
+
+/** Returns the field `reply` if an error, or one of its causes, is a response of object storage. */
+export function replyOf(error: unknown): { reply?: Reply } {
+  if (error instanceof IoError && error.reply !== undefined) return { reply: error.reply }
+  return error instanceof Error ? replyOf(error.cause) : {}
 }
 
 /** In `cause.code` of the error for a bucket whose quota is used up. */

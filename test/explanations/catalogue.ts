@@ -23,7 +23,7 @@ export const CATALOGUE: readonly Explanation[] = [
     taken: [['explanations/fixed-rates.long', 'gets that queue behind a slow one']],
   },
   {
-    sentence: ['work/results/causes.ts', 'Raise concurrency. If the latencies'],
+    sentence: ['work/results/causes.ts', '. If the latencies stay as high'],
     planted: ['explanations/fixed-rates.long', 'is reached with more lanes, if they were too few'],
     lookAlike: ['explanations/figures', 'only gives its figures beside'],
     taken: [
@@ -247,7 +247,7 @@ export const CATALOGUE: readonly Explanation[] = [
     taken: [['explanations/peaks.long', 'that old versions cut short']],
   },
   {
-    sentence: ['report/shown-answers.ts', "unknown: ': the storage may have more'"],
+    sentence: ['report/shown-answers.ts', "': the storage may have more'"],
     planted: ['results/verdict/peaks', 'busy: null'],
     lookAlike: ['explanations/peaks.long', "that is limited by the storage's slots"],
   },

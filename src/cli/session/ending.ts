@@ -93,7 +93,7 @@ function describeResults({ summary, killLogs, results, machines, unwritten }: Se
   const backAfter = 'backAfter' in command ? command.backAfter : undefined
   const kills = chaos === null ? '' : wrapToStream(describeChaos(chaos, summary, backAfter), process.stdout)
 
-  const screen = { machines, tellsKills: chaos !== null, toldError: unwritten?.message }
+  const screen = { machines, tellsKills: chaos !== null, toldCause: unwritten && 'FOLDER_UNWRITTEN' }
   const table = summary === null ? '' : renderLastScreen(summary, screen, lookOf(process.stdout))
   return [folder, table, kills].map((block) => block && `\n${block}\n`).join('')
 }

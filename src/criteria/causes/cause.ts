@@ -66,19 +66,28 @@ export interface Sentence {
   readonly advice: string
 }
 
+/** The words for a cause's agents, or their number in words if they are `all` agents of the run. */
+export type Who = string | { readonly all: string }
+
 /**
  * Returns the text and the advice of a cause, by filling its values into its row. Without a row, as for a code of a later release, or if
  * the values don't fit, the text is the code with its values. `who`: how to name the agents.
  */
-export function sentenceFrom(row: CauseRow | undefined, cause: Cause, who: string): Sentence {
+export function sentenceFrom(row: CauseRow | undefined, cause: Cause, who: Who): Sentence {
   const { code, values, agents } = cause
   const bare = { text: `${code} ${JSON.stringify(values)}`, advice: '' }
   if (row === undefined) return bare
 
   try {
-    const words = { agents: who, was: agents.length === 1 ? 'was' : 'were', ...withPhrases(row, values) }
+    const [atStart, inside] = typeof who === 'string' ? [who, who] : [`All ${who.all} agents`, `all ${who.all} agents`]
+    const isAtStart = typeof row.text === 'string' && row.text.startsWith('{agents}')
+    const words = {
+      agents: isAtStart ? atStart : inside,
+      was: agents.length === 1 ? 'was' : 'were',
+      ...withPhrases(row, values),
+    }
     const text = typeof row.text === 'string' ? fillIn(row.text, words) : row.text(values as never)
-    const prefix = agents.length > 0 && followsAgents(row) ? `${who}: ` : ''
+    const prefix = agents.length > 0 && followsAgents(row) ? `${atStart}: ` : ''
     // With another bottleneck in sight, the usual advice wouldn't help.
     const advice = values.hasOtherLimit === undefined ? fillIn(row.advice ?? '', words) : ''
     return { text: prefix + text, advice }

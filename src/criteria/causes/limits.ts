@@ -53,9 +53,9 @@ export type LimitValues = Where & {
 }
 
 /** Puts a limit of `expect` into words: "get p99 below 10 ms". */
-export function describeLimit({ metric, op, side, limit, entry, scope }: LimitValues): string {
+export function describeLimit({ metric, op, side, limit, entry, scope }: LimitValues, afterValue = ''): string {
   const whose = entry !== undefined ? ` for ${entry}` : scope === undefined ? '' : ' on each agent'
-  return `${op === undefined ? '' : `${op} `}${metricOf(metric)?.title ?? metric} ${side} ${shown(limit, metric)}${whose}`
+  return `${op === undefined ? '' : `${op} `}${metricOf(metric)?.title ?? metric} ${side} ${shown(limit, metric)}${afterValue}${whose}`
 }
 
 /** Returns a limit of `expect` as values for the sentence of a cause, without the value that was reached. */

@@ -5,7 +5,15 @@ import type { CauseRow, CauseRows } from '../../work/results/cause-row.ts'
 import { IO_CAUSES } from '../../work/results/causes.ts'
 import type { Check } from '../check-schema.ts'
 import { KIND_CAUSES } from '../kinds/table.ts'
-import { type Cause, type CauseMaker, causeMakerOf, type Sentence, sentenceFrom, withAdvice } from './cause.ts'
+import {
+  type Cause,
+  type CauseMaker,
+  causeMakerOf,
+  type Sentence,
+  sentenceFrom,
+  type Who,
+  withAdvice,
+} from './cause.ts'
 import { CLIENT_CAUSES } from './client.ts'
 import { HOST_CAUSES } from './hosts.ts'
 import { LIMIT_CAUSES } from './limits.ts'
@@ -52,7 +60,7 @@ export function resultOf({ code }: Pick<Cause, 'code'>): Check['result'] {
 }
 
 /** Returns the text and the advice of a cause, from the table of causes. `who`: how to name its agents. */
-export function sentenceOf(cause: Cause, who: string = listed(cause.agents)): Sentence {
+export function sentenceOf(cause: Cause, who: Who = listed(cause.agents)): Sentence {
   return sentenceFrom(rowOf(cause.code), cause, who)
 }
 

@@ -8,6 +8,7 @@ import type { Cause } from './cause.ts'
  * in ms. `load`: its name, if the stage has several.
  */
 type Trend = { from: number; until: number; startAt?: number | undefined; load?: string | undefined }
+type LatencyTrend = Trend & { percent: number; beforeUs: number; afterUs: number }
 
 /** "fell from 39 to 8 ops/s after 12 s", "reader: rose from 200 MiB/s to 1.2 GiB/s within the first 3m 20s". */
 export function describeRateChange(values: Trend & { before: number; after: number; unit: 'ops/s' | 'MiB/s' }): string {
@@ -18,11 +19,13 @@ export function describeRateChange(values: Trend & { before: number; after: numb
 }
 
 /** "p50 rose from 33 ms to 81 ms between 15:47 and 16:01 UTC". */
-export function describeLatencyChange(values: Trend & { percent: number; beforeUs: number; afterUs: number }): string {
-  const { percent, beforeUs, afterUs } = values
+export function describeLatencyChange(values: LatencyTrend): string {
+  return describeTrend(`p${values.percent} ${latencyChangeOf(values)}`, values)
+}
+
+function latencyChangeOf({ beforeUs, afterUs }: LatencyTrend): string {
   const latency = (us: number): string => withoutZeros(formatValue(us, 'us'))
-  const word = afterUs < beforeUs ? 'fell' : 'rose'
-  return describeTrend(`p${percent} ${word} from ${latency(beforeUs)} to ${latency(afterUs)}`, values)
+  return `${afterUs < beforeUs ? 'fell' : 'rose'} from ${latency(beforeUs)} to ${latency(afterUs)}`
 }
 
 /**
@@ -30,15 +33,18 @@ export function describeLatencyChange(values: Trend & { percent: number; beforeU
  * "the rate" and "fell from 39 to 8 ops/s after 12 s".
  */
 export function trendInWords({ values: { load, ...values } }: Pick<Cause, 'values'>): TrendWords {
-  const figure = values.percent === undefined ? 'rate' : `p${values.percent}`
-  const sentence = figure === 'rate' ? describeRateChange(values as never) : describeLatencyChange(values as never)
+  const isRate = values.percent === undefined
   return {
-    subject: `the ${figure}${load === undefined ? '' : ` (${load})`}`,
-    change: sentence.replace(`${figure} `, ''),
+    isRate,
+    subject: `the ${isRate ? 'rate' : `p${values.percent}`}${load === undefined ? '' : ` (${load})`}`,
+    change: isRate
+      ? describeRateChange(values as never)
+      : describeTrend(latencyChangeOf(values as never), values as never),
   }
 }
 
 export interface TrendWords {
+  readonly isRate: boolean
   readonly subject: string
   readonly change: string
 }

@@ -72,7 +72,7 @@ export function describeFailures(
 ): FailureText {
   const names = failed.map(({ name }) => name)
   const isOfAll = names.length >= agents.length
-  const [{ code = '', cause = '', reason = '' } = {}] = failed
+  const [{ code = '', cause = '', reason = '', reply } = {}] = failed
   const [target, ...others] = storage.filter((one) => one.agents.some((agent) => names.includes(agent)))
 
   // With several targets, only the message says which one it was.
@@ -82,7 +82,7 @@ export function describeFailures(
     failed.every((one) => one.cause === cause) &&
     others.every(({ uri }) => uri === target?.uri)
   if (isCommon && target !== undefined) {
-    const answer = new RegExp(`\\(\\d{3} ${cause}\\)`).exec(reason)?.[0] ?? `(${cause})`
+    const answer = reply?.code === cause ? `(${reply.status} ${cause})` : `(${cause})`
     const text = COMMON[cause]?.({ stage, target, answer, keys }) ?? { cause }
 
     // The first failure stops the other agents, which would have failed in the same way on the same host.

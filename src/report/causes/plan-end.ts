@@ -34,9 +34,11 @@ export interface PlanEndText {
   readonly isInterruption?: boolean
 }
 
+type BarrierKey = Parameters<typeof adviceOnLoss>[1]
+
 interface EndOptions {
-  /** The step may suggest `--set barrier`. */
-  readonly maySetBarrier?: boolean
+  /** How the step names the barrier's keys. Null if it must not suggest them. */
+  readonly barrier?: BarrierKey | null
   readonly keys?: Keys
 }
 
@@ -76,7 +78,8 @@ function failedAtEnd(run: Pick<RunSummary, 'stages'>): StageSummary['agents'] {
 /** Returns why a plan didn't complete, and what to do next. Null if it completed. */
 export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | null {
   const { status, ending, stages } = run
-  const { maySetBarrier = !WITH_FIXED_BARRIERS.includes(run.outline?.name ?? '') } = options
+  const { barrier: key = '--set barrier' } = options
+  const barrier = WITH_FIXED_BARRIERS.includes(run.outline?.name ?? '') ? null : key
   if (status === 'completed') return null
   if (status === 'running') return { cause: "The run didn't end: it was killed, or is still running.", step: '' }
   if (status === 'excluded')
@@ -85,7 +88,7 @@ export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | nu
   const stage = abortedIn(run)
   const name = stage?.name ?? stages.find(({ leader }) => leader === '')?.name
   const during = name === undefined ? '' : ` during ${name}`
-  if (status === 'quorum_lost') return endWithoutQuorum(ending, run, during, maySetBarrier)
+  if (status === 'quorum_lost') return endWithoutQuorum(ending, run, during, barrier)
 
   const isInterruption = ending?.code === 'stopped' && ending.by in STOPPERS
   if (ending?.code === 'stopped' && ending.isAlone) {
@@ -94,12 +97,12 @@ export function endOf(run: EndedRun, options: EndOptions = {}): PlanEndText | nu
       return { cause: `${sentence(describeStop(stop, during))} ${sentence(STOPPED_ALONE)}`, step: '', isInterruption }
     }
     // The user has stopped a run that had too few agents left, so their loss comes first.
-    const end = endWithoutQuorum({ code: 'too_few', ...tooFew }, run, during, maySetBarrier)
+    const end = endWithoutQuorum({ code: 'too_few', ...tooFew }, run, during, barrier)
     return { ...end, cause: `${end.cause} ${sentence(describeStop(stop))}` }
   }
 
   const hasLoss = run.checks?.some(({ name, result }) => name === 'no_loss' && result === 'broken') === true
-  const advice = stage === undefined ? '' : adviceOnAbort(stage, maySetBarrier, hasLoss)
+  const advice = stage === undefined ? '' : adviceOnAbort(stage, barrier, hasLoss)
   const failed = failedAtEnd(run)
   if (stage !== undefined && failed.length > 0) {
     const { cause, step = advice } = describeFailures(failed, stage.name, run, options.keys)
@@ -114,14 +117,19 @@ function isOfBarrier(ending: Ending | null): ending is EndingOf<'agents_out' | '
   return ending?.code === 'agents_out' || ending?.code === 'barrier_timeout'
 }
 
-function endWithoutQuorum(ending: Ending | null, run: EndedRun, during: string, maySetBarrier: boolean): PlanEndText {
+function endWithoutQuorum(
+  ending: Ending | null,
+  run: EndedRun,
+  during: string,
+  barrier: BarrierKey | null,
+): PlanEndText {
   const end = { step: '', isInterruption: true }
   if (ending?.code !== 'too_few' || ending.agents.length === 0)
     return { ...end, cause: sentence(`too few agents were left${during}: ${describeEnding(ending)}`) }
 
   const lost = describeTooFew(ending, run, during)
   if (!haveAllEnded(ending)) return { ...end, cause: sentence(lost + describeUnheard(ending)) }
-  return { ...end, cause: sentence(lost), step: maySetBarrier ? sentence(adviceOnLoss('best_effort')) : '' }
+  return { ...end, cause: sentence(lost), step: barrier === null ? '' : sentence(adviceOnLoss('best_effort', barrier)) }
 }
 
 /** Says who has stopped the plan, or why. `during`: names the stage. */

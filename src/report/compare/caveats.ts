@@ -163,7 +163,7 @@ function changedRates(steps: readonly MatchedStep[], names: RunNames): string[] 
 
     const others = changed.length > 1 ? `, and it changed in ${plural(changed.length - 1, 'other run')}` : ''
     // A rate that changes takes the latency with it.
-    const trend = own?.rateChanges.findLast(({ subject }) => subject.startsWith('the rate')) ?? own?.rateChanges.at(-1)
+    const trend = own?.rateChanges.findLast(({ isRate }) => isRate) ?? own?.rateChanges.at(-1)
     return `${names.get(run)?.full}: ${trend?.subject} of ${title} ${trend?.change}${others}. Its figures blend both levels`
   })
 }

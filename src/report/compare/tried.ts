@@ -2,7 +2,6 @@
 
 import type { RunSummary, StageSummary } from '../../criteria/mod.ts'
 import { firstUnreleased } from '../../results/mod.ts'
-import { hasOnlyExpiryFailures } from '../../results/resume/expiry.ts'
 
 /** An agent that fails with one of these says nothing about the storage. */
 const NOT_OF_STORAGE: readonly string[] = [
@@ -41,7 +40,7 @@ export function whyUntried(summary: RunSummary): string | null {
 }
 
 function mayBlameStorage(stage: StageSummary): boolean {
-  if (hasOnlyExpiryFailures(stage)) return false
+  if (stage.hasExpired) return false
 
   // People press Ctrl-C if the storage hangs, and a slow storage makes stragglers.
   const isStalled = stage.pauses.length > 0 || stage.excluded.some(({ reason }) => reason === 'straggler')

@@ -7,6 +7,7 @@ import {
   type Outline,
   type RunSummary,
   rowOf,
+  sentenceOf,
   VERDICTS,
 } from '../../criteria/mod.ts'
 import { describeDamage, type JudgedRun, judgeRun, requirementsOf } from '../../results/mod.ts'
@@ -14,7 +15,7 @@ import { EXIT_DATA_LOST, EXIT_EXPECTATION_NOT_MET, EXIT_INTERRUPTED } from '../.
 import { describeEnd } from '../causes/plan-end.ts'
 import { startOf } from '../compare/table/runs.ts'
 import { reasonsOf } from '../shown-checks.ts'
-import { warningText } from '../warnings.ts'
+import { warningLine } from '../warnings.ts'
 import { describeDoubts, describeRequirement, describeResult, describeStep } from './rows.ts'
 import { briefStorageLines, noteOnMixedStorage, targetOf } from './storage.ts'
 import { whatWasTested } from './tested.ts'
@@ -121,7 +122,7 @@ function whyRefused({ summary, reason }: RecordedRun, { objections }: JudgedRun)
   if (summary.damaged !== undefined) return `in its result folder, ${describeDamage(summary.damaged)}`
 
   return (
-    describeEnd({ ...summary, notReached: [] }, { maySetBarrier: false }) ||
+    describeEnd({ ...summary, notReached: [] }, { barrier: null }) ||
     describeDoubts(null, objections) ||
     reason ||
     "its run didn't pass"
@@ -130,11 +131,21 @@ function whyRefused({ summary, reason }: RecordedRun, { objections }: JudgedRun)
 
 function describeRun(run: RecordedRun, judged: JudgedRun, rows: readonly Row[]): RunInRecord {
   const { summary, outline, folder, target = '' } = run
+  const refusal = whyRefused(run, judged)
+  const isRefusalShown = rows.some(({ why }) => why === refusal)
   const about = { name: nameOf(run), source: outline.source ?? '', folder }
 
   if (summary === null) {
     const where = { target, storage: target === '' ? [] : [target], hosts: [] }
-    return { ...about, ...where, startedAt: null, verdict: null, notes: [run.reason], steps: [], tested: [] }
+    return {
+      ...about,
+      ...where,
+      startedAt: null,
+      verdict: null,
+      notes: isRefusalShown ? [] : [run.reason],
+      steps: [],
+      tested: [],
+    }
   }
 
   const startedAt = startOf(summary)
@@ -147,19 +158,22 @@ function describeRun(run: RecordedRun, judged: JudgedRun, rows: readonly Row[]):
     hosts: [...new Set(summary.machines.map(({ host }) => host))],
     startedAt,
     verdict: summary.verdict,
-    notes: [...notesOf(summary, judged), ...(rows.length === 0 ? ['its plan has no limits'] : [])],
+    notes: [...notesOf(summary, judged, isRefusalShown), ...(rows.length === 0 ? ['its plan has no limits'] : [])],
     steps: judged.stages.flatMap(({ stage, steps }) => steps.map((step) => describeStep(stage, step))),
     tested: whatWasTested(summary, startedAt, (endedAt - (startedAt ?? 0)) / 1000),
   }
 }
 
-/** The rows say what became of limits and promises, and which stages weren't reached. */
-function notesOf(summary: RunSummary, judged: JudgedRun): string[] {
+/** The rows say what became of limits and promises, and which stages weren't reached. `isRefusalShown`: they also say why the run isn't accepted. */
+function notesOf(summary: RunSummary, judged: JudgedRun, isRefusalShown: boolean): string[] {
   const { checks, remarks } = reasonsOf({ ...summary, notReached: [] }, false)
   const others = checks.filter(({ names }) => names.length === 0 || !names.every((name) => isRequirement({ name })))
 
   const doubts = judged.stages.flatMap(({ rows }) => rows).flatMap((row) => row.doubts)
   const untold = remarks.filter(({ code }) => !doubts.some((doubt) => rowOf(code)?.explainedBy?.includes(doubt.code)))
+
+  const objections = isRefusalShown && summary.status === 'completed' && !summary.damaged ? judged.objections : []
+  const inRows = new Set([...doubts, ...objections].map((cause) => sentenceOf(cause).text))
 
   const ofLimits = judged.stages.flatMap((one) =>
     one.remarks.map((cause) => `${describeCause(cause)} (stage ${one.stage.name})`),
@@ -167,8 +181,9 @@ function notesOf(summary: RunSummary, judged: JudgedRun): string[] {
 
   const notes = [
     noteOnMixedStorage(summary),
-    ...others.map(({ text }) => text),
-    ...untold.map(warningText),
+    ...[...others.filter(({ isEnd }) => !(isEnd && isRefusalShown)), ...untold.map(warningLine)].flatMap(
+      ({ text, said }) => (said !== undefined && inRows.has(said.text) ? [] : text),
+    ),
     ...new Set(ofLimits),
   ]
   return notes.filter((note) => note !== null)

@@ -34,7 +34,7 @@ export function describeRequirement({ name, limit }: Requirement): string {
 
   const megabytes = (limit.limit * 2 ** 20) / 1e6
   const isDecimal = metricOf(limit.metric)?.unit === 'MiB/s' && Number.isInteger(megabytes)
-  return isDecimal ? text.replace('B/s', `B/s (${formatCount(megabytes)} MB/s)`) : text
+  return isDecimal ? describeLimit(valuesOfLimit(limit), ` (${formatCount(megabytes)} MB/s)`) : text
 }
 
 /**

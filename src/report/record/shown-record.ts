@@ -29,10 +29,7 @@ export function shownRecord(record: AcceptanceRecord): ShownRecord {
   const reasons = [...new Set(rows.flatMap(({ why }) => why || []))]
   const titles = titlesOf(runs)
 
-  const isReason = (note: string): boolean => reasons.some((why) => why.includes(note.replace(/ \(stages? .*?\)/, '')))
-  const notes = runs.flatMap((run, at) =>
-    run.notes.filter((note) => !isReason(note)).map((note) => ({ text: `${titles[at]}: ${note}` })),
-  )
+  const notes = runs.flatMap((run, at) => run.notes.map((note) => ({ text: `${titles[at]}: ${note}` })))
 
   return {
     verdict: verdictOf(record),

@@ -39,6 +39,7 @@ import { killedAt } from './kills.ts'
 import { mergedStats } from './merged.ts'
 import { putCheckIn } from './put-check.ts'
 import { trendsIn } from './rates/rate-note.ts'
+import { haveOnlyExpired, replyIn } from './replies.ts'
 import { reportedCauses } from './reported-causes.ts'
 import { outagesOf, silencesOf } from './silences.ts'
 import { stageSeconds } from './stage-time.ts'
@@ -166,6 +167,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     repeated: null,
     expectations: [],
     ...verifiedBy(processes),
+    ...(haveOnlyExpired(processes) && { hasExpired: true as const }),
     ...watchedBy(processes),
     actions: actionsOf(telling),
     ...joinFindings(telling),
@@ -289,6 +291,7 @@ function agentOf(
     status: result.status,
     reason: result.reason,
     ...(result.status === 'ok' ? {} : { code: result.code, cause: result.cause ?? result.failures[0]?.code ?? '' }),
+    ...replyIn(result),
     late,
     partial,
     startedAt: result.startedAt,

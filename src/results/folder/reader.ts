@@ -21,6 +21,7 @@ import {
 import { isPerfLogHead, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
 import { ResultsError } from './errors.ts'
 import { withEnding } from './migrations/end-of-plan.ts'
+import { withExpiry } from './migrations/expiry.ts'
 import { nameReaderOf, type OfFormat } from './migrations/layout.ts'
 import type { Read } from './migrations/private-texts.ts'
 import { migrateForShowing } from './migrations/shown.ts'
@@ -197,7 +198,7 @@ export async function readStoredSummary(dir: string): Promise<RunSummary> {
 
   const summary = withEnding(checkDocument(dir, 'summary.json', summarySchema, document))
   if (hasLostChecks(summary)) throwDamaged(dir, 'summary.json', 'it has no checks')
-  return await migrateSummary(summary, document, () => readText(planFileIn(dir), ''))
+  return withExpiry(await migrateSummary(summary, document, () => readText(planFileIn(dir), '')))
 }
 
 /** Parses summary.json, and checks nothing. 1,000 agents add about 4 MB with each iteration, and no string may have more than 512 MiB. */

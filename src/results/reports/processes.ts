@@ -77,8 +77,8 @@ export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]])
   // A successor that had nothing left to do doesn't complete the work of a lost process.
   const last = processes.findLast(({ result }) => result.seconds > 0 || result.stats.length > 0) ?? first
   const ending = processes.find(({ partial, result }) => !partial && result.status === 'failed') ?? last
-  const { status, reason, code, cause, exitCode } = ending.result
-  const { soFar: _, lateByMs: __, cause: ___, ...conditions } = longest
+  const { status, reason, code, cause, reply, exitCode } = ending.result
+  const { soFar: _, lateByMs: __, cause: ___, reply: ____, ...conditions } = longest
   const { startedAt } = first.result
   const endedAt = Math.max(
     ...[first, last].map((one) => startedAt + shiftOf(one, first) + one.result.endedAt - one.result.startedAt),
@@ -90,6 +90,7 @@ export function joinProcesses(processes: readonly [AgentStage, ...AgentStage[]])
     reason,
     code,
     ...(cause !== undefined && { cause }),
+    ...(reply && { reply }),
     exitCode,
     startedAt,
     endedAt,

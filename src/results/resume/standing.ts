@@ -26,7 +26,7 @@ import type { IoErrorCode } from '../../shared/io-errors.ts'
 import { sum } from '../../shared/numbers.ts'
 import { timedIn } from '../../work/results/stats.ts'
 import { judgeLimitAtStep } from '../checks/expectations.ts'
-import { excusesLimit, hasOnlyExpiryFailures, isOfExpiry } from './expiry.ts'
+import { excusesLimit, isOfExpiry } from './expiry.ts'
 
 /** What the plan says about an interrupted iteration. */
 export interface PlannedWork {
@@ -76,7 +76,7 @@ export function standingCauses(
 
       const work = workIn(sequence)
       const ofStage = counted.filter(({ iterations = [] }) => iterations.length === 0)
-      const hasExpired = hasOnlyExpiryFailures(result)
+      const hasExpired = result.hasExpired === true
       const causes = [
         ...[...own, ...ofStage].filter((cause) => isAboutStorage(cause, stage) && !(hasExpired && isOfExpiry(cause))),
         ...(work.testsStorage && !hasExpired ? storageFailures(result, planned) : []),
@@ -156,7 +156,7 @@ function brokenLimits(
   const runs = stage.iterations.filter(
     (one) => one.part === part && JSON.stringify(one.steps) === JSON.stringify(steps),
   )
-  const hasExpired = hasOnlyExpiryFailures(result)
+  const hasExpired = result.hasExpired === true
   const isFinished = result.counted.length === result.members.length && !hasExpired
 
   const isForGood = (limit: MetricExpectation): boolean => {

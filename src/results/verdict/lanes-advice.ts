@@ -1,7 +1,7 @@
 /** Operations at a fixed rate queue up behind any bottleneck, so more lanes are only advised if nothing shows another one. Pure. */
 
 import type { Cause, StageSummary } from '../../criteria/mod.ts'
-import { lacksLanes, MORE_LANES } from '../../work/results/causes.ts'
+import { describeAgentCause, describeWithoutAdvice, lacksLanes } from '../../work/results/causes.ts'
 
 /** More lanes don't help a busy or stalled client, an agent that can have no more, a full link, or a storage that throttles. */
 const OTHER_LIMITS =
@@ -20,11 +20,15 @@ export function dropVainAdvice(result: StageSummary): void {
   const isLimited = (name: string): boolean => isOfAll || named.has(name)
   const isVain = ({ code, agents }: Cause): boolean => lacksLanes(code) && agents.some(isLimited)
 
+  // Agents keep only the sentences of their causes.
+  const sentences = new Map(
+    result.causes.filter(isVain).map((one) => [describeAgentCause(one), describeWithoutAdvice(one)]),
+  )
   result.causes = result.causes.map((one) =>
     isVain(one) ? { ...one, values: { ...one.values, hasOtherLimit: 1 } } : one,
   )
   result.agents = result.agents.map((agent) => {
     if (!isLimited(agent.name)) return agent
-    return { ...agent, warnings: agent.warnings.map((text) => text.replace(`. ${MORE_LANES}`, '')) }
+    return { ...agent, warnings: agent.warnings.map((text) => sentences.get(text) ?? text) }
   })
 }

@@ -17,7 +17,10 @@ const limit = { severity: 'limit' } as const
 const ofClient = { ...limit, explainedBy: ['client_had_room'] } as const
 const belowRow = { severity: 'note', shown: 'as_answer' } as const
 
-export const MORE_LANES = 'Raise concurrency. If the latencies stay as high, the storage is at its limit'
+const raise = (setting: string): string =>
+  `Raise ${setting}. If the latencies stay as high, the storage is at its limit`
+export const MORE_LANES = raise('concurrency')
+export const MORE_LANES_BY_FLAG = raise('--concurrency')
 
 /** Tells whether a cause says that operations have queued for a lane. Such causes advise `MORE_LANES`. */
 export function lacksLanes(code: string): boolean {
@@ -500,6 +503,12 @@ const ROWS: Readonly<Record<string, CauseRow & { readonly text: string }>> = IO_
 export function describeAgentCause({ code, values }: AgentCause): string {
   const { text = code, advice, phrases } = ROWS[code] ?? {}
   return fillIn(advice === undefined ? text : `${text}. ${advice}`, { ...phrases?.(values as never), ...values })
+}
+
+/** Returns the sentence of a cause alone. */
+export function describeWithoutAdvice({ code, values }: AgentCause): string {
+  const { text = code, phrases } = ROWS[code] ?? {}
+  return fillIn(text, { ...phrases?.(values as never), ...values })
 }
 
 /** Tells whether a cause says that something other than the storage limited the speed. */

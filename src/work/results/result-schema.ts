@@ -146,6 +146,9 @@ const targetStorage = z.object({
 /** `name`: as the plan has it. */
 const seenDevice = z.object({ name: text(5000), identity: text(5000), signatures: z.array(text(1000)).max(1000) })
 
+/** The error response of object storage. */
+const reply = z.object({ status: count, code: text(64) }).exactOptional()
+
 /** `reason`: "does not exist (ENOENT)", without the object's name. Results of formats 1 and 2 have no `code`. */
 const failure = z
   .object({
@@ -153,6 +156,7 @@ const failure = z
     reason: text(1000),
     code: text(64).exactOptional(),
     class: z.enum(ERROR_CLASSES).exactOptional(),
+    reply,
     /** The first object that had wrong data. */
     object: text(1000).exactOptional(),
     /**
@@ -248,6 +252,7 @@ export const resultSchema = z.object({
   code: text(64),
   /** The code of the error behind `code`, such as `ENOSPC`, if there is one. */
   cause: text(64).exactOptional(),
+  reply,
   /** When the work began and ended, by this agent's clock, ms. Waiting at barriers isn't included. */
   startedAt: amount,
   endedAt: amount,

@@ -1,6 +1,6 @@
 /** Builds results of stages. Pure. */
 
-import { causeCodeOf, codeOf, IoError, messageOf } from '../../shared/io-errors.ts'
+import { causeCodeOf, codeOf, IoError, messageOf, replyOf } from '../../shared/io-errors.ts'
 import type { MakeUpCrew, Measuring, StageResult } from '../types.ts'
 import { type AgentCause, withCauses } from './causes.ts'
 
@@ -60,6 +60,7 @@ export function failResult(result: StageResult, error: unknown): StageResult {
     status: 'failed',
     code: code === '' ? 'FAILED' : code,
     ...(cause === code ? {} : { cause }),
+    ...replyOf(error),
     reason: messageOf(error).slice(0, REASON_CHARS_MAX),
   }
 }

@@ -1,6 +1,14 @@
 /** Counts the errors of one lane by kind, and keeps the message of the first one of each kind. */
 
-import { causeCodeOf, classOf, codeOf, describeOpError, describeReason, messageOf } from '../../../shared/io-errors.ts'
+import {
+  causeCodeOf,
+  classOf,
+  codeOf,
+  describeOpError,
+  describeReason,
+  messageOf,
+  replyOf,
+} from '../../../shared/io-errors.ts'
 import { ERROR_MESSAGE_CHARS_MAX, ERROR_SAMPLES_MAX } from '../../../work/limits.ts'
 import { FAILURES_MAX } from '../../../work/results/result-schema.ts'
 import type { Failure } from '../../../work/types.ts'
@@ -37,6 +45,7 @@ export class ErrorCounter {
       reason: describeReason(error).slice(0, ERROR_MESSAGE_CHARS_MAX),
       code: causeCodeOf(error).slice(0, 64),
       class: errorClass,
+      ...replyOf(error),
       ...(errorClass === 'wrong_data' && { object }),
       ...(origin !== undefined && { origin }),
       message: isSurplus ? `other errors, such as: ${message}` : message,

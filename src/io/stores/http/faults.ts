@@ -8,6 +8,7 @@ import { NO_TUNNEL } from './proxy.ts'
 import { type Fault, parseFault } from './xml.ts'
 
 const MESSAGE_CHARS_MAX = 200
+const CODE_CHARS_MAX = 64
 
 /** The storage is too busy, whatever the HTTP status is. AWS may send its codes with 400, and Azure sends `OperationTimedOut` with 500. */
 const BUSY_CODES = new Set([
@@ -139,13 +140,15 @@ export function answerError(answer: FailedAnswer, redact: (text: string) => stri
   const advice = hint === undefined ? '' : `: ${hint}`
   const words = clean(redact(fault.message))
   if (isMissingObject(status, code)) return new MissingObject(what)
+  const reply = !answer.isPartOfBatch && { reply: { status, code: code.slice(0, CODE_CHARS_MAX) } }
   // With this cause, it gets no advice about missing objects.
   if (status === 404)
-    return new IoError('NOT_FOUND', `${MISSING_BUCKETS.get(code)} (${what})${advice}`, { cause: { code } })
+    return new IoError('NOT_FOUND', `${MISSING_BUCKETS.get(code)} (${what})${advice}`, { cause: { code }, ...reply })
   const kind = kindOf(answer, code)
   const told = hint === undefined && words !== '' ? `: ${words}` : advice
   const Class = kind === 'THROTTLED' ? Busy : IoError
   const error = new Class(kind, `${SENTENCES[kind]} (${what})${told}`, {
+    ...reply,
     ...(KEPT_CODES.has(code) && { cause: { code } }),
     ...(kind !== 'THROTTLED' && code.includes('Quota') && { cause: { code: BUCKET_QUOTA } }),
     ...((status === 408 || status === 504 || code === 'RequestTimeout') && NO_ANSWER),
