@@ -256,6 +256,12 @@ describe('each thing has one mechanism', () => {
     expect(filesWith(comparison, /^src\/(?!barrier\/|mesh\/|\w+\/kinds\/)/)).toEqual(['src/plan/stages/skip.ts'])
   })
 
+  it('general code reads no field that has the name of a kind', () => {
+    const kinds = 'replay|integrity|consistency|checkpoint|kvCache'
+    const reads = new RegExp(`\\w\\??\\.(${kinds})\\b|'(${kinds})' in `)
+    expect(filesWith(reads, /^src\/(?!\w+\/kinds\/|cli\/arguments\/)/)).toEqual([])
+  })
+
   it('results, reports and live views read the outline instead of parsing a plan', () => {
     // Results may use the types of plans. Only for an old or damaged folder do they load the parser, through plan-outline.ts.
     const parses = /^import (?!type)[^']* from '(yaml|[./]+\/plan\/[^']*)'|\bimport\(/m

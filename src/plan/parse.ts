@@ -169,7 +169,7 @@ function readLeftBehind(source: PlanSource, { left_behind: text }: WrittenPlan):
  */
 export function withAgents(plan: Plan, names: readonly string[]): Plan {
   const named = withNames(plan, names)
-  const notices = plan.objects?.report(named.objects?.faultsWith(names) ?? []) ?? []
+  const notices = plan.objects.report(named.objects.faultsWith(names))
   return notices.length === 0 ? named : { ...named, notices: [...named.notices, ...notices] }
 }
 

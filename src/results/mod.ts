@@ -1,13 +1,6 @@
 /** What a run leaves behind: the result folder, written as decisions come in, and read back. */
 
-export {
-  describeDamage,
-  type Figures,
-  type RunSummary,
-  type StageSummary,
-  summarySchema,
-  type TargetOnStorage,
-} from '../criteria/mod.ts'
+export { describeDamage, type RunSummary, type StageSummary, type TargetOnStorage } from '../criteria/mod.ts'
 export { medianOf } from '../shared/numbers.ts'
 export { roomOfAgents } from './checks/client-had-room.ts'
 export {
@@ -25,7 +18,6 @@ export { bestSpeed, type Speed, type Trial, totalSpeed, trialsIn } from './diagn
 export { wasOverloaded } from './figures/curves.ts'
 export { joinReadings } from './figures/points.ts'
 export { trendsSoFar } from './figures/rates/rate-note.ts'
-export { startSpreadOf } from './figures/start-spread.ts'
 export {
   isRefuted,
   leftOutOf,
@@ -111,7 +103,7 @@ export type { Latency } from './tables/latency-log.ts'
 export type { PerfRow } from './tables/perf-log.ts'
 export { safeName } from './tables/safe-name.ts'
 export { eventsSoFar } from './timeline/events/finder.ts'
-export { type Happening, happeningsOf, longestIn } from './timeline/events/happenings.ts'
+export { type Happening, longestIn } from './timeline/events/happenings.ts'
 export { happeningsOfProcess } from './timeline/events/of-process.ts'
 export { eventsOfRun } from './timeline/events/of-run.ts'
 export { shortenCauses } from './verdict/views.ts'

@@ -51,12 +51,6 @@ export function rowHasOnlyPercentiles({ histogram, p99Us }: Pick<PerfRow, 'histo
   return histogram === undefined && p99Us > 0
 }
 
-/** Returns the mean latency of all operations in a row. Undefined if it has no latencies. */
-export function meanUsOf({ get, put, meta }: PerfRow): number | undefined {
-  const ops = get.ops + put.ops + meta.ops
-  return ops === 0 ? undefined : (get.ops * get.meanUs + put.ops * put.meanUs + meta.ops * meta.meanUs) / ops
-}
-
 /** Gives the samples of an agent. Those of a folder may be finer than those of its report, and too many for memory. */
 export type SamplesOf = (agent: AgentStage) => Iterable<PerfSample>
 
