@@ -107,9 +107,15 @@ export const USES: readonly Use[] = [
   },
   {
     script: `echo "{ target: $PWD/data, concurrency: 1, stages: [{ type: integrity, objects: 20, duration: 1s }, { type: consistency, duration: 1s }] }" > files.yaml
-      paceline run files.yaml --agents 2; paceline report results/local-* && paceline verify results/local-* && echo verified`,
-    prints: /flock.*^verified$/ms,
-    loads: [...commands('report', 'verify'), ...launch('local/run-local'), 'results/folder/plan-outline.ts'],
+      paceline run files.yaml --agents 2; paceline report results/local-* && paceline verify results/local-* && echo verified
+      rm results/local-*/plan.yaml; paceline report results/local-* | grep UNFINISHED`,
+    prints: /flock.*^verified$.*stored verdict/ms,
+    loads: [
+      ...commands('report', 'verify'),
+      ...launch('local/run-local'),
+      'results/folder/plan-outline.ts',
+      'results/folder/migrations/plan.ts',
+    ],
   },
   {
     script: onlyOnLoopback(`paceline keygen key; run="--run-id one --secret-file key"

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest'
 import { FORMAT, type RunSummary, type Verdict, verdictOf, worstOf } from '../../../src/criteria/mod.ts'
 import { overviewOf } from '../../../src/report/mod.ts'
 import { readStoredSummary } from '../../../src/results/folder/reader.ts'
-import { readSummary, rebuildResults } from '../../../src/results/mod.ts'
+import { readSummary, rebuildResults, reportsToJoin } from '../../../src/results/mod.ts'
 import { tempFolder } from '../../io/helpers.ts'
 import { type Difference, differences } from './differences.ts'
 import { RELEASES, type Sample, samplesOf, unpack } from './samples.ts'
@@ -135,6 +135,27 @@ it.each(ALL)("%s without its summary is judged by today's rules, and says so", a
   const isOld = stored.format !== FORMAT
   expect(overviewOf(judged).facts.some((line) => line.includes("judged by today's rules"))).toBe(isOld)
   expect(await readSummary(dir)).toEqual(judged)
+})
+
+it.each(['d3d8a52/aborted', 'c35a97ac/aborted'])(
+  'joining a copy of %s adds no work, and judges nothing',
+  async (name) => {
+    const { dir, files } = copyOf(name)
+    const joined = await reportsToJoin(dir, [copyOf(name).dir])
+
+    expect(joined).not.toEqual([])
+    expect((await rebuildResults(dir, undefined, undefined, undefined, joined)).isJudgedLater).toBeUndefined()
+    expect(filesIn(dir)).toEqual(files)
+  },
+)
+
+it('a report that is copied into an old folder makes it be judged again', async () => {
+  const { dir, files } = copyOf('formats/11/loads')
+  const [name = ''] = Object.keys(files).filter((file) => file.endsWith('_report.json'))
+  const report = { ...JSON.parse(files[name] ?? ''), process: 'another', undelivered: true }
+  unpack({ [name.replace('_report', '.2_report')]: `${JSON.stringify(report)}\n` }, dir)
+
+  expect(await rebuildResults(dir)).toMatchObject({ format: 11, isJudgedLater: true })
 })
 
 it('the reasons for the verdicts of the last release are shown as in lines.txt', async () => {

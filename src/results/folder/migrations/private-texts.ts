@@ -34,7 +34,7 @@ export function withoutPrivateTexts<Own extends Read>(read: Own, yaml: string): 
   const parts = privatePartsOf(yaml)
   const clean = parts === null ? withoutAnyCommands(hidden) : withoutParts(hidden, parts.texts, parts.commands)
   // If the plan is missing or damaged, nobody knows whether the stored hash gives something away.
-  return withHash(clean, isHashed ? sha256(shown) : '')
+  return withHash(clean, isHashed ? sha256(shown) : 'unknown')
 }
 
 /** The start in `decisions` has the hash too. */
