@@ -1,10 +1,13 @@
 /** Checks which parts a process really loads when it imports one. tidy.test.ts only reads the imports. */
 
 import { execFile } from 'node:child_process'
-import { globSync } from 'node:fs'
+import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
+import { sha256 } from '../src/shared/sha256.ts'
 import { root } from './docs/pages.ts'
+import { tempFolder } from './io/helpers.ts'
 
 const programWith = (then: string): string => `
   import { registerHooks } from 'node:module'
@@ -39,12 +42,19 @@ describe.skipIf('Deno' in globalThis)('a process that imports', () => {
   })
 
   it("report, and reading a folder of today's format, load no parser of plans", async () => {
-    const reading = (sample: string): string =>
+    const reading = (dir: string): string =>
       `const { readForReport } = await import(pathToFileURL('src/results/mod.ts'))
-      await readForReport('test/released/formats/${sample}')`
+      await readForReport(${JSON.stringify(dir)})`
 
-    expect(await partsLoadedBy('src/report/mod.ts', reading('12/puts'))).not.toContain('plan')
-    expect(await partsLoadedBy('src/report/mod.ts', reading('11/loads'))).toContain('plan')
+    // The sample is older than the hash of the shown plan, so its copy gets that.
+    const today = tempFolder()
+    cpSync(path.join(root, 'test/released/formats/12/puts'), today, { recursive: true })
+    const textOf = (name: string): string => readFileSync(path.join(today, name), 'utf8')
+    const summary = { ...JSON.parse(textOf('summary.json')), hash: sha256(textOf('plan-shown.yaml')) }
+    writeFileSync(path.join(today, 'summary.json'), JSON.stringify(summary))
+
+    expect(await partsLoadedBy('src/report/mod.ts', reading(today))).not.toContain('plan')
+    expect(await partsLoadedBy('src/report/mod.ts', reading('test/released/formats/11/loads'))).toContain('plan')
   })
 
   it('all files of work loads nothing else but shared', async () => {

@@ -44,7 +44,7 @@ export function loadsApart<P extends MeasuredPoint>(point: P): LoadApart<P>[] {
       return {
         name,
         entries: [...new Set(runs.flatMap(({ load }) => load.entries))],
-        point: { ...point, results: own, metrics: joinReadings(own, true), depths: depth && [depth] },
+        point: { ...point, results: own, metrics: joinReadings(own), depths: depth && [depth] },
       }
     })
 }

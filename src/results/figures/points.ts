@@ -109,7 +109,10 @@ function rateOf({ agents, counted, partial }: StageSummary): number {
  * counts, so that one unusual iteration changes nothing, unless the metric asks for the worst.
  * `isWorst`: the worst counts for all metrics.
  */
-export function joinReadings(results: readonly Pick<StageSummary, 'name' | 'metrics'>[], isWorst = false): Reading[] {
+export function joinReadings(
+  results: readonly Pick<StageSummary, 'name' | 'metrics'>[],
+  { isWorst = false } = {},
+): Reading[] {
   const groups = Map.groupBy(
     results.flatMap(({ metrics }) => metrics),
     ({ name, op }) => `${name} ${op}`,

@@ -95,6 +95,6 @@ function answerInWords({ results, stated }: Concluded): string {
 function worstOfTurns(chosen: readonly Point[]): Point[] {
   return [...Map.groupBy(chosen, ({ part }) => part).values()].flatMap((own) => {
     const turns = own.map(({ metrics, results }) => ({ metrics, name: results[0]?.name ?? '' }))
-    return own.slice(0, 1).map((first) => ({ ...first, metrics: joinReadings(turns, true) }))
+    return own.slice(0, 1).map((first) => ({ ...first, metrics: joinReadings(turns, { isWorst: true }) }))
   })
 }
