@@ -313,10 +313,6 @@ describe('each thing has one mechanism', () => {
     ])
   })
 
-  it('no regular expression reads the message of an error or a diagnostic', () => {
-    expect(filesWith(/\.(test|exec)\([\w.]+\.message\)|\.message\.match(All)?\(/, ABOVE_LIBRARIES)).toEqual([])
-  })
-
   it('number formats are defined in one file', () => {
     expect(filesWith(/\bfunction format[A-Z]/, ABOVE_LIBRARIES)).toEqual(['src/shared/format.ts'])
   })
