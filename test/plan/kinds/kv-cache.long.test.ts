@@ -34,7 +34,9 @@ function saved(text: string): string {
 }
 
 async function replay(text: string, keys: string, names = ['a'], target = `file://${tempFolder()}/`) {
-  const next = startAgents(planOf(target, [`type: replay, log: ${saved(text)}, ${keys}`, 'type: cleanup']), names)
+  // A plan with a cleanup first probes whether a bucket allows deletes, which the scripts of these tests don't answer.
+  const cleanup = target.startsWith('file:') ? ['type: cleanup'] : []
+  const next = startAgents(planOf(target, [`type: replay, log: ${saved(text)}, ${keys}`, ...cleanup]), names)
   const stage = await next()
   const sum = (op: 'get' | 'put', key: 'count' | 'bytes') =>
     stage.results.reduce((all, one) => all + countOf(one, op)[key], 0)
