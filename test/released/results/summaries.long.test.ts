@@ -56,6 +56,8 @@ function remove(dir: string, names: readonly string[]): void {
 
 /** Tells whether the migration may say this differently than the stored summary. No count, percentile or stored verdict is among these. */
 function isMigration({ path, released, today }: Difference, { format = FORMAT }: Partial<RunSummary>): boolean {
+  // An early outline has an empty field that no release has used.
+  if (/^outline\.stages\[[^.]*\]\.description$/.test(path)) return released === ''
   // Warnings that explain the checks of formats 1 to 4 are added.
   if (format < 5 && /\.diagnostics\[[^.]*\]$/.test(path)) return released === undefined
   // Format 1 has no verdict, and called a stage complete although operations failed or an agent was absent.
