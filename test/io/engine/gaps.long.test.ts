@@ -1,7 +1,22 @@
 /** Objects that an agent may not have created, in large collections: none of them is chosen. */
 
 import { expect, it } from 'vitest'
-import { agentOf, countOf, objectSet, onFiles, op, operations, prepare, runStage } from '../helpers.ts'
+import { crewOf } from '../../../src/work/crew.ts'
+import { afterStage } from '../../../src/work/inventory/after.ts'
+import { EMPTY_INVENTORY } from '../../../src/work/inventory/inventory.ts'
+import { ONLY_FINISHED } from '../../../src/work/inventory/twins.ts'
+import {
+  agentOf,
+  allowing,
+  countOf,
+  objectSet,
+  op,
+  operations,
+  prepare,
+  runStage,
+  startEngine,
+  tempFolder,
+} from '../helpers.ts'
 
 const COUNT = 9_000_000
 
@@ -10,14 +25,15 @@ it.each([
   ['stat', 'exclusive'],
   ['delete', 'random'],
 ] as const)('by %s (%s)', async (name, pathSelection) => {
-  const { base, engine } = onFiles()
+  const folder = tempFolder()
+  const base = `file://${folder}/data/`
   const prepared = [objectSet(base, { count: COUNT })]
-  // The prepare of a ends at once, and b is lost. No file exists, so each operation names its object in an error.
-  const stop = new AbortController()
-  await runStage(engine, prepare(prepared), agentOf(['a', 'b'], 0), {
-    signal: stop.signal,
-    onStarted: () => stop.abort(),
-  })
+  // Agent a has reported its share as done, and b is lost. No file exists, so each operation names its object in an error.
+  const receipts = new Map([['a', ONLY_FINISHED]])
+  const outcome = { crew: crewOf(agentOf(['a', 'b'], 0)), receipts, late: [], variant: 1 }
+  const inventory = afterStage(EMPTY_INVENTORY, { prepares: prepare(prepared) }, outcome)
+  const engine = startEngine(allowing(folder), { inventory })
+
   const chosen = new Set<number>()
   for (let sequence = 2; sequence < 10; sequence++) {
     const work = operations([op(name, `${base}*`)], name === 'stat' ? 1 : 1000, { prepared, pathSelection })
@@ -25,5 +41,5 @@ it.each([
     expect(countOf(result, name).count + countOf(result, name).errors).toBe(work.opsMax)
     for (const { message } of result.errorSamples) chosen.add(Number(/prepared-(\d+)/.exec(message)?.[1]) % 2)
   }
-  expect([...chosen]).not.toContain(1)
+  expect([...chosen]).toEqual([0])
 })
