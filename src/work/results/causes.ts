@@ -2,6 +2,7 @@
 
 import { KIND_CAUSES } from '../kinds/table.ts'
 import { type CauseRow, type CauseRows, type CauseValues, fillIn, type ValuesOf } from './cause-row.ts'
+import { CLEANUP_CAUSES } from './cleanup-causes.ts'
 import { DEPTH_CAUSES } from './depth-causes.ts'
 import { NAME_CAUSES } from './name-causes.ts'
 import { SETUP_CAUSES } from './setup-causes.ts'
@@ -12,7 +13,6 @@ const afterPause = { explainedBy: ['PAUSED', 'OUTAGE'] } as const
 /** At a fixed rate, operations also pile up while an agent waits for its lease. */
 const afterStandstill = { explainedBy: [...afterPause.explainedBy, 'WAITED_FOR_LEASE'] } as const
 const belowRate = { ...missing, ...afterPause, checks: ['rate_reached'], result: 'broken', tells: 'slow' } as const
-const leftOver = { ...missing, checks: ['cleaned_up'], result: 'broken' } as const
 const limit = { severity: 'limit' } as const
 const ofClient = { ...limit, explainedBy: ['client_had_room'] } as const
 const belowRow = { severity: 'note', shown: 'as_answer' } as const
@@ -229,24 +229,8 @@ export const IO_CAUSES = {
     when: 'Dropping the page cache failed: {reason}',
     text: 'Cached files were not dropped, so reads may come from memory: {reason}',
   },
-  OBJECTS_NOT_DELETED: { ...leftOver, text: 'Could not delete {objects}' },
-  OBJECTS_LEFT: { ...leftOver, text: 'After the cleanup, {folder} still lists {count} of its objects: {examples}' },
-  CLEANUP_UNCHECKED: {
-    severity: 'warning',
-    checks: ['cleaned_up'],
-    result: 'unchecked',
-    verdict: 'doubtful',
-    text: 'Objects may be left, because the listing after the cleanup failed: {reason}',
-  },
-  DELETES_UNSURE: {
-    severity: 'warning',
-    when: 'Without permission to list, Paceline also counts deletes of objects that were already gone',
-    text: "The count of deletes may be too high: the credentials can't list, so objects that were already gone count too",
-  },
+  ...CLEANUP_CAUSES,
   ...NAME_CAUSES,
-  FOLDER_NOT_REMOVED: { ...leftOver, text: 'Could not remove the empty folder {folder}: {reason}' },
-  UPLOADS_LEFT: { ...leftOver, text: 'Unfinished uploads may be left: {reason}' },
-  VERSIONS_LEFT: { ...leftOver, text: 'Old versions may be left: {reason}' },
 
   PAUSE_UNSURE: {
     severity: 'warning',
@@ -470,7 +454,7 @@ export const IO_CAUSES = {
 
   MORE_WARNINGS: { severity: 'note', when: 'An agent had more warnings than fit into its report', text: '{text}' },
 
-  // Sentences without a code: those of formats 1 and 2, and those that a program puts into a result.
+  // Sentences without a code: those of the oldest result folders.
   OTHER_PROBLEM: { ...missing, text: '{text}', when: 'An agent reported a problem that has no code' },
   OTHER_LIMIT: {
     ...limit,

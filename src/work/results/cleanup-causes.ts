@@ -1,0 +1,25 @@
+/** What an agent has found out about the objects that a cleanup should have deleted. Pure. */
+
+import type { CauseRows } from './cause-row.ts'
+
+const leftOver = { severity: 'warning', effect: 'degraded', checks: ['cleaned_up'], result: 'broken' } as const
+
+export const CLEANUP_CAUSES = {
+  OBJECTS_NOT_DELETED: { ...leftOver, text: 'Could not delete {objects}' },
+  OBJECTS_LEFT: { ...leftOver, text: 'After the cleanup, {folder} still lists {count} of its objects: {examples}' },
+  CLEANUP_UNCHECKED: {
+    severity: 'warning',
+    checks: ['cleaned_up'],
+    result: 'unchecked',
+    verdict: 'doubtful',
+    text: 'Objects may be left, because the listing after the cleanup failed: {reason}',
+  },
+  DELETES_UNSURE: {
+    severity: 'warning',
+    when: 'Without permission to list, Paceline also counts deletes of objects that were already gone',
+    text: "The count of deletes may be too high: the credentials can't list, so objects that were already gone count too",
+  },
+  FOLDER_NOT_REMOVED: { ...leftOver, text: 'Could not remove the empty folder {folder}: {reason}' },
+  UPLOADS_LEFT: { ...leftOver, text: 'Unfinished uploads may be left: {reason}' },
+  VERSIONS_LEFT: { ...leftOver, text: 'Old versions may be left: {reason}' },
+} as const satisfies CauseRows
