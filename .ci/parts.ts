@@ -36,7 +36,7 @@ export const GATE_SUITES = {
     'report/compare/known-truth.long',
     'lines/studies.long',
   ],
-  clusters: ['hosts/readme', 'hosts/untidy-site', 'hosts/bad-networks', 'hosts/two-users'],
+  clusters: ['hosts/readme', 'hosts/untidy-site', 'hosts/bad-networks', 'hosts/two-users', 'hosts/lost-majority'],
   timed: [
     'e2e/failover',
     'lines/exact.long',

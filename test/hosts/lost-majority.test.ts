@@ -9,6 +9,7 @@ import { whyNoSsh } from './ssh-hosts.ts'
 
 const POLICIES = ['all_or_nothing', 'majority', 'best_effort'] as const
 const RANKS = { leader: 0, follower: 1 } as const
+const SOAK = { tags: ['soak'] }
 
 function timeOf(load: FewHosts, name: string, event: string): number {
   return load.logOf(name).findLast((one) => one.event === event)?.time ?? Number.NaN
@@ -59,7 +60,9 @@ describe.skipIf(whyNoSsh() !== null).each(POLICIES)('under %s', { timeout: 400_0
     ['without a launcher', false],
   ])('%s', (_, hasLauncher) => {
     describe.each(['leader', 'follower'] as const)('the %s of two', (role) => {
-      it('is killed within a stage', async () => {
+      const isInGate = policy === 'all_or_nothing' && hasLauncher && role === 'follower'
+
+      it('is killed within a stage', isInGate ? {} : SOAK, async () => {
         const options = { policy, hasLauncher, seconds: [lengthOf(policy)] }
         await using load = await startLoad(options)
         await load.untilWorked('s1', 5, 2)
@@ -67,7 +70,7 @@ describe.skipIf(whyNoSsh() !== null).each(POLICIES)('under %s', { timeout: 400_0
         await kill(load, options, names.splice(RANKS[role], 1), names[0] ?? '')
       })
 
-      it('is killed while the other waits at the barrier', async () => {
+      it('is killed while the other waits at the barrier', SOAK, async () => {
         const options = { policy, hasLauncher, seconds: [6] }
         await using load = await startLoad(options)
         await load.untilWorked('s1', 4, 2)
@@ -79,7 +82,7 @@ describe.skipIf(whyNoSsh() !== null).each(POLICIES)('under %s', { timeout: 400_0
       })
     })
 
-    it('two of four are killed', async () => {
+    it('two of four are killed', SOAK, async () => {
       const options = { policy, hasLauncher, seconds: [lengthOf(policy)], hosts: 4 }
       await using load = await startLoad(options)
       await load.untilWorked('s1', 5, 4)
@@ -87,7 +90,7 @@ describe.skipIf(whyNoSsh() !== null).each(POLICIES)('under %s', { timeout: 400_0
       await kill(load, options, names.slice(0, 2), names[2] ?? '')
     })
 
-    it.skipIf(policy === 'all_or_nothing')('one of the last two is killed', async () => {
+    it.skipIf(policy === 'all_or_nothing')('one of the last two is killed', SOAK, async () => {
       const options = { policy, hasLauncher, seconds: [6, lengthOf(policy)], hosts: 3 }
       await using load = await startLoad(options)
       await load.untilWorked('s1', 2, 3)
@@ -99,6 +102,7 @@ describe.skipIf(whyNoSsh() !== null).each(POLICIES)('under %s', { timeout: 400_0
 
   it.each(['leader', 'follower'] as const)(
     "the %s of two is frozen for 7 s, and the other isn't blamed",
+    SOAK,
     async (role) => {
       await using load = await startLoad({ policy, hasLauncher: false, seconds: [16] })
       await load.untilWorked('s1', 2, 2)
@@ -116,7 +120,7 @@ describe.skipIf(whyNoSsh() !== null).each(POLICIES)('under %s', { timeout: 400_0
     },
   )
 
-  it('two hosts find each other again after a firewall has rejected for 10 s', async () => {
+  it('two hosts find each other again after a firewall has rejected for 10 s', SOAK, async () => {
     await using load = await startLoad({ policy, hasLauncher: false, seconds: [6] })
     await load.untilWorked('s1', 2, 2)
     load.net.reset(load.net.host(0), load.net.host(1), MESH_PORT)
@@ -128,7 +132,7 @@ describe.skipIf(whyNoSsh() !== null).each(POLICIES)('under %s', { timeout: 400_0
     expect(text).not.toContain('died')
   })
 
-  it('the survivor of two has the work of the other after Ctrl-C', async () => {
+  it('the survivor of two has the work of the other after Ctrl-C', SOAK, async () => {
     await using load = await startLoad({ policy, hasLauncher: false, seconds: [120] })
     await load.untilWorked('s1', 5, 2)
     load.signal('h2', 'SIGKILL')
