@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { firstOf, type Member, type StopRequest, type SubmitOutcome } from '../../barrier/mod.ts'
+import { firstOf, type Member, majorityOf, type StopRequest, type SubmitOutcome } from '../../barrier/mod.ts'
 import type { ClientChannel, Mesh, PeerInfo } from '../../mesh/mod.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
 import { agentsOf } from './ask-peers.ts'
@@ -288,9 +288,14 @@ class PlanFollower {
       return { ...end, ending: { ...ending, isAlone: true, ...(tooFew && { tooFew }) } }
     }
 
+    if (ending?.code !== 'too_few' && ending?.code !== 'path_blocked') return end
+
     const unheard = this.#members.filter(({ peer }) => !this.#peers.of(peer).isDone).map(({ name }) => name)
-    if (unheard.length === 0 || (ending?.code !== 'too_few' && ending?.code !== 'path_blocked')) return end
-    return { ...end, ending: { ...ending, unheard: firstOf(unheard) } }
+    const dead = ending.code === 'too_few' ? ending.agents.filter(({ reason }) => reason === 'dead') : []
+    // Dead agents can only have completed the plan if they were a majority.
+    const isKnown =
+      unheard.length < majorityOf(this.#members.length) && unheard.every((one) => dead.some(({ name }) => name === one))
+    return isKnown ? end : { ...end, ending: { ...ending, unheard: firstOf(unheard) } }
   }
 
   /** Returns the agents that may still have news of the plan, with the most promising first. */

@@ -84,8 +84,9 @@ function missingWork({ decision, agents }: StageRecord, { missing, absent, parti
   const late = waitedFor.filter(({ peer, name }) => !release?.ready.includes(peer) && missing.includes(name))
   const lateNames = late.map(({ name }) => name)
 
-  // An agent that was lost twice has one cause.
-  const exclusions = new Map(release?.excluded.map((one) => [`${one.name} ${one.reason}`, one]))
+  // An agent that was lost twice has one cause. Each release of an agent that goes on alone names the others again.
+  const lost = release?.excluded.filter(({ name }) => !absent.includes(name))
+  const exclusions = new Map(lost?.map((one) => [`${one.name} ${one.reason}`, one]))
   // Under `best_effort`, even an agent that has finished this stage continues alone with the next ones.
   const mayWork = (name: string): boolean =>
     release?.policy === 'best_effort' || missing.includes(name) || partial.includes(name)

@@ -244,6 +244,13 @@ it('ends when the peer that continued alone stops', async () => {
   expect(end).toMatchObject({ status: 'quorum_lost', unilateral: true })
 })
 
+it('knows that a dead minority has not completed the plan', async () => {
+  const ending = { ...TOO_FEW, agents: [{ name: 'b', reason: 'dead' }] } as const
+  const gaveUp = { ...finished('quorum_lost', false), ending }
+  const { end } = await follow({ a: [decided(0), decided(1), gaveUp], b: [], c: [gaveUp] }, new Set(['b']))
+  expect(end).toHaveProperty('ending', ending)
+})
+
 it('reports for which agents the end of the plan is unknown', async () => {
   const cutOff = { a: [decided(0), decided(1), finished('quorum_lost', false)] }
   const { end } = await follow({ ...cutOff, b: [] }, new Set(['b']))
