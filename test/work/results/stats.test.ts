@@ -87,7 +87,8 @@ describe('results sent between peers', () => {
 
   it('are accepted with any number and length of warnings', () => {
     const warnings = Array.from({ length: 200 }, (_, at) => `The empty folder ${at} ${'x'.repeat(2000)} is still there`)
-    const decoded = decodeResult(encodeResult({ ...result, warnings, limits: warnings }))
+    const causes = warnings.flatMap((text) => [causeOf('OTHER_PROBLEM', { text }), causeOf('OTHER_LIMIT', { text })])
+    const decoded = decodeResult(encodeResult({ ...result, ...diagnosedWith(causes) }))
     expect(decoded.stats).toEqual(result.stats)
     expect(decoded.warnings[0]).toMatch(/^The empty folder 0 x+…$/)
     expect([decoded.warnings.length, decoded.warnings.at(-1)]).toEqual([64, 'and 137 more'])
