@@ -58,12 +58,13 @@ notices([
     },
   },
   {
-    name: 'a peer continues alone without waiting',
+    name: 'a peer continues alone without waiting for those that are only paused',
     rule: 'reason',
     story: () => calmStory('best_effort'),
     break: (story) => {
       goAlone(story, 0)
-      for (const name of ['a', 'c']) kill(peerOf(story, name), finishedAt(5) - 10)
+      const paused = { kind: 'paused', since: finishedAt(5) - 10, until: Number.POSITIVE_INFINITY } as const
+      for (const name of ['a', 'c']) peerOf(story, name).troubles.push(paused)
     },
   },
   {
