@@ -36,7 +36,7 @@ import { inStages, warningLine, warningsOf, warningText } from './warnings.ts'
 /** Above this share of the data read, the storage is said to have delivered all of it. The share is only measured to 2 %. */
 const REACHED_ALL = 0.98
 const JUDGED_LATER =
-  "An earlier release measured this run, and left no verdict for these results, so they were judged by today's rules"
+  "The folder had no stored verdict for these results, so they were judged by today's rules, and not by those of their own release"
 const RUNNING = { word: 'RUNNING', text: 'running', mark: '●', tone: 'running' } as const
 
 /**

@@ -34,7 +34,7 @@ export class ResultsSoFar extends PlanRecord {
 
   protected override decode(sent: SentReport, stage: StageRecord, read: ReadReport): ReportContent {
     const report = read(sent.payload)
-    this.#format = reportFormatOf(report)
+    this.#format = reportFormatOf(report, sent.payload)
     return migrateReport(report, sent, stage, this)
   }
 

@@ -375,8 +375,11 @@ export function figuredProcesses(stage: Pick<StageRecord, 'reports' | 'decision'
 }
 
 /** Later stages build on the figures of a release, so those never change. Nothing follows an abort. */
-function isAddedToAbort({ isAdded }: AgentStage, { decision }: Pick<StageRecord, 'decision'>): boolean {
-  return isAdded === true && decision?.kind === 'abort'
+function isAddedToAbort(
+  { isAdded, countsAfterAbort }: AgentStage,
+  { decision }: Pick<StageRecord, 'decision'>,
+): boolean {
+  return (isAdded ?? countsAfterAbort) === true && decision?.kind === 'abort'
 }
 
 /** Returns one entry for each agent whose work the results of a stage contain, with the reports of its processes joined. */

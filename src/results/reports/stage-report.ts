@@ -49,6 +49,8 @@ export interface ReportContent {
   readonly commands?: readonly ToldAction[] | undefined
   /** No decision contained it: a launcher or `report --join` has taken it from an agent's folder. See `markedAsAdded`. */
   readonly isAdded?: true | undefined
+  /** It counts in an aborted stage like an added report, but nobody has added it. Only the migration of an old report sets this. */
+  readonly countsAfterAbort?: true | undefined
 }
 
 export type ToldKill = Pick<Kill, 'flag' | 'at'>

@@ -134,6 +134,9 @@ it.each(ALL)("%s without its summary is judged by today's rules, and says so", a
   const judged = await rebuildResults(dir)
   expect(countsOf(judged)).toEqual(countsOf(stored))
   expect(judged.verdict).toBe(OTHER_VERDICT_TODAY[name] ?? stored.verdict ?? verdict)
+  // The format says how the run counted, which a comparison must know.
+  expect(judged.format).toBe(stored.format)
+  expect(JSON.stringify(judged).includes('WORK_ADDED')).toBe(JSON.stringify(stored).includes('WORK_ADDED'))
   const isOld = stored.format !== FORMAT
   expect(overviewOf(judged).facts.some((line) => line.includes("judged by today's rules"))).toBe(isOld)
   expect(await readSummary(dir)).toEqual(judged)

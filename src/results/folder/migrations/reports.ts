@@ -16,9 +16,17 @@ const witness = z.object({
   witnessed: z.object({ heard: z.array(z.object({ agent: z.string(), failures: resultSchema.shape.failures })) }),
 })
 
-/** Returns the format by whose rules a report was measured. Those up to format 5 don't say it, and all count as 5. */
-export function reportFormatOf({ format = 5 }: ReportContent): RunSummary['format'] {
-  return summarySchema.shape.format.safeParse(format).data ?? FORMAT
+/** By the first two numbers of a version: the format of the early releases. */
+const FORMAT_OF_RELEASE: Readonly<Record<string, RunSummary['format']>> = { '0.1': 2, '0.2': 3, '0.3': 4, '0.4': 4 }
+/** Format 1 has the same version as format 2, but its reports lack this field. */
+const hasStart = z.object({ startedAt: z.number() })
+
+/** Returns the format by whose rules a report was measured. Those up to format 5 only say their version. `payload`: its text. */
+export function reportFormatOf({ format, about }: ReportContent, payload: string): RunSummary['format'] {
+  if (format !== undefined) return summarySchema.shape.format.safeParse(format).data ?? FORMAT
+
+  const ofRelease = FORMAT_OF_RELEASE[about.version.split('.', 2).join('.')] ?? 5
+  return ofRelease === 2 && !hasStart.safeParse(JSON.parse(payload)).success ? 1 : ofRelease
 }
 
 /** Returns a decoded report with what today's agents would have said. `sent`: its agent, and the text that it was decoded from. */
@@ -28,7 +36,7 @@ export function migrateReport(
   stage: StageRecord,
   record: PlanRecord,
 ): ReportContent {
-  const format = reportFormatOf(report)
+  const format = reportFormatOf(report, sent.payload)
   if (format >= 10) return report
 
   const written: unknown = JSON.parse(sent.payload)
@@ -42,7 +50,7 @@ export function migrateReport(
     ...killsIn(written, { ...report, agent: sent.agent }, stage, record),
     result: { ...report.result, failures },
     // An abort didn't carry the work that it stopped, so each folder counted the reports that it had.
-    ...(format < 6 && { isAdded: true }),
+    ...(format < 6 && { countsAfterAbort: true }),
   }
 }
 

@@ -8,7 +8,7 @@ import { withMissingFields } from './first-formats.ts'
 import { loadPlanMigration } from './shown.ts'
 
 const FORMAT_FIELD = z.object({ format: z.number() })
-/** The format doesn't tell: an old folder that was written again has format 5, and causes. */
+/** The format doesn't tell: an old folder that an earlier release has written again has format 5, and causes. */
 const HAS_CAUSES = z.object({ stages: z.array(z.object({ causes: z.array(z.unknown()) })) })
 
 /** Throws ResultsError if a newer release has written this summary.json, which is in `dir`. */
@@ -32,6 +32,9 @@ export async function migrateSummary(
   written: unknown,
   readPlan: () => Promise<string>,
 ): Promise<RunSummary> {
+  // A later release has written it again, with all fields.
+  if (summary.isJudgedLater) return summary
+
   if (summary.format < 3) {
     const { outlineAsItRan } = await loadPlanMigration()
     return withFirstVerdict(withMissingFields(summary, written, outlineAsItRan(await readPlan(), summary)))
