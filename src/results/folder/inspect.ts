@@ -18,6 +18,7 @@ import { agentFolder, stagePrefix } from './files/atomic-files.ts'
 import { readHeard } from './heard-log.ts'
 import { decisionsInJournal, JOURNAL, lastDecided } from './journal.ts'
 import { layoutOf } from './migrations/layout.ts'
+import { migrateOutlineByReport } from './migrations/outline.ts'
 import { PLAN, SHOWN_PLAN } from './plan-files.ts'
 import { thinnedPerf } from './read-thinned.ts'
 import {
@@ -94,7 +95,7 @@ export async function inspect(dir: string, progress: Progress = () => {}): Promi
   await files.compareWith(list?.files ?? {})
   const hash = plan === PLAN ? (summary?.hash ?? lines[0]?.hash) : undefined
   if (hash !== undefined && hash !== sha256(yaml)) files.note(PLAN, 'damaged')
-  const outline = await outlineOf(files, files.isWhole(plan) ? yaml : null, witnesses)
+  const outline = await outlineOf(files, files.isWhole(plan) ? yaml : null, witnesses, [...all.values()][0]?.[0])
   if (files.has(HEARD)) await files.read(HEARD, readHeard)
   if (hasJournal) await inspectReports(files, [...all.values()].flat())
   else await inspectUnpacked(files, all, outline, witnesses)
@@ -114,10 +115,18 @@ export function hasEnded(summary: RunSummary | null): summary is RunSummary {
   return summary !== null && summary.status !== 'running'
 }
 
-/** NO_OUTLINE itself if no file says which stages the plan has. `yaml`: null if the plan isn't whole. */
-async function outlineOf(files: Files, yaml: string | null, { summary, lines }: Witnesses): Promise<Outline> {
-  const ofPlan = async (): Promise<Outline> =>
-    yaml === null ? NO_OUTLINE : await outlineOfPlan(yaml, lines[0]?.members ?? [])
+/** NO_OUTLINE itself if no file says which stages the plan has. `yaml`: null if the plan isn't whole. `report`: the path of any report. */
+async function outlineOf(
+  files: Files,
+  yaml: string | null,
+  { summary, lines }: Witnesses,
+  report: string | undefined,
+): Promise<Outline> {
+  const ofPlan = async (): Promise<Outline> => {
+    if (yaml === null) return NO_OUTLINE
+    const reports = report === undefined ? null : await files.read(report, (dir) => readReports(dir, [report]))
+    return migrateOutlineByReport(await outlineOfPlan(yaml, lines[0]?.members ?? []), reports?.[0]?.payload)
+  }
   if (summary !== null && !layoutOf(summary).hasOutline && !files.has(OUTLINE)) return summary.outline
   const read = async (dir: string) =>
     checkJson(dir, OUTLINE, outlineSchema, await readText(path.join(dir, OUTLINE), null))

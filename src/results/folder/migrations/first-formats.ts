@@ -15,15 +15,14 @@ import {
 import { countsInTotals } from '../../../work/operations.ts'
 import { failureCause, failuresOf } from '../../figures/failures.ts'
 import { diagnosticOf } from '../../verdict/views.ts'
+import { migrateOutline } from './outline.ts'
 
 /** Releases whose stages have no `expectations` took fio's completion latency. */
 const laterRelease = z.object({ stages: z.array(z.object({ expectations: z.array(z.unknown()) })) })
 
 /** Returns a summary of format 1 or 2 with an outline, metrics and diagnostics. `written`: summary.json as it was written. `planned`: the outline of its plan. */
 export function withMissingFields(summary: RunSummary, written: unknown, planned: Outline): RunSummary {
-  // These releases didn't count what they verified or deleted. And `stop_when` only ended a curve: it was no limit that a run could miss.
-  const { mustVerify: _verify, removal: _removal, ...kept } = planned
-  const outline = { ...kept, stages: planned.stages.map(({ limit: _, ...stage }) => stage) }
+  const outline = migrateOutline(planned, summary)
   const stages = summary.stages
     .map(upgradedStage)
     .map((stage) => (summary.format === 1 ? withTroubles(stage, summary.agents) : stage))
