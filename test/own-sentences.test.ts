@@ -35,8 +35,6 @@ const ALLOWED: readonly (readonly [file: string, code: string])[] = [
   ['cli/launch/kubernetes/pod-start.ts', 'last.message'],
   ['cli/launch/kubernetes/pod-template.ts', '(error as Error).message'],
   ['cli/launch/kubernetes/pods.ts', 'HOPELESS'],
-  // The migration of errors up to format 4. The schemas of results call it, so it lies below them.
-  ['work/results/old-errors.ts', 'message.split'],
   // Placeholders of templates, a code, and a path.
   ['criteria/causes/cause.ts', '{agents}'],
   ['report/warnings.ts', 'const isShown'],

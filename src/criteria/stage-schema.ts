@@ -3,7 +3,6 @@
 import { z } from 'zod'
 import { ERROR_CLASSES } from '../shared/io-errors.ts'
 import { cacheEvidenceSchema, networkSchema, nfsSchema, roomSchema, tlsSchema } from '../work/results/evidence.ts'
-import { classOfOldText } from '../work/results/old-errors.ts'
 import { touchSchema } from '../work/touches.ts'
 import { diagnosticSchema, expectationResultSchema, readingSchema } from './answer-schema.ts'
 import { iterationCauseSchema } from './check-schema.ts'
@@ -225,30 +224,22 @@ export const agentSchema = z.object({
 })
 
 /** Operations of one kind that failed, all agents together. */
-const failures = z
-  .object({
-    op: z.string().max(20),
-    failed: number,
-    /** Operations that succeeded or failed. */
-    of: number,
-    /** Agents on which some failed. */
-    agents: names,
-    /** The most frequent first. */
-    reasons: names,
-    /** The most frequent first. */
-    classes: z.array(z.enum(ERROR_CLASSES)).default([]),
-    /** Some of them read wrong data. */
-    hasWrongData: z.boolean().optional(),
-    /** Some of them found no space, or a quota that is used up. */
-    isFull: z.boolean().optional(),
-  })
-  .overwrite((one) => {
-    if (one.classes.length > 0) return one
-    return {
-      ...one,
-      classes: one.reasons.length === 0 ? ['other' as const] : [...new Set(one.reasons.map(classOfOldText))],
-    }
-  })
+const failures = z.object({
+  op: z.string().max(20),
+  failed: number,
+  /** Operations that succeeded or failed. */
+  of: number,
+  /** Agents on which some failed. */
+  agents: names,
+  /** The most frequent first. */
+  reasons: names,
+  /** The most frequent first. */
+  classes: z.array(z.enum(ERROR_CLASSES)),
+  /** Some of them read wrong data. */
+  hasWrongData: z.boolean().optional(),
+  /** Some of them found no space, or a quota that is used up. */
+  isFull: z.boolean().optional(),
+})
 
 /** The fields before those of the kinds. */
 export const firstFields = {

@@ -1,9 +1,9 @@
 /** Results of made-up loads: rates and latencies like those of real storage, the same in each test run. */
 
+import { classOfOldText } from '../../src/results/folder/migrations/failures.ts'
 import { BUCKET_LABELS, bucketOf } from '../../src/work/objects/sizes.ts'
 import type { OpName } from '../../src/work/operations.ts'
 import { encodeHistogram, HISTOGRAM_LENGTH, histogramIndex } from '../../src/work/results/histogram.ts'
-import { classOfOldText } from '../../src/work/results/old-errors.ts'
 import type { OpStats } from '../../src/work/results/result-schema.ts'
 import type { StageResult } from '../../src/work/types.ts'
 

@@ -1,15 +1,12 @@
 /** Every failed operation has a class. Today's errors get it from their store, and those of older results from their words. */
 
-import { deflateSync } from 'node:zlib'
 import { expect, it } from 'vitest'
 import { ErrorCounter, joinFailures } from '../../src/io/lanes/counters/error-counts.ts'
 import { answerError, transportError } from '../../src/io/stores/http/faults.ts'
 import { ObjectRef } from '../../src/io/stores/types.ts'
+import { classOfOldText } from '../../src/results/folder/migrations/failures.ts'
 import type { ErrorClass } from '../../src/shared/io-errors.ts'
 import { causeCodeOf, classOf, describeReason, IoError, isFull } from '../../src/shared/io-errors.ts'
-import { classOfOldText } from '../../src/work/results/old-errors.ts'
-import { plainResult } from '../../src/work/results/result.ts'
-import { decodeResult } from '../../src/work/results/result-codec.ts'
 
 const system = (code: string): Error => Object.assign(new Error(`${code}: it failed`), { code })
 const answer = (status: number, code: string): IoError =>
@@ -70,10 +67,4 @@ it('errors with one code keep their classes apart, and many other errors hide no
 
 it('an SMB server that is away gets plain words', () => {
   expect(describeReason(system('EHOSTDOWN'))).toBe('the server is down or cannot be reached (EHOSTDOWN)')
-})
-
-it('the failures in an older report get their class when it is read', () => {
-  const failures = [{ op: 'get', reason: 'the storage was too busy (503 SlowDown)', count: 1 }]
-  const old = { ...plainResult({ startedAt: 0, endedAt: 1 }), failures }
-  expect(decodeResult(deflateSync(JSON.stringify(old)).toString('base64')).failures[0]?.class).toBe('busy')
 })

@@ -4,13 +4,12 @@ import { type Cause, causeOf, type OpFailures } from '../../criteria/mod.ts'
 import { formatShare } from '../../shared/format.ts'
 import { isFull, isOverload } from '../../shared/io-errors.ts'
 import { sum } from '../../shared/numbers.ts'
-import { failuresInOldSamples } from '../../work/results/old-errors.ts'
 import type { Failure } from '../../work/results/result-schema.ts'
 import type { StageResult } from '../../work/types.ts'
 
 interface AgentResult {
   readonly agent: string
-  readonly result: Pick<StageResult, 'failures' | 'errorSamples'> & {
+  readonly result: Pick<StageResult, 'failures'> & {
     readonly stats: readonly { readonly op: string; readonly count: number; readonly errors: number }[]
   }
 }
@@ -27,7 +26,7 @@ export function failuresOf(agents: readonly AgentResult[]): OpFailures[] {
     const failed = sum(all, ({ errors }) => errors)
     if (failed === 0) return []
     const names = agents.filter((one) => statsOf(one).some(({ errors }) => errors > 0)).map(({ agent }) => agent)
-    const own = agents.flatMap(({ result }) => failuresIn(result)).filter((one) => one.op === op)
+    const own = agents.flatMap(({ result }) => result.failures).filter((one) => one.op === op)
     return {
       op,
       failed,
@@ -44,10 +43,6 @@ export function failuresOf(agents: readonly AgentResult[]): OpFailures[] {
 /** Tells whether all of these failures were "busy" replies or got no reply, which too much load can explain. Also true without failures. */
 export function isOnlyBusy(failures: readonly OpFailures[]): boolean {
   return failures.every(({ classes }) => classes.every(isOverload))
-}
-
-function failuresIn({ failures, errorSamples }: AgentResult['result']): readonly Failure[] {
-  return failures.length > 0 ? failures : failuresInOldSamples(errorSamples)
 }
 
 /** The position of a wrong byte helps nobody without its object. */

@@ -22,6 +22,7 @@ import { isPerfLogHead, type PerfRow, perfRowReader } from '../tables/perf-log.t
 import { ResultsError } from './errors.ts'
 import { withEnding } from './migrations/end-of-plan.ts'
 import { withExpiry } from './migrations/expiry.ts'
+import { withFailureClasses } from './migrations/failures.ts'
 import { nameReaderOf, type OfFormat } from './migrations/layout.ts'
 import type { Read } from './migrations/private-texts.ts'
 import { migrateForShowing } from './migrations/shown.ts'
@@ -196,7 +197,7 @@ export async function readStoredSummary(dir: string): Promise<RunSummary> {
   const document = await readSummaryDocument(dir)
   refuseNewerFormat(dir, document)
 
-  const summary = withEnding(checkDocument(dir, 'summary.json', summarySchema, document))
+  const summary = withEnding(checkDocument(dir, 'summary.json', summarySchema, withFailureClasses(document)))
   if (hasLostChecks(summary)) throwDamaged(dir, 'summary.json', 'it has no checks')
   return withExpiry(await migrateSummary(summary, document, () => readText(planFileIn(dir), '')))
 }

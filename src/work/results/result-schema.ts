@@ -18,7 +18,6 @@ import {
 } from './evidence.ts'
 import { LOAD_NAME_CHARS_MAX, LOADS_READ_MAX } from './load-samples.ts'
 import { isPerfSample, type PerfSample } from './measuring.ts'
-import { classOfOldText } from './old-errors.ts'
 import { putCheckSchema } from './put-check.ts'
 import { amount, count, type Data, histogram, share, text } from './result-values.ts'
 import { quotaSchema, soFarSchema } from './so-far.ts'
@@ -150,23 +149,21 @@ const seenDevice = z.object({ name: text(5000), identity: text(5000), signatures
 const reply = z.object({ status: count, code: text(64) }).exactOptional()
 
 /** `reason`: "does not exist (ENOENT)", without the object's name. Results of formats 1 and 2 have no `code`. */
-const failure = z
-  .object({
-    op: text(32),
-    reason: text(1000),
-    code: text(64).exactOptional(),
-    class: z.enum(ERROR_CLASSES).exactOptional(),
-    reply,
-    /** The first object that had wrong data. */
-    object: text(1000).exactOptional(),
-    /**
-     * Only for wrong data that `verify` has found. The plan has `written` the object, or `prepared` it. Paceline has `recognized` its
-     * own contents next to the wrong byte, or the writer is `unknown`. Up to format 7, an object that a prepare had kept was `prepared` too.
-     */
-    origin: z.enum(['written', 'prepared', 'recognized', 'unknown']).exactOptional(),
-    count,
-  })
-  .overwrite((one) => ({ ...one, class: one.class ?? classOfOldText(one.reason) }))
+const failure = z.object({
+  op: text(32),
+  reason: text(1000),
+  code: text(64).exactOptional(),
+  class: z.enum(ERROR_CLASSES).exactOptional(),
+  reply,
+  /** The first object that had wrong data. */
+  object: text(1000).exactOptional(),
+  /**
+   * Only for wrong data that `verify` has found. The plan has `written` the object, or `prepared` it. Paceline has `recognized` its
+   * own contents next to the wrong byte, or the writer is `unknown`. Up to format 7, an object that a prepare had kept was `prepared` too.
+   */
+  origin: z.enum(['written', 'prepared', 'recognized', 'unknown']).exactOptional(),
+  count,
+})
 
 const values = z.record(z.string(), z.union([text(NOTE_CHARS_MAX), z.number()]))
 const diagnostic = z.object({

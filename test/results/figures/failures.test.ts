@@ -4,6 +4,7 @@ import { expect, it } from 'vitest'
 import { type RunSummary, renderTable } from '../../../src/cli/mod.ts'
 import { exitOf, summarySchema } from '../../../src/criteria/mod.ts'
 import { failuresOf } from '../../../src/results/figures/failures.ts'
+import { withFailureClasses } from '../../../src/results/folder/migrations/failures.ts'
 import type { OpStats } from '../../../src/work/results/result-schema.ts'
 import { ResultsSoFar } from '../outlined.ts'
 import { madeUpRun, type StageSketch, type Work } from '../samples.ts'
@@ -83,7 +84,7 @@ it('classes come from the agents, not from the words, and wrong data is reported
   const stats = [{ op: 'get', count: 9, errors: 6 } as OpStats]
   const busy = { op: 'get', class: 'busy', reason: MISSING, count: 2 } as const
   const wrong = { op: 'get', code: 'CORRUPT', class: 'wrong_data', reason: 'odd', object: 'a.dat', count: 3 } as const
-  const result = { stats, errorSamples: [], failures: [wrong, busy, { ...busy, reason: 'later' }] }
+  const result = { stats, failures: [wrong, busy, { ...busy, reason: 'later' }] }
   expect(failuresOf([{ agent: 'a', result }])).toMatchObject([
     { classes: ['busy', 'wrong_data'], reasons: ['a.dat: odd', MISSING, 'later'] },
   ])
@@ -92,7 +93,10 @@ it('classes come from the agents, not from the words, and wrong data is reported
 it('the failures in an older summary get their classes when it is read', () => {
   const works = { alpha: { seconds: 1, latenciesNs: latenciesNs(90), failures: { [MISSING]: 8, [FULL]: 1 } } }
   const old = JSON.stringify(summaryOf(['alpha'], read(works)), (key, value) => (key === 'classes' ? undefined : value))
-  expect(summarySchema.parse(JSON.parse(old)).stages[0]?.failures[0]?.classes).toEqual(['missing', 'other'])
+  expect(summarySchema.parse(withFailureClasses(JSON.parse(old))).stages[0]?.failures[0]?.classes).toEqual([
+    'missing',
+    'other',
+  ])
 })
 
 it('the line of a stage says that an agent was lost only after its work', () => {

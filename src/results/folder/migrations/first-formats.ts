@@ -15,6 +15,7 @@ import {
 import { countsInTotals } from '../../../work/operations.ts'
 import { failureCause, failuresOf } from '../../figures/failures.ts'
 import { diagnosticOf } from '../../verdict/views.ts'
+import { failuresIn } from './failures.ts'
 import { migrateOutline } from './outline.ts'
 
 /** Releases whose stages have no `expectations` took fio's completion latency. */
@@ -39,7 +40,7 @@ function withTroubles(stage: StageSummary, agents: readonly string[]): StageSumm
   const failures = failuresOf(
     figured.map(({ name, ops, errors }) => ({
       agent: name,
-      result: { stats: ops, failures: [], errorSamples: errors },
+      result: { stats: ops, failures: failuresIn({ failures: [], errorSamples: errors }) },
     })),
   )
   const absent = agents.filter((name) => !stage.members.includes(name))

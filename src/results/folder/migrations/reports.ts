@@ -8,6 +8,7 @@ import { attemptsBefore } from '../../reports/plan-note.ts'
 import type { AgentStage, PlanRecord, SentReport, StageRecord } from '../../reports/plan-record.ts'
 import type { ReportContent } from '../../reports/stage-report.ts'
 import { isPartial } from '../../reports/stage-result.ts'
+import { failuresIn, withClass } from './failures.ts'
 
 /** Up to format 9, a node had one value of `--kill`, such as `agent-2@read`. */
 const formerKill = z.object({ kill: z.string().max(2000) })
@@ -41,7 +42,7 @@ export function migrateReport(
 
   const written: unknown = JSON.parse(sent.payload)
   const isPreparedUnknown = format < 8 && !hasPreparedAll(stage, record)
-  const failures = [...report.result.failures, ...wrongDataOfLost(written, stage)].map(
+  const failures = [...failuresIn(report.result), ...wrongDataOfLost(written, stage).map(withClass)].map(
     (one): Failure => (isPreparedUnknown && one.origin === 'prepared' ? { ...one, origin: 'unknown' } : one),
   )
 
