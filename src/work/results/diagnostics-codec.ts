@@ -1,16 +1,7 @@
-/** How the diagnostics of a result travel: once, as codes with values. Released forms with sentences are converted here. Pure. */
+/** How the diagnostics of a result travel: once, as codes with values. Pure. */
 
 import { shortenKeepingKinds } from '../shorten.ts'
-import {
-  type AgentCause,
-  causeOf,
-  type Diagnosed,
-  describeAgentCause,
-  diagnosedWith,
-  IO_CAUSES,
-  isHarmless,
-  isLimit,
-} from './causes.ts'
+import { type AgentCause, causeOf, type Diagnosed, diagnosedWith, isHarmless, isLimit } from './causes.ts'
 import { LIMITS_MAX, NOTE_CHARS_MAX, WARNINGS_MAX } from './result-schema.ts'
 
 /** Returns a result's causes (its warnings as codes with values), cut down to what a peer accepts. */
@@ -18,24 +9,9 @@ export function diagnosticsToSend({ diagnostics = [] }: Diagnosed): readonly Age
   return fitted(diagnostics)
 }
 
-/**
- * Rebuilds the causes and their sentences from a report that has arrived. Reports of releases up to 0.2.0 have only sentences. Those of
- * format 3 have codes too, except for sentences that were shortened.
- */
-export function receivedDiagnostics({ diagnostics, warnings, limits }: Required<Diagnosed>): Diagnosed {
-  const sentences = warnings.length + limits.length
-  const known = diagnostics.filter(({ code }) => Object.hasOwn(IO_CAUSES, code))
-  // Counting is enough to see that no code is missing, and still works after a sentence was reworded.
-  const isCoded = sentences === 0 || sentences === known.length
-  return diagnosedWith(fitted(isCoded ? diagnostics : ofSentences({ diagnostics: known, warnings, limits })))
-}
-
-function ofSentences({ diagnostics = [], warnings, limits }: Diagnosed): AgentCause[] {
-  const coded = new Map(diagnostics.map((one) => [describeAgentCause(one), one]))
-  return [
-    ...warnings.map((text) => coded.get(text) ?? causeOf('OTHER_PROBLEM', { text })),
-    ...limits.map((text) => coded.get(text) ?? causeOf('OTHER_LIMIT', { text })),
-  ]
+/** Returns the causes of a result that has arrived, with their sentences. */
+export function receivedDiagnostics(diagnostics: readonly AgentCause[]): Diagnosed {
+  return diagnosedWith(fitted(diagnostics))
 }
 
 /**

@@ -15,9 +15,7 @@ import { resultSchema } from './result-schema.ts'
 import { columnsOf, samplesInColumns } from './sample-cells.ts'
 import { PAUSES_MAX, pauseSchema } from './spans.ts'
 
-const stageResult = resultSchema.extend({
-  warnings: resultSchema.shape.warnings.exactOptional(),
-  limits: resultSchema.shape.limits.exactOptional(),
+const stageResult = resultSchema.omit({ warnings: true, limits: true }).extend({
   pauses: z.array(pauseSchema).max(PAUSES_MAX).exactOptional(),
   partialOutages: z.array(outageSchema).max(PAUSES_MAX).exactOptional(),
   failing: failingSchema.exactOptional(),
@@ -40,7 +38,12 @@ export function encodeResult(result: StageResult): string {
  * damaged, or not a result.
  */
 export function decodeResult(payload: string): StageResult {
-  return checked(() => check(JSON.parse(inflateSync(packed(payload), INFLATE).toString('utf8'))))
+  return checked(() => check(uncheckedResult(payload)))
+}
+
+/** Returns the JSON document in the text of `encodeResult`, also with the fields that `decodeResult` drops. Throws if it is damaged. */
+export function uncheckedResult(payload: string): unknown {
+  return JSON.parse(inflateSync(packed(payload), INFLATE).toString('utf8'))
 }
 
 /**
@@ -79,7 +82,7 @@ function packed(payload: string): Buffer {
 }
 
 function check(document: unknown): StageResult {
-  const { diagnostics = [], warnings = [], limits = [], perfColumns, ...result } = stageResult.parse(document)
+  const { diagnostics = [], perfColumns, ...result } = stageResult.parse(document)
   const { stats, firstByte = [], endpoints = [], addresses = [] } = result
   if (stats.some(({ bucket, bucketIndex }) => bucket !== BUCKET_LABELS[bucketIndex]))
     throw new Error('bucket and bucketIndex disagree')
@@ -92,7 +95,7 @@ function check(document: unknown): StageResult {
   // Samples of earlier formats take the same way, which drops unknown keys, as the schema does elsewhere.
   const columns = perfColumns ?? (result.perf.length > 0 ? columnsOf(result.perf) : [])
   const perf = samplesInColumns(columns)
-  return { ...result, perf, ...receivedDiagnostics({ diagnostics, warnings, limits }) }
+  return { ...result, perf, ...receivedDiagnostics(diagnostics) }
 }
 
 function checked<T>(read: () => T): T {

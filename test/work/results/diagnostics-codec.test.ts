@@ -1,6 +1,6 @@
-/** A diagnostic travels once, as a code with values. Older reports still have sentences. */
+/** A diagnostic travels once, as a code with values. */
 
-import { deflateSync, inflateSync } from 'node:zlib'
+import { inflateSync } from 'node:zlib'
 import { expect, it } from 'vitest'
 import { causeOf, withCauses } from '../../../src/work/results/causes.ts'
 import { plainResult } from '../../../src/work/results/result.ts'
@@ -12,8 +12,6 @@ const retried = causeOf('RETRIED', { count: 3 })
 const saturated = causeOf('CPU_SATURATED', {})
 const result = withCauses(plain, [saturated, retried, null, causeOf('RETRIED', { count: 3 })])
 const received = (sent: StageResult): StageResult => decodeResult(encodeResult(sent))
-const stored = (members: object): StageResult =>
-  decodeResult(deflateSync(JSON.stringify({ ...plain, ...members })).toString('base64'))
 
 it('sends no sentence, and the receiver makes them from the codes', () => {
   const sent = inflateSync(Buffer.from(encodeResult(result), 'base64')).toString()
@@ -46,19 +44,4 @@ it('keeps a cause that decides a check, however many warnings came before it', (
   const many = Array.from({ length: 100 }, (_, count) => causeOf('RETRIED', { count }))
   const exceeded = causeOf('ERROR_SHARE_EXCEEDED', { percent: 1 })
   expect(received(withCauses(plain, [...many, exceeded])).diagnostics).toContainEqual(exceeded)
-})
-
-it('gives codes to the sentences of formats 1 and 2', () => {
-  const sentences = { warnings: ['late', 'late'], limits: ['busy'] }
-  const late = causeOf('OTHER_PROBLEM', { text: 'late' })
-  const diagnostics = [late, late, causeOf('OTHER_LIMIT', { text: 'busy' })]
-  expect(stored(sentences)).toMatchObject({ ...sentences, diagnostics })
-})
-
-it('reads the codes of release 0.2.0, also if their sentences were worded differently or shortened', () => {
-  expect(stored(result)).toEqual(result)
-  expect(stored({ ...result, warnings: ['3 retries'] })).toEqual(result)
-  const shortened = causeOf('OTHER_PROBLEM', { text: 'Could not…' })
-  const warnings = ['Could not…', ...result.warnings]
-  expect(stored({ ...result, warnings }).diagnostics).toEqual([shortened, retried, saturated])
 })

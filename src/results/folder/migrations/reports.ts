@@ -8,8 +8,10 @@ import { attemptsBefore } from '../../reports/plan-note.ts'
 import type { AgentStage, PlanRecord, SentReport, StageRecord } from '../../reports/plan-record.ts'
 import type { ReportContent } from '../../reports/stage-report.ts'
 import { isPartial } from '../../reports/stage-result.ts'
+import { diagnosticsIn } from './diagnostics.ts'
 import { failuresIn, withClass } from './failures.ts'
 
+const withResult = z.object({ result: z.string() })
 /** Up to format 9, a node had one value of `--kill`, such as `agent-2@read`. */
 const formerKill = z.object({ kill: z.string().max(2000) })
 /** In format 5, a report has what its agent has heard of the loads of other processes. */
@@ -45,11 +47,13 @@ export function migrateReport(
   const failures = [...failuresIn(report.result), ...wrongDataOfLost(written, stage).map(withClass)].map(
     (one): Failure => (isPreparedUnknown && one.origin === 'prepared' ? { ...one, origin: 'unknown' } : one),
   )
+  // Up to format 5, the format is only derived from the version, so any of these reports may have sentences.
+  const diagnosed = format < 6 && diagnosticsIn(withResult.parse(written).result)
 
   return {
     ...report,
     ...killsIn(written, { ...report, agent: sent.agent }, stage, record),
-    result: { ...report.result, failures },
+    result: { ...report.result, ...diagnosed, failures },
     // An abort didn't carry the work that it stopped, so each folder counted the reports that it had.
     ...(format < 6 && { countsAfterAbort: true }),
   }

@@ -2,6 +2,7 @@
 
 import { deflateSync } from 'node:zlib'
 import { expect, it } from 'vitest'
+import { causeOf, withCauses } from '../../../../src/work/results/causes.ts'
 import { plainResult } from '../../../../src/work/results/result.ts'
 import type { StageResult } from '../../../../src/work/types.ts'
 import { ResultsSoFar } from '../../outlined.ts'
@@ -34,4 +35,22 @@ it('a report that has only the messages of its errors gets failures', () => {
   expect(stored({ failures: undefined, errorSamples: [{ message, count: 3 }] })?.failures).toEqual([
     { op: 'get', reason: message, class: 'missing', count: 3 },
   ])
+})
+
+it('gives codes to the sentences of formats 1 and 2', () => {
+  const sentences = { warnings: ['late', 'late'], limits: ['busy'] }
+  const late = causeOf('OTHER_PROBLEM', { text: 'late' })
+  const diagnostics = [late, late, causeOf('OTHER_LIMIT', { text: 'busy' })]
+  expect(stored(sentences)).toMatchObject({ ...sentences, diagnostics })
+})
+
+it('reads the codes of release 0.2.0, also if their sentences were worded differently or shortened', () => {
+  const retried = causeOf('RETRIED', { count: 3 })
+  const saturated = causeOf('CPU_SATURATED', {})
+  const result = withCauses(plain, [saturated, retried])
+  expect(stored(result)).toEqual(result)
+  expect(stored({ ...result, warnings: ['3 retries'] })).toEqual(result)
+  const shortened = causeOf('OTHER_PROBLEM', { text: 'Could not…' })
+  const warnings = ['Could not…', ...result.warnings]
+  expect(stored({ ...result, warnings })?.diagnostics).toEqual([shortened, retried, saturated])
 })
