@@ -80,7 +80,7 @@ it('a running plan without a lock is seen by its result folder, and by its agent
   // Prepared objects have no run ID in their names.
   const ofOtherRun = await ended(start(cluster, 'run plan.yaml --agents 1 --cleanup-run sunday'), 1)
   expect(ofOtherRun).toMatch(/monday is still running .* has the same prepared objects/)
-  expect(filesIn(`${cluster.folder}/data/set`)).toHaveLength(4)
+  expect(filesIn(`${cluster.folder}/data/set`).filter((name) => name !== '.paceline-in-use')).toHaveLength(4)
 
   writeFileSync(`${cluster.folder}/other.yaml`, planOn(other.target, '1h'))
   await ended(start(cluster, 'run other.yaml --agents 1 --cleanup-run sunday'), 0)

@@ -138,6 +138,11 @@ export class LocalPeers {
     return names.map((folder) => path.join(out, folder))
   }
 
+  /** Returns the peers that have exited with 0. If these had a plan, they have completed it and written their own results. */
+  completed(): string[] {
+    return [...this.#processes].filter(([, child]) => child.exitCode === 0).map(([name]) => name)
+  }
+
   /** The message of a warning that any peer has logged; null if none has. */
   async warningOf(code: string): Promise<string | null> {
     for (const { name } of this.#peers) {

@@ -181,21 +181,19 @@ async function leave(peers: LocalPeers, names: readonly string[], leaving: Leavi
   const { end } = leaving
   if (kept.length === 0 && (end?.isWhole === true || end?.status === 'interrupted')) await peers.removeScratch()
   else {
-    const copy = end?.unwritten === undefined ? [] : await linesOnOwnResults(peers, names, end.writtenBy ?? [])
+    const copy = end?.unwritten === undefined ? [] : await linesOnOwnResults(peers, names)
     if (copy.length === 0) say(`Peer logs: ${peers.scratch}`)
     leaving.aftermath.steps.push(...copy)
   }
   await useKeptRows(leaving)
 }
 
-/** If the command couldn't write its result folder, those of the agents in `writtenBy` have the same results. Others may have a part. */
-async function linesOnOwnResults(
-  peers: LocalPeers,
-  all: readonly string[],
-  writtenBy: readonly string[],
-): Promise<string[]> {
-  const [names, has] = writtenBy.length > 0 ? [writtenBy, 'has'] : [all, 'may have a part of']
-  const folders = (await Promise.all(names.map((name) => peers.resultsOf(name)))).flat()
+/** If the command couldn't write its result folder, the agents that have completed the plan have the same results. Others may have a part. */
+async function linesOnOwnResults(peers: LocalPeers, all: readonly string[]): Promise<string[]> {
+  const foldersOf = async (names: readonly string[]): Promise<string[]> =>
+    (await Promise.all(names.map((name) => peers.resultsOf(name)))).flat()
+  const whole = await foldersOf(peers.completed())
+  const [folders, has] = whole.length > 0 ? [whole, 'has'] : [await foldersOf(all), 'may have a part of']
   const bytesIn = (folder: string): number =>
     statSync(path.join(folder, 'decisions.jsonl'), { throwIfNoEntry: false })?.size ?? 0
   const [fullest] = folders.filter(bytesIn).sort((a, b) => bytesIn(b) - bytesIn(a))
