@@ -92,8 +92,6 @@ export interface ObjectSet extends Prepared {
   readonly count: number
   /** `key_prefix_shards`: objects are spread over this many folders. 1: none. */
   readonly prefixShards: number
-  /** First part of the names. Default: `prepared`. */
-  readonly namePrefix?: string
 }
 
 /** `directory_structure`: `width` folders in each folder, `depth` levels, and `filesPerDir` files in the lowest folders or in all. */

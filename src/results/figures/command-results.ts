@@ -11,7 +11,6 @@ import {
 import { sum } from '../../shared/numbers.ts'
 import { percentileOf, sumOfHistograms } from '../../work/results/fine-histogram.ts'
 import { hasOnlyPercentiles, type PerfSample } from '../../work/results/measuring.ts'
-import type { Action } from '../../work/timed-command.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 
 /** The commands whose outcomes the reports contain, with `atMs` from the start of the first agent's load. */
@@ -55,27 +54,22 @@ function unreported(
 
 /**
  * Returns a copy of an iteration's summary with each planned command of `during`, also the unreported ones, and the load before and after
- * it. A failed command fails the iteration, unless that was cut short. `submitted`: the commands that only the submitter's folder knows, up
- * to format 4.
+ * it. A failed command fails the iteration, unless that was cut short.
  */
 export function withActions(
   stage: StageSummary,
   planned: NonNullable<IterationOutline['actions']>,
-  submitted: readonly Action[],
   { agents, reports }: StageRecord,
 ): StageSummary {
   if (planned.length === 0 || stage.skipped !== '') return stage
-  const known = [...stage.actions, ...submitted.map((action) => ({ ...action, on: SUBMITTER }))]
   const causes: Cause[] = []
   const isCutShort = !isReleased(stage)
   const actions = planned.flatMap(({ name, on, atMs }) => {
-    const action = known.find((one) => one.name === name)
+    const action = stage.actions.find((one) => one.name === name)
     if (action !== undefined) return action
     if (on !== null) return unreported(name, on, atMs, reports)
-    // Reports up to format 4 have no `commands`.
-    const isOld = reports.length > 0 && reports.every(({ commands, result }) => commands === undefined && !result.soFar)
-    if (!isOld && stage.outcome === 'aborted') return cutShort(name, atMs, reports)
-    causes.push(causeOf(isOld ? 'ACTION_ELSEWHERE' : 'ACTION_UNKNOWN', { name }))
+    if (stage.outcome === 'aborted') return cutShort(name, atMs, reports)
+    causes.push(causeOf('ACTION_UNKNOWN', { name }))
     return []
   })
   // If the stage didn't reach its end, that is the cause.

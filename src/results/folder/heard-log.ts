@@ -8,7 +8,6 @@ import path from 'node:path'
 import { z } from 'zod'
 import { type Post, States, type Topic } from '../../work/channel/topic.ts'
 import { stateKeyOf, TOPICS } from '../../work/kinds/topics.ts'
-import { actionSchema } from '../../work/timed-command.ts'
 import type { StageResult } from '../../work/types.ts'
 import { ResultsError } from './errors.ts'
 import { writeWhole } from './files/atomic-files.ts'
@@ -30,10 +29,10 @@ const KEPT = TOPICS.flatMap((topic) => {
 const statesSchema = z.object(
   Object.fromEntries(KEPT.map(({ topic, field }) => [field, z.array(topic.schema).default([])])),
 )
-/** Up to format 4, the submitter kept its commands here. */
-const actionsSchema = z.object({ actions: z.array(z.object({ sequence: z.number(), action: actionSchema })) })
 
-export interface Heard extends z.infer<typeof actionsSchema> {
+export interface Heard {
+  /** The fields of the file that belong to no topic. They stay when it is written again. */
+  readonly others: Readonly<Record<string, unknown>>
   statesOf<Message>(topic: Topic<Message>): readonly Message[]
   /** All states that the journal has, also those that later ones replace. */
   journalOf<Message>(topic: Topic<Message>): readonly Message[]
@@ -47,7 +46,7 @@ export class HeardLog {
   readonly #dir: string
   readonly #journal: HeardJournal
   readonly #kept = KEPT.map((one) => ({ ...one, states: new States(one.state) }))
-  #actions: Heard['actions'] = []
+  #others: Heard['others'] = {}
   /** The states that the file has, if it is too large. */
   #surplus = new Set<unknown>()
   /** `states` has all that the folder knows. */
@@ -124,7 +123,7 @@ export class HeardLog {
     if (!this.#hasRead || lacksArchive) {
       const heard = await readHeard(this.#dir)
       for (const { topic, states } of this.#kept) for (const message of heard.statesOf(topic)) states.add(message)
-      this.#actions = heard.actions
+      this.#others = heard.others
       this.#hasRead = true
       this.#isWhole = true
     }
@@ -133,7 +132,7 @@ export class HeardLog {
     const onSaved = this.#journal.beforeSave()
     const written = this.#kept.filter(({ state, states }) => !state.isRare || states.all().length > 0)
     const fields = Object.fromEntries(written.map(({ field, states }) => [field, states.all()]))
-    const text = JSON.stringify({ ...fields, actions: this.#actions })
+    const text = JSON.stringify({ ...fields, ...this.#others })
     this.#surplus = new Set(text.length > CHARS_MAX ? Object.values(fields).flat() : [])
     await writeWhole(path.join(this.#dir, FILE), `${text}\n`).catch((error) => {
       this.#isSaved = false
@@ -164,7 +163,7 @@ export async function readHeard(dir: string): Promise<Heard> {
   const text = await readText(file, '')
   const archived = await readHeardJournal(dir, [ARCHIVE])
   try {
-    const content: unknown = text === '' ? { actions: [] } : JSON.parse(text)
+    const content = z.looseObject({}).parse(text === '' ? {} : JSON.parse(text))
     const fields = statesSchema.parse(content)
     const journalOf = <Message>({ name }: Topic<Message>, among = posts): Message[] =>
       among.flatMap(({ topic, message }) => (topic === name ? [message as Message] : []))
@@ -176,7 +175,8 @@ export async function readHeard(dir: string): Promise<Heard> {
       for (const message of all) states.add(message as Message)
       return states.all()
     }
-    return { ...actionsSchema.parse(content), statesOf, journalOf }
+    const others = Object.fromEntries(Object.entries(content).filter(([field]) => !(field in fields)))
+    return { others, statesOf, journalOf }
   } catch (error) {
     const advice = 'use the result folder of another agent'
     throw new ResultsError('RESULTS_DAMAGED', `${file} is damaged: ${advice}`, { cause: error })

@@ -112,9 +112,6 @@ async function summaryOfRemains(dir: string, found: Inspected, damaged: readonly
   }
   if (hasJournal) return marked(results.summary((await replayJournal(dir, init, results)).end))
   await restore(results, dir, found, init.start)
-  // A damaged failover.json is in `lost` already.
-  const heard = await readHeard(dir).catch(() => null)
-  for (const { sequence, action } of heard?.actions ?? []) results.addAction(sequence, action)
   const lacking = new Set(lost.map(({ file }) => Number.parseInt(path.basename(file), 10)))
   results.leaveOut(
     ({ sequence, decision }) =>
@@ -184,8 +181,6 @@ async function rebuild(
 /** What only this peer knows: no decision contains it. */
 async function restoreOwn(results: ResultsFolder): Promise<void> {
   for (const observation of await readObserved(results.dir)) results.observe(observation)
-  const { actions } = await readHeard(results.dir)
-  for (const { sequence, action } of actions) results.addAction(sequence, action)
 }
 
 /** Passes all raw data of a folder to `results`, with the editions (partial results) that no report has replaced. */
@@ -196,6 +191,9 @@ async function restore(
   start: StartDecision,
   progress?: Progress,
 ): Promise<void> {
+  // `found` already says if failover.json is damaged.
+  const heard = await readHeard(dir).catch(() => null)
+  results.migrateWith(heard?.others ?? {})
   await replayFiles(results, dir, found, start, progress)
   for (const edition of await readEditions(dir, start)) results.addUndelivered(edition)
 }

@@ -14,7 +14,7 @@ import { latenciesOf } from '../tables/latency-log.ts'
 import { addLatencyRow, columnSeconds, type LatencyRow, latencyRowOf } from '../tables/latency-rows.ts'
 import { perfRowsOf, totalOf } from '../tables/perf-log.ts'
 import { summaryOf } from '../verdict/run-summary.ts'
-import { migrateReport, reportFormatOf } from './migrations/reports.ts'
+import { migrateReport, reportFormatOf, type StoredBeside } from './migrations/reports.ts'
 import { markFormat } from './migrations/summary.ts'
 import { OBSERVATIONS_MAX, type Observation } from './observed.ts'
 import type { ResultFolder } from './reader.ts'
@@ -26,6 +26,7 @@ export class ResultsSoFar extends PlanRecord {
   readonly #runId: string
   /** That of the reports so far. */
   #format: RunSummary['format'] = FORMAT
+  #stored: StoredBeside = {}
 
   constructor(runId: string, start: StartDecision, outline: Outline) {
     super(start, outline)
@@ -35,7 +36,12 @@ export class ResultsSoFar extends PlanRecord {
   protected override decode(sent: SentReport, stage: StageRecord, read: ReadReport): ReportContent {
     const report = read(sent.payload)
     this.#format = reportFormatOf(report, sent.payload)
-    return migrateReport(report, sent, stage, this)
+    return migrateReport(report, sent, stage, this, this.#stored)
+  }
+
+  /** Call this before a folder's reports are added. Their migration may need what the folder has stored beside them. */
+  migrateWith(stored: StoredBeside): void {
+    this.#stored = stored
   }
 
   /** Keeps an observation. Returns false, and drops it, if there are too many already. */

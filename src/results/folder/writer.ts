@@ -9,7 +9,6 @@ import type { Decision, StageReport } from '../../barrier/mod.ts'
 import { KIND_FILES, type Outline, type RunSummary } from '../../criteria/mod.ts'
 import { Yielder } from '../../shared/system/yielding.ts'
 import type { Post } from '../../work/channel/topic.ts'
-import type { Action } from '../../work/timed-command.ts'
 import { summaryOfStage } from '../figures/iteration.ts'
 import { mergeAhead, mergedStats } from '../figures/merged.ts'
 import { stageSeconds } from '../figures/stage-time.ts'
@@ -42,6 +41,7 @@ import {
 import { GrowingFile, JsonLog } from './files/growing-file.ts'
 import { HeardLog } from './heard-log.ts'
 import { finestSamples, keptSamplesIn } from './kept-samples.ts'
+import type { StoredBeside } from './migrations/reports.ts'
 import type { Observation } from './observed.ts'
 import { ResultsSoFar } from './so-far.ts'
 import { writePlan } from './stored-plan.ts'
@@ -192,9 +192,8 @@ export class ResultsFolder implements OpenFolder {
     this.#heard.addPost(post)
   }
 
-  /** Adds a command that the submitter ran, for a folder of format 4 or older. */
-  addAction(sequence: number, action: Action): void {
-    this.#record.addAction(sequence, action)
+  migrateWith(stored: StoredBeside): void {
+    this.#record.migrateWith(stored)
   }
 
   saveHeard(): Promise<void> {

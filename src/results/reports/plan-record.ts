@@ -17,7 +17,6 @@ import {
 import { KIND_FILES, type Outline } from '../../criteria/mod.ts'
 import type { About } from '../../shared/about.ts'
 import { compareNames } from '../../shared/names.ts'
-import type { Action } from '../../work/timed-command.ts'
 import { attemptsBefore, beginsAttempt, firstSequenceOf, keptNoteSchema, noteOf } from './plan-note.ts'
 import { type AgentStage, joinProcesses, processesOf } from './processes.ts'
 import { decodeReport, ifReadable, type ReportContent, type ToldKill } from './stage-report.ts'
@@ -130,8 +129,6 @@ export class PlanRecord {
   readonly #attemptOfMachine = new Map<string, number>()
   /** By attempt, from 0: the values of `--kill` on any node, by their text. */
   readonly killFlags = new Map<number, Map<string, CountedKill>>()
-  /** By sequence: the submitter's commands in a folder of format 4 or older. Later, the reports contain them. */
-  readonly actions = new Map<number, readonly Action[]>()
   readonly #stages: StageRecord[] = []
   readonly #names: Map<PeerId, string>
   #members: readonly string[]
@@ -186,10 +183,6 @@ export class PlanRecord {
     const known = this.#stages.find((stage) => stage.sequence === sequence)
     const how = { late: known?.decision?.kind === 'release', delivered: false }
     return this.#addReport(report, agent, { ...how, read: decodeReport })
-  }
-
-  addAction(sequence: number, action: Action): void {
-    this.actions.set(sequence, [...(this.actions.get(sequence) ?? []), action])
   }
 
   /** Drops the details of a stage, and keeps only its summary. */

@@ -37,9 +37,8 @@ type Views = Pick<StageSummary, 'watchesPauses' | 'pauses' | 'longestPauseMs' | 
 /** Returns the summary of an iteration with its figures, its commands and its timeline. `status`: how the plan has ended. */
 export function timedStage(stage: StageRecord, record: PlanRecord, status: RunSummary['status']): StageSummary {
   const planned = plannedOf(stage, record)
-  const submitted = record.actions.get(stage.sequence) ?? []
   const worked = withLostShares(summaryOfStage(stage, record), stage, planned?.dueObjects, { record, status })
-  const figures = withActions(worked, planned?.actions ?? [], submitted, stage)
+  const figures = withActions(worked, planned?.actions ?? [], stage)
   return withTimeline(figures, stage, planned, record.outline.targets ?? [])
 }
 

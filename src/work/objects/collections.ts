@@ -135,6 +135,7 @@ export function shardFolders(shards = 1): string[] {
 }
 
 /** Of the numbers in the names of flat sets. Larger numbers have more. */
+const PREFIX = 'prepared-'
 const DIGITS = 8
 
 /** A collection with names like `prepared-00000042.dat`, in one folder or in its shards. */
@@ -144,10 +145,9 @@ export class FlatSet extends Collection {
   readonly layout: NameLayout
 
   constructor(set: ObjectSet, folder: string) {
-    const prefix = `${set.namePrefix ?? 'prepared'}-`
-    super(set, folder, '', prefix)
+    super(set, folder, '', PREFIX)
     this.count = set.count
-    this.layout = flatLayout(prefix, '.dat', DIGITS, set.prefixShards)
+    this.layout = flatLayout(PREFIX, '.dat', DIGITS, set.prefixShards)
   }
 
   locate(number: number, into: ObjectPath): void {

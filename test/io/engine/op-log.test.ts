@@ -45,7 +45,7 @@ it('has the same latencies as the results', async () => {
   const set = objectSet(base, { count: 50 })
   const made = await runStage(engine, prepare([set]))
   const read = await runStage(engine, execute([op('get', `${base}*`)], { prepared: [set] }))
-  const removed = await runStage(engine, cleanup([set, { ...set, namePrefix: 'missing', count: 3 }]))
+  const removed = await runStage(engine, cleanup([set, objectSet(`${base}missing/`, { count: 3 })]))
   await engine.close()
   const rows = rowsOf(`${folder}/op_log.tsv.zst`)
   for (const [name, { stats, startedAt, endedAt }] of Object.entries({ PUT: made, GET: read, DELETE: removed })) {

@@ -161,7 +161,7 @@ describe.each(SCHEMES)('%s:// with %i lanes', (scheme, concurrency) => {
       const readOnly = expect.stringContaining('the file system is read-only (EROFS)')
       const checked = await runStage(engine, validation(base, true))
       expect(checked).toMatchObject({ status: 'failed', code: 'NOT_WRITABLE', reason: readOnly })
-      const made = await runStage(engine, prepare([objectSet(base, { namePrefix: 'more' })], { concurrency }))
+      const made = await runStage(engine, prepare([objectSet(base, { count: set.count + 10 })], { concurrency }))
       expect(made).toMatchObject({ status: 'failed', code: 'PREPARE_INCOMPLETE', reason: readOnly })
       expect(made.objects.created).toBe(0)
       const ops = [op('get', `${base}prepared-*`), op('put', base)]

@@ -28,7 +28,7 @@ async function run(work: StageWork): Promise<unknown> {
 
 const seen = {
   validation: await run(validation(base, true)),
-  prepare: await run(prepare([objectSet(base, { count: 2, namePrefix: 'new' })])),
+  prepare: await run(prepare([objectSet(base, { count: set.count + 2 })])),
   gets: await run(operations([op('get', `${base}prepared-*`)], 100, { prepared: [set] })),
   cleanup: await run(cleanup([set], { mode: 'strict' })),
 }

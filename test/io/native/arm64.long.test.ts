@@ -48,7 +48,7 @@ function setsIn(folder: string): ObjectSet[] {
   return [
     set('tiny', 13),
     set('random', 100_001),
-    set('größe', 8192, { namePrefix: 'é€𝄞' }),
+    set('größe-é€𝄞', 8192),
     set('compressible', 70_000, { data: { ...RANDOM, compressFactor: 3 } }),
     set('repeated', 3_000_000, { data: { ...RANDOM, dedupFactor: 4, compressFactor: 2 } }),
     set('zero', 10_000, { data: { ...RANDOM, fill: 'zero' } }),

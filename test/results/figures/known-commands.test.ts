@@ -8,14 +8,13 @@ const PLAN = planOf('type: execute, during: [{ at: 0s, name: fault, command: x }
 const agents = ['a', 'b']
 const running = { name: 'fault', atMs: 5, ms: 0, exitCode: null, reason: '', hasEnded: false }
 const ended = { ...running, ms: 7, exitCode: 0, hasEnded: true }
-const heard = (commands: ToldAction[] | undefined) => ({ ...gets(100), commands })
+const heard = (commands: ToldAction[]) => ({ ...gets(100), commands })
 
 it.each([
   ['one agent has heard that it succeeded', [ended], [running], 'passed', []],
   ['one agent has heard that it failed', [], [{ ...ended, exitCode: 1, reason: 'no' }], 'failed', ['ACTION_FAILED']],
   ['the agents have only heard that it began', [running], [running], 'doubtful', ['ACTION_UNKNOWN']],
   ['the agents have heard nothing', [], [], 'doubtful', ['ACTION_UNKNOWN']],
-  ['the reports are of format 4', undefined, undefined, 'doubtful', ['ACTION_ELSEWHERE']],
 ])("the submitter's command if %s", (_, a, b, verdict, codes) => {
   const summary = summaryOf(PLAN, [[heard(a), heard(b)]], { agents })
   expect([summary.verdict, summary.stages[0]?.diagnostics.map(({ code }) => code)]).toEqual([verdict, codes])

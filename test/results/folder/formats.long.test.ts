@@ -245,6 +245,16 @@ it('the sample of format 4 has the same results and verdict when it is rebuilt',
   expect(summary.verdict).toBe('not_met')
 })
 
+it("the sample of format 4 keeps the submitter's command when it is rebuilt twice", async () => {
+  const dir = path.join(folder, '4/failover')
+  for (let time = 0; time < 2; time++) {
+    await rm(path.join(dir, 'summary.json'))
+    const { stages, verdict } = await rebuildResults(dir)
+    expect(stages[0]?.actions).toMatchObject([{ name: 'away', on: 'submitter', atMs: 1041, ms: 2076, exitCode: 0 }])
+    expect(verdict).toBe((await original('4/failover')).verdict)
+  }
+})
+
 it('the sample of format 5 keeps its timeline and its causes, read or rebuilt', async () => {
   const dir = path.join(folder, '5/fault')
   const factsOf = ({ verdict, disturbances, stages, checks }: RunSummary) => ({

@@ -23,7 +23,7 @@ it('failover.json keeps its released form: the newest ledger of each writer and 
   expect(readFileSync(file, 'utf8')).toBe(`${JSON.stringify({ ledgers, actions })}\n`)
 })
 
-it.each(['{', '{"ledgers":[{}],"actions":[]}', '{"ledgers":[]}'])('%s is damaged', async (text) => {
+it.each(['{', '{"ledgers":[{}]}', '[]'])('%s is damaged', async (text) => {
   writeFileSync(file, text)
   await expect(readHeard(dir)).rejects.toMatchObject({ code: 'RESULTS_DAMAGED' })
 })

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import type { ReleaseDecision } from '../../../barrier/mod.ts'
 import { FORMAT, type RunSummary, summarySchema } from '../../../criteria/mod.ts'
 import { type Failure, resultSchema } from '../../../work/results/result-schema.ts'
+import { actionSchema } from '../../../work/timed-command.ts'
 import { attemptsBefore } from '../../reports/plan-note.ts'
 import type { AgentStage, PlanRecord, SentReport, StageRecord } from '../../reports/plan-record.ts'
 import type { ReportContent } from '../../reports/stage-report.ts'
@@ -18,6 +19,11 @@ const formerKill = z.object({ kill: z.string().max(2000) })
 const witness = z.object({
   witnessed: z.object({ heard: z.array(z.object({ agent: z.string(), failures: resultSchema.shape.failures })) }),
 })
+/** Up to format 4, the submitter kept the outcomes of its commands in its failover.json, and the agents didn't hear them. */
+const submitted = z.object({ actions: z.array(z.object({ sequence: z.number(), action: actionSchema })) })
+
+/** The fields of a folder's failover.json that today's topics don't have. */
+export type StoredBeside = Readonly<Record<string, unknown>>
 
 /** By the first two numbers of a version: the format of the early releases. */
 const FORMAT_OF_RELEASE: Readonly<Record<string, RunSummary['format']>> = { '0.1': 2, '0.2': 3, '0.3': 4, '0.4': 4 }
@@ -38,6 +44,7 @@ export function migrateReport(
   sent: SentReport,
   stage: StageRecord,
   record: PlanRecord,
+  stored: StoredBeside,
 ): ReportContent {
   const format = reportFormatOf(report, sent.payload)
   if (format >= 10) return report
@@ -52,11 +59,18 @@ export function migrateReport(
 
   return {
     ...report,
+    ...commandsIn(stored, stage),
     ...killsIn(written, { ...report, agent: sent.agent }, stage, record),
     result: { ...report.result, ...diagnosed, failures },
     // An abort didn't carry the work that it stopped, so each folder counted the reports that it had.
     ...(format < 6 && { countsAfterAbort: true }),
   }
+}
+
+function commandsIn(stored: StoredBeside, { sequence }: StageRecord): Pick<ReportContent, 'commands'> {
+  const { actions = [] } = submitted.safeParse(stored).data ?? {}
+  const commands = actions.flatMap((one) => (one.sequence === sequence ? { ...one.action, hasEnded: true } : []))
+  return commands.length > 0 ? { commands } : {}
 }
 
 /** The reports didn't say whether the flag ended their process. It did if it names this agent and this stage, and the work was done. */

@@ -223,7 +223,7 @@ describe('puts are sent with a checksum', () => {
   it.each([1, 3])('of their body, in one request each (%i lanes)', async (concurrency) => {
     const { received, base } = await startReceiver()
     for (const [at, bytes] of sizes.entries()) {
-      const set = objectSet(base, { count: 3, namePrefix: `size-${at}`, size: { kind: 'fixed', bytes } })
+      const set = objectSet(`${base}size-${at}/`, { count: 3, size: { kind: 'fixed', bytes } })
       expect((await runStage(engine, prepare([set], { concurrency }))).status).toBe('ok')
     }
     expect(received.map(({ body }) => body.length)).toEqual(sizes.flatMap((bytes) => [bytes, bytes, bytes]))

@@ -144,12 +144,12 @@ describe('objects on S3', () => {
     const place = await startStorage()
     const { base } = place
     const small = objectSet(base, { count: 2, size: { kind: 'fixed', bytes: 70_001 } })
-    const large = objectSet(base, { count: 1, size: { kind: 'fixed', bytes: 3_000_001 }, namePrefix: 'large' })
+    const large = objectSet(`${base}large/`, { count: 1, size: { kind: 'fixed', bytes: 3_000_001 } })
     expect(await runStage(engine, prepare([small, large]))).toMatchObject({ status: 'ok', objects: { created: 3 } })
     const name = 'prepared-00000001.dat'
     expect((await download(place, name)).equals(contentOf(base, name, 70_001))).toBe(true)
-    const other = 'large-00000000.dat'
-    expect((await download(place, other)).equals(contentOf(base, other, 3_000_001))).toBe(true)
+    const first = 'prepared-00000000.dat'
+    expect((await download(place, `large/${first}`)).equals(contentOf(`${base}large/`, first, 3_000_001))).toBe(true)
     const parts = op('put', `${base}up-`, { size: { kind: 'fixed', bytes: 11_000_001 }, partBytes: 5 << 20 })
     const ran = await runStage(engine, operations([parts], 1))
     expect(ran).toMatchObject({ status: 'ok', errorSamples: [] })
