@@ -15,7 +15,8 @@ import { Cluster, type PeerOptions } from '../e2e/cluster.ts'
 import { isRoot, tempFolder } from '../io/helpers.ts'
 
 const BLOCK = 8192
-const ONCE = '--size 160k --block-size 8k --once'
+/** Without `check_puts`, the cleanup reads nothing, so the mount's log has only measured reads. */
+const ONCE = '--size 160k --block-size 8k --once --set check_puts=false'
 
 interface Read {
   readonly file: string

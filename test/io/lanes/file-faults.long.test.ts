@@ -61,10 +61,7 @@ describe.each(SCHEMES)('%s:// with %i lanes', (scheme, concurrency) => {
     expect((await runStage(engine, prepare([set], { concurrency }))).status).toBe('ok')
     unlinkSync(`${folder}/data/prepared-00000001.dat`)
     truncateSync(`${folder}/data/prepared-00000002.dat`, 100)
-    const ran = await runStage(
-      engine,
-      execute([op('get', `${base}*`)], { prepared: [set], concurrency, durationMs: 300 }),
-    )
+    const ran = await runStage(engine, operations([op('get', `${base}*`)], 400, { prepared: [set], concurrency }))
     const { count, bytes, errors } = countOf(ran, 'get')
     expect([ran.status, bytes]).toEqual(['ok', 4096 * count])
     // Half of the objects are good, and all are equally likely.
