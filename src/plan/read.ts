@@ -16,6 +16,7 @@ import { checkEffects } from './set/check-effects.ts'
 import { checkOtherPlaces } from './set/other-places.ts'
 import { readSettings } from './set/settings.ts'
 import { planOfJob, unsetError } from './stages/one-stage.ts'
+import { onlyCleans } from './stages/skip.ts'
 import type { Plan } from './types.ts'
 
 /** Names of standard input. We read the stream, as opening /dev/stdin fails if it is a socket. */
@@ -73,7 +74,7 @@ export async function planOfText(
 ): Promise<Plan> {
   const plan = await planWithSettings(text, file, skipped, cleanupRun, set)
   // The data of an earlier run must be deletable with its plan, whatever that says about the load.
-  if (plan.cleanupRun === undefined) checkAsWritten(plan.notices)
+  if (plan.cleanupRun === undefined && !onlyCleans(skipped)) checkAsWritten(plan.notices)
   return plan
 }
 

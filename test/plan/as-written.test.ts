@@ -50,6 +50,9 @@ it.each([
   await expect(read(keys)).rejects.toMatchObject({ code: 'PLAN_INVALID', message: expect.stringContaining(why) })
   expect(parsePlan(HEAD + keys).stages).not.toEqual([])
   expect((await read(keys, 'earlier')).cleanupRun).toBe('earlier')
+  // `run` gives its agents the earlier run's ID, so its plan only leaves out stages.
+  const skipped = skippedTypes({ prepareOnly: false, skipPrepare: false, noCleanup: false, cleanupRun: 'earlier' })
+  expect((await planOfText(HEAD + keys, 'plan.yaml', skipped, null, [])).stages).toMatchObject([{ cleans: true }])
 })
 
 it.each([

@@ -75,8 +75,8 @@ export async function launch(
 }
 
 /** The cleanup of a run may have that run's flags. It measures nothing, so it has no use for `--before-each`. */
-function withFlags(plan: Plan, { beforeEach }: Options<'run'>): Plan {
-  return beforeEach === null || plan.cleanupRun !== undefined ? plan : withBeforeEach(plan, beforeEach)
+function withFlags(plan: Plan, { beforeEach, cleanupRun }: Options<'run'>): Plan {
+  return beforeEach === null || cleanupRun !== null ? plan : withBeforeEach(plan, beforeEach)
 }
 
 /** Throws a usage error for flags that don't fit the way the agents are started: `--kill` under srun, or `--port` for local agents. */

@@ -43,6 +43,6 @@ export function skipOf(
 const olderTypes: readonly StageType[] = ['validation', 'prepare', 'execute', 'hybrid', 'custom', 'fio', 'replay']
 
 /** Whether everything but cleanup stages is left out. */
-function onlyCleans(skipped: readonly StageType[]): boolean {
+export function onlyCleans(skipped: readonly StageType[]): boolean {
   return !skipped.includes('cleanup') && olderTypes.every((type) => skipped.includes(type))
 }
