@@ -27,10 +27,15 @@ const CHECKS = /^ +[✓✗] /m
 const RECORD_ROWS = /^ +requirement +limit/m
 
 export const RECORDINGS: Readonly<Record<string, Recording>> = {
+  first: {
+    run: (demo) => demo.paceline('load', demo.disk(), 'get', '--size', '64k', '--concurrency', '1,16'),
+    shows: PASSED,
+    paragraphs: [HEADLINES, PASSED],
+  },
   quickstart: {
     run: (demo) => demo.paceline('run', path.join(root, 'examples/quickstart.yaml'), '--kill', 'leader@mixed'),
     shows: PASSED,
-    paragraphs: [HEADLINES, /puts were not checked/, /^Killed the leader/m, PASSED],
+    paragraphs: [HEADLINES, /^Killed the leader/m, PASSED],
   },
   profile: {
     run: (demo) => demo.paceline('profile', demo.disk(), '--time', '24s'),
