@@ -75,8 +75,10 @@ it.each(['s3', 'gs'])(
       gateway.served.filter((one) => one.method === method && !one.isListing && one.place.startsWith(start)).length
     const entries = summary.stages.find(({ name }) => name === 'load')?.jobs ?? []
     const counts = entries.flatMap(({ name, ops }) => ops.map(({ op, count }) => [`${name} ${op}`, count]))
+    // The cleanup also reads a few of the prepared objects.
+    const gets = served('GET', 'alice/data/prepared')
     expect(Object.fromEntries(counts)).toEqual({
-      'alice get': served('GET', 'alice/data/prepared'),
+      'alice get': expect.toSatisfy((count: number) => count < gets && count >= gets - 16),
       'alice put': served('PUT', 'alice/new/obj'),
       'bob put': served('PUT', 'bob/new/obj'),
     })

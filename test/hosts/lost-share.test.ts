@@ -129,7 +129,7 @@ describe.skipIf(whyNoNamespaces() !== null)('the share of a lost host', { timeou
   it('is finished by the last of two hosts under best_effort', async () => {
     await using network = HostNetwork.create({ hosts: 3 })
     await using cluster = await Cluster.create()
-    const stages = [FILL, LOAD, { ...CLEAN, barrier: { type: 'best_effort', agent_barrier_timeout: '5s' } }]
+    const stages = [FILL, LOAD, { ...CLEAN, barrier: { type: 'best_effort' } }]
     const run = await begin(network, cluster, {
       op: 'delete',
       plan: { stages },

@@ -23,7 +23,16 @@ const text = z.string().nullable()
 /** The part of record.json that says which plans `accept` was given. */
 const plansSchema = z.object({
   exit: z.number(),
-  rows: z.array(z.object({ run: z.number(), requirement: z.string(), stage: text, check: text, limit: z.string() })),
+  rows: z.array(
+    z.object({
+      run: z.number(),
+      requirement: z.string(),
+      stage: text,
+      check: text,
+      limit: z.string(),
+      why: z.string(),
+    }),
+  ),
   runs: z
     .array(z.object({ name: z.string(), target: z.string().optional(), folder: text, notes: z.array(z.string()) }))
     .min(1),
@@ -49,7 +58,9 @@ async function runsIn(dir: string): Promise<(string | RecordedRun)[]> {
     const listed = runs.map(({ name, target, folder, notes }, at) => {
       if (folder !== null) return path.join(dir, path.basename(folder))
       const notRun = rows.filter(({ run }) => run === at)
-      return { name, target, folder, outline: NO_OUTLINE, summary: null, reason: notes.join('; '), exit, notRun }
+      // The notes don't repeat a reason that the rows have.
+      const reason = notes.join('; ') || (notRun[0]?.why ?? '')
+      return { name, target, folder, outline: NO_OUTLINE, summary: null, reason, exit, notRun }
     })
     // An old record.json must not hide newer runs beside it.
     return [...listed, ...entries.filter((one) => !one.isFile()).map(({ name }) => path.join(dir, name))]

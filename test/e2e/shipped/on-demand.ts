@@ -109,7 +109,7 @@ export const USES: readonly Use[] = [
     script: `echo "{ target: $PWD/data, concurrency: 1, stages: [{ type: integrity, objects: 20, duration: 1s }, { type: consistency, duration: 1s }] }" > files.yaml
       paceline run files.yaml --agents 2; paceline report results/local-* && paceline verify results/local-* && echo verified
       rm results/local-*/plan.yaml; paceline report results/local-* | grep UNFINISHED`,
-    prints: /flock.*^verified$.*stored verdict/ms,
+    prints: /flock.*^verified$.*as stored/ms,
     loads: [
       ...commands('report', 'verify'),
       ...launch('local/run-local'),
