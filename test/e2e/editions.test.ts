@@ -141,7 +141,7 @@ it('the folder of a killed run with local peers has its work, and the wrong data
 
   const right = new Map(service.objects)
   for (const [key, data] of right)
-    if (key.startsWith('data/')) service.objects.set(key, Buffer.from(data).fill(7, 2000, 2010))
+    if (key.startsWith('data/prepared-')) service.objects.set(key, Buffer.from(data).fill(7, 2000, 2010))
   const served = service.log.length
   await vi.waitUntil(() => service.log.length > served + 2 * LANES, WAIT)
   for (const [key, data] of right) service.objects.set(key, data)
