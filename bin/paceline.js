@@ -16,6 +16,6 @@ if (node === process.execPath && flags.every((flag) => process.execArgv.includes
   const advice = isInstalled()
     ? `Run "node ${quoted(require.resolve('../scripts/setup.cjs'))}" once to install a Node only for Paceline, or install a newer Node`
     : 'Run "npm run setup" in its folder once to install a local Node, or use "deno task paceline"'
-  process.stderr.write(`paceline needs Node 22.18 or later, but this is ${process.versions.node}. ${advice}\n`)
+  process.stderr.write(`paceline needs Node 26 or later, but this is ${process.versions.node}. ${advice}\n`)
   process.exit(2)
 }

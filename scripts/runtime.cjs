@@ -41,8 +41,8 @@ const userId = () => (process.geteuid === undefined ? 0 : process.geteuid())
 const isOwn = (stats) => stats.uid === userId()
 const nearestExisting = (place) => (existsSync(place) ? place : nearestExisting(path.dirname(place)))
 
-/** Oldest Node that runs TypeScript without a flag, and libp2p 3. */
-const NODE_MIN = [22, 18]
+/** The oldest major version of Node that runs Paceline, as in `engines` of package.json. */
+const NODE_MIN = 26
 
 /** Where the setup puts a Node with its npm, if this machine's Node is unfit. */
 const LOCAL_HOME = path.join(root, 'node_modules', 'node')
@@ -56,11 +56,10 @@ const LIBATOMIC_FOLDER = path.join(root, 'scripts', 'libatomic', `${process.plat
 
 /** @param {string} version such as "20.11.1" */
 function isNewEnough(version) {
-  const [major, minor] = version.split('.').map(Number)
-  return major > NODE_MIN[0] || (major === NODE_MIN[0] && minor >= NODE_MIN[1])
+  return Number(version.split('.')[0]) >= NODE_MIN
 }
 
-/** Whether this process can run the sources. Node 23 before 23.6, and the builds of some distributions, lack TypeScript. */
+/** Whether this process can run the sources. The builds of some distributions lack TypeScript. */
 function runsSources() {
   if (!isNewEnough(process.versions.node)) return false
   return process.versions.deno !== undefined || Boolean(process.features.typescript)

@@ -26,7 +26,7 @@ jobs:
     timeout-minutes: 60
     # .ci/run installs Debian's packages. Tests make network namespaces, mounts and loop devices, and need /tmp on a real disk.
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --privileged --init
       volumes:
         - /dev:/dev
@@ -53,7 +53,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --privileged --init
       volumes:
         - /dev:/dev

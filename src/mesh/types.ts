@@ -51,7 +51,7 @@ export interface PeerInfo {
   readonly incarnation: string
   readonly role: 'agent' | 'client'
   readonly version: string
-  /** For people: "node 24.18.0", "deno 2.9.6". */
+  /** For people: "node 26.15.1", "deno 2.9.10". */
   readonly runtime: string
   /** The one that works best comes first. */
   readonly addrs: readonly string[]

@@ -20,9 +20,7 @@ const scripts = new Map<string, string>(typeof JOINED_MAIN === 'string' ? [['mai
  * extension.
  */
 export function bundle(main: string): string {
-  const script = scripts.get(main) ?? join(new URL(main, PAGE))
-  scripts.set(main, script)
-  return script
+  return scripts.getOrInsertComputed(main, () => join(new URL(main, PAGE)))
 }
 
 function join(main: URL): string {

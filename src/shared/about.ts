@@ -6,7 +6,7 @@ const text = z.string().max(256)
 
 export const aboutSchema = z.object({
   version: text,
-  /** "node 24.18.0" or "deno 2.9.6". */
+  /** "node 26.15.1" or "deno 2.9.10". */
   runtime: text,
   host: text,
   /** "linux 6.1.0 x64". */

@@ -103,8 +103,7 @@ const commands: Readonly<Record<string, Command>> = {
   wait: (world, [ms = '']) => world.wait(Number(ms)),
   /** until TEXT: waits until a line contains it. */
   until: (world, words) => {
-    const escaped = words.join(' ').replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&')
-    world.until(new RegExp(escaped), UNTIL_MS_MAX)
+    world.until(new RegExp(RegExp.escape(words.join(' '))), UNTIL_MS_MAX)
   },
   hold: (world, words) => world.hold(...link(words)),
   release: (world) => world.release(),

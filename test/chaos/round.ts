@@ -251,7 +251,7 @@ class Round {
     while (this.#crew.troubled) await sleep(50)
     const bound = PATIENCE_MS + this.#history.plan.barrierTimeoutMs * HELD.length
     // A busy machine may need longer: nothing hangs as long as stages end.
-    for (let ended = -1; !this.#isSettled() && this.#stagesEnded() > ended; ) {
+    for (let ended = -1; !this.#isSettled() && this.#stagesEnded() > ended;) {
       ended = this.#stagesEnded()
       await cluster.until('all have ended', () => this.#isSettled(), bound).catch(() => {})
     }

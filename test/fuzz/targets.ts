@@ -102,7 +102,7 @@ const frames = target(
   ({ bytes, cuts }) => {
     const whole = readFrames([bytes])
     const parts: Uint8Array[] = []
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + cuts.int(1, 300)
       parts.push(bytes.subarray(at, end))
       at = end

@@ -16,7 +16,7 @@ export async function shrink(wrong: Case, isWrong: (given: Case) => boolean | Pr
   let smallest = wrong
   let at = 0
   // The edits are tried round and round, until none has helped for a whole round.
-  for (let failures = 0; failures < editsOf(smallest).length; ) {
+  for (let failures = 0; failures < editsOf(smallest).length;) {
     const copy = structuredClone(smallest)
     const edits = editsOf(copy)
     at %= edits.length

@@ -29,7 +29,7 @@ describe.skipIf(whyNoSsh() !== null || !hasMicromamba)('a fresh clone', { timeou
     await followReadme(await machineWith('12.16'))
   })
 
-  it.for(['12.22', '16'])('works with Node %s', { tags: ['soak'] }, async (version) => {
+  it.for(['12.22', '16', '24'])('works with Node %s', { tags: ['soak'] }, async (version) => {
     await followReadme(await machineWith(version))
   })
 

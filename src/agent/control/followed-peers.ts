@@ -48,9 +48,7 @@ export class FollowedPeers {
 
   /** Returns the record of a peer, which the caller may change. Creates it if the peer is new. */
   of(peerId: PeerId): FollowedPeer {
-    const peer = this.#peers.get(peerId) ?? new FollowedPeer()
-    this.#peers.set(peerId, peer)
-    return peer
+    return this.#peers.getOrInsertComputed(peerId, () => new FollowedPeer())
   }
 
   /** Updates the records from a document that the peer `from` has sent. Give it each decision only once. */

@@ -45,9 +45,7 @@ export class AgentStopper {
 
   /** Asks each agent once, and resolves when the plan has ended there. */
   ask(peer: Pick<PeerInfo, 'peerId' | 'addrs'>, order: StopOrder): Promise<StopAnswer> {
-    const answer = this.#asked.get(peer.peerId) ?? this.#ask(peer, order)
-    this.#asked.set(peer.peerId, answer)
-    return answer
+    return this.#asked.getOrInsertComputed(peer.peerId, () => this.#ask(peer, order))
   }
 
   /** Ends the waits. */

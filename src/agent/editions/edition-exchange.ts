@@ -179,9 +179,7 @@ export class EditionExchange {
   }
 
   #cursorOf(peer: PeerId): EditionCursor {
-    const cursor = this.#cursors.get(peer) ?? new EditionCursor()
-    this.#cursors.set(peer, cursor)
-    return cursor
+    return this.#cursors.getOrInsertComputed(peer, () => new EditionCursor())
   }
 
   #send(peer: PeerId, message: Message): void {

@@ -112,8 +112,7 @@ export class EventHub<K extends string> {
     client.drainedAt = now
     for (const kind of this.#kinds) {
       if (!stale.delete(kind)) continue
-      const text = texts.get(kind) ?? this.#text(kind)
-      texts.set(kind, text)
+      const text = texts.getOrInsertComputed(kind, () => this.#text(kind))
       if (text === '') continue
       response.write(text)
       client.writtenAt = now

@@ -87,8 +87,7 @@ export class StageHappenings {
   noteSilent(agents: readonly AgentView[], nowMs: number): void {
     for (const { name, state, silentMs = 0 } of agents) {
       if (state !== 'working' || silentMs < SILENCE_MS_MIN) continue
-      const silences = this.#silences.get(name) ?? []
-      this.#silences.set(name, silences)
+      const silences = this.#silences.getOrInsert(name, [])
       const fromMs = Math.max(0, nowMs - silentMs)
       this.#extend(silences, { kind: 'silence', agents: [name], fromMs, ms: nowMs - fromMs }, 0)
     }
@@ -124,9 +123,14 @@ export class StageHappenings {
   }
 
   #processOf(peer: string, agent: string, fromMs: number): Process {
-    const process = this.#processes.get(peer) ?? { agent, fromMs, untilMs: 0, heard: [], told: [], toldMs: 0 }
-    this.#processes.set(peer, process)
-    return process
+    return this.#processes.getOrInsertComputed(peer, () => ({
+      agent,
+      fromMs,
+      untilMs: 0,
+      heard: [],
+      told: [],
+      toldMs: 0,
+    }))
   }
 
   /** Appends a happening, or joins it with the last of its kind if that ended at most `slackMs` before it. */

@@ -61,8 +61,7 @@ export class LiveRows {
   add(line: string, work: TimedWork): void {
     const { from, second, maxNs = 0, histogram, shares = { from: 0, until: 1 } } = work
     while (second / this.step > this.#rowsMax) this.#halve()
-    const rows = this.#lines.get(line) ?? []
-    this.#lines.set(line, rows)
+    const rows = this.#lines.getOrInsert(line, [])
     this.#rounding = (this.#rounding + GOLDEN_RATIO) % 1
 
     // A row that the work only touches gets none of its latencies: one slow second must not look like two.

@@ -216,9 +216,7 @@ export class StageSamples {
 
   /** A process that has come back begins with a gap too, because only its samples say when it began. */
   #processOf(peer: string, agent: string): Process {
-    const process = this.#processes.get(peer) ?? { agent, until: 0, counts: NOTHING, gaps: [] }
-    this.#processes.set(peer, process)
-    return process
+    return this.#processes.getOrInsertComputed(peer, () => ({ agent, until: 0, counts: NOTHING, gaps: [] }))
   }
 
   /** Notes that a process had the totals `counts` at `second`, and returns what it has done since the last call. */

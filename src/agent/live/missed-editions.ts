@@ -42,8 +42,7 @@ export class MissedEditions {
     const { stage } = plan
     if (this.#isAsking || !stage.samples.hasMissed) return
 
-    const dueAt = this.#dueAt.get(stage) ?? new Map<string, number>()
-    this.#dueAt.set(stage, dueAt)
+    const dueAt = this.#dueAt.getOrInsertComputed(stage, () => new Map<string, number>())
     const wanted = this.#lacking(plan).filter((agent) => (dueAt.get(keyOf(agent)) ?? 0) <= performance.now())
 
     const askOneByOne = async (): Promise<void> => {

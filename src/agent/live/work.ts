@@ -94,7 +94,7 @@ class AgentInStage {
     this.work.raise(work, rise)
     for (const [op, ofOp] of Map.groupBy(latencies, (one) => one.op)) {
       if (this.latencies.size >= OPS_MAX && !this.latencies.has(op)) continue
-      entryOf(this.latencies, op, () => new Counters()).raise(ofOp.map(countersOf).reduce(added), rise)
+      this.latencies.getOrInsertComputed(op, () => new Counters()).raise(ofOp.map(countersOf).reduce(added), rise)
     }
   }
 
@@ -224,17 +224,11 @@ export class WorkTally {
 
   #partOf(agent: string, sequence: number): AgentInStage | null {
     if (this.#accounts.size >= AGENTS_MAX && !this.#accounts.has(agent)) return null
-    const { parts } = entryOf(this.#accounts, agent, () => ({ before: [], parts: new Map() }))
-    return entryOf(parts, sequence, () => new AgentInStage())
+    const { parts } = this.#accounts.getOrInsertComputed(agent, () => ({ before: [], parts: new Map() }))
+    return parts.getOrInsertComputed(sequence, () => new AgentInStage())
   }
 }
 
 function added(soFar: readonly number[], more: readonly number[]): number[] {
   return more.map((value, at) => value + (soFar[at] ?? 0))
-}
-
-function entryOf<K, V>(map: Map<K, V>, key: K, make: () => NoInfer<V>): V {
-  const value = map.get(key) ?? make()
-  map.set(key, value)
-  return value
 }

@@ -51,7 +51,7 @@ export async function readEnvironment(file: string): Promise<Variables> {
   })
   const text = content.replace(/\r\n?/g, '\n')
   const variables = {}
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     while (text[at] === ' ' || text[at] === '\t') at += 1
     const entry = entryAt(text, at)
     // The line itself isn't shown: it may contain a secret.

@@ -257,7 +257,7 @@ export class ContentPool {
 
   /** The number of bytes at the start of `data` that are right. `mixes`: each of them may be of another variant. */
   #rightBytes(edition: Edition, offset: number, data: Buffer, mixes: boolean): number {
-    for (let at = 0; at < data.length; ) {
+    for (let at = 0; at < data.length;) {
       const skip = at === 0 ? offset % PAGE_BYTES : 0
       const length = Math.min(CHUNK_BYTES - skip, data.length - at)
       const expected = this.slice(edition, offset + at - skip, length + skip)

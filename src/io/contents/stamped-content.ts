@@ -38,7 +38,7 @@ export class StampedContent {
   matches(key: ContentKey, offset: number, data: Buffer): boolean {
     const place = this.#placeIn(key, offset, data)
     const bytes = Buffer.from(this.#page.buffer)
-    for (let at = 0; at < data.length; ) {
+    for (let at = 0; at < data.length;) {
       const skip = (offset + at) % PAGE_BYTES
       const length = Math.min(PAGE_BYTES - skip, data.length - at)
       this.#makePage(key.name, place, Math.floor((offset + at) / PAGE_BYTES))

@@ -213,7 +213,7 @@ export class FileStore implements QueueStore {
     try {
       // A direct read at the end of a file isn't aligned, and may fail for that.
       const end = isDirect ? Math.min(length, fstatSync(fd).size - offset) : length
-      for (let at = 0; at < end; ) {
+      for (let at = 0; at < end;) {
         const wanted = Math.min(CHUNK_BYTES, end - at)
         const asked = isDirect ? Math.ceil(wanted / PAGE_BYTES) * PAGE_BYTES : wanted
         const got = Math.min(wanted, readSync(fd, buffer, 0, asked, offset + at))

@@ -35,8 +35,7 @@ export async function untilAnswering(
   for (const uri of new Set(uris)) {
     const place = localPath(uri)
     if (place === null) continue
-    const question = open.get(place) ?? ask(place).finally(() => open.delete(place))
-    open.set(place, question)
+    const question = open.getOrInsertComputed(place, () => ask(place).finally(() => open.delete(place)))
     const answered = new AbortController()
     const waiting = signal === undefined ? answered.signal : AbortSignal.any([answered.signal, signal])
     try {

@@ -14,7 +14,7 @@ export function decodeName(bytes: Buffer, start = 0, end = bytes.length): string
 
 function decodeOdd(bytes: Buffer): string {
   let text = ''
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes[at] as number
     const character = bytes.subarray(at, at + lengthOf(first))
     const decoded = character.toString('utf8')

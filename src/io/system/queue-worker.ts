@@ -410,12 +410,12 @@ function makeChunk(request: Request, offset: number, left: number, size: number)
 }
 
 function writeAll(request: Request, fd: number, offset: number, length: number, size: number): void {
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     if (at > 0 && isStopped()) throw new Refusal(RESULT.CANCELLED)
     const from = clock()
     const data = makeChunk(request, offset + at, length - at, size)
     apart += clock() - from
-    for (let done = 0; done < data.length; ) {
+    for (let done = 0; done < data.length;) {
       const write = (): number => writeSync(fd, data, done, data.length - done, offset + at + done)
       done += progress.call(data.length > CHUNK_BYTES, () => persist(write))
       if (at + done < length) progress.noteBytes(at + done)
@@ -571,7 +571,7 @@ function ring(): void {
 
 Atomics.store(words, MARK.CLOSED, UP)
 Atomics.notify(words, MARK.CLOSED)
-for (let hasBegun = false; ; ) {
+for (let hasBegun = false; ;) {
   const seen = Atomics.load(words, MARK.CALLS)
   if (!hasRequests(words)) {
     if (Atomics.load(words, MARK.CLOSED) === CLOSED) break

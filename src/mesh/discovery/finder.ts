@@ -98,8 +98,7 @@ export class Finder {
     this.#rendezvous = new Rendezvous(rendezvousDir, runId, peerId, {
       onFound: (entry, count) => {
         const { peer, addrs, who, seal } = entry
-        const isSealed = sealed.get(entry) ?? seal === sealOf(this.#secret, peer)
-        sealed.set(entry, isSealed)
+        const isSealed = sealed.getOrInsertComputed(entry, () => seal === sealOf(this.#secret, peer))
         // Its handshake could hang, and keep a group from being founded.
         if (!isSealed && group !== undefined)
           return this.#events.onRefused('handshake', who.name, 'the same secret', 'another')

@@ -62,7 +62,7 @@ export class KeptLinks {
         known.every((peer) => records.get(peer) !== undefined) && !wanted.some((peer) => records.get(peer)?.present)
       )
     }
-    for (const end = now() + timeoutMs; !isSettled() && now() < end; ) {
+    for (const end = now() + timeoutMs; !isSettled() && now() < end;) {
       await sleep(limits.connectingLookMs, undefined, { ref: false })
     }
   }

@@ -181,9 +181,7 @@ export class Paths {
   #echo(record: PeerRecord, address: string): Promise<Echo> {
     const { echoes } = record.path
     const key = withoutPeer(address)
-    const echo = echoes.get(key) ?? this.#echoAnew(record, key)
-    echoes.set(key, echo)
-    return echo
+    return echoes.getOrInsertComputed(key, () => this.#echoAnew(record, key))
   }
 
   async #echoAnew(record: PeerRecord, address: string): Promise<Echo> {

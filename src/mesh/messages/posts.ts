@@ -37,8 +37,7 @@ export class PostOffice implements Posts {
 
   send(peer: string, text: string): void {
     if (!this.#agents.has(peer) || text.length > limits.postCharsMax) return
-    const queue = this.#queues.get(peer) ?? new Queue()
-    this.#queues.set(peer, queue)
+    const queue = this.#queues.getOrInsertComputed(peer, () => new Queue())
     queue.texts.push(text)
     queue.chars += text.length
     while (queue.chars > limits.postCharsMax || queue.texts.length > limits.postsMax) {

@@ -53,8 +53,7 @@ function without(plans: readonly unknown[], question: typeof keysInQuestion): un
     if (asked.length === 0) return plan
 
     const text = JSON.stringify(plan).replace(OWN_FOLDER, '')
-    const defaults = found.get(text) ?? defaultsAmong(plan, asked)
-    found.set(text, defaults)
+    const defaults = found.getOrInsertComputed(text, () => defaultsAmong(plan, asked))
     return defaults.reduce(withoutKey, plan)
   })
 }

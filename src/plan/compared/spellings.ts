@@ -70,9 +70,7 @@ export class Spellings {
     if (meaning === undefined) return own
 
     const id = JSON.stringify([key, meaning], (_, part) => (isByteRate(part) ? `${bytesPerSecondOf(part)} B/s` : part))
-    const first = this.#first.get(id) ?? own
-    this.#first.set(id, first)
-    return first
+    return this.#first.getOrInsert(id, own)
   }
 }
 

@@ -90,8 +90,7 @@ export class Places {
    */
   sharersOf(agent: Place, key: string, urisAt: (place: Place) => readonly string[]): readonly string[] | undefined {
     if (this.#groups.length < 2) return undefined
-    const finders = this.#finders.get(key) ?? this.#findersOf(urisAt)
-    this.#finders.set(key, finders)
+    const finders = this.#finders.getOrInsertComputed(key, () => this.#findersOf(urisAt))
     return finders.size < 2 ? undefined : finders.get(urisAt(agent).join('\n'))
   }
 

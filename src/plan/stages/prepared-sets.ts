@@ -50,9 +50,7 @@ export class PreparedSets {
 
   readonly #historyOf = oncePer((place: AgentPlace): History => {
     const key = JSON.stringify([place.target, place.endpoints])
-    const history = this.#byPlace.get(key) ?? this.#fold(place)
-    this.#byPlace.set(key, history)
-    return history
+    return this.#byPlace.getOrInsertComputed(key, () => this.#fold(place))
   })
 
   #fold(place: AgentPlace): History {

@@ -109,15 +109,11 @@ export class Schedule {
       byAgent: new Map<string, AgentPlace>(),
     }
     this.#places.set(members, places)
-    const place = places.byAgent.get(agent) ?? places.all.placeOf(agent)
-    places.byAgent.set(agent, place)
-    return place
+    return places.byAgent.getOrInsertComputed(agent, () => places.all.placeOf(agent))
   }
 
   #alone(agent: string): readonly string[] {
-    const members = this.#singles.get(agent) ?? [agent]
-    this.#singles.set(agent, members)
-    return members
+    return this.#singles.getOrInsert(agent, [agent])
   }
 
   /** The work of an agent in each iteration of a stage. */

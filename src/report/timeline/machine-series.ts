@@ -109,8 +109,11 @@ function linesOf(
   for (const [at, { from, until, readMs, figures }] of sums.entries()) {
     if (readMs < READ_SHARE_MIN * (until - from)) continue
     for (const [figure, { value, device }] of figures) {
-      const line = lines.get(figure) ?? { name, values: new Float32Array(sums.length).fill(Number.NaN), devices: [] }
-      lines.set(figure, line)
+      const line = lines.getOrInsertComputed(figure, () => ({
+        name,
+        values: new Float32Array(sums.length).fill(Number.NaN),
+        devices: [],
+      }))
       line.values[at] = value
       if (device !== undefined) line.devices[at] = device
     }

@@ -119,14 +119,12 @@ export class RowSum implements Span {
     this.rows++
     this.all.addRow(row)
 
-    const own = this.#ofAgents.get(row.agent) ?? { from, until, ops: 0 }
-    this.#ofAgents.set(row.agent, own)
+    const own = this.#ofAgents.getOrInsertComputed(row.agent, () => ({ from, until, ops: 0 }))
     own.until = until
     own.ops += row.ops
 
     for (const load of row.loads ?? []) {
-      const tally = this.loads.get(load.name) ?? new Tally()
-      this.loads.set(load.name, tally)
+      const tally = this.loads.getOrInsertComputed(load.name, () => new Tally())
       tally.addLoad(load)
     }
   }

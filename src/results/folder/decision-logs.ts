@@ -41,8 +41,7 @@ export async function compareDecisionLogs(logs: readonly DecisionLog[]): Promise
         for await (const line of agreedIn(file)) {
           const { sequence } = line
           const text = JSON.stringify(line)
-          const first = known.get(sequence) ?? { owner, text }
-          known.set(sequence, first)
+          const first = known.getOrInsertComputed(sequence, () => ({ owner, text }))
           seen.add(sequence)
           if (first.text !== text && (disagreement === null || sequence < disagreement.sequence)) {
             disagreement = { sequence, one: first.owner, other: owner }

@@ -132,7 +132,7 @@ export function finestSamples(
 /** Skips lines that aren't whole. `finerSamples` notices the gap. */
 function* samplesIn(file: string): Generator<ToldSample> {
   let rest = ''
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const chunk = chunkOf(file, position)
     if (chunk === '') return
     position += chunk.length

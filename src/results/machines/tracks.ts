@@ -82,9 +82,7 @@ export class MachineTracks {
   }
 
   #trackOf(name: string): Map<number, JoinedRows> {
-    const track = this.#tracks.get(name) ?? new Map<number, JoinedRows>()
-    this.#tracks.set(name, track)
-    return track
+    return this.#tracks.getOrInsertComputed(name, () => new Map<number, JoinedRows>())
   }
 
   /** Returns the row of the track in whose step the middle of this time lies, and adds the time to it. */
@@ -92,8 +90,7 @@ export class MachineTracks {
     const middle = (from + until) / 2
     const cut = this.#cuts[firstIndexWhere(this.#cuts, (time) => time > middle) - 1] ?? 0
     const key = cut + this.#stepMs * Math.floor((middle - cut) / this.#stepMs)
-    const row = track.get(key) ?? { from, until, readMs: 0, figures: new Map() }
-    track.set(key, row)
+    const row = track.getOrInsertComputed(key, () => ({ from, until, readMs: 0, figures: new Map() }))
 
     row.from = Math.min(row.from, from)
     row.until = Math.max(row.until, until)

@@ -20,7 +20,7 @@ export function describeVersion(): string {
   return commit === undefined ? version : `${version} (commit ${commit}, Node ${process.versions.node})`
 }
 
-/** The runtime of this process: "node 24.18.0" or "deno 2.9.6". */
+/** The runtime of this process: "node 26.15.1" or "deno 2.9.10". */
 export function runtimeName(): string {
   const { deno } = process.versions
   return deno === undefined ? `node ${process.versions.node}` : `deno ${deno}`

@@ -224,9 +224,7 @@ class Resolver {
 
   #indexOf(range: ObjectRange, { baseUris }: PreparedSet): number {
     const key = `${this.#inventory.ranges.indexOf(range)} ${baseUris}`
-    const index = this.#indexes.get(key) ?? this.#indexes.size
-    this.#indexes.set(key, index)
-    return index
+    return this.#indexes.getOrInsert(key, this.#indexes.size)
   }
 
   #listedRange(op: WorkloadOp, choice: Choice): ListedPart {

@@ -69,9 +69,7 @@ export function exporterReadingIn(text: string): ExporterReading {
 }
 
 function valuesOf(devices: Map<string, Values>, name: string): Values {
-  const values = devices.get(name) ?? new Map()
-  devices.set(name, values)
-  return values
+  return devices.getOrInsertComputed(name, () => new Map())
 }
 
 /** Not a number if it is missing, negative or infinite. */

@@ -142,7 +142,7 @@ class Matching {
     }
 
     // A tree goes through its folders once, a sharded set again and again.
-    for (let first = low - (low % (folders * perFolder)); first < end; ) {
+    for (let first = low - (low % (folders * perFolder)); first < end;) {
       for (let level = topLevel; level <= depth && first < end; level++) {
         const size = perFolder * width ** level
         if (first + size > low) descend(this.#base, 0, level, first, size)

@@ -52,7 +52,7 @@ function byDigits({ count, layout: { prefix, digits, folders } }: Collection): P
 
   const pieces: Piece[] = []
   for (let shard = 0; shard < folders; shard++) {
-    for (let low = 0; low < count; ) {
+    for (let low = 0; low < count;) {
       const written = String(low).padStart(digits, '0')
       const span = 10 ** (written.length - leading)
       const end = Math.min(count, low - (low % span) + span)

@@ -157,7 +157,7 @@ export function histogramText(histogram: FineHistogram | undefined): string {
 
   const { first, counts } = histogram
   const codes: number[] = []
-  for (let at = 0; at < counts.length; ) {
+  for (let at = 0; at < counts.length;) {
     let empty = 0
     while (counts[at + empty] === 0) empty++
     if (empty < GAP_CELLS_MIN) putNumber(codes, counts[at++] as number, 0)

@@ -218,7 +218,7 @@ export function encodePairs(pairs: readonly number[], bits: number): string {
   const highest = pairs.at(-2) ?? 0
   const payload: number[] = []
   let written = 0
-  for (let next = 0; next < pairs.length; ) {
+  for (let next = 0; next < pairs.length;) {
     const at = pairs[next] as number
     // Below 1,024 ns, a power of two has fewer counters, so fewer may be joined.
     const power = 31 - Math.clz32(at)

@@ -103,7 +103,7 @@ it('a thread knows on every runtime that it was busier while it computed than wh
   await sleep()
   const computing = measureThread()
   // By CPU time, so that a thread on a crowded host gets enough of it.
-  for (const start = process.cpuUsage(); process.cpuUsage(start).user < 50_000; ) Math.random()
+  for (const start = process.cpuUsage(); process.cpuUsage(start).user < 50_000;) Math.random()
   const [busy, sleeping] = [computing(), measureThread()]
   await sleep()
   expect(busy).toBeGreaterThan(sleeping() ?? Number.NaN)

@@ -63,7 +63,7 @@ function afterLoss({ living = 2, lost = 1, watched = 1 }) {
   /** Lets time pass, and returns how many addresses were tried. */
   const triesIn = async (ms: number): Promise<number> => {
     world.asked = []
-    for (const end = clock + ms; clock < end; ) {
+    for (const end = clock + ms; clock < end;) {
       clock += limits.lookMs
       for (const one of all) one.look()
       for (let turn = 0; turn < 5; turn += 1) await undefined

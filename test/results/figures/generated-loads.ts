@@ -104,7 +104,7 @@ function samplesOf(load: Load, late: number, factors: readonly number[], dice: D
   // With even gaps, all lanes begin together and stay in step. So they end their operations in waves.
   let turns = 0
 
-  for (let from = late; from < end; ) {
+  for (let from = late; from < end;) {
     // The engine joins a short last sample with the one before it.
     const until = end - from < 1.9 ? end : from + 1
     const middle = (from + until) / 2

@@ -83,7 +83,7 @@ describe('in generated runs', () => {
     const meanSeconds = [0.002, 0.02, 0.3][prng.int(0, 2)] ?? 0
 
     const log: Operation[] = []
-    for (let second = 0; ; ) {
+    for (let second = 0; ;) {
       const took = prng.int(0, 500) === 0 ? 0.5 + share() : meanSeconds * (0.5 + share())
       second += took
       if (second > end) break

@@ -150,7 +150,7 @@ export function inRanges(targets: readonly string[]): string[] {
   if (targets.length <= UNFOLDED_MAX) return [...targets]
 
   const words: string[] = []
-  for (let at = 0; at < targets.length; ) {
+  for (let at = 0; at < targets.length;) {
     const { word, count } = longestRange(targets, at)
     words.push(word)
     at += count

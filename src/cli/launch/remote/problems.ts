@@ -36,7 +36,7 @@ export function sharedProblems(rows: readonly Problem[]): SharedProblem[] {
 
 function withoutName(text: string, target: string): string {
   const names = [target, destinationOf(target).host, agentNameOf(target)]
-  const patterns = names.map((name) => name.replaceAll(/[^\w@-]/g, '\\$&'))
+  const patterns = names.map((name) => RegExp.escape(name))
   return text.replaceAll(new RegExp(`(?<![\\w.-])(${patterns.join('|')})(?![\\w-])`, 'g'), 'HOST')
 }
 

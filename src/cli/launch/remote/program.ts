@@ -35,9 +35,7 @@ const known = new Map<string, Promise<Program>>()
  * file if needed. Throws a PacelineError `NO_PROGRAM` if there is none.
  */
 export async function programFor(platform: string): Promise<Program> {
-  const found = known.get(platform) ?? findProgram(platform)
-  known.set(platform, found)
-  return await found
+  return await known.getOrInsertComputed(platform, () => findProgram(platform))
 }
 
 async function findProgram(platform: string): Promise<Program> {

@@ -471,7 +471,7 @@ class Parcel {
   }
 
   async *content(bytes: number): AsyncGenerator<Buffer> {
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       if (this.#rest.length === 0) this.#rest = await this.#next()
       const piece = this.#take(left)
       left -= piece.length

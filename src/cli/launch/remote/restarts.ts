@@ -105,7 +105,7 @@ export class Restarts {
 
   async #keep(agent: HostedAgent): Promise<void> {
     let { host } = agent
-    for (let watched: Watched = { peer: agent.peer, wasSeen: true, failedMs: 0 }; ; ) {
+    for (let watched: Watched = { peer: agent.peer, wasSeen: true, failedMs: 0 }; ;) {
       const ready = await this.#awaitReturn(agent, watched)
       if (ready === null || this.#isStopped) return
       watched.peer?.hangUp()
@@ -154,7 +154,7 @@ export class Restarts {
       if (!told.has(text) && !this.#isStopped) say(text)
       told.add(text)
     }
-    for (let seenAt = performance.now(); ; ) {
+    for (let seenAt = performance.now(); ;) {
       await sleep(Math.min(PAUSE_MAX_MS, PAUSE_MS + (performance.now() - seenAt) / 10), null, { ref: false })
       if (this.#isStopped) return null
       if (!this.#options.isInTouch()) continue

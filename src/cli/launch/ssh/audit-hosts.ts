@@ -108,8 +108,7 @@ export class HostAudits implements AuditHosts {
   }
 
   async ask(target: string, request: object): Promise<unknown> {
-    const ready = this.#ready.get(target) ?? this.#prepare(target)
-    this.#ready.set(target, ready)
+    const ready = this.#ready.getOrInsertComputed(target, () => this.#prepare(target))
     const line = JSON.stringify({ environment: this.#environment, request })
     const answer = Promise.allSettled([ready, this.#last.get(target)]).then(async () => await askOn(await ready, line))
     this.#last.set(target, answer)

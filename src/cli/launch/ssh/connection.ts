@@ -191,9 +191,7 @@ export class Connection {
    */
   async forward(port: number): Promise<string | null> {
     if (this.isBorrowed) return null
-    const forwarded = this.#forwards.get(port) ?? this.#askToForward(port)
-    this.#forwards.set(port, forwarded)
-    return await forwarded
+    return await this.#forwards.getOrInsertComputed(port, () => this.#askToForward(port))
   }
 
   async #askToForward(port: number): Promise<string | null> {

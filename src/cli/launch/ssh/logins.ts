@@ -74,8 +74,7 @@ export class Logins {
 
   /** Calls `logIn` when it is this host's turn. Throws its last LoginError, or an earlier refusal without calling it. */
   async pace<T>(route: Route, logIn: () => Promise<T>): Promise<T> {
-    const queue = this.#queues.get(route.gateway) ?? new Queue(route.gateway)
-    this.#queues.set(route.gateway, queue)
+    const queue = this.#queues.getOrInsertComputed(route.gateway, () => new Queue(route.gateway))
 
     const earlierOutage = queue.outage
     await queue.enter()

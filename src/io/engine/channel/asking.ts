@@ -92,7 +92,7 @@ export class Asking<Question, Answer extends object> {
    * the agent is silent, or at the signal.
    */
   async insist(agent: string, body: Question, signal: AbortSignal): Promise<Answer | null> {
-    for (let asked = this.ask(agent, body); !signal.aborted; ) {
+    for (let asked = this.ask(agent, body); !signal.aborted;) {
       const got = await Promise.race([asked, this.#options.clock.sleep(PING_MS)])
       if (got === undefined) this.watch([agent])
       else if (got === 'lost') asked = this.ask(agent, body)
@@ -155,9 +155,7 @@ export class Asking<Question, Answer extends object> {
   }
 
   #lineTo(agent: string): Conversation<Question, Answer> {
-    const line = this.#lines.get(agent) ?? new Conversation()
-    this.#lines.set(agent, line)
-    return line
+    return this.#lines.getOrInsertComputed(agent, () => new Conversation())
   }
 
   #noteTo(agent: string): Note<Question, Answer> {

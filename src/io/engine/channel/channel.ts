@@ -108,9 +108,9 @@ export class Channel {
 
   /** Keeps and records a message if it is a state. Returns false for a state that isn't news. */
   #store(topic: Topic, message: unknown): boolean {
-    if (topic.state === undefined) return true
-    const states = this.#states.get(topic) ?? new States(topic.state)
-    this.#states.set(topic, states)
+    const { state } = topic
+    if (state === undefined) return true
+    const states = this.#states.getOrInsertComputed(topic, () => new States(state))
     if (!states.add(message)) return false
     this.#link.record?.({ topic: topic.name, message })
     return true

@@ -106,7 +106,7 @@ export class Handover {
   }
 
   async #ask(other: string, signal: AbortSignal): Promise<void> {
-    for (let from = 0; ; ) {
+    for (let from = 0; ;) {
       const page = await this.#asking.insist(other, from, signal)
       for (const post of page?.posts ?? []) this.#take(post)
       if (page === null || page.isLast) return

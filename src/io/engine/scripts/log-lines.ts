@@ -141,7 +141,7 @@ async function endOfFrame(handle: FileHandle, start: number, size: number): Prom
   const dictionaryBytes = [0, 1, 2, 4][flags & 3] ?? 0
   const sizeBytes = [isSingle ? 1 : 0, 2, 4, 8][flags >> 6] ?? 0
   let at = start + 5 + (isSingle ? 0 : 1) + dictionaryBytes + sizeBytes
-  for (let isLast = false; !isLast && at <= size; ) {
+  for (let isLast = false; !isLast && at <= size;) {
     const header = (await numberAt(handle, at)) % 2 ** 24
     isLast = header % 2 === 1
     const isRepeatedByte = ((header >> 1) & 3) === 1

@@ -92,7 +92,7 @@ export async function untilFree(folder: Folder, lock: string, waiting: Waiting):
   let silentMs = 0
   let isTold = false
   try {
-    for (let lastLookAt = now(); ; ) {
+    for (let lastLookAt = now(); ;) {
       const lookedAt = now()
       const file = await answerOf(folder.base, () => folder.files.read(lock), waiting)
       if (file === null) return { lookedAt, holder: 'nobody' }

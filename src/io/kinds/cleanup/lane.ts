@@ -181,8 +181,7 @@ export class CleanupLane implements Script {
       yield 'ready'
       return
     }
-    const batch = this.#batches.get(store) ?? []
-    this.#batches.set(store, batch)
+    const batch = this.#batches.getOrInsert(store, [])
     batch.push(ref.dir + ref.file)
     if (batch.length === BATCH) yield* this.#flush()
   }
@@ -304,8 +303,7 @@ export class CleanupLane implements Script {
     const lane = this.#lane
     const store = lane.openStore(folder)
     const identity = [folder, prefix, range.start]
-    const laneFolders = this.#deletes.laneFolders.get(range) ?? new LaneFolders()
-    this.#deletes.laneFolders.set(range, laneFolders)
+    const laneFolders = this.#deletes.laneFolders.getOrInsertComputed(range, () => new LaneFolders())
 
     const called = { ...range, onBatch: rollOf(lane)?.note }
     let hasFound = yield* this.#removeListed(store, identity, () => objectsOf(lane, store, called, laneFolders))

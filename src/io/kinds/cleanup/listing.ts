@@ -117,7 +117,7 @@ async function* listObjects(
 ): AsyncIterable<readonly string[]> {
   let canJump = skips !== undefined
 
-  for (let next: string | null = ''; next !== null; ) {
+  for (let next: string | null = ''; next !== null;) {
     const after: string = next
     next = null
 

@@ -17,11 +17,10 @@ const rollsByJob = new WeakMap<Job, Roll>()
 /** Returns the roll that the lanes of this thread share; null if the cleanup checks no puts. */
 export function rollOf(lane: LaneContext): Roll | null {
   const { job } = lane
-  if (job.putRoll === undefined) return null
+  const { putRoll } = job
+  if (putRoll === undefined) return null
 
-  const roll = rollsByJob.get(job) ?? new Roll(lane, job.putRoll)
-  rollsByJob.set(job, roll)
-  return roll
+  return rollsByJob.getOrInsertComputed(job, () => new Roll(lane, putRoll))
 }
 
 class Roll {

@@ -213,7 +213,7 @@ export class Leader {
     const open = new Map<Round, number>()
     let lastCalls = 0
     const keepPlaying = async (firstAt: number): Promise<void> => {
-      for (let nextAt = firstAt; await this.#waitUntil(nextAt); ) {
+      for (let nextAt = firstAt; await this.#waitUntil(nextAt);) {
         const began = clock.now()
         const kind = this.#kindOf(promise, number)
         // With enough rounds, a promise leaves the extra time to the others.

@@ -39,8 +39,7 @@ export async function withOwnLogs(
       const isIoLog = option === 'write_iolog'
       if (isIoLog && mayBeReadMeanwhile(named, job)) continue
 
-      const name = names.get(named) ?? freeName(named, [...names.values()])
-      names.set(named, name)
+      const name = names.getOrInsertComputed(named, () => freeName(named, [...names.values()]))
       values[option] = start + name
       // Agents of one host would overwrite each other's copies.
       if (isIoLog || agentsOnHost === 1 || named.includes(agent)) namedLogs.set(start + name, named)

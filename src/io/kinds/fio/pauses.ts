@@ -56,8 +56,7 @@ export class FioPauses {
       const before = this.#last.get(op) ?? NOTHING
       if (count === before.count) continue
       this.#last.set(op, now)
-      const counts = this.#counts.get(op) ?? []
-      this.#counts.set(op, counts)
+      const counts = this.#counts.getOrInsert(op, [])
       counts.push({ atMs, count })
       if (counts.length > COUNTS_MAX) counts.shift()
       this.#compare(op, before, now)

@@ -109,9 +109,7 @@ async function openObjects(options: PlaceOptions): Promise<Place> {
   })
   const stores = new Map<string, HttpStore>()
   const storeOf = (folder: string): HttpStore => {
-    const opened = stores.get(folder) ?? remote.open(folder)
-    stores.set(folder, opened)
-    return opened
+    return stores.getOrInsertComputed(folder, () => remote.open(folder))
   }
   return {
     isAtomic: true,

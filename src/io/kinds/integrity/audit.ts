@@ -187,8 +187,7 @@ export class Audit {
   /** For an edition: the ledgers with objects that are wrong so far. */
   wrongSoFar(): { readonly ledger: Ledger; readonly audited: Audited }[] {
     return [...Map.groupBy(this.#wrong, ({ ledger }) => ledger)].map(([ledger, wrong]) => {
-      const audited = this.#soFar.get(ledger) ?? this.#partialResult(ledger, wrong)
-      this.#soFar.set(ledger, audited)
+      const audited = this.#soFar.getOrInsertComputed(ledger, () => this.#partialResult(ledger, wrong))
       return { ledger, audited }
     })
   }

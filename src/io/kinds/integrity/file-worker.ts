@@ -128,7 +128,7 @@ function readsDirectly(file: string): boolean {
 function write({ prefix }: HeldFolder, name: string, data: Uint8Array, isNew: boolean): void {
   aligned.set(data)
   withFile(prefix + name, O_WRONLY | (isNew ? O_CREAT : 0) | (isDirect ? O_DIRECT : 0), (fd) => {
-    for (let at = 0; at < size; ) at += fs.writeSync(fd, aligned, at, size - at, at)
+    for (let at = 0; at < size;) at += fs.writeSync(fd, aligned, at, size - at, at)
     if (syncs) fs.fsyncSync(fd)
   })
   if (syncs && isNew) syncFolder(prefix)

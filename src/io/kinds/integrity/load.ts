@@ -384,7 +384,7 @@ export class Load {
 
   /** Whether the object may be overwritten: an overwrite must not hide a loss. */
   async #check(access: Access, expected: Expected, stop: AbortSignal): Promise<boolean> {
-    for (let tries = 0; tries < READ_TRIES; ) {
+    for (let tries = 0; tries < READ_TRIES;) {
       const waitedMs = await this.pace.untilDue(stop)
       const reads = this.#reads
       const outcome = await this.#read(access, 'check', expected, waitedMs)

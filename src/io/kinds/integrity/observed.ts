@@ -118,10 +118,11 @@ export class Observed {
   }
 
   #noteMissing({ object: { name }, folder, beganAt }: Read): void {
-    const missing = this.#missing.get(name) ?? { since: new Map<string, number>(), isElsewhere: false }
-    this.#missing.set(name, missing)
-    const since = missing.since.get(folder) ?? beganAt
-    missing.since.set(folder, since)
+    const missing = this.#missing.getOrInsertComputed(name, () => ({
+      since: new Map<string, number>(),
+      isElsewhere: false,
+    }))
+    const since = missing.since.getOrInsertComputed(folder, () => beganAt)
     const ms = Math.round(beganAt - since)
     const known = this.#vanished.get(name)
     if (ms <= Math.max(this.#settleMs, known?.ms ?? 0)) return

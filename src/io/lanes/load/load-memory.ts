@@ -342,8 +342,9 @@ export class LoadMemory {
     if (number === null) return 0
 
     const key = `${position} ${number}`
-    const at = this.#cursorsAt.get(key) ?? this.#writer.table(new ArrayBuffer(CACHE_LINE), CACHE_LINE)
-    this.#cursorsAt.set(key, at)
+    const at = this.#cursorsAt.getOrInsertComputed(key, () =>
+      this.#writer.table(new ArrayBuffer(CACHE_LINE), CACHE_LINE),
+    )
     return at
   }
 
@@ -359,8 +360,9 @@ export class LoadMemory {
   }
 
   #allowance(allowance: Allowance): number {
-    const at = this.#allowancesAt.get(allowance) ?? this.#writer.records('Allowance', [{ most: allowance.most }])
-    this.#allowancesAt.set(allowance, at)
+    const at = this.#allowancesAt.getOrInsertComputed(allowance, () =>
+      this.#writer.records('Allowance', [{ most: allowance.most }]),
+    )
     return at
   }
 

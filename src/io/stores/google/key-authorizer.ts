@@ -24,8 +24,7 @@ export function keyAuthorizer(uri: string, settings: S3Settings): Authorizer {
     headersFor(request, more) {
       if (!more.some(([name]) => name.startsWith(GOOGLE.prefix))) return usual.headersFor(request, more)
 
-      const headers = renamed.get(more) ?? more.map(withGoogleName)
-      renamed.set(more, headers)
+      const headers = renamed.getOrInsertComputed(more, () => more.map(withGoogleName))
       return signer.sign(request.method, request.path, request.query, request.extra, Date.now(), headers)
     },
   }

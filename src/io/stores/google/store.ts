@@ -135,7 +135,7 @@ export class JsonStore extends HttpStore {
     const query = URL.parse(String(begun.headers.location))?.search.slice(1)
     if (query === undefined) throw new IoError('STORE_REFUSED', 'the answer has no upload ID')
     // Google may store only the start of a chunk. Its answer says how much it has, and the next chunk starts there.
-    for (let offset = 0, stuck = 0; stuck < STUCK_MAX; ) {
+    for (let offset = 0, stuck = 0; stuck < STUCK_MAX;) {
       const end = Math.min(size, offset + partBytes)
       const extra = ['content-range', `bytes ${offset === size ? '*' : `${offset}-${end - 1}`}/${size}`] as const
       const body = bodyOf(upload, offset, end - offset)
@@ -174,7 +174,7 @@ export class JsonStore extends HttpStore {
       call,
     }
     const until = this.endpoint.longDeadline()
-    for (let state = { done: false, rewriteToken: '' }; !state.done; ) {
+    for (let state = { done: false, rewriteToken: '' }; !state.done;) {
       if (performance.now() > until)
         throw new IoError('TIMED_OUT', 'the copy was not complete in time: raise op_timeout')
       state = await this.#ask({ ...request, query: queryOf({ rewriteToken: state.rewriteToken }) }, rewrite)

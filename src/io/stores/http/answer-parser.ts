@@ -148,7 +148,7 @@ export class AnswerParser {
     this.#length = NO_LENGTH
     this.#coding = this.#connection = this.#keepAlive = ''
     let name: (typeof FRAMING)[number] | null = null
-    for (let at = from; ; ) {
+    for (let at = from; ;) {
       const value = at
       while (at < to && KINDS[bytes[at] as number] !== 0) at++
       if (at + 4 > to || bytes[at] !== CR || bytes[at + 1] !== LF) return -1

@@ -44,9 +44,7 @@ export function tlsOptionsAdding(file: string | null): TlsOptions {
 
 function keptOptions(ca: string[], isUsual: boolean): TlsOptions {
   const key = ca.join('')
-  const options = built.get(key) ?? optionsWith(ca, isUsual)
-  built.set(key, options)
-  return options
+  return built.getOrInsertComputed(key, () => optionsWith(ca, isUsual))
 }
 
 function optionsWith(ca: string[], isUsual: boolean): TlsOptions {

@@ -16,7 +16,7 @@ export class ChunkCheck {
   }
 
   add(data: Buffer): void {
-    for (let at = 0; at < data.length; ) {
+    for (let at = 0; at < data.length;) {
       const copied = data.copy(this.buffer, this.#filled, at)
       at += copied
       this.#filled += copied

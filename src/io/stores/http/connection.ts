@@ -74,7 +74,7 @@ export class Connection implements AnswerSink {
     const onReady = (): void => {
       if (this.#state === 'closed') return
       this.#state = 'open'
-      // For sockets without `onread`.
+      // A proxy's tunnel has no `onread`.
       this.#socket.on('data', (data: Buffer) => this.#read(data, data.length))
       this.#onReady?.()
       this.#onReady = null

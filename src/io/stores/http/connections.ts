@@ -17,8 +17,6 @@ const TICK_MS = 500
 const PROBE_AFTER_MS = 60_000
 /** A load waits this long for connections that are opened ahead, and looks at them this often, ms. */
 const AHEAD_MS = { most: 1000, look: 5 }
-/** Deno 2.9 is known to get `onread` right. With older releases, sockets deliver `data` events. */
-const USES_ONREAD = !/^2\.[0-8]\./.test(process.versions.deno ?? '')
 
 /** The addresses of a connection. */
 export interface Ends {
@@ -169,7 +167,7 @@ export class Connections {
       const choice = { lookup, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: this.#addresses.attemptMs }
       const socket: net.Socket =
         this.#proxy === null
-          ? connect({ host, port, ...choice, ...(USES_ONREAD && { onread }) })
+          ? connect({ host, port, ...choice, onread })
           : openTunnel(this.#proxy, `${net.isIPv6(host) ? `[${host}]` : host}:${port}`, onTunnel)
       return socket.setNoDelay(true).setKeepAlive(true, PROBE_AFTER_MS).unref()
     }

@@ -34,9 +34,7 @@ export const validation = stageKind({
 const works = new WeakMap<AgentPlace, ValidationWork>()
 
 function workOf(on: Scene): ValidationWork {
-  const work = works.get(on.place) ?? workAt(on)
-  works.set(on.place, work)
-  return work
+  return works.getOrInsertComputed(on.place, () => workAt(on))
 }
 
 function workAt({ plan, whole, place }: Scene): ValidationWork {
@@ -115,8 +113,13 @@ function targetsOf(plan: PlanContext, whole: Whole, place: AgentPlace): Validati
   const keyOf = (uri: string, credentials: Target['credentials']): string => JSON.stringify([uri, credentials])
   const add = (uri: string, credentials: Target['credentials'], writes: boolean, op?: Entry): void => {
     const key = keyOf(uri, credentials)
-    const target = targets.get(key) ?? { uri, credentials, writes, ranges: new Set(), blocks: new Set() }
-    targets.set(key, target)
+    const target = targets.getOrInsertComputed(key, () => ({
+      uri,
+      credentials,
+      writes,
+      ranges: new Set(),
+      blocks: new Set(),
+    }))
     target.writes ||= writes
     if (op === undefined) return
 

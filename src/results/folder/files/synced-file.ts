@@ -78,7 +78,7 @@ export class SyncedFile {
     for (const document of documents) text += `${JSON.stringify(document)}\n`
     this.chars += text.length
 
-    for (let rest = Buffer.from(text); rest.length > 0; ) {
+    for (let rest = Buffer.from(text); rest.length > 0;) {
       rest = rest.subarray((await write(this.#descriptor, rest)).bytesWritten)
     }
     this.#isSynced = false

@@ -131,8 +131,7 @@ class Placer {
   }
 
   #unplacedGap({ name, endedAt, sample }: MachineRow): ServerGap {
-    const from = this.#unplacedFrom.get(name) ?? endedAt - sample.seconds * 1000
-    this.#unplacedFrom.set(name, from)
+    const from = this.#unplacedFrom.getOrInsertComputed(name, () => endedAt - sample.seconds * 1000)
     return { name, from, until: Math.max(from, endedAt), reason: NO_CLOCK }
   }
 }

@@ -207,7 +207,7 @@ function patchesOf(slices: readonly Slice[], { from, rowBytes }: Zone, block: nu
   // By the block after the first row of each, where a neighbour would begin.
   const patches = new Map<number, Patch>()
 
-  for (let place = 0; place < step; ) {
+  for (let place = 0; place < step;) {
     const touched = slices.slice(lastUpTo(lefts, place * block), lastUpTo(lefts, (place + 1) * block - 1) + 1)
     const width = Math.max(1, Math.floor((touched[0] as Slice).right / block) - place)
     const complete = touched

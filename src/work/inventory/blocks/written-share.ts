@@ -152,7 +152,7 @@ function walksOf(trail: Trail, files: ReadFiles, read: WorkloadOp, owner: number
   const fileOf = filesByItem(trail.files, written, block)
 
   return trail.runs.map(function* ([first, step, count]): Walk {
-    for (let done = 0; done < count; ) {
+    for (let done = 0; done < count;) {
       const item = first + done * step
       const { number, firstItem } = fileOf(item)
       const size = sizeOf(written, number)

@@ -114,7 +114,7 @@ it('the reasons cover each code that the manual lists', () => {
 it('a folder without codes gets them when it is read, and keeps its reason when it is rebuilt', async () => {
   const dir = await mkdtemp(path.join(tmpdir(), 'paceline-old-end-'))
   onTestFinished(() => rm(dir, { recursive: true, force: true }))
-  await cp(path.join(import.meta.dirname, '../../../released/private-texts-11'), dir, { recursive: true })
+  await cp(new URL('../../../released/private-texts-11', import.meta.url), dir, { recursive: true })
   const end = {
     reason: 'all_or_nothing: agent-1 failed',
     ending: { code: 'agents_out', agents: [{ name: 'agent-1', reason: 'failed' }] },
