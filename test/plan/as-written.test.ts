@@ -87,3 +87,17 @@ it('--set can remove a key for which the plan would be refused', async () => {
   await expect(withSet('until_steady=true')).rejects.toThrow('Remove it')
   expect((await withSet('until_steady=true', 'duration=null')).notices).toEqual([])
 })
+
+it('a block operation may have a size on a device that only other hosts have', async () => {
+  const planOn = (target: string, more = '') =>
+    planOfText(
+      `{ target: "${target}", duration: 1s, workload: [{ op: read, size: 8MiB${more} }] }`,
+      'a.yaml',
+      [],
+      null,
+      [],
+    )
+
+  expect((await planOn('direct:///only/on/hosts')).notices).toEqual([])
+  await expect(planOn('direct:///only/on/hosts', ', path: "data/*"')).rejects.toThrow('size has no effect on read')
+})

@@ -1,12 +1,19 @@
 /** What a plan may do with a raw device, as far as its text shows that. The agents check the devices themselves. */
 
-import { localPath, supports } from '../../shared/schemes.ts'
-import { devicePath, isMissingHere } from '../../shared/system/paths.ts'
+import { supports } from '../../shared/schemes.ts'
+import { devicePath } from '../../shared/system/paths.ts'
 import { OPERATIONS } from '../../work/operations.ts'
 import type { Place } from '../language/places.ts'
 import type { Path } from '../language/schema-walk.ts'
 import type { PlanSource } from '../language/source.ts'
-import { expandOps, isRelative, type OpTemplate, type PrepareTemplate, rawDeviceAt } from '../language/storage.ts'
+import {
+  expandOps,
+  isRelative,
+  mayBeForeignDevice,
+  type OpTemplate,
+  type PrepareTemplate,
+  rawDeviceAt,
+} from '../language/storage.ts'
 import type { PlanContext, StageDraft } from './kind.ts'
 import { type StageType, WITH_DEVICE } from './table.ts'
 
@@ -47,13 +54,12 @@ export function checkDevices(source: PlanSource, plan: PlanContext, stages: read
 
 /** Only the agents can see a device outside /dev on their hosts. They read the plan again, and refuse a region in a folder. */
 function mayBeDeviceElsewhere(target: string | null, stages: readonly StageToCheck[]): boolean {
-  if (target === null || !supports(target, 'direct') || target.endsWith('/') || devicePath(target) !== null)
-    return false
+  if (target === null || !mayBeForeignDevice(target)) return false
   const fits = ({ type, ops = [], prepares }: StageToCheck): boolean =>
     WITH_DEVICE.includes(type) &&
     basesOf(prepares).length === 0 &&
     ops.every(({ op, path }) => OPERATIONS[op.op].isOnBlocks === true && path === '')
-  return stages.every(fits) && isMissingHere(localPath(target) ?? '')
+  return stages.every(fits)
 }
 
 function placeFaults({ target, endpoints }: Place): string[] {

@@ -1,8 +1,8 @@
 /** The objects and workloads of a plan. They become URIs once the place of an agent is known. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { listSchemes, schemesWith, supports } from '../../shared/schemes.ts'
-import { devicePath, isBlockDevice } from '../../shared/system/paths.ts'
+import { listSchemes, localPath, schemesWith, supports } from '../../shared/schemes.ts'
+import { devicePath, isBlockDevice, isMissingHere } from '../../shared/system/paths.ts'
 import { isRemote } from '../../shared/uri.ts'
 import { NEIGHBOUR_LANES, NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
 import { treeFiles } from '../../work/objects/amounts.ts'
@@ -234,7 +234,7 @@ function readOp(source: PlanSource, written: WrittenOp, path: Path, prefixShards
   const hasRegion =
     op !== 'multi_delete' && OPERATIONS[op].isOnBlocks === true && (written.offset ?? written.size) !== undefined
   for (const [key, ops] of Object.entries(opsOfKey)) {
-    if (key === 'size' && hasRegion && source.mentions('/dev/')) continue
+    if (key === 'size' && hasRegion && mayUseDevice(source, written.path)) continue
     if (ops.includes(op) || !source.has([...path, key])) continue
     source.refuse([...path, key], `has no effect on ${op}, only on ${ops.join(' and ')}${sizeAdvice(op, key)}`)
   }
@@ -429,6 +429,17 @@ function locate(path: string, spread: boolean | null, place: Place): { bases: re
  */
 export function rawDeviceAt(uri: string | null | undefined): string | null {
   return uri != null && supports(uri, 'direct') && !uri.endsWith('/') ? devicePath(uri) : null
+}
+
+/** Tells whether a URI may be a device outside /dev that only other hosts have. */
+export function mayBeForeignDevice(uri: string): boolean {
+  if (!supports(uri, 'direct') || /[/*]$/.test(uri) || devicePath(uri) !== null) return false
+  return isMissingHere(localPath(uri) ?? '')
+}
+
+/** `own`: the path of a workload's entry. Without one, the entry works on the target itself. */
+function mayUseDevice(source: PlanSource, own: string): boolean {
+  return source.mentions('/dev/') || mayBeForeignDevice(own || String(valueAt(source.value, ['target'])))
 }
 
 /** Tells whether `uri` is `folder` itself or lies inside it. */
