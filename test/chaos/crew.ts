@@ -116,7 +116,7 @@ export class Crew implements AsyncDisposable {
     await writeFile(file, yaml)
     const out = ['--out', this.#clientOut(mark), '--agents', String(agents)]
     const program = this.#client(['submit', file, ...out])
-    const { hash } = parsePlan(yaml, mark)
+    const { shownHash: hash } = parsePlan(yaml, mark)
     const submission: Submission = { mark, hash, program, startedAt: now(), signals: [], mustComplete, end: null }
     void program.ended.then((ended) => {
       submission.end = { ...ended, at: now() }

@@ -43,6 +43,8 @@ export interface PlanBook {
   readonly ended: Map<Proc, string>
   /** Peers that accepted the start but gave up before they learned that it was decided. */
   readonly gaveUp: Set<Proc>
+  /** Peers that have promised never to accept anything of the plan, whether or not they had accepted its start. */
+  readonly refused: Set<Proc>
   /** The processes whose engine was ready for the plan. */
   readonly armed: Set<string>
   /** When a leader last said that it is collecting for an abort. The rule of aborts limits that. */
@@ -140,6 +142,7 @@ export class Books {
       reported: new Set(),
       ended: new Map(),
       gaveUp: new Set(),
+      refused: new Set(),
       armed: new Set(),
       collectedAt: Number.NEGATIVE_INFINITY,
     }
@@ -169,7 +172,7 @@ export class Books {
     const members = votersAt(book, this.ofPeer(proc).slots) ?? []
     const remaining = [...this.#procs].filter(([other, { plan, unilateral, slotsBefore }]) => {
       const hasLeft =
-        book.ended.has(other) || book.gaveUp.has(other) || (plan === uid && (unilateral || slotsBefore > 0))
+        book.ended.has(other) || book.refused.has(other) || (plan === uid && (unilateral || slotsBefore > 0))
       return (
         (other === proc || (other.state !== 'gone' && !hasLeft)) && members.some((one) => isSame(one, other.member))
       )

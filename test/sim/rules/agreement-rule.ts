@@ -68,7 +68,11 @@ export class AgreementRule {
       if (proposal === undefined) violated('2 no early start', `${proc.member.peer} announces what it did not propose`)
       proposal.accepts.add(idOf(proc.member))
       this.#chooseIfQuorum(book, 0, message.ballot, proposal)
-    } else if (message.type === 'refuse' && message.accepted) this.#books.ofPlan(message.plan.uid).gaveUp.add(proc)
+    } else if (message.type === 'refuse') {
+      const book = this.#books.ofPlan(message.plan.uid)
+      book.refused.add(proc)
+      if (message.accepted) book.gaveUp.add(proc)
+    }
   }
 
   elected(proc: Proc, ballot: Ballot): void {

@@ -40,6 +40,7 @@ export class CourseRule {
       violated('3 order', `plan ${output.plan.number} starts again`)
     }
     book.ended.delete(proc)
+    book.refused.delete(proc)
     if (wasCutOff) book.gaveUp.delete(proc)
     own.slotsBefore = wasCutOff ? own.slots : 0
     own.slots = 0
