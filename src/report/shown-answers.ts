@@ -295,7 +295,9 @@ function stepLines(part: ChartedPart): TonedText[] {
       ? [{ text: `first of ${turns.length} steps, at ${where}; the others have the same result` }]
       : []
   }
-  if (chosen.steps.length === 0 || last === undefined || statement !== '') return []
+  if (chosen.steps.length === 0 || last === undefined) return []
+  if (statement !== '') return points.some(({ lacksAgents }) => lacksAgents !== undefined) ? leftOutLines(points) : []
+
   const isOpen = chosen.steps[0]?.value === last.steps[0]?.value && last.ended === ''
   const knee = shownKnee(chosen, points, main)
   const more =
@@ -303,13 +305,12 @@ function stepLines(part: ChartedPart): TonedText[] {
   const best = `${judged === undefined ? 'best' : 'fastest'} at ${where}${more}`
   const text =
     points.length === 1 ? `at ${where}` : knee === chosen ? `knee at ${where}${afterKnee(chosen, part)}` : best
+  return [{ text }, ...kneeLines(part), ...scalingLines(last), ...leftOutLines(points)]
+}
+
+function leftOutLines(points: readonly AnswerPoint[]): TonedText[] {
   const ended = new Set(points.flatMap((point) => (point.ended === '' ? [] : point.ended)))
-  return [
-    { text },
-    ...kneeLines(part),
-    ...scalingLines(last),
-    ...[...ended].map((why) => ({ text: `further steps left out: ${why}` })),
-  ]
+  return [...ended].map((why) => ({ text: `further steps left out: ${why}` }))
 }
 
 /** About the last step, which has the most agents unless the plan lists them in another order. */

@@ -92,6 +92,7 @@ describe('an S3 server that refuses', () => {
         code: 'FORBIDDEN',
         class: 'denied',
         reason: expect.stringContaining('access was denied'),
+        reply: { status: 403, code: 'AccessDenied' },
         count: 10,
       },
     ])
