@@ -130,6 +130,7 @@ it("keeps the order of the operator's own list of ciphers", () => {
     build.mockRestore()
   })
   tls.DEFAULT_CIPHERS = `${AES_256}:${AES_128}`
+  setEnvironment({ NODE_OPTIONS: `--tls-cipher-list=${tls.DEFAULT_CIPHERS}` })
 
   tlsOptionsFor({ caFile: null, insecure: true })
 
