@@ -101,3 +101,9 @@ it('a block operation may have a size on a device that only other hosts have', a
   expect((await planOn('direct:///only/on/hosts')).notices).toEqual([])
   await expect(planOn('direct:///only/on/hosts', ', path: "data/*"')).rejects.toThrow('size has no effect on read')
 })
+
+it("a block operation may have a size on such a device that is an agent's own", async () => {
+  const agents = 'distributed: { agents: [{ id: a, target_override: "direct:///only/on/hosts" }] }'
+  const text = `{ ${agents}, duration: 1s, workload: [{ op: read, size: 8MiB }] }`
+  expect((await planOfText(text, 'a.yaml', [], null, [])).stages).not.toEqual([])
+})

@@ -61,6 +61,7 @@ const wrongSize = ({ input }: { readonly input?: unknown }): string =>
 
 /** An unknown key rules this form out. Otherwise zod would call `type` unknown, in place of the real fault of a range with a type. */
 const plainRange = z.strictObject({ min: size(), max: size() }).check(({ issues }) => {
+  // With `false`, a union would still take this form for the one that was meant.
   for (const issue of issues) Object.assign(issue, { continue: undefined })
 })
 

@@ -437,9 +437,14 @@ export function mayBeForeignDevice(uri: string): boolean {
   return isMissingHere(localPath(uri) ?? '')
 }
 
-/** `own`: the path of a workload's entry. Without one, the entry works on the target itself. */
+/** Tells whether a workload's entry may work on a raw device. `own`: its path. Without one, it works on the target of each agent. */
 function mayUseDevice(source: PlanSource, own: string): boolean {
-  return source.mentions('/dev/') || mayBeForeignDevice(own || String(valueAt(source.value, ['target'])))
+  if (source.mentions('/dev/')) return true
+  if (own !== '') return mayBeForeignDevice(own)
+
+  const agents = [valueAt(source.value, ['distributed', 'agents'])].flat()
+  const targets = [valueAt(source.value, ['target']), ...agents.map((agent) => valueAt(agent, ['target_override']))]
+  return targets.some((target) => typeof target === 'string' && mayBeForeignDevice(target))
 }
 
 /** Tells whether `uri` is `folder` itself or lies inside it. */

@@ -61,7 +61,8 @@ function batches(size: number, chooser: Chooser): Choose {
   }
   return (op) => {
     for (let store = chooser.next(op.ref); store !== null; store = chooser.next(op.ref)) {
-      const paths = waiting.getOrInsert(store, [])
+      const paths = waiting.get(store) ?? []
+      waiting.set(store, paths)
       if (paths.push(op.ref.dir + op.ref.file) === size) return take(op, store)
     }
     const [rest] = waiting.keys()

@@ -122,7 +122,7 @@ export class Observed {
       since: new Map<string, number>(),
       isElsewhere: false,
     }))
-    const since = missing.since.getOrInsertComputed(folder, () => beganAt)
+    const since = missing.since.getOrInsert(folder, beganAt)
     const ms = Math.round(beganAt - since)
     const known = this.#vanished.get(name)
     if (ms <= Math.max(this.#settleMs, known?.ms ?? 0)) return

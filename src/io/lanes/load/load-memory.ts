@@ -342,10 +342,7 @@ export class LoadMemory {
     if (number === null) return 0
 
     const key = `${position} ${number}`
-    const at = this.#cursorsAt.getOrInsertComputed(key, () =>
-      this.#writer.table(new ArrayBuffer(CACHE_LINE), CACHE_LINE),
-    )
-    return at
+    return this.#cursorsAt.getOrInsertComputed(key, () => this.#writer.table(new ArrayBuffer(CACHE_LINE), CACHE_LINE))
   }
 
   #jobFiles({ depth }: JobPosition): number {
@@ -360,10 +357,9 @@ export class LoadMemory {
   }
 
   #allowance(allowance: Allowance): number {
-    const at = this.#allowancesAt.getOrInsertComputed(allowance, () =>
+    return this.#allowancesAt.getOrInsertComputed(allowance, () =>
       this.#writer.records('Allowance', [{ most: allowance.most }]),
     )
-    return at
   }
 
   /** The lanes of a group follow each other, and the first one adds their schedule. So does a job's first lane with its files. */

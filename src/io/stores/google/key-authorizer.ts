@@ -24,7 +24,8 @@ export function keyAuthorizer(uri: string, settings: S3Settings): Authorizer {
     headersFor(request, more) {
       if (!more.some(([name]) => name.startsWith(GOOGLE.prefix))) return usual.headersFor(request, more)
 
-      const headers = renamed.getOrInsertComputed(more, () => more.map(withGoogleName))
+      const headers = renamed.get(more) ?? more.map(withGoogleName)
+      renamed.set(more, headers)
       return signer.sign(request.method, request.path, request.query, request.extra, Date.now(), headers)
     },
   }
