@@ -8,8 +8,6 @@ import { expectNear } from '../report/window/reading.ts'
 import { Cluster } from './cluster.ts'
 import { ROUTES, runWith } from './with-servers.ts'
 
-const MIB = 2 ** 20
-
 const disk = (name: string, msPerOperation = 0.2, reads = 1000): MadeUpDisk => ({
   name,
   reads,
@@ -75,9 +73,10 @@ stages: [{ name: puts, type: execute, duration: 6s, io_rate: { iops: 10 }, workl
     const { disks } = { ...QUIET, ...work }
     const read = sum(disks, ({ readBytes = 0, members }) => (members === undefined ? readBytes : 0))
 
-    expect(output).toContain('slowest disk')
+    expect(output).toContain('CPU / op')
     expect(output).not.toMatch(ANY_SENTENCE)
     // The made-up counters stand still while the test's process waits for a CPU.
-    expectNear(Number(row.server_disk_reads_per_byte), read / (10 * MIB), 0.15, 'disk reads / load')
+    expectNear(Number(row.server_disk_read_bytes_per_second), read, 0.15, 'disk reads')
+    expect(row.server_disk_reads_per_byte).toBe('')
   })
 })

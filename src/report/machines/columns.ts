@@ -103,12 +103,12 @@ export const COLUMNS = {
 
 export const ALL_COLUMNS: readonly MachineColumn[] = Object.values(COLUMNS)
 
-/** Returns the text of a figure, or "-". The slowest disk has its name: "store3 nvme2n1 9.80 ms". */
+/** Returns the text of a figure, or "-". The slowest disk has its name if it stands out: "store3 nvme2n1 9.80 ms". */
 export function textIn(column: MachineColumn, figures: RowFigures): string {
   const value = column.valueIn(figures)
   if (value === null) return '-'
 
-  const disk = column === COLUMNS.slowestDisk ? figures.servers?.slowestDisk : null
+  const disk = column === COLUMNS.slowestDisk && !figures.servers?.hasEqualDisks ? figures.servers?.slowestDisk : null
   const names = disk == null ? [] : [disk.machine, disk.device ?? ''].map((name) => clip(name, NAME_COLUMNS_MAX))
   return [...names, column.format(value)].join(' ')
 }

@@ -89,6 +89,7 @@ export async function withMachinesInWindows(
 
   const clients = new ClientRows(summary)
   for await (const rows of stageRowsIn(dir, summary, 'agents')) {
+    for (const row of rows) machines.addLoad(row)
     for (const row of rows.flatMap((one) => clients.add(one.row) ?? [])) add('clients', row)
   }
   for (const row of clients.finish()) add('clients', row)

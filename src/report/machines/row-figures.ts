@@ -1,6 +1,6 @@
 /** Turns the sums of the machines and the work of the load into the figures of a row. Pure. */
 
-import { sum } from '../../shared/numbers.ts'
+import { medianOf, sum } from '../../shared/numbers.ts'
 import {
   figuresOf,
   type MachineFigure,
@@ -17,11 +17,14 @@ const GAP_SECONDS_MIN = 0.9
 const GAP_SHARE_MIN = 0.01
 /** If this share of a server's time is known, its mean rates stand for the rest. */
 export const KNOWN_SHARE_MIN = 0.5
+/** The slowest disk stands out if it takes this many times as long as the median of the others. */
+const STANDS_OUT_FACTOR = 2
 
 /** What the load did in the time of a tally. */
 export interface LoadDone {
   readonly ops: number
-  readonly bytes: number
+  /** Null if the load also moved data that it didn't count, as in a copy within the storage. */
+  readonly bytes: Readonly<Record<'read' | 'written', number>> | null
 }
 
 /** `load`: null if some of its work is unknown. `servers`: all that `--servers` named. */
@@ -49,14 +52,16 @@ function serverFiguresOf(tally: MachineTally, load: LoadDone | null, names: read
   const written = totalOf(({ disks }) => disks && sum(disks, ({ writtenBytes }) => writtenBytes))
   const cpuUs = totalOf(({ cpu }) => cpu && 1e6 * cpu.busySeconds)
 
+  const disks = workingDisksOf(machines)
   const missingNames = new Set(missing.map(({ name }) => name))
   return {
     ...busiestOf(machines),
-    slowestDisk: highest(workingDisksOf(machines)),
+    slowestDisk: highest(disks),
+    hasEqualDisks: areEqual(disks),
     diskReadBytesPerSecond: divided(read, tally.seconds),
     diskWrittenBytesPerSecond: divided(written, tally.seconds),
-    diskReadsPerByte: divided(read, load?.bytes),
-    diskWritesPerByte: divided(written, load?.bytes),
+    diskReadsPerByte: divided(read, load?.bytes?.read),
+    diskWritesPerByte: divided(written, load?.bytes?.written),
     cpuUsPerOp: divided(cpuUs, load?.ops),
     missing,
     isTooShort: [...tally.sums.servers].some(([name, { seconds }]) => seconds === 0 && !missingNames.has(name)),
@@ -115,6 +120,11 @@ export function workingDisksOf(machines: readonly TalliedMachine[]): DiskUse[] {
       readShare: disk.reads / ops,
     }
   })
+}
+
+function areEqual(disks: readonly DiskUse[]): boolean {
+  const [slowest = 0, ...others] = disks.map(({ value }) => value).sort((a, b) => b - a)
+  return others.length > 0 && slowest <= STANDS_OUT_FACTOR * medianOf(others)
 }
 
 /** Returns the highest of these, with only the fields of a peak. */

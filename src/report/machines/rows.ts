@@ -112,9 +112,7 @@ function measuredRowOf(point: LoadedPoint, name: string, tally: MachineTally, se
   const { results } = point
   const load = loadDoneIn(results)
   const figures = rowFiguresOf(tally, load, servers)
-  const bytesOf = (transfer: 'get' | 'put'): number =>
-    sum(results.flatMap(({ ops }) => ops.map(({ op, bytes }) => (transferOf(op) === transfer ? bytes : 0))))
-  const [read, written] = [bytesOf('get'), bytesOf('put')]
+  const { read, written } = bytesIn(results)
 
   return {
     sequences: point.counted,
@@ -126,7 +124,7 @@ function measuredRowOf(point: LoadedPoint, name: string, tally: MachineTally, se
     figures,
     limits: limitsOf(tally.machinesOf('servers')),
     otherCause: otherCauseOf(point),
-    delivery: load === null || read === 0 ? null : deliveryOf(point, tally, figures, read),
+    delivery: load?.bytes == null || read === 0 ? null : deliveryOf(point, tally, figures, read),
   }
 }
 
@@ -135,7 +133,15 @@ export function loadDoneIn(results: readonly StageSummary[]): LoadDone | null {
   if (results.some(({ missing }) => missing.length > 0)) return null
 
   const all = results.flatMap(({ ops }) => ops).filter(({ op }) => countsInTotals(op))
-  return { ops: sum(all, ({ count }) => count), bytes: sum(all, ({ bytes }) => bytes) }
+  const hasCopies = all.some(({ op, count }) => op === 'copy' && count > 0)
+  return { ops: sum(all, ({ count }) => count), bytes: hasCopies ? null : bytesIn(results) }
+}
+
+function bytesIn(results: readonly StageSummary[]): NonNullable<LoadDone['bytes']> {
+  const all = results.flatMap(({ ops }) => ops)
+  const bytesOf = (transfer: 'get' | 'put'): number =>
+    sum(all, ({ op, bytes }) => (transferOf(op) === transfer ? bytes : 0))
+  return { read: bytesOf('get'), written: bytesOf('put') }
 }
 
 /** The metrics of a row with a neighbour are those of its main load, but the machines have worked for both. */

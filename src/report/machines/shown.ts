@@ -11,8 +11,6 @@ const TITLE = 'What the machines did'
 /** What stands before a title that both sides have. */
 export const SIDE_WORDS: Readonly<Record<Side, string>> = { clients: 'client', servers: 'server' }
 const OF_BOTH_SIDES = ['CPU', 'link', 'network']
-/** A terminal leaves out a column of the disks' bytes if the load doesn't go in that direction, and all of its figures are below this. */
-const RATIO_SHOWN_MIN = 0.05
 
 const NOTES = [
   "Each row has the means of its own measured time, without the warm-up. CPU, link and network are those of the busiest machine, and a link's share is that of its busier direction.",
@@ -21,7 +19,7 @@ const NOTES = [
 export const SERVER_NOTES = [
   "The servers' figures cover only the row's own time, so late writeback is missing: data that a server writes to its disks after the row has ended.",
   'They include only the servers that were named. Stacked devices, bonds and bridges count once.',
-  '"/ load" is for each byte that the load read or wrote, and "CPU / op" is the CPU time of all servers for one operation.',
+  '"/ load" compares reads with the load\'s reads, and writes with its writes. "CPU / op" is the CPU time of all servers for one operation.',
 ]
 
 /** Returns nothing if no row has a figure, and no server was named, as in the folders of older releases. */
@@ -31,37 +29,35 @@ export function shownMachines(rows: readonly MeasuredRow[]): ShownMachines | und
   const known = knownColumns(all)
   if (known.length === 0 && !hasServers) return undefined
 
-  const directions = { reads: rows.some(({ reads }) => reads), writes: rows.some(({ writes }) => writes) }
   return {
     table: tableOf(rows, known),
-    brief: tableOf(hasServers ? rows : [], briefColumns(all, directions)),
+    brief: tableOf(hasServers ? rows : [], briefColumns(all)),
     sentences: sentencesOf(rows),
     notes: hasServers ? [...NOTES, ...SERVER_NOTES] : NOTES,
   }
 }
 
-/** Returns the columns for which any of these rows has a figure. */
+/** Returns the columns for which any of these rows has a figure. The slowest of equal disks is only chance, so it doesn't count as one. */
 function knownColumns(all: readonly RowFigures[]): MachineColumn[] {
-  return ALL_COLUMNS.filter(({ valueIn }) => all.some((figures) => valueIn(figures) !== null))
+  const tells = (column: MachineColumn, figures: RowFigures): boolean =>
+    column.valueIn(figures) !== null && !(column === COLUMNS.slowestDisk && figures.servers?.hasEqualDisks)
+  return ALL_COLUMNS.filter((column) => all.some((figures) => tells(column, figures)))
 }
 
 /** Returns the columns of a terminal. The rate of a link takes the place of its share if no row knows its speed. */
-export function briefColumns(all: readonly RowFigures[], { reads = true, writes = true } = {}): MachineColumn[] {
+export function briefColumns(all: readonly RowFigures[]): MachineColumn[] {
   const known = knownColumns(all)
   const linkOf = (share: MachineColumn, rate: MachineColumn): MachineColumn =>
     known.includes(rate) && !known.includes(share) ? rate : share
-  const ratioOf = (column: MachineColumn, isAsked: boolean): MachineColumn[] =>
-    isAsked || all.some((figures) => (column.valueIn(figures) ?? 0) >= RATIO_SHOWN_MIN) ? [column] : []
+  const ifKnown = (...columns: MachineColumn[]): MachineColumn[] => columns.filter((column) => known.includes(column))
 
   return [
     COLUMNS.clientCpu,
     linkOf(COLUMNS.clientLink, COLUMNS.clientNetwork),
-    ...(known.includes(COLUMNS.nfs) ? [COLUMNS.nfs] : []),
+    ...ifKnown(COLUMNS.nfs),
     COLUMNS.serverCpu,
     linkOf(COLUMNS.serverLink, COLUMNS.serverNetwork),
-    COLUMNS.slowestDisk,
-    ...ratioOf(COLUMNS.readsPerByte, reads),
-    ...ratioOf(COLUMNS.writesPerByte, writes),
+    ...ifKnown(COLUMNS.slowestDisk, COLUMNS.readsPerByte, COLUMNS.writesPerByte),
     COLUMNS.cpuPerOp,
   ]
 }

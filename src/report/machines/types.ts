@@ -36,10 +36,13 @@ export interface MissingServer {
 export interface ServerFigures extends Busiest {
   /** The mean time for an operation, µs. Disks that were almost idle don't count. */
   readonly slowestDisk: Peak | null
+  /** Several disks worked, and the slowest one doesn't stand out. */
+  readonly hasEqualDisks: boolean
   readonly diskReadBytesPerSecond: number | null
   readonly diskWrittenBytesPerSecond: number | null
-  /** For each byte that the load read or wrote. */
+  /** For each byte that the load read. Null if it read none. */
   readonly diskReadsPerByte: number | null
+  /** For each byte that the load wrote. Null if it wrote none. */
   readonly diskWritesPerByte: number | null
   readonly cpuUsPerOp: number | null
   readonly missing: readonly MissingServer[]

@@ -1,10 +1,12 @@
 /** Works out what the machines did in the parts of windows, from a stream of their readings. Pure. */
 
+import type { StageRow } from '../../results/folder/stage-rows.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
-import type { TimedStage } from '../window/run-times.ts'
+import { overlapOf, type TimedStage } from '../window/run-times.ts'
 import type { WindowFigures, WindowPart, Windows } from '../window/types.ts'
 import { type OwnTime, ownTimesOf } from './own-times.ts'
-import { rowFiguresOf } from './row-figures.ts'
+import { type LoadDone, rowFiguresOf } from './row-figures.ts'
+import { loadDoneIn } from './rows.ts'
 import { lacksOf } from './sentences.ts'
 import { MachineTallies, MachineTally } from './tally.ts'
 import type { RowFigures, Side } from './types.ts'
@@ -16,6 +18,8 @@ export class WindowMachines {
   /** By sequence. */
   readonly #ofStages = new Map<number, MachineTally>()
   readonly #ofParts = new Map<WindowPart, MachineTally>()
+  /** The bytes of the agents' rows in each part. A mix may change over time, so that of the whole stage can't stand in. */
+  readonly #mixes = new Map<WindowPart, { read: number; written: number }>()
   /** Windows may overlap, so each has tallies of its own. */
   readonly #tallies: readonly MachineTallies[]
 
@@ -31,6 +35,7 @@ export class WindowMachines {
 
       this.#ofStages.set(part.sequence, new MachineTally([whole]))
       this.#ofParts.set(part, new MachineTally([own]))
+      this.#mixes.set(part, { read: 0, written: 0 })
     }
 
     const ofWindows = windows.windows.map(({ parts }) => parts.flatMap((part) => this.#ofParts.get(part) ?? []))
@@ -39,6 +44,18 @@ export class WindowMachines {
 
   add(side: Side, row: MachineRow): void {
     for (const tallies of this.#tallies) tallies.add(side, row)
+  }
+
+  /** Takes a row of an agent's load. */
+  addLoad({ sequence, fromAt, row }: StageRow): void {
+    const shiftMs = this.#stages.get(sequence)?.shiftMs ?? 0
+    const span = { from: fromAt + shiftMs, until: row.at + shiftMs }
+
+    for (const [part, mix] of this.#mixes) {
+      if (part.sequence !== sequence || overlapOf(span, part) <= (span.until - span.from) / 2) continue
+      mix.read += row.get.bytes
+      mix.written += row.put.bytes
+    }
   }
 
   /** Returns the windows with the figures of the machines. `servers`: all that `--servers` named. */
@@ -55,9 +72,11 @@ export class WindowMachines {
     if (own === undefined || ofStage === undefined) return part
 
     const lacksWork = part.gaps.some(({ isUnknown }) => isUnknown)
-    const stageLacksWork = this.#stages.get(part.sequence)?.summary.missing.length !== 0
-    const window = figuresIn(own, lacksWork ? null : part.window, servers)
-    const whole = figuresIn(ofStage, stageLacksWork ? null : part.whole, servers)
+    const summary = this.#stages.get(part.sequence)?.summary
+    const done = summary === undefined ? null : loadDoneIn([summary])
+    const mix = done?.bytes === null ? null : (this.#mixes.get(part) ?? null)
+    const window = figuresIn(own, lacksWork ? null : part.window, mix, servers)
+    const whole = figuresIn(ofStage, done && part.whole, done?.bytes ?? null, servers)
 
     const lacks = window.servers === null ? [] : lacksOf(window.servers).map(([what, so]) => `${what}. ${so}.`)
     return { ...part, machines: { window, whole }, notes: [...part.notes, ...lacks] }
@@ -71,10 +90,18 @@ function timeOfPart({ from, until, isWarmup }: WindowPart, measured: OwnTime): O
   return { ...warmup, clear: warmup }
 }
 
-function figuresIn(tally: MachineTally, load: WindowFigures | null, servers: readonly string[]): RowFigures {
-  const done = load && {
-    ops: load.opsPerSecond * tally.seconds,
-    bytes: load.mibPerSecond * 2 ** 20 * tally.seconds,
-  }
-  return rowFiguresOf(tally, done, servers)
+/** `mix` only says which share of the load's bytes was read, and which was written. */
+function figuresIn(
+  tally: MachineTally,
+  load: WindowFigures | null,
+  mix: LoadDone['bytes'],
+  servers: readonly string[],
+): RowFigures {
+  if (load === null) return rowFiguresOf(tally, null, servers)
+
+  const all = load.mibPerSecond * 2 ** 20 * tally.seconds
+  const moved = mix === null ? 0 : mix.read + mix.written
+  const bytes =
+    mix === null || moved === 0 ? null : { read: (all * mix.read) / moved, written: (all * mix.written) / moved }
+  return rowFiguresOf(tally, { ops: load.opsPerSecond * tally.seconds, bytes }, servers)
 }

@@ -20,6 +20,15 @@ export function loadOf(op: 'get' | 'put', seconds = 10, warmup = 0): Work {
   return { seconds: seconds + warmup, result: { stats: [stats], seconds } }
 }
 
+/** 10 s with these operations of 1 MiB in each second. A copy counts no bytes. */
+export function mixOf(rates: Readonly<Partial<Record<'get' | 'put' | 'copy', number>>>): Work {
+  const stats = (['get', 'put', 'copy'] as const).flatMap((op) => {
+    const count = 10 * (rates[op] ?? 0)
+    return count === 0 ? [] : { ...statsOf(op, Array(count).fill(MS)), bytes: op === 'copy' ? 0 : count * MIB }
+  })
+  return { seconds: 10, result: { stats, seconds: 10 } }
+}
+
 /** A plan whose first stage prepares the data. `data`: more keys of that data. */
 export function planWith(stages: readonly string[], data = ''): string {
   return `target: s3://bench/

@@ -7,7 +7,7 @@ import { timedStagesOf } from '../../../src/report/window/run-times.ts'
 import type { DiskSample, MachineSample } from '../../../src/work/machines/sample.ts'
 import { summaryOf } from '../../results/runs.ts'
 import type { Work } from '../../results/samples.ts'
-import { disk, loadOf, type Machines, MIB, PREPARE, planWith, rowsOf, SPEED, second } from './made-up.ts'
+import { disk, loadOf, type Machines, MIB, mixOf, PREPARE, planWith, rowsOf, SPEED, second } from './made-up.ts'
 
 interface Sketch {
   readonly yaml?: string
@@ -49,10 +49,33 @@ describe('the figures of a row', () => {
       slowestDisk: { value: near(3000), machine: 's2', device: 'sdb' },
       diskWrittenBytesPerSecond: near(300 * MIB),
       diskReadsPerByte: near(0.5),
-      diskWritesPerByte: near(3),
+      diskWritesPerByte: null,
       cpuUsPerOp: near(60_000),
       missing: [],
     })
+  })
+
+  const replicas = { s1: second({ disks: [disk('sda', { reads: 70, writes: 90 })] }) }
+
+  it.each([
+    ['a mix', { get: 70, put: 30 }, near(1), near(3)],
+    ['only gets', { get: 70 }, near(1), null],
+    ['only puts', { put: 30 }, null, near(3)],
+    ['a load whose copies move data that nobody counts', { get: 60, put: 20, copy: 10 }, null, null],
+  ])("compares the disks' reads with the load's reads, and writes with writes: %s", (_, rates, reads, writes) => {
+    expect(serversIn(replicas, { works: [PREPARE, mixOf(rates)] })).toMatchObject({
+      diskReadsPerByte: reads,
+      diskWritesPerByte: writes,
+    })
+  })
+
+  it("doesn't take a neighbour's writes for reads that a cache has answered", () => {
+    const workload = "workload: [{ op: get, path: 'data/*' }, { neighbour: true, op: put, path: b/, size: 1MiB }]"
+    const sketch = { yaml: planWith([`name: get, ${workload}`]), works: [PREPARE, mixOf({ get: 10, put: 300 })] }
+    const [row] = measure({ s1: second({ disks: [disk('sda', { reads: 10, writes: 900 })] }) }, sketch)
+
+    expect(row?.name).toContain('beside put')
+    expect(row?.figures.servers).toMatchObject({ diskReadsPerByte: near(1), diskWritesPerByte: near(3) })
   })
 
   it('contains neither the warm-up nor the stages around it', () => {
@@ -67,7 +90,7 @@ describe('the figures of a row', () => {
     expect(row?.figures.servers).toMatchObject({
       cpu: { value: 0.25 },
       diskReadsPerByte: near(1),
-      diskWritesPerByte: 0,
+      diskWrittenBytesPerSecond: 0,
       slowestDisk: { value: near(200) },
     })
   })

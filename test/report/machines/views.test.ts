@@ -20,8 +20,9 @@ import { readSummary } from '../../../src/results/mod.ts'
 import { parseWindow } from '../../../src/shared/time-window.ts'
 import { columnsOf } from '../../../src/shared/width.ts'
 import { History } from '../../results/histories.ts'
+import { perfOf } from '../../results/samples.ts'
 import { recordsIn } from './csv-records.ts'
-import { disk, folderWith, loadOf, type Machines, MIB, PREPARE, planWith, second } from './made-up.ts'
+import { disk, folderWith, loadOf, type Machines, MIB, mixOf, PREPARE, planWith, second } from './made-up.ts'
 
 const getsWith = (servers: Machines | null): Promise<string> =>
   folderWith(planWith(['name: get']), [PREPARE, loadOf('get')], servers)
@@ -43,6 +44,23 @@ describe("the terminal's table", () => {
     `)
   })
 
+  it('names a slowest disk only if it stands out, while the CSV file always does', async () => {
+    const withSlowest = (ms: number) =>
+      second({ disks: [ms, 0.2, 0.21].map((one, at) => disk(`sd${at}`, { reads: 40, ms: one })) })
+    const equals = await getsWith({ s1: withSlowest(0.22) })
+    const works = [PREPARE, loadOf('get'), loadOf('get')]
+    const later = await folderWith(planWith(['name: even', 'name: uneven']), works, {
+      s1: (end) => withSlowest(end <= 11 ? 0.22 : 0.9),
+    })
+
+    expect((await linesOf(equals)).join('\n')).not.toMatch(/slowest|sd0/)
+    expect((await linesOf(later)).join('\n')).toMatch(/^even .*% +220 µs .*\nuneven .* s1 sd0 900 µs /m)
+    expect(recordsIn(measurementsInCsv((await readRuns([equals], 1)).runs)).at(-1)).toMatchObject({
+      server_slowest_disk: 's1 sd0',
+      server_slowest_disk_us: '220',
+    })
+  })
+
   it("isn't there without --servers", async () => {
     expect(await linesOf(await getsWith(null))).toEqual([])
   })
@@ -54,7 +72,7 @@ describe("the terminal's table", () => {
     const lines = await linesOf(dir, width)
 
     expect(Math.max(...lines.map(columnsOf))).toBeLessThanOrEqual(width === 80 ? 80 : 100)
-    for (const text of ['100 MiB/s', 'store1.rack7.example.com nvme10n1 200 µs', '1.00', '3.00', '20.0 ms'])
+    for (const text of ['100 MiB/s', 'store1.rack7.example.com nvme10n1 200 µs', '3.00', '20.0 ms'])
       expect(lines.filter((line) => line.startsWith('put')).join('\n')).toContain(text)
   })
 })
@@ -124,6 +142,29 @@ describe('a window', () => {
     expect(recordsIn(windowsInCsv(windows))).toMatchObject([
       { server_disk_read_bytes_per_second: '0', stage_server_network_bytes_per_second: `${100 * MIB}` },
     ])
+  })
+
+  it.each([
+    ['0..4', 1, null],
+    ['6..10', null, 3],
+  ])('compares the disks with the reads and the writes of its own time: %s', async (text, reads, writes) => {
+    // The load reads for 5 s, and then writes.
+    const perf = perfOf(10, 100).map((row, at) => {
+      const moved = { ...row.get, bytes: 100 * MIB }
+      return { ...row, bytes: moved.bytes, ...(at < 5 ? { get: moved } : { get: row.put, put: moved }) }
+    })
+    const mix = mixOf({ get: 50, put: 50 })
+    const s1 = (end: number) => second({ disks: [disk('sda', end <= 6 ? { reads: 100 } : { writes: 300 })] })
+    const dir = await folderWith(planWith(['name: mix']), [PREPARE, { ...mix, result: { ...mix.result, perf } }], {
+      s1,
+    })
+    const window = parseWindow(text)
+    const { machines } = (await readWindows(dir, typeof window === 'string' ? [] : [window])).windows[0]?.parts[0] ?? {}
+
+    const near = (value: number | null) => value && expect.closeTo(value)
+    expect(machines?.window.servers).toMatchObject({ diskReadsPerByte: near(reads), diskWritesPerByte: near(writes) })
+    // Of the stage's nine readings, four have reads.
+    expect(machines?.whole.servers).toMatchObject({ diskReadsPerByte: near(8 / 9), diskWritesPerByte: near(10 / 3) })
   })
 
   it('says that a server is missing in it', async () => {
