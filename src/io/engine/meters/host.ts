@@ -131,11 +131,12 @@ export class HostMeter {
     return { requests: sum(mounts, ({ rpc }) => rpc.requests), roundTripMs: sum(mounts, ({ rpc }) => rpc.roundTripMs) }
   }
 
-  /** Returns the interfaces that carry the load, each with its speed. Empty while they are unknown. */
+  /** Returns the lowest interfaces that carry the load, each with its speed. Empty while they are unknown. */
   #speeds(): ReadonlyMap<string, number | undefined> {
     const connections = this.#target.connections?.() ?? this.#searchMounts()
     if (connections.length > this.#found.connections) {
-      const speeds = new Map(interfacesOf(connections, this.#host).map(({ name, speed }) => [name, speed]))
+      const links = interfacesOf(connections, this.#host).flatMap(({ lowest }) => lowest)
+      const speeds = new Map(links.map(({ name, speed }) => [name, speed]))
       this.#found = { connections: connections.length, speeds }
     }
     return this.#found.speeds

@@ -1,9 +1,10 @@
 /** Finds the interface that carries a stage's connections to the storage, and counts what it does. It needs no root. */
 
-import { readlinkSync } from 'node:fs'
+import { readdirSync, readlinkSync } from 'node:fs'
 import os from 'node:os'
 import type { FileProtocol } from '../../../shared/file-systems.ts'
 import { orElse } from '../../../shared/io-errors.ts'
+import { sum } from '../../../shared/numbers.ts'
 import { columnsByInterface, speedIn, tcpCounter } from '../../../work/machines/proc.ts'
 import type { NetworkUse } from '../../../work/results/evidence.ts'
 import type { Ends } from '../../stores/http/connections.ts'
@@ -13,10 +14,16 @@ import type { Device } from './devices.ts'
 
 export interface NetworkHost {
   read(file: string): string
+  /** Empty if the folder is missing. */
+  list(folder: string): readonly string[]
   interfaces(): Readonly<Record<string, readonly { readonly address: string; readonly mac: string }[] | undefined>>
 }
 
-export const THIS_HOST: NetworkHost = { read: readTextOrEmpty, interfaces: () => orElse(os.networkInterfaces, {}) }
+export const THIS_HOST: NetworkHost = {
+  read: readTextOrEmpty,
+  list: (folder) => orElse(() => readdirSync(folder), []),
+  interfaces: () => orElse(os.networkInterfaces, {}),
+}
 const LOOPBACK = 'lo'
 const USUAL_PORTS: Readonly<Record<FileProtocol, number>> = { NFS: 2049, SMB: 445 }
 
@@ -38,7 +45,7 @@ export function measureNetwork(host: NetworkHost = THIS_HOST): (connections: rea
     const [first, last] = [before, after].map(({ dev }) => columnsByInterface(dev).get(name))
     if (first === undefined || last === undefined) return null
     const more = (...columns: number[]): number | null =>
-      counted(columns.reduce((sum, at) => sum + Number(last[at]) - Number(first[at]), 0))
+      counted(sum(columns, (at) => Number(last[at]) - Number(first[at])))
     const moreTcp = (counter: string): number | null =>
       counted(tcpCounter(after.tcp, counter) - tcpCounter(before.tcp, counter))
     const namespace = orElse(() => readlinkSync('/proc/self/ns/net'), mac)
@@ -63,11 +70,17 @@ export function measureNetwork(host: NetworkHost = THIS_HOST): (connections: rea
 const counted = (difference: number): number | null =>
   Number.isSafeInteger(difference) && difference >= 0 ? difference : null
 
-interface Interface {
+interface Link {
   readonly name: string
-  readonly mac: string
   /** Bytes per second. */
   readonly speed: number | undefined
+}
+
+/** Its speed is unknown unless it has a card: a veth claims 10 Gb/s, and limits nothing. */
+interface Interface extends Link {
+  readonly mac: string
+  /** The cards below a bond, a VLAN or a bridge. Otherwise the interface itself. */
+  readonly lowest: readonly Link[]
 }
 
 /**
@@ -91,8 +104,26 @@ export function interfacesOf(connections: readonly Ends[], host: NetworkHost): I
   return [...new Map(used.map(({ name, mac }) => [name, mac]))].map(([name, mac]) => {
     // In a network namespace, /sys may show another interface with the same name.
     const isSame = host.read(`/sys/class/net/${name}/address`).trim() === mac
-    return { name, mac, speed: isSame ? speedIn(host.read(`/sys/class/net/${name}/speed`)) : undefined }
+    const cards = isSame ? cardsOf(name, host) : []
+    if (cards.length === 0) return { name, mac, speed: undefined, lowest: [{ name, speed: undefined }] }
+
+    // A bridge has the speed of its fastest port, which may be a veth.
+    const speed = Math.min(
+      speedOf(name, host) ?? 0,
+      sum(cards, (card) => card.speed ?? 0),
+    )
+    return { name, mac, speed: speed || undefined, lowest: cards }
   })
+}
+
+const speedOf = (name: string, host: NetworkHost): number | undefined =>
+  speedIn(host.read(`/sys/class/net/${name}/speed`))
+
+/** Returns the cards through which an interface sends, by the rules for a server's in `work/machines/stacks.ts`. */
+function cardsOf(name: string, host: NetworkHost): Link[] {
+  const lower = host.list(`/sys/class/net/${name}`).flatMap((entry) => /^lower_(.+)/.exec(entry)?.[1] ?? [])
+  if (lower.length > 0) return lower.flatMap((one) => cardsOf(one, host))
+  return host.list(`/sys/devices/virtual/net/${name}`).length > 0 ? [] : [{ name, speed: speedOf(name, host) }]
 }
 
 /** Returns the connections of the NFS and SMB mounts among these devices. */

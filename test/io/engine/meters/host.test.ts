@@ -40,7 +40,7 @@ function fileAt(file: string, second: number, cores: number): string {
   return file.endsWith('/speed') ? '1000\n' : 'mac\n'
 }
 
-function hostOf(target: Target, { cores = 4, isHidden = false } = {}) {
+function hostOf(target: Target, { cores = 4, isHidden = false, folders = {} as Record<string, string[]> } = {}) {
   const state = { second: 0, files: [] as string[] }
   const read = (file: string): string => {
     state.files.push(file)
@@ -48,7 +48,11 @@ function hostOf(target: Target, { cores = 4, isHidden = false } = {}) {
   }
   const interfaces = () =>
     Object.fromEntries(numbers(9).map((at) => [`eth${at}`, [{ address: `10.0.${at}.1`, mac: 'mac' }]]))
-  const meter = new HostMeter(target, { read, interfaces }, () => 1000 * state.second)
+  const meter = new HostMeter(
+    target,
+    { read, list: (folder) => folders[folder] ?? [], interfaces },
+    () => 1000 * state.second,
+  )
   const next = (): MachineSample => {
     const before = meter.latest
     state.second++
@@ -89,6 +93,23 @@ it('the interface is unknown until the load has connected, and then known for th
   expect(figuresOf(next())).toMatchObject({ link: { value: 0.5, device: 'eth3' }, retransmits: { value: 0.01 } })
   connections.push(over(5))
   expect(namesIn(next().links)).toEqual(['eth3', 'eth5'])
+})
+
+it('a bond counts as its cards, and a veth has no speed', () => {
+  const linksWith = (folders: Record<string, string[]>) =>
+    hostOf({ devices: null, connections: () => [over(1)] }, { folders }).next().links
+  const virtual = (name: string) => ({ [`/sys/devices/virtual/net/${name}`]: ['speed'] })
+
+  // A bridge with a guest's cable and a bond.
+  const stack = {
+    '/sys/class/net/eth1': ['lower_eth20', 'lower_eth21'],
+    '/sys/class/net/eth21': ['lower_eth22', 'lower_eth23'],
+  }
+  expect(linksWith({ ...stack, ...virtual('eth20') })).toMatchObject([
+    { name: 'eth22', speed: 125e6 },
+    { name: 'eth23', speed: 125e6 },
+  ])
+  expect(linksWith(virtual('eth1'))).toEqual([{ name: 'eth1', receivedBytes: 62.5e6, sentBytes: 1000 }])
 })
 
 it('NFS has the round trip of the mount, and looks ever more rarely for connections that are hidden', () => {

@@ -22,9 +22,13 @@ const filesAt = (n: number): Record<string, string> => ({
 })
 const overEth1 = { local: '198.51.100.1', remote: '198.51.100.9' }
 
-function measured(connections: readonly (typeof overEth1)[], changes: Record<string, string> = {}) {
+function measured(
+  connections: readonly (typeof overEth1)[],
+  changes: Record<string, string> = {},
+  folders: Record<string, string[]> = {},
+) {
   let files = filesAt(1)
-  const end = measureNetwork({ read: (file) => files[file] ?? '', interfaces })
+  const end = measureNetwork({ read: (file) => files[file] ?? '', list: (folder) => folders[folder] ?? [], interfaces })
   files = { ...filesAt(2), ...changes }
   return end(connections)
 }
@@ -51,6 +55,18 @@ describe('the interface of an agent', () => {
     expect(measured([overEth1, { local: '192.0.2.1', remote: '192.0.2.9' }])).toBeNull()
     expect(measured([overEth1, { local: '203.0.113.1', remote: '203.0.113.9' }])).toBeNull()
     expect(measured([overEth1], { '/proc/net/dev': '' })).toBeNull()
+  })
+
+  it('has no more speed than its cards, and a veth has none', () => {
+    const speeds = {
+      '/sys/class/net/eth1/speed': '10000',
+      '/sys/class/net/veth0/speed': '10000',
+      '/sys/class/net/eno1/speed': '1000',
+    }
+    const bridge = { '/sys/class/net/eth1': ['lower_eno1', 'lower_veth0'], '/sys/devices/virtual/net/veth0': ['speed'] }
+
+    expect(measured([overEth1], speeds, bridge)?.speedMbps).toBe(1000)
+    expect(measured([overEth1], speeds, { '/sys/devices/virtual/net/eth1': ['speed'] })?.speedMbps).toBeNull()
   })
 
   it('has null for what the system does not say', () => {
