@@ -1,4 +1,4 @@
-/** Paces all logins of one command, repeats those that a server drops, and never repeats a refused one. */
+/** Paces all logins of one command, repeats those that a server drops, and keeps a refused one from locking the account. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LoginError } from './login-error.ts'
@@ -12,11 +12,29 @@ const DIRECT = 64
 const WIDER_BY = 1 / 4
 /** Before each further try. Each pause is up to half longer, so that the tries of many hosts spread. */
 const PAUSES_MS = [200, 400, 800, 1600, 3000, 4000]
+/**
+ * Before the second try of a refused login, and before each further one. A server that is still starting may lack its homes or its
+ * directory service. The usual rules of fail2ban, sshguard and faillock all allow two failures in 15 minutes.
+ */
+const RETRY_MS = { first: 30_000, later: 15 * 60_000 }
+
+/** A login was refused, and no other may be tried until `retryAt`, by `performance.now()`. */
+interface Refusal {
+  readonly error: LoginError
+  retryAt: number
+}
+
+export interface LoginOptions {
+  /** Before each further try of a dropped login. */
+  readonly pausesMs?: readonly number[]
+  /** A refused login may be tried again, rarely. One with a password never is, because any wrong password may count towards a lock. */
+  readonly retriesRefusals?: boolean
+}
 
 /** The logins through one gateway, or all direct ones. */
 class Queue {
   /** It holds for all hosts of the queue. */
-  refusal: LoginError | null = null
+  refusal: Refusal | null = null
   /** The last time that the gateway couldn't be reached. */
   outage: LoginError | null = null
   readonly #widthMax: number
@@ -59,17 +77,19 @@ class Queue {
 }
 
 /**
- * Limits how many SSH logins are under way at once, directly and through each jump host. It retries logins that a server drops, and never
- * retries a refused one.
+ * Limits how many SSH logins are under way at once, directly and through each jump host. It retries logins that a server drops. By default,
+ * it never tries a refused one again.
  */
 export class Logins {
   readonly #queues = new Map<string | null, Queue>()
   /** By target. */
-  readonly #refusals = new Map<string, LoginError>()
+  readonly #refusals = new Map<string, Refusal>()
   readonly #pausesMs: readonly number[]
+  readonly #retriesRefusals: boolean
 
-  constructor(pausesMs: readonly number[] = PAUSES_MS) {
+  constructor({ pausesMs = PAUSES_MS, retriesRefusals = false }: LoginOptions = {}) {
     this.#pausesMs = pausesMs
+    this.#retriesRefusals = retriesRefusals
   }
 
   /** Calls `logIn` when it is this host's turn. Throws its last LoginError, or an earlier refusal without calling it. */
@@ -89,17 +109,22 @@ export class Logins {
 
   async #repeat<T>(route: Route, queue: Queue, logIn: () => Promise<T>): Promise<T> {
     for (let tries = 0; ; tries++) {
-      const refusal = this.#refusals.get(route.target) ?? queue.refusal
-      if (refusal !== null) throw new LoginError(route, refusal.said)
+      const earlier = [this.#refusals.get(route.target), queue.refusal].filter((one) => one != null)
+      const standing = earlier.find(({ retryAt }) => performance.now() < retryAt)
+      if (standing !== undefined) throw new LoginError(route, standing.error.said)
+      // This login is the one try, also for all other hosts behind its gateway.
+      for (const refusal of earlier) refusal.retryAt = performance.now() + RETRY_MS.later
 
       try {
-        return await logIn()
+        const connection = await logIn()
+        this.#refusals.delete(route.target)
+        if (earlier.some((one) => one === queue.refusal)) queue.refusal = null
+        return connection
       } catch (error) {
         if (!(error instanceof LoginError)) throw error
-        if (error.outcome === 'refused') {
-          this.#refusals.set(route.target, error)
-          if (error.isAtGateway || (error.wantsPassword && usesAskpass())) queue.refusal = error
-        }
+        if (error.outcome === 'refused') this.#refuse(route, queue, error, earlier.length > 0)
+        // Nobody has refused this try, so it doesn't count.
+        else for (const refusal of earlier) refusal.retryAt = 0
         if (error.isGatewayDown) queue.outage = error
 
         const pauseMs = this.#pausesMs[tries]
@@ -108,5 +133,15 @@ export class Logins {
         await sleep(pauseMs * (1 + Math.random() / 2))
       }
     }
+  }
+
+  #refuse(route: Route, queue: Queue, error: LoginError, isRetry: boolean): void {
+    const waitMs = isRetry ? RETRY_MS.later : RETRY_MS.first
+    const mayRetry = this.#retriesRefusals && !usesAskpass()
+    const refusal = { error, retryAt: mayRetry ? performance.now() + waitMs : Number.POSITIVE_INFINITY }
+    this.#refusals.set(route.target, refusal)
+    if (error.isAtGateway || (error.wantsPassword && usesAskpass())) queue.refusal = refusal
+    // The gateway has let this try through.
+    else if (isRetry && mayRetry) queue.refusal = null
   }
 }

@@ -31,8 +31,7 @@ const NO_SESSION = 'sshd opens no further session; close other sessions, or rais
  * Returns the launcher for a fixed list of SSH hosts. `targets`: names, addresses or aliases of the SSH configuration, as the user wrote
  * them.
  */
-export function sshLauncher(targets: readonly string[], settings: SshSettings): Launcher {
-  const logins = new Logins()
+export function sshLauncher(targets: readonly string[], settings: SshSettings, logins = new Logins()): Launcher {
   return {
     site: { kind: 'ssh', ...settings },
     acquire: async () => targets,
