@@ -42,6 +42,9 @@ const HEALTHY: Readonly<Record<string, Partial<MadeUpWork>>> = {
       { ...link('bond0', 9.8, 10_000), members: ['eth0', 'eth1'] },
     ],
   },
+  "a pod's veth beside a card": {
+    links: [link('ens5', 9.8, 100_000), { ...link('eni3a52ce78d95', 9.8, 10_000), isVeth: true }],
+  },
   'an unknown link speed': { links: [link('eth0', 9.8)] },
   'a few hard disks beside SSDs': { disks: twelve(3) },
 }

@@ -54,7 +54,10 @@ const LINES = [
 ]
 
 export const serverTargets: readonly TextTarget[] = [
-  replies('exporter', exporterText, (text) => countedOnce({ ...exporterReadingIn(text), atSeconds: 0 })),
+  replies('exporter', exporterText, (text) => {
+    const reading = exporterReadingIn(text)
+    return countedOnce({ ...reading, atSeconds: 0 }, reading.facts)
+  }),
   replies('shell', shellText, (text) => ({ ...shellReplyIn(text, undefined), atSeconds: 0 })),
   {
     name: 'servers',

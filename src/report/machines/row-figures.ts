@@ -9,6 +9,7 @@ import {
   workingDisks,
 } from '../../work/machines/figures.ts'
 import type { MachineSample } from '../../work/machines/sample.ts'
+import { isLoopback } from '../../work/machines/stacks.ts'
 import type { MachineTally, TalliedMachine } from './tally.ts'
 import type { Busiest, MissingServer, Peak, RowFigures, ServerFigures } from './types.ts'
 
@@ -19,6 +20,8 @@ const GAP_SHARE_MIN = 0.01
 export const KNOWN_SHARE_MIN = 0.5
 /** The slowest disk stands out if it takes this many times as long as the median of the others. */
 const STANDS_OUT_FACTOR = 2
+/** The counters of a link lack some framing. */
+const FULL_LINK_SHARE = 0.9
 
 /** What the load did in the time of a tally. */
 export interface LoadDone {
@@ -85,7 +88,17 @@ function busiestOf(machines: readonly TalliedMachine[]): Busiest {
       device: name,
     })),
   )
-  return { cpu: highest(peaksOf(machines, 'cpu')), link: highest(peaksOf(machines, 'link')), network: highest(rates) }
+  return { cpu: highest(peaksOf(machines, 'cpu')), link: fullestLinkOf(machines), network: highest(rates) }
+}
+
+/** A link whose share is unknown may be the fullest. So a known one only stands for all if it is full, or if no other is unknown. */
+function fullestLinkOf(machines: readonly TalliedMachine[]): Peak | null {
+  const shares = peaksOf(machines, 'link')
+  const fullest = highest(shares)
+  const linked = machines.filter(({ sample: { cpu, links } }) =>
+    links ? !links.every(({ name }) => isLoopback(name)) : cpu,
+  )
+  return fullest !== null && (fullest.value >= FULL_LINK_SHARE || shares.length >= linked.length) ? fullest : null
 }
 
 /** Returns one figure of each machine that has it. */

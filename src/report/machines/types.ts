@@ -14,7 +14,7 @@ export interface Peak {
 export interface Busiest {
   /** The share of all its cores, 0..1. */
   readonly cpu: Peak | null
-  /** The share of an interface's speed in its busier direction. Null if the interfaces that carry the load have no known speed. */
+  /** The share of an interface's speed in its busier direction. Null if an interface of unknown speed may be fuller. */
   readonly link: Peak | null
   /** Bytes per second of an interface in its busier direction, whatever its speed is. */
   readonly network: Peak | null

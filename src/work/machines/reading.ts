@@ -1,5 +1,6 @@
 /** One reading of a machine's counters, which have grown since it started, and the sample between two readings. */
 
+import { medianOf } from '../../shared/numbers.ts'
 import type { CpuSample, DiskSample, LinkSample, MachineSample, NfsSample, TcpSample } from './sample.ts'
 
 /** What a core has spent its time on, in any one unit. `busy` includes the time that a hypervisor gave to others, but not `iowait`. */
@@ -48,7 +49,7 @@ export const COUNTERS = {
 
 /**
  * Returns what a machine did between two readings. Null if it has restarted, or if no time has passed. A part is unknown if one of its
- * counters went back, or if a core, an interface or a disk came or went: the rest would pass for the whole.
+ * counters went back or leapt, or if a core, an interface or a disk came or went: the rest would pass for the whole.
  */
 export function sampleBetween(before: MachineReading, after: MachineReading): MachineSample | null {
   const seconds = after.atSeconds - before.atSeconds
@@ -59,20 +60,43 @@ export function sampleBetween(before: MachineReading, after: MachineReading): Ma
   const tcp = increaseOf(before.tcp, after.tcp, COUNTERS.tcp)
   const disks = increaseOfEach(before.disks, after.disks, COUNTERS.disks)
   const nfs = increaseOf(before.nfs, after.nfs, COUNTERS.nfs)
+  // Some drivers only update their counters once a second.
+  const lenientSeconds = Math.max(1, seconds)
   return {
     seconds,
     ...(cpu && { cpu }),
-    ...(links && { links }),
-    ...(tcp && { tcp }),
-    ...(disks && { disks }),
-    ...(nfs && { nfs }),
+    ...(links?.every((link) => isPossibleLink(link, lenientSeconds)) && { links }),
+    ...(tcp && tcp.sent + tcp.retransmitted <= MOST.operations * lenientSeconds && { tcp }),
+    ...(disks?.every((disk) => isPossibleDisk(disk, lenientSeconds)) && { disks }),
+    ...(nfs && nfs.requests <= MOST.operations * lenientSeconds && { nfs }),
   }
+}
+
+/** No device does more in a second, or takes longer for an operation. A virtual machine's card may carry several times its speed. */
+const MOST = { bytes: 5e11, operations: 1e9, msPerOperation: 3_600_000, timesSpeed: 10 }
+/** The same time passes for all cores. One whose counters grow this many times as much as the median has leapt, as `steal` sometimes does. */
+const CORE_LEAP_FACTOR = 10
+
+function isPossibleLink({ receivedBytes, sentBytes, speed }: LinkSample, seconds: number): boolean {
+  return Math.max(receivedBytes, sentBytes) <= seconds * (speed === undefined ? MOST.bytes : MOST.timesSpeed * speed)
+}
+
+function isPossibleDisk(
+  { reads, writes, readBytes, writtenBytes, readMs, writeMs }: DiskSample,
+  seconds: number,
+): boolean {
+  return (
+    readBytes + writtenBytes <= MOST.bytes * seconds &&
+    reads + writes <= MOST.operations * seconds &&
+    readMs + writeMs <= MOST.msPerOperation * Math.max(1, reads + writes)
+  )
 }
 
 /** Shares come from the cores' own times, as in `sar`, so a reading that arrives late can't make a core more than full. */
 function cpuBetween(before: Cores | undefined, after: Cores | undefined, seconds: number): CpuSample | undefined {
   if (before === undefined || after === undefined || before.size !== after.size) return undefined
 
+  const totals: number[] = []
   let [allBusy, allTotal, busiestCore] = [0, 0, 0]
   for (const [core, to] of after) {
     const from = before.get(core)
@@ -84,10 +108,16 @@ function cpuBetween(before: Cores | undefined, after: Cores | undefined, seconds
     const worked = Math.min(busy, total)
     allBusy += worked
     allTotal += total
+    totals.push(total)
     busiestCore = Math.max(busiestCore, worked / total)
   }
-  if (allTotal === 0) return undefined
+  if (allTotal === 0 || hasLeapingCore(totals)) return undefined
   return { cores: after.size, busySeconds: (allBusy / allTotal) * after.size * seconds, busiestCore }
+}
+
+function hasLeapingCore(totals: readonly number[]): boolean {
+  const [most = 0, ...others] = totals.toSorted((a, b) => b - a)
+  return others.length > 0 && most > CORE_LEAP_FACTOR * medianOf(others)
 }
 
 function increaseOf<Key extends string, Part extends Readonly<Record<Key, number>>>(

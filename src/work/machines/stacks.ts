@@ -1,20 +1,26 @@
 /**
  * Counts stacked devices once. A partition, a RAID, a volume, a bond, a VLAN, a bridge and a tunnel repeat the work of the devices below
- * them, so only the lowest ones count. Those are also the ones that can be slow or full.
+ * them, so only the lowest ones count. Those are also the ones that can be slow or full. What the kernel says about a device comes first,
+ * and its name only decides if the kernel's answer is missing.
  */
 
 import { speedIn } from './proc.ts'
 import type { MachineReading } from './reading.ts'
 import type { DiskSample, LinkSample } from './sample.ts'
 
+/**
+ * `card`: a device, also that of a virtual machine. `stacked`: it sends through other interfaces. `virtual`: it has no device, like a tunnel
+ * or the end of a cable to a container.
+ */
+export type LinkKind = 'card' | 'stacked' | 'virtual'
+
 /** What /sys says about a machine's devices, by their names. */
 export interface DeviceFacts {
-  /** Partitions, and devices that consist of others. */
+  /** Partitions, devices that consist of others, and those without hardware. */
   readonly stackedDisks: ReadonlySet<string>
   /** Disks whose counters are switched off. */
   readonly uncountedDisks: ReadonlySet<string>
-  /** Interfaces that send through others. */
-  readonly stackedLinks: ReadonlySet<string>
+  readonly linkKinds: ReadonlyMap<string, LinkKind>
   /** Bytes per second. */
   readonly speeds: ReadonlyMap<string, number>
 }
@@ -29,7 +35,7 @@ for file in /sys/class/net/*/speed /sys/class/block/*/partition /sys/class/block
   read -r value < "$file"
   [ -z "$value" ] || printf '%s:%s\\n' "$file" "$value"
 done 2> /dev/null
-for file in /sys/class/block/*/slaves/* /sys/class/net/*/lower_*; do
+for file in /sys/class/block/*/slaves/* /sys/class/net/*/lower_* /sys/class/net/*/device /sys/devices/virtual/net/* /sys/devices/virtual/block/*; do
   if [ -e "$file" ] || [ -h "$file" ]; then printf '%s\\n' "$file"; fi
 done`
 
@@ -41,32 +47,40 @@ export function factsIn(text: string): DeviceFacts {
     const speed = speedIn(megabits)
     if (speed !== undefined) speeds.set(name, speed)
   }
+  const ofKind = (kind: LinkKind, pattern: RegExp) => [...namesIn(pattern)].map((name) => [name, kind] as const)
   return {
-    stackedDisks: namesIn(/^\/sys\/class\/block\/([^/\n]+)\/(?:partition:|slaves\/)/gm),
+    stackedDisks: namesIn(/^\/sys\/class\/block\/([^/\n]+)\/(?:partition:|slaves\/)/gm).union(
+      namesIn(/^\/sys\/devices\/virtual\/block\/([^/\n]+)$/gm),
+    ),
     uncountedDisks: namesIn(/^\/sys\/class\/block\/([^/\n]+)\/queue\/iostats:0$/gm),
-    stackedLinks: namesIn(/^\/sys\/class\/net\/([^/\n]+)\/lower_/gm),
+    // A later kind replaces an earlier one.
+    linkKinds: new Map([
+      ...ofKind('card', /^\/sys\/class\/net\/([^/\n]+)\/device$/gm),
+      ...ofKind('virtual', /^\/sys\/devices\/virtual\/net\/([^/\n]+)$/gm),
+      ...ofKind('stacked', /^\/sys\/class\/net\/([^/\n]+)\/lower_/gm),
+    ]),
     speeds,
   }
 }
 
-const NO_FACTS = factsIn('')
+export const NO_FACTS = factsIn('')
 
 /**
- * Returns a reading with only the disks and interfaces that count, and with the speeds of `facts`. The usual names of stacked devices are
- * recognized without facts. If the counters of a disk are switched off, the disks are unknown: the others would pass for all.
+ * Returns a reading with only the disks and interfaces that count. Only a card gets its speed: a veth claims 10 Gb/s, and limits nothing.
+ * If the counters of a disk are switched off, the disks are unknown: the others would pass for all.
  */
 export function countedOnce(reading: MachineReading, facts: DeviceFacts = NO_FACTS): MachineReading {
   const disks = lowestDisks(reading.disks ?? [], facts)
   const links = lowestLinks(reading.links ?? [], facts).map((link) => {
-    const speed = facts.speeds.get(link.name)
+    const speed = isCard(link.name, facts.linkKinds.get(link.name)) ? facts.speeds.get(link.name) : undefined
     return speed === undefined ? link : { ...link, speed }
   })
   return { ...reading, links, disks: disks.some(({ name }) => facts.uncountedDisks.has(name)) ? undefined : disks }
 }
 
-/** Devices that keep their data on other disks, in files or in memory, and drives for removable media. */
+/** Devices that keep their data on other disks or machines, in files or in memory, and drives for removable media. */
 const NOT_A_DISK =
-  /^(dm-|md|md_d|bcache|drbd|zd|loop|ram|zram|sr|fd)\d|^(md_|emcpower|VxVM|VxDMP)|^mmcblk\d+(boot|rpmb)/
+  /^(dm-|md|md_d|bcache|drbd|zd|rbd|nbd|ublkb|loop|ram|zram|sr|fd)\d|^(md_|emcpower|VxVM|VxDMP|scini|pxd)|^mmcblk\d+(boot|rpmb)/
 
 function lowestDisks(disks: readonly DiskSample[], { stackedDisks }: DeviceFacts): DiskSample[] {
   const names = new Set(disks.map(({ name }) => name))
@@ -84,18 +98,26 @@ function lowestDisks(disks: readonly DiskSample[], { stackedDisks }: DeviceFacts
 
 /** Bonds, bridges, VLANs and tunnels. */
 const STACKED_LINK =
-  /^(bond|team|br|virbr|vmbr|docker|cni|podman|lxcbr|lxdbr|vlan|macvlan|ipvlan|vxlan|tun|tunl|wg|sit|gre|gretap|erspan|ip6tnl|ip6gre|ifb|dummy|tailscale)\d|^(br-|ovs-|vxlan|genev|cilium_|kube-|ip6?_vti)|\.\d+$/
-/** The ends of cables to containers and virtual machines. They come and go, and their speeds are made up. */
-const GUEST_LINK = /^(veth|vnet|tap|macvtap|cali|lxc|fw(br|pr|ln))/
-const LOOPBACK = 'lo'
+  /^(bond|team|lagg|br|bridge|virbr|vmbr|docker|cni|podman|lxcbr|lxdbr|vlan|macvlan|ipvlan|vxlan|tun|tunl|wg|sit|gre|gretap|erspan|ip6tnl|ip6gre|ifb|dummy|tailscale|pflog|pfsync)\d|^(br-|ovs-|vxlan|genev|cilium_|kube-|ip6?_vti)|\.\d+$/
+/** The ends of cables to containers and virtual machines. They come and go. */
+const GUEST_LINK = /^(veth|vnet|tap|macvtap|cali|lxc|epair|fw(br|pr|ln))/
+
+/** Linux calls it `lo`, and other systems `lo0`. */
+export const isLoopback = (name: string): boolean => /^lo\d*$/.test(name)
+
+/** `kind`: what the kernel says, if anything. */
+export function isCard(name: string, kind: LinkKind | undefined): boolean {
+  if (kind !== undefined) return kind === 'card'
+  return !(isLoopback(name) || STACKED_LINK.test(name) || GUEST_LINK.test(name))
+}
 
 /** A container may see nothing but its end of a cable, a VLAN or the loopback. Then that is its interface. */
-function lowestLinks(links: readonly LinkSample[], { stackedLinks }: DeviceFacts): readonly LinkSample[] {
-  const outward = links.filter(({ name }) => name !== LOOPBACK)
-  const lowest = outward.filter(({ name }) => !stackedLinks.has(name) && !STACKED_LINK.test(name))
-  const own = lowest.filter(({ name }) => !GUEST_LINK.test(name))
+function lowestLinks(links: readonly LinkSample[], { linkKinds }: DeviceFacts): readonly LinkSample[] {
+  const outward = links.filter(({ name }) => !isLoopback(name))
+  const cards = outward.filter(({ name }) => isCard(name, linkKinds.get(name)))
+  const cables = outward.filter(({ name }) => linkKinds.get(name) !== 'stacked' && !STACKED_LINK.test(name))
   const used = outward.filter(({ receivedBytes, sentBytes }) => receivedBytes + sentBytes > 0)
   return (
-    [own, lowest, used.slice(0, 1)].find(({ length }) => length > 0) ?? links.filter(({ name }) => name === LOOPBACK)
+    [cards, cables, used.slice(0, 1)].find(({ length }) => length > 0) ?? links.filter(({ name }) => isLoopback(name))
   )
 }

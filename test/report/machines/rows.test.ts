@@ -163,6 +163,14 @@ describe('the figures of a row', () => {
     })
   })
 
+  it("doesn't take an idle link for the fullest while another server's is unknown", () => {
+    const { links: _, ...withoutLinks } = second()
+    for (const s2 of [withoutLinks, second({ speed: null })]) {
+      expect(serversIn({ s1: second(), s2 })?.link).toBeNull()
+      expect(serversIn({ s1: second({ sent: SPEED }), s2 })?.link).toMatchObject({ machine: 's1' })
+    }
+  })
+
   it("doesn't call the idle disk of a gateway the slowest", () => {
     const servers = { gateway: second({ disks: [disk('sda', { writes: 1, ms: 30 })] }), s1: second() }
     expect(serversIn(servers)?.slowestDisk).toMatchObject({ machine: 's1', device: 'nvme0n1' })

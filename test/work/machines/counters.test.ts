@@ -77,6 +77,21 @@ describe('two readings', () => {
     expect(partsOf(textAt(1) + line, textAt(2))).toEqual(others)
   })
 
+  it.for([
+    ['links', /(?<=eth0:)\d+/, 2 ** 52],
+    ['links', /(?<=eth0:)\d+/, 5e9],
+    ['disks', /(?<=sda \d+ 3 )\d+/, 2 ** 40],
+    ['disks', /(?<=sda \d+ 3 \d+ )\d+/, 2 ** 32],
+    ['cpu', /(?<=cpu1 (\d+ ){7})\d+/, 2 ** 40],
+    ['tcp', /(?<=Tcp: -1 )\d+/, 2 ** 32],
+  ] as const)('leave out only the %s if a counter leaps: %s to %i', ([part, counter, value]) => {
+    const facts = factsIn('/sys/class/net/eth0/speed:1000\n')
+    const leapt = countedOnce(readingOf(textAt(2).replace(counter, String(value)), 2), facts)
+    expect(Object.keys(sampleBetween(readingOf(textAt(1), 1), leapt) ?? {})).toEqual(
+      ['seconds', 'cpu', 'links', 'tcp', 'disks'].filter((key) => key !== part),
+    )
+  })
+
   it('know nothing if the files are missing, or hold something else', () => {
     const text = 'cpu0 x y\neth0: 1 2\nTcp: OutSegs RetransSegs\n8 0 sda 1 2\n<html>'
     expect(sampleBetween(readingOf(text, 1), readingOf(text, 2))).toEqual({ seconds: 1 })
@@ -97,7 +112,7 @@ describe('stacked devices', () => {
   it.for([
     ['sda sda1 sdaa sdaa12 md0 md127p1 dm-3 bcache0 loop0 zram0 zd16 sr0', 'sda sdaa'],
     ['nvme0n1 nvme0n1p2 nvme0n11 nvme1n1 nvme1n1p1 nvme1c1n1 nvme1c2n1', 'nvme0n1 nvme0n11 nvme1c1n1 nvme1c2n1'],
-    ['xvda1 rbd1 rbd10 mmcblk0 mmcblk0p1 mmcblk0boot0', 'xvda1 rbd1 rbd10 mmcblk0'],
+    ['xvda1 vdb rbd1 rbd10 nbd0 mmcblk0 mmcblk0p1 mmcblk0boot0', 'xvda1 vdb mmcblk0'],
   ] as const)('count once by their names: %s', ([all, left]) => expect(disksLeft(all)).toBe(left))
 
   it.for([
@@ -105,6 +120,7 @@ describe('stacked devices', () => {
     ['lo tunl0 veth-a', 'veth-a'],
     ['lo bond0', 'bond0'],
     ['lo', 'lo'],
+    ['lo0 ix0 ix1 lagg0 bridge0 epair0a pflog0', 'ix0 ix1'],
   ] as const)('count once by their names: %s', ([all, left]) => expect(linksLeft(all)).toBe(left))
 
   it('count once by the facts of /sys, whatever their names are', () => {
@@ -112,6 +128,18 @@ describe('stacked devices', () => {
       '/sys/class/block/fast/slaves/sda\n/sys/class/block/sda/queue/iostats:1\n/sys/class/net/data/lower_a\n'
     expect(disksLeft('fast sda', facts)).toBe('sda')
     expect(linksLeft('data a', facts)).toBe('a')
+    expect(disksLeft('mapped0 vda', '/sys/devices/virtual/block/mapped0\n')).toBe('vda')
+    expect(linksLeft('eni3a tap-uplink', '/sys/devices/virtual/net/eni3a\n/sys/class/net/tap-uplink/device\n')).toBe(
+      'tap-uplink',
+    )
+  })
+
+  it.for([
+    ['eth0', '/sys/devices/virtual/net/eth0'],
+    ['veth7', ''],
+  ] as const)('leave a container its cable %s, but not the speed that it claims', ([name, fact]) => {
+    const facts = factsIn(`/sys/class/net/${name}/speed:10000\n${fact}\n`)
+    expect(countedOnce({ atSeconds: 0, links: [link('lo'), link(name)] }, facts).links).toEqual([link(name)])
   })
 
   it('are unknown if a disk has its counters switched off', () => {

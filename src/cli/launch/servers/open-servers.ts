@@ -8,6 +8,7 @@ import type { Problem } from '../remote/host.ts'
 import { nameHosts } from '../remote/host-list.ts'
 import { checkThisMachine } from '../remote/limits.ts'
 import { tableOf } from '../remote/problems.ts'
+import { Logins } from '../ssh/logins.ts'
 import { sshLauncher, USUAL_SSH } from '../ssh/ssh.ts'
 import { ExporterSource } from './exporter-source.ts'
 import { LOGIN_MS } from './server.ts'
@@ -30,7 +31,7 @@ export async function openServers(list: string, cancelled: Promise<unknown>): Pr
   if (targets.length > 0) checkThisMachine(targets.length, 'ssh')
   say(`Checking ${plural(listed.length, 'server')}: ${nameHosts(listed.map(({ name }) => name))}`)
 
-  const launcher = sshLauncher(targets, USUAL_SSH)
+  const launcher = sshLauncher(targets, USUAL_SSH, new Logins({ retriesRefusals: true }))
   const servers = new Servers(
     listed.map(({ name, address }) => {
       const isSsh = typeof address === 'string'
@@ -47,6 +48,7 @@ export async function openServers(list: string, cancelled: Promise<unknown>): Pr
   const problems = (await Promise.race([Promise.all(checks), cancelled.then(() => null)]))?.flat()
   if (problems?.length === 0) {
     warnOfTwins(servers)
+    warnOfReplies(servers)
     return servers
   }
 
@@ -54,6 +56,13 @@ export async function openServers(list: string, cancelled: Promise<unknown>): Pr
   if (problems === undefined) return 'cancelled'
   const text = `Cannot read ${plural(problems.length, 'server')} of --servers, so nothing was started. Fix the cause, or leave ${problems.length === 1 ? 'it' : 'them'} out:`
   throw withLines(new PacelineError('SERVERS_UNREADABLE', text), tableOf(problems, 'server'))
+}
+
+function warnOfReplies({ all }: Servers): void {
+  const told = all.flatMap(({ name, warnings }) => warnings.map((warning) => ({ name, warning })))
+  for (const [warning, own] of Map.groupBy(told, (one) => one.warning)) {
+    say(`warning: ${nameHosts(own.map(({ name }) => name))}: ${warning}`)
+  }
 }
 
 /** Containers on one host, and two names of one host, have the same kernel. */

@@ -2,9 +2,10 @@
 
 import { checkedSample, REASON_CHARS_MAX } from '../../../results/folder/servers/records.ts'
 import type { ServerRecord } from '../../../results/mod.ts'
-import { describeFailure } from '../../../shared/system/failure.ts'
+import { problemIn } from '../../../shared/system/host-error.ts'
 import { printable } from '../../../shared/width.ts'
-import { sampleBetween } from '../../../work/machines/reading.ts'
+import { SampleSeries } from '../../../work/machines/sample-series.ts'
+import { LoginError } from '../ssh/login-error.ts'
 import type { Reply, Source } from './source.ts'
 
 const REPLY_MS = 3000
@@ -42,7 +43,10 @@ export class Server {
   replyBytes = 0
   /** Changes when the server restarts. */
   bootId: string | undefined
+  /** Those of its first reply. */
+  warnings: readonly string[] = []
   readonly #source: Source
+  readonly #samples = new SampleSeries()
   readonly #onRecord: (record: RowOrGap) => void
   readonly #closed = new AbortController()
   /** The start of the next row. Null in a gap. */
@@ -62,7 +66,9 @@ export class Server {
   /** Reads the server for the first time. Returns why that has failed, or null. */
   async check(loginMs: number): Promise<string | null> {
     try {
-      this.bootId = (await this.#ask(loginMs, SLOW_REPLY_MS)).reply.bootId
+      const { reply } = await this.#ask(loginMs, SLOW_REPLY_MS)
+      this.bootId = reply.bootId
+      this.warnings = reply.warnings ?? []
       return null
     } catch (error) {
       return reasonOf(error)
@@ -92,7 +98,10 @@ export class Server {
       if (this.#closed.signal.aborted) return
       this.#nextTryAt = performance.now() + Math.min(this.#failures, PAUSES_MAX) * PAUSE_MS
       this.#failures += 1
-      this.#gap ??= { from: this.#last?.at ?? begunAt, reason: reasonOf(error) }
+      // A gap keeps its first reason, unless the user has to act for it to end.
+      if (this.#gap === null || (error instanceof LoginError && error.outcome === 'refused')) {
+        this.#gap = { from: this.#gap?.from ?? this.#last?.at ?? begunAt, reason: reasonOf(error) }
+      }
       this.#last = null
       this.#tellGap(Date.now())
     } finally {
@@ -154,7 +163,7 @@ export class Server {
       throw new Error('its counters stood still, as if a cache had answered')
     }
 
-    const between = sampleBetween(
+    const between = this.#samples.next(
       { ...last.reply, bootId: '', atSeconds: 0 },
       { ...timed.reply, bootId: '', atSeconds: ms / 1000 },
     )
@@ -162,7 +171,8 @@ export class Server {
 
     const sample = checkedSample(between)
     if (sample === null) throw new Error('its counters are beyond the limits of a row')
-    if ((sample.cpu ?? sample.disks ?? sample.links) === undefined) throw new Error('its counters were reset')
+    if ((sample.cpu ?? sample.disks ?? sample.links) === undefined)
+      throw new Error('its counters were reset, or have leapt')
 
     const at = Math.round(Math.min(Math.max(last.at + ms, timed.askedAt), timed.answeredAt))
     this.#last = { ...timed, at }
@@ -206,5 +216,5 @@ function isSame(before: Reply, after: Reply): boolean {
 
 /** The message may quote the server. */
 function reasonOf(error: unknown): string {
-  return printable(describeFailure(error).message.slice(0, REASON_CHARS_MAX)).slice(0, REASON_CHARS_MAX).toWellFormed()
+  return printable(problemIn(error).slice(0, REASON_CHARS_MAX)).slice(0, REASON_CHARS_MAX).toWellFormed()
 }

@@ -12,6 +12,8 @@ export interface Reply extends Omit<MachineReading, 'atSeconds'> {
   readonly atSeconds: number | undefined
   /** The size of the text. */
   readonly bytes: number
+  /** What the user should know about its figures. Each follows the server's name. */
+  readonly warnings?: readonly string[]
 }
 
 export interface Source {

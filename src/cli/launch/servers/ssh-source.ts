@@ -1,7 +1,6 @@
 /** Reads a server through one shell on one SSH connection, which takes the same route as that to an agent's host. */
 
 import { unlessAborted } from '../../../shared/system/at-most.ts'
-import { problemIn } from '../../../shared/system/host-error.ts'
 import type { Host, Script } from '../remote/host.ts'
 import type { Launcher } from '../remote/launcher.ts'
 import { READ_SCRIPT, REPLY_END, type ShellReply, shellReplyIn } from './shell-reply.ts'
@@ -30,13 +29,20 @@ export class SshSource implements Source {
   async connect(signal: AbortSignal): Promise<void> {
     if (this.#shell !== null) return
 
-    this.#host ??= this.#launcher.connect(this.#target)
-    const host = await unlessAborted(signal, this.#host).catch((error: unknown) => {
-      throw new Error(problemIn(error))
+    this.#host ??= this.#launcher.connect(this.#target).catch((error: unknown) => {
+      this.#host = null
+      throw error
     })
+    const host = await unlessAborted(signal, this.#host)
     this.#shell = new Shell(host)
     this.#factsDueAt = 0
-    await this.read(signal)
+    await this.read(signal).catch(async (error: unknown) => {
+      if (host.refusal === null) throw error
+      // A host that was refused is of no further use. The launcher decides when a new one may log in.
+      this.#host = null
+      await host.close()
+      throw host.refusal
+    })
   }
 
   async read(signal: AbortSignal): Promise<Reply> {
@@ -54,7 +60,7 @@ export class SshSource implements Source {
       return reply
     } catch (error) {
       this.#endShell()
-      throw new Error(problemIn(error))
+      throw error
     }
   }
 

@@ -13,6 +13,10 @@ export interface MadeUpLink {
   readonly megabits?: number
   /** The interfaces below a bond or a bridge. */
   readonly members?: readonly string[]
+  /** It is the end of a cable to a container. */
+  readonly isVeth?: boolean
+  /** Only /sys has it, as if the reader were in a container. */
+  readonly isUncounted?: boolean
 }
 
 export interface MadeUpDisk {
@@ -83,8 +87,12 @@ export class MadeUpMachine implements Disposable {
   }
 
   #describe(): void {
-    for (const kind of ['net', 'block']) rmSync(path.join(this.sys, 'class', kind), { recursive: true, force: true })
-    for (const { name, megabits = -1, members = [] } of this.#work.links) {
+    for (const folder of ['class/net', 'class/block', 'devices/virtual'])
+      rmSync(path.join(this.sys, folder), { recursive: true, force: true })
+    for (const [at, { name, megabits = -1, members = [], isVeth = false }] of this.#work.links.entries()) {
+      put(this.sys, `class/net/${name}/ifindex`, `${at + 2}\n`)
+      put(this.sys, `class/net/${name}/iflink`, `${isVeth ? 999 : at + 2}\n`)
+      if (isVeth) put(this.sys, `devices/virtual/net/${name}/ifindex`, `${at + 2}\n`)
       put(this.sys, `class/net/${name}/speed`, `${megabits}\n`)
       for (const member of members) put(this.sys, `class/net/${name}/lower_${member}`, '')
     }
@@ -108,7 +116,8 @@ export class MadeUpMachine implements Disposable {
       (busy, at) =>
         `cpu${at} ${grown(`busy ${at}`, 100 * busy)} 0 0 ${grown(`idle ${at}`, 100 * (1 - busy))} 0 0 0 0 0 0`,
     )
-    const linkLines = links.map(({ name, receivedBytes, sentBytes }) => {
+    const counted = links.filter(({ isUncounted }) => !isUncounted)
+    const linkLines = counted.map(({ name, receivedBytes, sentBytes }) => {
       const [received, sent] = [grown(`received ${name}`, receivedBytes), grown(`sent ${name}`, sentBytes)]
       return `  ${name}: ${received} 0 0 0 0 0 0 0 ${sent} 0 0 0 0 0 0 0`
     })

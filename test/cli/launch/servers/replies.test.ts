@@ -67,7 +67,8 @@ describe("node_exporter's text", () => {
     const reading = exporterReadingIn(text)
     expect(reading).toMatchObject({
       bootSeconds: 1.7e9,
-      links: [{ name: 'eth0', receivedBytes: 100_000, sentBytes: 200_000, speed: 1.25e8 }],
+      links: [{ name: 'eth0', receivedBytes: 100_000, sentBytes: 200_000 }],
+      facts: { speeds: new Map([['eth0', 1.25e8]]) },
       disks: [{ name: 'sda', reads: 10_000, readMs: 1e7 }],
       tcp: { sent: 10_000, retransmitted: 0 },
     })
@@ -85,7 +86,7 @@ describe("node_exporter's text", () => {
 
   it('a cut last line is no counter, and a negative speed is unknown', () => {
     expect(exporterReadingIn(text.slice(0, -3)).links).toBeUndefined()
-    expect(exporterReadingIn(text.replace('1.25e+08', '-125000')).links?.[0]).not.toHaveProperty('speed')
+    expect(exporterReadingIn(text.replace('1.25e+08', '-125000')).facts.speeds.size).toBe(0)
   })
 
   it.each([
@@ -108,6 +109,30 @@ describe("node_exporter's text", () => {
     await expect(source.read(new AbortController().signal).finally(() => source.close())).rejects.toThrow(
       /^it doesn't use TLS; write http:/,
     )
+  })
+
+  it("counts FreeBSD's interrupts as work", () => {
+    const reading = exporterReadingIn(`${text}node_cpu_seconds_total{cpu="0",mode="interrupt"} 100\n`)
+    expect(reading.cores?.get(0)).toMatchObject({ busy: 125, total: 200 })
+  })
+
+  it.each([
+    ['disabled collector: netclass', 'netclass', '?collect%5B%5D=cpu&token=x'],
+    ['Bad Request', 'cpu, netclass', '?token=x'],
+  ])('is read without a collect[] that is refused with "%s"', async (why, refused, query) => {
+    await using mock = await startMock(
+      (response) =>
+        void (response.req.url?.includes('netclass') ? response.writeHead(400).end(why) : response.end(text)),
+    )
+    const source = new ExporterSource(new URL(`${mock.address}?collect[]=cpu&collect[]=netclass&token=x`))
+    const replies = [await source.read(new AbortController().signal), await source.read(new AbortController().signal)]
+    await source.close()
+
+    expect(replies[0]).toMatchObject({
+      disks: [{ name: 'sda' }],
+      warnings: [expect.stringContaining(`collect[] for ${refused},`)],
+    })
+    expect(mock.paths.slice(1)).toEqual(Array(2).fill(`/metrics${query}`))
   })
 
   it('a corrected clock is no restart', async () => {

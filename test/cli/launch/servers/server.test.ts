@@ -2,6 +2,8 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { type RowOrGap, Server } from '../../../../src/cli/launch/servers/server.ts'
 import { shellReplyIn } from '../../../../src/cli/launch/servers/shell-reply.ts'
 import type { Reply } from '../../../../src/cli/launch/servers/source.ts'
+import { LoginError } from '../../../../src/cli/launch/ssh/login-error.ts'
+import { LINKS_MAX } from '../../../../src/results/folder/servers/records.ts'
 import { unlessAborted } from '../../../../src/shared/system/at-most.ts'
 import { shellText } from './texts.ts'
 
@@ -72,6 +74,28 @@ it('a counter that was reset makes only its part unknown', async () => {
   expect(record?.type === 'row' && Object.keys(record.sample)).toEqual(['seconds', 'cpu', 'links', 'tcp'])
 })
 
+it('a counter that reads 0 for a while is no spike when it comes back', async () => {
+  const zero = { disks: after(0).disks }
+  const records = await recordsOf(after(10), after(11, zero), after(12, zero), after(13), after(14))
+  expect(records.map((one) => one.type === 'row' && one.sample.disks?.[0]?.reads)).toEqual([
+    undefined,
+    0,
+    undefined,
+    100,
+  ])
+})
+
+it('a refused login becomes the reason of its gap', async () => {
+  const refusal = new LoginError({ target: 's', gateway: null }, 'ann@s: Permission denied (publickey).')
+  expect(
+    await recordsOf(after(10), new Error('the SSH connection has ended'), refusal, after(13), after(14), after(15)),
+  ).toMatchObject([
+    gap(0, 3000, expect.stringMatching(/^ann@s: Permission denied \(publickey\); add your key/)),
+    row(4000),
+    row(5000),
+  ])
+})
+
 it('the same reply twice is no idle server', async () => {
   expect(await recordsOf(after(10), after(10), after(12))).toMatchObject([row(2000, 2)])
   expect(await recordsOf(after(10), after(10), after(10), after(10))).toMatchObject([
@@ -89,7 +113,9 @@ it('a cache that is renewed makes no spike', async () => {
   expect(records.map(({ type }) => type)).toEqual(['gap', 'gap'])
 })
 
-it('counters beyond all limits are a gap', async () => {
-  const huge = after(11, { tcp: { sent: 1e300, retransmitted: 0 } })
-  expect(await recordsOf(after(10), huge)).toMatchObject([{ type: 'gap', reason: expect.stringContaining('limits') }])
+it('counters beyond the limits of a row are a gap', async () => {
+  const links = Array.from({ length: LINKS_MAX + 1 }, (_, at) => ({ name: `eth${at}`, receivedBytes: 0, sentBytes: 0 }))
+  expect(await recordsOf(after(10, { links }), after(11, { links }))).toMatchObject([
+    { type: 'gap', reason: expect.stringContaining('limits') },
+  ])
 })
