@@ -117,6 +117,7 @@ const ORDERED_FOLDERS = {
     'timeline',
     'checks',
     'diagnosis',
+    'finding',
     'verdict',
     'record',
     'folder',

@@ -30,8 +30,6 @@ export interface ChartedPart {
   readonly expect: readonly MetricExpectation[]
   /** Names of the metrics whose details are shown. */
   readonly explained: readonly string[]
-  /** Its plan is that of `paceline profile`, whose user has flags instead of keys. */
-  readonly isOfProfile: boolean
   readonly points: readonly Point[]
   /** The point that the headline comes from. */
   readonly chosen: Point

@@ -50,7 +50,7 @@ export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = fals
   const series = seriesOf(stages, samplesOf(summary.stages, perf), folder.observed)
   const heatMap = heatMapOf(folder.latencyRows ?? [], series)
   const machines = folder.machines && machinesOverTime(folder.machines, series, moments.origin)
-  const overview = { ...overviewOf(summary, isLive), ...(folder.shownMachines && { machines: folder.shownMachines }) }
+  const overview = overviewOf(summary, isLive, folder.shownMachines)
   const seconds = lastMoment(stages, agents)
   const tested = testedOf(summary)
   const versions = [...new Set(summary.machines.map(({ version }) => version))].join(', ') || madeBy

@@ -23,7 +23,8 @@ import { sum } from '../shared/numbers.ts'
 import { countsInTotals, listsNames } from '../work/operations.ts'
 import { topicsOf } from './causes/topics.ts'
 import type { ChartedPart } from './charts.ts'
-import { fastestAmong, isSize, limitsOfHeadline, queuesAfter, shownKnee } from './leading-step.ts'
+import { fastestAmong, isSize, limitsOfHeadline, shownKnee } from './leading-step.ts'
+import { tellingReading } from './percentiles.ts'
 import type { Figure, Headline, TonedText } from './shown.ts'
 import { describeSizeAndDepth } from './size-and-depth.ts'
 import { hasSeveralLoads, loadsApart } from './study/loads-apart.ts'
@@ -154,14 +155,9 @@ export function kneeLines(part: ChartedPart): TonedText[] {
   const other = otherKnee(part)
   if (other === undefined) return []
 
-  const p99 = hasSeveralLoads(other.knee) ? undefined : readingIn(other.knee.metrics, 'p99')
+  const p99 = hasSeveralLoads(other.knee) ? undefined : tellingReading(other.knee, 'p99')
   const latency = p99 === undefined ? '' : `, p99 ${formatMeasured(p99.value, p99.unit)}`
-  return [{ text: `knee at ${stepsText(other.knee)} (${other.rate}${latency})${afterKnee(other.knee, part)}` }]
-}
-
-/** Returns the end of the note about a knee. Empty unless the later steps show what it says. */
-export function afterKnee(knee: ChartedPart['chosen'], part: ChartedPart): string {
-  return queuesAfter(knee, part) ? ': more load mostly raises the latency' : ''
+  return [{ text: `knee at ${stepsText(other.knee)} (${other.rate}${latency})` }]
 }
 
 /**
@@ -198,10 +194,10 @@ export function headlineLine(
 }
 
 function figuresOf({ headline, chosen }: ChartedPart): Pick<Headline, 'load' | 'figure' | 'rate' | 'p99'> {
-  const { metrics, results } = chosen
+  const { results } = chosen
   const isRate = headline?.name === 'ops' || headline?.name === 'throughput'
   const hasSpeed = results.every(isMeasurement)
-  const p99 = hasSpeed ? readingIn(metrics, 'p99') : undefined
+  const p99 = hasSpeed ? tellingReading(chosen, 'p99') : undefined
   const speed = isRate || !hasSpeed ? undefined : speedOf(chosen)
   return {
     load: hasSpeed ? describeSizeAndDepth(chosen) : '',

@@ -6,6 +6,7 @@ import { formatCount } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
 import { countsInTotals } from '../work/operations.ts'
 import type { ChartedPart } from './charts.ts'
+import { areTooFew } from './percentiles.ts'
 import type { Row, Table } from './shown.ts'
 import { textColumns, valueCell } from './tables.ts'
 
@@ -16,7 +17,7 @@ const ALL_ROWS_MAX = 10
 
 type Agent = StageSummary['agents'][number]
 
-/** With several operations, an agent's p99 is that of its slowest one. */
+/** With several operations, an agent's p99 is that of its slowest one. A figure of 0 isn't shown. */
 const COLUMNS = [
   {
     title: 'ops/s',
@@ -30,7 +31,11 @@ const COLUMNS = [
     spare: 1,
     of: ({ ops }: Agent) => sum(ops, (one) => one.meanUs * one.count) / sum(ops, (one) => one.count),
   },
-  { title: 'p99', unit: 'us', of: ({ ops }: Agent) => Math.max(...ops.map(({ p99Us }) => p99Us)) },
+  {
+    title: 'p99',
+    unit: 'us',
+    of: ({ ops }: Agent) => (areTooFew('p99', ops) ? 0 : Math.max(...ops.map(({ p99Us }) => p99Us))),
+  },
 ] as const
 
 /**

@@ -12,6 +12,7 @@ import { figureIn } from './headlines.ts'
 import { withLeadingStep } from './leading-step.ts'
 import { renderPhases } from './load/phases.ts'
 import { overviewOf, storageLines } from './overview.ts'
+import { tellingReading } from './percentiles.ts'
 import type { Headline, Overview, ShownMachines } from './shown.ts'
 import { partsOf } from './shown-answers.ts'
 import { FIRST_BYTE_TITLE } from './tables.ts'
@@ -29,14 +30,13 @@ export interface LastScreen {
 export function renderLastScreen(whole: RunSummary, screen: LastScreen, look: TableOptions): string {
   const { toldCause } = screen
   const summary = screen.tellsKills ? withoutKills(whole) : whole
-  const overview = overviewOf(summary)
+  const overview = overviewOf(summary, false, screen.machines)
   const parts = partsOf(summary).map(withLeadingStep)
 
   // A target on the wrong file system is a mistake that only the user can see.
   const namesStorage = overview.headlines.length > 0 && summary.status === 'completed' && !screen.tellsKills
   const lean: Overview = {
     ...overview,
-    machines: screen.machines,
     headlines: overview.headlines.flatMap((line) => withOperations(line, parts)),
     checks: overview.checks.filter(({ isEnd, code }) => !isEnd && (toldCause === undefined || code !== toldCause)),
     incomplete: [],
@@ -53,7 +53,7 @@ export function renderLastScreen(whole: RunSummary, screen: LastScreen, look: Ta
 /** Gives a mix a row for each of its operations. The notes of the stage follow the last one. */
 function withOperations(line: Headline, parts: readonly ChartedPart[]): Headline[] {
   const part = parts.find(({ name }) => name === line.name)
-  if (part === undefined || line.p99 === '') return [line]
+  if (part === undefined || line.load + line.p99 === '') return [line]
 
   const { metrics, results } = part.chosen
   const ops = [...new Set(results.flatMap((one) => one.ops.map(({ op }) => op)))].filter(countsInTotals)
@@ -68,7 +68,7 @@ function withOperations(line: Headline, parts: readonly ChartedPart[]): Headline
         load: '',
         figure: figureIn({ ...figure, op: null }, results),
         rate: line.rate === '' || rate === undefined ? '' : figureIn({ ...rate, op: null }, results).text,
-        p99: formatMeasured(p99.value, p99.unit),
+        p99: tellingReading(part.chosen, 'p99', op) === undefined ? '' : formatMeasured(p99.value, p99.unit),
         ...(line.isStated && { isStated: true }),
         tone: line.tone,
         notes: [],

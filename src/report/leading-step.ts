@@ -14,14 +14,11 @@ import {
 } from '../criteria/mod.ts'
 import { wasOverloaded } from '../results/mod.ts'
 import type { ChartedPart } from './charts.ts'
-import { amountOf } from './study/varying.ts'
 
 type Point = ChartedPart['chosen']
 
 /** The rate hasn't levelled off if a later step is faster by more than this factor. */
 const LEVEL_MAX = 1.25
-/** A curve still rises if its last step has gained this share of what the added load would bring without any limit. */
-const RISING_SHARE_MIN = 0.6
 
 /** Tells whether a step's setting is the size of objects or blocks. */
 export function isSize({ setting }: AnswerPoint['steps'][number]): boolean {
@@ -88,31 +85,6 @@ export function shownKnee<P extends AnswerPoint>(
   return later.some((one) => rateOf(one, main) > LEVEL_MAX * rateOf(knee, main)) ? undefined : knee
 }
 
-/**
- * Tells whether a higher step may reach more than `last`, the last of its curve: the rate has still grown nearly as much as the load. From
- * depth 8 to 64, twice the rate is no such sign, because the requests already queue somewhere.
- */
-export function isStillRising(last: Point, { points, main }: ChartedPart): boolean {
-  const before = curveOf(last, points).at(-2)
-  if (before === undefined || !last.isWhole || wasOverloaded(last.results)) return false
-
-  const moreLoad = loadOf(last) / loadOf(before)
-  const moreRate = rateOf(last, main) / rateOf(before, main)
-  return moreLoad > 1 && Number.isFinite(moreRate) && moreRate - 1 >= RISING_SHARE_MIN * (moreLoad - 1)
-}
-
-/**
- * Tells whether the highest load after a knee has raised the mean latency clearly, and by more than the rate. It hasn't if something else
- * holds the load back, such as a fixed rate or an entry's own concurrency.
- */
-export function queuesAfter(knee: Point, { points, main }: ChartedPart): boolean {
-  const last = curveOf(knee, points).at(-1)
-  if (last === undefined || !(loadOf(last) > loadOf(knee))) return false
-
-  const moreLatency = rateOf(last, ['mean']) / rateOf(knee, ['mean'])
-  return moreLatency > LEVEL_MAX && moreLatency > rateOf(last, main) / rateOf(knee, main)
-}
-
 /** The steps that differ from this one only in their first setting, in the order in which they ran. */
 function curveOf<P extends AnswerPoint>(step: AnswerPoint, points: readonly P[]): P[] {
   return points.filter(
@@ -121,11 +93,6 @@ function curveOf<P extends AnswerPoint>(step: AnswerPoint, points: readonly P[])
       repeat === step.repeat &&
       steps.every(({ value }, at) => at === 0 || value === step.steps[at]?.value),
   )
-}
-
-/** The value of a step's first setting. NaN if that is no amount, such as `sync: true`. */
-function loadOf({ steps: [first] }: AnswerPoint): number {
-  return amountOf(first?.value) ?? Number.NaN
 }
 
 /** A larger size isn't more load, but another one. */

@@ -18,6 +18,7 @@ export function overviewInMarkdown(overview: Overview, about: string): string {
     listOf(overview.diagnosis?.causes.map(({ cause, text }) => `${cause}: ${text}`) ?? []),
     listOf(checks.toReversed().map(({ mark, text }) => `${mark} ${text}`)),
     headlines.map(headlineInMarkdown).join('\n'),
+    ...overview.findings.map(({ text }) => escaped(text)),
     overview.beside === undefined ? '' : tableInMarkdown(overview.beside),
     tableInMarkdown(stages),
     tableInMarkdown(hosts),

@@ -18,20 +18,22 @@ import { formatMilliseconds, formatPercent, formatSeconds, listed, plural } from
 import { distinctTls, REACHED_MIN } from '../work/results/evidence.ts'
 import { absencesTable } from './absences.ts'
 import { interruptedTable, resumedLines } from './attempts.ts'
-import { withAdviceOnce } from './causes/advice-once.ts'
 import { outcomeText } from './causes/outcome.ts'
 import type { ChartedPart } from './charts.ts'
 import { withDiagnosis } from './diagnosis.ts'
 import { eventsShownFor } from './events.ts'
+import { findingsOf } from './finding/findings.ts'
+import { toldBy } from './finding/told.ts'
+import { shownFindings } from './finding/words.ts'
 import { headlinesOf, partsWithLines } from './headlines.ts'
 import { hostsTable } from './hosts-table.ts'
 import { withLeadingStep } from './leading-step.ts'
 import { besideTable } from './load/beside.ts'
-import type { Overview, TonedText } from './shown.ts'
+import type { Overview, ShownMachines, TonedText } from './shown.ts'
 import { notesOf, partsOf, ranOnce, shownAnswer } from './shown-answers.ts'
 import { firstReasons, reasonsOf } from './shown-checks.ts'
 import { actionsTable, endpointsTable, expectationsTable, firstByteTable, resultsTable } from './tables.ts'
-import { inStages, warningLine, warningsOf, warningText } from './warnings.ts'
+import { inStages, warningsOf, warningText } from './warnings.ts'
 
 /** Above this share of the data read, the storage is said to have delivered all of it. The share is only measured to 2 %. */
 const REACHED_ALL = 0.98
@@ -41,9 +43,9 @@ const RUNNING = { word: 'RUNNING', text: 'running', mark: '●', tone: 'running'
 
 /**
  * Turns the summary of a run into the verdict, checks, headlines, tables and warnings that the terminal, the page and Markdown show.
- * `isLive`: the run goes on. Otherwise a run without an end was killed, as far as anyone knows.
+ * `isLive`: the run goes on. Otherwise a run without an end was killed, as far as anyone knows. `machines`: their table, if it was read.
  */
-export function overviewOf(summary: RunSummary, isLive = false): Overview {
+export function overviewOf(summary: RunSummary, isLive = false, machines?: ShownMachines): Overview {
   const isRunning = isLive && summary.status === 'running'
   const answered = partsOf(summary)
   const parts = answered.map(withLeadingStep)
@@ -65,7 +67,10 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     .sort((a, b) => a.sequence - b.sequence)
     .map((stage) => ({ labels: [`${stage.sequence} ${stage.name}`], stages: [stage], metrics: stage.metrics }))
   const { mark, tone } = VERDICTS[summary.verdict]
-  const { checks, remarks } = reasonsOf(summary, isRunning)
+  const servers = machines?.evidence ?? []
+  // The next step of a running sweep may change its finding.
+  const findings = isRunning ? [] : findingsOf(summary, servers)
+  const { checks, remarks } = reasonsOf(summary, isRunning, toldBy(findings, servers))
   // The answer of a curve with a limit is the check `within_limit`, whose line says it.
   const isTold = ({ chosen: { all } }: ChartedPart): boolean => {
     const answer = summary.answers.find(({ sequences }) => sequences.includes(all[0]?.sequence ?? 0))
@@ -82,6 +87,8 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
     reasons: [],
     events: eventsShownFor(summary),
     headlines: partsWithLines(parts).flatMap((part) => headlinesOf(part, notesOf(part).slice(isTold(part) ? 1 : 0))),
+    findings: shownFindings(findings, summary, servers.length > 0),
+    ...(machines && { machines }),
     ...(beside && { beside }),
     agents: summary.agents.length,
     hosts: hostsTable(answered, summary),
@@ -110,10 +117,9 @@ export function overviewOf(summary: RunSummary, isLive = false): Overview {
       ...reachedLines(parts),
     ],
     warnings: [...(isRunning ? [] : endWarnings(summary)), ...warningsOf(summary).map(warningText)],
-    remarks: [],
+    remarks: remarks.filter(({ code }) => rowOf(code)?.shown !== 'in_events').map(warningText),
   }
-  const untold = remarks.filter(({ code }) => rowOf(code)?.shown !== 'in_events').map(warningLine)
-  const shown = withAdviceOnce(withDiagnosis(overview, summary), untold, summary.line)
+  const shown = withDiagnosis(overview, summary)
   return { ...shown, reasons: firstReasons(shown.checks) }
 }
 

@@ -9,7 +9,6 @@ import {
   isMeasurement,
   type MetricExpectation,
   metricOf,
-  type PeakLimit,
   type Reading,
   type RunSummary,
   readingIn,
@@ -21,10 +20,10 @@ import {
 } from '../criteria/mod.ts'
 import { formatPercent, formatSeconds, formatShare, plural } from '../shared/format.ts'
 import { medianOf, sum } from '../shared/numbers.ts'
-import { lineOf } from './causes/said.ts'
 import { type ChartedPart, chartOf } from './charts.ts'
-import { afterKnee, headlineOfLoad, kneeLines, stepsText, valueText } from './headlines.ts'
-import { isStillRising, shownKnee } from './leading-step.ts'
+import { headlineOfLoad, kneeLines, stepsText, valueText } from './headlines.ts'
+import { shownKnee } from './leading-step.ts'
+import { tellingReading } from './percentiles.ts'
 import type { Figure, ShownAnswer, Table, TonedText } from './shown.ts'
 import { loadsApart } from './study/loads-apart.ts'
 import { isInTables, isNothing, isUsual, type Measurement, resultsTable } from './tables.ts'
@@ -72,7 +71,6 @@ export function partsOf({ answers, stages, outline }: RunSummary): ChartedPart[]
           verdict: answer.verdict,
           statement: answer.text,
           expect,
-          isOfProfile: outline.name === 'profile',
           explained: [...new Set([...answer.main, ...metrics])],
           points,
           chosen,
@@ -172,10 +170,10 @@ function allWorkingLines({ chosen }: ChartedPart): TonedText[] {
   return [{ text: `about ${rate} in the ${time} while all agents were working` }]
 }
 
-function mainReadings({ main, headline }: ChartedPart, { metrics }: AnswerPoint): Reading[] {
+function mainReadings({ main, headline }: ChartedPart, point: ChartedPart['chosen']): Reading[] {
   // Other metrics, such as the longest pause, only show if something happened.
-  const others = metrics.map(({ name }) => name).filter((name) => !isUsual(name))
-  const all = [...main, ...others].flatMap((name) => readingIn(metrics, name) ?? [])
+  const others = point.metrics.map(({ name }) => name).filter((name) => !isUsual(name))
+  const all = [...main, ...others].flatMap((name) => tellingReading(point, name) ?? [])
   return [...new Set([...(headline === undefined ? [] : [headline]), ...all])].filter(
     (one, at) => at === 0 || !isNothing(one),
   )
@@ -198,42 +196,10 @@ const OUTSIDE_NOTES = {
   refuted: ': a later step broke the limit',
 } as const
 
-const PEAK_LIMITS: Readonly<Record<PeakLimit, string>> = {
-  storage: 'limited by the storage',
-  client: 'limited by the client',
-  depth: 'limited by the largest depth',
-  space: 'cut short by the space for old versions',
-  unknown: 'limit unknown',
-}
-
-const PEAK_ADVICE = {
-  hosts: 'Use more hosts, or stop other programs on them',
-  depthFlag: 'Raise --concurrency',
-  depthKey: 'Add a higher step',
-  spaceFlag: 'Raise --size',
-  spaceKey: 'Raise versioned_tasks',
-}
-
-function peakLine(limit: PeakLimit, { points, chosen, isOfProfile }: ChartedPart): TonedText {
-  const wasBusy = points.slice(points.indexOf(chosen)).some((point) => point.wasBusy)
-  const ending = limit !== 'storage' ? ': the storage may have more' : wasBusy ? ', which answered "busy"' : ''
-  const advice = {
-    storage: '',
-    client: PEAK_ADVICE.hosts,
-    depth: isOfProfile ? PEAK_ADVICE.depthFlag : PEAK_ADVICE.depthKey,
-    space: isOfProfile ? PEAK_ADVICE.spaceFlag : PEAK_ADVICE.spaceKey,
-    unknown: '',
-  }
-  // The row has the depth, but not a second setting.
-  const where = chosen.steps.length > 1 ? `at ${stepsText(chosen)}, ` : ''
-
-  return lineOf({ text: where + PEAK_LIMITS[limit] + ending, advice: advice[limit] })
-}
-
 /** What the row of a step says about it. Empty for most. */
 function markOf(point: ChartedPart['chosen'], { points, chosen, judged, main, expect }: ChartedPart): string {
   const { limitedBy, outside, outsideBy, isChosen, isKnee } = point
-  if (limitedBy !== undefined) return `peak, ${PEAK_LIMITS[limitedBy]}`
+  if (limitedBy !== undefined) return 'peak'
   if (outside !== undefined) return `outside${OUTSIDE_NOTES[outsideBy?.why ?? 'p99']}`
   if (isKnee && shownKnee(point, points, main) === point) return 'knee'
   if (judged !== undefined && point === chosen) return 'fastest'
@@ -259,6 +225,7 @@ function tableOf(part: ChartedPart): Table {
         labels: [...point.steps.map(({ value }) => value), ...repeats],
         stages: point.results,
         metrics: point.metrics,
+        isJudged: part.statement !== '' || part.expect.length > 0,
         note: [...(wasBuffered(point.results) ? ['buffered'] : []), ...(mark ? [`<- ${mark}`] : [])].join(' '),
         more:
           scaling === undefined
@@ -280,7 +247,8 @@ function tableOf(part: ChartedPart): Table {
 /** Nothing for a curve with a limit: its statement names the step. */
 function stepLines(part: ChartedPart): TonedText[] {
   const { points, chosen, judged, main, statement, headline } = part
-  if (chosen.limitedBy !== undefined) return [peakLine(chosen.limitedBy, part)]
+  // The row of a peak has the depth, but not a second setting.
+  if (chosen.limitedBy !== undefined) return chosen.steps.length > 1 ? [{ text: `at ${stepsText(chosen)}` }] : []
 
   const last = points.at(-1)
   const where = stepsText(chosen)
@@ -298,13 +266,8 @@ function stepLines(part: ChartedPart): TonedText[] {
   if (chosen.steps.length === 0 || last === undefined) return []
   if (statement !== '') return points.some(({ lacksAgents }) => lacksAgents !== undefined) ? leftOutLines(points) : []
 
-  const isOpen = chosen.steps[0]?.value === last.steps[0]?.value && last.ended === ''
-  const knee = shownKnee(chosen, points, main)
-  const more =
-    isOpen && knee === undefined && isStillRising(chosen, part) ? ', the last step: further steps may reach more' : ''
-  const best = `${judged === undefined ? 'best' : 'fastest'} at ${where}${more}`
-  const text =
-    points.length === 1 ? `at ${where}` : knee === chosen ? `knee at ${where}${afterKnee(chosen, part)}` : best
+  const best = shownKnee(chosen, points, main) === chosen ? 'knee' : judged === undefined ? 'best' : 'fastest'
+  const text = points.length === 1 ? `at ${where}` : `${best} at ${where}`
   return [{ text }, ...kneeLines(part), ...scalingLines(last), ...leftOutLines(points)]
 }
 

@@ -12,7 +12,6 @@ import {
   type RunSummary,
   resultOf,
   rowOf,
-  sentenceOf,
   VERDICTS,
   verdictSchema,
   weightOf,
@@ -24,11 +23,10 @@ import { blameOnlyCulprits } from './causes/culprits.ts'
 import { codesOf } from './causes/failures.ts'
 import { isWarning, type Mention, mentionsIn, mentionsOfCheck } from './causes/mentions.ts'
 import { describeEnd, followsEnd, isToldByEnd } from './causes/plan-end.ts'
-import { lineOf } from './causes/said.ts'
 import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
 import { isNoteOfStage } from './headlines.ts'
-import type { Said, ShownCheck } from './shown.ts'
-import { inStages, saidOf, stageNames, type Warning, warningLine, warningOf } from './warnings.ts'
+import type { ShownCheck } from './shown.ts'
+import { inStages, stageNames, type Warning, warningOf, warningText } from './warnings.ts'
 
 /** The page begins with at most this many lines of reasons. */
 const REASONS_MAX = 5
@@ -47,9 +45,9 @@ type Outcome = Pick<Check, 'name' | 'result' | 'verdict'>
 
 /**
  * Returns the lines that give the reasons for a run's verdict, the weightiest last, and the warnings that aren't a reason for it.
- * `isRunning`: the evidence for unchecked checks may still come, so they are left out.
+ * `isRunning`: the evidence for unchecked checks may still come, so they are left out. `isTold`: another place says it.
  */
-export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
+export function reasonsOf(run: RunSummary, isRunning: boolean, isTold: (one: Mention) => boolean): Reasons {
   // The results of a plan don't say which command ran it, and `accept` doesn't take --set barrier. So the advice only names the key.
   const end = isRunning ? '' : describeEnd(run, run.line === undefined ? { barrier: 'barrier' } : {})
   // A condition of a valid measurement only shows if it didn't hold.
@@ -58,7 +56,7 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
 
   const mentions = mentionsIn(run, checks.filter(hasObjections))
     .filter((one) => one.decides === undefined || isDue(one.decides) || isWarning(one))
-    .filter((one) => !isNoteOfStage(one) && !repeatsStages(one, run) && !followsLoss(one, run))
+    .filter((one) => !isTold(one) && !isNoteOfStage(one) && !repeatsStages(one, run) && !followsLoss(one, run))
     .filter((one) => end === '' || !isToldByEnd(one, run))
 
   const lines = [...shownReturns(run), ...linesOfWholeChecks(checks.filter(isDue), run)]
@@ -75,7 +73,7 @@ export function reasonsOf(run: RunSummary, isRunning: boolean): Reasons {
 
     const own = warningOf(topic, run)
     const warning = { ...own, text: own.text + describeShorter(shorter) }
-    if (rowOf(warning.code)?.shown === 'as_answer') lines.push({ ...ANSWER, ...warningLine(warning) })
+    if (rowOf(warning.code)?.shown === 'as_answer') lines.push({ ...ANSWER, text: warningText(warning) })
     else remarks.push(warning)
   }
 
@@ -194,28 +192,22 @@ function outcomesOf({ told, explained }: Topic): Outcome[] {
 
 /** `shorter`: the topics that share its line. */
 function lineOfTopic(topic: Topic, run: Run, shorter: readonly Topic[] = []): ShownCheck {
-  const said = saidOfTopic(topic, run)
-  const line = lineOf({ ...said, afterAdvice: (said.afterAdvice ?? '') + describeShorter(shorter) })
-  return { ...shownCheck([topic, ...shorter].flatMap(outcomesOf), line.text), ...line, code: topic.told[0].code }
+  const text = textOfTopic(topic, run) + describeShorter(shorter)
+  return { ...shownCheck([topic, ...shorter].flatMap(outcomesOf), text), code: topic.told[0].code }
 }
 
-function saidOfTopic(topic: Topic, run: Run): Said {
+function textOfTopic(topic: Topic, run: Run): string {
   const { told } = topic
   const [first] = told
   const check = first.decides
-  if (check === undefined || isWarning(first))
-    return { ...saidOf(warningOf(topic, run)), afterAdvice: errorCodesOf(told, run) }
-  if (isExpectation(check)) {
-    if (resultOf(first) !== 'unchecked') return { text: expectationText(check, [first]), advice: '' }
-    const { text, advice } = sentenceOf(first)
-    return { text: `${check.stage ?? 'run'}: not checked: ${text}`, advice }
-  }
+  if (check === undefined || isWarning(first)) return warningText(warningOf(topic, run)) + errorCodesOf(told, run)
+  if (isExpectation(check)) return expectationText(check, [first])
 
   const equal = told.filter(({ values }) => isDeepStrictEqual(values, first.values))
   const stages = stageNames(equal, run)
   const others = stageNames(told, run).filter((name) => !stages.includes(name))
   const same = others.length === 0 ? '' : `. The same applies to ${listed(others)}, with other values`
-  return { ...sentenceOf(first), afterAdvice: placeText(check, stages, run) + same }
+  return describeCause(first) + placeText(check, stages, run) + same
 }
 
 /** "read: expected p99 below 10 ms, got 12 ms". */

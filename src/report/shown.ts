@@ -3,6 +3,7 @@
 import type { Unit, Verdict } from '../criteria/answer-schema.ts'
 import type { EventKind } from '../criteria/event-fields.ts'
 import type { Table, Tone, TonedText } from '../criteria/table.ts'
+import type { ServerEvidence } from '../results/finding/types.ts'
 import type { ShownSweep } from './study/chart-types.ts'
 
 export type * from '../criteria/table.ts'
@@ -115,21 +116,15 @@ export interface Headline {
   readonly notes: readonly TonedText[]
 }
 
-export interface Said {
+/** What limited some stages, with the advice that follows from it, or that caches answered them. */
+export interface ShownFinding {
   readonly text: string
-  readonly advice: string
-  /** Words between the sentence and its advice, such as its stages. */
-  readonly beforeAdvice?: string
-  readonly afterAdvice?: string
-}
-
-export interface SaidLine extends TonedText {
-  /** The parts of `text`. */
-  readonly said?: Said | undefined
+  /** The terminal leaves out an unknown limit. */
+  readonly isKnown: boolean
 }
 
 /** A reason for the verdict. Its text names its stages. It has no tone if it is only listed. */
-export interface ShownCheck extends SaidLine {
+export interface ShownCheck extends TonedText {
   /** Of the cause that it tells. */
   readonly code?: string
   /** Of the checks in summary.json that it stands for. None for a slow host. */
@@ -176,7 +171,9 @@ export interface ShownMachines {
   readonly table: Table
   /** The terminal only shows them in a run with `--servers`, and in fewer columns. It has no rows otherwise. */
   readonly brief: Table
-  /** What was full or slow, which reads no disk delivered, and which figures are missing. */
+  /** For the findings: one for each row that has servers. */
+  readonly evidence: readonly ServerEvidence[]
+  /** Which figures are missing. */
   readonly sentences: readonly string[]
   /** For the page: what the figures contain. */
   readonly notes: readonly string[]
@@ -197,6 +194,8 @@ export interface Overview {
   /** Missing if no counter of a machine is known. */
   readonly machines?: ShownMachines | undefined
   readonly headlines: readonly Headline[]
+  /** They stand directly below the figures. */
+  readonly findings: readonly ShownFinding[]
   /** Each load alone, and beside its neighbour. Missing if none has run beside one. */
   readonly beside?: Table
   /** How many agents began the run. Rates are their total, and depths those of one. */

@@ -16,6 +16,7 @@ import { medianOf } from '../results/mod.ts'
 import { formatCount, formatMeasured, formatSeconds, formatShare } from '../shared/format.ts'
 import { sum } from '../shared/numbers.ts'
 import { countsInTotals, listsNames } from '../work/operations.ts'
+import { areTooFew } from './percentiles.ts'
 import type { Cell, Column, Row, Table } from './shown.ts'
 
 /** One iteration, or several with the same settings. */
@@ -26,6 +27,8 @@ export interface Measurement {
   readonly stages: readonly StageSummary[]
   /** The figures of those iterations together. */
   readonly metrics: readonly Reading[]
+  /** A limit of the plan has judged its percentiles, so they are shown however few operations they have. */
+  readonly isJudged?: boolean
   /** A note at the end of its first row: "<- knee". */
   readonly note?: string
   /** More cells for its first row, by the title of their column. */
@@ -56,7 +59,7 @@ interface Source {
   readonly op: string
   /** Whether this is the first row of its measurement, which has the labels. */
   readonly isFirst: boolean
-  readonly counts: readonly Pick<Figures, 'count' | 'errors'>[]
+  readonly counts: readonly Pick<Figures, 'count' | 'errors' | 'unanswered'>[]
   /** Whether the row has listings that succeeded. */
   readonly hasListings?: boolean
   value(metric: string): number | null | undefined
@@ -197,8 +200,10 @@ function once(column: Column, textOf: (of: Measurement) => string | undefined): 
  */
 function metricColumn(name: string, spare: number | undefined, stored: Unit = 'count'): Made {
   const { title = name, unit = stored } = metricOf(name) ?? {}
-  const cell = ({ value, hasListings }: Source): Cell =>
-    hasListings && LISTING_METRICS.includes(name) && value(name) == null ? UNKNOWN : valueCell(value(name), unit)
+  const cell = ({ of, value, counts, hasListings }: Source): Cell => {
+    if (!of.isJudged && areTooFew(name, counts)) return NONE
+    return hasListings && LISTING_METRICS.includes(name) && value(name) == null ? UNKNOWN : valueCell(value(name), unit)
+  }
   return { title, unit, spare, cell }
 }
 
@@ -270,8 +275,11 @@ const TIME_COLUMNS = TIMES.map(
   (title): Column => ({ title, unit: 'us', spare: { mean: 4, p50: 1, p90: 5, p99: undefined, max: 3 }[title] }),
 )
 
-function timeCells(times: { readonly [Key in `${(typeof TIMES)[number]}Us`]?: number | undefined }): Cell[] {
-  return TIMES.map((name) => valueCell(times[`${name}Us`], 'us'))
+function timeCells(
+  count: number,
+  times: { readonly [Key in `${(typeof TIMES)[number]}Us`]?: number | undefined },
+): Cell[] {
+  return TIMES.map((name) => (areTooFew(name, [{ count }]) ? NONE : valueCell(times[`${name}Us`], 'us')))
 }
 
 /** Returns the table of operations, errors, rates and latencies for each stage and endpoint. */
@@ -280,7 +288,7 @@ export function endpointsTable(stages: readonly StageSummary[]): Table {
     endpoints.map(({ uri, ops, bytes, errors, ...times }): Row => {
       const rates = [valueCell(ops / seconds || 0, 'ops/s'), valueCell(bytes / 2 ** 20 / seconds || null, 'MiB/s')]
       const failed = errorsCell({ counts: [{ count: ops, errors }] })
-      return { cells: [{ text: name }, { text: uri }, countCell(ops), failed, ...rates, ...timeCells(times)] }
+      return { cells: [{ text: name }, { text: uri }, countCell(ops), failed, ...rates, ...timeCells(ops, times)] }
     }),
   )
   const rates = [METRICS.ops, METRICS.throughput].map(({ title, unit }) => ({ title, unit }))
@@ -298,8 +306,11 @@ export const FIRST_BYTE_TITLE = 'Time to first byte'
 
 /** Returns the table of the times to first byte for each stage and operation. */
 export function firstByteTable(stages: readonly StageSummary[]): Table {
-  const rows = stages.flatMap(({ name, firstByte }) =>
-    firstByte.map(({ op, ...times }) => ({ cells: [{ text: name }, { text: op }, ...timeCells(times)] })),
+  const rows = stages.flatMap(({ name, firstByte, ops }) =>
+    firstByte.map(({ op, ...times }) => {
+      const count = sum(ops, (one) => (one.op === op ? one.count : 0))
+      return { cells: [{ text: name }, { text: op }, ...timeCells(count, times)] }
+    }),
   )
   return { title: FIRST_BYTE_TITLE, columns: [...textColumns('stage', 'op'), ...TIME_COLUMNS], rows }
 }

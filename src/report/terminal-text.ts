@@ -122,11 +122,8 @@ function shortFacts(facts: readonly string[]): readonly string[] {
 }
 
 /** The turns of a diagnosis are too many to list. */
-function diagnosisBlocks(
-  { tables, causes }: ShownDiagnosis,
-  { checks, machines }: Overview,
-  look: TableOptions,
-): string[][] {
+function diagnosisBlocks({ tables, causes }: ShownDiagnosis, overview: Overview, look: TableOptions): string[][] {
+  const { checks, machines } = overview
   const ofServers =
     machines === undefined || machines.brief.rows.length === 0
       ? []
@@ -139,15 +136,22 @@ function diagnosisBlocks(
       ...textLines({ text: loads === '' ? cause : `${cause} (${loads})`, tone }, look),
       ...textLines({ text }, look, INDENT),
     ]),
+    findingLines(overview, look, ''),
   ]
 }
 
 /** If they are too long, the checks that are only listed stand above the stages, so that the answer stays in view. */
 function lastBlocks(overview: Overview, look: TableOptions): string[][] {
-  const [headlines, all] = [headlineLines(overview, look), checkLines(overview.checks, look)]
+  const headlines = [...headlineLines(overview, look), ...findingLines(overview, look)]
+  const all = checkLines(overview.checks, look)
   if (headlines.length + all.length <= LAST_LINES) return [headlines, all]
   const { listed = [], weighty = [] } = Object.groupBy(overview.checks, ({ tone }) => (tone ? 'weighty' : 'listed'))
   return [checkLines(listed, look), headlines, checkLines(weighty, look)]
+}
+
+/** Returns the terminal lines that say what limited the stages. An unknown limit gets none. */
+export function findingLines({ findings }: Overview, look: TableOptions, indent = INDENT): string[] {
+  return findings.filter(({ isKnown }) => isKnown).flatMap(({ text }) => textLines({ text }, look, indent))
 }
 
 /** The notes of a stage stand below its row. Columns that no stage needs are left out. */

@@ -1,15 +1,13 @@
 /** Makes one sentence of the causes that several agents and iterations share. Pure. */
 
 import { someOf } from '../barrier/mod.ts'
-import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf } from '../criteria/mod.ts'
+import { interruptedName, type RunSummary, rowOf, type Sentence, sentenceOf, withAdvice } from '../criteria/mod.ts'
 import { formatCount, listed, plural } from '../shared/format.ts'
 import type { CauseValues } from '../work/results/cause-row.ts'
 import { blameOnlyCulprits } from './causes/culprits.ts'
 import { type Mention, mentionsOfIterations, sortAndShorten } from './causes/mentions.ts'
 import { followsEnd } from './causes/plan-end.ts'
-import { lineOf } from './causes/said.ts'
 import { checkExplaining, type Topic, topicsOf } from './causes/topics.ts'
-import type { Said, SaidLine } from './shown.ts'
 
 export interface Warning extends Sentence {
   readonly code: string
@@ -44,16 +42,8 @@ export function warningTopics(run: RunSummary): Map<string, Topic> {
 }
 
 /** Returns a warning as one text, with its stages and its advice. */
-export function warningText(warning: Warning): string {
-  return warningLine(warning).text
-}
-
-export function warningLine(warning: Warning): SaidLine {
-  return lineOf(saidOf(warning))
-}
-
-export function saidOf({ text, advice, stages }: Warning): Said {
-  return { text, beforeAdvice: stages.length === 0 ? '' : ` ${inStages(stages)}`, advice }
+export function warningText({ text, advice, stages }: Warning): string {
+  return withAdvice({ text: stages.length === 0 ? text : `${text} ${inStages(stages)}`, advice })
 }
 
 /** Names stages in brackets, for the end of a sentence: "(stages read, mixed)". */

@@ -34,7 +34,7 @@ export function reportPage(folder: PageFolder, files: readonly string[] = []): s
     title: `${title}: ${verdict.word}`,
     main: 'main',
     data,
-    text: renderOverview({ ...overviewOf(folder.summary), machines: folder.shownMachines }, {}),
+    text: renderOverview(overviewOf(folder.summary, false, folder.shownMachines), {}),
   })
 }
 

@@ -33,6 +33,10 @@ export {
   wasCarried,
 } from './figures/step-load.ts'
 export { describeStorage, namesItsDevice } from './figures/target-storage.ts'
+export { findingOf } from './finding/finding.ts'
+export { byRate } from './finding/growth.ts'
+export { isSamePart } from './finding/servers.ts'
+export type * from './finding/types.ts'
 export { damageCause, damageError, withDamage, withDisagreement, withUnwritten } from './folder/damage.ts'
 export { type ComparedLogs, compareDecisionLogs } from './folder/decision-logs.ts'
 export { DeferredFolder } from './folder/deferred-folder.ts'

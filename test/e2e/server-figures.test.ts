@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { sum } from '../../src/shared/numbers.ts'
 import { type MadeUpDisk, type MadeUpWork, QUIET } from '../cli/launch/servers/made-up-machine.ts'
 import { hasExporter, hasSshd, RealServers } from '../cli/launch/servers/real-servers.ts'
+import { knownEnv, startKnownBucket, TARGET } from '../explanations/known.ts'
 import { expectNear } from '../report/window/reading.ts'
 import { Cluster } from './cluster.ts'
 import { ROUTES, runWith } from './with-servers.ts'
@@ -23,10 +24,10 @@ const link = (name: string, gigabits: number, megabits?: number) => ({
 })
 
 const PLANTED: readonly (readonly [string, Partial<MadeUpWork>, RegExp])[] = [
-  ['a full link', { links: [link('eth0', 9.8, 10_000)] }, /The link of \S+ was full: eth0 sent \d+ % of 10 Gb\/s\./],
-  ['a full CPU', { cores: [1, 1, 0.98, 0.98] }, /The CPU of \S+ was full: \d+ % of 4 cores\./],
-  ['one full core', { cores: [0.1, 1, 0.1, 0.1] }, /One core of \S+ was full, while the others were \d+ % busy\./],
-  ['one slow disk of twelve', { disks: twelve(1) }, /Disk sda of \S+ was much slower than its equals: .* 11 disks/],
+  ['a full link', { links: [link('eth0', 0.098, 100)] }, /Limit: the link of \S+ \(eth0 sent \d+ % of 0.1 Gb\/s\)\./],
+  ['a full CPU', { cores: [1, 1, 0.98, 0.98] }, /Limit: the CPU of \S+ \(\d+ % of 4 cores\)\./],
+  ['one full core', { cores: [0.1, 1, 0.1, 0.1] }, /Limit: one core of \S+ \(\d+ % busy, while the others had room/],
+  ['one slow disk of twelve', { disks: twelve(1) }, /Limit: disk sda of \S+ \(.* for an operation, its equals /],
 ]
 
 /** The RAID and the bond would be a slow disk and a full link if they counted beside their members. */
@@ -37,30 +38,39 @@ const HEALTHY: Readonly<Record<string, Partial<MadeUpWork>>> = {
   },
   'a bond': {
     links: [
-      link('eth0', 4.9, 10_000),
-      link('eth1', 4.9, 10_000),
-      { ...link('bond0', 9.8, 10_000), members: ['eth0', 'eth1'] },
+      link('eth0', 0.049, 100),
+      link('eth1', 0.049, 100),
+      { ...link('bond0', 0.098, 100), members: ['eth0', 'eth1'] },
     ],
   },
   "a pod's veth beside a card": {
-    links: [link('ens5', 9.8, 100_000), { ...link('eni3a52ce78d95', 9.8, 10_000), isVeth: true }],
+    links: [link('ens5', 9.8, 100_000), { ...link('eni3a52ce78d95', 0.098, 100), isVeth: true }],
   },
-  'an unknown link speed': { links: [link('eth0', 9.8)] },
+  'an unknown link speed': { links: [link('eth0', 0.098)] },
   'a few hard disks beside SSDs': { disks: twelve(3) },
 }
 
-const ANY_SENTENCE = / was full| much slower| is missing| No reading/
+/** A CPU or a link that is full before the run isn't blamed. */
+function withoutLoad(work: MadeUpWork): MadeUpWork {
+  return { ...work, cores: QUIET.cores, links: work.links.map((one) => ({ ...one, sentBytes: 1000 })) }
+}
+
+const ANY_SENTENCE = /Limit:| is missing| No reading/
 
 describe.skipIf(!hasSshd || !hasExporter).for(ROUTES)('made-up counters over %s', { timeout: 300_000 }, (route) => {
-  const plan = `target: null://x/
-stages: [{ name: puts, type: execute, duration: 6s, io_rate: { iops: 10 }, workload: [{ op: put, size: 1MiB }] }]`
+  const plan = `target: ${TARGET}
+stages: [{ name: puts, type: execute, warmup_period: 2s, duration: 5s, concurrency: 1, workload: [{ op: put, size: 1MiB }] }]`
 
   async function runOn(work: Partial<MadeUpWork>) {
     await using cluster = await Cluster.create()
     await using real = new RealServers()
-    const machine = real.machine({ ...QUIET, ...work })
+    const machine = real.machine(withoutLoad({ ...QUIET, ...work }))
     const server = await (route === 'SSH' ? real.ssh('store1', machine) : real.exporter(machine))
-    return await runWith(cluster, plan, [server], real.env)
+    const ms = (count: number): number => {
+      if (count === 1) machine.set({ ...QUIET, ...work })
+      return 100
+    }
+    return await runWith(cluster, plan, [server], { ...real.env, ...knownEnv({}, await startKnownBucket({ ms })) })
   }
 
   it.for(PLANTED)('names %s, and the verdict stays', async ([, work, sentence]) => {

@@ -39,7 +39,7 @@ it('each sentence of the catalogue is in its source file', () => {
 
 it('each test that the catalogue names exists', () => {
   const proofs = CATALOGUE.flatMap(({ planted, lookAlike, taken = [] }) => [planted, lookAlike, ...taken])
-  const pathOf = (file: string): string => (file.endsWith('.c') ? `test/${file}` : `test/${file}.test.ts`)
+  const pathOf = (file: string): string => (/\.(c|ts)$/.test(file) ? `test/${file}` : `test/${file}.test.ts`)
 
   expect(proofs.filter(([file, words]) => !read(pathOf(file)).includes(words))).toEqual([])
 })

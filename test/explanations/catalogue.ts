@@ -1,6 +1,6 @@
 /** Every sentence that names a bottleneck, or advises another depth, rate, or number of jobs or agents, with its tests. See README.md. */
 
-/** A test: its file below test/ (without `.test.ts`), and words of its name or of its row in a table. */
+/** A test: its file below test/ (without `.test.ts`, if it ends so), and words of its name or of its row in a table. */
 export type Proof = readonly [file: string, words: string]
 
 export interface Explanation {
@@ -14,7 +14,102 @@ export interface Explanation {
   readonly taken?: readonly Proof[]
 }
 
+const WORDS = 'report/finding/words.ts'
+/** Not a suite itself: findings.test.ts runs each of its families. */
+const GENERATED = 'explanations/planted.ts'
+
 export const CATALOGUE: readonly Explanation[] = [
+  // The finding
+  {
+    sentence: [WORDS, 'For more, raise'],
+    planted: [GENERATED, 'a fixed rate'],
+    lookAlike: [GENERATED, 'a missed rate, because of a core'],
+    taken: [['explanations/sweeps.long', 'are advised on a storage with free slots, and then reach more']],
+  },
+  {
+    sentence: [WORDS, 'so that no operation queues'],
+    planted: ['explanations/fixed-rates.long', 'gets that queue behind a slow one'],
+    lookAlike: ['explanations/figures', 'only gives its figures beside'],
+    taken: [['explanations/fixed-rates.long', 'gets that queue behind a slow one']],
+  },
+  {
+    sentence: [WORDS, "If that doesn't help, lower"],
+    planted: ['explanations/fixed-rates.long', 'is reached with more lanes, if they were too few'],
+    lookAlike: ['explanations/figures', 'only gives its figures beside'],
+    taken: [
+      ['explanations/fixed-rates.long', 'is reached with more lanes, if they were too few'],
+      ['explanations/fixed-rates.long', 'reaches a lower one'],
+      ['explanations/folders.long', 'reach it with more depth or more jobs'],
+    ],
+  },
+  {
+    sentence: [WORDS, 'lower the depth or the rate'],
+    planted: ['explanations/fixed-rates.long', 'stops at a lower concurrency or rate'],
+    lookAlike: ['explanations/fixed-rates.long', 'one that queues or denies requests'],
+    taken: [['explanations/fixed-rates.long', 'stops at a lower concurrency or rate']],
+  },
+  {
+    sentence: [WORDS, 'Use more hosts, or stop other programs', 'Raise the CPU limit', 'Allow more (taskset'],
+    planted: [GENERATED, "the clients' CPUs"],
+    lookAlike: [GENERATED, 'busy parts with room, and few slots'],
+    taken: [
+      ['explanations/client.long', 'saturated CPUs are relieved by more hosts'],
+      ['explanations/client.long', 'an agent with a quota'],
+      ['explanations/client.long', 'an agent on one of eight CPUs'],
+    ],
+  },
+  {
+    sentence: [WORDS, 'Use more jobs or agents', 'Use more agents'],
+    planted: [GENERATED, "the clients' threads"],
+    lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
+    taken: [
+      ['explanations/client.long', 'is relieved by more threads'],
+      ['explanations/client.long', 'is relieved by more agents'],
+      ['explanations/jobs.long', 'more jobs keep more in flight'],
+    ],
+  },
+  {
+    sentence: [WORDS, 'Use more hosts or faster links'],
+    planted: [GENERATED, "the clients' links"],
+    lookAlike: [GENERATED, 'busy parts with room, and few slots'],
+  },
+  {
+    sentence: [WORDS, 'the rate still grew with', 'Raise concurrency'],
+    planted: [GENERATED, 'too little depth'],
+    lookAlike: [GENERATED, 'slots that fill between the last two steps'],
+    taken: [
+      ['explanations/sweeps.long', 'are advised on a storage with free slots, and then reach more'],
+      ['explanations/peaks.long', 'of a profile rises with --concurrency'],
+    ],
+  },
+  {
+    sentence: [WORDS, 'a slow host', 'a slow endpoint'],
+    planted: [GENERATED, 'a slow host'],
+    lookAlike: [GENERATED, 'a slow client, because it gets less of a full link'],
+  },
+  {
+    sentence: [WORDS, "More depth or more clients won't help"],
+    planted: [GENERATED, "a server's link"],
+    lookAlike: [GENERATED, 'a fixed rate that nearly fills a server'],
+  },
+  {
+    sentence: [WORDS, 'the storage, or the network to it'],
+    planted: [GENERATED, 'the storage as a whole'],
+    lookAlike: [GENERATED, 'busy parts with room, and too little depth'],
+    taken: [['explanations/sweeps.long', "says that more depth won't help, and it doesn't"]],
+  },
+  {
+    sentence: [WORDS, 'A step with more depth would tell', 'A sweep would tell'],
+    planted: [GENERATED, 'one step with few slots'],
+    lookAlike: [GENERATED, 'the storage as a whole'],
+    taken: [['explanations/sweeps.long', "says that more depth won't help, and it doesn't"]],
+  },
+  {
+    sentence: [WORDS, 'delivered the rest'],
+    planted: ['report/machines/rows', 'reads that no disk delivered'],
+    lookAlike: ['report/machines/rows', 'blame no cache for data with'],
+  },
+
   // Loads at a fixed rate
   {
     sentence: ['work/results/causes.ts', 'queued in the client'],
@@ -23,67 +118,10 @@ export const CATALOGUE: readonly Explanation[] = [
     taken: [['explanations/fixed-rates.long', 'gets that queue behind a slow one']],
   },
   {
-    sentence: ['work/results/causes.ts', '. If the latencies stay as high'],
-    planted: ['explanations/fixed-rates.long', 'is reached with more lanes, if they were too few'],
-    lookAlike: ['explanations/figures', 'only gives its figures beside'],
-    taken: [
-      ['explanations/fixed-rates.long', 'is reached with more lanes, if they were too few'],
-      ['explanations/fixed-rates.long', 'keeps its latencies with more lanes'],
-    ],
-  },
-  {
-    sentence: ['cli/commands/load/sentences.ts', 'raise --depth or --jobs'],
-    planted: ['explanations/folders.long', 'reach it with more depth or more jobs'],
-    lookAlike: ['explanations/folders.long', 'get no such advice if a quota'],
-    taken: [['explanations/folders.long', 'reach it with more depth or more jobs']],
-  },
-  {
-    sentence: ['work/kinds/integrity/data.ts', 'Raise concurrency, or lower io_rate'],
-    planted: ['explanations/fixed-rates.long', 'reaches it with more lanes'],
-    lookAlike: ['io/kinds/integrity/pace', 'a hang of a second leaves'],
-    taken: [
-      ['explanations/fixed-rates.long', 'reaches it with more lanes'],
-      ['explanations/fixed-rates.long', 'reaches a lower one'],
-    ],
-  },
-  {
-    sentence: ['criteria/causes/limits.ts', 'Raise concurrency, or lower io_rate'],
-    planted: ['explanations/fixed-rates.long', 'reaches it with more lanes'],
-    lookAlike: ['explanations/fixed-rates.long', 'reaches a lower one'],
-    taken: [
-      ['explanations/fixed-rates.long', 'reaches it with more lanes'],
-      ['explanations/fixed-rates.long', 'reaches a lower one'],
-    ],
-  },
-  {
-    sentence: ['criteria/causes/load.ts', 'lower the concurrency or the rate'],
-    planted: ['explanations/fixed-rates.long', 'stops at a lower concurrency or rate'],
-    lookAlike: ['explanations/fixed-rates.long', 'one that queues or denies requests'],
-    taken: [['explanations/fixed-rates.long', 'stops at a lower concurrency or rate']],
-  },
-  {
-    sentence: ['work/results/causes.ts', 'For a more exact longest pause, raise the rate'],
-    planted: ['explanations/fixed-rates.long', 'a higher rate shows that single failures'],
-    lookAlike: ['io/engine/unsure-outages.long', 'oneIn: 30'],
-    taken: [['explanations/fixed-rates.long', 'a higher rate shows that single failures']],
-  },
-  {
-    sentence: ['criteria/causes/limits.ts', 'To measure it, raise the rate'],
-    planted: ['explanations/fixed-rates.long', 'a higher rate shows that single failures'],
-    lookAlike: ['results/timeline/storage-pauses', 'pause_below: 3s'],
-    taken: [['explanations/fixed-rates.long', 'a higher rate shows that single failures']],
-  },
-  {
     sentence: ['work/inventory/foresight.ts', 'or lower the rate or the duration'],
     planted: ['explanations/fixed-rates.long', 'deletes that would run out of objects'],
     lookAlike: ['plan/object-faults', 'duration: 60s, io_rate: 9'],
     taken: [['explanations/fixed-rates.long', 'deletes that would run out of objects']],
-  },
-  {
-    sentence: ['work/results/space-causes.ts', 'lower the duration or the rate'],
-    planted: ['explanations/folders.long', 'puts that would fill a disk'],
-    lookAlike: ['e2e/free-space', 'a mix runs to its end if its deletes keep up'],
-    taken: [['explanations/folders.long', 'puts that would fill a disk']],
   },
 
   // The client
@@ -143,19 +181,19 @@ export const CATALOGUE: readonly Explanation[] = [
     lookAlike: ['io/engine/measuring.long', 'are empty if lanes were busy with the storage'],
   },
   {
-    sentence: ['criteria/causes/client.ts', 'held the client back for', 'Raise the CPU limit'],
+    sentence: ['criteria/causes/client.ts', 'held the client back for'],
     planted: ['explanations/client.long', 'an agent with a quota'],
     lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
     taken: [['explanations/client.long', 'an agent with a quota']],
   },
   {
-    sentence: ['criteria/causes/client.ts', "The client's CPUs were saturated", 'Use more hosts'],
+    sentence: ['criteria/causes/client.ts', "The client's CPUs were saturated"],
     planted: ['explanations/client.long', 'saturated CPUs are relieved by more hosts'],
     lookAlike: ['results/checks/evidence', 'a fixed rate on a saturated host'],
     taken: [['explanations/client.long', 'saturated CPUs are relieved by more hosts']],
   },
   {
-    sentence: ['criteria/causes/client.ts', 'had no time to spare there', 'Give it more CPUs'],
+    sentence: ['criteria/causes/client.ts', 'had no time to spare there'],
     planted: ['explanations/client.long', 'an agent on one of eight CPUs'],
     lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
     taken: [['explanations/client.long', 'an agent on one of eight CPUs']],
@@ -169,24 +207,6 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: ['criteria/causes/client.ts', 'A thread of the client was busy', 'so the storage may be faster'],
     planted: ['explanations/client.long', 'is relieved by more threads'],
     lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
-  },
-  {
-    sentence: ['criteria/causes/client.ts', 'set threads in the plan'],
-    planted: ['explanations/client.long', 'is relieved by more threads'],
-    lookAlike: ['results/checks/evidence', 'a thread on each CPU'],
-    taken: [['explanations/client.long', 'is relieved by more threads']],
-  },
-  {
-    sentence: ['criteria/causes/client.ts', 'Spread the load over more agents'],
-    planted: ['explanations/client.long', 'is relieved by more agents or a fixed rate'],
-    lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
-    taken: [['explanations/client.long', 'is relieved by more agents or a fixed rate']],
-  },
-  {
-    sentence: ['criteria/causes/client.ts', 'use one lane or an io_rate'],
-    planted: ['explanations/client.long', 'counts in a record with one lane or a fixed rate'],
-    lookAlike: ['explanations/client.long', 'counts in a record with one lane or a fixed rate'],
-    taken: [['explanations/client.long', 'counts in a record with one lane or a fixed rate']],
   },
   {
     sentence: ['work/results/depth-causes.ts', 'a longer stage may be faster'],
@@ -211,45 +231,6 @@ export const CATALOGUE: readonly Explanation[] = [
     planted: ['explanations/folders.long', 'a consistency test of one agent has races'],
     lookAlike: ['plan/kinds/consistency', 'the storage refuses locks'],
     taken: [['explanations/folders.long', 'a consistency test of one agent has races']],
-  },
-
-  // Peaks and knees
-  {
-    sentence: ['report/shown-answers.ts', 'limited by the storage'],
-    planted: ['explanations/peaks.long', "that is limited by the storage's slots"],
-    lookAlike: ['explanations/figures', "only if the agent's link has room"],
-  },
-  {
-    sentence: ['report/shown-answers.ts', 'limited by the client', 'Use more hosts', 'PEAK_ADVICE.hosts'],
-    planted: ['explanations/peaks.long', 'that is as flat, but limited by the client'],
-    lookAlike: ['explanations/peaks.long', "that is limited by the storage's slots"],
-    taken: [['explanations/peaks.long', 'that is as flat, but limited by the client']],
-  },
-  {
-    sentence: [
-      'report/shown-answers.ts',
-      'limited by the largest depth',
-      'Add a higher step',
-      'Raise --concurrency',
-      'PEAK_ADVICE.depthKey',
-    ],
-    planted: ['explanations/peaks.long', 'that is limited by the largest depth'],
-    lookAlike: ['explanations/peaks.long', "that is limited by the storage's slots"],
-    taken: [
-      ['explanations/peaks.long', 'that is limited by the largest depth'],
-      ['explanations/peaks.long', 'of a profile rises with --concurrency'],
-    ],
-  },
-  {
-    sentence: ['report/shown-answers.ts', 'cut short by the space', 'PEAK_ADVICE.spaceKey'],
-    planted: ['explanations/peaks.long', 'that old versions cut short'],
-    lookAlike: ['explanations/peaks.long', "that is limited by the storage's slots"],
-    taken: [['explanations/peaks.long', 'that old versions cut short']],
-  },
-  {
-    sentence: ['report/shown-answers.ts', "': the storage may have more'"],
-    planted: ['results/verdict/peaks', 'busy: null'],
-    lookAlike: ['explanations/peaks.long', "that is limited by the storage's slots"],
   },
 
   // Diagnoses
@@ -350,8 +331,8 @@ export const CATALOGUE: readonly Explanation[] = [
 
   // Jobs
   {
-    sentence: ['work/results/depth-causes.ts', 'the depth was not reached', 'more jobs with a lower depth'],
-    planted: ['io/engine/meters/job-depth', 'advises more jobs if lanes with work wait'],
+    sentence: ['work/results/depth-causes.ts', 'the depth was not reached'],
+    planted: ['io/engine/meters/job-depth', 'blames the jobs if lanes with work wait'],
     lookAlike: ['explanations/jobs.long', 'more jobs are not advised if the lanes of a job only wait'],
     taken: [['explanations/jobs.long', 'more jobs keep more in flight']],
   },
@@ -373,18 +354,6 @@ export const CATALOGUE: readonly Explanation[] = [
   },
 
   // Sweeps and comparisons
-  {
-    sentence: ['report/shown-answers.ts', 'further steps may reach more'],
-    planted: ['report/leading-step', 'advises further steps while the rate grows with the load'],
-    lookAlike: ['explanations/sweeps.long', "are not advised once the storage's slots are full"],
-    taken: [['explanations/sweeps.long', 'are advised on a storage with free slots, and then reach more']],
-  },
-  {
-    sentence: ['report/headlines.ts', 'more load mostly raises the latency'],
-    planted: ['report/leading-step', 'leads with the knee if that is the fastest step'],
-    lookAlike: ['explanations/sweeps.long', 'says nothing of the latency if an entry'],
-    taken: [['explanations/sweeps.long', 'says that more load raises the latency, and more load does']],
-  },
   {
     sentence: ['criteria/causes/limits.ts', "' at least'"],
     planted: ['results/figures/curves', 'gives a lower bound if it was cut short'],
@@ -408,38 +377,6 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: ['report/load/beside.ts', 'the client was the limit'],
     planted: ['lines/beside.long', 'blames the client if its CPUs were full'],
     lookAlike: ['lines/beside.long', 'and not if only the storage was slow'],
-  },
-
-  // The machines beside the load
-  {
-    sentence: ['report/machines/sentences.ts', 'The link of'],
-    planted: ['report/machines/rows', 'a full link'],
-    lookAlike: ['report/machines/rows', 'a busy link with room'],
-  },
-  {
-    sentence: ['report/machines/sentences.ts', 'The CPU of'],
-    planted: ['report/machines/rows', 'full CPUs'],
-    lookAlike: ['report/machines/rows', 'a busy CPU with room'],
-  },
-  {
-    sentence: ['report/machines/sentences.ts', 'One core of'],
-    planted: ['report/machines/rows', 'one full core'],
-    lookAlike: ['report/machines/rows', 'whose busiest core is full'],
-  },
-  {
-    sentence: ['report/machines/sentences.ts', 'much slower than its equals'],
-    planted: ['report/machines/rows', 'one slow disk of twelve'],
-    lookAlike: ['report/machines/rows', 'a few hard disks beside SSDs'],
-  },
-  {
-    sentence: ['report/machines/sentences.ts', 'delivered the rest'],
-    planted: ['report/machines/rows', 'reads that no disk delivered'],
-    lookAlike: ['report/machines/rows', 'blame no cache for data with'],
-  },
-  {
-    sentence: ['report/machines/sentences.ts', 'A client was at its limit too'],
-    planted: ['report/machines/rows', 'name no bottleneck if there are two candidates'],
-    lookAlike: ['report/machines/rows', 'a full link'],
   },
 ]
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { recordOf } from '../../src/report/mod.ts'
 import { expectFaster, type KnownHost, type Ran, runGets } from './known.ts'
 
-const BLAMES_CLIENT = /storage may be faster|was the limit/
+const BLAMES_CLIENT = /storage may be faster|was the limit|Limit: .*client/
 
 function run(host: KnownHost, keys = '', agents = 1): Promise<Ran> {
   return runGets(`duration: 3s, concurrency: 32, ${keys}`, { ms: 1 }, { requestMs: 40, ...host }, agents)
@@ -13,14 +13,14 @@ function run(host: KnownHost, keys = '', agents = 1): Promise<Ran> {
 describe('a busy thread', () => {
   it('is relieved by more threads', async () => {
     const before = await run({}, 'threads: 1')
-    expect(before.printed).toContain('set threads in the plan, up to 8')
+    expect(before.printed).toContain('Limit: a busy thread of the client. Raise threads in the plan.')
 
     expectFaster(await run({}, 'threads: 8'), before)
   })
 
-  it('is relieved by more agents or a fixed rate, if it can have no more threads', async () => {
+  it('is relieved by more agents, if it can have no more threads, and is no limit at a low rate', async () => {
     const before = await run({ cpus: 1 })
-    expect(before.printed).toContain('Spread the load over more agents, or use a fixed rate')
+    expect(before.printed).toContain('Limit: a busy thread of the client. Use more agents.')
 
     expectFaster(await run({ cpus: 1 }, '', 4), before)
     expect((await run({ cpus: 1 }, 'io_rate: 4')).printed).not.toMatch(BLAMES_CLIENT)
@@ -30,21 +30,21 @@ describe('a busy thread', () => {
 it('saturated CPUs are relieved by more hosts', async () => {
   // Each agent believes in a host of its own.
   const before = await run({ cpus: 1, busy: 1 })
-  expect(before.printed).toMatch(/CPUs were saturated.*Use more hosts/)
+  expect(before.printed).toMatch(/Limit: the CPUs of the client\. Use more hosts.*CPUs were saturated/)
 
   expectFaster(await run({ cpus: 1, busy: 1 }, '', 4), before)
 })
 
 it('an agent on one of eight CPUs is faster on all', async () => {
   const before = await run({ usable: 1, busy: 1 })
-  expect(before.printed).toMatch(/may use only 1 of 8 CPUs.*Give it more CPUs/)
+  expect(before.printed).toMatch(/Limit: the few CPUs that the client may use\. Allow more.*may use only 1 of 8 CPUs/)
 
   expectFaster(await run({ usable: 8, busy: 1 }), before)
 })
 
 it('an agent with a quota is faster with a higher one', async () => {
   const before = await run({ quota: 1 })
-  expect(before.printed).toMatch(/A quota of 1 CPU held the client back.*Raise the CPU limit/)
+  expect(before.printed).toMatch(/Limit: the CPU quota of the client\. Raise the CPU limit.*A quota of 1 CPU held/)
 
   expectFaster(await run({ quota: 8 }), before)
 })
@@ -53,7 +53,7 @@ it('the latency of a busy client counts in a record with one lane or a fixed rat
   const isDoubted = async (keys: string): Promise<boolean> => {
     const { summary } = await runGets(`duration: 2s, expect: { p99_below: 10s }, ${keys}`, { ms: 50 }, { busy: 1 })
     const record = recordOf([{ name: 'plan', outline: summary.outline, summary, folder: null, reason: '' }])
-    return JSON.stringify(record).includes('use one lane or an io_rate')
+    return JSON.stringify(record).includes('may also be too good')
   }
 
   expect(await isDoubted('concurrency: 8')).toBe(true)

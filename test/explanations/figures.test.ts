@@ -23,15 +23,15 @@ describe.each([
   causeOf('RATE_LAGGED', { reached: 40, planned: 100, lagMs: 900 }),
   causeOf('BYTE_RATE_LAGGED', { moved: 40, wanted: 100, unit: 'MiB/s', lagMs: 900 }),
 ])('$code', (queued) => {
-  function toldWith(...ofAgents: readonly AgentCause[][]): string {
-    const works = ofAgents.map((causes) => gets(40, 1, { room: ROOM, ...diagnosedWith(causes) }))
-    const summary = summaryOf(planOf('type: execute'), [works], { agents: ['a', 'b'].slice(0, works.length) })
+  function toldWith(...causes: readonly AgentCause[]): string {
+    const measuring = { ...PLAIN.measuring, lanes: 2, busyShare: 1, latencyFrom: 'intended_start' } as const
+    const room = causes.some(({ code }) => code === 'CPU_THROTTLED') ? { ...ROOM, throttled: 0.8 } : ROOM
+    const summary = summaryOf(planOf('type: execute'), [gets(40, 1, { room, measuring, ...diagnosedWith(causes) })])
     return JSON.stringify([summary, overviewOf(summary)])
   }
 
-  it('advises more lanes, whatever limits another agent', () => {
-    expect(toldWith([queued])).toContain('Raise concurrency')
-    expect(toldWith([queued], [causeOf('CPU_SATURATED', {})])).toContain('Raise concurrency')
+  it('advises more lanes, once', () => {
+    expect(toldWith(queued).match(/Raise concurrency/g)).toHaveLength(1)
   })
 
   it.each([
@@ -44,10 +44,21 @@ describe.each([
     causeOf('FEWER_LANES', { wanted: 64, possible: 8 }),
     causeOf('RETRIED_WHEN_BUSY', { count: 9, busy: 9 }),
   ])('only gives its figures beside $code', (other) => {
-    const told = toldWith([queued, other])
+    const told = toldWith(queued, other)
     expect(told).toContain(queued.code)
-    expect(told).not.toMatch(/Raise concurrency|storage is at its limit/)
+    expect(told).not.toMatch(/Raise concurrency|or the storage/)
   })
+})
+
+it.each<[string, number | undefined, Partial<typeof ROOM> | { quota: number }, string]>([
+  ['free CPUs', 2, { cpus: 8 }, 'Raise threads in the plan'],
+  ['a thread on each CPU', 4, {}, 'Use more agents'],
+  ['a thread for each CPU of a quota', 2, { quota: 2 }, 'Use more agents'],
+  ['files', undefined, {}, 'Use more jobs or agents'],
+])('a busy thread only gets more threads if they can help: %s', (_, requestThreads, room, advice) => {
+  const measuring = { ...PLAIN.measuring, lanes: 16, ...(requestThreads && { requestThreads }) }
+  const result = { room: { ...ROOM, ...room }, measuring, ...diagnosedWith([causeOf('THREAD_BUSY', { percent: 99 })]) }
+  expect(renderTable(summaryOf(planOf('type: execute'), [gets(200, 1, result)]))).toContain(`the client. ${advice}.`)
 })
 
 describe('a flat peak', () => {
@@ -63,17 +74,17 @@ describe('a flat peak', () => {
       dropped: 0,
       ...counters,
     }
-    const stats = [{ ...statsOf('get', Array(1000).fill(1e6)), bytes: 1.175e9 }]
     const works = [16, 64].map((lanes): Work => {
+      const stats = [{ ...statsOf('get', Array(1000).fill(lanes * 1e7)), bytes: 1.175e9 }]
       const result = { stats, room: ROOM, network, measuring: { ...PLAIN.measuring, lanes } } as Partial<StageResult>
       return { seconds: 10, result }
     })
     const summary = summaryOf(planOf('type: execute, steps: { concurrency: [16, 64] }, answer: peak'), works)
-    return overviewOf(summary).headlines[0]?.notes[0]?.text.split(':')[0]
+    return summary.answers[0]?.points.find(({ isChosen }) => isChosen)?.limitedBy
   }
 
   it("is the storage's limit only if the agent's link has room", () => {
-    expect([limitWith(10_000), limitWith(1000)]).toEqual(['limited by the storage', 'limited by the client'])
+    expect([limitWith(10_000), limitWith(1000)]).toEqual(['storage', 'client'])
   })
 })
 

@@ -23,12 +23,14 @@ describe('a missed rate', () => {
 
     expect(codes).toContain('RATE_LAGGED')
     expect(printed).toContain('A thread of the client was busy')
-    expect(`${printed} ${load.notes}`).not.toMatch(/raise (the |--)?concurrency|storage is at its limit/i)
+    expect(`${printed} ${load.notes}`).not.toMatch(/raise (the |--)?concurrency|or the storage/i)
   })
 
-  it('keeps its latencies with more lanes, if the storage is at its limit', async () => {
+  it('stays missed with more lanes, if the storage is at its limit', async () => {
     const before = await loadGets('--io-rate 20 --concurrency 4', { ms: 250, slots: 2 })
-    expect(before.printed).toContain('If the latencies stay as high, the storage is at its limit')
+    expect(before.printed).toContain(
+      "too little depth or the storage. Raise --concurrency. If that doesn't help, lower",
+    )
 
     expect(p90Of(await loadGets('--io-rate 20 --concurrency 16', { ms: 250, slots: 2 }))).toBeGreaterThan(
       p90Of(before) / 2,
@@ -39,7 +41,7 @@ describe('a missed rate', () => {
 it('gets that queue behind a slow one no longer do with more lanes', async () => {
   const bucket: KnownBucket = { ms: (count) => (count === 10 ? 900 : 1) }
   const before = await loadGets('--io-rate 20 --concurrency 1', bucket)
-  expect(before.printed).toMatch(/% of the gets queued in the client.*Raise --concurrency/)
+  expect(before.printed).toMatch(/Limit: the fixed rate\. Raise --concurrency.*% of the gets queued in the client/)
 
   expect(p90Of(await loadGets('--io-rate 20 --concurrency 32', bucket))).toBeLessThan(p90Of(before) / 2)
 })
@@ -54,7 +56,7 @@ describe('a storage that throttles', () => {
   it('stops at a lower concurrency or rate, and more lanes are not advised', async () => {
     const bucket = { ms: 100, slots: 4, refuses: true }
     const before = await loadGets('--io-rate 200 --concurrency 16', bucket)
-    expect(before.printed).toContain('lower the concurrency or the rate')
+    expect(before.printed).toContain('lower the depth or the rate')
     expect(`${before.printed} ${before.load.notes}`).not.toMatch(MORE_LANES)
 
     for (const flags of ['--io-rate 200 --concurrency 2', '--io-rate 1 --concurrency 16']) {
@@ -78,7 +80,7 @@ describe('a failover test that misses its rate', () => {
     const stage = `type: integrity, duration: 4s, objects: 32, size: 4KiB, expect: { pause_below: 30s }, ${keys}`
     return runKnown('run plan.yaml --agents 1', bucket, {}, `target: ${TARGET}\nstages: [{ ${stage} }]`)
   }
-  const ADVICE = 'Raise concurrency, or lower io_rate'
+  const ADVICE = "Raise concurrency. If that doesn't help, lower io_rate"
 
   it('reaches it with more lanes, if they were too few', async () => {
     const before = await run('io_rate: 40, concurrency: 2', { ms: 200 })
@@ -104,11 +106,11 @@ stages: [{ type: execute, duration: 10s, io_rate: { iops: ${rate}, distribution:
 
   const before = await run(15)
   expect(before.codes, before.printed).toContain('OUTAGE_UNSURE')
-  expect(before.printed).toContain('To measure it, raise the rate')
+  expect(before.printed).toContain('to rule out an outage')
 
   const after = await run(150)
   expect(after.codes).not.toContain('OUTAGE_UNSURE')
-  expect(after.printed).not.toContain('raise the rate')
+  expect(after.printed).not.toContain('to rule out an outage')
 })
 
 it('deletes that would run out of objects last at a lower rate', async () => {

@@ -31,7 +31,7 @@ describe.skipIf(!isRoot || !existsSync('/dev/fuse'))('jobs that miss their rate 
 
   it('reach it with more depth or more jobs', async () => {
     const before = await run('--jobs 1 --depth 2')
-    expect(before.printed).toContain('raise --depth or --jobs')
+    expect(before.printed).toContain('Raise --depth or --jobs')
     // Direct I/O through a ring brings the whole depth to the storage.
     expect(before.codes.filter((code) => code.startsWith('DEPTH_'))).toEqual([])
 
@@ -57,7 +57,7 @@ stages: [{ type: validation }, { type: execute, duration: 2s, io_rate: { iops: $
     }
 
     const before = await run(50)
-    expect(before.printed).toContain('lower the duration or the rate')
+    expect(before.printed).toContain('Free some space, write less')
     expect(before.load.failures).toEqual([])
 
     const after = await run(1)

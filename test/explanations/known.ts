@@ -51,7 +51,8 @@ export interface Ran {
 }
 
 /** Returns its port. */
-async function startKnownBucket(known: KnownBucket): Promise<number> {
+export async function startKnownBucket(known: KnownBucket): Promise<number> {
+  hideClouds()
   const { ms, slots = 1000, refuses = false, hasVersions = false, deniesEveryMs } = known
   const bucket = new Bucket('s3')
   const freeAt: number[] = Array(slots).fill(0)
@@ -88,20 +89,23 @@ async function startKnownBucket(known: KnownBucket): Promise<number> {
   return await listen(server)
 }
 
-/** Runs a command of Paceline. `plan` is the text of plan.yaml. */
-export async function runKnown(line: string, bucket: KnownBucket, host: KnownHost = {}, plan = ''): Promise<Ran> {
-  hideClouds()
-  const port = await startKnownBucket(bucket)
-  await using cluster = await Cluster.create()
-  await writeFile(path.join(cluster.folder, 'plan.yaml'), plan)
-
-  const env = {
+/** Returns the variables with which a command's agents believe in this host. `port`: that of the bucket. */
+export function knownEnv(host: KnownHost, port: number, address = '127.0.0.1'): Record<string, string> {
+  return {
     AWS_ACCESS_KEY_ID: CREDENTIALS.accessKeyId,
     AWS_SECRET_ACCESS_KEY: CREDENTIALS.secretAccessKey,
-    AWS_ENDPOINT_URL: `http://127.0.0.1:${port}`,
+    AWS_ENDPOINT_URL: `http://${address}:${port}`,
     NODE_OPTIONS: `--require ${JSON.stringify(fileURLToPath(new URL('known-host.cjs', import.meta.url)))}`,
     PACELINE_TEST_HOST: JSON.stringify({ ...host, port }),
   }
+}
+
+/** Runs a command of Paceline. `plan` is the text of plan.yaml. */
+export async function runKnown(line: string, bucket: KnownBucket, host: KnownHost = {}, plan = ''): Promise<Ran> {
+  const env = knownEnv(host, await startKnownBucket(bucket))
+  await using cluster = await Cluster.create()
+  await writeFile(path.join(cluster.folder, 'plan.yaml'), plan)
+
   const program = cluster.command([...line.split(' '), '--out', 'submitter'], { env })
   await program.ended
   const printed = `${program.stderr}\n${program.stdout}`.replace(/\s+/g, ' ')

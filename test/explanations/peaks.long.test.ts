@@ -10,21 +10,21 @@ function peak(steps: string, bucket: KnownBucket, host: KnownHost = {}, agents =
 describe('a peak', () => {
   it('that is limited by the largest depth rises with a higher step', async () => {
     const before = await peak('1, 4', { ms: 200 })
-    expect(before.printed).toMatch(/limited by the largest depth.*Add a higher step/)
+    expect(before.printed).toMatch(/Limit: too little depth .*Raise concurrency/)
 
     expectFaster(await peak('4, 16', { ms: 200 }), before)
   })
 
   it("that is limited by the storage's slots gets no advice", async () => {
     const { printed } = await peak('1, 4', { ms: 200, slots: 1 })
-    expect(printed).toContain('limited by the storage')
-    expect(printed).not.toContain('may have more')
+    expect(printed).toContain('Limit: the storage')
+    expect(printed).not.toContain('Raise')
   })
 
   it('that is as flat, but limited by the client, rises with more hosts', async () => {
     const host = { cpus: 1, busy: 1, requestMs: 50 }
     const before = await peak('2, 8', { ms: 1 }, host)
-    expect(before.printed).toMatch(/limited by the client.*Use more hosts/)
+    expect(before.printed).toMatch(/Limit: the CPUs of the client\. Use more hosts/)
 
     expectFaster(await peak('2, 8', { ms: 1 }, host, 4), before)
   })
@@ -36,11 +36,12 @@ describe('a peak', () => {
       return runKnown('run plan.yaml --agents 1', { ms: 200, hasVersions: true }, {}, plan)
     }
     const before = await run(4)
-    expect(before.printed).toMatch(/cut short by the space.*Raise versioned_tasks/)
+    expect(before.printed).toMatch(/may keep old versions.*the versioned_tasks of a plan/)
+    expect(before.printed).not.toContain('Limit:')
 
     const after = await run(10_000)
     expectFaster(after, before)
-    expect(after.printed).not.toContain('cut short by the space')
+    expect(after.printed).not.toContain('may keep old versions')
   })
 
   it('of a profile rises with --concurrency', async () => {
@@ -49,7 +50,7 @@ describe('a peak', () => {
         ms: 100,
       })
     const before = await run(4)
-    expect(before.printed).toMatch(/limited by the largest depth.*Raise --concurrency/)
+    expect(before.printed).toMatch(/Limit: too little depth .*Raise --concurrency/)
 
     expectFaster(await run(32), before)
   })

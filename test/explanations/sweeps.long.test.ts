@@ -9,13 +9,13 @@ import { type RunSummary, readingIn } from '../../src/criteria/mod.ts'
 import { compareMany, measuredRun, overviewOf } from '../../src/report/mod.ts'
 import { Cluster } from '../e2e/cluster.ts'
 
-const FURTHER = 'further steps may reach more'
-const QUEUES = 'more load mostly raises the latency'
+const FURTHER = /the rate still grew with|For more, raise io_rate/
+const NO_MORE = "More depth won't help"
 /** Long against the delays of a busy machine. */
 const ANSWER_MS = 200
 
 interface Swept {
-  /** The notes below the stage's row, and the checks. */
+  /** The notes below the stage's row, the finding, and the checks. */
   readonly said: string
   /** Of each step. */
   readonly rates: readonly number[]
@@ -37,8 +37,8 @@ async function sweep(slots: number, keys: string, { agents = 1, entry = '' } = {
     const { summary }: { summary: RunSummary } = JSON.parse(program.stdout)
     const valuesOf = (metric: string): number[] =>
       (summary.answers[0]?.points ?? []).map(({ metrics }) => readingIn(metrics, metric)?.value ?? 0)
-    const { headlines, checks } = overviewOf(summary)
-    const notes = [...headlines.flatMap((line) => line.notes), ...checks].map(({ text }) => text)
+    const { headlines, findings, checks } = overviewOf(summary)
+    const notes = [...headlines.flatMap((line) => line.notes), ...findings, ...checks].map(({ text }) => text)
     return { said: notes.join('\n'), rates: valuesOf('ops'), means: valuesOf('mean') }
   } finally {
     bucket.close()
@@ -54,7 +54,7 @@ describe('further steps', { timeout: 180_000 }, () => {
     'are advised on a storage with free slots, and then reach more: %s',
     async ([, keys, further, agents]) => {
       const first = await sweep(64, keys, { agents })
-      expect(first.said).toContain(FURTHER)
+      expect(first.said).toMatch(FURTHER)
 
       const advised = await sweep(64, further, { agents: agents * agents })
       expect(advised.rates[0]).toBeGreaterThan(1.4 * Math.max(...first.rates))
@@ -66,26 +66,26 @@ describe('further steps', { timeout: 180_000 }, () => {
     ['two steps at the limit', 'steps: { concurrency: [4, 8] }'],
     ['the limit lies between the steps', 'steps: { concurrency: [1, 16] }'],
   ] as const)("are not advised once the storage's slots are full: %s", async ([, keys]) => {
-    expect((await sweep(4, keys)).said).not.toContain(FURTHER)
+    expect((await sweep(4, keys)).said).not.toMatch(FURTHER)
   })
 })
 
 describe('a knee', { timeout: 180_000 }, () => {
-  it("at the storage's slots says that more load raises the latency, and more load does", async () => {
+  it("at the storage's slots says that more depth won't help, and it doesn't", async () => {
     const { said, rates, means } = await sweep(4, 'steps: { concurrency: [1, 4, 16] }')
     expect(said).toContain('knee at concurrency 4')
-    expect(said).toContain(QUEUES)
+    expect(said).toContain(NO_MORE)
 
     const more = await sweep(4, 'steps: { concurrency: [32] }')
     expect(more.means[0]).toBeGreaterThan(4 * (means[1] ?? 0))
-    expect(more.rates[0]).toBeLessThan(2 * (rates[1] ?? 0))
+    expect(more.rates[0]).toBeLessThan(1.25 * (rates[1] ?? 0))
   })
 
-  it("says nothing of the latency if an entry's own concurrency holds the load back", async () => {
+  it("doesn't blame the storage if an entry's own concurrency holds the load back", async () => {
     const { said } = await sweep(64, 'steps: { concurrency: [1, 4, 16] }', { entry: ', concurrency: 4' })
 
-    expect(said).not.toContain(QUEUES)
-    expect(said).not.toContain(FURTHER)
+    expect(said).not.toContain(NO_MORE)
+    expect(said).not.toMatch(FURTHER)
   })
 })
 

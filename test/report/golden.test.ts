@@ -106,7 +106,7 @@ function scaling(): RunSummary {
   const steps = [['a'], ['a', 'b'], ['a', 'b', 'c', 'd']].map((agents, at) =>
     ['a', 'b', 'c', 'd'].map((name) =>
       agents.includes(name)
-        ? work(8, { op: 'get', perSecond: 1000 - 150 * at, medianUs: 8000, bytes: MIB })
+        ? work(8, { op: 'get', perSecond: 1000 - 150 * at, medianUs: 7e6 / (1000 - 150 * at), bytes: MIB })
         : { seconds: 0 },
     ),
   )

@@ -46,41 +46,10 @@ it('shows no knee if a later step is over a quarter faster', () => {
   expect(stored).toEqual([false, true, false])
 })
 
-const FURTHER = 'the last step: further steps may reach more'
-const flat = (...rates: readonly number[]): Iteration[] => rates.map((perSecond) => ({ perSecond, medianUs: 1000 }))
-
-it.each([
-  ['depths', DEPTHS, flat(100, 790, 6000)],
-  ['two depths', 'steps: { concurrency: [2, 4] }', flat(100, 190)],
-  ['rates', 'steps: { io_rate: [100, 200, 400] }', flat(100, 200, 400)],
-])('advises further steps while the rate grows with the load: %s', (_, keys, steps) => {
-  expect(shown(keys, steps).terminal).toContain(FURTHER)
-})
-
-const BEHIND = diagnosedWith([causeOf('RATE_NOT_REACHED', { reached: 180, planned: 200 })])
-
-it.each<readonly [string, string, Iteration[]]>([
-  ['three steps at the limit', DEPTHS, flat(998, 999, 1000)],
-  ['two steps at the limit', 'steps: { concurrency: [8, 16] }', flat(990, 1000)],
-  ['a limit between the last two steps', DEPTHS, flat(100, 800, 1600)],
-  ['falling depths', 'steps: { concurrency: [64, 8, 1] }', flat(100, 200, 400)],
-  ['a missed rate', 'steps: { io_rate: [100, 200] }', [{ perSecond: 100 }, { perSecond: 180, result: BEHIND }]],
-])('advises no further steps although the last one is the best: %s', (_, keys, steps) => {
-  const { terminal } = shown(keys, steps)
-
-  expect(terminal).toMatch(/(best|fastest) at \w+ \d+$/m)
-  expect(terminal).not.toContain(FURTHER)
-})
-
-it("doesn't say that more load raises the latency if the later steps have the same latency", () => {
-  const { headlines } = shown(DEPTHS, flat(1000, 990, 995))
-  expect(headlines[0]?.notes).toEqual([{ text: 'knee at concurrency 1' }])
-})
-
 it('leads with the knee if that is the fastest step', () => {
   const { headlines, listed } = shown(DEPTHS, curve(100, 800, 700))
 
-  expect(headlines[0]?.notes).toEqual([{ text: 'knee at concurrency 8: more load mostly raises the latency' }])
+  expect(headlines[0]?.notes).toEqual([{ text: 'knee at concurrency 8' }])
   expect(listed).toEqual([{ stage: 'read', load: '4 KiB', answer: '800 ops/s', loads: 3 }])
 })
 

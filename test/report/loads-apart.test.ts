@@ -64,7 +64,8 @@ describe('a load beside a neighbour', () => {
   const SHOP = { name: 'shop', count: 10, ms: 100 }
   const BACKUP = { name: 'backup', count: 990, ms: 2 }
   const ROWS = [
-    ['read: shop', 'x 2', '10 ops/s', '100 ms'],
+    // Ten operations have no p99.
+    ['read: shop', 'x 2', '10 ops/s', ''],
     ['read: backup', 'x 8', '990 ops/s', '2.00 ms'],
   ]
 
@@ -73,7 +74,7 @@ describe('a load beside a neighbour', () => {
 
     expect(rowsOf(summary)).toEqual(ROWS)
     expect(renderPhases(summary, overviewOf(summary), {})).toMatch(
-      /^read: shop .* x 2 +10(\.0)? .* 100 ms$.*^read: backup/ms,
+      /^read: shop .* x 2 +10(\.0)? .* 100 ms +- +-$.*^read: backup/ms,
     )
     expect(summary.stages[0]?.ops).toMatchObject([{ count: 1000 }])
   })

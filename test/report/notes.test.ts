@@ -144,7 +144,7 @@ it('a pause explains a missed rate, unless it is too short for that', () => {
   expect(warningsWith({ pauses, ...lagged(88, 100, 2000) })).toEqual([paused])
   expect(warningsWith({ pauses, ...lagged(40, 100, 9000) })).toEqual([
     paused,
-    expect.stringContaining('Raise concurrency'),
+    expect.stringContaining('Only 40 of 100 ops/s'),
   ])
 })
 
@@ -153,7 +153,7 @@ it("the wait for a lease explains a backlog of its size, which isn't the storage
     warningsWith(told(causeOf('WAITED_FOR_LEASE', { seconds }), causeOf('WAITED_FOR_LANES', { percent: 54, ms: 7200 })))
 
   expect(backlog(14)).toEqual([expect.stringContaining('lease'), expect.stringContaining('waited for 14 s')])
-  expect(backlog(1)).toContainEqual(expect.stringContaining('Raise concurrency'))
+  expect(backlog(1)).toContainEqual(expect.stringContaining('queued in the client'))
 })
 
 it('the pause of one agent does not explain the rate of another', () => {

@@ -62,7 +62,7 @@ describe('a load curve', () => {
   })
 
   it('has none while the last step is the best, or if a step lacks an agent', () => {
-    const open = /^best at concurrency \d, the last step/
+    const open = /^best at concurrency \d/
     expect(meaningOf([100, 10], [200, 11], [400, 10])).toMatch(open)
     expect(meaningOf([100, 10], [110, 15], [400, 16])).toMatch(open)
     expect(meaningOf([100, 10], [200, 10], [250, 10, 'a', 'b'], [400, 10, 'a', 'b'])).toBeUndefined()

@@ -3,6 +3,7 @@
 import path from 'node:path'
 import { besideVerdict, type Damage, VERDICTS } from '../../criteria/mod.ts'
 import {
+  findingsInJson,
   isDiagnosed,
   overviewOf,
   readShownMachines,
@@ -42,7 +43,8 @@ export async function runReport(command: Options<'report'>, words: readonly stri
   const [dir = command.dir, ...others] = new Set([...command.join, ...given])
   const summary = await rebuild(dir, others)
   if (others.length > 0) say(`Joined the results of ${others.length + 1} folders in ${printable(dir)}`)
-  if (command.json) printJson(summary)
+  const machines = await readShownMachines(dir, summary)
+  if (command.json) printJson({ ...summary, findings: findingsInJson(summary, machines?.evidence) })
   else {
     const look = lookOf(process.stdout)
     const page = shortPath(path.join(dir, 'report.html'))
@@ -50,7 +52,7 @@ export async function runReport(command: Options<'report'>, words: readonly stri
       ? `report: ${printable(page)}`
       : verdictLine(summary.verdict, besideVerdict(summary, page), look.color)
     const { line } = summary
-    const overview = { ...overviewOf(summary), machines: await readShownMachines(dir, summary) }
+    const overview = overviewOf(summary, false, machines)
     const table =
       line === undefined ? [renderOverview(overview, look)] : [printable(line), renderPhases(summary, overview, look)]
     process.stdout.write(`${[...table, last].join('\n\n')}\n`)

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { besideVerdict, VERDICTS } from '../../criteria/mod.ts'
 import { storedPlan } from '../../plan/inherited.ts'
-import { readShownMachines, renderLastScreen } from '../../report/mod.ts'
+import { findingsInJson, readShownMachines, renderLastScreen } from '../../report/mod.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printJson } from '../terminal/json.ts'
 import type { Announced } from '../terminal/notices.ts'
@@ -108,5 +108,17 @@ function endDocument(runId: string, end: SessionEnd): object {
   const { plan, status, reason, unilateral, exit, results, summary } = end
   const chaos = chaosOf(summary, end.killLogs)
   const kills = chaos && { killed: chaos.kills[0] ?? null, kills: chaos.kills, decisionLogs: chaos.decisions }
-  return { run: runId, plan, status, reason, unilateral, exit, results: results?.dir ?? null, summary, ...kills }
+  const findings = summary === null ? [] : findingsInJson(summary, end.machines?.evidence)
+  return {
+    run: runId,
+    plan,
+    status,
+    reason,
+    unilateral,
+    exit,
+    results: results?.dir ?? null,
+    summary,
+    findings,
+    ...kills,
+  }
 }

@@ -88,9 +88,7 @@ export function sentenceFrom(row: CauseRow | undefined, cause: Cause, who: Who):
     }
     const text = typeof row.text === 'string' ? fillIn(row.text, words) : row.text(values as never)
     const prefix = agents.length > 0 && followsAgents(row) ? `${atStart}: ` : ''
-    // With another bottleneck in sight, the usual advice wouldn't help.
-    const advice = values.hasOtherLimit === undefined ? fillIn(row.advice ?? '', words) : ''
-    return { text: prefix + text, advice }
+    return { text: prefix + text, advice: fillIn(row.advice ?? '', words) }
   } catch {
     // The values may come from a file, so they may not be those that the sentence needs.
     return bare

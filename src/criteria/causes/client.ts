@@ -13,17 +13,9 @@ function roomUnknown<Why extends string>(why: Why, advice: string) {
 
 const FASTER = 'so the storage may be faster than these results'
 
-/** More threads only help if each gets a lane and a CPU: `useful` is missing otherwise. */
 function ofThreads(what: string) {
-  const text = (values: { percent: number; threads?: number; cpus?: number; useful?: number }): string => {
-    // Only object storage has `threads`, and only files have jobs.
-    const jobs = values.threads === undefined ? ' or jobs' : ''
-    const advice =
-      values.useful === undefined
-        ? `Spread the load over more agents${jobs}, or use a fixed rate`
-        : 'It had {threads:thread} and {cpus} CPUs: set threads in the plan, up to {useful}'
-    return fillIn(`${what}, ${FASTER}. ${advice}`, values)
-  }
+  const text = (values: { percent: number; threads?: number; cpus?: number; useful?: number }): string =>
+    fillIn(`${what}, ${FASTER}`, values)
   return { ...client.broken, direction: 'worse', when: what, text } as const
 }
 
@@ -40,21 +32,18 @@ export const CLIENT_CAUSES = {
     when: 'A CPU quota held the client back',
     text: ({ quota, percent }: { quota: number | undefined; percent: number }) =>
       `${quota === undefined ? 'A CPU quota' : `A quota of ${quota} CPU`} held the client back for ${percent} % of the time, ${FASTER}`,
-    advice: 'Raise the CPU limit of its pod, container or service',
   },
   CLIENT_SATURATED: {
     ...client.broken,
     direction: 'worse',
     when: "The client's CPUs were saturated",
     text: `The client's CPUs were saturated, ${FASTER}`,
-    advice: 'Use more hosts, or stop other programs on them',
   },
   CLIENT_CONFINED: {
     ...client.broken,
     direction: 'worse',
     when: "The client may use only {cpus} of the host's {hostCpus} CPUs, and saturated them",
     text: `The client may use only {cpus} of {hostCpus:CPU}, and had no time to spare there, ${FASTER}`,
-    advice: 'Give it more CPUs (taskset, cpuset, srun --cpus-per-task)',
   },
   CLIENT_LANES_IDLE: ofThreads("The client's lanes spent only {percent} % of their time in operations"),
   CLIENT_THREAD_BUSY: ofThreads('A thread of the client was busy for {percent} % of the time'),
@@ -63,8 +52,7 @@ export const CLIENT_CAUSES = {
     ...client.broken,
     direction: 'either',
     when: 'A busy client may have generated less load than planned (only in acceptance records)',
-    text: 'A busy client may make less load than planned, so this figure may also be too good',
-    advice: 'For a latency, use one lane or an io_rate',
+    text: 'Without a fixed rate, a busy client with several lanes may make less load than planned, so this figure may also be too good',
   },
   ROOM_NOT_REPORTED: {
     ...roomUnknown(

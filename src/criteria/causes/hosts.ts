@@ -92,6 +92,7 @@ export const HOST_CAUSES = {
     severity: 'warning',
     when: 'Reads or writes ({load}) saturated the network link of {agents}: {interface} ({gbps} Gb/s) carried {mib} MiB/s',
     text: 'The link of {agents} was full: {interface} ({gbps} Gb/s) carried {mib} MiB/s of {load}',
+    explainedBy: ['client_link'],
     shown: 'as_answer',
   },
 } as const satisfies CauseRows

@@ -131,9 +131,7 @@ const NOT_MEASURED = {
   range: open('latencies are only told apart up to one hour. Limit the mean instead'),
   lease: open("{iteration} waited for a lease, which isn't the storage's doing. Check the network between the agents"),
   space: open('{iteration} ended early, to keep space free. Free some, or write less'),
-  rate: open(
-    '{iteration} missed its io_rate, so the load was lighter than planned. Raise concurrency, or lower io_rate',
-  ),
+  rate: open('{iteration} missed its io_rate, so the load was lighter than planned'),
 }
 
 type CurveValues = Where & { p99Us: number }
@@ -226,7 +224,7 @@ export const LIMIT_CAUSES = {
   },
   LIMIT_OUTAGE_UNSURE: {
     ...open(
-      'too few operations succeeded between the failures to rule out an outage of {missed}. To measure it, raise the rate, or read a few objects again and again',
+      'too few operations succeeded between the failures to rule out an outage of {missed}. To measure it, read a few objects again and again',
     ),
     when: 'so few operations succeeded between failures that there may have been one continuous outage of {missed} s',
   },

@@ -91,7 +91,6 @@ export const LOAD_CAUSES = {
     result: 'broken',
     when: 'The storage throttled requests, so the figures may only show its rate limit',
     text: 'The storage throttled requests, so the figures may show its rate limit rather than its speed',
-    advice: 'To avoid that, lower the concurrency or the rate',
   },
   NONE_SUCCEEDED: {
     ...failure,

@@ -49,7 +49,7 @@ function hidden(why: string, advice: string) {
     const because = fillIn(why, { fileSystems: values.fileSystems || 'this target' })
     return `It is unknown whether ${what} the storage, because ${because}`
   }
-  return { ...storage.unchecked, direction: 'none', when: why, text, advice } as const
+  return { ...storage.unchecked, direction: 'none', explainedBy: ['server_counters'], when: why, text, advice } as const
 }
 
 export const STORAGE_CAUSES = {
@@ -264,7 +264,7 @@ export const STORAGE_CAUSES = {
       isSetUp
         ? "It is unknown whether the load reached the storage, because a stage that only sets up doesn't check that"
         : "It is unknown whether the load reached the storage, because these results come from a command or an older release, and don't say where the load went",
-    advice: 'Measure again with a workload',
+    explainedBy: ['server_counters'],
   },
 
   READ_FROM_MEMORY: {

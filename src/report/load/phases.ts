@@ -8,6 +8,7 @@ import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
 import type { ChartedPart } from '../charts.ts'
 import { countWorkers, headlineLine } from '../headlines.ts'
 import { storageLines } from '../overview.ts'
+import { tellingReading } from '../percentiles.ts'
 import type { Column, Overview, TonedText } from '../shown.ts'
 import { notesOf, partsOf } from '../shown-answers.ts'
 import { describeSizeAndDepth } from '../size-and-depth.ts'
@@ -19,6 +20,7 @@ import {
   besideLines,
   checkLines,
   eventLines,
+  findingLines,
   joinBlocks,
   machineLines,
   type TableOptions,
@@ -58,9 +60,11 @@ export function renderPhases(summary: RunSummary, overview: Overview, look: Tabl
           `Rates are the total of ${sweepsAgents || lacksAgents ? 'the agents of each row' : plural(agents, 'agent')}, and the depth is that of each`,
         ]
       : []
+  const tables = tablesOf(rows, look)
 
   return joinBlocks([
-    ...tablesOf(rows, look),
+    ...tables.slice(0, -1),
+    [...(tables.at(-1) ?? []), ...findingLines(overview, look, '')],
     machineLines(overview, look, ''),
     eventLines(overview, look),
     [
@@ -160,7 +164,7 @@ function rowsOfLoad(point: LoadedPoint, varying: readonly string[], name?: strin
   })
 
   const figureOf = (op: string | null) => (metric: string) => {
-    const reading = readingIn(metrics, metric, op)
+    const reading = tellingReading(point, metric, op)
     return reading === undefined ? '-' : formatMeasured(reading.value, reading.unit)
   }
   const total = {

@@ -6,6 +6,7 @@ import { compareNames } from '../../shared/names.ts'
 import { meanOfAll, medianOf, sum } from '../../shared/numbers.ts'
 import { parseSize } from '../../shared/quantities.ts'
 import { countsInTotals } from '../../work/operations.ts'
+import { areTooFew } from '../percentiles.ts'
 import type { TonedText } from '../shown.ts'
 
 /** A target is clearly slower below this share of the others' rate. Drives of one model differ by about a tenth. */
@@ -63,7 +64,7 @@ function entriesBy(results: readonly StageSummary[], rowOf: (name: string) => st
       count: sum(runs.flat(), ({ count }) => count) / runs.length,
       figure(metric) {
         const values = runs.map((ops) => joinedValue(metric, ops))
-        return values.every((value) => value !== null) ? medianOf(values) : undefined
+        return values.every((value) => value !== null) && !areTooFew(metric, runs.flat()) ? medianOf(values) : undefined
       },
     }
   })

@@ -1,24 +1,17 @@
 /** Works out what the machines did for each measured row of a run, from a stream of their readings. Pure. */
 
-import {
-  checksOf,
-  LANES,
-  type Outline,
-  type RunSummary,
-  readingIn,
-  resultOf,
-  type StageSummary,
-} from '../../criteria/mod.ts'
-import { isBelowRate } from '../../results/figures/step-load.ts'
+import { LANES, type Outline, type RunSummary, readingIn, type StageSummary } from '../../criteria/mod.ts'
+import { type Delivery, isSamePart, type ServerEvidence, type ServerLimit } from '../../results/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
 import { countsInTotals, transferOf } from '../../work/operations.ts'
+import { REACHED_MIN } from '../../work/results/evidence.ts'
 import { neighbourInBrief, partInWords } from '../study/load-words.ts'
 import { hasSeveralLoads } from '../study/loads-apart.ts'
 import { type LoadedPoint, loadedPoints } from '../study/points.ts'
 import { inOrder, varyingParts } from '../study/varying.ts'
 import type { TimedStage } from '../window/run-times.ts'
-import { limitsOf, type ServerLimit } from './limits.ts'
+import { limitsOf } from './limits.ts'
 import { ownTimesOf } from './own-times.ts'
 import { type LoadDone, rowFiguresOf } from './row-figures.ts'
 import { MachineTallies, MachineTally } from './tally.ts'
@@ -37,25 +30,17 @@ export interface MeasuredRow {
   readonly reads: boolean
   readonly writes: boolean
   readonly figures: RowFigures
-  readonly limits: readonly ServerLimit[]
-  /** What else may explain its rate: it was fixed and reached, or a client was at a limit of its own. */
-  readonly otherCause: 'rate' | 'client' | null
-  /** Null unless the row reads, and all of the servers' disks are known for all of its time. */
-  readonly delivery: Delivery | null
+  /** What the findings need. Null in a run without `--servers`. */
+  readonly evidence: ServerEvidence | null
 }
 
-/** How much of the data that the clients got came from the servers' disks. */
-export interface Delivery {
-  readonly share: number
-  /** The share if the readings at both ends of the row's time had been all its own. */
-  readonly shareAtMost: number
-  /** `reducible`: the data compresses, deduplicates or has holes. `unknown`: Paceline hasn't written it. */
-  readonly data: 'random' | 'reducible' | 'unknown'
-}
+/** The readings of this time before the first stage show what the servers do without the load, ms. */
+const IDLE_MS = 10_000
 
 /** Takes the readings of a run, in any order, and keeps only sums. */
 export class MeasuredMachines {
   readonly #rows: readonly { readonly point: LoadedPoint; readonly name: string; readonly tally: MachineTally }[]
+  readonly #idle: MachineTally
   readonly #tallies: MachineTallies
 
   constructor(summary: RunSummary, stages: readonly TimedStage[]) {
@@ -71,7 +56,10 @@ export class MeasuredMachines {
       const tally = new MachineTally(point.results.flatMap(({ sequence }) => times.get(sequence) ?? []))
       return { point, name, tally }
     })
-    this.#tallies = new MachineTallies(this.#rows.map(({ tally }) => tally))
+    const start = stages[0]?.from ?? 0
+    const idle = { from: start - IDLE_MS, until: start }
+    this.#idle = new MachineTally([{ ...idle, clear: idle }])
+    this.#tallies = new MachineTallies([this.#idle, ...this.#rows.map(({ tally }) => tally)])
   }
 
   add(side: Side, row: MachineRow): void {
@@ -80,7 +68,9 @@ export class MeasuredMachines {
 
   /** `servers`: all that `--servers` named, also those without a reading. */
   rows(servers: readonly string[]): MeasuredRow[] {
-    return this.#rows.map(({ point, name, tally }) => measuredRowOf(point, name, tally, servers))
+    // A core that polls is always full.
+    const always = limitsOf(this.#idle.machinesOf('servers')).filter(({ code }) => code !== 'server_disk')
+    return this.#rows.map(({ point, name, tally }) => measuredRowOf(point, name, tally, servers, always))
   }
 }
 
@@ -108,11 +98,24 @@ function wordsOf(part: string, { load, results }: LoadedPoint): string {
   return part.endsWith('size') ? `${value}` : partInWords(part, `${value}`)
 }
 
-function measuredRowOf(point: LoadedPoint, name: string, tally: MachineTally, servers: readonly string[]): MeasuredRow {
+/** `always`: the parts that were already full before the run. */
+function measuredRowOf(
+  point: LoadedPoint,
+  name: string,
+  tally: MachineTally,
+  servers: readonly string[],
+  always: readonly ServerLimit[],
+): MeasuredRow {
   const { results } = point
   const load = loadDoneIn(results)
   const figures = rowFiguresOf(tally, load, servers)
   const { read, written } = bytesIn(results)
+  const evidence = {
+    sequences: point.counted,
+    parts: limitsOf(tally.machinesOf('servers')).filter((part) => !always.some((one) => isSamePart(one, part))),
+    delivery: load?.bytes == null || read === 0 ? null : deliveryOf(point, tally, figures, read),
+    hasDiskTraffic: isOnDisks(figures, tally, read, written),
+  }
 
   return {
     sequences: point.counted,
@@ -122,9 +125,7 @@ function measuredRowOf(point: LoadedPoint, name: string, tally: MachineTally, se
     reads: read > 0,
     writes: written > 0,
     figures,
-    limits: limitsOf(tally.machinesOf('servers')),
-    otherCause: otherCauseOf(point),
-    delivery: load?.bytes == null || read === 0 ? null : deliveryOf(point, tally, figures, read),
+    evidence: servers.length === 0 ? null : evidence,
   }
 }
 
@@ -158,12 +159,15 @@ function depthOf({ results, depths }: LoadedPoint): string {
   return lanes.length < 2 ? lanes.join() : `${Math.min(...lanes)}-${Math.max(...lanes)}`
 }
 
-function otherCauseOf({ load, results }: LoadedPoint): MeasuredRow['otherCause'] {
-  const causes = results.flatMap((result) => result.causes)
-  if (load.io_rate !== undefined && !isBelowRate(causes)) return 'rate'
-
-  const isOfClient = causes.some((cause) => checksOf(cause).includes('client_had_room') && resultOf(cause) === 'broken')
-  return isOfClient ? 'client' : null
+/** Tells whether the servers' disks have read and written about as much as the load, or more. */
+function isOnDisks({ servers }: RowFigures, { seconds }: MachineTally, read: number, written: number): boolean {
+  const covers = (rate: number | null | undefined, bytes: number): boolean =>
+    (rate ?? 0) * seconds >= REACHED_MIN * bytes
+  return (
+    read + written > 0 &&
+    covers(servers?.diskReadBytesPerSecond, read) &&
+    covers(servers?.diskWrittenBytesPerSecond, written)
+  )
 }
 
 function deliveryOf(point: LoadedPoint, tally: MachineTally, { servers }: RowFigures, read: number): Delivery | null {

@@ -32,6 +32,7 @@ export function shownMachines(rows: readonly MeasuredRow[]): ShownMachines | und
   return {
     table: tableOf(rows, known),
     brief: tableOf(hasServers ? rows : [], briefColumns(all)),
+    evidence: rows.flatMap(({ evidence }) => evidence ?? []),
     sentences: sentencesOf(rows),
     notes: hasServers ? [...NOTES, ...SERVER_NOTES] : NOTES,
   }

@@ -1,7 +1,7 @@
 /** The top of the page, and the first sheet of its print: the verdict, a line for each stage, the reasons, and what was tested. */
 
 import { formatDate, formatSeconds, plural } from '../../shared/format.ts'
-import type { Headline, Overview, ShownCheck, Tested } from '../shown.ts'
+import type { Headline, Overview, ShownCheck, ShownFinding, Tested } from '../shown.ts'
 import type { ReportData } from '../types.ts'
 import { type Child, h, list, section } from './dom.ts'
 import { lineList } from './results.ts'
@@ -63,23 +63,28 @@ function losses({ agents }: ReportData): HTMLElement[] {
   })
 }
 
-/** Draws the headline of each stage, and then the reasons for the verdict, the weightiest first. Nothing if there are neither. */
-export function answerSection({ overview: { checks, reasons, headlines, beside } }: ReportData): Child {
+/** Draws the headline of each stage, what limited them, and the reasons for the verdict, the weightiest first. Nothing without any. */
+export function answerSection({ overview: { checks, reasons, headlines, findings, beside } }: ReportData): Child {
   const [shown, button] = firstOf('headlines', headlines, HEADLINES_SHOWN, plural(headlines.length, 'stage'))
   const hasMore = reasons.some(({ isRest }) => isRest) || checks.length > reasons.length
   const all = (): Child => h('ul', { class: 'checks' }, checks.toReversed().map(checkItem))
   return (
-    checks.length + headlines.length > 0 &&
+    checks.length + headlines.length + findings.length > 0 &&
     h(
       'section',
       { id: 'answer', 'aria-label': 'Figures and checks' },
       beside && resultsTable(beside),
       list('headlines', shown.map(headlineItem)),
       button,
+      findings.length > 0 && h('ul', { class: 'findings' }, findings.map(findingItem)),
       reasons.length > 0 && h('ul', { class: 'checks reasons' }, reasons.map(checkItem)),
       hasMore && folded('checks', `All ${plural(checks.length, 'check')}`, all),
     )
   )
+}
+
+function findingItem({ text, isKnown }: ShownFinding): HTMLElement {
+  return h('li', { class: isKnown ? 'known' : 'muted' }, text)
 }
 
 function checkItem({ mark, result, text, tone, isEnd }: ShownCheck): HTMLElement {

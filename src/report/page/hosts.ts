@@ -118,6 +118,7 @@ function hostRow(
     h('span', { class: 'name' }, name),
     h('span', { class: 'track', 'aria-hidden': 'true' }, h('i', { style: { width } })),
     h('span', { class: 'value' }, text),
-    h('span', { class: 'difference' }, formatChange(difference)),
+    // The other agents differ by chance, or by little.
+    h('span', { class: 'difference' }, kind === 'slow' && formatChange(difference)),
   )
 }

@@ -1,13 +1,14 @@
 /** Joins runs into one acceptance record with its exit code. src/results/record judges each run that has results. Pure. */
 
+import { isDeepStrictEqual } from 'node:util'
 import {
+  type Cause,
   describeCause,
   exitOf,
   isRequirement,
   type Outline,
   type RunSummary,
   rowOf,
-  sentenceOf,
   VERDICTS,
 } from '../../criteria/mod.ts'
 import { describeDamage, type JudgedRun, judgeRun, requirementsOf } from '../../results/mod.ts'
@@ -15,7 +16,7 @@ import { EXIT_DATA_LOST, EXIT_EXPECTATION_NOT_MET, EXIT_INTERRUPTED } from '../.
 import { describeEnd } from '../causes/plan-end.ts'
 import { startOf } from '../compare/table/runs.ts'
 import { reasonsOf } from '../shown-checks.ts'
-import { warningLine } from '../warnings.ts'
+import { warningText } from '../warnings.ts'
 import { describeDoubts, describeRequirement, describeResult, describeStep } from './rows.ts'
 import { briefStorageLines, noteOnMixedStorage, targetOf } from './storage.ts'
 import { whatWasTested } from './tested.ts'
@@ -166,14 +167,14 @@ function describeRun(run: RecordedRun, judged: JudgedRun, rows: readonly Row[]):
 
 /** The rows say what became of limits and promises, and which stages weren't reached. `isRefusalShown`: they also say why the run isn't accepted. */
 function notesOf(summary: RunSummary, judged: JudgedRun, isRefusalShown: boolean): string[] {
-  const { checks, remarks } = reasonsOf({ ...summary, notReached: [] }, false)
-  const others = checks.filter(({ names }) => names.length === 0 || !names.every((name) => isRequirement({ name })))
-
   const doubts = judged.stages.flatMap(({ rows }) => rows).flatMap((row) => row.doubts)
-  const untold = remarks.filter(({ code }) => !doubts.some((doubt) => rowOf(code)?.explainedBy?.includes(doubt.code)))
-
   const objections = isRefusalShown && summary.status === 'completed' && !summary.damaged ? judged.objections : []
-  const inRows = new Set([...doubts, ...objections].map((cause) => sentenceOf(cause).text))
+  const isInRows = ({ code, values }: Cause): boolean =>
+    [...doubts, ...objections].some((one) => one.code === code && isDeepStrictEqual(one.values, values))
+
+  const { checks, remarks } = reasonsOf({ ...summary, notReached: [] }, false, isInRows)
+  const others = checks.filter(({ names }) => names.length === 0 || !names.every((name) => isRequirement({ name })))
+  const untold = remarks.filter(({ code }) => !doubts.some((doubt) => rowOf(code)?.explainedBy?.includes(doubt.code)))
 
   const ofLimits = judged.stages.flatMap((one) =>
     one.remarks.map((cause) => `${describeCause(cause)} (stage ${one.stage.name})`),
@@ -181,9 +182,8 @@ function notesOf(summary: RunSummary, judged: JudgedRun, isRefusalShown: boolean
 
   const notes = [
     noteOnMixedStorage(summary),
-    ...[...others.filter(({ isEnd }) => !(isEnd && isRefusalShown)), ...untold.map(warningLine)].flatMap(
-      ({ text, said }) => (said !== undefined && inRows.has(said.text) ? [] : text),
-    ),
+    ...others.filter(({ isEnd }) => !(isEnd && isRefusalShown)).map(({ text }) => text),
+    ...untold.map(warningText),
     ...new Set(ofLimits),
   ]
   return notes.filter((note) => note !== null)

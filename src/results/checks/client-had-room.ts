@@ -21,28 +21,36 @@ const WAIT_MS_MAX = { usual: 100, throttled: 20 }
  */
 export function clientHadRoom(iteration: Checked): Cause[] {
   const { stage, causes, overload } = iteration
-  const byAgent = Map.groupBy(
-    causes.flatMap((cause) => cause.agents.map((name) => ({ name, cause }))),
-    ({ name }) => name,
-  )
+  const causesOf = causesByAgent(causes)
   // Stages that ask whether data was lost don't measure speed, and don't watch the CPUs.
   const isAboutSpeed = metricOf(stage.metrics[0] ?? 'ops')?.ofOp !== undefined
   // Latencies include the wait, so one that is as long as the limit of a curve may be what broke it.
   const harmfulMs = overload && stage.limit ? stage.limit.p99Us / 1000 : Number.POSITIVE_INFINITY
   return judgeAgents('client_had_room', iteration, (agent) => {
-    const own = roomOf(agent, byAgent.get(agent.name)?.map(({ cause }) => cause) ?? [], harmfulMs)
+    const own = roomOf(agent, causesOf(agent), harmfulMs)
     return agent.room === undefined && !isAboutSpeed && resultOf(own) === 'unchecked' ? [] : [own]
   })
 }
 
 /** Returns the result of the check `client_had_room` for each agent that has worked, whether or not the check counts for this iteration. */
-export function roomOfAgents({ agents, causes }: StageSummary): ReturnType<typeof resultOf>[] {
+export function roomOfAgents(result: StageSummary): ReturnType<typeof resultOf>[] {
+  return roomCausesOf(result).map(resultOf)
+}
+
+/** Returns the cause behind each of those results, with its agent. */
+export function roomCausesOf({ agents, causes }: StageSummary): Cause[] {
+  const causesOf = causesByAgent(causes)
   return agents
     .filter(({ ops }) => ops.some(({ count }) => count > 0))
-    .map((agent) => {
-      const own = causes.filter((cause) => cause.agents.includes(agent.name))
-      return resultOf(roomOf(agent, own, Number.POSITIVE_INFINITY))
-    })
+    .map((agent) => ({ ...roomOf(agent, causesOf(agent), Number.POSITIVE_INFINITY), agents: [agent.name] }))
+}
+
+function causesByAgent(causes: readonly Cause[]): (agent: Agent) => Cause[] {
+  const byAgent = Map.groupBy(
+    causes.flatMap((cause) => cause.agents.map((name) => ({ name, cause }))),
+    ({ name }) => name,
+  )
+  return ({ name }) => byAgent.get(name)?.map(({ cause }) => cause) ?? []
 }
 
 function roomOf(agent: Agent, own: readonly Cause[], harmfulMs: number): Cause {

@@ -38,7 +38,6 @@ import { exceedsErrorShare } from '../figures/step-load.ts'
 import { type Circumstances, disturbancesOf, excuseOf, lossesIn, type MetLimit } from '../timeline/excuses.ts'
 import { answerOf } from './answers.ts'
 import { showBrokenLimits, standingIn } from './earlier-attempts.ts'
-import { dropVainAdvice } from './lanes-advice.ts'
 import { markPeaks } from './peaks.ts'
 
 /** The metrics for a stage that the outline doesn't know, and for a plan that only prepares or cleans up. */
@@ -154,7 +153,6 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   }
   if (stepKind === 'list' || stepKind === 'search') markRateSteps(points, limitsOf(stage), wanted[0] ?? '', gaps)
   for (const point of points) addCausesOfPoint(point, stage, run)
-  for (const result of results) dropVainAdvice(result)
   const expected = judgeInto(results, stage, points, gaps)
 
   // 3. Excuse what the user asked for. An agent can also be lost at the barrier of a step that was left out.

@@ -73,8 +73,8 @@ interface Display {
     | { readonly worstBy: string; readonly same?: readonly string[] }
     | { readonly same: readonly string[]; total(all: readonly CauseValues[]): CauseValues }
   /**
-   * It gets no line of its own if one of these says the same, or the reason for it: codes of causes, names of checks, or `plan_end`
-   * for the sentence about a plan that didn't complete.
+   * It gets no line of its own if one of these says the same, or the reason for it: codes of causes, names of checks, codes of limits
+   * in a finding, `server_counters` if those show where the load went, or `plan_end` for the sentence about a plan that didn't complete.
    */
   readonly explainedBy?: readonly string[]
 }

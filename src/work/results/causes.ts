@@ -17,16 +17,6 @@ const limit = { severity: 'limit' } as const
 const ofClient = { ...limit, explainedBy: ['client_had_room'] } as const
 const belowRow = { severity: 'note', shown: 'as_answer' } as const
 
-const raise = (setting: string): string =>
-  `Raise ${setting}. If the latencies stay as high, the storage is at its limit`
-export const MORE_LANES = raise('concurrency')
-export const MORE_LANES_BY_FLAG = raise('--concurrency')
-
-/** Tells whether a cause says that operations have queued for a lane. Such causes advise `MORE_LANES`. */
-export function lacksLanes(code: string): boolean {
-  return ['RATE_LAGGED', 'BYTE_RATE_LAGGED', 'WAITED_FOR_LANES'].includes(code)
-}
-
 const numbersOf = (all: readonly CauseValues[], name: string): number[] => all.map((values) => Number(values[name]))
 const sumOf = (all: readonly CauseValues[], name: string): number => numbersOf(all, name).reduce((a, b) => a + b, 0)
 
@@ -50,7 +40,6 @@ export const IO_CAUSES = {
     ...belowRate,
     merge: { worstBy: 'lagMs' },
     text: 'Only {reached} of {planned} ops/s were reached. Operations started up to {lagMs} ms late',
-    advice: MORE_LANES,
   },
   NEIGHBOUR_BELOW_RATE: { ...belowRate, text: 'The neighbour only reached {moved} of {wanted} {unit}' },
   BYTE_RATE_NOT_REACHED: { ...belowRate, text: 'Only {moved} of {wanted} {unit} were reached' },
@@ -58,7 +47,6 @@ export const IO_CAUSES = {
     ...belowRate,
     merge: { worstBy: 'lagMs' },
     text: 'Only {moved} of {wanted} {unit} were reached. Operations started up to {lagMs} ms late',
-    advice: MORE_LANES,
   },
   WAITED_FOR_LANES: {
     ...afterStandstill,
@@ -69,7 +57,6 @@ export const IO_CAUSES = {
     text: '{percent} % of the {op}s queued in the client, for {ms} ms on average. The latencies include this',
     // A mix has no `op`.
     phrases: ({ op = 'operation' }: { op?: string }) => ({ op }),
-    advice: MORE_LANES,
   },
   ERROR_SHARE_EXCEEDED: {
     ...missing,
@@ -246,7 +233,7 @@ export const IO_CAUSES = {
     severity: 'note',
     when: 'Separate failures may really be one outage of {seconds} s, because too few {op} operations succeeded between them',
     text: 'Too few {op}s succeeded between the failures to rule out an outage of {seconds} s',
-    advice: 'For a more exact longest pause, raise the rate, or read a few objects again and again',
+    advice: 'For a more exact longest pause, read a few objects again and again',
   },
   SLOW_OPERATIONS: {
     ...afterPause,
@@ -487,12 +474,6 @@ const ROWS: Readonly<Record<string, CauseRow & { readonly text: string }>> = IO_
 export function describeAgentCause({ code, values }: AgentCause): string {
   const { text = code, advice, phrases } = ROWS[code] ?? {}
   return fillIn(advice === undefined ? text : `${text}. ${advice}`, { ...phrases?.(values as never), ...values })
-}
-
-/** Returns the sentence of a cause alone. */
-export function describeWithoutAdvice({ code, values }: AgentCause): string {
-  const { text = code, phrases } = ROWS[code] ?? {}
-  return fillIn(text, { ...phrases?.(values as never), ...values })
 }
 
 /** Tells whether a cause says that something other than the storage limited the speed. */

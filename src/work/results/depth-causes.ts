@@ -42,14 +42,11 @@ function describeLastJob({ unit, reason, file, files = file }: JobEnds): string 
 }
 
 export const DEPTH_CAUSES = {
+  // It has the value `limit: 'jobs'` if there is evidence that the threads of the jobs were the limit.
   DEPTH_NOT_REACHED: {
     ...ofDepth,
     when: 'On average, only {reached} of {lanes} operations were in flight',
-    text: 'the depth was not reached: only {reached} of {lanes} operations were in flight on average{advice}',
-    // `limit` is missing if there is no evidence that the jobs were the limit.
-    phrases: ({ limit }: { limit?: 'jobs' }) => ({
-      advice: limit === 'jobs' ? '; more jobs with a lower depth can keep more in flight' : '',
-    }),
+    text: 'the depth was not reached: only {reached} of {lanes} operations were in flight on average',
   },
   JOBS_ENDED_APART: {
     ...ofDepth,

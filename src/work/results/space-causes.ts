@@ -17,7 +17,7 @@ export const SPACE_CAUSES = {
     when: 'A timed write [ended early](../guide/files.md#timed-writes), after {seconds} of {duration} s, to leave {kept} free in {folder}',
     text: 'The load ended early, after {seconds} of {duration} s, to leave {kept} of free space in {folder}',
     brief: 'ended early, to keep space free',
-    advice: 'Free some space, lower the duration or the rate, or lower keep_free',
+    advice: 'Free some space, write less, or lower keep_free',
   },
   // Only in results up to format 11.
   SPACE_MAY_RUN_OUT: {

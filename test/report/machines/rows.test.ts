@@ -1,8 +1,10 @@
 /** The figures of the machines for each measured row, and the sentences about them. */
 
 import { describe, expect, it } from 'vitest'
+import type { RunSummary } from '../../../src/criteria/mod.ts'
 import { MeasuredMachines, type MeasuredRow } from '../../../src/report/machines/rows.ts'
-import { sentencesOf } from '../../../src/report/machines/sentences.ts'
+import { shownMachines } from '../../../src/report/machines/shown.ts'
+import { overviewOf } from '../../../src/report/mod.ts'
 import { timedStagesOf } from '../../../src/report/window/run-times.ts'
 import type { DiskSample, MachineSample } from '../../../src/work/machines/sample.ts'
 import { summaryOf } from '../../results/runs.ts'
@@ -16,9 +18,13 @@ interface Sketch {
 }
 
 /** By default, the run has one stage of gets, from second 1.25 to 11.25. */
+function summaryIn({ yaml = planWith(['name: get']), works = [PREPARE, loadOf('get')] }: Sketch): RunSummary {
+  return summaryOf(yaml, works)
+}
+
 function measure(servers: Machines, sketch: Sketch = {}): MeasuredRow[] {
-  const { yaml = planWith(['name: get']), works = [PREPARE, loadOf('get')], clients = {} } = sketch
-  const summary = summaryOf(yaml, works)
+  const { clients = {} } = sketch
+  const summary = summaryIn(sketch)
   const machines = new MeasuredMachines(summary, timedStagesOf(summary, []))
   for (const row of rowsOf(servers)) machines.add('servers', row)
   for (const row of rowsOf(clients)) machines.add('clients', row)
@@ -26,7 +32,14 @@ function measure(servers: Machines, sketch: Sketch = {}): MeasuredRow[] {
 }
 
 const serversIn = (servers: Machines, sketch?: Sketch) => measure(servers, sketch)[0]?.figures.servers
-const said = (servers: Machines, sketch?: Sketch): string[] => sentencesOf(measure(servers, sketch))
+
+/** The findings that the terminal shows, and the sentences below the table. */
+function said(servers: Machines, sketch: Sketch = {}): string[] {
+  const machines = shownMachines(measure(servers, sketch))
+  const { findings } = overviewOf(summaryIn(sketch), false, machines)
+  return [...findings.filter(({ isKnown }) => isKnown).map(({ text }) => text), ...(machines?.sentences ?? [])]
+}
+
 const near = (value: number): number => expect.closeTo(value, 5)
 
 describe('the figures of a row', () => {
@@ -159,7 +172,7 @@ describe('the figures of a row', () => {
 
     expect(machines.rows(['s1'])[0]).toMatchObject({
       figures: { servers: { diskReadBytesPerSecond: near(100 * MIB), diskReadsPerByte: null, cpuUsPerOp: null } },
-      delivery: null,
+      evidence: { delivery: null },
     })
   })
 
@@ -186,48 +199,57 @@ function twelve(...others: readonly DiskSample[]): MachineSample {
 const slow = (name: string, more = {}): DiskSample => disk(name, { reads: 100, ms: 9, ...more })
 const nvme = [0, 1, 2, 3].map((at) => disk(`nvme${at}n1`, { reads: 100 }))
 
+/** A server that is idle before the run. */
+const underLoad = (sample: MachineSample) => (end: number) => (end <= 0 ? second() : sample)
+const NO_MORE = " More depth or more clients won't help."
+
 describe('the sentences', () => {
   it.each<[string, Machines, string]>([
     [
       'a full link',
-      { s1: second(), s2: second({ sent: 0.97 * SPEED }) },
-      'The link of s2 was full: eth0 sent 97 % of 10 Gb/s.',
+      { s1: second(), s2: underLoad(second({ sent: 0.097 * SPEED, speed: SPEED / 10 })) },
+      `Limit: the link of s2 (eth0 sent 97 % of 1 Gb/s).${NO_MORE}`,
     ],
     [
       'full CPUs',
-      { s1: second({ cpu: 0.96 }), s2: second({ cpu: 0.99 }) },
-      'The CPU of s2 was full: 99 % of 8 cores. The same goes for s1.',
+      { s1: underLoad(second({ cpu: 0.96 })), s2: underLoad(second({ cpu: 0.99 })) },
+      `Limit: the CPU of s2 (99 % of 8 cores; likewise s1).${NO_MORE}`,
     ],
     [
       'one full core',
-      { s1: second({ cpu: 0.3, core: 1 }) },
-      'One core of s1 was full, while the others were 20 % busy. A thread that polls looks the same as one that has too much work.',
+      { s1: underLoad(second({ cpu: 0.3, core: 1 })) },
+      `Limit: one core of s1 (100 % busy, while the others had room).${NO_MORE}`,
     ],
     [
       'one slow disk of twelve',
       { s1: twelve(slow('sda')) },
-      'Disk sda of s1 was much slower than its equals: it took 9.00 ms for an operation, and 11 disks with similar work took 200 µs.',
+      `Limit: disk sda of s1 (9.00 ms for an operation, its equals 200 µs).${NO_MORE}`,
     ],
     [
       'the slow disk of one of four servers',
       Object.fromEntries([0.2, 9, 0.2, 0.2].map((ms, at) => [`s${at}`, second({ disks: [slow('vdb', { ms })] })])),
-      'Disk vdb of s1 was much slower than its equals: it took 9.00 ms for an operation, and 3 disks with similar work took 200 µs.',
+      `Limit: disk vdb of s1 (9.00 ms for an operation, its equals 200 µs).${NO_MORE}`,
     ],
     [
       'reads that no disk delivered',
       { s1: second({ disks: [disk('sda', { reads: 3 })] }) },
-      "These servers' disks read 3 % of what the clients got. Caches or other servers delivered the rest.",
+      "These servers' disks read 3 % of the data, so caches or other servers delivered the rest. To measure the disks, use more data.",
     ],
   ])('name %s', (_, servers, sentence) => {
     expect(said(servers)).toEqual([sentence])
   })
 
   it.each<[string, Machines]>([
-    ['a busy link with room', { s1: second({ sent: 0.8 * SPEED }) }],
-    ['a link whose speed is unknown', { s1: second({ sent: 4 * SPEED, speed: null }) }],
-    ['a virtual link that carries more than its speed', { s1: second({ sent: 2 * SPEED }) }],
-    ['a link that is full for a moment', { s1: (end) => second({ sent: end === 5 ? SPEED : 0 }) }],
-    ['a busy CPU with room, whose busiest core is full', { s1: second({ cpu: 0.8, core: 1 }) }],
+    ['a busy link with room', { s1: underLoad(second({ sent: 0.08 * SPEED, speed: SPEED / 10 })) }],
+    ['a link that is full with far more than the data of the load', { s1: underLoad(second({ sent: SPEED })) }],
+    ['a core that was full before the run too', { s1: second({ cpu: 0.3, core: 1 }) }],
+    ['a link whose speed is unknown', { s1: underLoad(second({ speed: null })) }],
+    ['a virtual link that carries more than its speed', { s1: underLoad(second({ speed: 90 * MIB })) }],
+    [
+      'a link that is full for a moment',
+      { s1: (end) => second({ sent: end === 5 ? 100 * MIB : 0, speed: 100 * MIB }) },
+    ],
+    ['a busy CPU with room, whose busiest core is full', { s1: underLoad(second({ cpu: 0.8, core: 1 })) }],
     ['a few hard disks beside SSDs', { s1: twelve(slow('sda'), slow('sdb', { ms: 7 })) }],
     ['one hard disk beside the SSDs of each server', { s1: twelve(slow('sda')), s2: twelve(slow('sda')) }],
     ['a hard disk beside NVMe disks', { s1: second({ disks: [slow('sda'), ...nvme] }) }],
@@ -255,28 +277,13 @@ describe('the sentences', () => {
     const yaml =
       "target: s3://bench/\nworkload: [{ op: get, path: 'old/*' }]\nstages: [{ name: get, type: execute, duration: 10s }]"
     expect(said(idleDisks, { yaml, works: [loadOf('get')] })).toEqual([
-      expect.stringMatching(/delivered the rest, unless the data compresses or deduplicates\.$/),
+      expect.stringMatching(/delivered the rest, unless the data compresses or deduplicates\. /),
     ])
   })
 
   it('blame no cache while a server has a gap', () => {
     const servers = { ...idleDisks, s2: (end: number) => (end === 5 || end === 6 ? null : idleDisks.s1) }
     expect(said(servers)).toEqual([expect.stringMatching(/^s2 is missing/)])
-  })
-
-  it('name no bottleneck if there are two candidates', () => {
-    const doubt = /, so the counters can't tell what limited the load\.$/
-    const full = second({ sent: SPEED })
-
-    expect(said({ s1: full, s2: second({ cpu: 1 }) })).toEqual(Array(2).fill(expect.stringMatching(doubt)))
-    expect(said({ s1: full }, { clients: { c1: second({ cpu: 1 }) } })).toEqual([expect.stringMatching(doubt)])
-  })
-
-  it('say that a fixed rate was reached in spite of a limit', () => {
-    const yaml = planWith(['name: get, io_rate: { iops: 100 }'])
-    expect(said({ s1: second({ cpu: 1 }) }, { yaml })).toEqual([
-      'The CPU of s1 was full: 100 % of 8 cores. The load still reached its fixed rate.',
-    ])
   })
 
   it('explain why a client on loopback has traffic that the servers lack', () => {
@@ -292,8 +299,8 @@ describe('the sentences', () => {
     const s1 = (end: number) => (end <= 11 ? second() : second({ cpu: 1, disks: [disk('sda')] }))
 
     expect(said({ s1 }, sketch)).toEqual([
-      'The CPU of s1 was full in warm: 100 % of 8 cores.',
-      "In warm, these servers' disks read 0 % of what the clients got. Caches or other servers delivered the rest.",
+      `Limit of warm: the CPU of s1 (100 % of 8 cores).${NO_MORE}`,
+      expect.stringMatching(/^In warm, these servers' disks read 0 % of the data, so caches/),
     ])
   })
 })

@@ -35,12 +35,11 @@ async function linesOf(dir: string, width = 100): Promise<string[]> {
 const cached = second({ disks: [disk('nvme0n1', { reads: 3 })] })
 
 describe("the terminal's table", () => {
-  it('has the figures of each row, and the sentences', async () => {
+  it('has the figures of each row', async () => {
     expect((await linesOf(await getsWith({ store1: cached }))).join('\n')).toMatchInlineSnapshot(`
       "                          clients     servers
       phase  depth  throughput  CPU  link   CPU  link  slowest disk           disk reads / load  CPU / op
-      get        -   100 MiB/s    -     -  25 %   8 %  store1 nvme0n1 200 µs               0.03   20.0 ms
-      These servers' disks read 3 % of what the clients got. Caches or other servers delivered the rest."
+      get        -   100 MiB/s    -     -  25 %   8 %  store1 nvme0n1 200 µs               0.03   20.0 ms"
     `)
   })
 

@@ -147,19 +147,6 @@ describe('client_had_room', () => {
     expect(judged('client_had_room', 'null://x/', { room: { ...ROOM, ...room } })).toMatch(expected)
   })
 
-  it.each<[string, number | undefined, Partial<CpuRoom>, RegExp]>([
-    ['free CPUs', 2, { cpus: 8 }, /It had 2 threads and 8 CPUs: set threads in the plan, up to 8/],
-    ['more CPUs than lanes', 2, { cpus: 64 }, /set threads in the plan, up to 16/],
-    ['a thread on each CPU', 4, {}, /Spread the load over more agents, or/],
-    ['a thread for each CPU of a quota', 2, { quota: 2 }, /Spread the load/],
-    ['files', undefined, {}, /Spread the load over more agents or jobs/],
-  ])('only advises threads if they can help: %s', (_, requestThreads, room, expected) => {
-    const { measuring: plain } = plainResult({ startedAt: 0, endedAt: 0 })
-    const measuring = { ...plain, lanes: 16, ...(requestThreads === undefined ? {} : { requestThreads }) }
-    const evidence = { room: { ...ROOM, ...room }, measuring, ...busyThread }
-    expect(judged('client_had_room', 'null://x/', evidence)).toMatch(expected)
-  })
-
   it('is broken by one agent, and unchecked without the evidence of one', () => {
     const all = (...others: readonly Evidence[]) => judged('client_had_room', 'null://x/', { room: ROOM }, ...others)
     expect(all({}, { room: ROOM, ...busyThread })).toMatch(/^broken doubtful .*thread.*99 %/)

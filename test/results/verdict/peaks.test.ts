@@ -19,7 +19,7 @@ interface Step {
   /** Of the CPUs, 0..1. */
   readonly busy?: number | null
   readonly error?: string
-  /** Default: 1 ms for each lane. */
+  /** Of most operations. The slowest tenth then takes so long that all lanes are busy. */
   readonly ms?: number
 }
 
@@ -27,10 +27,14 @@ function workOf({ rate, busy = 0.2, error, ms }: Step, lanes: number): Work {
   const measuring = { ...plainResult({ startedAt: 0, endedAt: 1 }).measuring, lanes }
   const room = { busy, throttled: 0, cpus: 2, hostCpus: 2, quota: null }
   const causes = error === undefined ? [] : [{ code: 'ERROR_SHARE_EXCEEDED', values: { percent: 10 } }]
+  const meanMs = (1000 * lanes) / rate
+  const usualMs = ms ?? meanMs
 
   return {
     seconds: 1,
-    latenciesNs: Array(rate).fill((ms ?? lanes) * MS),
+    latenciesNs: Array.from({ length: rate }, (_, at) =>
+      Math.round(MS * (at % 10 === 0 ? 10 * meanMs - 9 * usualMs : usualMs)),
+    ),
     failures: error === undefined ? {} : { [error]: 500 },
     result: { measuring, room, ...diagnosedWith(causes) },
   }
@@ -43,13 +47,13 @@ function runOf(steps: readonly (number | Step)[], keys = PEAK): RunSummary {
 
 it.each<[(number | Step)[], string, string]>([
   [[80, 160, 159], '64', 'storage'],
-  [[80, 320, 640], '256', 'storage'],
+  [[80, 320, 500], '256', 'storage'],
+  [[80, 320, 640], '256', 'unknown'],
   [[80, 320, 1200], '256', 'depth'],
-  [[80, 320, { rate: 640, ms: 70 }], '256', 'depth'],
-  [[80, 320, { rate: 330, ms: 70 }], '256', 'storage'],
+  // A slow start raises the mean, and not the median.
+  [[80, 320, { rate: 500, ms: 210 }], '256', 'unknown'],
   [[80, 320, { rate: 300, busy: 1 }], '64', 'client'],
-  [[80, 320, { rate: 640, busy: 0.83 }], '256', 'client'],
-  [[80, 320, { rate: 330, busy: 0.83 }], '256', 'storage'],
+  [[80, 320, { rate: 330, busy: 0.83 }], '256', 'unknown'],
   [[80, 320, { rate: 330, busy: null }], '256', 'unknown'],
   [[80, 320, { rate: 1200, busy: 1, error: SLOW_DOWN }], '256', 'storage'],
   [[40, 30, 0].map((rate) => ({ rate, error: SLOW_DOWN })), '16', 'storage'],
@@ -57,7 +61,8 @@ it.each<[(number | Step)[], string, string]>([
   const summary = runOf(steps)
 
   expect(summary.answers[0]?.points.find(({ isChosen }) => isChosen)).toMatchObject({ steps: [{ value }], limitedBy })
-  expect(overviewOf(summary).headlines[0]?.notes[0]?.text).toMatch(new RegExp(`^[^:]*${limitedBy}`))
+  const told = overviewOf(summary).findings.find(({ isKnown }) => isKnown)?.text ?? 'Limit: unknown'
+  expect(told).toMatch(new RegExp(`^Limit: [^.]*${limitedBy}`))
   expect(summary.verdict).toBe('passed')
 })
 

@@ -11,7 +11,6 @@ import { isFull, isUnsupported } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { printable } from '../../../shared/width.ts'
 import { neighbourAlone, withoutNeighbour } from '../../../work/lanes/neighbour.ts'
-import { lacksLanes } from '../../../work/results/causes.ts'
 import type { ExecuteWork } from '../../../work/types.ts'
 import { simplest, sizesFor } from '../../arguments/block-sizes.ts'
 import type { LoadOp } from '../../arguments/load-values.ts'
@@ -254,11 +253,6 @@ export function adviceOnLoad(line: LoadLine, targets: Targets, { status, summary
   if (agents.some(({ cause }) => isFull(cause)) || stages.some(({ failures }) => failures.some((one) => one.isFull))) {
     return ['To store less, lower --size, --count or --duration. With --once, a put stops after --count objects.']
   }
-
-  const needsLanes = stages.some(({ causes }) =>
-    causes.some(({ code, values }) => lacksLanes(code) && !('hasOtherLimit' in values)),
-  )
-  if (needsLanes && line.depth !== null) return ['To raise the concurrency of this line, raise --depth or --jobs']
 
   const hasRunOut = stages.some(({ causes }) => causes.some(({ code }) => code === 'OBJECTS_RAN_OUT'))
   return hasRunOut ? ['--count sets the number of objects. A mix keeps them if it puts more than it deletes'] : []

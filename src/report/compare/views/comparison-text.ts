@@ -112,6 +112,6 @@ function flatTable({ columns, rows, isUnjudged }: ShownGrid): Table {
 
 /** "120, -23 % (-25 to -20 %), worse". */
 function flatCell({ value, change, interval, answer, tone }: ShownCell): Cell {
-  const parts = [value, interval === '' ? change : `${change} (${interval})`, answer]
+  const parts = [value, interval === '' ? change : `${change} (${interval})`.trim(), answer]
   return { text: parts.filter((part) => part !== '').join(', '), tone }
 }

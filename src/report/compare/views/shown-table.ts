@@ -45,11 +45,17 @@ function shownCell({ cells, metric, unit, role }: TableRow, at: number, mark: st
 
   return {
     value,
-    change: difference.change === null ? 'from 0' : formatChange(difference.change),
+    change: changeText(difference),
     interval: difference.interval === null ? '' : intervalText(difference.interval),
     answer: WORDS[difference.answer],
     tone: colourOf(difference),
   }
+}
+
+/** A change whose interval contains 0 may be chance. The interval says how large it can be. */
+function changeText({ change, interval }: Difference): string {
+  if (change === null) return 'from 0'
+  return interval !== null && interval.low <= 0 && interval.high >= 0 ? '' : formatChange(change)
 }
 
 /** A difference that is only possible gets no colour. */

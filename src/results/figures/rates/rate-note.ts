@@ -2,8 +2,10 @@
 
 import { type Cause, causeOf, type IterationOutline, isLarge } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
+import { NEIGHBOUR_NAME } from '../../../work/lanes/neighbour.ts'
 import { countOf, type FineHistogram, percentileOf, sumOfHistograms } from '../../../work/results/fine-histogram.ts'
 import { figuredProcesses, type StageRecord } from '../../reports/plan-record.ts'
+import { isBelowRate } from '../step-load.ts'
 import { evenLoadsIn, type Facts, hasEvenLoad, sampledIn } from './even-loads.ts'
 import { type Interval, type Sample, type Series, seriesIn, type Time } from './intervals.ts'
 import { withoutPassingDips } from './passing.ts'
@@ -74,10 +76,19 @@ export function trendsIn(
       causesIn(series, series.name === undefined ? isLarge([facts]) : movesMuch(series), given),
     ),
   )
-  const causes = [...within, ...risesAcross(periods)]
+  const causes = [...within, ...risesAcross(periods)].filter((cause) => !isOfBacklog(cause, stage))
   return [...Map.groupBy(causes, ({ code, values }) => `${code} ${values.load}`).values()].flatMap((own) =>
     own.slice(0, 1),
   )
+}
+
+/** A load that misses its fixed rate falls further and further behind. Its latencies include that wait, whatever the storage does. */
+function isOfBacklog({ code, values }: Cause, stage: StageRecord): boolean {
+  const isOfNeighbour = values.load === NEIGHBOUR_NAME
+  const own = figuredProcesses(stage)
+    .flatMap(({ result }) => result.diagnostics ?? [])
+    .filter((one) => (one.code === 'NEIGHBOUR_BELOW_RATE') === isOfNeighbour)
+  return code === 'LATENCY_CHANGED' && Number(values.afterUs) > Number(values.beforeUs) && isBelowRate(own)
 }
 
 /** A time in which the same agents worked. */

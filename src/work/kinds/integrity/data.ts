@@ -249,7 +249,6 @@ const missedRate = {
   voidsLimits: 'rate',
   tells: 'slow',
   explainedBy: ['PAUSED', 'OUTAGE'],
-  advice: 'Raise concurrency, or lower io_rate',
 } as const
 
 export const integrityCauses = {

@@ -13,7 +13,7 @@ import { execute, op } from '../../helpers.ts'
 const LANES = 8
 const [STARTED_AT, ENDED_AT] = [1000, 11_000]
 
-/** The sentences for 8 lanes that spent a quarter of 10 s in operations. `workedMs`: how long all lanes but one had work. */
+/** The sentences and limits for 8 lanes that spent a quarter of 10 s in operations. `workedMs`: how long all lanes but one had work. */
 function sentencesOf({ jobs = 1, cpu = 0.3, workedMs = 10_000 }): string[] {
   const assignments = jobPositions(LANES, jobs).map((inJob) => ({ inJob, ops: [0] }))
   const boards = assignments.map((_, lane) => {
@@ -35,14 +35,14 @@ function sentencesOf({ jobs = 1, cpu = 0.3, workedMs = 10_000 }): string[] {
   const work = execute([op('read', 'direct:///data/*')], { jobs, concurrency: LANES, durationMs: null, isEpoch: true })
 
   return jobNotes(work, { assignments, boards } as unknown as Launched, result).flatMap((note) =>
-    note === null ? [] : describeCause({ ...note, agents: [] }),
+    note === null ? [] : `${describeCause({ ...note, agents: [] })}, limit: ${note.values.limit ?? 'unknown'}`,
   )
 }
 
 const FIGURES = 'the depth was not reached: only 2 of 8 operations were in flight on average'
 
-it('advises more jobs if lanes with work wait for the thread that they share', () => {
-  expect(sentencesOf({})).toEqual([`${FIGURES}; more jobs with a lower depth can keep more in flight`])
+it('blames the jobs if lanes with work wait for the thread that they share', () => {
+  expect(sentencesOf({})).toEqual([`${FIGURES}, limit: jobs`])
 })
 
 it.each([
@@ -50,5 +50,5 @@ it.each([
   ['each lane has a thread already', { jobs: LANES }],
   ['the lanes ran out of work', { workedMs: 2000 }],
 ])('only states the figures if %s', (_, scene) => {
-  expect(sentencesOf(scene)).toEqual([FIGURES])
+  expect(sentencesOf(scene)).toEqual([`${FIGURES}, limit: unknown`])
 })

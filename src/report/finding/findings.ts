@@ -1,0 +1,97 @@
+/** Sorts the measurements of a run into stages and sweeps, and gets the finding of each. Pure. */
+
+import { isMeasurement, LANES, LOADS, type RunSummary, stageOfPass, turnsIn, withoutParts } from '../../criteria/mod.ts'
+import { byRate, type Finding, findingOf, type ServerEvidence, type Step } from '../../results/mod.ts'
+import { partInWords } from '../study/load-words.ts'
+import { keyOf, type LoadedPoint, loadedPoints } from '../study/points.ts'
+import { varyingParts } from '../study/varying.ts'
+
+/** Steps that differ only in these settings ask for more or less of the same load, so they share a finding. */
+const AMOUNTS = [...LANES, 'io_rate', 'agents', 'threads', 'accelerators']
+
+export interface StageFinding extends Finding {
+  /** Its stage or phase, with the settings that tell it from others of that name: "get 4KiB". */
+  readonly stage: string
+  /** False for a test of failover, for example, which doesn't ask how fast the storage is. */
+  readonly isAboutSpeed: boolean
+}
+
+/** Returns one finding for each measured stage, and for each size or other kind of load in it. `servers`: empty without `--servers`. */
+export function findingsOf(summary: RunSummary, servers: readonly ServerEvidence[] = []): StageFinding[] {
+  const evidence = new Map(servers.map((one) => [one.sequences[0], one]))
+  const stepOf = (point: LoadedPoint): Step => ({ ...point, servers: evidence.get(point.counted[0]) })
+
+  const findings = [...Map.groupBy(loadedPoints(summary).filter(isMeasured), ({ phase }) => phase)].flatMap(
+    ([phase, points]) => {
+      const kinds = points.map((point) => ({ ...point, load: kindOfLoad(point) }))
+      const varying = varyingParts([kinds]).toReversed()
+
+      return [...Map.groupBy(kinds, ({ load }) => keyOf(load)).values()].flatMap((own): StageFinding[] => {
+        const [first, ...others] = stepsThatCount(own).map(stepOf)
+        if (first === undefined) return []
+
+        const words = varying.flatMap((part) => wordsOf(part, own[0]?.load[part]))
+        const stage = [phase, ...words].join(' ')
+        return [{ stage, isAboutSpeed: own.every(isAboutSpeed), ...findingOf([first, ...others]) }]
+      })
+    },
+  )
+  return summary.bottlenecks === undefined ? findings : besideDiagnosis(findings, summary)
+}
+
+/** Returns the findings as `--json` has them. */
+export function findingsInJson(
+  summary: RunSummary,
+  servers?: readonly ServerEvidence[],
+): (Finding & { stage: string })[] {
+  return findingsOf(summary, servers).map(({ stage, sequences, limits, cache }) => ({
+    stage,
+    sequences,
+    limits,
+    cache,
+  }))
+}
+
+/** A cleanup has an answer if the plan does nothing else, but it measures nothing. */
+function isMeasured({ answer, stage, results }: LoadedPoint): boolean {
+  const hasLoad = results.every(isMeasurement) && results.some(({ ops }) => ops.length > 0)
+  return answer !== null && stage?.metrics.length !== 0 && hasLoad
+}
+
+function isAboutSpeed({ stage }: LoadedPoint): boolean {
+  return stage?.metrics.includes('throughput') ?? true
+}
+
+function kindOfLoad({ load, steps }: LoadedPoint): LoadedPoint['load'] {
+  return withoutParts(load, [...AMOUNTS, ...turnsIn(steps).map(({ setting }) => setting)])
+}
+
+function wordsOf(part: string, value: string | undefined): string[] {
+  if (value === undefined) return []
+  return [part.endsWith('size') ? value : partInWords(part, value)]
+}
+
+/** If agents or endpoints take turns, the slowest turn answers for the stage. Rounds that only lead up to the runs don't count. */
+function stepsThatCount(points: readonly LoadedPoint[]): LoadedPoint[] {
+  const last = points.filter(({ repeat }) => repeat === points.at(-1)?.repeat)
+  const turns = Map.groupBy(last, ({ steps }) => JSON.stringify(turnsIn(steps)))
+  const fastestOf = (own: readonly LoadedPoint[]): LoadedPoint => own.toSorted(byRate)[0] as LoadedPoint
+
+  return [...turns.values()].sort((a, b) => byRate(fastestOf(b), fastestOf(a)))[0] ?? []
+}
+
+/**
+ * A diagnosis has measured each host and endpoint by itself, so its own answer is the better one. A finding only adds the part of a server
+ * that was full while all hosts worked, and not if their rates have added up.
+ */
+function besideDiagnosis(findings: readonly StageFinding[], { bottlenecks = [] }: RunSummary): StageFinding[] {
+  const addsUp = (load: string): boolean =>
+    bottlenecks.some(({ cause, loads }) => cause === 'clients' && loads.includes(load))
+
+  return LOADS.filter((load) => !addsUp(load)).flatMap((load) => {
+    const finding = findings.find(({ stage }) => stage === stageOfPass(load, 'together-again'))
+    const limits = finding?.limits.filter((limit) => 'server' in limit) ?? []
+    // Its data is small on purpose, so caches always answer.
+    return finding === undefined || limits.length === 0 ? [] : { ...finding, stage: load, limits, cache: null }
+  })
+}

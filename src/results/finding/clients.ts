@@ -1,0 +1,97 @@
+/** The limits that the agents' own reports show: their CPUs, threads and links, and slow hosts or endpoints. Pure. */
+
+import { type Cause, resultOf, type StageSummary } from '../../criteria/mod.ts'
+import { roomCausesOf } from '../checks/client-had-room.ts'
+import { memoryCauses } from '../checks/reached-storage.ts'
+import type { Limit, Spread, Step } from './types.ts'
+
+/** Hosts that compete for one bottleneck get unequal shares, so a smaller lag doesn't show that the host is the limit. */
+const SLOWER_PERCENT_MIN = 30
+/** A mean over the whole step includes its end, when lanes only wait. From this share on, a CPU or a link may have been full. */
+const NEARLY_FULL = 0.8
+
+const CPU_SIGNS = { CLIENT_SATURATED: 'busy', CLIENT_THROTTLED: 'quota', CLIENT_CONFINED: 'pinned' } as const
+/** The storage may have got less load than the agents' figures say. */
+const HELD_BACK = ['STALLED', 'NO_MORE_THREADS', 'NO_NATIVE_MODULE', 'DEPTH_BY_THREADS', 'DEPTH_INTO_CACHE']
+
+/** Returns the CPUs, threads and links of the clients that were full in these steps. */
+export function clientLimitsIn(steps: readonly Step[]): Limit[] {
+  const find = (...codes: readonly string[]): Cause[] => steps.flatMap((step) => usualCauses(step, codes))
+
+  const cpus = Object.entries(CPU_SIGNS).flatMap(([code, sign]): Limit[] => {
+    const agents = agentsOf(find(code))
+    return agents.length === 0 ? [] : [{ code: 'client_cpu', agents, sign }]
+  })
+
+  const ofJobs = find('DEPTH_NOT_REACHED').filter(({ values }) => values.limit === 'jobs')
+  const [thread, ...moreThreads] = [...find('CLIENT_THREAD_BUSY', 'CLIENT_LANES_IDLE'), ...ofJobs]
+  const [link, ...moreLinks] = find('LINK_FULL')
+
+  const limits = [...cpus]
+  if (thread !== undefined) {
+    limits.push({ code: 'client_thread', agents: agentsOf([thread, ...moreThreads]), spreadOver: spreadOf(thread) })
+  }
+  if (link !== undefined) {
+    const { interface: device, gbps } = link.values
+    limits.push({
+      code: 'client_link',
+      agents: agentsOf([link, ...moreLinks]),
+      device: `${device}`,
+      gbps: Number(gbps),
+    })
+  }
+  return limits
+}
+
+/** Only object storage has `threads`, and they are only `useful` if each gets a lane and a CPU. Only files have jobs. */
+function spreadOf({ values }: Cause): Spread {
+  if (values.useful !== undefined) return 'threads'
+  return values.threads === undefined ? 'jobs' : 'agents'
+}
+
+/** Returns the hosts that were clearly slower than the others, except those whose reason is among `known`. */
+export function slowHostsIn(step: Step, known: readonly Limit[]): Limit[] {
+  const explained = known.flatMap((limit) => ('agents' in limit ? limit.agents : []))
+  const slow = usualCauses(step, ['SLOW_AGENT']).filter(({ values }) => Number(values.percent) >= SLOWER_PERCENT_MIN)
+  const agents = agentsOf(slow).filter((name) => !explained.includes(name))
+  return agents.length === 0 ? [] : [{ code: 'slow_host', agents }]
+}
+
+/** Returns the endpoints that were slower than the others, for all agents or for some. */
+export function slowEndpointsIn(step: Step): Limit[] {
+  const slow = usualCauses(step, ['SLOW_ENDPOINT', 'SLOW_PATH'])
+  const endpoints = [...new Set(slow.map(({ values }) => `${values.endpoint}`))]
+  const agents = slow.some((one) => one.agents.length === 0) ? [] : agentsOf(slow)
+  return slow.length === 0 ? [] : [{ code: 'slow_endpoint', endpoints, agents }]
+}
+
+/** Tells whether the reports show that the storage got the whole load: no client was close to a limit, and no cache of theirs answered. */
+export function hadClearRoom({ results }: Step): boolean {
+  return results.every(
+    (result) =>
+      roomCausesOf(result).every((cause) => resultOf(cause) === 'held') &&
+      !result.causes.some(({ code }) => HELD_BACK.includes(code)) &&
+      !result.agents.some(isNearlyFull) &&
+      !result.agents.some(({ reach }) => reach?.on === 'nothing') &&
+      memoryCauses(result).length === 0,
+  )
+}
+
+function isNearlyFull({ room, network, seconds }: StageSummary['agents'][number]): boolean {
+  const bits = 8 * Math.max(network?.receivedBytes ?? 0, network?.sentBytes ?? 0)
+  const link = network?.speedMbps ? bits / seconds / (1e6 * network.speedMbps) : 0
+  // A virtual link that carries much more than its speed has no such limit.
+  return (room?.busy ?? 0) >= NEARLY_FULL || (link >= NEARLY_FULL && link <= 1 / NEARLY_FULL)
+}
+
+/** Returns the causes with these codes, if at least half of the step's runs have one. Its figures are the median of its runs. */
+export function usualCauses({ results }: Step, codes: readonly string[]): Cause[] {
+  const ofRuns = results
+    .map((result) => [...result.causes, ...roomCausesOf(result)].filter(({ code }) => codes.includes(code)))
+    .filter((causes) => causes.length > 0)
+  return 2 * ofRuns.length >= results.length ? ofRuns.flat() : []
+}
+
+function agentsOf(causes: readonly Cause[]): string[] {
+  return [...new Set(causes.flatMap(({ agents }) => agents))]
+}
