@@ -4,7 +4,7 @@ import { sum } from '../../shared/numbers.ts'
 import { speedIn } from './proc.ts'
 import { type Cores, CPU_MODES, coreTimesOf, type MachineReading } from './reading.ts'
 import type { DiskSample, LinkSample } from './sample.ts'
-import { type DeviceFacts, isCard, isLoopback, type LinkKind, NO_FACTS } from './stacks.ts'
+import { areOtherLinks, type DeviceFacts, type LinkKind, NO_FACTS } from './stacks.ts'
 
 /** The counters of all devices, also of stacked ones. Times are Unix seconds by the server's clock. */
 export interface ExporterReading extends Pick<MachineReading, 'cores' | 'links' | 'tcp' | 'disks'> {
@@ -148,21 +148,6 @@ function kindOf(values: Values): LinkKind | undefined {
   const leadsToAnother = values.get('network_iface_link') !== values.get('network_iface_id')
   if (leadsToAnother || protocol !== PROTOCOL.ethernet) return 'virtual'
   return flags & FLAG.bondMember || values.get('network_address_assign_type') === PERMANENT_ADDRESS ? 'card' : undefined
-}
-
-/**
- * Users may hide the counters of bridges and cables, but not those of a card. A container's only interface is `eth0`, and its host's card
- * may have that name too.
- */
-function areOtherLinks(counted: ReadonlySet<string>, inSys: ReadonlySet<string>, { linkKinds }: DeviceFacts): boolean {
-  const cardsOf = (names: readonly string[]): string[] => names.filter((name) => isCard(name, linkKinds.get(name)))
-  const uncounted = [...inSys].filter((name) => !counted.has(name) && !isLoopback(name))
-  if (counted.size === 0 || uncounted.length === 0) return false
-
-  const shared = [...counted].filter(
-    (name) => inSys.has(name) && !isLoopback(name) && linkKinds.get(name) !== 'virtual',
-  )
-  return cardsOf(uncounted).length > 0 || shared.join() === 'eth0'
 }
 
 function diskOf([name, values]: readonly [string, Values]): DiskSample {

@@ -106,7 +106,7 @@ const GUEST_LINK = /^(veth|vnet|tap|macvtap|cali|lxc|epair|fw(br|pr|ln))/
 export const isLoopback = (name: string): boolean => /^lo\d*$/.test(name)
 
 /** `kind`: what the kernel says, if anything. */
-export function isCard(name: string, kind: LinkKind | undefined): boolean {
+function isCard(name: string, kind: LinkKind | undefined): boolean {
   if (kind !== undefined) return kind === 'card'
   return !(isLoopback(name) || STACKED_LINK.test(name) || GUEST_LINK.test(name))
 }
@@ -120,4 +120,24 @@ function lowestLinks(links: readonly LinkSample[], { linkKinds }: DeviceFacts): 
   return (
     [cards, cables, used.slice(0, 1)].find(({ length }) => length > 0) ?? links.filter(({ name }) => isLoopback(name))
   )
+}
+
+/**
+ * Tells whether the interfaces with counters and those in /sys belong to different networks, as in a container with its host's /sys.
+ * An exporter may hide the counters of bridges and cables, but not those of a card. A container's interface is `eth0`, and its host's card
+ * may have that name too.
+ */
+export function areOtherLinks(
+  counted: ReadonlySet<string>,
+  inSys: ReadonlySet<string>,
+  { linkKinds }: DeviceFacts,
+): boolean {
+  const cardsOf = (names: readonly string[]): string[] => names.filter((name) => isCard(name, linkKinds.get(name)))
+  const uncounted = [...inSys].filter((name) => !counted.has(name) && !isLoopback(name))
+  if (counted.size === 0 || uncounted.length === 0) return false
+
+  const shared = [...counted].filter(
+    (name) => inSys.has(name) && !isLoopback(name) && linkKinds.get(name) !== 'virtual',
+  )
+  return cardsOf(uncounted).length > 0 || shared.join() === 'eth0'
 }

@@ -1,7 +1,8 @@
 /** The script that reads a server over SSH, and the parser of its replies. Pure. */
 
 import { coresIn, disksIn, linksIn, tcpIn } from '../../../work/machines/proc.ts'
-import { countedOnce, type DeviceFacts, FACTS_SCRIPT, factsIn } from '../../../work/machines/stacks.ts'
+import type { LinkSample } from '../../../work/machines/sample.ts'
+import { areOtherLinks, countedOnce, type DeviceFacts, FACTS_SCRIPT, factsIn } from '../../../work/machines/stacks.ts'
 import type { Reply } from './source.ts'
 
 const FILES = ['uptime', 'stat', 'diskstats', 'net/dev', 'net/snmp', 'sys/kernel/random/boot_id'] as const
@@ -47,8 +48,8 @@ export function shellReplyIn(text: string, earlier: DeviceFacts | undefined): Sh
   for (let at = 1; at < parts.length; at += 2) sections.set(parts[at] ?? '', parts[at + 1] ?? '')
   const file = (name: (typeof FILES)[number]): string => sections.get(`/proc/${name}`) ?? ''
 
-  const facts = sections.has('facts') ? factsIn(sections.get('facts') ?? '') : earlier
   const [links, disks] = [linksIn(file('net/dev')), disksIn(file('diskstats'))]
+  const facts = sections.has('facts') ? factsAbout(links, sections.get('facts') ?? '') : earlier
   const all = { atSeconds: 0, cores: coresIn(file('stat')), links, tcp: tcpIn(file('net/snmp')), disks }
   return {
     ...countedOnce(all, facts),
@@ -58,4 +59,11 @@ export function shellReplyIn(text: string, earlier: DeviceFacts | undefined): Sh
     facts,
     devices: [...links, ...disks].map(({ name }) => name).join(' '),
   }
+}
+
+/** A shell in a network namespace may have the /sys of its host, which says nothing about its own interfaces. */
+function factsAbout(links: readonly LinkSample[], text: string): DeviceFacts {
+  const facts = factsIn(text)
+  const areOthers = areOtherLinks(new Set(links.map(({ name }) => name)), new Set(facts.linkKinds.keys()), facts)
+  return areOthers ? { ...facts, linkKinds: new Map(), speeds: new Map() } : facts
 }

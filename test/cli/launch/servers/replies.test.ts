@@ -154,6 +154,12 @@ it("a shell's reply has no greeting and no stacked device, and later replies kee
   expect(second.links).toEqual([{ name: 'eth0', receivedBytes: 101_000, sentBytes: 202_000, speed: 1.25e8 }])
 })
 
+it("a shell that sees its host's /sys has no speed for an interface with the same name", () => {
+  const ofHost = '/sys/class/net/eth0/device\n/sys/devices/virtual/net/docker0\n'
+  const { links } = shellReplyIn(shellText(100).replace('==> facts <==\n', `$&${ofHost}`), undefined)
+  expect(links).toEqual([{ name: 'eth0', receivedBytes: 100_000, sentBytes: 200_000 }])
+})
+
 it('100 usual servers are read each second, and each kind of cost slows the reading down', () => {
   const usual = { servers: 100, replyBytes: 100 * 60_000, sshBytes: 20_000, fileBytes: 100 * 1700 }
   const secondsOf = (round: Partial<typeof usual>): number => secondsOfRound({ ...usual, ...round }, 256 * 1024)
