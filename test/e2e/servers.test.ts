@@ -1,7 +1,7 @@
 /** `--servers` with real SSH servers and real node_exporters. */
 
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs'
-import { writeFile } from 'node:fs/promises'
+import { rename, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 import { readSummary, SERVERS_FILE, type ServerGap, serverBatchesIn } from '../../src/results/mod.ts'
@@ -192,6 +192,43 @@ describe.skipIf(!hasSshd || !hasExporter)('--servers', { timeout: 300_000 }, () 
     expect(readFileSync(path.join(dir, 'report.html'), 'utf8')).toContain('it restarted')
     expect(JSON.stringify(summary)).not.toMatch(/rebooted|restarted/)
     await untilOnlyListening(hung)
+  })
+
+  it('an exporter that lacks a collector is read, and one in a container has no link', async () => {
+    await using scene = await newScene()
+    const exporter = await scene.real.exporter(
+      scene.real.machine({ ...QUIET, links: [...QUIET.links, { name: 'docker0', isUncounted: true }] }),
+    )
+    const collectors = ['cpu', 'zfs', 'netdev', 'netclass', 'nonsense'].map((name) => `collect[]=${name}`)
+
+    const program = await scene.run(planOf('3s'), [{ address: `${exporter.address}?${collectors.join('&')}` }])
+    await expectEnd(program, 0)
+    expect(program.stderr.replaceAll(/\s+/g, ' ')).toMatch(
+      /its link is unknown.* container.*refuses collect\[\] for zfs, nonsense,/,
+    )
+    expect((await scene.read()).rows.map(({ sample }) => Object.keys(sample).join())).toContain('seconds,cpu')
+  })
+
+  it('a server that refuses a login once says why, and is read again', { tags: ['soak'] }, async () => {
+    await using scene = await newScene()
+    const ssh = await scene.real.ssh('store1', null)
+    const program = await scene.run(UNTIL_RELEASED(scene.released), [ssh])
+    await scene.written(rowOf('store1'))
+
+    const keys = path.join(scene.real.folder, 'key.pub')
+    await rename(keys, `${keys}.away`)
+    await ssh.powerOff()
+    await ssh.boot()
+    await scene.written(/"gap".*Permission denied/)
+    await rename(`${keys}.away`, keys)
+
+    const backAt = Date.now()
+    const isBack = async (): Promise<boolean> => (await scene.read()).rows.some(({ endedAt }) => endedAt > backAt)
+    await vi.waitUntil(isBack, { timeout: 90_000, interval: 500 })
+    await writeFile(scene.released, '')
+    await expectEnd(program, 0)
+    expect(program.stderr).toMatch(/have a gap: \S+ Permission denied/)
+    expect(ssh.log.match(/Connection closed by authenticating user/g)).toHaveLength(1)
   })
 
   it.for(['SIGINT', 'SIGKILL'] as const)('after %s, nothing runs on a server whose /proc hangs', async (signal) => {
