@@ -7,7 +7,7 @@ import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { writeReport } from '../../src/report/mod.ts'
 import { startMock } from '../cli/launch/servers/mock-exporter.ts'
-import { History } from '../results/histories.ts'
+import { History, type Plant } from '../results/histories.ts'
 import { type MachinesSketch, madeUpClients, writeServers } from '../results/made-up-machines.ts'
 import { expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 import { Cluster } from './cluster.ts'
@@ -63,9 +63,13 @@ describe.skipIf(!hasChromium)('the load and the machines', { timeout: 300_000 },
   let out: string
   let browser: Browser
 
-  async function open(agents: number, given: Omit<MachinesSketch, 'seconds'>): Promise<Page> {
+  async function open(
+    agents: number,
+    given: Omit<MachinesSketch, 'seconds'>,
+    plants: readonly Plant[] = [],
+  ): Promise<Page> {
     const load = { seconds: SECONDS, intervalSeconds: agents > 100 ? 10 : 1, bytesOfOp: 2 ** 20 }
-    const history = new History({ seed: 1, agents, ...load, machineOf: madeUpClients(given) })
+    const history = new History({ seed: 1, agents, ...load, plants, machineOf: madeUpClients(given) })
     const dir = await history.writeFolder(await mkdtemp(path.join(out, 'run-')))
     if (given.servers.length > 0) await writeServers(dir, { ...given, seconds: SECONDS })
     await writeReport(dir)
@@ -144,6 +148,31 @@ describe.skipIf(!hasChromium)('the load and the machines', { timeout: 300_000 },
     expect(await page.locator('#machines tr', { hasText: 'Clients: CPU' }).textContent()).toMatch(
       /100 %100 %host-of-host-7/,
     )
+  })
+
+  it("come into view after a click on an event, with times on the load's charts", async () => {
+    const page = await open(3, { servers: ['store1'] }, [{ kind: 'stall', from: 50, until: 56 }])
+    await page.setViewportSize({ width: 1400, height: 600 })
+    await page.evaluate("document.querySelector('#events').scrollIntoView()")
+    const load = panel(page, 'Load: Latency')
+    expect((await load.boundingBox())?.y).toBeLessThan(0)
+
+    await page.locator('#events tbody button').first().click()
+    const [chart, bar] = [await load.boundingBox(), await page.locator('#zoom').boundingBox()]
+    expect(chart?.y).toBeGreaterThan(0)
+    expect((chart?.y ?? 0) + (chart?.height ?? 0)).toBeLessThan(bar?.y ?? 0)
+
+    // The texts are on a canvas, but only an axis with texts has room for them.
+    const axisOf = async (title: string) => (await panel(page, title).locator('.u-axis').first().boundingBox())?.height
+    expect(await axisOf('Load: Latency')).toBe(await axisOf('Servers: disk latency'))
+    expect(await axisOf('Load: Latency')).not.toBe(await axisOf('Servers: CPU'))
+  })
+
+  it('have no chart of an idle link', async () => {
+    const page = await open(3, { servers: ['store1'], loadAt: () => 0.01 })
+
+    expect((await page.locator('.panel h3').allTextContents()).join()).not.toContain('link')
+    expect(await page.locator('.machines .caption').textContent()).toContain("the clients' and servers' link (under 5")
   })
 
   it('come after the results if no server was named', async () => {

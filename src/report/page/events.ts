@@ -32,5 +32,6 @@ function zoomToEvent({ at, ms, sequence }: EventMark, { origin, series }: Report
     from: Math.max(from - beside, Math.min(from, stage?.from ?? 0)),
     to: Math.min(to + beside, Math.max(to, stage?.to ?? to + beside)),
   })
-  document.querySelector('.run-charts')?.scrollIntoView({ block: 'nearest' })
+  // With servers, the load's charts are the first of the machines' picture.
+  document.querySelector('.run-charts, .machines .panel')?.scrollIntoView({ block: 'nearest' })
 }

@@ -38,12 +38,14 @@ interface FigureRow {
 
 /** A machine without any load moves about this much. */
 const QUIET_MIB_PER_SECOND = 100 / 1024
+/** Below this, a link's chart is a flat line on its axis. */
+const QUIET_LINK_SHARE = 0.05
 
 /** In the order of the charts. */
 const FIGURES: Readonly<Record<MachineFigure, FigureRow>> = {
   cpu: { title: 'CPU', format: formatShare, top: 1 },
   core: { title: 'busiest core', format: formatShare },
-  link: { title: 'link', format: formatShare, top: 1 },
+  link: { title: 'link', format: formatShare, top: 1, quietBelow: QUIET_LINK_SHARE },
   network: { title: 'network traffic', format: formatThroughput, quietBelow: QUIET_MIB_PER_SECOND },
   retransmits: { title: 'TCP retransmits', format: formatShare, top: 0.01, quietBelow: 0.001 },
   diskRead: { title: 'disk reads', format: formatThroughput, quietBelow: QUIET_MIB_PER_SECOND },
@@ -181,13 +183,15 @@ function charts(data: ReportData, { machines, stages, panels, gaps }: Picture): 
       }
     })
 
-  const all = [rate, latency].map((spec) => ({ ...spec, title: `Load: ${spec.title}` })).concat(ofMachines)
+  const ofLoad = [rate, latency].map((spec): TimeSpec => ({ ...spec, title: `Load: ${spec.title}` }))
+  const all = [...ofLoad, ...ofMachines]
   const columns = (paperWidth() ?? innerWidth) < TWO_COLUMNS_WIDTH ? 1 : 2
   const height = Math.max(PLOT_HEIGHT.least, Math.min(PLOT_HEIGHT.most, PLOTS_HEIGHT / Math.ceil(all.length / 2)))
   // If the last row has one chart, the row above it ends the other column.
   const firstWithTimes = columns === 1 ? 0 : all.length - 2 - (all.length % 2)
   return all.map((spec, at) => {
-    const panel = { picture: TITLE, hasTimes: at >= firstWithTimes }
+    // The last row is often off the screen, so the load has times of its own.
+    const panel = { picture: TITLE, hasTimes: at < ofLoad.length || at >= firstWithTimes }
     return timeChart(spec.title, data, { ...spec, height: Math.round(height), panel })
   })
 }
