@@ -26,17 +26,16 @@ export function pictureButton(label: string, titleOf = (): string => label): HTM
 }
 
 async function pictureOf(chart: HTMLElement): Promise<Blob> {
-  const box = chart.getBoundingClientRect()
-  const width = Math.max(box.width, chart.querySelector('.scroll')?.scrollWidth ?? 0)
+  const { copy, width, height, plots } = copyOf(chart)
 
   const image = new Image()
-  image.src = `data:image/svg+xml,${encodeURIComponent(svgOf(chart, width, box.height + MARGIN))}`
+  image.src = `data:image/svg+xml,${encodeURIComponent(svgOf(copy, width, height + MARGIN))}`
   await image.decode()
 
-  const scale = Math.min(SCALE, PIXELS_MAX / (Math.max(width, box.height) + 2 * MARGIN))
+  const scale = Math.min(SCALE, PIXELS_MAX / (Math.max(width, height) + 2 * MARGIN))
   const canvas = h('canvas', {
     width: Math.ceil(scale * (width + 2 * MARGIN)),
-    height: Math.ceil(scale * (box.height + 2 * MARGIN)),
+    height: Math.ceil(scale * (height + 2 * MARGIN)),
   })
   const context = canvas.getContext('2d')
   if (context === null) throw new Error('There is no canvas')
@@ -46,23 +45,45 @@ async function pictureOf(chart: HTMLElement): Promise<Blob> {
   context.scale(scale, scale)
   context.drawImage(image, MARGIN, MARGIN)
 
-  // The copy of a canvas is empty.
-  for (const plot of chart.querySelectorAll('canvas')) {
-    const own = plot.getBoundingClientRect()
-    context.drawImage(plot, MARGIN + own.x - box.x, MARGIN + own.y - box.y, own.width, own.height)
-  }
+  for (const { source, box } of plots) context.drawImage(source, MARGIN + box.x, MARGIN + box.y, box.width, box.height)
 
   return await new Promise((resolve, reject) =>
     canvas.toBlob((blob) => (blob === null ? reject(new Error('There is no picture')) : resolve(blob))),
   )
 }
 
-/** The image has the page's styles, its theme and its width, so the copy looks like the chart. */
-function svgOf(chart: HTMLElement, width: number, height: number): string {
+/** A chart as it looks by itself. Lengths are CSS pixels. */
+interface Copy {
+  readonly copy: HTMLElement
+  readonly width: number
+  readonly height: number
+  /** The copy of a canvas is empty, so each canvas of the chart is painted into its box in the copy. */
+  readonly plots: readonly { readonly source: HTMLCanvasElement; readonly box: DOMRect }[]
+}
+
+/**
+ * Copies a chart, and measures the copy. A section may hide or move parts of its charts to save room, such as the load and the legend. The
+ * picture has no section around it, so it has all parts, and another layout.
+ */
+function copyOf(chart: HTMLElement): Copy {
+  const width = Math.max(chart.getBoundingClientRect().width, chart.querySelector('.scroll')?.scrollWidth ?? 0)
   const copy = chart.cloneNode(true) as HTMLElement
   Object.assign(copy.style, { width: `${width}px`, margin: '0' })
-  for (const control of copy.querySelectorAll<HTMLElement>('.save, .readout')) control.style.visibility = 'hidden'
+  for (const control of copy.querySelectorAll('.save, .readout')) control.remove()
+  // A frame keeps room for a plot that isn't drawn yet.
+  for (const frame of copy.querySelectorAll<HTMLElement>('.frame')) frame.style.minHeight = '0'
 
+  const holder = document.body.appendChild(h('div', { style: { position: 'fixed', top: '0', left: '0' } }, copy))
+  const { height } = holder.getBoundingClientRect()
+  const boxes = [...copy.querySelectorAll('canvas')].map((plot) => plot.getBoundingClientRect())
+  holder.remove()
+
+  const plots = [...chart.querySelectorAll('canvas')].map((source, at) => ({ source, box: boxes[at] ?? new DOMRect() }))
+  return { copy, width, height, plots }
+}
+
+/** The image has the page's styles, its theme and its width, so the copy is laid out as it was measured. */
+function svgOf(copy: HTMLElement, width: number, height: number): string {
   const { theme } = document.documentElement.dataset
   const isDark = theme === 'dark' || (theme !== 'light' && matchMedia('(prefers-color-scheme: dark)').matches)
   const styles = h('style', {}, document.querySelector('style')?.textContent)
