@@ -299,9 +299,10 @@ export interface ShownComparison extends Omit<ComparedCharts, 'loads'> {
   readonly judged: readonly { readonly title: string; readonly items: readonly string[] }[]
   /** How to read the table, and what to run next. */
   readonly notes: readonly string[]
-  /** A line for each column, and one for each run. */
+  /** A line for each column. */
   readonly columns: readonly string[]
-  readonly runs: readonly string[]
+  /** A line for each run. `report`: the URL of its report, relative to the page; missing if it has none. */
+  readonly runs: readonly { readonly text: string; readonly report?: string | undefined }[]
   /** The lines of `paceline load` that made the runs, each once. */
   readonly lines: readonly string[]
   /** Why the runs may not be comparable. */

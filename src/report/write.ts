@@ -1,12 +1,12 @@
 /** report.html of a result folder. */
 
-import { readdir } from 'node:fs/promises'
+import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { type RunSummary, readForReport, readRemains, writeWhole } from '../results/mod.ts'
 import type { Progress } from '../shared/progress.ts'
 import { ownVersion } from '../shared/system/version.ts'
 import type { Judgement } from './compare/regressions.ts'
-import type { Comparison } from './compare/types.ts'
+import type { ComparedRun, Comparison } from './compare/types.ts'
 import { comparisonInTerminal } from './compare/views/comparison-text.ts'
 import { shownComparison } from './compare/views/shown-comparison.ts'
 import { reportOf } from './data.ts'
@@ -38,14 +38,30 @@ export function reportPage(folder: PageFolder, files: readonly string[] = []): s
   })
 }
 
-/** Writes a comparison to `file` as one self-contained HTML page. `judgement`: null if nothing was to be judged. */
+/**
+ * Writes a comparison to `file` as one self-contained HTML page. `judgement`: null if nothing was to be judged. `dirs`: the result folders
+ * of its runs, whose reports it links to.
+ */
 export async function writeComparison(
   file: string,
   comparison: Comparison,
   judgement: Judgement | null = null,
+  dirs: ReadonlyMap<ComparedRun, string> = new Map(),
 ): Promise<void> {
-  const data = shownComparison(comparison, judgement)
+  const data = shownComparison(comparison, judgement, 'page', await linksToReports(file, dirs))
   const title = `Run comparison: ${comparison.base.name}, ${comparison.other.name}${data.verdict === null ? '' : `: ${data.verdict.text}`}`
   const text = comparisonInTerminal(comparison, judgement)
   await writeWhole(file, renderPage({ title, main: 'compare', styles: ['compare'], data, text }))
+}
+
+/** Returns the URL of each report that exists. It is relative to the page `file`, so it still works if both are moved together. */
+async function linksToReports(file: string, dirs: ReadonlyMap<ComparedRun, string>): Promise<Map<ComparedRun, string>> {
+  const links = new Map<ComparedRun, string>()
+  for (const [run, dir] of dirs) {
+    const report = path.join(dir, 'report.html')
+    if (!(await stat(report).catch(() => null))?.isFile()) continue
+
+    links.set(run, path.relative(path.dirname(file), report).split(path.sep).map(encodeURIComponent).join('/'))
+  }
+  return links
 }

@@ -31,7 +31,7 @@ export async function compareFolders(dirs: readonly string[], options: Options<'
   const judgement = options.failAbove === null ? null : judge(comparison, options.failAbove)
 
   const file = path.resolve(options.out ?? 'compare.html')
-  await writeComparison(file, comparison, judgement)
+  await writeComparison(file, comparison, judgement, new Map(runs.map(({ about, dir }) => [about, dir])))
   const written = [`comparison: ${printable(file)}`, ...(await writeCsv(runs, options))]
 
   const exit = (judgement === null ? 0 : VERDICTS[verdictOfJudgement(judgement)].exit) || exitOfUnread(unread)

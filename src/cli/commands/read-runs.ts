@@ -30,6 +30,8 @@ import { printable } from '../../shared/width.ts'
 import { withProgress } from '../terminal/progress.ts'
 
 export interface ReadRun extends MeasuredRun, Pick<ListedRun, 'answers'> {
+  /** Its result folder. */
+  readonly dir: string
   readonly identity: RunIdentity
   /** When its agents began, or else when its start was agreed: UTC, ms. */
   readonly time: number
@@ -37,7 +39,6 @@ export interface ReadRun extends MeasuredRun, Pick<ListedRun, 'answers'> {
 
 /** It lacks the keys of its plan, which depend on the plans of the other runs. */
 interface Folder extends ReadRun {
-  readonly dir: string
   readonly runId: string
   readonly yaml: string
   /** Null if it tried to measure. */

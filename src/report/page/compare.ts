@@ -51,11 +51,20 @@ function comparisonPage(comparison: ShownComparison): Child {
     section(
       'runs',
       'Runs',
-      folded('runs', plural(runs.length, 'run'), () => list('runs muted', runs), runs.length <= RUNS_SHOWN),
+      folded(
+        'runs',
+        plural(runs.length, 'run'),
+        () => list('runs muted', runs.map(runLine)),
+        runs.length <= RUNS_SHOWN,
+      ),
       lines.length > 0 && folded('lines', plural(lines.length, 'typed line'), typed, lines.length <= RUNS_SHOWN),
     ),
   ]
   return [topBar(), h('main', {}, sections)]
+}
+
+function runLine({ text, report }: ShownComparison['runs'][number]): Child {
+  return report === undefined ? text : h('a', { href: report }, text)
 }
 
 function headOf({ sentence, verdict, judged, runs }: ShownComparison): HTMLElement {

@@ -48,7 +48,7 @@ it('says so if further loads may have changed in the same direction', () => {
   )
 
   expect(sentenceOf(before, after)).toBe(
-    '"after" is 91 % faster than "before" in 4 KiB gets at depth 2, and possibly in 1 more.',
+    '"after" is 91 % faster than "before" in 4 KiB gets at depth 2, and possibly faster in 1 more load.',
   )
 })
 
@@ -63,16 +63,20 @@ it('says in which part the loads differ, also if the gate fails', () => {
 })
 
 it('says which runs were buffered', () => {
-  const buffered = thrice('new', { rate: 200 }).map((run) => ({
-    ...run,
-    steps: run.steps.map((step) => ({
-      ...step,
-      load: { ...step.load, buffered: 'true' },
-      inFlight: { ...step.inFlight, buffered: 'true' },
-    })),
-  }))
+  const buffered = (more: Generated): MeasuredRun[] =>
+    thrice('new', { rate: 200, ...more }).map((run) => ({
+      ...run,
+      steps: run.steps.map((step) => ({
+        ...step,
+        load: { ...step.load, buffered: 'true' },
+        inFlight: { ...step.inFlight, buffered: 'true' },
+      })),
+    }))
 
-  expect(sentenceOf(thrice('old', {}), buffered)).toMatch(/ faster .*; only the runs of "new" were buffered\.$/)
+  expect(sentenceOf(thrice('old', {}), buffered({}))).toMatch(/ faster .*; only the runs of "new" were buffered\.$/)
+  expect(sentenceOf(thrice('old', { plan: atDepth(8) }), buffered({ plan: atDepth(32) }))).toMatch(
+    /; the loads differ: depth 8 against depth 32; only the runs of "new" were buffered\.$/,
+  )
 })
 
 it('names no flag for the former load if a user has changed the jobs', () => {

@@ -89,16 +89,17 @@ function loadClauses({ parts, formerLoad }: LoadDifferences, grid: Grid): Clause
     const full = `; only Paceline's new defaults made the loads differ: ${formerLoad} gives the former load`
     return [[`; new defaults changed the load: ${formerLoad} restores it`, full]]
   }
-  const [first, ...others] = parts
-  if (first === undefined) return []
+  if (parts.length === 0) return []
 
-  const buffered = first.words.flatMap((words, at) => (words === 'buffered' ? at : []))
-  if (others.length === 0 && buffered.length > 0)
-    return [['; only some runs were buffered', `; only the runs of ${namesOf(grid, buffered)} were buffered`]]
+  const ofCache = parts.find(({ words }) => words.includes('buffered'))
+  const buffered = ofCache?.words.flatMap((words, at) => (words === 'buffered' ? at : [])) ?? []
+  const cached = ofCache === undefined ? '' : `; only the runs of ${namesOf(grid, buffered)} were buffered`
+  const others = parts.filter((part) => part !== ofCache)
+  if (others.length === 0) return [['; only some runs were buffered', cached]]
 
   const titles = `; the loads differ in ${listed(parts.map(({ title }) => title))}`
-  const values = parts.map(({ words }) => [...new Set(words)].filter((one) => one !== null).join(' against '))
-  return [['; the loads differ', titles, `; the loads differ: ${values.join(', ')}`]]
+  const values = others.map(({ words }) => [...new Set(words)].filter((one) => one !== null).join(' against '))
+  return [['; the loads differ', titles, `; the loads differ: ${values.join(', ')}${cached}`]]
 }
 
 /** The gravest first. */

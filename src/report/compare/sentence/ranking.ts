@@ -171,7 +171,7 @@ function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Cla
     (one) => one.winner === winner && one.loser === loser && (isMain(one) || !isMain(first)),
   )
   const possible = first.isSure ? stepsIn(agreeing).size - more - 1 : 0
-  if (possible > 0) clauses.push(['', `, and possibly in ${possible} more`])
+  if (possible > 0) clauses.push(['', `, and possibly ${directionText(first)} in ${plural(possible, 'more load')}`])
 
   const opposite = leads.filter((one) => one.winner === loser && one.loser === winner)
   const [against] = opposite

@@ -17,12 +17,13 @@ const VALUE_COLUMNS_MAX = 120
 
 /**
  * Turns a comparison into the sentences, tables and charts that the terminal, Markdown and the page lay out. `judgement`: null if nothing
- * was to be judged. Only the page has a column for each of many runs.
+ * was to be judged. Only the page has a column for each of many runs. `reports`: the URLs of the runs' reports.
  */
 export function shownComparison(
   comparison: Comparison,
   judgement: Judgement | null = null,
   output: 'page' | 'text' = 'page',
+  reports: ReadonlyMap<ComparedRun, string> = new Map(),
 ): ShownComparison {
   const { runs, changes, warnings, trend, table = savedTable(comparison) } = withJudgement(comparison, judgement)
   const { loads, ...charts } = comparison.drawn ?? { loads: {}, sweeps: [], overTime: [], percentiles: [] }
@@ -53,7 +54,10 @@ export function shownComparison(
       .flatMap((at) => columns[at] ?? [])
       .map((column) => columnLine(column, runsOf(column), column === columns[0])),
     runs: columns.flatMap((column) =>
-      runsOf(column).map((run) => `${column.name}: ${runText(run, run.folder ?? run.name)}`),
+      runsOf(column).map((run) => ({
+        text: `${column.name}: ${runText(run, run.folder ?? run.name)}`,
+        report: reports.get(run),
+      })),
     ),
     lines: [...new Set(runs.flatMap(({ line }) => line ?? []))],
     warnings,
