@@ -10,6 +10,8 @@ export interface TonedText {
 export interface Cell extends TonedText {
   /** The exact number, for CSV files. */
   readonly value?: number
+  /** Of that number, in a column whose rows have different units. */
+  readonly unit?: string
 }
 
 export interface Column {

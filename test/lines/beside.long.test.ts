@@ -14,7 +14,7 @@ import { isRoot } from '../io/helpers.ts'
 import { CROWDED, crowdedLine, expectTableOfLog } from './neighbour-log.ts'
 
 const canMount = isRoot && existsSync('/dev/fuse')
-const TABLE = /^phase +beside +ops\/s +p99 +p99 against alone +neighbour reached.*\n(.+\n)+/m
+const TABLE = /^phase +ops\/s +p99 +p99 against alone +neighbour reached.*\n(.+\n)+/m
 
 it.for(['bucket', 'folder'] as const)(
   "on a %s, each load has the rate and the p99 of the storage's log",
@@ -85,12 +85,12 @@ it('a row blames the client if its CPUs were full, and not if only the storage w
         if (agent.room) agent.room = { ...agent.room, busy: stage.name === 'get-beside' ? busy : 0.1, throttled: 0 }
       }
     }
-    return besideTable(summary)?.rows.map(({ cells }) => cells[6]?.text) ?? []
+    return besideTable(summary)?.rows.map(({ cells }) => cells[5]?.text) ?? []
   }
 
   expect(notesAt(1)).toEqual(['', 'the client was the limit'])
   expect(notesAt(0.5)).toEqual([undefined, undefined])
-  expect(besideTable(summary)?.rows[1]?.cells[4]?.value).toBeGreaterThan(2)
+  expect(besideTable(summary)?.rows[1]?.cells[3]?.value).toBeGreaterThan(2)
 })
 
 it('with mixed sizes, --repeat and --verify, the command, its report and its page have the same table', async () => {
@@ -109,7 +109,7 @@ it('with mixed sizes, --repeat and --verify, the command, its report and its pag
   expect((await program.ended).code, program.stderr).toBe(0)
   const [table = ''] = TABLE.exec(program.stdout) ?? []
   expect(table).toMatch(
-    /\nrandread +nothing +[\d.]+ +[\d.]+ \S+.*\n(.*\n)*randread +write 10 MiB\/s .* [\d.,]+ x +[\d.]+ MiB\/s/,
+    /\nrandread +[\d.]+ +[\d.]+ \S+.*\n(.*\n)*randread beside write 10 MiB\/s .* [\d.,]+ x +[\d.]+ MiB\/s/,
   )
   expect(program.stdout.match(/Verified \d+ reads/g)).toHaveLength(3)
   for (const name of ['main', 'other']) expect(await readdir(path.join(cluster.folder, name))).toEqual([])

@@ -37,10 +37,10 @@ function expectLatency(us: number | undefined, { p99Ms }: Truth, what: string): 
 export function expectTableOfLog(summary: RunSummary, log: readonly Served[]): void {
   const measured = summary.stages.filter(({ name }) => name.startsWith('randread'))
   const { rows = [] } = besideTable(summary) ?? {}
-  expect(rows.map(({ cells }) => cells[1]?.text)).toEqual([
-    'nothing',
-    expect.stringMatching(/^(write|put) 1 ops\/s$/),
-    expect.stringMatching(/^(write|put) 60 ops\/s$/),
+  expect(rows.map(({ cells }) => cells[0]?.text)).toEqual([
+    'randread',
+    expect.stringMatching(/^randread beside (write|put) 1 ops\/s$/),
+    expect.stringMatching(/^randread beside (write|put) 60 ops\/s$/),
   ])
 
   // Only the measured stages read, and the neighbour's prepare ends before the first of them.
@@ -58,7 +58,8 @@ export function expectTableOfLog(summary: RunSummary, log: readonly Served[]): v
 
   for (const [at, { main, neighbour }] of truths.entries()) {
     const { name, seconds, loads = [], metrics } = measured[at] as StageSummary
-    const [, , rate, p99, ratio, reached] = rows[at]?.cells ?? []
+    expect(rows[at]?.cells[4]?.unit).toBe(at === 0 ? undefined : 'ops/s')
+    const [, rate, p99, ratio, reached] = rows[at]?.cells ?? []
     const secondsOf = (isOfNeighbour: boolean): number =>
       loads.find(({ isNeighbour = false }) => isNeighbour === isOfNeighbour)?.seconds ?? seconds
 
@@ -69,7 +70,7 @@ export function expectTableOfLog(summary: RunSummary, log: readonly Served[]): v
     expect((reached?.value ?? 0) * secondsOf(true), name).toBeCloseTo(neighbour.count, 1)
     if (at === 0) continue
 
-    expect(ratio?.value).toBeCloseTo((p99?.value ?? 0) / (rows[0]?.cells[3]?.value ?? 0))
+    expect(ratio?.value).toBeCloseTo((p99?.value ?? 0) / (rows[0]?.cells[2]?.value ?? 0))
     // At a fixed rate, a latency also has the wait for a lane, which the storage doesn't see. The first neighbour never waits.
     const ofNeighbour = readingIn(loads.find(({ isNeighbour }) => isNeighbour)?.metrics ?? [], 'p99')?.value
     if (at === 1) expectLatency(ofNeighbour, neighbour, `neighbour of ${name}`)
@@ -77,7 +78,7 @@ export function expectTableOfLog(summary: RunSummary, log: readonly Served[]): v
   }
 
   expect(truths[2]?.main.p99Ms).toBeGreaterThan(2 * CROWDED.ms)
-  expect(rows.map(({ cells }) => cells[6]?.text.includes('the neighbour missed its rate'))).toEqual([
+  expect(rows.map(({ cells }) => cells[5]?.text.includes('the neighbour missed its rate'))).toEqual([
     false,
     false,
     true,

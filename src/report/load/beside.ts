@@ -26,11 +26,11 @@ const MIB = 2 ** 20
 const UNKNOWN: Cell = { text: '-' }
 
 const COLUMNS: readonly Column[] = [
-  { title: 'phase', isText: true },
-  { title: 'beside', isText: true, hint: 'The neighbour, with the fixed rate of each agent' },
-  { title: 'ops/s', unit: 'ops/s' },
-  { title: 'p99', unit: 'us' },
-  { title: 'p99 against alone', hint: 'The p99 of this row, divided by the p99 without the neighbour' },
+  { title: 'phase', isText: true, hint: 'The load, and its neighbour with the fixed rate of each agent' },
+  // The table of results has these two as well.
+  { title: 'ops/s', unit: 'ops/s', spare: 2 },
+  { title: 'p99', unit: 'us', spare: 1 },
+  { title: 'p99 against alone', unit: 'ratio', hint: 'The p99 of this row, divided by the p99 without the neighbour' },
   { title: 'neighbour reached', hint: 'The rate of the neighbour, on all agents together' },
 ]
 const NOTE: Column = { title: 'note', isText: true, isFixed: true }
@@ -67,9 +67,9 @@ function rowsOfPhase(points: readonly LoadedPoint[], outline: Outline): Row[] {
     const alone = own.find(({ neighbour }) => neighbour === null)
     return own.map((point) => {
       const words = varying.toReversed().map((part) => partInWords(part, point.load[part]))
-      const beside = point.neighbour === null ? 'nothing' : neighbourInBrief(point.neighbour, outline)
-      const names = [[point.phase, words.join(', ')].join(' ').trim(), beside].map((text) => ({ text }))
-      return { cells: [...names, ...figuresOf(point, alone)] }
+      const beside = point.neighbour && partInWords('beside', neighbourInBrief(point.neighbour, outline))
+      const name = [point.phase, words.join(', '), beside].filter(Boolean).join(' ')
+      return { cells: [{ text: name }, ...figuresOf(point, alone)] }
     })
   })
 }
@@ -85,9 +85,15 @@ function figuresOf(point: LoadedPoint, alone: LoadedPoint | undefined): Cell[] {
   const reached = readingIn(metrics, countsOps ? 'ops' : 'throughput')
   const isMissed = missesRate(reached, neighbour, point)
 
-  const { text, ...rate } = cellOf(reached)
-  const unit = countsOps && reached !== undefined ? ' ops/s' : ''
-  return [...own, ratioOf(point, alone), { ...rate, text: text + unit }, noteOf(point, isMissed)]
+  return [...own, ratioOf(point, alone), rateCell(reached), noteOf(point, isMissed)]
+}
+
+/** One neighbour may have a rate in ops/s and another in MiB/s, so the cell has the unit. */
+function rateCell(reading: Reading | undefined): Cell {
+  if (reading === undefined) return UNKNOWN
+
+  const { text, ...rate } = cellOf(reading)
+  return { ...rate, text: reading.unit === 'ops/s' ? `${text} ops/s` : text, unit: reading.unit }
 }
 
 function cellOf(reading: Reading | undefined): Cell {

@@ -92,8 +92,8 @@ type AgentDetail = Detail<Row & { readonly agent: AgentFigures }>
 const AGENT: AgentDetail = ['Agent', ({ agent }) => agent.name + whoseTime(agent)]
 const CPU: AgentDetail = [
   'CPU',
-  ({ agent }) => cell(agent.cpu.host, formatPercent),
-  { hint: "CPU use of the agent's whole host" },
+  ({ agent }) => cell(agent.cpu.host && 100 * agent.cpu.host, (percent) => formatPercent(percent / 100)),
+  { unit: '%', hint: "CPU use of the agent's whole host" },
 ]
 
 const WAIT = { unit: 'ms', hint: 'Longest time that an agent waited for the others' }

@@ -2,6 +2,7 @@
 
 import { plural } from '../../shared/format.ts'
 import type { Cell, Column, Table, TonedText } from '../shown.ts'
+import { csvRowsOf } from './csv.ts'
 import { type Child, h } from './dom.ts'
 import { csvButton } from './share.ts'
 import { choice, firstOf } from './view.ts'
@@ -76,10 +77,7 @@ function drawn(
     })
     return h('tr', { class: isPart && 'part', onclick: action ? () => action.onRow(row) : null }, all)
   })
-  const csv = csvButton(title, () => [
-    columns.map(({ title: head, unit }) => (unit === undefined || unit === head ? head : `${head} (${unit})`)),
-    ...rows.map(({ cells }) => cells.map(({ text, value }) => value ?? (text === '-' ? null : text))),
-  ])
+  const csv = csvButton(title, () => csvRowsOf({ columns, rows }))
   const table = h('table', {}, h('caption', {}, title, csv), h('thead', {}, h('tr', {}, heads)), h('tbody', {}, body))
   // Focusable, so that the keyboard can scroll wide tables.
   return h('div', { class: `scroll ${kind}`, tabindex: 0, role: 'region', 'aria-label': title }, table, more)

@@ -76,9 +76,9 @@ export function numbersOf({ rows, columns }: ComparedTable): (string | number | 
     'value',
     'low',
     'high',
-    'change',
-    'change_low',
-    'change_high',
+    'change_percent',
+    'change_low_percent',
+    'change_high_percent',
     'answer',
   ]
   const numbersIn = ({ value, interval, difference }: TableCell): (number | null)[] =>
@@ -86,9 +86,9 @@ export function numbersOf({ rows, columns }: ComparedTable): (string | number | 
       value,
       interval?.low,
       interval?.high,
-      difference?.change,
-      difference?.interval?.low,
-      difference?.interval?.high,
+      ...[difference?.change, difference?.interval?.low, difference?.interval?.high].map(
+        (share) => share && 100 * share,
+      ),
     ].map((number) => (typeof number === 'number' ? Number(number.toFixed(6)) : null))
 
   const body = rows.flatMap(({ stage, op, name, unit, cells }) =>

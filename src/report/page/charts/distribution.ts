@@ -35,9 +35,13 @@ function distribution(data: ReportData): Child {
     ['Agent', ({ agent }) => agent ?? 'all'],
     ['Ops', ({ count }) => cell(count, formatCount)],
     ...PERCENTILES.map(
-      (one): Detail<LatencyCurve> => [`${one} %`, (curve) => cell(valueAt(curve, one), formatMicroseconds)],
+      (one): Detail<LatencyCurve> => [
+        `${one} %`,
+        (curve) => cell(valueAt(curve, one), formatMicroseconds),
+        { unit: 'us' },
+      ],
     ),
-    ['Max', ({ us }) => cell(us.at(-1), formatMicroseconds)],
+    ['Max', ({ us }) => cell(us.at(-1), formatMicroseconds), { unit: 'us' }],
   ]
   return [
     h('div', { class: 'controls' }, stageControl, linesControl),

@@ -180,8 +180,8 @@ function seriesTable(data: ReportData): Child {
     ['Mean IOPS', ({ opsPerSecond }) => mean(opsPerSecond)],
     ['Highest IOPS', ({ opsPerSecond }) => cell(Math.max(...opsPerSecond), formatRate)],
     ['Mean MiB/s', ({ mibPerSecond }) => mean(mibPerSecond)],
-    ['Highest p50', ({ p50Us }) => worst(p50Us)],
-    ['Highest p99', ({ p99Us }) => worst(p99Us)],
-    ['Highest latency', ({ maxUs = [] }) => worst([0, ...maxUs])],
+    ['Highest p50', ({ p50Us }) => worst(p50Us), { unit: 'us' }],
+    ['Highest p99', ({ p99Us }) => worst(p99Us), { unit: 'us' }],
+    ['Highest latency', ({ maxUs = [] }) => worst([0, ...maxUs]), { unit: 'us' }],
   ])
 }
