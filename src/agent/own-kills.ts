@@ -1,15 +1,21 @@
 /**
- * `--kill` on a node. The agent names the flags that end it in its last report, since a dead agent can't say why it died. It gives that
- * report to another member without becoming ready, so the barrier is still open, and then sends the signal to itself.
+ * `--kill` on a node. The agent names the flags that end it, and the time, in its last report, since a dead agent can't say why or when
+ * it died. It gives that report to another member without becoming ready, so the barrier is still open, and then sends the signal to itself.
  */
 
 import { createHash } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlanRef, StageReport, StartDecision } from '../barrier/mod.ts'
-import type { Mesh } from '../mesh/mod.ts'
+import { type Mesh, now } from '../mesh/mod.ts'
 import { isDueAt, type Kill, readKill } from '../plan/mod.ts'
 import type { ReportContent } from '../results/reports/stage-report.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
 import type { Log } from './log.ts'
+
+/** The signal comes this long after the report was made, which leaves time to hand it over, ms. If that takes longer, the signal waits. */
+const KILL_AFTER_MS = 200
+
+type DueKill = Pick<ReportContent, 'killedBy' | 'killAt'>
 
 /** The decision that starts a stage. */
 type Opening = Pick<StartDecision, 'leader' | 'startAt'> & {
@@ -75,19 +81,20 @@ export class OwnKills {
     return kills.length === 0 ? undefined : kills.map(({ flag, at }) => ({ flag, at }))
   }
 
-  /** The flags that end this agent at the barrier of its running stage. */
-  async dueAt(sequence: number): Promise<string[]> {
+  /** Returns the flags that end this agent at the barrier of its running stage, with the time for that. Null if there are none. */
+  async dueAt(sequence: number): Promise<DueKill | null> {
     const kills = await this.#kills
     // Under best_effort, the barrier may have been released without this agent.
-    if (this.#opening.sequence !== sequence - 1) return []
+    if (this.#opening.sequence !== sequence - 1) return null
 
     const victims = victimsOf(kills, this.#opening)
-    return kills.filter((_, at) => victims[at] === this.#runtime.agent).map(({ flag }) => flag)
+    const killedBy = kills.filter((_, at) => victims[at] === this.#runtime.agent).map(({ flag }) => flag)
+    return killedBy.length === 0 ? null : { killedBy, killAt: now() + KILL_AFTER_MS }
   }
 
-  /** Ends this process. `flags`: from `dueAt`. */
+  /** Ends this process, as `dueAt` has said. */
   async carryOut(
-    flags: readonly string[],
+    { killedBy: flags = [], killAt = 0 }: DueKill,
     plan: PlanRef,
     report: Pick<StageReport, 'sequence' | 'status' | 'payload'>,
   ): Promise<void> {
@@ -95,6 +102,7 @@ export class OwnKills {
     const stage = this.#runtime.start.spec.stages[sequence - 1]?.name ?? ''
     this.#log({ event: 'barrier.waiting', plan: plan.number, sequence, stage })
     await this.#mesh.editions?.deposit(plan, report)
+    await sleep(Math.max(0, killAt - now()))
 
     const message = `Killing this node with SIGKILL, as --kill ${flags[0]} asks`
     this.#log({ event: 'node.warning', code: 'KILLED', message })

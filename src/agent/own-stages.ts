@@ -152,8 +152,8 @@ export class OwnStages {
       if (this.#isAborting) mesh.ready(plan, sequence, status, hasBegun(result) ? payload : '')
       return
     }
-    const killedBy = this.#reported?.killedBy
-    if (killedBy !== undefined) return await kills.carryOut(killedBy, plan, { sequence, status, payload })
+    if (this.#reported?.killedBy !== undefined)
+      return await kills.carryOut(this.#reported, plan, { sequence, status, payload })
     await beforeReady?.(plan, { sequence, status, payload })
     // A new folder and a large report are synced in any case, which must not last into the next stage.
     if (holdsSyncs(this.#start.spec) && (sequence === 1 || whole !== null)) await atMost(SYNCS_MS, recorder.written)
@@ -295,8 +295,8 @@ export class OwnStages {
    * it may replace the one that was killed.
    */
   async #withKills({ sequence, late }: RunStage, report: ReportContent, signal: AbortSignal): Promise<ReportContent> {
-    const killedBy = late === undefined ? await this.#options.kills.dueAt(sequence) : []
-    return killedBy.length === 0 || signal.aborted ? report : { ...report, killedBy }
+    const kill = late === undefined ? await this.#options.kills.dueAt(sequence) : null
+    return kill === null || signal.aborted ? report : { ...report, ...kill }
   }
 
   /** Encodes a final report to fit its share of a decision, sends it to the witnesses if the stage has begun, and returns it. */

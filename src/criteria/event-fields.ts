@@ -8,6 +8,7 @@ const number = z.number()
 /** Causes come before their effects. An event lists its kinds in this order. */
 export const EVENT_KINDS = [
   'command',
+  'kill',
   'loss',
   'silence',
   'pause',
@@ -30,6 +31,9 @@ export const eventSchema = z.object({
   agents: z.array(text).describe('the first 20 of the agents that it affected'),
   agentCount: number.describe('how many agents it affected; 0 if that is unknown'),
   commands: z.array(text).optional().describe('names of the `during` commands in it'),
+  killed: z.array(text).optional().describe('the agents that `--kill` ended in it'),
+  successor: text.optional().describe('the agent that took over from a killed leader'),
+  takeoverMs: number.optional().describe('the time from that kill until the successor was elected'),
   ops: z.array(text).optional().describe('the operations that its pauses and outages affected'),
   stallMs: number.optional().describe('length of its longest pause or outage'),
   failed: number.optional().describe('number of operations that failed in it'),

@@ -1,6 +1,7 @@
 /** Says when agents were away, and which iterations lack their work. Pure. */
 
 import { type Absence, lacksWork, type RunSummary } from '../criteria/mod.ts'
+import { KILLED } from '../shared/deeds.ts'
 import { formatSeconds, formatTimeOfDay, listed, plural } from '../shared/format.ts'
 import type { Row, ShownCheck, Table } from './shown.ts'
 import { textColumns } from './tables.ts'
@@ -22,7 +23,10 @@ export function shownReturns(run: RunSummary): ShownCheck[] {
     const texts = own.map((one) => {
       const lacking = one.lacking.length === 0 ? '' : `. ${whatLacks(one, run)} ${lackingText([one], run)}`
       const since = `from ${formatTimeOfDay(one.from)} UTC`
-      return `${one.agent} was away for ${formatSeconds(secondsOf(one))} ${since}, and ${how}${lacking}`
+      const wasKilled = run.stages.some(
+        ({ sequence, killed }) => sequence === one.lostIn && killed?.includes(one.agent),
+      )
+      return `${one.agent} was ${wasKilled ? `${KILLED}, was ` : ''}away for ${formatSeconds(secondsOf(one))} ${since}, and ${how}${lacking}`
     })
     const agents = plural(new Set(own.map(({ agent }) => agent)).size, 'agent')
     const longest = formatSeconds(Math.max(...own.map(secondsOf)))

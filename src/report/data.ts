@@ -69,6 +69,7 @@ export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = fals
     format: 1,
     ...(summary.label !== undefined && { label: summary.label }),
     ...(summary.line !== undefined && { line: summary.line }),
+    id: decisions[0]?.id ?? '',
     madeBy,
     files,
     run: summary.run,

@@ -2,7 +2,16 @@
 
 import { type EventKind, type EventLoad, isLarge, type RunEvent, type RunSummary } from '../criteria/mod.ts'
 import { eventsOfRun, longestIn } from '../results/mod.ts'
-import { formatCount, formatSeconds, formatTimeOfDay, listed, plural, withoutZeros } from '../shared/format.ts'
+import { KILLED } from '../shared/deeds.ts'
+import {
+  formatCount,
+  formatMilliseconds,
+  formatSeconds,
+  formatTimeOfDay,
+  listed,
+  plural,
+  withoutZeros,
+} from '../shared/format.ts'
 import type { Cell, Column, EventMark, Row, ShownEvents, Tone } from './shown.ts'
 import { valueCell } from './tables.ts'
 
@@ -11,9 +20,11 @@ const ROWS_MAX = 500
 /** Up to this many hosts are named. */
 const NAMED_MAX = 3
 const UNKNOWN: Cell = { text: 'unknown' }
+const NONE: Cell = { text: '-' }
 
 const WORDS: Readonly<Record<EventKind, (event: RunEvent) => string>> = {
   command: ({ commands = [] }) => `command ${listed(commands)}`,
+  kill: (event) => `${listed(event.killed ?? [])} ${KILLED}${describeTakeover(event)}`,
   loss: () => 'agent lost',
   silence: () => 'agent silent',
   pause: () => 'pause',
@@ -23,6 +34,8 @@ const WORDS: Readonly<Record<EventKind, (event: RunEvent) => string>> = {
   dip: () => 'dip',
   slow: () => 'slow',
 }
+
+type CellOf = (event: RunEvent) => Cell
 
 export interface EventOptions {
   /** How many agents the run has. */
@@ -45,9 +58,12 @@ export function eventsShownFor(run: RunSummary): ShownEvents {
 export function shownEvents(all: readonly RunEvent[], options: EventOptions): ShownEvents {
   const { agents, leftOut = 0, stageNames, most = ROWS_MAX } = options
   const events = longestIn(all, most, ({ ms }) => ms)
-  const unit = events.length > 0 && events.every(movesMuch) ? 'MiB/s' : 'ops/s'
+  const inLoad = events.filter((event) => !isOnlyKill(event))
+  const unit = inLoad.length > 0 && inLoad.every(movesMuch) ? 'MiB/s' : 'ops/s'
+  const ofLoad = (column: Column, cellOf: CellOf): readonly [Column, CellOf] | false =>
+    inLoad.length > 0 && [column, (event) => (isOnlyKill(event) ? NONE : cellOf(event))]
 
-  const everyColumn: readonly (readonly [Column, (event: RunEvent) => Cell] | false)[] = [
+  const everyColumn: readonly (readonly [Column, CellOf] | false)[] = [
     [{ title: 'time (UTC)', isText: true, isFixed: true }, ({ at }) => ({ text: timeOf(at) })],
     [{ title: 'length', unit: 's' }, lengthCell],
     [{ title: 'what', isText: true }, (event) => ({ text: describeEvent(event), tone: toneOf(event) })],
@@ -56,10 +72,10 @@ export function shownEvents(all: readonly RunEvent[], options: EventOptions): Sh
       { title: 'stage', isText: true, spare: 3 },
       ({ sequence }) => ({ text: stageNames.get(sequence) ?? '' }),
     ],
-    [{ title: unit === 'ops/s' ? 'ops/s before' : 'rate before', unit }, ({ before }) => rateCell(before, unit)],
-    [{ title: 'during', unit }, ({ during }) => rateCell(during, unit)],
-    [{ title: 'p99 before', unit: 'us', spare: 2 }, ({ before }) => latencyCell(before)],
-    [{ title: 'p99 during', unit: 'us', spare: 1 }, ({ during }) => latencyCell(during)],
+    ofLoad({ title: unit === 'ops/s' ? 'ops/s before' : 'rate before', unit }, ({ before }) => rateCell(before, unit)),
+    ofLoad({ title: 'during', unit }, ({ during }) => rateCell(during, unit)),
+    ofLoad({ title: 'p99 before', unit: 'us', spare: 2 }, ({ before }) => latencyCell(before)),
+    ofLoad({ title: 'p99 during', unit: 'us', spare: 1 }, ({ during }) => latencyCell(during)),
   ]
   const columns = everyColumn.filter((one) => one !== false)
   const rows = events.map((event): Row => ({ cells: columns.map(([, cellOf]) => cellOf(event)) }))
@@ -73,6 +89,17 @@ export function shownEvents(all: readonly RunEvent[], options: EventOptions): Sh
 export function longestEvents({ count, table, marks }: ShownEvents, most: number): ShownEvents['table'] {
   const positions = longestIn([...marks.keys()], most, (at) => marks[at]?.ms ?? 0)
   return { ...table, title: titleOf(positions.length, count), rows: positions.flatMap((at) => table.rows[at] ?? []) }
+}
+
+/** Tells whether nothing but a kill happened in an event. That comes at a barrier, so it has no load before it or during it. */
+export function isOnlyKill({ kinds }: RunEvent): boolean {
+  return kinds.every((kind) => kind === 'kill')
+}
+
+/** Returns the words that follow the kill of a leader: "; h2 took over after 59.3 ms". Empty if no leader was replaced. */
+export function describeTakeover({ successor, takeoverMs }: RunEvent): string {
+  if (successor === undefined) return ''
+  return `; ${successor} took over${takeoverMs === undefined ? '' : ` after ${formatMilliseconds(takeoverMs)}`}`
 }
 
 function titleOf(shown: number, count: number): string {
@@ -92,7 +119,11 @@ function timeOf(at: number): string {
   return `${new Date(at).toISOString().slice(0, 10)} ${formatTimeOfDay(at)}`
 }
 
-function lengthCell({ ms, isOpen }: RunEvent): Cell {
+function lengthCell(event: RunEvent): Cell {
+  const { ms, isOpen, takeoverMs } = event
+  if (isOnlyKill(event))
+    return takeoverMs === undefined ? NONE : { text: formatMilliseconds(takeoverMs), value: takeoverMs / 1000 }
+
   const seconds = ms < 1000 ? ms / 1000 : Math.round(ms / 100) / 10
   return { text: `${isOpen ? '≥ ' : ''}${withoutZeros(formatSeconds(seconds))}`, value: ms / 1000 }
 }
@@ -111,9 +142,9 @@ function describeThrottling({ kinds, failed, throttled }: RunEvent): string {
   return counts.length === 0 ? 'throttling' : `throttling (${counts.join(', ')})`
 }
 
-/** A command by itself did no harm. */
+/** A command or a kill was asked for, and by itself did no harm. */
 function toneOf({ kinds }: RunEvent): Tone | undefined {
-  return kinds.every((kind) => kind === 'command') ? undefined : 'warning'
+  return kinds.every((kind) => kind === 'command' || kind === 'kill') ? undefined : 'warning'
 }
 
 /** "all", "h1, h2", "h1, h2 and 38 more". */
@@ -137,5 +168,6 @@ function latencyCell(load: EventLoad | null): Cell {
 
 function markOf(event: RunEvent): EventMark {
   const { at, ms, sequence, kinds } = event
-  return { at, ms, sequence, kinds, text: `${describeEvent(event)} (${lengthCell(event).text})`, tone: toneOf(event) }
+  const length = isOnlyKill(event) ? '' : ` (${lengthCell(event).text})`
+  return { at, ms, sequence, kinds, text: describeEvent(event) + length, tone: toneOf(event) }
 }

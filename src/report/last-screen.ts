@@ -8,6 +8,7 @@ import { formatMeasured } from '../shared/format.ts'
 import { countsInTotals } from '../work/operations.ts'
 import { resumedLines } from './attempts.ts'
 import type { ChartedPart } from './charts.ts'
+import { isOnlyKill } from './events.ts'
 import { figureIn } from './headlines.ts'
 import { withLeadingStep } from './leading-step.ts'
 import { renderPhases } from './load/phases.ts'
@@ -85,7 +86,7 @@ function withOperations(line: Headline, parts: readonly ChartedPart[]): Headline
   ]
 }
 
-/** Leaves out the losses and the timely returns that `--kill` has caused. A check that they have broken stays. */
+/** Leaves out the events, the losses and the timely returns that `--kill` has caused. A check that they have broken stays. */
 function withoutKills(summary: RunSummary): RunSummary {
   const killed = new Set(summary.stages.flatMap((stage) => stage.killed ?? []))
   const wasKilledIn = (sequence: number, agent: string): boolean =>
@@ -105,5 +106,6 @@ function withoutKills(summary: RunSummary): RunSummary {
   const away = summary.away?.filter(
     ({ agent, lostIn, backIn, isInTime }) => !wasKilledIn(lostIn, agent) || (backIn !== null && !isInTime),
   )
-  return { ...summary, stages, ...(away && { away }) }
+  const events = summary.events?.filter((event) => !isOnlyKill(event))
+  return { ...summary, stages, ...(away && { away }), ...(events && { events }) }
 }

@@ -21,6 +21,8 @@ export interface ReportData extends Readonly<Summary> {
   readonly label?: string
   /** The line of `paceline load`, as it was typed. */
   readonly line?: string
+  /** Tells this start of a plan from all others, also from one with the same run ID and number. Empty in old results. */
+  readonly id: string
   /** Version of the program that made the report. */
   readonly madeBy: string
   /** The verdict, the answers, their tables and the warnings. */
@@ -77,15 +79,18 @@ export interface Focus extends Pick<Chart, 'limit'> {
   readonly measure: Exclude<keyof AgentSeries, 'name' | 'errors' | 'maxUs'>
 }
 
-/** `took_part`: finished; `stopped`: still running when the plan was aborted; `unknown`: no report of its last stage. */
-export type Fate = 'took_part' | 'lost' | 'excluded' | 'failed' | 'stopped' | 'unknown'
+/**
+ * `took_part`: finished; `killed`: ended by `--kill`; `stopped`: still running when the plan was aborted; `unknown`: no report of its last
+ * stage.
+ */
+export type Fate = 'took_part' | 'lost' | 'killed' | 'excluded' | 'failed' | 'stopped' | 'unknown'
 
 export interface ReportAgent {
   readonly name: string
   readonly fate: Fate
   /** How the plan ended for it, as a sentence; empty if it finished. */
   readonly fateText: string
-  /** Sequences of the stages whose results it delivered, if only as its last edition. */
+  /** Sequences of the stages whose results contain its work, or a part of it. */
   readonly delivered: readonly number[]
   readonly machine: About | null
   readonly spans: readonly Span[]
@@ -105,7 +110,7 @@ export interface Span {
 }
 
 export interface Mark {
-  readonly kind: 'lost' | 'excluded' | 'failed' | 'late' | 'back'
+  readonly kind: 'lost' | 'killed' | 'excluded' | 'failed' | 'late' | 'back'
   readonly at: number
   readonly text: string
 }
@@ -164,7 +169,7 @@ export interface OpenAgent {
 }
 
 export interface Trouble {
-  readonly kind: 'dead' | 'silent' | 'paused' | 'errors' | 'slow'
+  readonly kind: 'dead' | 'killed' | 'silent' | 'paused' | 'errors' | 'slow'
   /** Such as "silent for 12 s". */
   readonly text: string
 }

@@ -1,6 +1,8 @@
 /** The words for what a missing agent has done, and for what the others did without it. */
 
 export const STOPPED_ANSWERING = 'stopped answering'
+/** What became of an agent whose end the user has asked for. */
+export const KILLED = 'killed by --kill'
 
 const DEEDS: Readonly<Record<string, string>> = {
   dead: 'died',

@@ -56,7 +56,10 @@ it('with majority, another leader takes over and the plan completes', async () =
   ])
   // The reports say that the loss was asked for, so every folder knows it.
   await rm(path.join(results, 'summary.json'))
-  for (const { checks, stages } of [summary as RunSummary, await rebuildResults(results)]) {
+  for (const { checks, stages, events = [] } of [summary as RunSummary, await rebuildResults(results)]) {
+    const { agent, successor, takeoverMs } = killed
+    const kill = events.find(({ kinds }) => kinds.includes('kill'))
+    expect(kill).toMatchObject({ sequence: 2, killed: [agent], successor, takeoverMs })
     expect(stages[1]?.killed).toEqual([killed.agent])
     expect(checks.filter(({ name, result }) => name === 'complete' && result !== 'held')).toEqual([])
   }

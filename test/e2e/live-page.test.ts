@@ -108,6 +108,19 @@ describe.skipIf(!hasChromium)('the live view of a run in which the leader is kil
     await saved.close()
   })
 
+  it('names the result folder, and shows the next plan without the zoom of this one', async () => {
+    expect(await page.locator('#result-folder code').textContent()).toBe(await cluster.results(seen))
+    await page.locator('.frame[aria-label="Throughput over time"]').press('+')
+    await page.locator('#zoom').waitFor()
+
+    const stage = { type: 'execute', duration: '2s', io_rate: 20, workload: [{ op: 'put', size: 1 }] }
+    const submit = await cluster.submit(JSON.stringify({ target: 'null://x/', stages: [stage] }), ['--agents', '3'])
+    await untilShown(page, 'h1', /plan 2/)
+    expect(await page.locator('#zoom').count()).toBe(0)
+    expect((await submit.ended).code).toBe(0)
+    await untilShown(page, '#result-folder', /-2-\d{8}T/)
+  })
+
   it('keeps the results when the node ends', async () => {
     await cluster.kill(seen)
     await untilShown(page, '#connection', /The node has ended/)

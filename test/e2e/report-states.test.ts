@@ -201,6 +201,15 @@ describe.skipIf(!hasChromium)('a report', () => {
     await page.close()
   })
 
+  it('says that the results of an aborted stage include a part of the work of a stopped agent', async () => {
+    const run = await abortedRun()
+    const [last] = run.summary.stages.slice(-1)
+    const page = await open(run)
+    expect(last?.partial.length).toBeGreaterThan(0)
+    expect(await page.locator('#agents .gone').textContent()).toContain(` a part of ${last?.name}.`)
+    await page.close()
+  })
+
   it('names the agents that may still be working after an abort on its first screen', async () => {
     const run = await abortedRun()
     const mayStillWork = [{ agent: 'b', until: Date.UTC(2030, 0, 1, 12) }]

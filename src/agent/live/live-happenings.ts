@@ -26,6 +26,8 @@ interface Process {
   /** From its last edition, which knows the time up to `toldMs`. */
   told: readonly Happening[]
   toldMs: number
+  /** Its last edition says that `--kill` ends it. */
+  isKilled?: boolean
 }
 
 /** Collects the happenings of one stage from progress reports, editions and the leader's digests. */
@@ -77,6 +79,7 @@ export class StageHappenings {
       ...(result.actions ?? []).map((action) => commandOf(action, [agent])),
       ...commands.map((action) => commandOf(action, [])),
     ]
+    process.isKilled = edition.killedBy !== undefined
     process.toldMs = untilMs
     process.fromMs = fromMs
     process.untilMs = Math.max(process.untilMs, untilMs)
@@ -91,6 +94,12 @@ export class StageHappenings {
       const fromMs = Math.max(0, nowMs - silentMs)
       this.#extend(silences, { kind: 'silence', agents: [name], fromMs, ms: nowMs - fromMs }, 0)
     }
+  }
+
+  /** Returns the agents whose newest process is ended by `--kill`. */
+  killed(): Set<string> {
+    const newest = new Map([...this.#processes.values()].map(({ agent, isKilled }) => [agent, isKilled]))
+    return new Set([...newest.keys()].filter((agent) => newest.get(agent)))
   }
 
   /** Returns all that is known. `nowMs`: how long the load has run. */
@@ -163,12 +172,16 @@ function endOf({ fromMs, ms }: Happening): number {
   return fromMs + ms
 }
 
-/** Returns the times between the processes of an agent. `lostUntilMs`: now, if the last one is lost too. */
+/**
+ * Returns the times between the processes of an agent. `lostUntilMs`: now, if the last one is lost too. A process that `--kill` has ended had
+ * done its work, so nothing is missing after it.
+ */
 function lossesOf(agent: string, processes: readonly Process[], lostUntilMs: number | null): Happening[] {
-  return processes.flatMap(({ untilMs: fromMs }, at) => {
+  return processes.flatMap(({ untilMs: fromMs, isKilled }, at): Happening | [] => {
     const successor = processes[at + 1]
     const untilMs = successor?.fromMs ?? lostUntilMs
     if (untilMs === null) return []
+    if (isKilled) return { kind: 'kill', agents: [agent], fromMs, ms: 0 }
     return { kind: 'loss', agents: [agent], fromMs, ms: Math.max(0, untilMs - fromMs), isOpen: successor === undefined }
   })
 }

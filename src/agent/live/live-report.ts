@@ -1,5 +1,6 @@
 /** Makes the documents that the live page receives. */
 
+import type { RunSummary } from '../../criteria/mod.ts'
 import { now as clock } from '../../mesh/mod.ts'
 import {
   type LaneNow,
@@ -14,6 +15,7 @@ import {
   shownEvents,
   type Trouble,
 } from '../../report/mod.ts'
+import { KILLED } from '../../shared/deeds.ts'
 import { compareNames } from '../../shared/names.ts'
 import { percentileOf } from '../../work/results/fine-histogram.ts'
 import { type AgentView, doneShare, timeShare, totalsOf } from '../control/progress.ts'
@@ -64,7 +66,8 @@ export function liveDocuments(
       }
       const plan = running && report && planNow(running, report, clock())
       const { term } = standpoint.state()
-      return { run, node: standpoint.source(), version, peers, leader: standpoint.leader(), term, plan }
+      const results = watch.resultsDir === null ? {} : { results: watch.resultsDir }
+      return { run, node: standpoint.source(), version, peers, leader: standpoint.leader(), term, plan, ...results }
     },
   }
 }
@@ -90,7 +93,8 @@ export function planNow(
   const seconds = (at: number) => from + Math.max(0, at - openedAt) / 1000
   const whole = { sequence, from, to: seconds(now), text: stage.name }
   const { silence, pause, underWay, bytesPerSecond, p99NsMax, bytes: _, failures: __, ...totals } = totalsOf(view, now)
-  const { slow, byName } = troublesOf(view, stage, live.samples, now)
+  const killed = live.happenings.killed().union(goneByKill(watched.summary()))
+  const { slow, byName } = troublesOf(view, stage, live.samples, now, killed)
   const byTime = timeShare(view, now)
   const awaited = agents.filter((agent) => isAwaited(agent, byName.get(agent.name))).map(({ name }) => name)
   const known = live.samples.counts()
@@ -126,7 +130,7 @@ export function planNow(
     }),
     slow,
     open: { sequence, ...stage, from, agents: agents.map((agent) => openAgent(agent, byTime, byName.get(agent.name))) },
-    lanes: agents.map((agent) => laneOf(agent, whole, seconds(changedAt.get(agent.peer) ?? openedAt))),
+    lanes: agents.map((agent) => laneOf(agent, whole, seconds(changedAt.get(agent.peer) ?? openedAt), killed)),
     series,
     total: series && totalOf(series),
     ...(machines && { machines }),
@@ -139,6 +143,16 @@ export function planNow(
   }
 }
 
+/** Returns the agents that `--kill` has ended at an earlier barrier, and that haven't come back. */
+function goneByKill({ stages }: RunSummary): Set<string> {
+  const gone = new Set<string>()
+  for (const { killed = [], returned = [] } of stages) {
+    for (const name of killed) gone.add(name)
+    for (const name of returned) gone.delete(name)
+  }
+  return gone
+}
+
 function totalOf({ total: { histograms: _, ...line }, ...series }: StageSeries): StageSeries {
   return { ...series, agents: [{ ...line, name: ALL }], total: line }
 }
@@ -149,7 +163,12 @@ function isAwaited({ state, progress }: AgentView, trouble: Trouble | undefined)
 }
 
 /** `whole`: the stage up to now. `stopped`: when the agent stopped running, if it has. */
-function laneOf({ name, state }: AgentView, whole: Omit<Span, 'kind'>, stopped: number): LaneNow {
+function laneOf(
+  { name, state }: AgentView,
+  whole: Omit<Span, 'kind'>,
+  stopped: number,
+  killed: ReadonlySet<string>,
+): LaneNow {
   const span = (kind: Span['kind'], text: string, times = {}): Span => ({
     ...whole,
     ...times,
@@ -164,7 +183,11 @@ function laneOf({ name, state }: AgentView, whole: Omit<Span, 'kind'>, stopped: 
     dead: [span('silent', state, before)],
     excluded: [],
   }
-  return { name, spans: spans[state], marks: state === 'dead' ? [{ kind: 'lost', at: stopped, text: 'lost' }] : [] }
+  if (state !== 'dead') return { name, spans: spans[state], marks: [] }
+
+  return killed.has(name)
+    ? { name, spans: [span('work', 'done', before)], marks: [{ kind: 'killed', at: stopped, text: KILLED }] }
+    : { name, spans: spans.dead, marks: [{ kind: 'lost', at: stopped, text: 'lost' }] }
 }
 
 /** `byTime`: share of the stage's duration that has passed. */

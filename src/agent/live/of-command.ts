@@ -152,6 +152,11 @@ export class CommandPages implements Standpoint {
     this.#status = { askedAt: performance.now(), answer }
   }
 
+  /** Names the result folder on the live page. */
+  wroteResults(dir: string): void {
+    this.#pages.watch.resultsDir = dir
+  }
+
   /** Shows the results as the command has written or fetched them. */
   conclude(folder: ResultFolder): void {
     this.#isOver = true

@@ -5,6 +5,7 @@ import { type Mesh, type MeshEvent, now } from '../../mesh/mod.ts'
 import type { NodeDocument, PeerStatus } from '../control/client-protocol.ts'
 import { type AgentProgress, agentProgressSchema } from '../control/feed.ts'
 import { observationOf } from '../control/observations.ts'
+import type { LogEvent } from '../events.ts'
 import { Pages, type PagesOptions } from './pages.ts'
 import type { HttpServer } from './server.ts'
 import type { Standpoint } from './standpoint.ts'
@@ -16,6 +17,8 @@ export interface NodePagesOptions extends Omit<PagesOptions, 'standpoint' | 'scr
 }
 
 export interface NodePages extends Pick<RunWatch, 'outline' | 'editions' | 'undelivered'> {
+  /** The node's log says where the results of a plan are. */
+  log(event: LogEvent): void
   /** Progress of this node itself; the mesh's events have that of the others. */
   progress(progress: AgentProgress): void
   /** Resolves after `lingerMs`, and once no live page has been open for a moment. */
@@ -44,6 +47,11 @@ export function openNodePages(server: HttpServer, { mesh, status, ...options }: 
   })
 
   return {
+    log(event) {
+      // The next plan may begin while the results are written.
+      if (event.event === 'run.finished' && event.plan === pages.watch.plan?.view.plan)
+        pages.watch.resultsDir = event.results || null
+    },
     progress: (progress) => pages.progress(mesh.peerId, mesh.name, progress),
     outline: (plan, outline) => pages.watch.outline(plan, outline),
     editions: (plan, editions) => pages.watch.editions(plan, editions),

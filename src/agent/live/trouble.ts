@@ -3,6 +3,7 @@
 import { describeLoss } from '../../barrier/mod.ts'
 import { workGroupOf } from '../../criteria/mod.ts'
 import { slowAgentsNow, type Trouble } from '../../report/mod.ts'
+import { KILLED } from '../../shared/deeds.ts'
 import { formatChange, formatNanoseconds, formatSeconds, plural, withoutZeros } from '../../shared/format.ts'
 import { medianOf } from '../../shared/numbers.ts'
 import { type AgentView, type PlanView, type StageView, silentAfterMs } from '../control/progress.ts'
@@ -24,8 +25,14 @@ export interface Troubles {
   readonly byName: ReadonlyMap<string, Trouble>
 }
 
-/** Finds the agents that need attention in the running stage: those that are lost, silent, paused, failing or slow. */
-export function troublesOf(view: PlanView, stage: StageView, samples: Samples, now: number): Troubles {
+/** Finds the agents that need attention in the running stage: those that are lost, silent, paused, failing or slow. `killed`: those that `--kill` ends. */
+export function troublesOf(
+  view: PlanView,
+  stage: StageView,
+  samples: Samples,
+  now: number,
+  killed: ReadonlySet<string>,
+): Troubles {
   const working = view.agents.filter(({ state }) => state === 'working')
   const silent = silentOf(view, working, now)
   const heard = working.filter(({ name, progress }) => !silent.has(name) && progress?.seconds && !progress.isOver)
@@ -37,12 +44,14 @@ export function troublesOf(view: PlanView, stage: StageView, samples: Samples, n
     ...slow.map(({ name, percent }) => entry(name, 'slow', `slow, ${formatChange(-percent / 100)}`)),
     ...heard.flatMap((agent) => faultOf(agent, samples)),
     ...silent,
-    ...view.agents.filter(({ state }) => state === 'dead').map(lossOf),
+    ...view.agents.filter(({ state }) => state === 'dead').map((agent) => lossOf(agent, killed)),
   ])
   return { slow, byName }
 }
 
-function lossOf(agent: AgentView): [string, Trouble] {
+function lossOf(agent: AgentView, killed: ReadonlySet<string>): [string, Trouble] {
+  if (killed.has(agent.name)) return entry(agent.name, 'killed', KILLED)
+
   const known = describeLoss(agent)
   return entry(agent.name, 'dead', known === '' ? 'lost' : `lost: ${known}`)
 }

@@ -33,6 +33,8 @@ export class RunWatch {
   revision = 0
   /** What the clients and the servers have done in the plan. It may get rows before the plan starts. */
   machines = new MachineHistory()
+  /** The result folder of the shown plan. Null until it is written. */
+  resultsDir: string | null = null
   #concluded: ShownPlan | null = null
   #held: { readonly uid: string; readonly editions: Editions } | null = null
   readonly #runId: string
@@ -56,6 +58,7 @@ export class RunWatch {
     const at = now()
     if (document.type === 'decision' && document.decision.kind === 'start') {
       if (this.plan !== null && this.plan.uid !== document.decision.plan.uid) this.machines = new MachineHistory()
+      this.resultsDir = null
       this.plan = new WatchedPlan(this.#runId, document.decision, at, this.machines)
       if (this.#held?.uid === this.plan.uid) this.plan.editions = this.#held.editions
     }

@@ -284,7 +284,13 @@ function judgeStage(step: Step, plan: PlanState, lead: LeaderState, stage: Stage
     // After a return, all members prepare their next stage anew.
     startAt: now + (returned.length === 0 ? startLeadMs(step, lead) : limits.startLeadMaxMs),
     ...(hasReturns && { returned, openedAt: plan.loadAt ?? plan.openedAt }),
+    ...electionNote(plan, lead),
   })
+}
+
+/** Says when the leader took over, if that was during the open stage. Results show how long that took after a kill. */
+function electionNote({ openedAt }: PlanState, { electedAt }: LeaderState): { readonly electedAt?: number } {
+  return electedAt > openedAt ? { electedAt } : {}
 }
 
 /**
@@ -312,6 +318,7 @@ function abort(
     excluded: lead.aborting.excluded,
     reports: fittingReports(plan, heldReports(plan, plan.openSequence)),
     at: step.now,
+    ...electionNote(plan, lead),
     unreported: unreportedAtAbort(step, plan, (peer) => workLeftMs(step, plan, lead, peer)),
     ...silencesSoFar(step, plan, lead.aborting.excluded),
   }

@@ -153,6 +153,8 @@ export interface ReleaseDecision extends DecisionBase {
   readonly returned?: readonly Returned[] | undefined
   /** With these: when the stage began, in the same clock. */
   readonly openedAt?: number | undefined
+  /** If the leader was elected during the stage: when, in the same clock. */
+  readonly electedAt?: number | undefined
   /** Only in a group. */
   readonly group?: GroupNote | undefined
 }
@@ -196,6 +198,8 @@ export interface AbortDecision extends DecisionBase {
   readonly policy: Policy
   readonly members: readonly Member[]
   readonly ending: Ending
+  /** As in a release. */
+  readonly electedAt?: number | undefined
   readonly excluded: readonly Exclusion[]
   readonly reports: readonly StageReport[]
   /** When it was proposed, in the clock of `ballot.peer`, ms. Missing in older result folders. */

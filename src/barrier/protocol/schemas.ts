@@ -148,6 +148,7 @@ const release = z.strictObject({
   makeUp: z.strictObject({ pass: count, helpers: z.array(member).min(1).max(limits.membersMax) }).optional(),
   loadAfterMs: time.optional(),
   openedAt: time.optional(),
+  electedAt: time.optional(),
   returned: z
     .array(member.extend({ at: time }))
     .max(limits.membersMax)
@@ -166,6 +167,7 @@ const decision = z.discriminatedUnion('kind', [
     excluded: z.array(exclusion).max(limits.exclusionsMax),
     reports,
     at: time.optional(),
+    electedAt: time.optional(),
     unreported: unreported.optional(),
     silences,
     changes: sequence.optional(),

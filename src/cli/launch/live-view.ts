@@ -110,6 +110,7 @@ export class LiveView {
       // The plan may have ended before this command attached.
       if (folder) (this.#pages ?? this.#open(null, [], false)).conclude(folder)
       else if (status !== 'running') this.#pages?.finished({ ...summary, status })
+      if (results !== null) this.#pages?.wroteResults(results.dir)
     })
     return this.#pages
   }

@@ -17,7 +17,7 @@ export interface Killed {
   readonly wasLeader: boolean
   /** The next leader; null if the agent wasn't the leader, or if nobody took over. */
   readonly successor: string | null
-  /** From the signal until the successor was elected. */
+  /** From the signal until the successor was elected. The results tell that, so it is null for a kill that they don't have. */
   readonly takeoverMs: number | null
   /** From the signal until the barrier was released or the plan aborted; null if neither happened, or the logs don't show it. */
   readonly barrierMs: number | null
@@ -45,7 +45,7 @@ export function placesOfDecisions(dir: string, agent: string): () => string {
 }
 
 /**
- * Reads the agents' logs in a result folder. Returns the kills of `--kill` with their takeover times, and whether the decision logs agree.
+ * Reads the agents' logs in a result folder. Returns the kills of `--kill` with their times, and whether the decision logs agree.
  */
 export async function readKillLogs(dir: string, agents: readonly string[]): Promise<KillLogs> {
   const processes: ProcessLog[] = []
@@ -183,7 +183,7 @@ function deathOf({ agent, death, offsets }: ProcessLog, all: readonly ProcessLog
     stage,
     wasLeader,
     successor: elected?.by ?? null,
-    takeoverMs: elected?.ms ?? null,
+    takeoverMs: null,
     barrierMs: decided === undefined ? null : Math.max(0, decided.ms),
     ...(later.length > 0 && { returnedAt: admissions.length === 0 ? null : Math.min(...admissions) }),
   }

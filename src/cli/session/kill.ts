@@ -22,10 +22,19 @@ export function chaosOf(summary: RunSummary | null, logs: KillLogs | undefined):
     (one) => !logged.some(({ agent, sequence }) => agent === one.agent && sequence === one.sequence),
   )
   return {
-    kills: [...logged, ...unlogged].sort((a, b) => a.sequence - b.sequence),
+    kills: [...logged, ...unlogged].map((one) => withTakeover(one, summary)).sort((a, b) => a.sequence - b.sequence),
     ...(logs?.isOfFolders && { isOfFolders: true }),
     decisions: logs?.decisions ?? { read: [], unread: summary?.agents ?? [], disagreement: null },
   }
+}
+
+/** Adds the takeover of the kill's event, so that the last screen has the same time as the report. */
+function withTakeover(kill: Killed, summary: RunSummary | null): Killed {
+  const event = summary?.events?.find(
+    ({ sequence, killed }) => sequence === kill.sequence && killed?.includes(kill.agent),
+  )
+  const { successor, takeoverMs = null } = event ?? {}
+  return kill.wasLeader && successor !== undefined ? { ...kill, successor, takeoverMs } : kill
 }
 
 /** The decisions say who died, but not when. */

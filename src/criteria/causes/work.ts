@@ -1,5 +1,6 @@
 /** Causes about whose work is in the results, and how the plan ended. Pure. */
 
+import { KILLED } from '../../shared/deeds.ts'
 import { plural } from '../../shared/format.ts'
 import type { CauseRows } from '../../work/results/cause-row.ts'
 import { failure, rowsAbout } from './cause.ts'
@@ -132,9 +133,11 @@ export const WORK_CAUSES = {
   AGENT_FAILED: { ...failure, text: '{agents} failed: {reason}' },
   AGENT_LOST: {
     ...absence,
-    phrases: ({ known }: { known?: string }): { how?: string } => (known === undefined ? {} : { how: ` (${known})` }),
-    when: '{agents} was lost: its process ended, or it gave no answer for too long',
-    text: '{agents} {was} lost{how}',
+    phrases: ({ known, by }: { known?: string; by?: 'kill' }): { lost: string } => ({
+      lost: by === 'kill' ? KILLED : `lost${known === undefined ? '' : ` (${known})`}`,
+    }),
+    when: '{agents} was lost: its process ended, `--kill` ended it, or it gave no answer for too long',
+    text: '{agents} {was} {lost}',
   },
   SHARE_MADE_UP: {
     severity: 'warning',

@@ -2,7 +2,7 @@
 
 import { describeLoss, describeSplit, type EndingOf, someOf, type TooFew } from '../../barrier/mod.ts'
 import type { RunSummary, StageSummary } from '../../criteria/mod.ts'
-import { deedOf, mayComeBack, STOPPED_ANSWERING } from '../../shared/deeds.ts'
+import { deedOf, KILLED, mayComeBack, STOPPED_ANSWERING } from '../../shared/deeds.ts'
 
 type Run = Partial<Pick<RunSummary, 'machines'>>
 type Excluded = StageSummary['excluded'][number]
@@ -36,7 +36,7 @@ function byDeed<Agent extends { readonly name: string }>(
  * cause.
  */
 export function describeExcluded(
-  { name, excluded }: StageSummary,
+  { name, excluded, killed = [] }: StageSummary,
   ending: EndingOf<'agents_out' | 'barrier_timeout'>,
   run: Run,
 ): string | null {
@@ -47,6 +47,8 @@ export function describeExcluded(
     if (one.reason === 'straggler') return `didn't finish ${name} in time${timeout}`
     if (one.reason === 'failed') return `failed during ${name}`
     if (one.reason === 'left') return `left during ${name}`
+
+    if (killed.includes(one.name)) return `was ${KILLED} after ${name}`
 
     // The stages of old results don't say how an agent was lost.
     const { hasEnded, silentMs } = ending.agents.find((blamed) => blamed.name === one.name) ?? one

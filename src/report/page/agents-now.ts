@@ -1,5 +1,6 @@
 /** The hosts of the live page: each is one cell of a grid. If the cells are too small for names, a list names those in trouble. */
 
+import { KILLED } from '../../shared/deeds.ts'
 import { formatCount, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
 import type { PlanNow } from '../now.ts'
 import type { OpenAgent, Trouble } from '../types.ts'
@@ -25,6 +26,7 @@ const CONDITIONS: Readonly<
   paused: { sign: '‖', text: 'paused', isTrouble: true },
   slow: { sign: '▼', text: 'slow', isTrouble: true },
   excluded: { sign: '⊘', text: 'excluded', isTrouble: true },
+  killed: { sign: '◆', text: KILLED, isTrouble: true },
   working: { sign: '', text: 'running' },
   ready: { sign: '✓', text: 'done, waiting' },
 }

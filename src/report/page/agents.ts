@@ -1,5 +1,6 @@
 /** The agents: how the plan ended for each, its host and versions, and what its target is stored on. */
 
+import { KILLED } from '../../shared/deeds.ts'
 import { formatBytes, listed, plural } from '../../shared/format.ts'
 import type { ReportAgent, ReportData } from '../types.ts'
 import { h, list, section } from './dom.ts'
@@ -8,6 +9,7 @@ import { cell, detailsTable } from './table.ts'
 const FATES = {
   took_part: '✓ finished',
   lost: '✕ lost',
+  killed: `◆ ${KILLED}`,
   excluded: '⊘ excluded',
   failed: '✕ failed',
   stopped: '■ stopped',
@@ -24,7 +26,11 @@ export function agentsSection(data: ReportData): HTMLElement {
   const hosts = detailsTable('Hosts and versions', agents, [
     ['Agent', ({ name }) => name],
     ['Status', ({ fate }) => (fate === 'took_part' && data.status === 'running' ? 'taking part' : FATES[fate])],
-    ['Results', ({ delivered }) => cell(delivered.length, (count) => `${count} of ${plural(stages.length, 'stage')}`)],
+    [
+      'Results',
+      ({ delivered }) => cell(delivered.length, (count) => `${count} of ${plural(stages.length, 'stage')}`),
+      { unit: 'stages' },
+    ],
     ['Leader', ({ name }) => termsOf(name).join(', ') || '-'],
     ['Paceline', ({ machine }) => machine?.version ?? '-'],
     ['Runtime', ({ machine }) => machine?.runtime ?? '-'],
@@ -34,7 +40,7 @@ export function agentsSection(data: ReportData): HTMLElement {
       'Processor',
       ({ machine }) => (machine ? [machine.cpu ?? [], plural(machine.cores, 'core')].flat().join(', ') : '-'),
     ],
-    ['Memory', ({ machine }) => cell(machine?.memoryBytes, formatBytes)],
+    ['Memory', ({ machine }) => cell(machine?.memoryBytes, formatBytes), { unit: 'bytes' }],
   ])
   const targets = detailsTable('Storage', storage, [
     ['Target', ({ uri }) => uri],
@@ -47,10 +53,10 @@ export function agentsSection(data: ReportData): HTMLElement {
   return section('agents', 'Agents', list('notes gone', lost), hosts, targets)
 }
 
-function farewell({ fateText, delivered }: ReportAgent, { stages }: ReportData): string {
+function farewell({ name, fateText, delivered }: ReportAgent, { stages }: ReportData): string {
   const done = stages
-    .filter(({ sequence, outcome }) => delivered.includes(sequence) && outcome !== 'aborted')
-    .map((stage) => stage.name)
+    .filter(({ sequence }) => delivered.includes(sequence))
+    .map((stage) => (stage.partial.includes(name) ? `a part of ${stage.name}` : stage.name))
   const work = done.length === 0 ? 'Not included in any result.' : `Included in the results of ${listOf(done)}.`
   return `: ${fateText}. ${work}`
 }

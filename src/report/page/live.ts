@@ -4,7 +4,7 @@ import type { RunNow } from '../now.ts'
 import type { ReportData } from '../types.ts'
 import { reportPage } from './page.ts'
 import { type Connection, nowSection } from './running-stage.ts'
-import { show } from './view.ts'
+import { forgetChoices, show } from './view.ts'
 
 /** The server sends something at least every 10 s. After this silence the page connects again. */
 const SILENCE_MAX_MS = 25_000
@@ -56,7 +56,13 @@ function follow(): void {
     source.addEventListener(kind, ({ data }) => {
       heard = Date.now()
       connection = 'live'
+      const shown = latest.report?.id
       latest[kind] = JSON.parse(data)
+      // A zoom, a chosen stage or a hidden line means nothing in another plan, and neither does the progress of the earlier one.
+      if (shown !== undefined && latest.report?.id !== shown) {
+        forgetChoices()
+        latest.now = null
+      }
       showSoon()
     })
   }

@@ -65,6 +65,9 @@ export function nowSection(now: RunNow | null, report: ReportData | null, connec
       badge,
       canSave && h('a', { href: 'report.html', download: 'report.html', class: 'save-report' }, 'Save report'),
     ),
+    hasEnded &&
+      now.results !== undefined &&
+      h('p', { id: 'result-folder' }, 'Result folder: ', h('code', {}, now.results)),
     h('div', {}, report && plan && progressOf(plan, report)),
     h('div', {}, report?.status === 'running' && courseOf(report, plan)),
     plan && agentsNow(plan),

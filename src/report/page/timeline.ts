@@ -1,5 +1,6 @@
 /** The timeline: when each agent ran and waited, who led, when barriers were released. */
 
+import { KILLED } from '../../shared/deeds.ts'
 import { formatMilliseconds, formatMoment, formatSeconds, plural } from '../../shared/format.ts'
 import { skewText } from '../../shared/start-skew.ts'
 import type { LeaderPeriod, Mark, ReportAgent, ReportData, ReportStage, Span } from '../types.ts'
@@ -14,6 +15,7 @@ import { zoomOf } from './zoom.ts'
 
 const MARKS: Record<Mark['kind'], readonly [string, string]> = {
   lost: ['✕', 'lost'],
+  killed: ['◆', KILLED],
   excluded: ['⊘', 'excluded'],
   failed: ['!', 'stage failed'],
   late: ['◷', 'late'],
@@ -264,9 +266,9 @@ function timesTable({ agents, stages }: ReportData): Child {
   return detailsTable('Run and wait times by agent', rows, [
     ['Agent', ({ agent }) => agent],
     ['Stage', ({ stage }) => stage],
-    ['Started', ({ work }) => cell(work.from, formatMoment)],
-    ['Run time', ({ work }) => cell(work.to - work.from, formatSeconds)],
-    ['Barrier wait', ({ wait }) => cell(wait === undefined ? 0 : wait.to - wait.from, formatSeconds)],
+    ['Started', ({ work }) => cell(work.from, formatMoment), { unit: 's' }],
+    ['Run time', ({ work }) => cell(work.to - work.from, formatSeconds), { unit: 's' }],
+    ['Barrier wait', ({ wait }) => cell(wait === undefined ? 0 : wait.to - wait.from, formatSeconds), { unit: 's' }],
     ['Result', ({ work }) => (work.kind === 'work' ? 'complete' : SPANS[work.kind])],
   ])
 }

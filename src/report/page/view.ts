@@ -102,6 +102,12 @@ export function choice<T>(key: string, usual: T): [T, (value: T) => void] {
   return [choices.has(key) ? (choices.get(key) as T) : usual, choose]
 }
 
+/** Forgets all that the reader has chosen, also in the parts that draw themselves. The next drawing is that of a fresh page. */
+export function forgetChoices(): void {
+  choices.clear()
+  parts = new Map()
+}
+
 /** Values with their texts. */
 type Options<T extends string> = readonly (readonly [T, string])[]
 

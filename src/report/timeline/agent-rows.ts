@@ -1,7 +1,9 @@
 /** Each agent's lane of the timeline, and how the plan ended for it. Pure. */
 
-import type { DecisionLine, ResultFolder, StageSummary } from '../../results/mod.ts'
+import type { DecisionLine, ResultFolder, RunSummary, StageSummary } from '../../results/mod.ts'
+import { KILLED } from '../../shared/deeds.ts'
 import { compareNames } from '../../shared/names.ts'
+import { describeTakeover } from '../events.ts'
 import type { Fate, Mark, ReportAgent, Span } from '../types.ts'
 import type { Moments } from './moments.ts'
 
@@ -16,7 +18,7 @@ export function agentsOf(folder: ResultFolder, moments: Moments): ReportAgent[] 
       fate: ending.fate,
       fateText: ending.text,
       delivered: summary.stages
-        .filter(({ counted, partial, unseen }) => counted.includes(name) || (unseen && partial.includes(name)))
+        .filter(({ counted, partial }) => counted.includes(name) || partial.includes(name))
         .map(({ sequence }) => sequence),
       machine: machines.get(name) ?? null,
       ...laneOf(name, folder, moments, ending),
@@ -50,7 +52,10 @@ function endingOf(name: string, { summary, decisions }: ResultFolder, moments: M
     // An abort excludes nobody: it names the agents that caused it, and its stragglers were simply still running.
     if (reason === undefined || (decision.kind === 'abort' && reason === 'straggler')) continue
     const stage = summary.stages.find(({ sequence }) => sequence === decision.sequence)
-    return gone(name, reason, decision, moments, stage?.partial.includes(name))
+    const ending = gone(name, reason, decision, moments, stage?.partial.includes(name))
+    // If the agent came back and was lost again, the kill was its first loss.
+    const isFirst = decision.excluded.filter((one) => one.name === name).length === 1
+    return isFirst ? asKilled(ending, name, decision.sequence, summary) : ending
   }
   const last = summary.stages.findLast(({ members }) => members.includes(name))
   if (last === undefined || last.sequence <= back || last.counted.includes(name) || summary.status === 'running') {
@@ -88,6 +93,17 @@ function gone(
   }
 }
 
+/** Returns the ending as that of a kill if `--kill` has ended the agent at this barrier, and otherwise unchanged. */
+function asKilled(ending: Ending, name: string, sequence: number, { stages, events = [] }: RunSummary): Ending {
+  const stage = stages.find((one) => one.sequence === sequence)
+  if (!stage?.killed?.includes(name)) return ending
+
+  const event = events.find((one) => one.sequence === sequence && one.killed?.includes(name))
+  const wasLeader = stages.find((one) => one.sequence === sequence - 1)?.leader === name || event?.killed?.length === 1
+  const takeover = event !== undefined && wasLeader ? describeTakeover(event) : ''
+  return { ...ending, fate: 'killed', text: `${KILLED} after stage ${sequence} (${stage.name})${takeover}` }
+}
+
 /** The losses of the agent in this stage that didn't end the plan for it, because it came back. */
 function interruptionsOf(name: string, sequence: number, { summary, decisions }: ResultFolder, moments: Moments) {
   const decision = decisions.find((one) => one.sequence === sequence)
@@ -100,7 +116,8 @@ function interruptionsOf(name: string, sequence: number, { summary, decisions }:
     if (backIn === null || until === null || decision === undefined || reason === undefined) return []
     const back = moments.decided(backIn, until)
     const at = Math.max(workedUntil ?? moments.startOf(sequence), moments.decided(sequence, from))
-    const { fate, text } = gone(name, reason, decision, moments, workedUntil === undefined || report?.partial)
+    const ending = gone(name, reason, decision, moments, workedUntil === undefined || report?.partial)
+    const { fate, text } = index === 0 ? asKilled(ending, name, sequence, summary) : ending
     return [{ fate, text, at: Math.min(back, at), back, backIn }]
   })
 }
@@ -123,7 +140,10 @@ function laneOf(name: string, folder: ResultFolder, moments: Moments, last: Endi
       if (work !== undefined && !isResumed) spans.push(...worked(name, stage, work, moments, aways[0] ?? last))
     }
     for (const [index, { fate, text, at, back, backIn }] of aways.entries()) {
-      marks.push({ kind: fate === 'lost' ? fate : 'excluded', at, text }, { kind: 'back', at: back, text: 'came back' })
+      marks.push(
+        { kind: fate === 'lost' || fate === 'killed' ? fate : 'excluded', at, text },
+        { kind: 'back', at: back, text: 'came back' },
+      )
       spans.push({ kind: 'away', sequence, from: at, to: back, text: 'away' })
       const lostAgainAt = aways[index + 1]?.at
       const to = lostAgainAt ?? (isResumed && backIn === sequence ? back : moments.endOf(backIn))
@@ -141,7 +161,7 @@ function laneOf(name: string, folder: ResultFolder, moments: Moments, last: Endi
       marks.push({ kind: 'late', at: work.to, text: `finished ${stage.name} after the others had moved on` })
     }
     const { fate, text, at } = last
-    if (isGone && (fate === 'lost' || fate === 'excluded'))
+    if (isGone && (fate === 'lost' || fate === 'killed' || fate === 'excluded'))
       marks.push({ kind: fate, at: at ?? moments.endOf(sequence), text })
   }
   return { spans, marks }
@@ -189,7 +209,8 @@ function worked(
   const failed = report?.status === 'failed'
   const text = `${stage.name}: ${failed ? `failed, ${report.reason}` : 'done'}`
   const spans: Span[] = [{ kind: failed ? 'failed' : 'work', sequence, ...work, text }]
-  const goneAt = ending.fate === 'lost' && stage.excluded.some((one) => one.name === name) ? ending.at : null
+  const hasEnded = ending.fate === 'lost' || ending.fate === 'killed'
+  const goneAt = hasEnded && stage.excluded.some((one) => one.name === name) ? ending.at : null
   const until = goneAt ?? moments.workOf(sequence + 1, name)?.from ?? moments.endOf(sequence)
   if (until > work.to) {
     spans.push({ kind: 'wait', sequence, from: work.to, to: until, text: `waiting for the others after ${stage.name}` })

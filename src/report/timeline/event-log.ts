@@ -25,12 +25,12 @@ export function eventsOf(
       marks.map(
         (mark): ReportEvent => ({
           at: mark.at,
-          weight: mark.kind === 'back' ? 'plain' : 'bad',
+          weight: mark.kind === 'back' || mark.kind === 'killed' ? 'plain' : 'bad',
           text: `${name}: ${mark.text}`,
         }),
       ),
     ),
-    ...leaders.flatMap((period, index) => changeOf(period, index)),
+    ...leaders.flatMap((period, index) => changeOf(period, index, endsWithKill(period, leaders[index + 1], agents))),
   ].sort((a, b) => a.at - b.at)
 }
 
@@ -44,14 +44,24 @@ function endOfStage(stage: ReportStage): ReportEvent {
   return { at, weight, text: `${what} finished on ${whoOf(stage)}` }
 }
 
-function changeOf(period: LeaderPeriod, index: number): ReportEvent[] {
+function endsWithKill(
+  { name, from }: LeaderPeriod,
+  next: LeaderPeriod | undefined,
+  agents: ReportData['agents'],
+): boolean {
+  const { marks = [] } = agents.find((agent) => agent.name === name) ?? {}
+  return marks.some(({ kind, at }) => kind === 'killed' && at >= from && at <= (next?.from ?? at))
+}
+
+/** `wasKilled`: the line about the kill says why the leader was lost. */
+function changeOf(period: LeaderPeriod, index: number, wasKilled: boolean): ReportEvent[] {
   const { name, term, from, to, seen, lostReason } = period
   const events: ReportEvent[] = []
   if (index > 0) {
     const since = seen ? '' : ' at this time or earlier'
     events.push({ at: from, weight: 'warning', text: `${name} became leader (term ${term})${since}` })
   }
-  if (to !== null && lostReason !== '') {
+  if (to !== null && lostReason !== '' && !wasKilled) {
     events.push({ at: to, weight: 'warning', text: `Lost the leader, ${name}: ${lostReason}` })
   }
   return events

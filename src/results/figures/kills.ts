@@ -21,6 +21,37 @@ export function killedAt(stage: StageRecord): Pick<StageSummary, 'killed'> {
   return killed.length === 0 ? {} : { killed }
 }
 
+/** A kill that took place. Times are in the clock of the leader that began the iteration, ms. */
+export interface TimedKill {
+  readonly agent: string
+  readonly at: number
+  /** Only if the agent was the leader, and another one took over: its name, and how long that took, if the clocks tell that. */
+  readonly successor?: string
+  readonly takeoverMs?: number
+}
+
+/** Returns when `--kill` ended agents at an iteration's barrier, and who took over. Up to format 11, the time is the end of their work. */
+export function timedKillsAt(stage: StageRecord, { lines }: PlanRecord): TimedKill[] {
+  const { killed = [] } = killedAt(stage)
+  if (killed.length === 0) return []
+
+  const processes = figuredProcesses(stage)
+  const { leader: successor = '', electedAt } = stage.decision ?? {}
+  const formerLeader = lines.find(({ sequence }) => sequence === stage.sequence - 1)?.leader
+  const elected = processes.find(({ agent, isOffsetUnknown }) => agent === successor && isOffsetUnknown !== true)
+
+  const victims = processes.filter(({ agent, killedBy }) => killedBy !== undefined && killed.includes(agent))
+  return victims.map(({ agent, killAt, result, offsetMs }): TimedKill => {
+    const at = (killAt ?? result.endedAt) + offsetMs
+    if (agent !== formerLeader || successor === agent || stage.unilateral) return { agent, at }
+    if (killAt === undefined || electedAt === undefined || elected === undefined) return { agent, at, successor }
+
+    // An election before the kill had another reason.
+    const takeoverMs = Math.round(10 * (electedAt + elected.offsetMs - at)) / 10
+    return takeoverMs > 0 ? { agent, at, successor, takeoverMs } : { agent, at }
+  })
+}
+
 /**
  * Returns the field `kills` of a summary: each kill that any node was asked for with `--kill`, and whether it took place. A flag that
  * several nodes have counts once.

@@ -66,16 +66,21 @@ const EXCLUSIONS = {
   unreachable: 'AGENT_UNREACHABLE',
 } as const
 
-function exclusionCause(one: Exclusion): Cause {
+function exclusionCause(one: Exclusion, killed: readonly string[]): Cause {
   const about = { agents: [one.name] }
   if (one.reason !== 'dead') return causeOf(EXCLUSIONS[one.reason], {}, about)
+
+  if (killed.includes(one.name)) return causeOf('AGENT_LOST', { by: 'kill' }, about)
 
   // Decisions before format 10 don't say what was known.
   const known = describeLoss(one)
   return causeOf('AGENT_LOST', known === '' ? {} : { known }, about)
 }
 
-function missingWork({ decision, agents }: StageRecord, { missing, absent, partial, returned = [] }: Facts): Cause[] {
+function missingWork(
+  { decision, agents }: StageRecord,
+  { missing, absent, partial, returned = [], killed = [] }: Facts,
+): Cause[] {
   // The reason of an abort names the agents that caused it.
   const release = decision?.kind === 'release' ? decision : null
   // A `best_effort` barrier stops waiting for some members, and they stay members.
@@ -95,7 +100,7 @@ function missingWork({ decision, agents }: StageRecord, { missing, absent, parti
   const stopped = partial.filter((name) => agents.some((one) => one.agent === name && one.partial && !one.result.soFar))
 
   return [
-    ...[...exclusions.values()].map(exclusionCause),
+    ...[...exclusions.values()].map((one) => exclusionCause(one, killed)),
     causeOf(
       release?.policy === 'best_effort' ? 'MAY_HAVE_WORKED_ON' : 'MAY_HAVE_GONE_ON',
       {},

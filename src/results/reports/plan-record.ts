@@ -88,6 +88,8 @@ export const decisionLineSchema = z.object({
   returnedAt: z.array(z.number()).optional(),
   /** If members were admitted: when the stage began, in the leader's clock. */
   openedAt: time,
+  /** From format 12 on, if the leader was elected during the stage: when, in its clock. */
+  electedAt: time,
   /** In the leader's clock, ms; null if no stage starts. */
   startAt: z.number().nullable(),
   /** From the first ready to the proposal, ms; null if no agent waited. */
@@ -449,6 +451,7 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
         returnedAt: decision.returned?.map(({ at }) => at),
         openedAt: decision.openedAt,
       }),
+    ...(decision.kind !== 'start' && decision.electedAt !== undefined && { electedAt: decision.electedAt }),
     startAt: decision.kind === 'abort' ? null : decision.startAt,
     waitedMs: decision.kind === 'release' ? decision.waitedMs : null,
     ...(decision.kind === 'start' ? { hash: decision.spec.hash, ...notedIn(decision) } : {}),

@@ -43,6 +43,8 @@ export interface ReportContent {
   readonly kills?: readonly ToldKill[] | undefined
   /** The flags that end this process as soon as it has handed over this report. */
   readonly killedBy?: readonly string[] | undefined
+  /** With `killedBy`, from format 12 on: when the process ends, in its own clock. */
+  readonly killAt?: number | undefined
   /** Another agent that `--kill` has ended before it could report. No agent sends this: only the migration of an old report adds it. */
   readonly victim?: string | undefined
   /** What the agent has heard of the submitter's commands. Missing if the stage has none, and up to format 4. */
@@ -77,6 +79,7 @@ const envelope = z.object({
   outages: z.array(z.object({ from: z.number(), until: z.number() })).optional(),
   kills: z.array(z.object({ flag: killFlag, at: z.number().or(z.literal('every')).nullable() })).optional(),
   killedBy: z.array(killFlag).min(1).optional(),
+  killAt: z.number().optional(),
   commands: commandNewsSchema.shape.actions.optional(),
   isAdded: z.literal(true).optional(),
   /** Text of `encodeResult`. */

@@ -31,7 +31,13 @@ function troubles(third: Host, work: Partial<StageView> = {}, others: Host = {})
   })
 
   const stage = { name: 'read', type: 'execute', expectedSeconds: 60, ...work }
-  const { byName } = troublesOf({ ...newPlanView('run', [stage], 0), sequence: 1, agents }, stage, samples, NOW)
+  const { byName } = troublesOf(
+    { ...newPlanView('run', [stage], 0), sequence: 1, agents },
+    stage,
+    samples,
+    NOW,
+    new Set(),
+  )
   return [...byName].map(([name, { text }]) => `${name}: ${text.replace(/\s/g, ' ')}`)
 }
 

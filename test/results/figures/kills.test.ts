@@ -79,6 +79,18 @@ it.each([
   expect([verdict, kills?.[0]?.outcome, stages[0]?.killed]).toEqual(['doubtful', 'missed', undefined])
 })
 
+it('a kill is an event and no loss, and a crash is no kill', () => {
+  const eventsOf = ({ events = [] }: RunSummary) =>
+    events.map(({ kinds, killed, successor }) => ({ kinds, killed, successor }))
+  const ofFollower = summaryWith({ b: ['b@x'] }, { b: ['b@x'] })
+  expect(eventsOf(ofFollower)).toEqual([{ kinds: ['kill'], killed: ['b'], successor: undefined }])
+  expect(renderTable(ofFollower)).toContain('b was killed by --kill')
+
+  const crashed = summaryWith({ b: ['b@x'] }, {}, { excluded: [{ name: 'b', reason: 'dead' }] })
+  expect(eventsOf(crashed)).toEqual([])
+  expect(renderTable(crashed)).toContain('b was lost')
+})
+
 it('without logs, the last screen lists the kills of the results, and claims no agreement', () => {
   const summary = summaryWith({ b: ['random@1'] }, { b: ['random@1'] })
   const chaos = chaosOf(summary, undefined)

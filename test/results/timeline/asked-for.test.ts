@@ -72,7 +72,7 @@ describe('the leader a dies at the second barrier', () => {
     const summary = runWith(kill)
     expect([summary.verdict, brokenIn(summary)]).toEqual(['passed', []])
     expect(summary.stages).toMatchObject([{}, { killed: ['a'], counted: ['a', 'b', 'c'] }, { absent: ['a'] }])
-    expect(renderTable(summary)).toContain("a was lost in y. Later results don't include it (stage z)")
+    expect(renderTable(summary)).toContain("a was killed by --kill in y. Later results don't include it (stage z)")
     expect(summary.disturbances).toMatchObject([{ kind: 'absence', sequence: 3 }])
   })
 

@@ -33,6 +33,7 @@ export const SHADES = {
   absence: { text: 'agent away', colour: 'muted', opacity: 0.12 },
   slow: { text: 'dip', colour: 'accent', opacity: 0.12 },
   command: { text: 'command', colour: 'good', opacity: 0.1 },
+  kill: { text: 'planned kill', colour: 'leads', opacity: 0.5 },
   unread: { text: 'server not read', colour: 'muted', opacity: 0.12 },
   change: { text: 'trend', colour: 'leads', opacity: 0.12 },
 }

@@ -1,7 +1,7 @@
 /** Turns the series of some stages into the lines of a chart over time, and into what all such charts have: marks and an x axis. */
 
 import type { EventMark } from '../../shown.ts'
-import type { ReportData, StageSeries } from '../../types.ts'
+import type { LoadSeries, ReportData, StageSeries } from '../../types.ts'
 import { stageName } from '../stages.ts'
 import { compare } from '../table.ts'
 import type { ChartLine } from './chart.ts'
@@ -12,6 +12,8 @@ import type { TimeSpec } from './time-chart.ts'
 
 /** A stage has at most eight loads of their own, and one for all others. Several stages may have more names than a chart can tell apart. */
 const LOADS_MAX = 9
+/** The line of a stage whose loads can't be told apart. */
+const ALL_OPERATIONS = 'all operations'
 
 /** An event has the shade of the first of its kinds in this table. */
 const EVENT_SHADES: Readonly<Record<EventMark['kinds'][number], Shade['kind']>> = {
@@ -24,6 +26,7 @@ const EVENT_SHADES: Readonly<Record<EventMark['kinds'][number], Shade['kind']>> 
   dip: 'slow',
   slow: 'slow',
   command: 'command',
+  kill: 'kill',
 }
 
 /** The running stage counts too, because the reader is watching it. */
@@ -51,6 +54,34 @@ export function loadLines(stages: readonly StageSeries[], measure: Measure): Cha
   }))
 }
 
+/**
+ * Returns a line for each load, and none that blends loads. A stage with one load is named after its operations, so a load has the same line
+ * alone and beside a neighbour. A stage that would bring too many names has one line for all its operations.
+ */
+export function linesApart(stages: readonly StageSeries[], measure: Measure, data: ReportData): ChartLine[] {
+  const names = new Set<string>()
+  const linesOf = new Map<StageSeries, readonly LoadSeries[]>()
+  for (const stage of stages) {
+    const { total, loads = [{ ...total, name: operationsOf(stage, data) }] } = stage
+    const fits = names.union(new Set(loads.map(({ name }) => name))).size <= LOADS_MAX
+    const lines = fits ? loads : [{ ...total, name: ALL_OPERATIONS }]
+    for (const { name } of lines) names.add(name)
+    linesOf.set(stage, lines)
+  }
+
+  return [...names].map((label, index) => ({
+    label,
+    index,
+    values: valuesAtEdges(stages, (stage) => linesOf.get(stage)?.find(({ name }) => name === label)?.[measure]),
+  }))
+}
+
+/** "get", "stat+list". The operations of the running stage aren't known yet. */
+function operationsOf({ sequence }: StageSeries, { stages }: ReportData): string {
+  const ops = stages.find((stage) => stage.sequence === sequence)?.ops ?? []
+  return ops.map(({ op }) => op).join('+') || ALL_OPERATIONS
+}
+
 /** Returns a line for each agent. */
 export function agentLines(stages: readonly StageSeries[], measure: Measure): ChartLine[] {
   const byName = new Map(stages.map((stage) => [stage, new Map(stage.agents.map((agent) => [agent.name, agent]))]))
@@ -71,9 +102,10 @@ export function frameOf(
   stages: readonly StageSeries[],
   data: ReportData,
 ): Pick<TimeSpec, 'load' | 'xs' | 'landmarks' | 'shades'> {
-  const events = data.overview.events.marks.filter(({ sequence }) =>
-    stages.some((stage) => stage.sequence === sequence),
-  )
+  const events = data.overview.events.marks.flatMap((event) => {
+    const stage = stages.find(({ sequence }) => sequence === event.sequence)
+    return stage === undefined ? [] : shadeOf(event, stage, data.origin)
+  })
   const starts = stages.map(({ sequence, from }) => ({ at: from, text: stageName(data, sequence), strong: false }))
   const changes = stages.flatMap((stage) => changesOf(stage, data))
   const landmarks = [
@@ -87,7 +119,7 @@ export function frameOf(
     load: describeChartedLoads(stages, data),
     xs: stages.flatMap(edgesOf),
     landmarks: landmarks.sort((a, b) => a.at - b.at),
-    shades: [...changes, ...events.map((event) => shadeOf(event, data.origin))],
+    shades: [...changes, ...events],
   }
 }
 
@@ -107,7 +139,8 @@ function changesOf({ sequence, from: start }: StageSeries, { stages }: ReportDat
   return changes.map(({ from, until, text }) => ({ kind: 'change', from: start + from, to: start + until, text }))
 }
 
-function shadeOf({ at, ms, kinds, text }: EventMark, origin: number): Shade {
+function shadeOf({ at, ms, kinds, text }: EventMark, stage: StageSeries, origin: number): Shade {
   const [, kind = 'slow'] = Object.entries(EVENT_SHADES).find(([name]) => kinds.some((own) => own === name)) ?? []
-  return { kind, from: (at - origin) / 1000, to: (at + ms - origin) / 1000, event: text }
+  // What happens at the barrier, such as a kill, is marked at the end of the stage's lines, where a chart may end.
+  return { kind, from: Math.min((at - origin) / 1000, stage.to), to: (at + ms - origin) / 1000, event: text }
 }

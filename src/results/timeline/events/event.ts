@@ -29,6 +29,7 @@ export function eventOf(group: Group, tallies: KeptTallies, beforeMs: number, it
   const agents = [...new Set([...told, ...group.filter(isStall)].flatMap((one) => one.agents))].sort(compareNames)
   const commands = told.flatMap(({ name }) => name ?? [])
   const stalls = group.filter(isStall)
+  const kills = group.filter(({ kind }) => kind === 'kill')
 
   return {
     sequence: iteration.sequence,
@@ -40,6 +41,8 @@ export function eventOf(group: Group, tallies: KeptTallies, beforeMs: number, it
     agents: agents.slice(0, NAMES_MAX),
     agentCount: agents.length,
     ...(commands.length > 0 && { commands }),
+    ...(kills.length > 0 && { killed: kills.flatMap((one) => one.agents).sort(compareNames) }),
+    ...kills.find(({ takeover }) => takeover)?.takeover,
     ...(stalls.length > 0 && {
       ops: [...new Set(stalls.flatMap(({ op }) => op ?? []))].sort(),
       stallMs: Math.round(longestOf(stalls)?.ms ?? 0),
@@ -50,6 +53,8 @@ export function eventOf(group: Group, tallies: KeptTallies, beforeMs: number, it
     during: isStandstill(stalls, period, iteration)
       ? STANDSTILL
       : (tallies.surelyWithin(period) ?? tallies.around(period)),
+    // A kill comes at the barrier, after the agent's load.
+    ...(kills.length === group.length && { before: null, during: null }),
   }
 }
 

@@ -124,11 +124,11 @@ export class EventFinder {
     return { events, leftOut: this.#leftOut, dips: dipsAfterCommands(groups, this.#slow, tallies) }
   }
 
-  /** Returns the longest groups, and counts the others. The user has asked for the commands, so they always stay. */
+  /** Returns the longest groups, and counts the others. The user has asked for the commands and the kills, so they always stay. */
   #longestOf(groups: readonly Group[]): Group[] {
     const lengthOf = (group: Group): number => {
       const { from, until } = periodOf(group)
-      return group.some(({ kind }) => kind === 'command') ? Number.MAX_VALUE : until.ms - from.ms
+      return group.some(({ kind }) => kind === 'command' || kind === 'kill') ? Number.MAX_VALUE : until.ms - from.ms
     }
     const measured = groups.map((group) => ({ group, ms: lengthOf(group) }))
     this.#leftOut += Math.max(0, groups.length - EVENTS_MAX)

@@ -1,8 +1,8 @@
 /** What events are made of: single things that happened, each with its time. Those that overlap are joined into one group. Pure. */
 
-import { type Disturbance, type EventKind, endOf } from '../../../criteria/mod.ts'
+import { type Disturbance, type EventKind, endOf, type RunEvent } from '../../../criteria/mod.ts'
 
-/** A disturbance, a command, a dip of the rate, or a time in which an agent was out of touch. */
+/** A disturbance, a command, a kill, a dip of the rate, or a time in which an agent was out of touch. */
 export interface Happening {
   readonly kind: EventKind
   /** After the start of the iteration's load. */
@@ -21,6 +21,8 @@ export interface Happening {
   readonly throttled?: number
   /** Of a command. */
   readonly name?: string
+  /** Of the kill of a leader: who took over, and after how long. */
+  readonly takeover?: Pick<RunEvent, 'successor' | 'takeoverMs'>
 }
 
 export type Group = readonly [Happening, ...Happening[]]
@@ -34,6 +36,7 @@ export const GAP_MS = 1000
  */
 const BACKGROUND_MS: Readonly<Record<EventKind, number>> = {
   command: 300_000,
+  kill: 300_000,
   loss: 300_000,
   silence: 300_000,
   pause: Number.POSITIVE_INFINITY,

@@ -3,6 +3,7 @@
 import { type Disturbance, FINDINGS, type RunEvent, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { absencesOf } from '../../figures/absences.ts'
+import { type TimedKill, timedKillsAt } from '../../figures/kills.ts'
 import { evenLoadsIn, hasEvenLoad } from '../../figures/rates/even-loads.ts'
 import { figuredAgents, figuredProcesses, type PlanRecord, type StageRecord } from '../../reports/plan-record.ts'
 import { totalOf } from '../../tables/perf-log.ts'
@@ -82,7 +83,11 @@ export function eventsOfRun({ events, stages, disturbances }: RunSummary): reado
     const startAt = startOf(stage)
     if (startAt === undefined) return []
 
-    const known = happeningsIn(stage, bySequence.get(stage.sequence) ?? [], startAt)
+    const victims = stage.agents.filter(({ name }) => stage.killed?.includes(name))
+    const known = [
+      ...happeningsIn(stage, bySequence.get(stage.sequence) ?? [], startAt),
+      ...victims.map(({ name, endedAt, offsetMs }) => killOf({ agent: name, at: endedAt + offsetMs }, startAt)),
+    ]
     return new EventFinder({ sequence: stage.sequence, startAt, known, evenTimes: [] }).finish().events
   })
 }
@@ -107,14 +112,27 @@ function finderOf(stage: StageRecord, record: PlanRecord): EventFinder {
   const hasSteadyRows = outlined?.metrics.length !== 0 && !FINDINGS.some((kind) => kind.endsAtOnce?.(summary))
   const isEven = hasSteadyRows && hasEvenLoad(stage, summary, outlined?.type ?? '', planned)
   const throttling = figuredProcesses(stage).flatMap((one) => throttlingOf(one, lagOf(one, startAt)))
+  const kills = timedKillsAt(stage, record).map((kill) => killOf(kill, startAt))
   return new EventFinder({
     sequence: stage.sequence,
     startAt,
     workers: { count: summary.counted.length + summary.partial.length, ops: summary.ops.map(({ op }) => op) },
-    known: [...happeningsIn(summary, disturbances, startAt), ...throttling],
+    known: [...happeningsIn(summary, disturbances, startAt), ...throttling, ...kills],
     evenTimes: isEven ? evenLoadsIn(stage, planned) : [],
     agentsOfRows: figuredAgents(stage).flatMap(({ agent, result }) => (result.perf.length > 0 ? agent : [])),
   })
+}
+
+/** The kill of a leader lasts until the takeover. */
+function killOf({ agent, at, ...takeover }: TimedKill, startAt: number): Happening {
+  const ms = takeover.takeoverMs ?? 0
+  return {
+    kind: 'kill',
+    agents: [agent],
+    fromMs: at - startAt,
+    ms,
+    ...(takeover.successor !== undefined && { takeover }),
+  }
 }
 
 /** Returns the disturbances of an iteration, but cuts those of rare errors at each long calm. */
