@@ -55,10 +55,10 @@ export function zoomBar(data: ReportData): Child {
   )
 }
 
-/** Returns a row for all operations of a stage, and one for each of its loads. */
+/** Returns a row for each load of a stage. Different loads are never blended. */
 function rowsOf(stage: StageSeries, name: string, period: Period): Row[] {
   const hasUpperLimits = stage.hasUpperLimits === true
-  return [stage.total, ...(stage.loads ?? [])].map((line) => ({
+  return (stage.loads ?? [stage.total]).map((line) => ({
     name: line === stage.total ? name : `${name}: ${line.name}`,
     hasUpperLimits,
     ...figuresIn(stage, line, period),

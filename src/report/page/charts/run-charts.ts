@@ -4,9 +4,8 @@ import { formatMicroseconds, formatRate, formatShort, formatThroughput } from '.
 import { sum } from '../../../shared/numbers.ts'
 import type { ReportData, StageSeries } from '../../types.ts'
 import { type Child, h, muted } from '../dom.ts'
-import type { ChartLine } from './chart.ts'
 import type { Measure } from './intervals.ts'
-import { frameOf, isMeasured, loadLines, measuredEdges, totalLine } from './series-lines.ts'
+import { frameOf, isMeasured, linesApart, measuredEdges, totalLine } from './series-lines.ts'
 import { type TimeSpec, timeChart } from './time-chart.ts'
 
 /** CSS pixels. The charts share the first screen with the events, or with a thousand hosts. */
@@ -14,7 +13,7 @@ const HEIGHT = 180
 /** From this mean size of an operation on, throughput says more than IOPS, as in a stage's headline. */
 const LARGE_MIB = 1 / 8
 
-/** Draws the rate and the latency of these stages side by side. A stage with several loads has a line for each. */
+/** Draws the rate and the latency of these stages side by side. If a stage has several loads, each load has its own line. */
 export function runCharts(data: ReportData, stages: readonly StageSeries[]): Child {
   const { rate, latency } = runSpecs(data, stages)
   return [
@@ -36,7 +35,7 @@ export function runSpecs(data: ReportData, stages: readonly StageSeries[]): Reco
   const rate = { ...frame, ...rateLines(data, stages), formatTick: formatShort, setsScale: measuredEdges(stages, data) }
   const latency = {
     ...frame,
-    ...latencyLines(stages),
+    ...latencyLines(data, stages),
     formatY: formatMicroseconds,
     formatTick: formatMicroseconds,
     logarithmic: true,
@@ -54,22 +53,30 @@ export function upperLimitsNote(stages: readonly StageSeries[]): Child {
   )
 }
 
-function rateLines(data: ReportData, stages: readonly StageSeries[]): Pick<TimeSpec, 'title' | 'lines' | 'formatY'> {
-  const latest = stages.findLast((stage) => isMeasured(stage, data)) ?? stages.at(-1)
-  const isLarge = sum(latest?.total.mibPerSecond ?? []) > LARGE_MIB * sum(latest?.total.opsPerSecond ?? [])
-  const linesOf = (measure: Measure): ChartLine[] => [
-    totalLine(stages, measure, 'all agents'),
-    ...loadLines(stages, measure),
-  ]
-
-  return isLarge
-    ? { title: 'Throughput (MiB/s)', formatY: formatThroughput, lines: linesOf('mibPerSecond') }
-    : { title: 'IOPS', formatY: formatRate, lines: linesOf('opsPerSecond') }
+function hasSeveralLoads(stages: readonly StageSeries[]): boolean {
+  return stages.some(({ loads }) => loads !== undefined)
 }
 
-function latencyLines(stages: readonly StageSeries[]): Pick<TimeSpec, 'title' | 'lines'> {
-  const loads = loadLines(stages, 'p99Us')
-  if (loads.length > 0) return { title: 'p99 latency', lines: [totalLine(stages, 'p99Us', 'all agents'), ...loads] }
+function rateLines(
+  data: ReportData,
+  stages: readonly StageSeries[],
+): Pick<TimeSpec, 'title' | 'lines' | 'total' | 'formatY'> {
+  const latest = stages.findLast((stage) => isMeasured(stage, data)) ?? stages.at(-1)
+  // The main load comes first. Its neighbour doesn't choose the unit.
+  const main = latest?.loads?.[0] ?? latest?.total
+  const isLarge = sum(main?.mibPerSecond ?? []) > LARGE_MIB * sum(main?.opsPerSecond ?? [])
+  const linesOf = (measure: Measure): Pick<TimeSpec, 'lines' | 'total'> => {
+    const all = totalLine(stages, measure, 'all agents')
+    return hasSeveralLoads(stages) ? { lines: linesApart(stages, measure, data), total: all.values } : { lines: [all] }
+  }
+
+  return isLarge
+    ? { title: 'Throughput (MiB/s)', formatY: formatThroughput, ...linesOf('mibPerSecond') }
+    : { title: 'IOPS', formatY: formatRate, ...linesOf('opsPerSecond') }
+}
+
+function latencyLines(data: ReportData, stages: readonly StageSeries[]): Pick<TimeSpec, 'title' | 'lines'> {
+  if (hasSeveralLoads(stages)) return { title: 'p99 latency', lines: linesApart(stages, 'p99Us', data) }
 
   // Later lines are drawn over earlier ones. Results up to format 9 have no maximum.
   const highest = stages.some(({ total }) => total.maxUs) ? [totalLine(stages, 'maxUs', 'max', 1)] : []
