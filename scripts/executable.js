@@ -30,7 +30,7 @@ const NODE_VERSION = manifest.config.localNode
 /** Files of packages that the program reads at run time. */
 const PACKAGE_FILES = ['uplot/package.json', 'uplot/LICENSE', 'uplot/dist']
 /** The live page and that of a comparison are assembled from these at run time. */
-const PAGE_SOURCES = ['report/page', 'shared', 'work/results/fine-histogram.ts']
+const PAGE_SOURCES = ['report/page', 'shared', 'work/results/fine-histogram.ts', 'work/results/work-sum.ts']
 
 const PACKED_PROGRAM = path.join(root, 'dist', 'executable')
 /** The oldest that hosts may have. */

@@ -43,8 +43,8 @@ describe.skipIf('Deno' in globalThis)('a process that imports', () => {
 
   it("report, and reading a folder of today's format, load no parser of plans", async () => {
     const reading = (dir: string): string =>
-      `const { readForReport } = await import(pathToFileURL('src/results/mod.ts'))
-      await readForReport(${JSON.stringify(dir)})`
+      `const { readResults } = await import(pathToFileURL('src/results/mod.ts'))
+      await readResults(${JSON.stringify(dir)})`
 
     // The sample is older than the hash of the shown plan, so its copy gets that.
     const today = tempFolder()

@@ -2,6 +2,7 @@
 
 import type { PerfRow } from '../../src/results/tables/perf-log.ts'
 import { percentileOf } from '../../src/work/results/fine-histogram.ts'
+import { workIn } from '../../src/work/results/row-lines.ts'
 import { sum } from '../statistics.ts'
 import type { Comparison } from './comparison.ts'
 import { GETS } from './loads.ts'
@@ -47,7 +48,7 @@ function compareRow(row: PerfRow, fromAt: number, log: readonly Served[]): Compa
     }))
 
   const ofLoads = LOADS.flatMap((load) => {
-    const { histogram, maxNs } = row.loads?.find(({ name }) => name === load) ?? {}
+    const { histogram, maxNs } = workIn(row, { load })
     const shownMs = (percent: number): number =>
       histogram ? percentileOf(histogram, percent, maxNs) / 1e6 : Number.NaN
     return compare(
@@ -56,5 +57,5 @@ function compareRow(row: PerfRow, fromAt: number, log: readonly Served[]): Compa
       shownMs,
     )
   })
-  return [...compare('all', ended, (percent) => (percent === 50 ? row.p50Us : row.p99Us) / 1000), ...ofLoads]
+  return [...compare('all', ended, (percent) => (percent === 50 ? row.p50Ns : row.p99Ns) / 1e6), ...ofLoads]
 }

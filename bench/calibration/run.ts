@@ -8,8 +8,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { promisify } from 'node:util'
 import type { RunSummary, StageSummary } from '../../src/criteria/mod.ts'
-import { collectBatches } from '../../src/results/folder/reader.ts'
-import { stageRowsIn } from '../../src/results/folder/stage-rows.ts'
+import { totalRowsIn } from '../../src/results/folder/stage-rows.ts'
 import type { PerfRow } from '../../src/results/tables/perf-log.ts'
 import type { Comparison, Outcome } from './comparison.ts'
 import { BUCKET_ENVIRONMENT, startBucket } from './storage/bucket.ts'
@@ -134,8 +133,8 @@ async function observe(
   const [stage] = summary.stages
   if (stage === undefined) throw new Error('The results have no stage')
 
-  const batches = await collectBatches(stageRowsIn(path.join(results, path.dirname(file)), summary, 'total'))
-  const observed = { log, summary, stage, rows: batches.map(({ row }) => row) }
+  const rows = (await Array.fromAsync(totalRowsIn(path.join(results, path.dirname(file)), summary))).flat()
+  const observed = { log, summary, stage, rows }
   checkRoute(route, observed, await callerMaps)
   return observed
 }

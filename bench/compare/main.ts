@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs, promisify } from 'node:util'
 import { compareMany, judge, measuredRun } from '../../src/report/mod.ts'
-import { type PerfRow, type RunSummary, readPerf, readSummary } from '../../src/results/mod.ts'
+import { type RunSummary, readSummary, readTotals, type StageTotal } from '../../src/results/mod.ts'
 
 const { values } = parseArgs({
   options: {
@@ -65,13 +65,13 @@ ${stages.join('\n')}
 
 interface Run {
   readonly summary: RunSummary
-  readonly perf: readonly PerfRow[]
+  readonly totals: readonly StageTotal[]
 }
 
 /** The results as if each stage were a run. */
 async function runsIn(dir: string): Promise<Run[]> {
   const summary = await readSummary(dir)
-  const perf = await readPerf(dir, summary)
+  const totals = await readTotals(dir, summary)
   // A comparison pairs the stages of two runs by these names.
   const answers = summary.answers.map((answer) => ({
     ...answer,
@@ -79,7 +79,7 @@ async function runsIn(dir: string): Promise<Run[]> {
   }))
   return summary.stages.map((stage) => ({
     summary: { ...summary, answers, stages: [{ ...stage, name: 'write' }] },
-    perf: perf.filter((row) => row.stage === stage.name).map((row) => ({ ...row, stage: 'write' })),
+    totals: totals.filter(({ sequence }) => sequence === stage.sequence),
   }))
 }
 
@@ -87,7 +87,7 @@ const alarms = { equal: 0, slower: 0 }
 
 function compare(kind: keyof typeof alarms, base: Run | undefined, other: Run | undefined): void {
   if (base === undefined || other === undefined) throw new Error('A run is missing')
-  const comparison = compareMany([base, other].map(({ summary, perf }) => measuredRun(summary, { log: perf })))
+  const comparison = compareMany([base, other].map(({ summary, totals }) => measuredRun(summary, { totals })))
   const figures = comparison.stages[0]?.measures.filter(({ name }) => name === 'IOPS' || name === 'p99') ?? []
   if (figures.length === 0) throw new Error('The comparison has no figures, so it could raise no alarm')
 

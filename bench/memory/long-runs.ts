@@ -18,10 +18,10 @@ import { parsePlan, toPlanSpec } from '../../src/plan/mod.ts'
 import { encodeReport } from '../../src/results/reports/stage-report.ts'
 import { Random } from '../../src/work/random.ts'
 import { encodeHistogram, HISTOGRAM_LENGTH } from '../../src/work/results/histogram.ts'
-import type { PerfSample } from '../../src/work/results/measuring.ts'
 import { samplesMax } from '../../src/work/results/measuring.ts'
 import { plainResult } from '../../src/work/results/result.ts'
 import type { OpStats } from '../../src/work/results/result-schema.ts'
+import type { PerfSample } from '../../src/work/results/rows.ts'
 import { openResults } from '../../test/results/outlined.ts'
 
 const { values } = parseArgs({

@@ -11,7 +11,7 @@ import { atMost } from '../shared/system/at-most.ts'
 import { receiptOf } from '../work/inventory/effects.ts'
 import { type AgentCause, causeOf, withCauses } from '../work/results/causes.ts'
 import type { Edition } from '../work/results/editions.ts'
-import type { ToldSample } from '../work/results/so-far.ts'
+import type { Row } from '../work/results/rows.ts'
 import type { ToldAction } from '../work/timed-command.ts'
 import type { StageProgress, StageResult } from '../work/types.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
@@ -242,7 +242,7 @@ export class OwnStages {
   }
 
   /** Appends a sample to its file. The load doesn't wait for that. */
-  #keepSample(file: SampleFile, sample: ToldSample): void {
+  #keepSample(file: SampleFile, sample: Row): void {
     if (file.add(sample)) this.#options.recorder.write('the rows of perf_log.interval', () => file.flush())
   }
 

@@ -2,47 +2,55 @@
 
 import { joinMachineSamples } from '../work/machines/join.ts'
 import { machineText } from '../work/machines/sample-text.ts'
-import { histogramText, sumOfHistograms } from '../work/results/fine-histogram.ts'
+import { type Row, sumOfSamples } from '../work/results/rows.ts'
+import { sampleLine } from '../work/results/sample-cells.ts'
 import type { StageProgress } from '../work/types.ts'
 import type { AgentProgress } from './control/feed.ts'
 import { reportSecondsOf } from './control/progress.ts'
 
+/** A report goes to every agent. So with more agents than this, its row doesn't tell loads and kinds of operations apart. */
+const LOADS_AGENTS_MAX = 16
+
 /**
  * Turns the engine's progress of each second into reports for other peers. With more than 256 agents, the mesh only sends some of these,
- * such as every fourth with 1,000. So each report has the histogram, the maximum and the host's work of all seconds since the one
+ * such as every fourth with 1,000. So each report has the row and the host's work of all seconds since the one
  * that was sent before it.
  */
 export class ProgressReports {
   readonly #uid: string
   readonly #hostName: string
   readonly #seconds: number
+  readonly #hasLoads: boolean
   #sequence = 0
-  #recent: Pick<StageProgress, 'histogram' | 'maxNs' | 'host'>[] = []
+  #recent: Pick<StageProgress, 'row' | 'host'>[] = []
 
   /** `hostName`: empty if it is unknown. */
   constructor(uid: string, agents: number, hostName = '') {
     this.#hostName = hostName
     this.#uid = uid
     this.#seconds = Math.ceil(reportSecondsOf(agents))
+    this.#hasLoads = agents <= LOADS_AGENTS_MAX
   }
 
-  next(sequence: number, { latencies, histogram, host, ...progress }: StageProgress): AgentProgress {
+  next(sequence: number, { latencies, row, host, ...progress }: StageProgress): AgentProgress {
     const earlier = sequence === this.#sequence ? this.#recent : []
     this.#sequence = sequence
-    this.#recent = [...earlier, { histogram, maxNs: progress.maxNs, host }].slice(-this.#seconds)
+    this.#recent = [...earlier, { row, host }].slice(-this.#seconds)
 
-    const all = sumOfHistograms(this.#recent.map((one) => one.histogram))
-    const report = {
+    const rows = this.#recent.flatMap((one) => one.row ?? [])
+    return {
       uid: this.#uid,
       sequence,
       progress: shortened(progress),
       latencies,
+      ...(rows.length > 0 && { row: this.#lineOf(rows) }),
       ...(host && this.#hostOf(host)),
     }
-    if (all === undefined) return report
+  }
 
-    const maxNs = Math.max(...this.#recent.map((one) => one.maxNs ?? 0))
-    return { ...report, progress: { ...report.progress, maxNs }, histogram: histogramText(all) }
+  #lineOf(rows: readonly Row[]): string {
+    const { loads, ...sum } = sumOfSamples(rows)
+    return sampleLine({ ...sum, from: rows[0]?.from ?? 0, ...(this.#hasLoads && { loads }) }, ',')
   }
 
   #hostOf({ ageSeconds }: NonNullable<StageProgress['host']>): Pick<AgentProgress, 'host'> {

@@ -5,7 +5,7 @@ import { failedStage } from '../results/reports/stage-result.ts'
 import { IoError } from '../shared/io-errors.ts'
 import { unlessAborted } from '../shared/system/at-most.ts'
 import type { Edition } from '../work/results/editions.ts'
-import type { ToldSample } from '../work/results/so-far.ts'
+import type { Row } from '../work/results/rows.ts'
 import type { StageResult } from '../work/types.ts'
 import { PROGRESS_INTERVAL_SECONDS } from './control/feed.ts'
 import type { ReleasedStage, Start } from './stage-start.ts'
@@ -15,7 +15,7 @@ interface Listeners {
   readonly onStarted: (at: number) => void
   readonly onEdition: (edition: Edition) => void
   /** Only if the plan keeps every sample. */
-  readonly onSample: ((sample: ToldSample) => void) | undefined
+  readonly onSample: ((sample: Row) => void) | undefined
 }
 
 /**

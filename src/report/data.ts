@@ -21,8 +21,8 @@ import { heatMapOf } from './timeline/heat-map.ts'
 import { leadersOf } from './timeline/leaders.ts'
 import { machinesOverTime } from './timeline/machine-series.ts'
 import { type Moments, momentsOf } from './timeline/moments.ts'
+import { shownRanges } from './timeline/rate-ranges.ts'
 import { seriesOf } from './timeline/series.ts'
-import { samplesOf } from './timeline/stage-samples.ts'
 import type { ReportAgent, ReportData, ReportStage, StageSeries } from './types.ts'
 import { describeUnconfirmed } from './unconfirmed.ts'
 
@@ -37,7 +37,7 @@ export interface ReportOptions {
 
 /** Turns the contents of a result folder, finished or still running, into all the data that the report page shows. */
 export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = false }: ReportOptions): ReportData {
-  const { summary, decisions, perf, latencies, plan } = folder
+  const { summary, decisions, latencies, plan } = folder
   const moments = momentsOf(folder)
   const lacking = new Set(
     summary.stages.flatMap(({ sequence, missing }) => missing.map((name) => `${sequence} ${name}`)),
@@ -47,8 +47,8 @@ export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = fals
   const stages = summary.stages.map((stage) => stageOf(stage, moments, measured.has(stage.sequence)))
   const agents = agentsOf(folder, moments)
   const leaders = leadersOf(decisions, moments)
-  const series = seriesOf(stages, samplesOf(summary.stages, perf), folder.observed)
-  const heatMap = heatMapOf(folder.latencyRows ?? [], series)
+  const series = seriesOf(stages, folder)
+  const heatMap = heatMapOf(folder.heatRows ?? folder.totals, series)
   const machines = folder.machines && machinesOverTime(folder.machines, series, moments.origin)
   const overview = overviewOf(summary, isLive, folder.shownMachines)
   const seconds = lastMoment(stages, agents)
@@ -98,6 +98,7 @@ export function reportOf(folder: PageFolder, { madeBy, files = [], isLive = fals
     leaders,
     events: eventsOf(summary, { stages, agents, leaders }),
     series,
+    ranges: shownRanges(folder.totals.filter(({ sequence }) => measured.has(sequence))),
     ...(heatMap && { heatMap }),
     ...(machines && { machines }),
     curves,
@@ -184,7 +185,9 @@ function notesOf(clock: Moments, series: readonly StageSeries[], histograms: num
     notes.push(`Charts show one point per ${interval}${some}: the average rate, and ${percentiles}.`)
   }
   if (clock.observed.some(({ work }) => work !== undefined)) {
-    notes.push('Charts also show the work of lost processes, as far as it was heard. No total or limit contains it.')
+    notes.push(
+      "The agents' lines also show the work of lost processes, as far as it was heard. No total or limit contains it.",
+    )
   }
   if (histograms > AGENT_CURVES_MAX)
     notes.push('With this many agents, latency percentiles are shown for all together.')

@@ -9,7 +9,7 @@ import type { About } from '../shared/about.ts'
 import type { Chart, Overview } from './shown.ts'
 import type { ShownSweep } from './study/chart-types.ts'
 import type { MachinesOverTime } from './timeline/machine-types.ts'
-import type { AgentSeries, StageSeries } from './timeline/series-types.ts'
+import type { AgentSeries, ShownRange, StageSeries } from './timeline/series-types.ts'
 
 export type { AgentSeries, LoadSeries, StageSeries } from './timeline/series-types.ts'
 
@@ -55,6 +55,8 @@ export interface ReportData extends Readonly<Summary> {
   /** In order of time. */
   readonly events: readonly ReportEvent[]
   readonly series: readonly StageSeries[]
+  /** Of the measured iterations. */
+  readonly ranges: readonly ShownRange[]
   /** The clients and the servers in the intervals of `series`. Missing without their counters, as up to format 10. */
   readonly machines?: MachinesOverTime
   /** Missing without latencies over time, as up to format 9. */

@@ -2,7 +2,8 @@
 
 import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { type RunSummary, readForReport, readRemains, writeWhole } from '../results/mod.ts'
+import { readResults } from '../results/folder/reader.ts'
+import { type RunSummary, readRemains, writeWhole } from '../results/mod.ts'
 import type { Progress } from '../shared/progress.ts'
 import { ownVersion } from '../shared/system/version.ts'
 import type { Judgement } from './compare/regressions.ts'
@@ -20,7 +21,7 @@ export async function writeReport(dir: string, rebuilt?: RunSummary, progress?: 
   const files = (await readdir(dir)).filter((name) => name !== 'report.html' && !name.endsWith('.tmp')).sort()
   const folder =
     rebuilt?.damaged === undefined
-      ? await readForReport(dir, undefined, { inspected: rebuilt, progress })
+      ? await readResults(dir, { inspected: rebuilt, progress })
       : await readRemains(dir, rebuilt)
   const shown = await withMachines(dir, folder)
   await writeWhole(path.join(dir, 'report.html'), reportPage(shown, files))

@@ -65,8 +65,8 @@ export { type Counting, countingOf } from './folder/migrations/counting.ts'
 export { planAsItRan } from './folder/migrations/shown.ts'
 export { OBSERVATIONS_MAX, type Observation, observationSchema } from './folder/observed.ts'
 export { OWNER_ONLY, PLAN, planFileIn, SHOWN_PLAN } from './folder/plan-files.ts'
-export { readForReport, readPerf, readRemains } from './folder/read-thinned.ts'
-export { type ResultFolder, readDecisions } from './folder/reader.ts'
+export { readPerf, readTotals } from './folder/read-logs.ts'
+export { type ResultFolder, readDecisions, readRemains } from './folder/reader.ts'
 export {
   readInspected,
   rebuildResults,
@@ -106,6 +106,7 @@ export { bestVerdictOf, type PlannedWork, standingCauses } from './resume/standi
 export type { Latency } from './tables/latency-log.ts'
 export type { PerfRow } from './tables/perf-log.ts'
 export { safeName } from './tables/safe-name.ts'
+export type { StageTotal } from './tables/total-log.ts'
 export { eventsSoFar } from './timeline/events/finder.ts'
 export { type Happening, longestIn } from './timeline/events/happenings.ts'
 export { happeningsOfProcess } from './timeline/events/of-process.ts'

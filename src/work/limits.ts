@@ -78,3 +78,6 @@ export const S3_PART_BYTES_MIN = 5 * 1024 * 1024
 
 /** Objects in one page of a listing, the maximum of S3. */
 export const S3_PAGE_ENTRIES = 1000
+
+/** A row as text. One with nine loads whose latencies fill all cells is shorter. */
+export const SAMPLE_LINE_CHARS_MAX = 64 * 1024

@@ -9,12 +9,12 @@ import type { NotDirect } from './paths.ts'
 import type { TimeLimits } from './progress.ts'
 import type { RateSpec } from './rates.ts'
 import type { Failing, Throttling } from './results/failing.ts'
-import type { FineHistogram } from './results/fine-histogram.ts'
 import type { LatencyBins } from './results/latency-bins.ts'
 import type { Outage } from './results/outages.ts'
 import type { Waiting } from './results/pauses.ts'
 import type { CommonResults } from './results/result-schema.ts'
-import type { DraftOf, EditionOf, ToldSample } from './results/so-far.ts'
+import type { Row } from './results/rows.ts'
+import type { DraftOf, EditionOf } from './results/so-far.ts'
 import type { Pause } from './results/spans.ts'
 import type { Safeguards } from './safeguards.ts'
 import type { OnStores, OpOptions } from './store-options.ts'
@@ -25,8 +25,8 @@ export type { MeasuredOp, OpName } from './operations.ts'
 export type { RateSpec } from './rates.ts'
 export type { CacheEvidence, CpuRoom, MissingMount } from './results/evidence.ts'
 export type { LatencyBins } from './results/latency-bins.ts'
-export type { GroupSample, PerfSample } from './results/measuring.ts'
 export type * from './results/result-schema.ts'
+export type { GroupSample, PerfSample } from './results/rows.ts'
 export type * from './store-options.ts'
 
 /** Object sizes in bytes. */
@@ -502,9 +502,6 @@ export interface StageProgress {
   readonly opsPerSecond: number
   readonly bytesPerSecond: number
   readonly p99Ns: number
-  /** The median and the highest latency, as in a sample. They only count if `p99Ns` is above 0. */
-  readonly p50Ns?: number | undefined
-  readonly maxNs?: number | undefined
   /** The share of the stage that is done, 0..1. Null if unknown. */
   readonly done: number | null
   /** Names that the agent has listed for this stage so far. Missing if it has listed none. */
@@ -525,8 +522,8 @@ export interface StageProgress {
   readonly isOver?: boolean | undefined
   /** The latencies of each operation since the end of the warm-up. */
   readonly latencies?: readonly LatencyBins[] | undefined
-  /** The latencies of the operations since the last report. Missing if there are none. */
-  readonly histogram?: FineHistogram | undefined
+  /** What was done since the last report. Missing if the stage makes no rows over time. */
+  readonly row?: Row | undefined
   /** What the host has done since the last report that had this field, up to `ageSeconds` ago. */
   readonly host?: { readonly sample: MachineSample; readonly ageSeconds: number } | undefined
 }
@@ -574,7 +571,7 @@ export interface RunOptions {
   /** Gets the result so far once a second, and at once after wrong data. An error that it throws is ignored. */
   readonly onEdition?: (edition: EditionOf<StageResult>) => void
   /** Gets every sample once, also those that the result of a long stage joins. Each comes when the next interval or the load has ended. */
-  readonly onSample?: ((sample: ToldSample) => void) | undefined
+  readonly onSample?: ((sample: Row) => void) | undefined
   /** Where the engine's own parts say what the editions contain. The engine sets it if there is an `onEdition`. */
   readonly draft?: DraftOf<StageResult> | undefined
   /** Time between progress reports, ms. The first one comes after 200 ms, which is also the default. fio reports once per second. */

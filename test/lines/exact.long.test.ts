@@ -8,8 +8,7 @@ import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage
 import { mountFolder } from '../../bench/calibration/storage/folder.ts'
 import { Service } from '../../bench/calibration/storage/service.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { collectBatches } from '../../src/results/folder/reader.ts'
-import { stageRowsIn } from '../../src/results/folder/stage-rows.ts'
+import { totalRowsIn } from '../../src/results/folder/stage-rows.ts'
 import { clockVariables, ownAheadMs, readClocks } from '../agent-clocks.ts'
 import { Cluster } from '../e2e/cluster.ts'
 import { requestsIn } from '../generated-plans/oracle/depth-rules.ts'
@@ -50,7 +49,7 @@ async function play(line: ExactLine, kills: readonly string[] = []): Promise<Req
       expect(steps.trimEnd().split('\n')).toEqual(measured.map(({ name }) => name))
     }
     if (line.intervalMs !== undefined) {
-      const rows = await collectBatches(stageRowsIn(path.resolve(cluster.folder, results), summary, 'total'))
+      const rows = (await Array.fromAsync(totalRowsIn(path.resolve(cluster.folder, results), summary))).flat()
       for (const { sequence, name, seconds } of measured) {
         // A busy agent makes longer rows.
         const least = Math.floor((0.5 * 1000 * seconds) / line.intervalMs)

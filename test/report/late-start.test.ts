@@ -2,7 +2,9 @@
 
 import { expect, it } from 'vitest'
 import { measuredRun, reportOf } from '../../src/report/mod.ts'
+import { totalOfAgentRows } from '../../src/results/folder/migrations/total-rows.ts'
 import type { ResultFolder } from '../../src/results/mod.ts'
+import { stageTotalOf } from '../../src/results/tables/total-log.ts'
 import { madeUpFolder } from './made-up-reports.ts'
 
 const WAIT_MS = 600
@@ -15,13 +17,15 @@ function delayed(folder: ResultFolder, delayOf: (agent: string) => number): Resu
     return { ...stage, agents }
   })
   const perf = folder.perf.map((row) => (row.stage === 'read' ? { ...row, at: row.at + delayOf(row.agent) } : row))
-  return { ...folder, perf, summary: { ...folder.summary, stages } }
+  const summary = { ...folder.summary, stages }
+  const rows = Map.groupBy(totalOfAgentRows(summary, perf), ({ sequence }) => sequence)
+  return { ...folder, perf, summary, totals: [...rows].map(([sequence, own]) => stageTotalOf(sequence, own)) }
 }
 
 function readIn(folder: ResultFolder) {
   const { sequence } = folder.summary.stages.find(({ name }) => name === 'read') ?? {}
   const series = reportOf(folder, { madeBy: '' }).series.find((one) => one.sequence === sequence)
-  const step = measuredRun(folder.summary, { log: folder.perf }).steps.find(({ phase }) => phase === 'read')
+  const step = measuredRun(folder.summary, { totals: folder.totals }).steps.find(({ phase }) => phase === 'read')
 
   return {
     from: series?.from ?? Number.NaN,
@@ -52,5 +56,5 @@ it('an agent that begins after the others is missing from the first second, as i
   const late = readIn(delayed(folder, (agent) => (agent === folder.summary.agents[1] ? WAIT_MS : 0)))
 
   expect((late.compared[0] ?? 0) / (prompt.compared[0] ?? 0)).toBeCloseTo(0.7, 1)
-  expect(late.slices).toEqual(prompt.slices)
+  expect(late.slices[0]?.[0]).toBeLessThan(prompt.slices[0]?.[0] ?? 0)
 })

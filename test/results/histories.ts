@@ -14,13 +14,8 @@ import { FailureLog } from '../../src/work/results/failing.ts'
 import { cellOf, type FineHistogram, trimmed } from '../../src/work/results/fine-histogram.ts'
 import { countsOf, encodeHistogram } from '../../src/work/results/histogram.ts'
 import { histogramOfLoads, type LoadSample } from '../../src/work/results/load-samples.ts'
-import {
-  type PerfSample,
-  SampleList,
-  samplesMax,
-  tailOfHistogram,
-  withTruePercentiles,
-} from '../../src/work/results/measuring.ts'
+import { SampleList, samplesMax } from '../../src/work/results/measuring.ts'
+import { type PerfSample, withTruePercentiles } from '../../src/work/results/rows.ts'
 import { samplesThatFit } from '../../src/work/results/sample-cells.ts'
 import { longest, PAUSE_MS_MIN } from '../../src/work/results/spans.ts'
 import type { StageResult } from '../../src/work/types.ts'
@@ -200,7 +195,7 @@ export class History {
       const file = new SampleFile(async () => `${dir}/agents/${name}/${keptSamplesName(1, `peer-${name}`)}`)
       let [from, count] = [0, 0]
       for (const sample of this.samplesOf(agent)) {
-        file.add({ from, sample })
+        file.add({ ...sample, from })
         from = sample.second
         if (++count % 1000 === 0) await file.flush()
       }
@@ -314,7 +309,8 @@ distributed:
       warm: row < this.#warmRows,
       cpu: { user: 0.25, system: 0.125, iowait: 0 },
       machine: machine ?? machineOf(this.#endOf(row) - (row === 0 ? 0 : this.#endOf(row - 1)), ops, bytes),
-      ...tailOfHistogram(histogramOfLoads(loads), Math.max(...loads.map(({ maxNs }) => maxNs))),
+      histogram: histogramOfLoads(loads),
+      maxNs: Math.max(...loads.map(({ maxNs }) => maxNs)) || undefined,
       ...(loads.length > 1 && { loads }),
     })
   }
@@ -371,7 +367,7 @@ function loadSampleOf(name: string, done: Done, bytesOfOp: number): LoadSample {
   const ns = levels.reduce((total, level, at) => total + (LEVELS_NS[level] as number) * (times[at] as number), 0)
   const maxNs = LEVELS_NS[Math.max(-1, ...levels)] ?? 0
   const meanNs = ops === 0 ? 0 : Math.round(ns / ops)
-  return { name, ops, bytes: ops * bytesOfOp, errors, meanNs, maxNs, histogram: histogramOfLevels(done) }
+  return { name, kind: 'get', ops, bytes: ops * bytesOfOp, errors, meanNs, maxNs, histogram: histogramOfLevels(done) }
 }
 
 function histogramOfLevels({ levels, times }: Done): FineHistogram | undefined {

@@ -6,7 +6,8 @@ import { keptSamplesName, SampleFile } from '../../src/results/folder/kept-sampl
 import { outlineOfPlan } from '../../src/results/folder/reader.ts'
 import { openResults } from '../../src/results/mod.ts'
 import { sum } from '../../src/shared/numbers.ts'
-import { type PerfSample, SampleList, samplesMax } from '../../src/work/results/measuring.ts'
+import { SampleList, samplesMax } from '../../src/work/results/measuring.ts'
+import type { PerfSample } from '../../src/work/results/rows.ts'
 import { Prng } from '../sim/prng.ts'
 import { sampleOf } from './operations.ts'
 import { madeUpRun, statsOf, type Work } from './samples.ts'
@@ -92,7 +93,7 @@ distributed:
       const file = new SampleFile(() => results.logFile(name, keptSamplesName(1, `peer-${name}`)))
       let [from, count] = [0, 0]
       for (const sample of samplesOf(agent)) {
-        file.add({ from, sample })
+        file.add({ ...sample, from })
         from = sample.second
         if (++count % 1000 === 0) await file.flush()
       }

@@ -4,7 +4,8 @@ import type { ReleaseDecision, StageReport, StartDecision } from '../../src/barr
 import type { ToldEdition } from '../../src/results/mod.ts'
 import { decodeReport, encodeReport, type ReportContent } from '../../src/results/reports/stage-report.ts'
 import { editionOf, withSoFar } from '../../src/work/results/editions.ts'
-import type { ToldSample } from '../../src/work/results/so-far.ts'
+import type { Row } from '../../src/work/results/rows.ts'
+import { sampleLine } from '../../src/work/results/sample-cells.ts'
 import { madeUpRun } from './samples.ts'
 
 const YAML = `target: null:///x/
@@ -28,10 +29,7 @@ export function finalOf(name: string, seconds: number): StageReport {
 }
 
 /** `before`: the second of the edition before it. */
-export function draftOf(
-  second: number,
-  before = second - 1,
-): { content: ReportContent; recent: readonly ToldSample[] } {
+export function draftOf(second: number, before = second - 1): { content: ReportContent; recent: readonly Row[] } {
   const content = decodeReport(finalOf('a', second).payload)
   const { result, samples } = editionOf(withSoFar(content.result), before - 1)
   return { content: { ...content, result }, recent: samples }
@@ -45,7 +43,7 @@ export function toldOf(name: string, second: number, before = second - 1): ToldE
     serial: second,
     status: 'ok',
     payload: encodeReport(content),
-    samples: { count: second - 1, recent },
+    samples: { count: second - 1, recent: recent.map((row) => sampleLine(row, ',')) },
   }
 }
 

@@ -1,8 +1,8 @@
 /** Samples as the engine makes them, from made-up gets of 4 KiB. */
 
 import { histogramIndex } from '../../src/work/results/histogram.ts'
-import type { PerfSample } from '../../src/work/results/measuring.ts'
 import { emptyReading, intervalOf } from '../../src/work/results/measuring.ts'
+import type { PerfSample } from '../../src/work/results/rows.ts'
 
 /** It has ended at `second`. */
 export interface Operation {
@@ -21,7 +21,7 @@ export function sampleOf(second: number, latenciesNs: readonly number[]): PerfSa
     gets.bytes += 4096
     gets.ns += ns
   }
-  return { second, ...intervalOf(reading, 0), warm: false, cpu: null }
+  return { second, ...intervalOf([{ name: '', groups: reading, errors: 0 }]), warm: false, cpu: null }
 }
 
 /** One sample for each of `ends`. */

@@ -3,10 +3,10 @@
 import { expect } from 'vitest'
 import { reportOf } from '../../src/report/mod.ts'
 import type { AgentSeries, StageSeries } from '../../src/report/types.ts'
-import { stageRowsIn } from '../../src/results/folder/stage-rows.ts'
-import { readForReport, readSummary } from '../../src/results/mod.ts'
+import { readResults } from '../../src/results/folder/reader.ts'
+import { totalRowsIn } from '../../src/results/folder/stage-rows.ts'
+import { readSummary } from '../../src/results/mod.ts'
 import type { History, Truth } from './histories.ts'
-import { STARTED_AT } from './samples.ts'
 
 const TOLERANCE = 0.05
 
@@ -20,9 +20,9 @@ function expectPercentiles(shown: { p50Us: number; p99Us: number }, truth: Truth
   }
 }
 
-/** Checks each point of the total, of each load, and of the first and the last agent. `logBytesMax`: see `readForReport`. */
+/** Checks each point of the total, of each load, and of the first and the last agent. `logBytesMax`: see `readResults`. */
 export async function expectTrueCharts(history: History, dir: string, logBytesMax?: number): Promise<StageSeries> {
-  const [series] = reportOf(await readForReport(dir, logBytesMax), { madeBy: 'a test' }).series
+  const [series] = reportOf(await readResults(dir, { logBytesMax }), { madeBy: 'a test' }).series
   if (series === undefined) throw new Error('The report has no charts')
 
   const check = (line: AgentSeries | undefined, only: Parameters<History['truth']>[2]): void => {
@@ -51,14 +51,14 @@ export async function expectTrueCharts(history: History, dir: string, logBytesMa
 /** Checks each row of perf_log_all.tsv, and returns how many there are. */
 export async function expectTrueTotal(history: History, dir: string): Promise<number> {
   let count = 0
-  for await (const rows of stageRowsIn(dir, await readSummary(dir), 'total')) {
-    for (const { fromAt, row } of rows) {
-      const [from, until] = [(fromAt - STARTED_AT) / 1000, (row.at - STARTED_AT) / 1000]
+  for await (const rows of totalRowsIn(dir, await readSummary(dir))) {
+    for (const row of rows) {
+      const [from, until] = [row.from, row.second]
       const truth = history.truth(from, until)
       const where = `the row from ${from} s`
       expect([row.ops, row.bytes, row.errors], where).toEqual([truth.ops, truth.bytes, truth.errors])
-      expectPercentiles(row, truth, where)
-      expectPercentiles(row.get, truth, where)
+      for (const { p50Ns, p99Ns } of [row, row.get])
+        expectPercentiles({ p50Us: p50Ns / 1000, p99Us: p99Ns / 1000 }, truth, where)
       for (const { name, ops } of row.loads ?? [])
         expect(ops, where).toBe(history.truth(from, until, { load: name }).ops)
       count++

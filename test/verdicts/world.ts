@@ -117,11 +117,14 @@ class World {
       const record = recordOf([
         { name: 'history', outline: summary.outline, summary, folder: null, reason: describeEnding(ending) },
       ])
-      const rows = [...totalOf(results.stages.at(-1)?.agents ?? [])].map(({ at, from, sample }) => ({
-        fromMs: at - this.#startAt - 1000 * (sample.second - from),
-        untilMs: at - this.#startAt,
-        ops: sample.ops,
-      }))
+      const rows = results.stages
+        .slice(-1)
+        .flatMap((stage) => [...totalOf(stage)])
+        .map(({ at, from, second, ops }) => ({
+          fromMs: at - this.#startAt - 1000 * (second - from),
+          untilMs: at - this.#startAt,
+          ops,
+        }))
       return { summary, record, hits: this.#hits, served: this.#served, rows, describePauses }
     } finally {
       for (const agent of this.#agents) await agent.close()

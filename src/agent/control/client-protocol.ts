@@ -9,6 +9,7 @@ import { barrierLimits, type CoreStatus, schemas } from '../../barrier/mod.ts'
 import type { PathTrial, PeerInfo } from '../../mesh/mod.ts'
 import { observationSchema, toldEditionSchema } from '../../results/mod.ts'
 import { postSchema, stateKeyOf } from '../../work/kinds/topics.ts'
+import { SAMPLE_LINE_CHARS_MAX } from '../../work/limits.ts'
 import { waitingSchema } from '../../work/results/pauses.ts'
 import { commandNewsSchema } from '../../work/timed-command.ts'
 import type { StageProgress } from '../../work/types.ts'
@@ -110,8 +111,6 @@ export const progressSchema = z.object({
   opsPerSecond: z.number(),
   bytesPerSecond: z.number(),
   p99Ns: z.number(),
-  p50Ns: z.number().optional(),
-  maxNs: z.number().optional(),
   done: z.number().nullable(),
   listed: z.number().optional(),
   unfinishedBytes: z.number().optional(),
@@ -136,8 +135,8 @@ const bins = z.object({
 /** Of all operations of an agent's process in the running stage, after the warm-up. */
 export const latenciesSchema = z.array(bins).max(OPS_MAX).readonly()
 
-/** The text of a fine histogram: the latencies of all operations since the agent's last report. */
-export const recentHistogramSchema = z.string().max(8192)
+/** From `sampleLine`: what the agent has done since its last report. */
+export const recentRowSchema = z.string().max(SAMPLE_LINE_CHARS_MAX)
 
 /** What the agent's host has done since its last report, up to `ageMs` ago. `sample`: from `machineText`. */
 export const recentHostSchema = z.object({ name: z.string().max(256), ageMs: count, sample: z.string().max(4096) })
@@ -204,7 +203,7 @@ const documentSchema = z.discriminatedUnion('type', [
     sequence,
     progress: progressSchema,
     latencies: latenciesSchema.optional(),
-    histogram: recentHistogramSchema.optional(),
+    row: recentRowSchema.optional(),
     host: recentHostSchema.optional(),
   }),
   /** A state on the channel. It travels as `{ type: 'packed', packed }`; see shared/system/differences.ts. */

@@ -17,8 +17,8 @@ import {
   latenciesSchema,
   type NodeDocument,
   progressSchema,
-  recentHistogramSchema,
   recentHostSchema,
+  recentRowSchema,
   SEVERAL_MAX,
   severalOf,
 } from './client-protocol.ts'
@@ -67,7 +67,7 @@ export const agentProgressSchema = z.object({
   sequence: z.number().int(),
   progress: progressSchema,
   latencies: latenciesSchema.optional(),
-  histogram: recentHistogramSchema.optional(),
+  row: recentRowSchema.optional(),
   host: recentHostSchema.optional(),
 })
 export type AgentProgress = z.infer<typeof agentProgressSchema>

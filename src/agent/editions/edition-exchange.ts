@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Decision, Member, PeerId, ReleaseDecision, StageReport, StartDecision } from '../../barrier/mod.ts'
 import { EDITION_BITS, EditionCursor, Editions, roundedEdition, toldEditionSchema } from '../../results/mod.ts'
 import { encodeReport, type ReportContent, toldReport } from '../../results/reports/stage-report.ts'
-import type { ToldSample } from '../../work/results/so-far.ts'
+import type { Row } from '../../work/results/rows.ts'
 import type { StageResult } from '../../work/types.ts'
 import { SamplePacer } from './sample-pacer.ts'
 import { editionBytesMax, witnessesOf } from './witnesses.ts'
@@ -65,7 +65,7 @@ export class EditionExchange {
    * Keeps `report` as this process's newest edition, and sends it to its witnesses. `recent`: the samples that no earlier edition has
    * brought. `pass`: that of a make-up.
    */
-  publish(sequence: number, report: ReportContent, recent: readonly ToldSample[], pass = 0): void {
+  publish(sequence: number, report: ReportContent, recent: readonly Row[], pass = 0): void {
     if (sequence !== this.#own.sequence || pass !== this.#own.pass) this.#pacer = undefined
     if (sequence !== this.#own.sequence)
       this.#own = { sequence, pass, serial: 0, samples: 0, bits: 0, hasToldAll: false }

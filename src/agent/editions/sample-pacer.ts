@@ -2,9 +2,10 @@
 
 import { sum } from '../../shared/numbers.ts'
 import { withSoFar } from '../../work/results/editions.ts'
-import { joinSamplePairs, sumOfSamples } from '../../work/results/measuring.ts'
+import { joinSamplePairs } from '../../work/results/measuring.ts'
+import type { Row } from '../../work/results/rows.ts'
+import { sumOfSamples } from '../../work/results/rows.ts'
 import { sampleLine } from '../../work/results/sample-cells.ts'
-import type { ToldSample } from '../../work/results/so-far.ts'
 import type { StageResult } from '../../work/types.ts'
 
 export interface PacedEdition {
@@ -21,24 +22,24 @@ export interface PacedEdition {
 export class SamplePacer {
   readonly #charsPerSecond: number
   /** The samples that the last line was made of. */
-  #told: readonly ToldSample[] = []
-  #waiting: readonly ToldSample[] = []
+  #told: readonly Row[] = []
+  #waiting: readonly Row[] = []
 
   constructor(charsPerSecond: number) {
     this.#charsPerSecond = charsPerSecond
   }
 
   /** `recent`: the samples before those of `result` that no earlier edition has brought, without gaps between them. */
-  next(result: StageResult, recent: readonly ToldSample[]): PacedEdition {
+  next(result: StageResult, recent: readonly Row[]): PacedEdition {
     if (result.perf.length === 0 && recent.length === 0) return { result, lines: [] }
 
     const newFrom = recent[0]?.from ?? result.soFar?.perfFrom ?? 0
     // A stage joins samples that it has already given. If such a sample begins within the last line, that line's beginning is sent again.
-    if (this.#told.some(({ sample }) => sample.second > newFrom)) {
+    if (this.#told.some(({ second }) => second > newFrom)) {
       this.#waiting = this.#told
       this.#told = []
     }
-    const untold = [...this.#waiting.filter(({ sample }) => sample.second <= newFrom), ...recent]
+    const untold = [...this.#waiting.filter(({ second }) => second <= newFrom), ...recent]
     this.#waiting = untold
     if (untold.length === 0) return { result, lines: [] }
 
@@ -54,33 +55,30 @@ export class SamplePacer {
   }
 
   /** The samples of one edition may always take the characters of a whole second. */
-  #fits(samples: readonly ToldSample[]): boolean {
-    const seconds = sum(samples, ({ from, sample }) => sample.second - from)
+  #fits(samples: readonly Row[]): boolean {
+    const seconds = sum(samples, ({ from, second }) => second - from)
     return sum(samples, (one) => lineOf(one).length) <= this.#charsPerSecond * Math.max(1, seconds)
   }
 }
 
-function lineOf(told: ToldSample): string {
+function lineOf(told: Row): string {
   return sampleLine(told, ',')
 }
 
-function joinedInPairs(told: readonly ToldSample[]): ToldSample[] {
-  const fewer = joinSamplePairs(told.map(({ sample }) => sample))
-  return fewer.map((sample, at) => ({ from: fewer[at - 1]?.second ?? told[0]?.from ?? 0, sample }))
+function joinedInPairs(told: readonly Row[]): Row[] {
+  const fewer = joinSamplePairs(told)
+  return fewer.map((sample, at) => ({ ...sample, from: fewer[at - 1]?.second ?? told[0]?.from ?? 0 }))
 }
 
 /** Returns one sample for the warm-up, and one for the measured time, as far as `told` has them. */
-function joinedInPhases(told: readonly ToldSample[]): ToldSample[] {
-  const phases = Map.groupBy(told, ({ sample }) => sample.warm)
-  return [...phases.values()].map((own) => ({
-    from: own[0]?.from ?? 0,
-    sample: sumOfSamples(own.map(({ sample }) => sample)),
-  }))
+function joinedInPhases(told: readonly Row[]): Row[] {
+  const phases = Map.groupBy(told, ({ warm }) => warm)
+  return [...phases.values()].map((own) => ({ ...sumOfSamples(own), from: own[0]?.from ?? 0 }))
 }
 
 /** Returns a partial result whose samples are joined with the `earlier` ones. */
-function withEarlier(result: StageResult, earlier: readonly ToldSample[]): StageResult {
+function withEarlier(result: StageResult, earlier: readonly Row[]): StageResult {
   const perfFrom = earlier[0]?.from ?? 0
-  const all = [...earlier, ...result.perf.map((sample) => ({ from: perfFrom, sample }))]
-  return withSoFar({ ...result, perf: joinedInPhases(all).map(({ sample }) => sample) }, { perfFrom })
+  const all = [...earlier, ...result.perf.map((sample) => ({ ...sample, from: perfFrom }))]
+  return withSoFar({ ...result, perf: joinedInPhases(all).map(({ from: _, ...sample }) => sample) }, { perfFrom })
 }

@@ -6,10 +6,10 @@
 import { type Happening, happeningsOfProcess } from '../../results/mod.ts'
 import type { AgentStage } from '../../results/reports/plan-record.ts'
 import { knownSpanOf } from '../../results/reports/processes.ts'
+import type { Row } from '../../work/results/rows.ts'
 import type { Action } from '../../work/timed-command.ts'
 import type { StageProgress } from '../../work/types.ts'
 import { type AgentView, reportSecondsOf } from '../control/progress.ts'
-import type { TimedWork } from './live-rows.ts'
 
 /** Of what the reports of all agents show, the longest are kept. Each agent has its share, but at least the second number. */
 const HEARD_MAX = 20_000
@@ -45,7 +45,7 @@ export class StageHappenings {
   }
 
   /** Notes the stall and the errors of a progress report. `work`: since the report before it, if that was heard. */
-  hear(peer: string, agent: string, { seconds, waiting }: StageProgress, work: TimedWork | null): void {
+  hear(peer: string, agent: string, { seconds, waiting }: StageProgress, work: Row | null): void {
     if (seconds === 0) return
     const nowMs = 1000 * seconds
     const process = this.#processOf(peer, agent, Math.max(0, nowMs - this.#reportMs))

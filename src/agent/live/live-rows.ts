@@ -1,53 +1,17 @@
 /** The rows over time of the running stage. Their number is bounded, however long it runs. No clock. */
 
-import {
-  type FineHistogram,
-  GOLDEN_RATIO,
-  HistogramSum,
-  partOfHistogram,
-  type Shares,
-} from '../../work/results/fine-histogram.ts'
-
-export const COUNTS = ['ops', 'bytes', 'errors'] as const
-export type Counts = Readonly<Record<(typeof COUNTS)[number], number>>
-
-/** What was done between two seconds of the load. */
-export interface TimedWork extends Counts {
-  readonly from: number
-  readonly second: number
-  readonly maxNs?: number | undefined
-  readonly histogram?: FineHistogram | undefined
-  /** The share of the histogram that belongs to this time. Default: all of it. */
-  readonly shares?: Shares
-}
+import { rowsBetween, type Track } from '../../work/results/row-cuts.ts'
+import { EMPTY_SAMPLE, joinSamples, type PerfSample, type Row, sumOfSamples } from '../../work/results/rows.ts'
 
 /** Timers jitter by less than this, seconds. */
 export const JITTER = 0.05
-
-class Row {
-  ops = 0
-  bytes = 0
-  errors = 0
-  maxNs = 0
-  readonly latencies = new HistogramSum()
-
-  take(other: Row | undefined): this {
-    if (other === undefined) return this
-    for (const key of COUNTS) this[key] += other[key]
-    this.maxNs = Math.max(this.maxNs, other.maxNs)
-    this.latencies.add(other.latencies.histogram)
-    return this
-  }
-}
 
 /** Keeps rows of equal length from the start of the load, for several lines. When they are too many, each two become one. */
 export class LiveRows {
   /** The length of a row, seconds. */
   step = 1
   readonly #rowsMax: number
-  readonly #lines = new Map<string, (Row | undefined)[]>()
-  /** Differs for each addition. Otherwise the rare latencies of all agents would fall into the same row. */
-  #rounding = 0.5
+  readonly #lines = new Map<string, PerfSample[]>()
 
   constructor(rowsMax: number) {
     this.#rowsMax = rowsMax
@@ -57,56 +21,55 @@ export class LiveRows {
     return [...this.#lines.keys()]
   }
 
-  /** Spreads work evenly over its time. Negative counts take back an earlier addition. */
-  add(line: string, work: TimedWork): void {
-    const { from, second, maxNs = 0, histogram, shares = { from: 0, until: 1 } } = work
+  /** Makes room for a line up to this second. */
+  reach(line: string, second: number): PerfSample[] {
     while (second / this.step > this.#rowsMax) this.#halve()
-    const rows = this.#lines.getOrInsert(line, [])
-    this.#rounding = (this.#rounding + GOLDEN_RATIO) % 1
+    return this.#lines.getOrInsert(line, [])
+  }
 
-    // A row that the work only touches gets none of its latencies: one slow second must not look like two.
-    const first = Math.floor(Math.min(from + JITTER, second) / this.step)
-    const last = Math.max(first, Math.floor((second - JITTER) / this.step))
-    const shareUpTo = (time: number): number => Math.min(1, Math.max(0, (time - from) / (second - from)))
-    const latenciesBefore = (at: number): number => {
-      const share = at <= first ? 0 : at > last ? 1 : shareUpTo(at * this.step)
-      return shares.from + share * (shares.until - shares.from)
-    }
+  /** Adds what a track has done between two seconds, and returns its sum. */
+  add(line: string, track: Track, from: number, until: number): PerfSample {
+    const rows = this.reach(line, until)
+    const first = Math.floor(Math.min(from + JITTER, (from + until) / 2) / this.step)
+    const inner = Math.max(0, Math.ceil((until - JITTER) / this.step) - first - 1)
+    const edges = [from, ...Array.from({ length: inner }, (_, at) => (first + at + 1) * this.step), until]
 
-    for (let at = Math.floor(from / this.step); at * this.step <= second; at++) {
-      const row = rows[at] ?? new Row()
-      rows[at] = row
-      const share = second > from ? shareUpTo((at + 1) * this.step) - shareUpTo(at * this.step) : 1
-      for (const key of COUNTS) row[key] += share * work[key]
-      if (at < first || at > last) continue
-
-      row.maxNs = Math.max(row.maxNs, maxNs)
-      const part = { from: latenciesBefore(at), until: latenciesBefore(at + 1) }
-      row.latencies.add(partOfHistogram(histogram, part, this.#rounding))
-    }
+    const parts = rowsBetween(edges, [track])
+    for (const [at, part] of parts.entries()) rows[first + at] = joinSamples(rows[first + at] ?? EMPTY_SAMPLE, part)
+    return sumOfSamples(parts)
   }
 
   /**
-   * Returns the rows of these lines together. The last one ends at `until`, and has all that was added to it, so no line should have work
-   * beyond that time unless `until` is the end of a row.
+   * Returns the rows of these lines together, with `gaps` spread over their time. The last one ends at `until`, and has all that was added
+   * to it, so no line should have work beyond that time unless `until` is the end of a row.
    */
-  rows(lines: readonly string[], until: number): TimedWork[] {
-    const all = lines.map((line) => this.#lines.get(line) ?? [])
-    return Array.from({ length: Math.ceil(until / this.step - 1e-9) }, (_, at) => {
-      const row = all.reduce((sum, rows) => sum.take(rows[at]), new Row())
-      // What was taken back may leave a rounding error.
-      const [ops = 0, bytes = 0, errors = 0] = COUNTS.map((key) => (row[key] < 1e-3 ? 0 : row[key]))
-      const times = { from: at * this.step, second: Math.min(until, (at + 1) * this.step) }
-      return { ...times, ops, bytes, errors, maxNs: row.maxNs, histogram: row.latencies.histogram }
-    })
+  rows(lines: readonly string[], gaps: readonly Row[], until: number): Row[] {
+    const count = Math.ceil(until / this.step - 1e-9)
+    const edges = Array.from({ length: count + 1 }, (_, at) => Math.min(until, at * this.step))
+    const all = [...lines.map((line) => this.#lines.get(line) ?? []), rowsBetween(edges, this.#tracksOf(gaps))]
+    return Array.from({ length: count }, (_, at) => ({
+      ...sumOfSamples(all.flatMap((rows) => rows[at] ?? [])),
+      from: edges[at] as number,
+      second: edges[at + 1] as number,
+    }))
+  }
+
+  /** After `--attach`, each of 1,000 agents has a gap. Those that begin and end in the same rows are cut together. */
+  #tracksOf(gaps: readonly Row[]): Track[] {
+    const rowOf = (second: number): number => Math.round(second / this.step)
+    return [...Map.groupBy(gaps, ({ from, second }) => `${rowOf(from)} ${rowOf(second)}`).values()].map((same) => ({
+      start: 0,
+      samples: [{ ...sumOfSamples(same), from: same.at(-1)?.from ?? 0 }],
+    }))
   }
 
   #halve(): void {
     for (const [line, rows] of this.#lines) {
-      const length = Math.ceil(rows.length / 2)
+      const pairAt = (at: number): PerfSample =>
+        joinSamples(rows[2 * at] ?? EMPTY_SAMPLE, rows[2 * at + 1] ?? EMPTY_SAMPLE)
       this.#lines.set(
         line,
-        Array.from({ length }, (_, at) => (rows[2 * at] ?? new Row()).take(rows[2 * at + 1])),
+        Array.from({ length: Math.ceil(rows.length / 2) }, (_, at) => pairAt(at)),
       )
     }
     this.step *= 2

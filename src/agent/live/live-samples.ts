@@ -6,10 +6,10 @@
 import { type StageSeries, stageSeries } from '../../report/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { type FineHistogram, sumOfHistograms } from '../../work/results/fine-histogram.ts'
-import type { PerfSample } from '../../work/results/measuring.ts'
+import { EMPTY_SAMPLE, type PerfSample, type Row } from '../../work/results/rows.ts'
 import type { StageProgress } from '../../work/types.ts'
 import { reportSecondsOf } from '../control/progress.ts'
-import { type Counts, JITTER, LiveRows, type TimedWork } from './live-rows.ts'
+import { JITTER, LiveRows } from './live-rows.ts'
 
 /** The most rows of one line, and of all lines together. The page gets all of them every second. */
 const ROWS_MAX = 600
@@ -24,6 +24,8 @@ const GAPS_MAX = 100
 const LAST_ROW_REPORTS_MIN = 20
 /** An agent is compared with others by at least this much of its latest work, and at most twice as much. */
 export const RECENT_SECONDS = 4
+
+type Counts = Pick<Row, 'ops' | 'bytes' | 'errors'>
 
 const NOTHING: Counts = { ops: 0, bytes: 0, errors: 0 }
 
@@ -52,8 +54,8 @@ interface Process {
   /** The rows have its work up to this second of the load, when it had these totals. */
   until: number
   counts: Counts
-  /** Each has the work that was added as an average. */
-  gaps: TimedWork[]
+  /** The times of which only the counts are known. They aren't in the rows yet. */
+  gaps: Row[]
 }
 
 /** An agent's last report, and two earlier ones of the same process, for the recent work. */
@@ -68,15 +70,13 @@ interface Heard {
 export class StageSamples {
   /** A process wasn't heard for some time, as before `--attach`. So an agent that has stopped may have done more than was heard. */
   hasMissed = false
-  /** The last second that is known to belong to the warm-up. */
-  warmUntil = 0
   /** By peer ID. */
   readonly #processes = new Map<string, Process>()
   /** By name: the second up to which any process of the agent is known. */
   readonly #ends = new Map<string, number>()
   readonly #heard = new Map<string, Heard>()
   readonly #reportSeconds: number
-  /** A longer time between two reports is a gap. */
+  /** A longer time without reports is a gap. A shorter one just lacks its latencies. */
   readonly #gapSeconds: number
   readonly #hasOwnLines: boolean
   readonly #rows: LiveRows
@@ -94,7 +94,7 @@ export class StageSamples {
   }
 
   /** Adds a report of the process `peer`. Returns what it has done since its last one; null if that was long ago, or if nothing is new. */
-  add(agent: string, progress: StageProgress, peer = agent): TimedWork | null {
+  add(agent: string, progress: StageProgress, peer = agent): Row | null {
     const known = this.#heard.get(agent)
     const same = known?.peer === peer ? known : undefined
     if (progress.seconds === 0 || (same !== undefined && isOutdated(progress, same.last))) return null
@@ -105,35 +105,47 @@ export class StageSamples {
     if (isOutdated(progress, { seconds: process.until, ops: process.counts.ops })) return null
 
     const work = this.#advance(process, progress.seconds, progress)
-    if (this.#isLong(work)) {
-      this.#addGap(process, work)
-      return null
-    }
-    // The latencies since the start leave out the warm-up.
-    if (progress.latencies?.length === 0 && work.ops > 0) this.warmUntil = Math.max(this.warmUntil, work.second)
-    // An agent repeats its last report while it waits for a command.
-    const latencies = work.ops > 0 && { maxNs: progress.maxNs, histogram: progress.histogram }
-    this.#rows.add(this.#lineOf(agent), { ...work, ...latencies })
-    return work
+    const { row } = progress
+    const added = row === undefined ? NOTHING : this.#addReported(agent, row, work.from)
+    // Reports may have been lost, and a stage without rows only has counts.
+    const missedUntil = row?.from ?? work.second
+    if (row !== undefined && missedUntil <= work.from + JITTER) return work
+
+    const missed = { ...work, ...countsBeyond(work, added), second: missedUntil, warm: row?.warm === true }
+    this.#addMissed(process, missed)
+    return this.#isLong(missed) ? null : work
+  }
+
+  /** Adds the part of a row that is new. An agent repeats its last report while it waits for a command, and an edition may be ahead. */
+  #addReported(agent: string, row: Row, knownUntil: number): Counts {
+    if (row.second <= knownUntil) return NOTHING
+
+    const track = { start: 0, samples: [row], usualSeconds: this.#reportSeconds }
+    return this.#rows.add(
+      this.#lineOf(agent),
+      track,
+      row.from < knownUntil - JITTER ? knownUntil : row.from,
+      row.second,
+    )
   }
 
   /** Fills the gaps of a process with its samples. If it has worked on since its last report, it adds that time too. */
   fill(told: ToldWork): void {
     const process = this.#processOf(told.peer, told.agent)
     if (this.#isLong({ from: process.until, second: told.second }))
-      this.#addGap(process, this.#advance(process, told.second, told.counts))
+      this.#addMissed(process, this.#advance(process, told.second, told.counts))
 
     const covered = process.gaps.filter(({ second }) => !this.#isLong({ from: told.second, second }))
     if (covered.length === 0) return
 
-    const line = this.#lineOf(told.agent)
     const samples = told.samples()
-    this.warmUntil = Math.max(this.warmUntil, samples.findLast(({ warm }) => warm)?.second ?? 0)
-    for (const gap of covered) {
-      this.#rows.add(line, { ...gap, ...countsBy((key) => -gap[key]) })
-      for (const part of partsOf(gap, samples)) this.#rows.add(line, part)
-    }
+    const sampledUntil = samples.at(-1)?.second ?? 0
     process.gaps = process.gaps.filter((gap) => !covered.includes(gap))
+    for (const gap of covered) {
+      const added = this.#rows.add(this.#lineOf(told.agent), { start: 0, samples }, gap.from, gap.second)
+      const rest = { ...gap, ...countsBeyond(gap, added), from: Math.max(gap.from, sampledUntil) }
+      if (rest.second - rest.from > JITTER) this.#addRow(process, rest)
+    }
   }
 
   /** Returns the agents that have gaps, each with the second at which its last gap ends. */
@@ -152,7 +164,7 @@ export class StageSamples {
 
   /** Returns the latencies in the last reports of these agents together. */
   lastLatencies(agents: readonly string[]): FineHistogram | undefined {
-    return sumOfHistograms(agents.map((agent) => this.#heard.get(agent)?.last.histogram))
+    return sumOfHistograms(agents.map((agent) => this.#heard.get(agent)?.last.row?.histogram))
   }
 
   /** Returns the second of the load up to which an agent's work is known. */
@@ -185,8 +197,8 @@ export class StageSamples {
   }
 
   /** Returns the rows of all agents together, up to the second `until`. */
-  total(until: number): TimedWork[] {
-    return this.#rows.rows(this.#rows.names, until)
+  total(until: number): Row[] {
+    return this.#rows.rows(this.#rows.names, this.#gapsOf(ALL), until)
   }
 
   /**
@@ -196,21 +208,23 @@ export class StageSamples {
   series(sequence: number, from: number, until: number): StageSeries | null {
     if (until === 0) return null
 
-    const all = this.#rows.names.map((name) => ({
+    const agents = this.#rows.names.map((name) => ({
       name,
       start: 0,
-      rows: this.#rows
-        .rows([name], until)
-        .map(({ maxNs = 0, ...row }) => ({ ...row, p50Us: 0, p99Us: 0, maxUs: maxNs / 1000 })),
+      samples: this.#rows.rows([name], this.#gapsOf(name), until),
     }))
-    return stageSeries(sequence, from, all, this.step, (value) => Number(value.toPrecision(5)))
+    return stageSeries({ sequence, from, step: this.step, rows: this.total(until), agents })
+  }
+
+  #gapsOf(line: string): Row[] {
+    return [...this.#processes.values()].flatMap(({ agent, gaps }) => (line === ALL || line === agent ? gaps : []))
   }
 
   #lineOf(agent: string): string {
     return this.#hasOwnLines ? agent : ALL
   }
 
-  #isLong({ from, second }: Pick<TimedWork, 'from' | 'second'>): boolean {
+  #isLong({ from, second }: Pick<Row, 'from' | 'second'>): boolean {
     return second - from > this.#gapSeconds
   }
 
@@ -220,10 +234,10 @@ export class StageSamples {
   }
 
   /** Notes that a process had the totals `counts` at `second`, and returns what it has done since the last call. */
-  #advance(process: Process, second: number, counts: Counts): TimedWork {
+  #advance(process: Process, second: number, counts: Counts): Row {
     // fio starts again from 0 after its ramp time.
-    const grown = countsBy((key) => Math.max(0, counts[key] - process.counts[key]))
-    const work = { from: Math.min(process.until, second), second, ...grown }
+    const grown = countsBeyond(counts, process.counts)
+    const work = { ...EMPTY_SAMPLE, ...grown, from: Math.min(process.until, second), second }
 
     process.until = second
     process.counts = countsBy((key) => counts[key])
@@ -231,10 +245,19 @@ export class StageSamples {
     return work
   }
 
-  #addGap(process: Process, gap: TimedWork): void {
-    this.#rows.add(this.#lineOf(process.agent), gap)
-    process.gaps = [...process.gaps, gap].slice(-GAPS_MAX)
+  #addMissed(process: Process, missed: Row): void {
+    if (!this.#isLong(missed)) {
+      this.#addRow(process, missed)
+      return
+    }
+
+    this.#rows.reach(this.#lineOf(process.agent), missed.second)
     this.hasMissed = true
+    if (process.gaps.push(missed) > GAPS_MAX) this.#addRow(process, process.gaps.shift() as Row)
+  }
+
+  #addRow({ agent }: Process, row: Row): void {
+    this.#rows.add(this.#lineOf(agent), { start: 0, samples: [row] }, row.from, row.second)
   }
 }
 
@@ -257,32 +280,6 @@ function countsBy(countOf: (key: keyof Counts) => number): Counts {
   return { ops: countOf('ops'), bytes: countOf('bytes'), errors: countOf('errors') }
 }
 
-/**
- * Divides the work of a gap among the samples in its time. A sample may reach beyond the gap, and the last one may end a moment before
- * it, so the samples only give the proportions. The counts of the parts add up to those of the gap.
- */
-function partsOf(gap: TimedWork, samples: readonly PerfSample[]): TimedWork[] {
-  const timeShareOf = ({ from, second }: Pick<TimedWork, 'from' | 'second'>): number =>
-    (second - from) / (gap.second - gap.from)
-  const parts = samples.flatMap((sample, at): TimedWork[] => {
-    const begin = samples[at - 1]?.second ?? 0
-    const [from, second] = [Math.max(begin, gap.from), Math.min(sample.second, gap.second)]
-    if (second <= from) return []
-
-    const shares = { from: (from - begin) / (sample.second - begin), until: (second - begin) / (sample.second - begin) }
-    const counts = countsBy((key) => sample[key] * (shares.until - shares.from))
-    return [{ from, second, ...counts, maxNs: sample.maxNs, histogram: sample.histogram, shares }]
-  })
-
-  const rest = { from: parts.at(-1)?.second ?? gap.from, second: gap.second }
-  if (rest.from < rest.second) {
-    const beyond = (key: keyof Counts): number => Math.max(0, gap[key] - sum(parts, (part) => part[key]))
-    parts.push({ ...rest, ...countsBy(beyond) })
-  }
-
-  const sampled = countsBy((key) => sum(parts, (part) => part[key]))
-  return parts.map((part) => ({
-    ...part,
-    ...countsBy((key) => gap[key] * (sampled[key] > 0 ? part[key] / sampled[key] : timeShareOf(part))),
-  }))
+function countsBeyond(all: Counts, part: Counts): Counts {
+  return countsBy((key) => Math.max(0, all[key] - part[key]))
 }

@@ -10,10 +10,10 @@ import { decodeReport, ifReadable } from '../../results/reports/stage-report.ts'
 import { sumOf } from '../../results/reports/stage-result.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
 import { withSamples } from '../../work/results/editions.ts'
+import type { Row } from '../../work/results/rows.ts'
 import type { StageProgress } from '../../work/types.ts'
 import type { AgentView, StageView } from '../control/progress.ts'
 import { StageHappenings } from './live-happenings.ts'
-import type { TimedWork } from './live-rows.ts'
 import { StageSamples } from './live-samples.ts'
 
 /** Editions are read for about this long at a time, ms. The rest waits for the next update of the page. */
@@ -113,9 +113,7 @@ export class LiveStage {
       state === 'working' || state === 'dead' ? [] : samples.endOf(name) || [],
     )
     const evenUntil = Math.min(until, planned.expectedSeconds ?? until, ...ends)
-    const rows = samples
-      .total(samples.step * Math.floor(evenUntil / samples.step))
-      .map((row) => ({ ...row, warm: row.from < samples.warmUntil }))
+    const rows = samples.total(samples.step * Math.floor(evenUntil / samples.step))
 
     // In a load with a count, lanes end one after another.
     const isTimed = planned.isChore !== true && planned.expectedSeconds !== null
@@ -189,7 +187,7 @@ export class LiveStage {
 }
 
 /** Returns the first change of the rate and of the latency. Fewer agents do another load, so the times between losses are judged apart. */
-function trendsBetweenLosses(rows: readonly TimedWork[], known: readonly Happening[], startAt: number): Cause[] {
+function trendsBetweenLosses(rows: readonly Row[], known: readonly Happening[], startAt: number): Cause[] {
   const losses = known.filter(({ kind }) => kind === 'loss')
   const edges = losses.flatMap(({ fromMs, ms, isOpen }) => (isOpen ? [fromMs] : [fromMs, fromMs + ms]))
   const bounds = [0, ...edges.map((ms) => ms / 1000).sort((a, b) => a - b)]

@@ -8,7 +8,7 @@ import { clientName, clientRowsOf } from '../../results/machines/clients.ts'
 import { MachineHistory } from '../../results/machines/history.ts'
 import { type Decided, Editions, inWholeRun, type ResultFolder, ResultsSoFar } from '../../results/mod.ts'
 import { machineInText } from '../../work/machines/sample-text.ts'
-import { histogramInText } from '../../work/results/fine-histogram.ts'
+import { sampleInLine } from '../../work/results/sample-cells.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'
 import * as views from '../control/progress.ts'
@@ -180,11 +180,11 @@ export class WatchedPlan implements ShownPlan {
     return { status: 'running' as const, ending: null, ...this.view.end, unilateral: this.view.unilateral }
   }
 
-  progress(peer: string, { sequence, progress, latencies, histogram = '', host }: AgentProgress, now: number): void {
+  progress(peer: string, { sequence, progress, latencies, row = '', host }: AgentProgress, now: number): void {
     this.view = views.withProgress(this.view, peer, sequence, progress, now)
     const name = this.#names.get(peer)
     if (name === undefined) return
-    this.stage.hear(peer, name, { ...progress, latencies, histogram: histogramInText(histogram) ?? undefined })
+    this.stage.hear(peer, name, { ...progress, latencies, row: sampleInLine(row, ',') ?? undefined })
 
     const sample = machineInText(host?.sample ?? '')
     if (!host || !sample) return

@@ -23,6 +23,7 @@ import {
   readDecisions,
   readInspected,
   readPerf,
+  readTotals,
 } from '../../results/mod.ts'
 import { plural } from '../../shared/format.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
@@ -131,9 +132,9 @@ async function readRun(dir: string): Promise<Folder> {
   const decisions = await readDecisions(dir)
   const [start] = decisions
   const yaml = await readFile(planFileIn(dir), 'utf8')
-  const log = await readPerf(dir, summary)
-  const machines = await readMeasuredRows(dir, { summary, decisions, perf: log })
-  const run = measuredRun(summary, { folder: path.basename(path.resolve(dir)), log, machines })
+  const totals = await readTotals(dir, summary)
+  const machines = await readMeasuredRows(dir, { summary, decisions, perf: await readPerf(dir, summary) })
+  const run = measuredRun(summary, { folder: path.basename(path.resolve(dir)), totals, machines })
 
   return {
     ...run,
@@ -142,7 +143,7 @@ async function readRun(dir: string): Promise<Folder> {
     yaml: await planAsItRan(yaml, summary),
     whyUntried: whyUntried(summary),
     answers: answersOfRun(summary),
-    identity: identityOf(summary, start, log.length > 0),
+    identity: identityOf(summary, start, totals.length > 0),
     time: run.about.startedAt ?? start?.startAt ?? 0,
   }
 }

@@ -9,10 +9,11 @@ import { windowsInCsv, windowsInTerminal } from '../../report/window/views.ts'
 import { WindowReader } from '../../report/window/windows.ts'
 import { ResultsError } from '../../results/folder/errors.ts'
 import { FILE_LIST, readFileList } from '../../results/folder/file-list.ts'
+import { sizeOf } from '../../results/folder/files/reading.ts'
 import { JOURNAL } from '../../results/folder/journal.ts'
 import { layoutOf } from '../../results/folder/migrations/layout.ts'
-import { readSummary, sizeOf } from '../../results/folder/reader.ts'
-import { stageRowsIn } from '../../results/folder/stage-rows.ts'
+import { readSummary } from '../../results/folder/reader.ts'
+import { totalRowsIn } from '../../results/folder/stage-rows.ts'
 import { describeDamage, hasResultFiles, readDecisions, writeWhole } from '../../results/mod.ts'
 import { usageError } from '../../shared/errors.ts'
 import { listed } from '../../shared/format.ts'
@@ -68,7 +69,7 @@ export async function readWindows(dir: string, windows: readonly TimeWindow[], p
     const reader = new WindowReader(summary, decisions, windows)
     await checkLogs(dir, names, summary)
 
-    for await (const rows of stageRowsIn(dir, summary, 'total', (share) => progress?.('Reading the log', share))) {
+    for await (const rows of totalRowsIn(dir, summary, (share) => progress?.('Reading the log', share))) {
       for (const row of rows) reader.add(row)
     }
     return await withMachinesInWindows(dir, { summary, decisions }, reader.windows())

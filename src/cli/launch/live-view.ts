@@ -6,7 +6,7 @@ import { splitHostPort } from '../../mesh/host-port.ts'
 import type { Mesh } from '../../mesh/mod.ts'
 import { describedOutline, type Plan } from '../../plan/mod.ts'
 import { withMachines } from '../../report/mod.ts'
-import { type ResultFolder, type RunSummary, readForReport } from '../../results/mod.ts'
+import { type ResultFolder, type RunSummary, readResults } from '../../results/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { ownVersion } from '../../shared/system/version.ts'
@@ -51,7 +51,7 @@ export async function startLiveView(flags: Flags, run: Run): Promise<LiveView | 
 }
 
 async function readForPage(dir: string): Promise<ResultFolder> {
-  return await withMachines(dir, await readForReport(dir))
+  return await withMachines(dir, await readResults(dir))
 }
 
 interface Parts {

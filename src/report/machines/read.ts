@@ -3,7 +3,7 @@
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { SERVERS_FILE } from '../../results/folder/servers/records.ts'
-import { stageRowsIn } from '../../results/folder/stage-rows.ts'
+import { agentRowsIn } from '../../results/folder/stage-rows.ts'
 import { ClientRows, clientRowsOf } from '../../results/machines/clients.ts'
 import { MachineHistory } from '../../results/machines/history.ts'
 import { type ResultFolder, type RunSummary, readDecisions, readPerf, serverBatchesIn } from '../../results/mod.ts'
@@ -88,9 +88,9 @@ export async function withMachinesInWindows(
   if (servers.length === 0) return windows
 
   const clients = new ClientRows(summary)
-  for await (const rows of stageRowsIn(dir, summary, 'agents')) {
+  for await (const rows of agentRowsIn(dir, summary)) {
     for (const row of rows) machines.addLoad(row)
-    for (const row of rows.flatMap((one) => clients.add(one.row) ?? [])) add('clients', row)
+    for (const row of rows.flatMap((one) => clients.add(one) ?? [])) add('clients', row)
   }
   for (const row of clients.finish()) add('clients', row)
   return machines.windows(servers)

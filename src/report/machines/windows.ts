@@ -1,6 +1,6 @@
 /** Works out what the machines did in the parts of windows, from a stream of their readings. Pure. */
 
-import type { StageRow } from '../../results/folder/stage-rows.ts'
+import type { PerfRow } from '../../results/mod.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
 import { overlapOf, type TimedStage } from '../window/run-times.ts'
 import type { WindowFigures, WindowPart, Windows } from '../window/types.ts'
@@ -47,14 +47,14 @@ export class WindowMachines {
   }
 
   /** Takes a row of an agent's load. */
-  addLoad({ sequence, fromAt, row }: StageRow): void {
+  addLoad({ sequence, from, second, at, get, put }: PerfRow): void {
     const shiftMs = this.#stages.get(sequence)?.shiftMs ?? 0
-    const span = { from: fromAt + shiftMs, until: row.at + shiftMs }
+    const span = { from: at + shiftMs - 1000 * (second - from), until: at + shiftMs }
 
     for (const [part, mix] of this.#mixes) {
       if (part.sequence !== sequence || overlapOf(span, part) <= (span.until - span.from) / 2) continue
-      mix.read += row.get.bytes
-      mix.written += row.put.bytes
+      mix.read += get.bytes
+      mix.written += put.bytes
     }
   }
 

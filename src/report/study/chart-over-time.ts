@@ -1,10 +1,8 @@
 /** The rate of a load over time, as a sweep whose only axis is the time. Pure. */
 
-import type { StageSummary } from '../../criteria/mod.ts'
-import { sum } from '../../shared/numbers.ts'
+import type { Row } from '../../work/results/rows.ts'
 import { TIME } from '../page/charts/sweep-view.ts'
-import { stageSeries, stepOf } from '../timeline/series.ts'
-import type { Samples } from '../timeline/stage-samples.ts'
+import { stageSeries, stepFor } from '../timeline/series.ts'
 import type { Sweep } from './types.ts'
 
 /** What all agents did in each interval. A comparison keeps one for each step of each run, so it is small. */
@@ -17,31 +15,17 @@ export interface RateOverTime {
 
 const INTERVALS_MAX = 150
 
-/**
- * Returns the total rate and throughput of all agents in each interval of an iteration. `samples`: those of this iteration. Null if it has
- * fewer than two intervals.
- */
-export function rateOverTime(stage: StageSummary | undefined, samples: readonly Samples[]): RateOverTime | null {
-  const startsMs = new Map(stage?.agents.map(({ name, startedAt, offsetMs }) => [name, startedAt + offsetMs]))
-  const firstMs = Math.min(...samples.map(({ agent }) => startsMs.get(agent) ?? 0))
-  const all = samples.map(({ agent, rows }) => ({
-    name: agent,
-    start: ((startsMs.get(agent) ?? 0) - firstMs) / 1000,
-    rows,
-  }))
+/** Returns the rate and the throughput in each interval of an iteration, from the rows of its total. Null if it has fewer than two intervals. */
+export function rateOverTime(rows: readonly Row[]): RateOverTime | null {
+  if (rows.length < 2) return null
 
-  const seconds = Math.max(0, ...all.map(({ start, rows }) => start + (rows.at(-1)?.second ?? 0)))
-  const { to, step, agents } = stageSeries(0, 0, all, stepOf(samples, seconds, INTERVALS_MAX))
-  const intervals = [...(agents[0]?.opsPerSecond.keys() ?? [])]
-  if (intervals.length < 2) return null
+  const step = stepFor(rows, (rows.at(-1)?.second ?? 0) / INTERVALS_MAX)
+  const { ends, total } = stageSeries({ sequence: 0, from: 0, step, rows, agents: [] })
+  if (ends.length < 2) return null
 
-  const total = (key: 'opsPerSecond' | 'mibPerSecond'): number[] =>
-    intervals.map((at) => Number(sum(agents, (agent) => agent[key][at] ?? 0).toPrecision(5)))
-  return {
-    ends: intervals.map((at) => Number((at === intervals.length - 1 ? to : (at + 1) * step).toFixed(2))),
-    ops: total('opsPerSecond'),
-    throughput: total('mibPerSecond'),
-  }
+  // Several runs share one axis, so the jitter of their timers is rounded away.
+  const onAxis = ends.map((end, at) => Number((at === ends.length - 1 ? end : (at + 1) * step).toFixed(2)))
+  return { ends: onAxis, ops: total.opsPerSecond, throughput: total.mibPerSecond }
 }
 
 /** Turns the rates over time of several groups into a sweep whose only axis is the time, so that it can be drawn like any other. */

@@ -1,86 +1,84 @@
 /** Throughput and latency over time, in few enough intervals for one page. Pure. */
 
-import { chartStep, pointsOfEach } from '../../results/folder/read-thinned.ts'
-import type { Observation, PerfRow } from '../../results/mod.ts'
-import { rowHasOnlyPercentiles } from '../../results/tables/perf-log.ts'
-import { isJoinedMore } from '../../results/tables/perf-total.ts'
+import { pointsOfEach } from '../../results/folder/read-logs.ts'
+import type { Observation, ResultFolder } from '../../results/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
-import {
-  HistogramSum,
-  histogramText,
-  partOfHistogram,
-  percentileOf,
-  type Shares,
-} from '../../work/results/fine-histogram.ts'
-import type { LoadSample } from '../../work/results/load-samples.ts'
+import { histogramText } from '../../work/results/fine-histogram.ts'
+import { rowsBetween, stepOf, type Track, totalRows } from '../../work/results/row-cuts.ts'
+import { linesOf, workIn } from '../../work/results/row-lines.ts'
+import { EMPTY_SAMPLE, type PerfSample, type Row, sumOfSamples, workOf } from '../../work/results/rows.ts'
+import { hasOnlyPercentiles, type SummedWork } from '../../work/results/work-sum.ts'
 import type { ReportStage } from '../types.ts'
 import type { AgentSeries, LoadSeries, StageSeries } from './series-types.ts'
-import type { Samples } from './stage-samples.ts'
 
-/** What an agent did from the end of its last row up to `second`. */
-export type SeriesRow = Pick<
-  PerfRow,
-  'second' | 'ops' | 'bytes' | 'errors' | 'p50Us' | 'p99Us' | 'maxUs' | 'histogram' | 'loads'
->
-
-/** `start`: seconds between the start of the load and that of the agent. */
-interface AgentRows {
-  readonly name: string
-  readonly start: number
-  readonly rows: readonly SeriesRow[]
+/** The rows of one iteration. */
+interface StageRows {
+  readonly sequence: number
+  /** When its load began, on the report's clock. */
+  readonly from: number
+  /** Of all agents together; at least one. */
+  readonly rows: readonly Row[]
+  readonly agents: readonly (Track & { readonly name: string })[]
 }
 
 /** The characters that all histograms of a page may have, so that it stays below 5 MB. A week of nine loads would have 7 million. */
 const HISTOGRAM_CHARS_MAX = 2_000_000
+/** A shorter last interval would show a meaningless rate, so it joins the one before it. A share of the step. */
+const LAST_SHARE_MIN = 0.25
 
-/** Returns the rates and latencies over time for each stage that has samples, in few enough intervals for one page. */
+/** Returns the rates and latencies over time for each stage that has rows, in few enough intervals for one page. */
 export function seriesOf(
   stages: readonly ReportStage[],
-  samples: readonly Samples[],
-  observed: readonly Observation[] = [],
+  folder: Pick<ResultFolder, 'perf' | 'totals' | 'observed'>,
 ): StageSeries[] {
-  const series = seriesWithin(pointsOfEach(new Set(samples.map(({ agent }) => agent)).size), stages, samples, observed)
+  const all = rowsOfStages(stages, folder)
+  const seconds = sum(all, ({ rows }) => rows.at(-1)?.second ?? 0)
+  const within = (most: number): StageSeries[] =>
+    all.map((stage) => stageSeries({ ...stage, step: stepFor(stage.rows, seconds / most) }))
+
+  const series = within(pointsOfEach(new Set(folder.perf.map(({ agent }) => agent)).size))
   const lines = series.flatMap(({ total, loads = [] }) => [total, ...loads])
   const chars = sum(lines, ({ histograms = [] }) => sum(histograms, ({ length }) => length))
   if (chars <= HISTOGRAM_CHARS_MAX) return series
 
   // The histograms of longer intervals are a little wider.
-  const intervals = sum(series, ({ total }) => total.opsPerSecond.length)
-  return seriesWithin((0.8 * intervals * HISTOGRAM_CHARS_MAX) / chars, stages, samples, observed)
+  return within((0.8 * sum(series, ({ ends }) => ends.length) * HISTOGRAM_CHARS_MAX) / chars)
 }
 
-/** Works like `seriesOf`, with about `most` intervals in all stages together. */
-function seriesWithin(
-  most: number,
+function rowsOfStages(
   stages: readonly ReportStage[],
-  samples: readonly Samples[],
-  observed: readonly Observation[],
-): StageSeries[] {
-  const seconds = sum(stages, ({ from, agents }) => Math.max(from, ...agents.map(({ to }) => to)) - from)
-  return stages.flatMap(({ sequence, from: released, agents }) => {
-    const startOf = (agent: string) => Math.max(released, agents.find(({ name }) => name === agent)?.from ?? released)
-    const own = samples.filter((one) => one.sequence === sequence)
-    // Only folders of format 5 have these rows: their samples lack the work of lost processes.
+  { perf, totals, observed }: Pick<ResultFolder, 'perf' | 'totals' | 'observed'>,
+): StageRows[] {
+  const perfBySequence = Map.groupBy(perf, ({ sequence }) => sequence)
+  const totalBySequence = new Map(totals.map(({ sequence, rows }) => [sequence, rows]))
+
+  return stages.flatMap(({ sequence, from: released, agents: reported }) => {
+    const startOf = (agent: string) => Math.max(released, reported.find(({ name }) => name === agent)?.from ?? released)
+    const own = Map.groupBy(perfBySequence.get(sequence) ?? [], ({ agent }) => agent)
     const heard = observed.filter(({ work }) => work?.sequence === sequence)
-    const names = new Set([...own.map(({ agent }) => agent), ...heard.map(({ name }) => name)])
+    const names = [...new Set([...own.keys(), ...heard.map(({ name }) => name)])]
     // Agents get ready after the release. That wait would look like a slow first second.
-    const from = Math.min(...[...names].map(startOf))
-    const rows = [...names].map((name) => {
-      const former = heard.flatMap((one) => (one.name === name ? (one.work?.rows ?? []) : []))
-      const reported = own.find(({ agent }) => agent === name)?.rows ?? []
-      return {
-        name,
-        start: startOf(name) - from,
-        rows: inOrder([...former.map((row) => ({ ...row, p50Us: 0 })), ...reported]),
-      }
+    const from = Math.min(...names.map(startOf))
+    const agents = names.map((name) => {
+      const former = heard.flatMap((one) => (one.name === name ? heardSamples(one) : []))
+      return { name, start: startOf(name) - from, samples: inOrder([...former, ...(own.get(name) ?? [])]) }
     })
-    return rows.length === 0 ? [] : [stageSeries(sequence, from, rows, stepOf(own, seconds, most), short)]
+
+    // The log of the total may be damaged, and an older release didn't add late work to it.
+    const logged = totalBySequence.get(sequence) ?? []
+    const rows = logged.length > 0 ? logged : [...totalRows(agents)]
+    return names.length === 0 || rows.length === 0 ? [] : { sequence, from, rows, agents }
   })
 }
 
+/** Only folders of format 5 have these: their samples lack the work of lost processes. */
+function heardSamples({ work }: Observation): PerfSample[] {
+  return (work?.rows ?? []).map(({ p99Us, ...counts }) => ({ ...EMPTY_SAMPLE, ...counts, p99Ns: 1000 * p99Us }))
+}
+
 /** A process that was only cut off may have been heard after its successor began. The rows of each process begin with an empty one. */
-function inOrder(rows: readonly SeriesRow[]): SeriesRow[] {
-  const kept: SeriesRow[] = []
+function inOrder(rows: readonly PerfSample[]): PerfSample[] {
+  const kept: PerfSample[] = []
   for (const row of rows) {
     while ((kept.at(-1)?.second ?? -1) > row.second) kept.pop()
     kept.push(row)
@@ -88,198 +86,84 @@ function inOrder(rows: readonly SeriesRow[]): SeriesRow[] {
   return kept
 }
 
-/**
- * Returns the length of a chart's intervals in seconds: the samples' own interval, or a multiple of it if `seconds` would have more than
- * `most` intervals.
- */
-export function stepOf(samples: readonly Samples[], seconds: number, most: number): number {
-  const lengths = samples.map(({ rows }) => rows.slice(1).map((row, at) => row.second - (rows[at]?.second ?? 0)))
-  const usual = medianOf(lengths.flat()) || 1
-  const longer = lengths
-    .filter(({ length }) => length > 2)
-    .map(medianOf)
-    .filter((own) => isJoinedMore(own, usual))
-  return chartStep(Math.max(usual, ...longer), seconds / most)
+/** Returns the length of a chart's intervals in seconds: that of these rows, or the first multiple of it that reaches `secondsMin`. */
+export function stepFor(rows: readonly Row[], secondsMin: number): number {
+  const lengths = rows.slice(1).map(({ from, second }) => second - from)
+  return stepOf(medianOf(lengths) || 1, secondsMin)
 }
 
 /**
- * Resamples the agents' rows of one stage into rates and latencies for intervals of `step` seconds. `from`: when its load began, s. `round`
- * shortens the values for a page that contains many.
+ * Returns the seconds at which the intervals of a chart begin and end. Each is the end of a row that is nearest to a multiple of `step`, so
+ * the chart agrees with the log. Only a row that is much longer than the step is divided.
  */
-export function stageSeries(
-  sequence: number,
-  from: number,
-  all: readonly AgentRows[],
-  step: number,
-  round = (value: number) => value,
-): StageSeries {
-  const length = Math.max(1e-3, ...all.map(({ start, rows }) => start + (rows.at(-1)?.second ?? 0)))
-  // A very short last interval would show a meaningless rate, so it is merged into the one before.
-  const grid = { step, count: Math.max(1, Math.floor(length / step + 0.75)), length }
-  const hasUpperLimits = all.some(({ rows }) => rows.some(rowHasOnlyPercentiles))
-  const newSums = (): Sums => new Sums(grid, hasUpperLimits, round)
+export function edgesFor(rows: readonly Row[], step: number): number[] {
+  const length = Math.max(1e-3, rows.at(-1)?.second ?? 0)
+  const count = Math.max(1, Math.floor(length / step + 1 - LAST_SHARE_MIN))
 
-  const total = newSums()
-  const loads = new Map<string, Sums>()
-  const agents = all.map(({ name, start, rows }) => {
-    const own = newSums()
-    for (const [at, row] of rows.entries()) {
-      const parts = partsOf({ from: start + (rows[at - 1]?.second ?? 0), to: start + row.second }, grid)
-      own.add(row, parts)
-      total.add(row, parts)
-      for (const load of row.loads ?? []) {
-        if (!loads.has(load.name)) loads.set(load.name, newSums())
-        loads.get(load.name)?.add(workOfLoad(load), parts)
-      }
-    }
-    return own.series(name)
+  const edges = [0]
+  for (let at = 0; edges.length < count;) {
+    const wanted = edges.length * step
+    const distanceAt = (position: number): number => Math.abs((rows[position]?.second ?? 0) - wanted)
+    while (at < rows.length - 2 && distanceAt(at + 1) <= distanceAt(at)) at++
+    const nearest = rows[at]?.second ?? 0
+    const isNear = distanceAt(at) < 0.55 * step && nearest > (edges.at(-1) ?? 0) && nearest < length
+    edges.push(isNear ? nearest : wanted)
+  }
+  return [...edges, length]
+}
+
+/** Returns the rates and latencies of one stage in intervals of `step` seconds. */
+export function stageSeries({
+  sequence,
+  from,
+  rows,
+  agents,
+  step,
+}: StageRows & { readonly step: number }): StageSeries {
+  const edges = edgesFor(rows, step)
+  const intervals = rowsBetween(edges, [{ start: 0, samples: rows }])
+  const hasUpperLimits = rows.some(hasOnlyPercentiles)
+  const loadSeries = (name: string, works: readonly SummedWork[]): LoadSeries => ({
+    ...lineOf(name, works, edges),
+    ...(!hasUpperLimits && { histograms: works.map(({ histogram }) => histogramText(histogram)) }),
+    ...(works.some(({ untimed }) => untimed > 0) && { untimed: works.map(({ untimed }) => untimed) }),
   })
 
+  const loads = linesOf(sumOfSamples(intervals)).map((line) =>
+    loadSeries(
+      line.name,
+      intervals.map((row) => workIn(row, line)),
+    ),
+  )
+  const ends = edges.slice(1).map((second) => Number(second.toFixed(4)))
   return {
     sequence,
     from,
-    to: from + Number(length.toFixed(4)),
+    to: from + (ends.at(-1) ?? 0),
     step,
-    agents,
-    total: total.loadSeries('all'),
-    ...(loads.size > 0 && { loads: [...loads].map(([name, sums]) => sums.loadSeries(name)) }),
+    ends,
+    agents: agents.map((agent) => lineOf(agent.name, rowsBetween(edges, [agent]), edges)),
+    total: loadSeries('all', intervals.map(workOf)),
+    ...(loads.length > 0 && { loads }),
     ...(hasUpperLimits && { hasUpperLimits }),
   }
 }
 
-interface Grid {
-  readonly step: number
-  readonly count: number
-  readonly length: number
-}
-
-type Work = Omit<SeriesRow, 'second' | 'loads'>
-
-function workOfLoad({ ops, bytes, errors, maxNs, histogram }: LoadSample): Work {
-  return { ops, bytes, errors, p50Us: 0, p99Us: 0, maxUs: maxNs / 1000, histogram }
-}
-
-/** The part of a row that lies in the interval number `at`. */
-interface RowPart {
-  readonly at: number
-  /** Its share of the row's counts. */
-  readonly share: number
-  /** Its share of the row's latencies. Null if the row only touches the interval. */
-  readonly latencies: Shares | null
-}
-
-/** Starts differ, so a row may only touch an interval. That interval gets none of its latencies: one slow second must not look like two. */
-function partsOf(time: { from: number; to: number }, grid: Grid): RowPart[] {
-  const parts = overlaps(time, grid)
-  const largest = Math.max(...parts.map(({ share }) => share))
-  const weights = parts.map(({ share }) => (share < largest / 2 ? 0 : share))
-  const whole = sum(weights)
-
-  let before = 0
-  return parts.map(({ at, share }, position) => {
-    const from = before / whole
-    before += weights[position] ?? 0
-    return { at, share, latencies: weights[position] === 0 ? null : { from, until: before / whole } }
-  })
-}
-
-/** What has happened in one interval. `p50Us` and `p99Us` are the highest of its rows, for rows without histograms. */
-type Interval = Record<'ops' | 'bytes' | 'errors' | 'p50Us' | 'p99Us' | 'maxUs', number> & {
-  readonly latencies: HistogramSum
-}
-
-/** Adds up the rows of an agent, of a load or of all agents in each interval. */
-class Sums {
-  readonly #grid: Grid
-  readonly #hasUpperLimits: boolean
-  readonly #round: (value: number) => number
-  readonly #intervals: readonly Interval[]
-
-  constructor(grid: Grid, hasUpperLimits: boolean, round: (value: number) => number) {
-    this.#grid = grid
-    this.#hasUpperLimits = hasUpperLimits
-    this.#round = round
-    this.#intervals = Array.from({ length: grid.count }, () => ({
-      ops: 0,
-      bytes: 0,
-      errors: 0,
-      p50Us: 0,
-      p99Us: 0,
-      maxUs: 0,
-      latencies: new HistogramSum(),
-    }))
-  }
-
-  add(work: Work, parts: readonly RowPart[]): void {
-    for (const { at, share, latencies } of parts) {
-      const interval = this.#intervals[at]
-      if (interval === undefined) continue
-      interval.ops += work.ops * share
-      interval.bytes += work.bytes * share
-      interval.errors += work.errors * share
-      if (latencies === null) continue
-
-      interval.maxUs = Math.max(interval.maxUs, work.maxUs ?? 0)
-      interval.latencies.add(partOfHistogram(work.histogram, latencies))
-      if (work.ops === 0) continue
-      interval.p50Us = Math.max(interval.p50Us, work.p50Us)
-      interval.p99Us = Math.max(interval.p99Us, work.p99Us)
-    }
-  }
-
-  series(name: string): AgentSeries {
-    const intervals = this.#intervals
-    const rate = (amount: number, at: number): number => this.#round(amount / widthAt(at, this.#grid))
-    const latency = (us: number): number | null => (us === 0 ? null : this.#round(us))
-    const percentiles = intervals.map((interval) => this.#percentilesOf(interval))
-    return {
-      name,
-      opsPerSecond: intervals.map(({ ops }, at) => rate(ops, at)),
-      mibPerSecond: intervals.map(({ bytes }, at) => rate(bytes / 1048576, at)),
-      errors: intervals.map(({ errors }) => this.#round(errors)),
-      p50Us: percentiles.map(({ p50Us }) => latency(p50Us)),
-      p99Us: percentiles.map(({ p99Us }) => latency(p99Us)),
-      ...(intervals.some(({ maxUs }) => maxUs > 0) && { maxUs: intervals.map(({ maxUs }) => latency(maxUs)) }),
-    }
-  }
-
-  loadSeries(name: string): LoadSeries {
-    if (this.#hasUpperLimits) return this.series(name)
-    return {
-      ...this.series(name),
-      histograms: this.#intervals.map(({ latencies }) => histogramText(latencies.histogram)),
-    }
-  }
-
-  #percentilesOf(interval: Interval): Pick<Interval, 'p50Us' | 'p99Us'> {
-    if (this.#hasUpperLimits) return interval
-
-    const { histogram } = interval.latencies
-    const maxNs = interval.maxUs === 0 ? undefined : 1000 * interval.maxUs
-    const us = (percent: number): number =>
-      histogram === undefined ? 0 : percentileOf(histogram, percent, maxNs) / 1000
-    return { p50Us: us(50), p99Us: us(99) }
+function lineOf(name: string, works: readonly (SummedWork | Row)[], edges: readonly number[]): AgentSeries {
+  const rate = (amount: number, at: number): number => short(amount / ((edges[at + 1] ?? 0) - (edges[at] ?? 0)))
+  const latency = (ns = 0): number | null => (ns === 0 ? null : short(ns / 1000))
+  return {
+    name,
+    opsPerSecond: works.map(({ ops }, at) => rate(ops, at)),
+    mibPerSecond: works.map(({ bytes }, at) => rate(bytes / 2 ** 20, at)),
+    errors: works.map(({ errors }) => errors),
+    p50Us: works.map(({ p50Ns }) => latency(p50Ns)),
+    p99Us: works.map(({ p99Ns }) => latency(p99Ns)),
+    ...(works.some(({ maxNs }) => maxNs !== undefined) && { maxUs: works.map(({ maxNs }) => latency(maxNs)) }),
   }
 }
 
-function widthAt(at: number, { step, count, length }: Grid): number {
-  return at === count - 1 ? length - at * step : step
-}
-
-/** The grid's intervals that a sample overlaps, and the share of the sample in each. */
-function overlaps({ from, to }: { from: number; to: number }, grid: Grid): { at: number; share: number }[] {
-  const found: { at: number; share: number }[] = []
-  const last = grid.count - 1
-  for (let at = Math.min(last, Math.floor(from / grid.step)); at <= last; at += 1) {
-    const begin = at * grid.step
-    if (begin >= to && found.length > 0) break
-    const inside = Math.min(to, at === last ? Number.POSITIVE_INFINITY : begin + grid.step) - Math.max(from, begin)
-    if (to <= from) return [{ at, share: 1 }]
-    if (inside > 0) found.push({ at, share: inside / (to - from) })
-  }
-  return found
-}
-
+/** A page has many values, so they lose the digits that nobody reads. */
 function short(value: number): number {
   return Number(value.toPrecision(5))
 }

@@ -3,7 +3,6 @@
 import type { RunSummary } from '../../criteria/mod.ts'
 import { formatCount, formatSeconds, listed, withoutZeros } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
-import { countsInTotals } from '../../work/operations.ts'
 import { overlapOf, type RunTimes, spanText, type TimedStage } from './run-times.ts'
 import type { Gap, Span, WindowPart } from './types.ts'
 
@@ -32,7 +31,10 @@ export function notesOnPart(part: Omit<WindowPart, 'notes'>, facts: PartFacts): 
   if (part.isWidened) notes.push('The window was widened to whole rows.')
   notes.push(...notesOnGaps(part))
   if (part.window === null) notes.push('The results have no figures for this time.')
-  else if (!isWhole) notes.push(...notesOnRows(facts))
+  else notes.push(...notesOnRows(facts))
+  const rowSeconds = part.window?.range?.rowSeconds ?? 1
+  if (rowSeconds > 1)
+    notes.push(`The rows are ${lengthText(1000 * rowSeconds)} long, so single seconds may have been slower or faster.`)
   if (part.window?.p99AtMostUs !== undefined) {
     notes.push('An older version wrote these rows without histograms, so p50 and p99 are only upper limits.')
   }
@@ -54,16 +56,13 @@ function notesOnRows({ stage, opsInRows, isTimed }: PartFacts): string[] {
   const figured = agents.filter(({ name }) => !missing.includes(name))
   const opsOfStage = sum(ops, ({ count }) => count) + sum(figured, ({ warmup }) => warmup?.ops ?? 0)
 
-  if (opsInRows < (1 - LACKING_SHARE_MAX) * opsOfStage) {
+  if (opsInRows > 0 && opsInRows < (1 - LACKING_SHARE_MAX) * opsOfStage) {
     const lacking = `${formatCount(opsOfStage - opsInRows)} of its ${formatCount(opsOfStage)} operations`
     notes.push(`The rows of this stage lack ${lacking}, so the window's rate may be too low.`)
   }
   if (!isTimed) notes.push('Some rows of this time have no latencies, so those of the window are unknown.')
-  if (ops.length > 1 && !ops.every(({ op }) => countsInTotals(op))) {
-    notes.push("The window also counts the stage's syncs, which the figures of the whole stage leave out.")
-  }
   if (ops.some(({ unanswered = 0 }) => unanswered > 0)) {
-    notes.push("Operations without an answer are in the stage's latencies, but not in those of a window.")
+    notes.push("Operations without an answer are in the report's latencies, but not in these.")
   }
   return notes
 }

@@ -1,5 +1,7 @@
 /** The figures of a part of a run's time. `paceline report --window --json` prints them as they are: see docs/reference/json.md. */
 
+import type { RateRange } from '../../work/results/rate-range.ts'
+import type { Line } from '../../work/results/row-lines.ts'
 import type { RowFigures } from '../machines/types.ts'
 
 /** Unix times in ms, on the clock of the run's first leader. */
@@ -21,6 +23,8 @@ export interface WindowFigures {
   readonly p50Us: number | null
   readonly p99Us: number | null
   readonly maxUs: number | null
+  /** The slowest, the median and the fastest second. Null with fewer than two. */
+  readonly range: RateRange | null
   /** Only if the rows have no histograms, as up to format 10: the highest percentile of any row. The true one isn't above it. */
   readonly p50AtMostUs?: number
   readonly p99AtMostUs?: number
@@ -56,6 +60,8 @@ export interface WindowPart extends ComparedFigures, Span {
   readonly gaps: readonly Gap[]
   /** Only if the iteration has several. */
   readonly loads: readonly LoadInWindow[]
+  /** The reads, the writes and the other operations of each load that is a mix. */
+  readonly kinds: readonly (LoadInWindow & Line)[]
   /** For all its loads together. Only in a run with `--servers`. */
   readonly machines?: { readonly window: RowFigures; readonly whole: RowFigures }
   readonly notes: readonly string[]

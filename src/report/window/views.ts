@@ -1,15 +1,19 @@
 /** The figures of windows as text for a terminal, and as CSV. Pure. */
 
+import { isLarge } from '../../criteria/mod.ts'
 import { formatCount, formatMicroseconds, formatRate, formatThroughput, plural } from '../../shared/format.ts'
+import { RANKS } from '../../work/results/rate-range.ts'
+import type { Line } from '../../work/results/row-lines.ts'
 import { machineCsvColumns } from '../machines/columns.ts'
 import { briefColumns, cellOf, headOf } from '../machines/shown.ts'
 import { machineTableLines } from '../machines/table-lines.ts'
 import { type CsvValue, csvOf } from '../page/csv.ts'
 import type { Table } from '../shown.ts'
 import { joinBlocks, type TableOptions, tableLines, textLines } from '../terminal-text.ts'
+import { RANGE_COLUMNS } from '../timeline/rate-ranges.ts'
 import { lengthText } from './notes.ts'
 import { spanText } from './run-times.ts'
-import type { ComparedFigures, Window, WindowFigures, WindowPart, Windows } from './types.ts'
+import type { ComparedFigures, LoadInWindow, Window, WindowFigures, WindowPart, Windows } from './types.ts'
 
 const INDENT = '   '
 const UNKNOWN = '-'
@@ -27,7 +31,8 @@ function linesOfWindow(window: Window, look: TableOptions): string[] {
     ...noteLines(window.notes),
     ...window.parts.flatMap((part) => [
       ...textLines({ text: titleOf(part) }, look),
-      ...tableLines(tableOf(part), look),
+      ...tableLines(tableOf(part, TITLES, cellsOf), look),
+      ...rangeLinesOf(part, look),
       ...machineLinesOf(part, look),
       ...noteLines(part.notes),
     ]),
@@ -40,19 +45,41 @@ function titleOf(part: WindowPart): string {
   return `${name} | ${spanText(part)} | ${lengthText(until - from)}, ${plural(agents.length, 'agent')}`
 }
 
-function tableOf(part: WindowPart): Table {
-  const rowsOf = (start: string, { window, whole }: ComparedFigures): Table['rows'] =>
-    [
-      [`${start}window`, ...cellsOf(window)],
-      [`${start}whole stage`, ...cellsOf(whole)],
-    ].map((texts) => ({ cells: texts.map((text) => ({ text })) }))
+/** Returns each load followed by its reads and writes. */
+function linesIn({ loads, kinds }: WindowPart): (LoadInWindow & Partial<Line>)[] {
+  if (loads.length === 0) return [...kinds]
+  return loads.flatMap((load) => [load, ...kinds.filter((kind) => kind.load === load.name)])
+}
 
-  const titles = ['ops/s', 'throughput', 'errors', 'mean', 'p50', 'p99', 'max']
+function tableOf(part: WindowPart, titles: readonly string[], textsOf: (figures: WindowFigures) => string[]): Table {
+  const rowOf = (name: string, figures: WindowFigures | null): Table['rows'][number] => ({
+    cells: [name, ...(figures === null ? titles.map(() => UNKNOWN) : textsOf(figures))].map((text) => ({ text })),
+  })
+  const rowsOf = (start: string, { window, whole }: ComparedFigures): Table['rows'] => [
+    rowOf(`${start}window`, window),
+    rowOf(`${start}whole stage`, whole),
+  ]
+
   return {
     title: '',
     columns: [{ title: '', isText: true }, ...titles.map((title) => ({ title }))],
-    rows: [...rowsOf('', part), ...part.loads.flatMap((load) => rowsOf(`${load.name}: `, load))],
+    rows: [...rowsOf('', part), ...linesIn(part).flatMap((line) => rowsOf(`${line.name}: `, line))],
   }
+}
+
+/** None if the window has fewer than two rows. */
+function rangeLinesOf(part: WindowPart, look: TableOptions): string[] {
+  if (part.window?.range == null) return []
+
+  const { rowSeconds } = part.window.range
+  const titles = RANKS.map((rank) => `${rank} ${rowSeconds > 1 ? lengthText(1000 * rowSeconds) : 'second'}`)
+  const textsOf = ({ ops, bytes, range }: WindowFigures): string[] =>
+    RANKS.map((rank) => {
+      if (range === null) return UNKNOWN
+      if (isLarge([{ ops: [{ op: 'get', count: ops, bytes }] }])) return formatThroughput(range.mibPerSecond[rank])
+      return `${formatRate(range.opsPerSecond[rank])} ops/s`
+    })
+  return tableLines(tableOf(part, titles, textsOf), look)
 }
 
 /** None in a run without `--servers`. */
@@ -69,9 +96,9 @@ function machineLinesOf({ machines }: WindowPart, look: TableOptions): string[] 
   return machineTableLines(table, (block, width) => tableLines(block, { ...look, width }), look.width)
 }
 
-function cellsOf(figures: WindowFigures | null): string[] {
-  if (figures === null) return Array(7).fill(UNKNOWN)
+const TITLES = ['ops/s', 'throughput', 'errors', 'mean', 'p50', 'p99', 'max']
 
+function cellsOf(figures: WindowFigures): string[] {
   const latency = (us: number | null, atMostUs?: number): string => {
     if (us !== null) return formatMicroseconds(us)
     return atMostUs === undefined ? UNKNOWN : `≤ ${formatMicroseconds(atMostUs)}`
@@ -104,7 +131,7 @@ const LIMIT_COLUMNS: typeof FIGURE_COLUMNS = {
   p99_at_most_us: ({ p99AtMostUs }) => p99AtMostUs,
 }
 
-/** Returns CSV text with a row for each window, iteration and load. The row of all loads together has no `load`. Unknown cells are empty. */
+/** Returns CSV text with a row for each window, iteration, load, and kind of operation in a mix. The row of all loads together has no `load`. Unknown cells are empty. */
 export function windowsInCsv({ run, windows }: Windows): string {
   const all = windows.flatMap(({ parts }) => parts.flatMap(({ machines }) => [machines?.window, machines?.whole]))
   const ofMachines = machineCsvColumns(all)
@@ -114,6 +141,8 @@ export function windowsInCsv({ run, windows }: Windows): string {
     ...Object.keys(FIGURE_COLUMNS).map((title) => `stage_${title}`),
     'notes',
     ...['', 'stage_'].flatMap((start) => ofMachines.map(([title]) => start + title)),
+    'kind',
+    ...['', 'stage_'].flatMap((start) => RANGE_COLUMNS.map(([title]) => start + title)),
   ]
   const numbersOf = (columns: typeof FIGURE_COLUMNS, figures: WindowFigures | null): CsvValue[] =>
     Object.values(columns).map((valueIn) => {
@@ -123,7 +152,7 @@ export function windowsInCsv({ run, windows }: Windows): string {
 
   const rows = windows.flatMap(({ text, parts, notes }) =>
     parts.flatMap((part) =>
-      [{ ...part, name: null }, ...part.loads].map(({ name, window, whole }) => [
+      [{ ...part, name: null, kind: null }, ...linesIn(part)].map(({ name, kind, window, whole }) => [
         ...[run, text, part.sequence, part.stage, Number(part.isWarmup), name],
         ...[new Date(part.from).toISOString(), new Date(part.until).toISOString(), part.agents.length],
         ...numbersOf({ ...FIGURE_COLUMNS, ...LIMIT_COLUMNS }, window),
@@ -132,6 +161,8 @@ export function windowsInCsv({ run, windows }: Windows): string {
         ...[part.machines?.window, part.machines?.whole].flatMap((figures) =>
           ofMachines.map(([, valueIn]) => valueIn(name === null ? figures : null)),
         ),
+        kind ?? null,
+        ...[window, whole].flatMap((figures) => RANGE_COLUMNS.map(([, valueIn]) => valueIn(figures?.range ?? null))),
       ]),
     ),
   )

@@ -1,15 +1,17 @@
 /** Works out the figures of windows from a stream of rows, in one pass for all windows. It judges nothing. Pure. */
 
-import { type Figures, type RunSummary, readingIn, type StageSummary } from '../../criteria/mod.ts'
-import type { StageRow } from '../../results/folder/stage-rows.ts'
+import { type Figures, ofMainLoad, type RunSummary, readingIn, type StageSummary } from '../../criteria/mod.ts'
+import type { PerfRow } from '../../results/mod.ts'
 import type { DecisionLine } from '../../results/reports/plan-record.ts'
 import { sum } from '../../shared/numbers.ts'
 import type { TimeWindow } from '../../shared/time-window.ts'
 import { countsInTotals } from '../../work/operations.ts'
+import type { Line } from '../../work/results/row-lines.ts'
+import { hasOnlyPercentiles, isTimed } from '../../work/results/work-sum.ts'
 import { notesOnPart, notesOnWindow } from './notes.ts'
-import { countsIn, RowSum } from './row-sum.ts'
 import { overlapOf, type RunTimes, runTimesOf, spanOfWindow, type TimedStage, workersIn } from './run-times.ts'
-import type { LoadInWindow, Span, WindowFigures, WindowPart, Windows } from './types.ts'
+import { countsIn, SpanSum } from './span-sum.ts'
+import type { ComparedFigures, Span, WindowFigures, WindowPart, Windows } from './types.ts'
 
 /**
  * Timers fire a little late, so the row that should end at 1h may end 2 ms after it. A window that begins at 1h shouldn't get that row.
@@ -17,24 +19,21 @@ import type { LoadInWindow, Span, WindowFigures, WindowPart, Windows } from './t
  */
 const SLACK_SHARE = 0.05
 const SLACK_MS_MAX = 100
-/** Rows also have the operations of the warm-up that ended after it, so their count may differ from a stage's by this share. */
-const COUNT_SHARE = 0.02
 
 /** The rows of an iteration, or those of them that are in one window. */
 interface Sums {
-  readonly warmup: RowSum
-  readonly measured: RowSum
+  readonly warmup: SpanSum
+  readonly measured: SpanSum
 }
 
 /** An iteration that at least one window touches. */
 interface Touched {
   readonly stage: TimedStage
-  readonly missing: ReadonlySet<string>
   readonly whole: Sums
   readonly inWindows: readonly (Sums & { readonly span: Span })[]
 }
 
-const newSums = (): Sums => ({ warmup: new RowSum(), measured: new RowSum() })
+const newSums = (): Sums => ({ warmup: new SpanSum(), measured: new SpanSum() })
 
 export class WindowReader {
   readonly #summary: RunSummary
@@ -51,19 +50,17 @@ export class WindowReader {
     for (const stage of this.#run.stages.filter(hasLoad)) {
       const inWindows = this.#windows.filter((span) => counts(stage, span)).map((span) => ({ span, ...newSums() }))
       if (inWindows.length === 0) continue
-
-      const missing = new Set(stage.summary.missing)
-      this.#touched.set(stage.summary.sequence, { stage, missing, whole: newSums(), inWindows })
+      this.#touched.set(stage.summary.sequence, { stage, whole: newSums(), inWindows })
     }
   }
 
-  /** Takes the next row: one of all agents together, or in a folder without those, one of any agent. */
-  add({ sequence, fromAt, row }: StageRow): void {
-    const touched = this.#touched.get(sequence)
-    if (touched === undefined || (row.agent !== 'all' && touched.missing.has(row.agent))) return
+  /** Takes the next row of all agents together. */
+  add(row: PerfRow): void {
+    const touched = this.#touched.get(row.sequence)
+    if (touched === undefined) return
 
-    const { shiftMs } = touched.stage
-    const time = { from: fromAt + shiftMs, until: row.at + shiftMs }
+    const until = row.at + touched.stage.shiftMs
+    const time = { from: until - Math.round(1000 * (row.second - row.from)), until }
     const part = row.warm ? 'warmup' : 'measured'
     touched.whole[part].add(row, time)
     for (const sums of touched.inWindows) if (counts(time, sums.span)) sums[part].add(row, time)
@@ -107,27 +104,24 @@ function partsOf(touched: Touched, window: Span): WindowPart[] {
   ]
 }
 
-function partOf({ stage, whole: all }: Touched, window: Span, rows: RowSum, isWarmup: boolean): WindowPart {
+function partOf({ stage, whole: all }: Touched, window: Span, rows: SpanSum, isWarmup: boolean): WindowPart {
   const { summary } = stage
   const cut = { from: Math.max(stage.from, window.from), until: Math.min(stage.until, window.until) }
   const coversStage = overlapOf(stage, window) >= stage.until - stage.from - slackOf(stage, window)
   const hasAllRows = rows.rows > 0 && rows.rows === all.measured.rows && rows.until >= stage.until - SLACK_MS_MAX
-  // The stage's own figures are more exact than its rows, and older folders have true percentiles only there.
   const isWhole = !isWarmup && (coversStage || hasAllRows)
 
   const span = rows.rows === 0 ? cut : spanWithLostEnd(rows, all, cut, stage)
   const workers = workersIn(stage, span)
-  const seconds = rows.secondsIn(span, cut)
+  const seconds = (span.until - span.from) / 1000
   // An empty row stands for the time in which an agent was away. If all were, nobody has measured the storage.
-  const isSeen = rows.rows > 0 && (workers.agents.length > 0 || rows.all.ops > 0)
-  const whole = figuresOfStage(summary)
-  const ofRows = isSeen ? rows.all.figuresIn(seconds) : null
-
-  const loads = [...all.measured.loads].map(([name, tally]): LoadInWindow => {
-    const ofStage = figuresOfEntry(summary, name, tally.ops) ?? tally.figuresIn(summary.seconds)
-    const own = isSeen ? rows.loads.get(name)?.figuresIn(seconds) : undefined
-    return { name, window: isWhole ? ofStage : (own ?? null), whole: ofStage }
-  })
+  const isSeen = rows.rows > 0 && (workers.agents.length > 0 || rows.work.ops > 0)
+  const compared = (line?: Line): ComparedFigures => {
+    const whole =
+      line === undefined ? figuresOfWhole(all.measured, summary) : all.measured.figuresIn(summary.seconds, line)
+    return { window: isWhole ? whole : isSeen ? rows.figuresIn(seconds, line) : null, whole }
+  }
+  const { loads, kinds } = all.measured.lines
 
   const slack = slackOf(span, window)
   const part = {
@@ -138,19 +132,33 @@ function partOf({ stage, whole: all }: Touched, window: Span, rows: RowSum, isWa
     until: span.until,
     isWidened: !coversStage && (span.from < window.from - slack || span.until > window.until + slack),
     ...workers,
-    window: isWhole ? whole : ofRows,
-    whole,
-    loads,
+    ...compared(),
+    loads: loads.map((line) => ({ name: line.name, ...compared(line) })),
+    kinds: kinds.map((line) => ({ ...line, ...compared(line) })),
   }
-  const opsInRows = all.measured.all.ops + all.warmup.all.ops
-  return { ...part, notes: notesOnPart(part, { stage, isWhole, opsInRows, isTimed: rows.all.isTimed }) }
+  const opsInRows = all.measured.work.ops + all.warmup.work.ops
+  return { ...part, notes: notesOnPart(part, { stage, isWhole, opsInRows, isTimed: isTimed(rows.work) }) }
 }
 
 /** If all agents were lost, the rows end before the stage does. An absence doesn't shorten the time of a stage, nor that of a window. */
-function spanWithLostEnd(rows: RowSum, all: Sums, cut: Span, { summary }: TimedStage): Span {
+function spanWithLostEnd(rows: SpanSum, all: Sums, cut: Span, { summary }: TimedStage): Span {
   const hasLastRow = rows.until >= Math.max(all.measured.until, all.warmup.until)
   const isEndLost = hasLastRow && summary.counted.length === 0
   return { from: rows.from, until: isEndLost ? Math.max(rows.until, cut.until) : rows.until }
+}
+
+/**
+ * A window and its whole stage describe the same operations: those of the rows. If the summary has just these, its figures are more exact.
+ * Without histograms in the rows, only the summary has true percentiles.
+ */
+function figuresOfWhole(rows: SpanSum, summary: StageSummary): WindowFigures | null {
+  const stored = figuresOfStage(summary)
+  if (rows.rows === 0) return stored
+
+  const ofRows = rows.figuresIn(summary.seconds)
+  const hasOthers = summary.ops.some(({ unanswered = 0 }) => unanswered > 0) || ofMainLoad(summary) !== summary
+  const isSame = stored?.ops === ofRows.ops && !hasOthers
+  return stored !== null && (isSame || hasOnlyPercentiles(rows.work)) ? { ...stored, range: ofRows.range } : ofRows
 }
 
 /** The figures that the report prints for all operations of an iteration together. */
@@ -167,22 +175,11 @@ function figuresOfStage({ ops: every, metrics, seconds }: StageSummary): WindowF
     p50Us: latency('p50'),
     p99Us: latency('p99'),
     maxUs: latency('max'),
+    range: null,
     // The oldest formats only have the percentiles of each operation.
     ...(latency('p99') === null &&
       latency('max') !== null && { p50AtMostUs: highest('p50Us'), p99AtMostUs: highest('p99Us') }),
   }
-}
-
-/** The figures that the report prints for a named entry, if that entry is the whole load. `opsInRows`: those of the load. */
-function figuresOfEntry({ jobs }: StageSummary, name: string, opsInRows: number): WindowFigures | undefined {
-  const job = jobs.find((one) => one.name === name)
-  const [only, other] = job?.ops ?? []
-  if (job === undefined || only === undefined || other !== undefined || only.count === 0) return undefined
-  // A load may have the name of one entry, and contain another without a name.
-  if (Math.abs(only.count - opsInRows) > COUNT_SHARE * opsInRows) return undefined
-
-  const { meanUs, p50Us, p99Us, maxUs } = only
-  return { ...countsIn(job.seconds, countsOf([only])), meanUs, p50Us, p99Us, maxUs }
 }
 
 function countsOf(ops: readonly Figures[]): Pick<WindowFigures, 'ops' | 'bytes' | 'errors'> {

@@ -1,7 +1,8 @@
 /** The rate of a stage while all its agents were working, from their samples. Pure. */
 
 import type { StageSummary } from '../../criteria/mod.ts'
-import { sum } from '../../shared/numbers.ts'
+import { rowsBetween } from '../../work/results/row-cuts.ts'
+import { EMPTY_SAMPLE } from '../../work/results/rows.ts'
 import type { StageResult } from '../../work/types.ts'
 
 /** If all agents worked for this share of the stage, its usual rate says enough. */
@@ -24,29 +25,22 @@ export function whileAllWorked(agents: readonly Sampled[]): Pick<StageSummary, '
   if (agents.some(({ joined }) => joined !== undefined)) return {}
 
   const loads = agents.filter(({ result }) => result.stats.some(({ count }) => count > 0)).map(measuredTimesOf)
-  if (loads.length < 2 || loads.some(({ samples }) => samples.length === 0)) return {}
+  if (loads.length < 2 || loads.some(({ samples }) => samples.every(({ warm }) => warm))) return {}
   const from = Math.max(...loads.map(({ begin }) => begin))
   const seconds = Math.min(...loads.map(({ end }) => end)) - from
   const longest = Math.max(...loads.map(({ begin, end }) => end - begin))
   if (longest < SECONDS_MIN || seconds <= 0 || seconds > TOGETHER_SHARE * longest) return {}
   // The other agents often get faster once the first has finished, so leave out the second in which that happens.
   const counted = Math.floor(seconds) || seconds
-  const samples = loads.flatMap((load) => load.samples)
-  const rateOf = (what: 'ops' | 'bytes'): number =>
-    sum(samples, (one) => {
-      const overlap = Math.min(one.end, from + counted) - Math.max(one.begin, from)
-      return overlap > 0 ? (one[what] * overlap) / (one.end - one.begin) : 0
-    }) / counted
-  return { allWorking: { seconds, opsPerSecond: rateOf('ops'), mibPerSecond: rateOf('bytes') / 2 ** 20 } }
+  const [{ ops, bytes } = EMPTY_SAMPLE] = rowsBetween([from, from + counted], loads)
+  return { allWorking: { seconds, opsPerSecond: ops / counted, mibPerSecond: bytes / counted / 2 ** 20 } }
 }
 
 /** Its measured time and its samples, in seconds on the leader's clock. */
 function measuredTimesOf({ offsetMs, result: { startedAt, seconds, perf, lateByMs = 0 } }: Sampled) {
   const start = (startedAt + offsetMs) / 1000
-  const samples = perf.flatMap(({ second, ops, bytes, warm }, at) =>
-    warm ? [] : { begin: start + (perf[at - 1]?.second ?? 0), end: start + second, ops, bytes },
-  )
+  const warmup = perf.findLast(({ warm }) => warm)?.second ?? 0
   // The first sample of an agent that came back stands for the time without it.
-  const begin = Math.max(samples[0]?.begin ?? start, start + lateByMs / 1000)
-  return { begin, end: begin + seconds, samples }
+  const begin = start + Math.max(warmup, lateByMs / 1000)
+  return { begin, end: begin + seconds, start, samples: perf }
 }

@@ -9,8 +9,7 @@ import {
   SUBMITTER,
 } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import { percentileOf, sumOfHistograms } from '../../work/results/fine-histogram.ts'
-import { hasOnlyPercentiles, type PerfSample } from '../../work/results/measuring.ts'
+import { sumOfSamples } from '../../work/results/rows.ts'
 import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
 
 /** The commands whose outcomes the reports contain, with `atMs` from the start of the first agent's load. */
@@ -108,23 +107,15 @@ function loadBetween(
     const samples = perf.flatMap((sample, at) => {
       const seconds = sample.second - (perf[at - 1]?.second ?? 0)
       const middleMs = 1000 * (sample.second - seconds / 2)
-      return sample.warm || middleMs < fromMs || middleMs >= toMs ? [] : { ...sample, seconds }
+      return sample.warm || middleMs < fromMs || middleMs >= toMs ? [] : { ...sample, seconds, machine: undefined }
     })
     const total = (key: 'ops' | 'seconds'): number => sum(samples, (sample) => sample[key])
     return total('seconds') > 0 ? { ops: total('ops'), seconds: total('seconds'), partial, samples } : []
   })
   if (loads.length === 0) return undefined
-  const p99Ns = p99NsOf(loads.flatMap(({ samples }) => samples))
+  const { p99Ns } = sumOfSamples(loads.flatMap(({ samples }) => samples))
   // The time after the loss of an agent has no samples, and counts all the same.
   const longest = Math.max(...loads.map(({ seconds }) => seconds))
   const opsPerSecond = sum(loads, ({ ops, seconds, partial }) => ops / (partial ? longest : seconds))
   return { opsPerSecond, p99Us: p99Ns === 0 ? null : p99Ns / 1000 }
-}
-
-/** Returns the p99 of all these samples; 0 without latencies. Samples up to format 10 have no histograms, and only give an upper limit. */
-function p99NsOf(samples: readonly PerfSample[]): number {
-  if (samples.some(hasOnlyPercentiles)) return samples.reduce((most, { p99Ns }) => Math.max(most, p99Ns), 0)
-
-  const histogram = sumOfHistograms(samples.map((one) => one.histogram))
-  return histogram === undefined ? 0 : percentileOf(histogram, 99)
 }

@@ -6,7 +6,8 @@ import { z } from 'zod'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { ResultsError } from './errors.ts'
 import { agentFolder, stagePrefix } from './files/atomic-files.ts'
-import { checkJson, readText } from './reader.ts'
+import { readText } from './files/reading.ts'
+import { checkJson } from './reader.ts'
 
 export interface AgentReport {
   readonly agent: string

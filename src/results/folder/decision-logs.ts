@@ -3,7 +3,8 @@
 import path from 'node:path'
 import type { Outline } from '../../criteria/mod.ts'
 import { type DecisionLine, decisionLineSchema } from '../reports/plan-record.ts'
-import { checkJson, linesIn } from './reader.ts'
+import { linesIn } from './files/reading.ts'
+import { checkJson } from './reader.ts'
 
 export type Disagreement = NonNullable<Outline['disagreement']>
 

@@ -5,10 +5,11 @@ import path from 'node:path'
 import { z } from 'zod'
 import { summarySchema } from '../../criteria/mod.ts'
 import { unwritableError, writeWhole } from './files/atomic-files.ts'
+import { readText, sizeOf } from './files/reading.ts'
 import { keptSamplesIn } from './kept-samples.ts'
 import { withEnding } from './migrations/end-of-plan.ts'
 import { PLAN, SHOWN_PLAN } from './plan-files.ts'
-import { checkJson, readText, sizeOf } from './reader.ts'
+import { checkJson } from './reader.ts'
 
 export const FILE_LIST = 'files.json'
 

@@ -11,8 +11,8 @@ import { Packer, Unpacker } from '../../shared/system/differences.ts'
 import { ownFileMode } from '../../shared/system/user-umask.ts'
 import type { Post } from '../../work/channel/topic.ts'
 import { postSchema } from '../../work/kinds/topics.ts'
+import { linesIn } from './files/reading.ts'
 import { SyncedFile, syncFolder } from './files/synced-file.ts'
-import { linesIn } from './reader.ts'
 
 const FILES = ['failover-1.jsonl', 'failover-2.jsonl'] as const
 export const ARCHIVE = 'failover-0.jsonl'

@@ -11,8 +11,8 @@ import { stateKeyOf, TOPICS } from '../../work/kinds/topics.ts'
 import type { StageResult } from '../../work/types.ts'
 import { ResultsError } from './errors.ts'
 import { writeWhole } from './files/atomic-files.ts'
+import { readText } from './files/reading.ts'
 import { ARCHIVE, HeardJournal, readHeardJournal } from './heard-journal.ts'
-import { readText } from './reader.ts'
 
 const FILE = 'failover.json'
 /** The file is written at most this often, ms. */

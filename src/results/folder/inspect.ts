@@ -15,24 +15,14 @@ import { readReports, reportFilesIn } from './agent-report.ts'
 import { ResultsError } from './errors.ts'
 import { FILE_LIST, type FileList, readFileList } from './file-list.ts'
 import { agentFolder, stagePrefix } from './files/atomic-files.ts'
+import { readText, sizeOf, unreadableError } from './files/reading.ts'
 import { readHeard } from './heard-log.ts'
 import { decisionsInJournal, JOURNAL, lastDecided } from './journal.ts'
 import { layoutOf } from './migrations/layout.ts'
 import { migrateOutlineByReport } from './migrations/outline.ts'
 import { PLAN, SHOWN_PLAN } from './plan-files.ts'
-import { thinnedPerf } from './read-thinned.ts'
-import {
-  checkJson,
-  latenciesIn,
-  outlineOfPlan,
-  readDecisions,
-  readLatencyRows,
-  readObserved,
-  readStoredSummary,
-  readText,
-  sizeOf,
-  unreadableError,
-} from './reader.ts'
+import { latenciesIn, latencyRowsIn, readPerf, readTotals } from './read-logs.ts'
+import { checkJson, outlineOfPlan, readDecisions, readObserved, readStoredSummary } from './reader.ts'
 
 /** What could be read. */
 export interface Inspected {
@@ -209,8 +199,10 @@ async function inspectTables(files: Files, summary: RunSummary): Promise<void> {
     if ((await files.read(name, () => files.endsWithLine(name))) === false) files.note(name, 'cut short')
   }
   if (stages.length === 0) return
-  await files.read('perf_log.tsv', (dir) => thinnedPerf(dir, summary, files.progress))
-  if (files.has(LATENCY_ROWS)) await files.read(LATENCY_ROWS, (dir) => readLatencyRows(dir, summary))
+  const { progress } = files
+  await files.read('perf_log.tsv', (dir) => readPerf(dir, summary, { progress }))
+  for (const name of total) await files.read(name, (dir) => readTotals(dir, summary, { progress }))
+  if (files.has(LATENCY_ROWS)) await files.read(LATENCY_ROWS, (dir) => readThrough(latencyRowsIn(dir)))
   await files.read('latency.hlog', (dir) => readThrough(latenciesIn(dir)))
 }
 

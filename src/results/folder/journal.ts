@@ -21,23 +21,20 @@ import { agentReportText, readReports, reportFilesIn, reportStem } from './agent
 import { readEditions } from './editions/edition-journal.ts'
 import { writeWhole } from './files/atomic-files.ts'
 import { JsonLog } from './files/growing-file.ts'
+import { linesIn, readText, sizeOf, throwDamaged } from './files/reading.ts'
 import { withEnding } from './migrations/end-of-plan.ts'
 import { OBSERVATIONS_MAX, type Observation, observationSchema } from './observed.ts'
 import { planFileIn } from './plan-files.ts'
 import {
   asShown,
   checkJson,
-  linesIn,
   type ResultFolder,
   readDecisions,
   readOutline,
   readResults,
   readStoredSummary,
   readSummary,
-  readText,
   shownSummary,
-  sizeOf,
-  throwDamaged,
 } from './reader.ts'
 import { decisionOf, endOf, lastReleasedIn, type Report, specOf, stageReport, startOf } from './restored.ts'
 import { ResultsSoFar } from './so-far.ts'

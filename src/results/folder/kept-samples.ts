@@ -8,14 +8,14 @@ import { appendFile, copyFile, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { describeReason } from '../../shared/io-errors.ts'
 import { ownFileMode } from '../../shared/system/user-umask.ts'
-import type { PerfSample } from '../../work/results/measuring.ts'
+import type { PerfSample, Row } from '../../work/results/rows.ts'
+import { movedRow } from '../../work/results/rows.ts'
 import { SAMPLE_LINE_CELLS, sampleInLine, sampleLine } from '../../work/results/sample-cells.ts'
-import type { ToldSample } from '../../work/results/so-far.ts'
 import { type AgentStage, processesOf, shiftOf } from '../reports/processes.ts'
 import { finerSamples } from '../tables/finer-samples.ts'
 import { ResultsError } from './errors.ts'
 import { agentFolder, makeFolder, unwritableError } from './files/atomic-files.ts'
-import { sizeOf } from './reader.ts'
+import { sizeOf } from './files/reading.ts'
 
 const KEPT_SAMPLES = /^samples_\d+_\w+\.tsv$/
 
@@ -52,7 +52,7 @@ export class SampleFile {
    * Queues a sample, or drops it if too many wait. Returns true if the caller has to call `flush`: otherwise an earlier call is still to
    * come.
    */
-  add(sample: ToldSample): boolean {
+  add(sample: Row): boolean {
     if (this.#waiting.length >= WAITING_MAX) {
       this.#loss ??= 'the disk did not answer'
       return false
@@ -118,11 +118,11 @@ export function finestSamples(
   const kept = processesOf(agent).filter((one) => files.has(fileOf(one)))
   if (kept.length === 0) return agent.result.perf
 
-  const all = function* (): Generator<ToldSample> {
+  const all = function* (): Generator<Row> {
     for (const one of kept) {
       const shift = Math.round(shiftOf(one, agent)) / 1000
-      for (const { from, sample } of samplesIn(path.join(dir, fileOf(one)))) {
-        yield { from: from + shift, sample: shift === 0 ? sample : { ...sample, second: sample.second + shift } }
+      for (const row of samplesIn(path.join(dir, fileOf(one)))) {
+        yield shift === 0 ? row : movedRow(row, shift)
       }
     }
   }
@@ -130,7 +130,7 @@ export function finestSamples(
 }
 
 /** Skips lines that aren't whole. `finerSamples` notices the gap. */
-function* samplesIn(file: string): Generator<ToldSample> {
+function* samplesIn(file: string): Generator<Row> {
   let rest = ''
   for (let position = 0; ;) {
     const chunk = chunkOf(file, position)

@@ -2,17 +2,11 @@
 
 import type { StartDecision } from '../../barrier/mod.ts'
 import { FORMAT, type Outline, type RunSummary } from '../../criteria/mod.ts'
-import {
-  figuredAgents,
-  PlanRecord,
-  type ReadReport,
-  type SentReport,
-  type StageRecord,
-} from '../reports/plan-record.ts'
+import { PlanRecord, type ReadReport, type SentReport, type StageRecord } from '../reports/plan-record.ts'
 import type { ReportContent } from '../reports/stage-report.ts'
 import { latenciesOf } from '../tables/latency-log.ts'
-import { addLatencyRow, columnSeconds, type LatencyRow, latencyRowOf } from '../tables/latency-rows.ts'
 import { perfRowsOf, totalOf } from '../tables/perf-log.ts'
+import { stageTotalOf } from '../tables/total-log.ts'
 import { summaryOf } from '../verdict/run-summary.ts'
 import { migrateReport, reportFormatOf, type StoredBeside } from './migrations/reports.ts'
 import { markFormat } from './migrations/summary.ts'
@@ -63,17 +57,8 @@ export class ResultsSoFar extends PlanRecord {
 
   /** Returns the results in the form in which `readResults` reads a result folder. `plan` is empty, because the start's has private texts. */
   folder(end: ResultsEnd, observed: readonly Observation[] = this.observed): ResultFolder {
-    const logs = { perf: perfRowsOf(this.stages), latencies: latenciesOf(this.stages) }
-    const summary = this.summary(end)
-    const latencyRows = this.#latencyRows(columnSeconds(summary.stages))
-    return { summary, decisions: this.lines, observed, ...logs, latencyRows, plan: '' }
-  }
-
-  #latencyRows(seconds: number): LatencyRow[] {
-    const rows: LatencyRow[] = []
-    for (const stage of this.stages) {
-      for (const row of totalOf(figuredAgents(stage))) addLatencyRow(rows, latencyRowOf(stage.sequence, row), seconds)
-    }
-    return rows
+    const totals = this.stages.map((stage) => stageTotalOf(stage.sequence, totalOf(stage)))
+    const logs = { perf: perfRowsOf(this.stages), totals, latencies: latenciesOf(this.stages) }
+    return { summary: this.summary(end), decisions: this.lines, observed, ...logs, plan: '' }
   }
 }

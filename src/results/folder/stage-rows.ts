@@ -1,46 +1,59 @@
-/** Streams the finest rows over time that a result folder has, each with its stage and its time. It writes nothing. */
+/** Streams the finest rows over time that a result folder has, each with its iteration and its beginning. It writes nothing. */
 
 import type { RunSummary, StageSummary } from '../../criteria/mod.ts'
-import type { PerfRow } from '../tables/perf-log.ts'
-import { perfRowsIn, sizeOf } from './reader.ts'
+import { isPerfLogHead, type PerfRow, perfRowReader } from '../tables/perf-log.ts'
+import { linesIn, type OnShare, sizeOf, throwDamaged } from './files/reading.ts'
+import { nameReaderOf } from './migrations/layout.ts'
+import { totalOfAgentRows } from './migrations/total-rows.ts'
 
-/** A row covers the time from `fromAt` to `row.at`. Both are Unix times in ms, on the clock of the leader that started the stage. */
-export interface StageRow {
-  readonly sequence: number
-  readonly fromAt: number
-  readonly row: PerfRow
+export const PERF_LOG = 'perf_log.tsv'
+export const TOTAL_LOG = 'perf_log_all.tsv'
+
+/** The times in a log are rounded to this, ms. */
+const SAME_START_MS = 2
+
+/** Yields the rows of each agent, some at a time and in the order of their file. Throws ResultsError. */
+export function agentRowsIn(dir: string, summary: RunSummary, onShare?: OnShare): AsyncGenerator<PerfRow[]> {
+  return rowsIn(dir, PERF_LOG, summary, onShare)
 }
 
-const TOTAL_LOG = 'perf_log_all.tsv'
+/** Yields the rows of all agents together in the same way. If the folder has no log of them, they are added up. Throws ResultsError. */
+export async function* totalRowsIn(dir: string, summary: RunSummary, onShare?: OnShare): AsyncGenerator<PerfRow[]> {
+  if ((await sizeOf(dir, TOTAL_LOG)) > 0) yield* rowsIn(dir, TOTAL_LOG, summary, onShare)
+  else yield totalOfAgentRows(summary, (await Array.fromAsync(agentRowsIn(dir, summary, onShare))).flat())
+}
 
-/**
- * Yields the rows of all agents together (`total`), or those of each agent, some at a time and in the order of their file. A folder
- * without a log of the total always gives those of each agent. `onShare` gets the share that has been read, 0..1.
- * Throws ResultsError.
- */
-export async function* stageRowsIn(
-  dir: string,
-  summary: RunSummary,
-  of: 'total' | 'agents',
-  onShare?: (share: number) => void,
-): AsyncGenerator<StageRow[]> {
-  const file = of === 'total' && (await sizeOf(dir, TOTAL_LOG)) > 0 ? TOTAL_LOG : 'perf_log.tsv'
-  const byName = Map.groupBy(summary.stages, ({ name }) => name)
-  const lastOfAgent = new Map<string, StageRow>()
+async function* rowsIn(dir: string, name: string, summary: RunSummary, onShare?: OnShare): AsyncGenerator<PerfRow[]> {
+  const byName = Map.groupBy(summary.stages, (stage) => stage.name)
+  const lastOfAgent = new Map<string, PerfRow>()
+  let read: ReturnType<typeof perfRowReader> | undefined
 
-  for await (const rows of perfRowsIn(dir, summary, onShare, file)) {
-    yield rows.flatMap((row) => {
-      const startAt = Math.round(row.at - 1000 * row.second)
-      const stage = nearestStage(byName.get(row.stage) ?? [], startAt)
-      if (stage === undefined) return []
+  for await (const lines of linesIn(dir, name, onShare)) {
+    if (read === undefined) {
+      const head = lines.shift() ?? ''
+      if (!isPerfLogHead(head)) throwDamaged(dir, name, 'it is not a performance log')
+      read = perfRowReader(head, nameReaderOf(summary, head))
+    }
 
+    const rows: PerfRow[] = []
+    for (const line of lines) {
+      const row = read(line) ?? throwDamaged(dir, name, 'a row is not complete')
       const last = lastOfAgent.get(row.agent)
-      const fromAt = last?.sequence === stage.sequence ? Math.min(last.row.at, row.at) : startAt
-      const own = { sequence: stage.sequence, fromAt, row }
-      lastOfAgent.set(row.agent, own)
-      return own
-    })
+      const goesOn = last?.stage === row.stage && Math.abs(startOf(last) - startOf(row)) <= SAME_START_MS
+      const sequence = goesOn ? last.sequence : nearestStage(byName.get(row.stage) ?? [], startOf(row))?.sequence
+      if (sequence === undefined) continue
+
+      row.sequence = sequence
+      row.from = last?.sequence === sequence ? Math.min(last.second, row.second) : 0
+      lastOfAgent.set(row.agent, row)
+      rows.push(row)
+    }
+    yield rows
   }
+}
+
+function startOf({ at, second }: PerfRow): number {
+  return at - 1000 * second
 }
 
 /** Two stages can have the same name. A row belongs to the one in which an agent started closest to the row's own start. */

@@ -12,21 +12,15 @@ import type { Post } from '../../work/channel/topic.ts'
 import { summaryOfStage } from '../figures/iteration.ts'
 import { mergeAhead, mergedStats } from '../figures/merged.ts'
 import { stageSeconds } from '../figures/stage-time.ts'
-import {
-  type AgentStage,
-  type DecisionLine,
-  decisionLine,
-  figuredAgents,
-  type StageRecord,
-} from '../reports/plan-record.ts'
+import { type AgentStage, type DecisionLine, decisionLine, type StageRecord } from '../reports/plan-record.ts'
 import { readAhead } from '../reports/stage-report.ts'
 import { EVENT_ROWS, eventLines } from '../tables/event-rows.ts'
 import { LATENCY_LOG_HEAD, latencyLines } from '../tables/latency-log.ts'
 import { LATENCY_ROWS, LATENCY_ROWS_HEAD, latencyRowLine } from '../tables/latency-rows.ts'
-import { PERF_LOG_HEAD, perfLines, type SamplesOf, totalLine, totalOf } from '../tables/perf-log.ts'
+import { PERF_LOG_HEAD, perfLine, perfLines, type SamplesOf, totalOf } from '../tables/perf-log.ts'
 import { safeName } from '../tables/safe-name.ts'
 import { resultsTsv } from '../tables/tsv.ts'
-import { eventsOfRun, findingEvents, hasEvents } from '../timeline/events/of-run.ts'
+import { eventsOfRun, findingEvents } from '../timeline/events/of-run.ts'
 import { agentReportText, readReportsOf, reportStem } from './agent-report.ts'
 import { writeFileList } from './file-list.ts'
 import {
@@ -38,7 +32,8 @@ import {
   writeAllWhole,
   writeWhole,
 } from './files/atomic-files.ts'
-import { GrowingFile, JsonLog } from './files/growing-file.ts'
+import { JsonLog } from './files/growing-file.ts'
+import { StageLog } from './files/stage-log.ts'
 import { HeardLog } from './heard-log.ts'
 import { finestSamples, keptSamplesIn } from './kept-samples.ts'
 import type { StoredBeside } from './migrations/reports.ts'
@@ -98,8 +93,7 @@ export class ResultsFolder implements OpenFolder {
   readonly #only: FolderOptions['only']
   /** The results so far, in memory. */
   readonly #record: ResultsSoFar
-  /** The files that only grow. */
-  readonly #logs: Readonly<Record<'perf' | 'perfOfAll' | 'latencyRows' | 'latencies', GrowingFile>> & {
+  readonly #logs: Readonly<Record<'perf' | 'perfOfAll' | 'latencyRows' | 'latencies', StageLog>> & {
     readonly observed: JsonLog<Observation>
     readonly decisions: JsonLog<DecisionLine>
   }
@@ -109,14 +103,6 @@ export class ResultsFolder implements OpenFolder {
   readonly #undelivered: StageReport[] = []
   /** Stages with results that aren't written yet. */
   readonly #unsaved = new Set<StageRecord>()
-  /** The agents whose results are already in each log, as "sequence name". */
-  readonly #logged = { perf: new Set<string>(), latencies: new Set<string>() }
-  /** Stages with an agent whose results may still be replaced. Logs only grow, so they wait for these results. */
-  readonly #unlogged = new Set<StageRecord>()
-  /** Whether `finish` has begun, so that the logs wait for no more results. */
-  #isFinishing = false
-  /** Stages that are already in the logs of all agents together. */
-  readonly #totalled = new WeakSet<StageRecord>()
   /** The agents' files of samples. A new folder has none: they are only complete, or fetched, when the plan has ended. */
   #sampleFiles: Promise<ReadonlySet<string>> | undefined
   /** The agents' rows whose tables are written. */
@@ -132,10 +118,10 @@ export class ResultsFolder implements OpenFolder {
     this.#only = only
     this.#record = new ResultsSoFar(runId, start, outline)
     this.#logs = {
-      perf: new GrowingFile(path.join(dir, 'perf_log.tsv'), isNew, PERF_LOG_HEAD),
-      perfOfAll: new GrowingFile(path.join(dir, 'perf_log_all.tsv'), isNew, PERF_LOG_HEAD),
-      latencyRows: new GrowingFile(path.join(dir, LATENCY_ROWS), isNew, LATENCY_ROWS_HEAD),
-      latencies: new GrowingFile(path.join(dir, 'latency.hlog'), isNew, LATENCY_LOG_HEAD),
+      perf: new StageLog(path.join(dir, 'perf_log.tsv'), isNew, PERF_LOG_HEAD),
+      perfOfAll: new StageLog(path.join(dir, 'perf_log_all.tsv'), isNew, PERF_LOG_HEAD),
+      latencyRows: new StageLog(path.join(dir, LATENCY_ROWS), isNew, LATENCY_ROWS_HEAD),
+      latencies: new StageLog(path.join(dir, 'latency.hlog'), isNew, LATENCY_LOG_HEAD),
       observed: new JsonLog(path.join(dir, 'observed.jsonl'), isNew),
       decisions: new JsonLog(path.join(dir, 'decisions.jsonl'), isNew),
     }
@@ -159,7 +145,7 @@ export class ResultsFolder implements OpenFolder {
    */
   async add(decision: Decision, unilateral: boolean, waitedMs: number): Promise<void> {
     const reports = decision.kind === 'start' ? [] : decision.reports
-    await this.#remember(reports)
+    await this.#remember([...reports, decision])
     this.#changed(this.#record.add(decision, unilateral, waitedMs, await readAhead(reports, new Yielder())))
     await this.#saveStages()
   }
@@ -241,12 +227,10 @@ export class ResultsFolder implements OpenFolder {
     return (await this.#sampleFiles) ?? []
   }
 
-  /** Adds the undelivered reports, and writes the stages that have waited for them. */
+  /** Adds the undelivered reports, and writes their stages again. */
   async #saveLastStages(): Promise<void> {
     const undelivered = this.#undelivered.splice(0)
-    this.#isFinishing = true
-    await this.#remember([...undelivered, ...this.#unlogged])
-    for (const stage of this.#unlogged) if (!stage.isForgotten) this.#unsaved.add(stage)
+    await this.#remember(undelivered)
     this.#changed(undelivered.filter((report) => this.#record.addUndelivered(report)).map(({ sequence }) => sequence))
     await this.#saveStages()
   }
@@ -281,7 +265,7 @@ export class ResultsFolder implements OpenFolder {
     }
   }
 
-  /** Writes the tables and reports of a stage, and appends to the logs the results that no later report can replace. */
+  /** Writes the tables, the reports and the rows of a stage. */
   async #saveStage(stage: StageRecord): Promise<void> {
     const yielder = new Yielder()
     await mergeAhead(stage, yielder)
@@ -295,53 +279,26 @@ export class ResultsFolder implements OpenFolder {
     for (const row of stage.agents) this.#savedRows.add(row)
     for (const [report, stem] of stemsOf(stage)) this.#savedAs.set(report, stem)
 
-    // A later decision may bring the work of a lost process, which the logs must have too.
-    const mayGrow = stage.decision?.kind === 'release' && stage.decision.lacksWitness === true
-    if (mayGrow && !this.#isFinishing) {
-      this.#unlogged.add(stage)
-      return
-    }
-
-    const settled = stage.agents.filter((row) => this.#isFinishing || !mayBeReplaced(row, stage))
-    if (settled.length < stage.agents.length) this.#unlogged.add(stage)
-    else this.#unlogged.delete(stage)
-
-    const { perf, latencies } = this.#logged
-    const keyOf = ({ agent }: AgentStage): string => `${stage.sequence} ${agent}`
-    const forPerf = settled.filter((row) => !perf.has(keyOf(row)))
-    const forLatencies = settled.filter((row) => !latencies.has(keyOf(row)))
-    this.#sampleFiles ??= keptSamplesIn(this.dir).then((files) => new Set(files))
-    const sampleFiles = await this.#sampleFiles
-    const samplesOf: SamplesOf = (agent) => finestSamples(this.dir, sampleFiles, stage.sequence, agent)
-    await this.#logs.perf.append(perfLines(stage.name, forPerf, samplesOf), yielder)
-    for (const agent of forPerf) perf.add(keyOf(agent))
-    await this.#logTotal(stage, samplesOf, yielder)
-    await this.#logs.latencies.append(latencyLines(stage, forLatencies), yielder)
-    for (const agent of forLatencies) latencies.add(keyOf(agent))
+    await this.#logStage(stage, yielder)
     // Samples are the largest part of a result, and they are in the logs now.
     for (const agent of [...stage.agents, ...stage.reports]) agent.result = { ...agent.result, perf: [] }
   }
 
   /**
-   * Appends a stage's rows of all agents together to perf_log_all.tsv and latency_over_time.tsv. It does so only once, so an agent that
-   * reports later isn't included. The rows may not fit into memory, so both logs get them in one pass, which also finds the
-   * events.
+   * Writes a stage's lines into the logs, in the place of those that it had before a late report. The rows of the total may not fit into
+   * memory, so its two logs get them in one pass, which also finds the events.
    */
-  async #logTotal(stage: StageRecord, samplesOf: SamplesOf, yielder: Yielder): Promise<void> {
-    const rows = findingEvents(stage, this.#record, totalOf(figuredAgents(stage), samplesOf))
-    if (this.#totalled.has(stage)) {
-      if (!hasEvents(stage)) for (const _ of rows) if (yielder.isDue) await yielder.yieldIfDue()
-      return
-    }
+  async #logStage(stage: StageRecord, yielder: Yielder): Promise<void> {
+    const { sequence } = stage
+    const { perf, perfOfAll, latencyRows, latencies } = this.#logs
+    this.#sampleFiles ??= keptSamplesIn(this.dir).then((files) => new Set(files))
+    const sampleFiles = await this.#sampleFiles
+    const samplesOf: SamplesOf = (agent) => finestSamples(this.dir, sampleFiles, sequence, agent)
 
-    const { sequence, name } = stage
-    await GrowingFile.appendToAll(
-      [this.#logs.perfOfAll, this.#logs.latencyRows],
-      rows,
-      [(row) => totalLine(name, row), (row) => latencyRowLine(sequence, name, row)],
-      yielder,
-    )
-    this.#totalled.add(stage)
+    const total = findingEvents(stage, this.#record, totalOf(stage, samplesOf))
+    await StageLog.write(sequence, [perf], perfLines(stage, samplesOf), [String], yielder)
+    await StageLog.write(sequence, [perfOfAll, latencyRows], total, [perfLine, latencyRowLine], yielder)
+    await StageLog.write(sequence, [latencies], latencyLines(stage), [String], yielder)
   }
 
   /** Yields the files that a stage needs written: its table, and the agents' tables, reports and outputs that are new. */
@@ -402,11 +359,4 @@ function stemsOf({ reports, sequence, name }: StageRecord): [AgentStage, string]
   return [...Map.groupBy(ordered, ({ agent }) => agent)].flatMap(([agent, own]) =>
     own.map((report, index): [AgentStage, string] => [report, reportStem(agent, sequence, name, index)]),
   )
-}
-
-/**
- * Tells whether a later decision may bring this agent's final report. A barrier under `best_effort` has only an edition of a late member.
- */
-function mayBeReplaced({ agent, result }: AgentStage, { decision }: StageRecord): boolean {
-  return result.soFar !== undefined && decision?.members.some(({ name }) => name === agent) === true
 }

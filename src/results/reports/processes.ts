@@ -5,8 +5,8 @@
 
 import { sum } from '../../shared/numbers.ts'
 import { distinctTls } from '../../work/results/evidence.ts'
-import { joinSamples, type PerfSample } from '../../work/results/measuring.ts'
 import type { Measuring } from '../../work/results/result-schema.ts'
+import { joinSamples, type PerfSample } from '../../work/results/rows.ts'
 import { addEndpoints, addFirstBytes, mergeStats } from '../../work/results/stats.ts'
 import type { StageResult } from '../../work/types.ts'
 import type { ReportContent } from './stage-report.ts'

@@ -31,6 +31,13 @@ export class Cells {
     return this.#line.slice(from, this.#at - 1)
   }
 
+  skip(count: number): void {
+    for (let left = count; left > 0; left--) {
+      const tab = this.#line.indexOf('\t', this.#at)
+      this.#at = Math.max(this.#at, tab < 0 ? this.#line.length : tab) + 1
+    }
+  }
+
   amount(): number {
     const line = this.#line
     let at = this.#at

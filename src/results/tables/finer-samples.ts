@@ -1,14 +1,13 @@
 /** Replaces the joined samples of a report by those that the agent has kept. Pure. */
 
-import type { PerfSample } from '../../work/results/measuring.ts'
-import type { ToldSample } from '../../work/results/so-far.ts'
+import type { PerfSample, Row } from '../../work/results/rows.ts'
 
 /**
  * Yields the samples of a report, with the finer samples that the agent has kept in the place of those that cover the same time and have
  * the same counts. So the result adds up to the report, also if the file has gaps, ends early, or has work that a lost process could no
  * longer report.
  */
-export function* finerSamples(reported: readonly PerfSample[], kept: Iterable<ToldSample>): Generator<PerfSample> {
+export function* finerSamples(reported: readonly PerfSample[], kept: Iterable<Row>): Generator<PerfSample> {
   /** By the time at which a reported sample ends: the position of the next one. */
   const edges = new Map([[0, 0], ...reported.map(({ second }, at): [number, number] => [keyOf(second), at + 1])])
   let done = 0
@@ -16,7 +15,8 @@ export function* finerSamples(reported: readonly PerfSample[], kept: Iterable<To
   let run: { readonly first: number; readonly samples: PerfSample[] } | undefined
   let until = Number.NaN
 
-  for (const { from, sample } of kept) {
+  for (const sample of kept) {
+    const { from } = sample
     const first = edges.get(keyOf(from))
     if (first !== undefined) run = { first, samples: [] }
     else if (keyOf(from) !== until) run = undefined

@@ -5,7 +5,7 @@
 
 import { orElse } from '../../shared/io-errors.ts'
 import { byOp, summaryOfOp } from '../figures/by-op.ts'
-import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
+import type { StageRecord } from '../reports/plan-record.ts'
 import { safeName } from './safe-name.ts'
 
 export interface Latency {
@@ -32,8 +32,8 @@ export function latenciesOf(stages: readonly StageRecord[]): Latency[] {
   )
 }
 
-/** Yields the lines of latency.hlog for these agents in one iteration: one histogram for each agent and operation. */
-export function* latencyLines({ sequence, name }: StageRecord, agents: readonly AgentStage[]): Generator<string> {
+/** Yields the lines of latency.hlog for one iteration: one histogram for each agent and operation. */
+export function* latencyLines({ sequence, name, agents }: StageRecord): Generator<string> {
   for (const { agent, result } of agents) {
     for (const stats of byOp(result.stats)) {
       const tag = `${sequence}_${safeName(name)}/${stats.op}/${encodeURIComponent(agent)}`

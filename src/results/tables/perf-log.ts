@@ -4,52 +4,28 @@
  */
 
 import { figuresOf, type MachineFigure } from '../../work/machines/figures.ts'
-import type { MachineSample } from '../../work/machines/sample.ts'
 import { machineInText, machineText } from '../../work/machines/sample-text.ts'
-import { latenciesInCells, latencyCellsOf, type RowLatencies } from '../../work/results/load-samples.ts'
-import type { GroupSample, PerfSample } from '../../work/results/measuring.ts'
-import type { ToldSample } from '../../work/results/so-far.ts'
-import type { AgentStage, StageRecord } from '../reports/plan-record.ts'
+import { histogramText } from '../../work/results/fine-histogram.ts'
+import { latenciesInCells, loadsText, namedLoads } from '../../work/results/load-samples.ts'
+import { type TotalRow, totalRows } from '../../work/results/row-cuts.ts'
+import { type GroupSample, NO_OPERATIONS, type PerfSample, type Row } from '../../work/results/rows.ts'
+import { type AgentStage, figuredAgents, type StageRecord } from '../reports/plan-record.ts'
 import { Cells } from './cells.ts'
-import { type TotalSample, totalSamples } from './perf-total.ts'
 import { cellText, textOfCell, tsvLine } from './tsv.ts'
 
-type Volume = Readonly<Record<'ops' | 'bytes' | 'opsPerSecond' | 'mibPerSecond', number>>
+/** The `agent_id` of the rows of all agents together. */
+export const ALL_AGENTS = 'all'
 
-export type PerfGroup = Volume & Readonly<Record<'meanUs' | 'p50Us' | 'p90Us' | 'p99Us', number>>
-
-/**
- * Its own counts, rates and percentiles are those of all operations together. `histogram` and `loads` are those of its sample, in ns, and
- * are missing up to format 10.
- */
-export interface PerfRow extends Volume, RowLatencies {
+/** A row with its place in a log. */
+export interface PerfRow extends Row {
   readonly agent: string
+  readonly stage: string
+  readonly sequence: number
   /** End of the interval, on the clock of the leader that started the stage, ms. */
   readonly at: number
-  /** End of the interval, in seconds after the start of the stage. */
-  readonly second: number
-  readonly stage: string
-  readonly get: PerfGroup
-  readonly put: PerfGroup
-  /** Stat, list, delete. */
-  readonly meta: PerfGroup
-  /** Percent of the agent's host. */
-  readonly cpu: { readonly user: number; readonly system: number; readonly iowait: number }
-  readonly errors: number
-  /** Whether the interval contains some of the warm-up. */
-  readonly warm: boolean
-  readonly p50Us: number
-  readonly p99Us: number
-  /** The highest latency. 0 without latencies, and missing if the run didn't measure it: up to format 9. */
-  readonly maxUs?: number | undefined
-  /** What the agent's host did. Missing in the total, and up to format 10. */
-  readonly machine?: MachineSample | undefined
 }
 
-/** Whether a row has latencies, but no histogram of them, as up to format 10. Of several such rows, only an upper limit is known. */
-export function rowHasOnlyPercentiles({ histogram, p99Us }: Pick<PerfRow, 'histogram' | 'p99Us'>): boolean {
-  return histogram === undefined && p99Us > 0
-}
+type Iteration = Pick<StageRecord, 'name' | 'sequence'>
 
 /** Gives the samples of an agent. Those of a folder may be finer than those of its report, and too many for memory. */
 export type SamplesOf = (agent: AgentStage) => Iterable<PerfSample>
@@ -61,19 +37,13 @@ const BATCH_MS = 1000
 
 /** Returns the rows of perf_log.tsv for these iterations: one for each sample of each agent, sorted by time. */
 export function perfRowsOf(stages: readonly StageRecord[]): PerfRow[] {
-  const rows = stages.flatMap(({ name, agents }) =>
-    agents.flatMap((agent) => [...rowsOf(name, agent, reportedSamples)]),
-  )
+  const rows = stages.flatMap((stage) => stage.agents.flatMap((agent) => [...rowsOf(stage, agent, reportedSamples)]))
   return rows.sort((a, b) => a.at - b.at)
 }
 
-/** Yields the lines of perf_log.tsv for some agents of a stage, sorted by time. */
-export function* perfLines(
-  stage: string,
-  agents: readonly AgentStage[],
-  samplesOf = reportedSamples,
-): Generator<string> {
-  const sources = agents
+/** Yields the lines of perf_log.tsv for a stage, sorted by time. */
+export function* perfLines(stage: StageRecord, samplesOf = reportedSamples): Generator<string> {
+  const sources = stage.agents
     .map((agent) => rowsOf(stage, agent, samplesOf))
     .map((rows) => ({ rows, next: rows.next().value }))
   for (;;) {
@@ -90,10 +60,11 @@ export function* perfLines(
   }
 }
 
-function* rowsOf(stage: string, agent: AgentStage, samplesOf: SamplesOf): Generator<PerfRow, undefined> {
+function* rowsOf({ name, sequence }: Iteration, own: AgentStage, samplesOf: SamplesOf): Generator<PerfRow, undefined> {
   let from = 0
-  for (const sample of samplesOf(agent)) {
-    yield perfRow(agent.agent, stage, { from, sample, at: Math.round(startOf(agent) + sample.second * 1000) })
+  for (const sample of samplesOf(own)) {
+    const at = Math.round(startOf(own) + sample.second * 1000)
+    yield { ...sample, from, agent: own.agent, stage: name, sequence, at }
     from = sample.second
   }
 }
@@ -103,17 +74,9 @@ function startOf({ result, offsetMs }: AgentStage): number {
   return result.startedAt + offsetMs
 }
 
-/** `at`: as in `PerfRow`. */
-export interface TimedSample extends ToldSample {
-  readonly at: number
-}
-
-/** Yields the samples of all these agents added up over time. Their seconds count from the start of the first agent. */
-export function* totalOf(
-  agents: readonly AgentStage[],
-  samplesOf = reportedSamples,
-): Generator<TimedSample & TotalSample> {
-  const sampled = agents.filter(({ result }) => result.perf.length > 0)
+/** Yields the rows of all agents whose work is in a stage's figures, added up. Their seconds count from the start of the first agent. */
+export function* totalOf(stage: StageRecord, samplesOf = reportedSamples): Generator<PerfRow & TotalRow> {
+  const sampled = figuredAgents(stage).filter(({ result }) => result.perf.length > 0)
   // A clock that wasn't compared may be hours off. Such an agent counts as having started with the first one.
   const compared = sampled.filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
   const start = Math.min(...(compared.length > 0 ? compared : sampled).map(startOf))
@@ -121,60 +84,9 @@ export function* totalOf(
     start: agent.isOffsetUnknown === true ? 0 : (startOf(agent) - start) / 1000,
     samples: samplesOf(agent),
   }))
-  for (const row of totalSamples(tracks)) yield { ...row, at: Math.round(start + row.sample.second * 1000) }
-}
-
-/** Formats one sample of all agents as a line of perf_log_all.tsv. */
-export function totalLine(stage: string, row: TimedSample): string {
-  return perfLine(perfRow('all', stage, row))
-}
-
-function perfRow(agent: string, stage: string, { at, from, sample }: TimedSample): PerfRow {
-  const seconds = Math.max(sample.second - from, 1e-9)
-  const percent = (share: number | undefined): number => Number((100 * (share ?? 0)).toFixed(1))
-  return {
-    agent,
-    at,
-    second: sample.second,
-    stage,
-    get: groupOf(sample.get, seconds),
-    put: groupOf(sample.put, seconds),
-    meta: groupOf(sample.meta, seconds),
-    cpu: {
-      user: percent(sample.cpu?.user),
-      system: percent(sample.cpu?.system),
-      iowait: percent(sample.cpu?.iowait),
-    },
-    errors: sample.errors,
-    warm: sample.warm,
-    ops: sample.ops,
-    bytes: sample.bytes,
-    opsPerSecond: sample.ops / seconds,
-    mibPerSecond: sample.bytes / 2 ** 20 / seconds,
-    p50Us: sample.p50Ns / 1000,
-    p99Us: sample.p99Ns / 1000,
-    maxUs: maxUsOf(sample),
-    histogram: sample.histogram,
-    loads: sample.loads,
-    machine: sample.machine,
-  }
-}
-
-function maxUsOf({ maxNs, ops }: PerfSample): number | undefined {
-  if (maxNs !== undefined) return maxNs / 1000
-  return ops === 0 ? 0 : undefined
-}
-
-function groupOf({ ops, bytes, meanNs, p50Ns, p90Ns, p99Ns }: GroupSample, seconds: number): PerfGroup {
-  return {
-    ops,
-    bytes,
-    opsPerSecond: ops / seconds,
-    mibPerSecond: bytes / 2 ** 20 / seconds,
-    meanUs: meanNs / 1000,
-    p50Us: p50Ns / 1000,
-    p90Us: p90Ns / 1000,
-    p99Us: p99Ns / 1000,
+  for (const row of totalRows(tracks)) {
+    const at = Math.round(start + row.second * 1000)
+    yield Object.assign(row, { agent: ALL_AGENTS, stage: stage.name, sequence: stage.sequence, at })
   }
 }
 
@@ -207,7 +119,7 @@ const HOST_COLUMNS: readonly (readonly [name: string, figure: MachineFigure, cel
 ]
 
 /** Format 10 has the first of these. */
-const ADDED_COLUMNS = ['max_us', 'histogram', 'loads', 'machine', ...HOST_COLUMNS.map(([name]) => name)]
+const ADDED_COLUMNS = ['max_us', 'histogram', 'loads', 'machine', ...HOST_COLUMNS.map(([name]) => name), 'kinds']
 const NO_HOST_CELLS = '\t'.repeat(HOST_COLUMNS.length)
 
 export const PERF_LOG_HEAD = tsvLine([...FORMAT_9_COLUMNS, ...ADDED_COLUMNS])
@@ -221,15 +133,19 @@ export function isPerfLogHead(line: string): boolean {
 
 /** Formats a row as a line of perf_log.tsv. A log may have millions of lines, so only their names go through the checks of `tsvLine`. */
 export function perfLine(row: PerfRow): string {
-  const { meta, cpu, maxUs } = row
+  const { meta, cpu, maxNs, loads = [] } = row
+  const seconds = Math.max(row.second - row.from, 1e-9)
   const start = `${cellText(row.agent)}\t${row.at}\t${row.second.toFixed(3)}\t${cellText(row.stage)}`
-  const metaCells = `${meta.ops}\t${meta.opsPerSecond.toFixed(1)}\t${latencyCells(meta)}`
-  const groups = `${groupCells(row.get)}\t${groupCells(row.put)}\t${metaCells}`
-  const cpuCells = `${cpu.user.toFixed(1)}\t${cpu.system.toFixed(1)}\t${cpu.iowait.toFixed(1)}`
-  const ofAll = `${volumeCells(row)}\t${microsecondsCell(row.p50Us)}\t${microsecondsCell(row.p99Us)}`
-  const highest = maxUs === undefined ? '' : microsecondsCell(maxUs)
-  const [histogram, loads] = latencyCellsOf(row)
-  return `${start}\t${groups}\t${cpuCells}\t${row.errors}\t${row.warm ? 1 : 0}\t${ofAll}\t${highest}\t${histogram}\t${loads}\t${hostCells(row)}\n`
+  const metaCells = `${meta.ops}\t${(meta.ops / seconds).toFixed(1)}\t${latencyCells(meta)}`
+  const groups = `${groupCells(row.get, seconds)}\t${groupCells(row.put, seconds)}\t${metaCells}`
+  const cpuCells = `${percentCell(cpu?.user ?? 0)}\t${percentCell(cpu?.system ?? 0)}\t${percentCell(cpu?.iowait ?? 0)}`
+  const ofAll = `${volumeCells(row, seconds)}\t${latencyCell(row.p50Ns)}\t${latencyCell(row.p99Ns)}`
+  const highest = maxNs === undefined && row.ops > 0 ? '' : latencyCell(maxNs ?? 0)
+
+  const named = namedLoads(loads)
+  const histograms = named.length === 0 ? `${histogramText(row.histogram)}\t` : `\t${loadsText(named)}`
+  const kinds = loads.some(({ kind }) => kind !== undefined) ? loadsText(loads) : ''
+  return `${start}\t${groups}\t${cpuCells}\t${row.errors}\t${row.warm ? 1 : 0}\t${ofAll}\t${highest}\t${histograms}\t${hostCells(row)}\t${kinds}\n`
 }
 
 /** A figure that is unknown is empty. */
@@ -244,16 +160,20 @@ function hostCells({ machine }: PerfRow): string {
   return `${machineText(machine)}\t${cells.join('\t')}`
 }
 
-function groupCells(group: PerfGroup): string {
-  return `${volumeCells(group)}\t${latencyCells(group)}`
+function groupCells(group: GroupSample, seconds: number): string {
+  return `${volumeCells(group, seconds)}\t${latencyCells(group)}`
 }
 
-function volumeCells({ ops, bytes, opsPerSecond, mibPerSecond }: Volume): string {
-  return `${ops}\t${bytes}\t${opsPerSecond.toFixed(1)}\t${mibPerSecond.toFixed(2)}`
+function volumeCells({ ops, bytes }: Pick<Row, 'ops' | 'bytes'>, seconds: number): string {
+  return `${ops}\t${bytes}\t${(ops / seconds).toFixed(1)}\t${(bytes / 2 ** 20 / seconds).toFixed(2)}`
 }
 
-function latencyCells({ meanUs, p50Us, p90Us, p99Us }: PerfGroup): string {
-  return `${microsecondsCell(meanUs)}\t${microsecondsCell(p50Us)}\t${microsecondsCell(p90Us)}\t${microsecondsCell(p99Us)}`
+function latencyCells({ meanNs, p50Ns, p90Ns, p99Ns }: GroupSample): string {
+  return `${latencyCell(meanNs)}\t${latencyCell(p50Ns)}\t${latencyCell(p90Ns)}\t${latencyCell(p99Ns)}`
+}
+
+function latencyCell(ns: number): string {
+  return microsecondsCell(ns / 1000)
 }
 
 /**
@@ -264,6 +184,9 @@ export function microsecondsCell(us: number): string {
   return us.toFixed(us < 100 ? 1 : 0)
 }
 
+/** A line doesn't say `sequence` and `from`. They follow from the summary and from the line before it. */
+type ParsedRow = { -readonly [Key in keyof PerfRow]: PerfRow[Key] }
+
 /**
  * Returns a fast parser for the lines of perf_log.tsv, which may have millions. It gives null for a line that isn't a row.
  * `head`: the log's first line, which `isPerfLogHead` has accepted. `readName` turns the cell of an agent or a stage into its name.
@@ -271,12 +194,11 @@ export function microsecondsCell(us: number): string {
 export function perfRowReader(
   head: string = PERF_LOG_HEAD,
   readName: (cell: string) => string = textOfCell,
-): (line: string) => PerfRow | null {
+): (line: string) => ParsedRow | null {
   const added = head.split('\t').length - FORMAT_9_COLUMNS.length
-  const [hasLatencies, hasMachine] = ['loads', 'machine'].map((name) => added > ADDED_COLUMNS.indexOf(name))
-  // The figures of the host follow from `machine`.
-  const lastRead = hasMachine ? 'machine' : hasLatencies ? 'loads' : 'max_us'
-  const unread = added - 1 - ADDED_COLUMNS.indexOf(lastRead)
+  const has = (name: string): boolean => added > ADDED_COLUMNS.indexOf(name)
+  const [hasLatencies, hasMachine, hasKinds] = [has('loads'), has('machine'), has('kinds')]
+  const later = added - ADDED_COLUMNS.length
   // A name that is part of its line would keep the line in memory.
   const names = new Map<string, string>()
   const nameOf = (cell: string): string => {
@@ -287,20 +209,20 @@ export function perfRowReader(
     return name
   }
   const cells = new Cells()
-  const group = (hasBytes: boolean): PerfGroup => ({
-    ops: cells.amount(),
-    bytes: hasBytes ? cells.amount() : 0,
-    opsPerSecond: cells.amount(),
-    mibPerSecond: hasBytes ? cells.amount() : 0,
-    meanUs: cells.amount(),
-    p50Us: cells.amount(),
-    p90Us: cells.amount(),
-    p99Us: cells.amount(),
-  })
+  const nanoseconds = (): number => Math.round(1000 * cells.amount())
+  const group = (hasBytes: boolean): GroupSample => {
+    const [ops, bytes] = [cells.amount(), hasBytes ? cells.amount() : 0]
+    cells.skip(hasBytes ? 2 : 1)
+    if (ops > 0 || bytes > 0)
+      return { ops, bytes, meanNs: nanoseconds(), p50Ns: nanoseconds(), p90Ns: nanoseconds(), p99Ns: nanoseconds() }
+    cells.skip(4)
+    return NO_OPERATIONS
+  }
+
   return (line) => {
     cells.begin(line)
     // In the order of the columns. Spread syntax would take several times as long.
-    const row: { -readonly [Key in keyof PerfRow]: PerfRow[Key] } = {
+    const row: ParsedRow = {
       agent: nameOf(cells.text()),
       at: cells.amount(),
       second: cells.amount(),
@@ -308,32 +230,37 @@ export function perfRowReader(
       get: group(true),
       put: group(true),
       meta: group(false),
-      cpu: { user: cells.amount(), system: cells.amount(), iowait: cells.amount() },
+      cpu: { user: cells.amount() / 100, system: cells.amount() / 100, iowait: cells.amount() / 100 },
       errors: cells.amount(),
       warm: cells.amount() === 1,
       ops: cells.amount(),
       bytes: cells.amount(),
-      opsPerSecond: cells.amount(),
-      mibPerSecond: cells.amount(),
-      p50Us: cells.amount(),
-      p99Us: cells.amount(),
-      maxUs: added > 0 ? cells.amountIfAny() : undefined,
+      p50Ns: 0,
+      p99Ns: 0,
+      maxNs: undefined,
       histogram: undefined,
       loads: undefined,
       machine: undefined,
+      sequence: 0,
+      from: 0,
     }
-    if (hasLatencies) {
-      const latencies = latenciesInCells(cells.text(), cells.text())
-      if (latencies === null) return null
-      row.histogram = latencies.histogram
-      row.loads = latencies.loads
-    }
-    if (hasMachine) {
-      const machine = machineInText(cells.text())
-      if (machine === null) return null
-      row.machine = machine
-    }
-    for (let left = unread; left > 0; left--) cells.text()
-    return cells.isWhole ? row : null
+    // Rates follow from the counts.
+    cells.skip(2)
+    row.p50Ns = nanoseconds()
+    row.p99Ns = nanoseconds()
+    if (added > 0) row.maxNs = Math.round(1000 * (cells.amountIfAny() ?? 0)) || undefined
+
+    const [histogram, loads] = hasLatencies ? [cells.text(), cells.text()] : ['', '']
+    const machine = hasMachine ? machineInText(cells.text()) : undefined
+    // The figures of the host follow from `machine`.
+    if (hasMachine) cells.skip(HOST_COLUMNS.length)
+    const latencies = latenciesInCells(histogram, (hasKinds && cells.text()) || loads)
+    cells.skip(later)
+    if (latencies === null || machine === null || !cells.isWhole) return null
+
+    row.histogram = latencies.histogram
+    row.loads = latencies.loads
+    row.machine = machine
+    return row
   }
 }

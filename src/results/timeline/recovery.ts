@@ -2,6 +2,8 @@
 
 import type { Disturbance, StageSummary } from '../../criteria/mod.ts'
 import { medianOf, sum } from '../../shared/numbers.ts'
+import { rowsBetween, totalRows } from '../../work/results/row-cuts.ts'
+import type { Row } from '../../work/results/rows.ts'
 import type { StageResult } from '../../work/types.ts'
 
 export type Recovery = NonNullable<StageSummary['recoveries']>[number]
@@ -153,49 +155,47 @@ function disturbedIn(ticks: readonly Tick[], level: Level, commands: readonly nu
   return off.map((isOff, at) => isOff && (sure[at] === true || sure[at - 1] === true))
 }
 
-/** Joins the samples after the warm-up. Those of different agents may differ in their lengths. `calmUntilMs`: the first command. */
-function ticksOf(agents: readonly Samples[], presences: readonly Presence[], calmUntilMs: number): Tick[] {
-  const spans = agents.map((samples) =>
-    samples
-      .map((sample, at) => ({
-        ...sample,
-        fromMs: 1000 * (samples[at - 1]?.second ?? 0),
-        untilMs: 1000 * sample.second,
-      }))
-      .filter(({ warm, fromMs, untilMs }) => !warm && untilMs > fromMs),
-  )
-  // The sample that stands for an absence says nothing about the storage.
-  const isAt = (presence: Presence, ms: number): boolean =>
-    presence?.some(({ fromMs, untilMs }) => fromMs <= ms && ms <= untilMs) ?? true
-  const worked = spans.map((own, agent) => own.filter((one) => isAt(presences[agent], (one.fromMs + one.untilMs) / 2)))
+/** What one agent did in one interval. Its rates are for the time in which it was there. */
+interface AgentLoad {
+  readonly isPresent: boolean
+  readonly rate: number
+  readonly errors: number
+  readonly p50: number
+  readonly p99: number
+}
 
-  // If no agent was there all the time, only the samples of all together cover the stage.
-  const stayed = worked.filter((_, agent) => presences[agent] === undefined)
-  const [finest = worked.flat().sort((a, b) => a.untilMs - b.untilMs)] = stayed.sort((a, b) => b.length - a.length)
-  const bounds = finest.slice(0, 1).map(({ fromMs }) => fromMs)
-  for (const { untilMs } of finest) if (untilMs - (bounds.at(-1) ?? 0) >= 0.9 * TICK_MS_MIN) bounds.push(untilMs)
-  const next = spans.map(() => 0)
-  const intervals = bounds.slice(1).map((untilMs, at) => {
-    const fromMs = bounds[at] ?? 0
-    const loads = worked.map((own, agent) => {
-      const parts: typeof own = []
-      for (
-        let index = next[agent] ?? 0, one = own[index];
-        one !== undefined && one.fromMs < untilMs;
-        one = own[++index]
-      ) {
-        next[agent] = index
-        const shared = Math.min(untilMs, one.untilMs) - Math.max(fromMs, one.fromMs)
-        if (shared >= Math.min(untilMs - fromMs, one.untilMs - one.fromMs) / 2) parts.push(one)
-      }
-      const seconds = sum(parts, (one) => one.untilMs - one.fromMs) / 1000 || 1
-      const total = (key: 'ops' | 'errors'): number => sum(parts, (one) => one[key]) / seconds
-      const highest = (key: 'p50Ns' | 'p99Ns'): number => Math.max(0, ...parts.map((one) => one[key]))
-      const isPresent = presences[agent] === undefined || (parts.length > 0 && 1000 * seconds >= (untilMs - fromMs) / 2)
-      return { isPresent, rate: total('ops'), errors: total('errors'), p50: highest('p50Ns'), p99: highest('p99Ns') }
-    })
-    return { fromMs, untilMs, loads }
-  })
+/** Returns the seconds at which the intervals after the warm-up begin and end. They are those of the agents' total, but not shorter than a tick. */
+function edgesOf(agents: readonly Samples[], presences: readonly Presence[]): number[] {
+  // The sample that stands for an absence is no interval of the others.
+  const stayed = agents.filter((_, agent) => presences[agent] === undefined)
+  const tracks = (stayed.length > 0 ? stayed : agents).map((samples) => ({ start: 0, samples }))
+
+  const edges: number[] = []
+  for (const { from, second } of totalRows(tracks).filter(({ warm }) => !warm)) {
+    if (edges.length === 0) edges.push(from)
+    if (1000 * (second - (edges.at(-1) ?? 0)) >= 0.9 * TICK_MS_MIN) edges.push(second)
+  }
+  return edges
+}
+
+/** An absence says nothing about the storage. An agent that was away for most of an interval doesn't count in it. */
+function loadOf({ from, second, ops, errors, p50Ns, p99Ns }: Row, presence: Presence): AgentLoad {
+  const overlapMs = ({ fromMs, untilMs }: NonNullable<Presence>[number]): number =>
+    Math.max(0, Math.min(untilMs, 1000 * second) - Math.max(fromMs, 1000 * from))
+  const seconds = Math.min(second - from, presence === undefined ? second - from : sum(presence, overlapMs) / 1000)
+  if (seconds < (second - from) / 2) return { isPresent: false, rate: 0, errors: 0, p50: 0, p99: 0 }
+  return { isPresent: true, rate: ops / seconds, errors: errors / seconds, p50: p50Ns, p99: p99Ns }
+}
+
+/** Returns the load in each interval in which an agent was there. `calmUntilMs`: the first command. */
+function ticksOf(agents: readonly Samples[], presences: readonly Presence[], calmUntilMs: number): Tick[] {
+  const edges = edgesOf(agents, presences)
+  const rows = agents.map((samples) => rowsBetween(edges, [{ start: 0, samples }]))
+  const intervals = edges.slice(1).map((second, at) => ({
+    fromMs: 1000 * (edges[at] ?? 0),
+    untilMs: 1000 * second,
+    loads: rows.map((own, agent) => loadOf(own[at] as Row, presences[agent])),
+  }))
 
   const calm = intervals.filter(({ untilMs }) => untilMs <= calmUntilMs + SLACK_MS).map(({ loads }) => loads)
   const weights = weightsOf(calm, agents.length)
@@ -215,10 +215,7 @@ function ticksOf(agents: readonly Samples[], presences: readonly Presence[], cal
 }
 
 /** How much each agent does, compared with the mean of those that were there at the same time. 0 if it never was. */
-function weightsOf(
-  intervals: readonly (readonly { readonly isPresent: boolean; readonly rate: number }[])[],
-  agents: number,
-): number[] {
+function weightsOf(intervals: readonly (readonly AgentLoad[])[], agents: number): number[] {
   const means = intervals.map((loads) => {
     const present = loads.filter(({ isPresent }) => isPresent)
     return sum(present, ({ rate }) => rate) / present.length

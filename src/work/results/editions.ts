@@ -3,14 +3,15 @@
 import { z } from 'zod'
 import { PERF_SAMPLES_MAX } from '../limits.ts'
 import type { StageResult } from '../types.ts'
-import { emptyReading, intervalOf, isPerfSample, joinSamplePairs, type PerfSample } from './measuring.ts'
+import { isPerfSample, joinSamplePairs } from './measuring.ts'
 import { amount } from './result-values.ts'
-import type { DraftOf, EditionOf, SoFar, ToldSample } from './so-far.ts'
+import { EMPTY_SAMPLE, type PerfSample, type Row } from './rows.ts'
+import type { DraftOf, EditionOf, SoFar } from './so-far.ts'
 
-export const toldSampleSchema: z.ZodType<ToldSample> = z.object({
-  from: amount,
-  sample: z.custom<PerfSample>(isPerfSample, 'is not a sample'),
-})
+/** A row in the files of editions up to format 9. */
+export const toldSampleSchema: z.ZodType<Row> = z
+  .object({ from: amount, sample: z.custom<PerfSample>(isPerfSample, 'is not a sample') })
+  .transform(({ from, sample }) => ({ ...sample, from }))
 
 export type Edition = EditionOf<StageResult>
 export type Draft = DraftOf<StageResult>
@@ -46,7 +47,7 @@ export function withSoFar(result: StageResult, more: Partial<SoFar> = {}): Stage
 export function editionOf(result: StageResult, toldUntil: number): Edition {
   const { perf } = result
   const first = perf.findLastIndex(({ second }) => second <= toldUntil) + 1
-  const samples = perf.slice(first, -1).map((sample, at) => ({ from: perf[first + at - 1]?.second ?? 0, sample }))
+  const samples = perf.slice(first, -1).map((sample, at) => ({ ...sample, from: perf[first + at - 1]?.second ?? 0 }))
 
   return { result: withSoFar({ ...result, perf: perf.slice(-1) }, { perfFrom: perf.at(-2)?.second ?? 0 }), samples }
 }
@@ -56,7 +57,7 @@ export function editionOf(result: StageResult, toldUntil: number): Edition {
  * twice, or from later partial results. Gaps are filled, and samples are joined until at most `max` remain. A final result is returned as
  * it is.
  */
-export function withSamples(result: StageResult, told: readonly ToldSample[], max = PERF_SAMPLES_MAX): StageResult {
+export function withSamples(result: StageResult, told: readonly Row[], max = PERF_SAMPLES_MAX): StageResult {
   const perfFrom = result.soFar?.perfFrom ?? 0
   if (perfFrom === 0) return result
 
@@ -66,11 +67,11 @@ export function withSamples(result: StageResult, told: readonly ToldSample[], ma
   let until = perfFrom
   const missSince = (from: number, warm: boolean): void => {
     if (from >= until) return
-    const gap = { ...intervalOf(emptyReading(), 0), second: until, warm, cpu: null }
+    const gap = { ...EMPTY_SAMPLE, second: until, warm }
     earlier.push(gap)
     missed.set(gap, until - from)
   }
-  for (const { from, sample } of told.toSorted((a, b) => b.sample.second - a.sample.second)) {
+  for (const { from, ...sample } of told.toSorted((a, b) => b.second - a.second)) {
     if (sample.second > until || from >= sample.second) continue
     missSince(sample.second, sample.warm)
     earlier.push(sample)

@@ -1,15 +1,20 @@
-/** What each load of a stage has done in one row over time. Entries with lanes of their own are different loads. Pure. */
+/** What each load of a stage has done in one row over time, and its text. Entries with lanes of their own are different loads. Pure. */
 
+import { GROUPS, type OpGroup } from '../operations.ts'
 import { type FineHistogram, histogramInText, histogramText, sumOfHistograms } from './fine-histogram.ts'
+import { sumOfWork, type Work } from './work-sum.ts'
 
 /** This many loads of a stage have their own series. All further ones share one more, named OTHER_LOADS. */
 export const LOADS_MAX = 8
 export const OTHER_LOADS = 'other loads'
 export const LOAD_NAME_CHARS_MAX = 64
 
+/** The operations of one kind that one load has done. */
 export interface LoadSample {
-  /** The same on all agents, and unique in its stage. It may contain the user's text. */
+  /** The same on all agents, and unique in its stage. It may contain the user's text. Empty if the stage has only one load. */
   readonly name: string
+  /** Missing if it isn't known, as up to format 11. */
+  readonly kind?: OpGroup | undefined
   readonly ops: number
   readonly bytes: number
   readonly errors: number
@@ -20,26 +25,16 @@ export interface LoadSample {
   readonly histogram?: FineHistogram | undefined
 }
 
-type Loads = readonly LoadSample[] | undefined
+export function loadSampleOf(name: string, kind: OpGroup | undefined, work: Work): LoadSample {
+  const { ops, bytes, errors, meanNs = 0, maxNs = 0, histogram } = work
+  return { name, kind, ops, bytes, errors, meanNs: Math.round(meanNs), maxNs, histogram }
+}
 
-/** Adds up the loads of several rows by their names. Undefined if no row has any. */
-export function sumOfLoads(rows: readonly Loads[]): LoadSample[] | undefined {
-  if (rows.every((loads) => loads === undefined)) return undefined
-
-  const all = rows.flatMap((loads) => loads ?? [])
-  return [...Map.groupBy(all, ({ name }) => name)].map(([name, parts]) => {
-    const sum = { ops: 0, bytes: 0, errors: 0, ns: 0, maxNs: 0 }
-    for (const { ops, bytes, errors, meanNs, maxNs } of parts) {
-      sum.ops += ops
-      sum.bytes += bytes
-      sum.errors += errors
-      sum.ns += ops * meanNs
-      sum.maxNs = Math.max(sum.maxNs, maxNs)
-    }
-    const { ops, bytes, errors, ns, maxNs } = sum
-    const meanNs = ops === 0 ? 0 : Math.round(ns / ops)
-    return { name, ops, bytes, errors, meanNs, maxNs, histogram: histogramOfLoads(parts) }
-  })
+/** Returns the loads that have a name, each with all its kinds together. */
+export function namedLoads(loads: readonly LoadSample[]): LoadSample[] {
+  const byName = Map.groupBy(loads, ({ name }) => name)
+  byName.delete('')
+  return [...byName].map(([name, own]) => loadSampleOf(name, undefined, sumOfWork(own)))
 }
 
 /** Returns the latencies of these loads together. */
@@ -55,14 +50,19 @@ export interface RowLatencies {
 
 /**
  * Encodes the latencies of a row as the two cells `histogram` and `loads`, of which at most one is filled, so that no latency is written
- * twice. Semicolons separate the loads. Each has ops, bytes, errors, mean and maximum, its histogram and its name, separated by spaces.
+ * twice.
  */
 export function latencyCellsOf({ histogram, loads }: RowLatencies): [histogram: string, loads: string] {
-  if (loads === undefined) return [histogramText(histogram), '']
+  return loads === undefined ? [histogramText(histogram), ''] : ['', loadsText(loads)]
+}
 
-  const textOf = ({ name, ops, bytes, errors, meanNs, maxNs, histogram }: LoadSample): string =>
-    `${ops} ${bytes} ${errors} ${meanNs} ${maxNs} ${histogramText(histogram)} ${encodeURIComponent(name)}`
-  return ['', loads.map(textOf).join(';')]
+/** Semicolons separate the loads. Each has ops, bytes, errors, mean and maximum, its histogram, its name and its kind, separated by spaces. */
+export function loadsText(loads: readonly LoadSample[]): string {
+  const textOf = ({ name, kind, ops, bytes, errors, meanNs, maxNs, histogram }: LoadSample): string => {
+    const text = `${ops} ${bytes} ${errors} ${meanNs} ${maxNs} ${histogramText(histogram)} ${encodeURIComponent(name)}`
+    return kind === undefined ? text : `${text} ${kind}`
+  }
+  return loads.map(textOf).join(';')
 }
 
 /** Decodes the cells of `latencyCellsOf`. Null if they are damaged. */
@@ -81,22 +81,22 @@ export function latenciesInCells(histogramCell: string, loadsCell: string): RowL
 export const LOADS_READ_MAX = 64
 
 function loadInText(text: string): LoadSample | null {
-  const words = text.split(' ', 7)
+  const words = text.split(' ', 8)
   const amounts = words.slice(0, 5).map((word) => Number(word || Number.NaN))
   const histogram = histogramInText(words[5] ?? '')
-  const name = nameInText(words[6] ?? '')
-  if (name === '' || histogram === null || !amounts.every((one) => one >= 0 && Number.isFinite(one))) return null
+  const name = nameInText(words[6])
+  if (name === null || histogram === null || !amounts.every((one) => one >= 0 && Number.isFinite(one))) return null
 
   const [ops = 0, bytes = 0, errors = 0, meanNs = 0, maxNs = 0] = amounts
-  return { name, ops, bytes, errors, meanNs, maxNs, histogram }
+  return { name, kind: GROUPS.find((kind) => kind === words[7]), ops, bytes, errors, meanNs, maxNs, histogram }
 }
 
-/** Empty if it is damaged. */
-function nameInText(text: string): string {
+/** Null if it is missing or damaged. */
+function nameInText(text: string | undefined): string | null {
   try {
-    const name = decodeURIComponent(text)
-    return name.length > LOAD_NAME_CHARS_MAX ? '' : name
+    const name = text === undefined ? null : decodeURIComponent(text)
+    return name !== null && name.length <= LOAD_NAME_CHARS_MAX ? name : null
   } catch {
-    return ''
+    return null
   }
 }

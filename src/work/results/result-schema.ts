@@ -17,9 +17,10 @@ import {
   tlsSchema,
 } from './evidence.ts'
 import { LOAD_NAME_CHARS_MAX, LOADS_READ_MAX } from './load-samples.ts'
-import { isPerfSample, type PerfSample } from './measuring.ts'
+import { isPerfSample } from './measuring.ts'
 import { putCheckSchema } from './put-check.ts'
 import { amount, count, type Data, histogram, share, text } from './result-values.ts'
+import type { PerfSample } from './rows.ts'
 import { quotaSchema, soFarSchema } from './so-far.ts'
 
 /** Maximum number of warnings and limits in one result, and the length of each of their values. */

@@ -6,10 +6,9 @@
 import { deflateSync } from 'node:zlib'
 import { PERF_CHARS_ALL_MAX, PERF_CHARS_MAX, PERF_SAMPLES_MAX } from '../limits.ts'
 import { machineInText, machineText } from '../machines/sample-text.ts'
-import { binsOfHistogram } from './latency-bins.ts'
 import { latenciesInCells, latencyCellsOf } from './load-samples.ts'
-import { type GroupSample, isPerfSample, joinSamplePairs, type PerfSample } from './measuring.ts'
-import type { ToldSample } from './so-far.ts'
+import { isPerfSample, joinSamplePairs } from './measuring.ts'
+import type { GroupSample, PerfSample, Row } from './rows.ts'
 
 const GROUP_CELLS = ['ops', 'bytes', 'mean_ns', 'p50_ns', 'p90_ns', 'p99_ns']
 
@@ -25,8 +24,7 @@ const HISTOGRAM_CELL = SAMPLE_CELLS.indexOf('histogram')
 const MACHINE_CELL = SAMPLE_CELLS.indexOf('machine')
 
 function cellsOf(sample: PerfSample): (number | string)[] {
-  const { second, warm, errors, cpu, maxNs = '' } = sample
-  const bins = sample.histogram === undefined ? sample.bins : undefined
+  const { second, warm, errors, cpu, maxNs = '', bins } = sample
   const groupCells = (one: GroupSample): number[] => [one.ops, one.bytes, one.meanNs, one.p50Ns, one.p90Ns, one.p99Ns]
   return [
     ...[second, warm ? 1 : 0, errors],
@@ -78,7 +76,7 @@ function sampleInCells(cellAt: (position: number) => string | undefined): PerfSa
   if (histogram !== undefined) {
     const maxNs = number(6)
     if (!(maxNs >= 0 && Number.isFinite(maxNs))) return null
-    Object.assign(sample, { maxNs, bins: binsOfHistogram(histogram), histogram })
+    Object.assign(sample, { maxNs, histogram })
   }
   return loads === undefined ? sample : Object.assign(sample, { loads })
 }
@@ -87,16 +85,16 @@ function sampleInCells(cellAt: (position: number) => string | undefined): PerfSa
 export const SAMPLE_LINE_CELLS: readonly string[] = ['from', ...SAMPLE_CELLS]
 
 /** Formats a sample as one line with the cells of SAMPLE_LINE_CELLS. It is about a third as long as the sample's JSON. */
-export function sampleLine({ from, sample }: ToldSample, separator: ',' | '\t'): string {
-  return [from, ...cellsOf(sample)].join(separator)
+export function sampleLine(row: Row, separator: ',' | '\t'): string {
+  return [row.from, ...cellsOf(row)].join(separator)
 }
 
 /** Parses a line of `sampleLine`. Null if it is incomplete or damaged. */
-export function sampleInLine(line: string, separator: ',' | '\t'): ToldSample | null {
+export function sampleInLine(line: string, separator: ',' | '\t'): Row | null {
   const cells = line.split(separator)
   const from = Number(cells[0])
   const sample = cells.length > FORMAT_10_CELLS.length ? sampleInCells((position) => cells[position + 1]) : null
-  return sample !== null && Number.isFinite(from) && from >= 0 ? { from, sample } : null
+  return sample !== null && Number.isFinite(from) && from >= 0 ? Object.assign(sample, { from }) : null
 }
 
 /**

@@ -2,8 +2,8 @@
 
 import { z } from 'zod'
 import { ACTIONS_MAX, actionSchema } from '../timed-command.ts'
-import type { PerfSample } from './measuring.ts'
 import { amount, count, type Data, share, text } from './result-values.ts'
+import type { Row } from './rows.ts'
 
 /**
  * - `figures`: the stage measures nothing before its end, as with a custom command. Its zeros mean nothing.
@@ -64,18 +64,12 @@ export const quotaSchema = z.object({
 
 export interface Quota extends Data<typeof quotaSchema> {}
 
-/** `from`: the second at which the sample begins, so that a receiver notices samples that it has missed. */
-export interface ToldSample {
-  readonly from: number
-  readonly sample: PerfSample
-}
-
 /** `Result` is always `StageResult`, whose type is made from this file. */
 export interface EditionOf<Result> {
   /** It has `soFar`. Its `perf` has only the newest sample, which may still grow. */
   readonly result: Result
   /** The samples before that one which no earlier edition has brought. */
-  readonly samples: readonly ToldSample[]
+  readonly samples: readonly Row[]
 }
 
 /** Through this, the parts of a running stage say what its editions contain. */

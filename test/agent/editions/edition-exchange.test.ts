@@ -85,13 +85,13 @@ it('ten samples a second take no more traffic than two, and keep their work and 
   const { content } = draftOf(2)
   const tenths = Array.from({ length: 10 }, (_, at) => ({
     from: at / 10,
-    sample: sampleOf((at + 1) / 10, [1e5, 3e6, at === 4 ? 5e8 : 2e7]),
+    ...sampleOf((at + 1) / 10, [1e5, 3e6, at === 4 ? 5e8 : 2e7]),
   }))
   all.get('peer-1')?.publish(1, content, tenths)
   expect(JSON.stringify(JSON.parse(sent[0] ?? '').edition.samples).length).toBeLessThan(450)
 
   const [first] = decodeReport(all.get('peer-2')?.editions.reports(start)[0]?.payload ?? '').result.perf
-  expect(first).toMatchObject({ ops: 24, second: 0.8, maxNs: tenths[4]?.sample.maxNs })
+  expect(first).toMatchObject({ ops: 24, second: 0.8, maxNs: tenths[4]?.maxNs })
 })
 
 it('the final report follows while the barrier stays open, and a release frees it for good', async () => {

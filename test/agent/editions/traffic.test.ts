@@ -6,7 +6,8 @@ import { editionBytesMax } from '../../../src/agent/editions/witnesses.ts'
 import { decodeReport } from '../../../src/results/reports/stage-report.ts'
 import { sum } from '../../../src/shared/numbers.ts'
 import { editionOf } from '../../../src/work/results/editions.ts'
-import { joinSamplePairs, type PerfSample, sumOfSamples } from '../../../src/work/results/measuring.ts'
+import { joinSamplePairs } from '../../../src/work/results/measuring.ts'
+import { type PerfSample, sumOfSamples } from '../../../src/work/results/rows.ts'
 import { History } from '../../results/histories.ts'
 import { draftOf, runOf } from '../../results/made-up-editions.ts'
 
@@ -41,7 +42,7 @@ function stageOf(agents: number) {
   const publish = (perf: readonly PerfSample[]): void => {
     const { result, samples } = editionOf({ ...content.result, perf }, toldUntil)
     agent.publish(1, { ...content, result }, samples)
-    toldUntil = samples.at(-1)?.sample.second ?? toldUntil
+    toldUntil = samples.at(-1)?.second ?? toldUntil
   }
   const held = () => decodeReport(witness.editions.reports(start)[0]?.payload ?? '').result
   return { sent, publish, held }

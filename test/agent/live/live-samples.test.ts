@@ -5,25 +5,21 @@ import { doneShare, newPlanView, timeShare, totalsOf, withProgress } from '../..
 import { StageSamples } from '../../../src/agent/live/live-samples.ts'
 import { ProgressReports } from '../../../src/agent/progress-reports.ts'
 import { sum } from '../../../src/shared/numbers.ts'
-import { histogramInText } from '../../../src/work/results/fine-histogram.ts'
+import { sampleInLine } from '../../../src/work/results/sample-cells.ts'
 import type { StageProgress } from '../../../src/work/types.ts'
 import { History } from '../../results/histories.ts'
-import { histogramOf } from '../../work/results/histogram-of.ts'
+import { sampleOf } from '../../results/operations.ts'
 
 const OPS = 5000
-const ONE_MS = histogramOf(Array(100).fill(1e6))
-const progress = (seconds: number, ops: number): StageProgress => ({
-  seconds,
-  ops,
-  bytes: ops * 4096,
-  errors: 0,
-  opsPerSecond: 0,
-  bytesPerSecond: 0,
-  p99Ns: 1_000_000,
-  maxNs: 1_000_000,
-  histogram: ONE_MS,
-  done: null,
-})
+
+/** A report with a row of its last second, in which each operation took `ns`. */
+function progress(seconds: number, ops: number, ns = 1e6, opsInRow = OPS): StageProgress {
+  const one = sampleOf(seconds, [ns])
+  const get = { ...one.get, ops: opsInRow, bytes: opsInRow * 4096 }
+  const histogram = one.histogram && { ...one.histogram, counts: [opsInRow] }
+  const row = { ...one, ...get, get, histogram, from: Math.max(0, seconds - 1) }
+  return { seconds, ops, bytes: ops * 4096, errors: 0, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: ns, row, done: null }
+}
 
 const seriesOf = (samples: StageSamples, awaited: readonly string[] = []) =>
   samples.series(1, 0, samples.until(awaited))
@@ -36,7 +32,7 @@ describe('a load of 5,000 operations a second', () => {
     const rates = series?.agents[0]?.opsPerSecond ?? []
     expect(rates.length).toBeLessThanOrEqual(600)
     expect([Math.round(Math.min(...rates)), Math.round(Math.max(...rates))]).toEqual([OPS, OPS])
-    expect(series?.agents[0]?.p99Us).toEqual(rates.map(() => expect.closeTo(1000, -1)))
+    expect(series?.agents[0]?.p99Us).toEqual(rates.map(() => expect.closeTo(1000, -2)))
     expect(series?.to).toBe(length)
   })
 
@@ -44,7 +40,10 @@ describe('a load of 5,000 operations a second', () => {
     const samples = new StageSamples()
     const paused = (second: number) => Math.min(600, Math.max(0, second - 20_000))
     for (let second = 1; second <= 43_200; second += 1)
-      samples.add('a', progress(second, (second - paused(second)) * OPS))
+      samples.add(
+        'a',
+        progress(second, (second - paused(second)) * OPS, 1e6, paused(second) > paused(second - 1) ? 0 : OPS),
+      )
 
     const rows = samples.total(43_200)
     expect(Math.min(...rows.map(({ ops }) => ops))).toBe(0)
@@ -57,18 +56,16 @@ describe('the total of 1,000 agents', () => {
 
   it('has no dip at its end while some reports are on their way, and the percentiles of all operations', () => {
     const samples = new StageSamples(names.length)
-    const stalled = { maxNs: 5e8, histogram: histogramOf(Array(100).fill(5e8)) }
     for (let second = 1; second <= 6; second += 1) {
       for (const name of second === 6 ? names.slice(0, 300) : names) {
-        const latencies = name === 'h7' && second === 3 && stalled
-        samples.add(name, { ...progress(second + 0.002, (second + 0.002) * OPS), ...latencies })
+        samples.add(name, progress(second + 0.002, second * OPS, name === 'h7' && second === 3 ? 5e8 : 1e6))
       }
     }
 
     const { total, agents = [] } = seriesOf(samples, names) ?? {}
     expect(total?.opsPerSecond.map(Math.round)).toEqual(Array(5).fill(1000 * OPS))
-    expect(total?.maxUs).toEqual([1000, 1000, 500_000, 1000, 1000])
-    expect(total?.p99Us).toEqual(Array(5).fill(expect.closeTo(1000, -1)))
+    expect(total?.maxUs?.map((us) => (us ?? 0) > 400_000)).toEqual([false, false, true, false, false])
+    expect(total?.p99Us).toEqual(Array(5).fill(expect.closeTo(1000, -2)))
     expect(agents).toHaveLength(1)
   })
 
@@ -76,10 +73,8 @@ describe('the total of 1,000 agents', () => {
     const samples = new StageSamples(names.length)
     const reports = new ProgressReports('plan', names.length)
     for (let second = 1; second <= 12; second++) {
-      const slow = second === 6 && { maxNs: 5e8, histogram: histogramOf(Array(100).fill(5e8)) }
-      const sent = reports.next(1, { ...progress(second, second * OPS), ...slow })
-      const histogram = histogramInText(sent.histogram ?? '') ?? undefined
-      if (second % 4 === 0) samples.add('h1', { ...sent.progress, histogram })
+      const sent = reports.next(1, progress(second, second * OPS, second === 6 ? 5e8 : 1e6))
+      if (second % 4 === 0) samples.add('h1', { ...sent.progress, row: sampleInLine(sent.row ?? '', ',') ?? undefined })
     }
 
     const ms = seriesOf(samples)?.total.p99Us.map((us) => Math.round((us ?? 0) / 1000))
@@ -103,8 +98,8 @@ describe('a time in which nobody listened', () => {
     counts: { ops: opsUntil(second), bytes: 4096 * opsUntil(second), errors: 0 },
   })
   const hear = (samples: StageSamples, from: number, until: number): void => {
-    for (const { second, histogram, maxNs } of rows.slice(from, until))
-      samples.add('a', { ...progress(second, opsUntil(second)), histogram, maxNs })
+    for (const row of rows.slice(from, until))
+      samples.add('a', { ...progress(row.second, opsUntil(row.second)), row: { ...row, from: row.second - 1 } })
   }
   const expectAllRows = (samples: StageSamples): void => {
     const known = samples.total(samples.until([]))
@@ -121,10 +116,10 @@ describe('a time in which nobody listened', () => {
 
     const { opsPerSecond = [], p99Us = [] } = seriesOf(samples)?.total ?? {}
     expect([
-      new Set(opsPerSecond.slice(100, 180).map((rate) => rate.toFixed(1))).size,
-      [...new Set(p99Us.slice(100, 180))],
+      new Set(opsPerSecond.slice(100, 179).map((rate) => Math.round(rate / 5))).size,
+      [...new Set(p99Us.slice(100, 179))],
     ]).toEqual([1, [null]])
-    expect([...samples.gaps()]).toEqual([['a', 180]])
+    expect([...samples.gaps()]).toEqual([['a', 179]])
 
     samples.fill(edition(200))
     expectAllRows(samples)

@@ -7,7 +7,7 @@ import { CommandPages, type CounterStore, startHttp } from '../../../src/agent/l
 import type { ReadinessDigest } from '../../../src/barrier/mod.ts'
 import type { PeerInfo } from '../../../src/mesh/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
-import { histogramText } from '../../../src/work/results/fine-histogram.ts'
+import { sampleLine } from '../../../src/work/results/sample-cells.ts'
 import type { StageProgress } from '../../../src/work/types.ts'
 import { madeUpRun } from '../../results/samples.ts'
 
@@ -74,7 +74,7 @@ export async function madeUpFeed(names: readonly string[], options: FeedOptions 
       for (const decision of decisions.slice(0, 2)) take({ type: 'decision', decision, unilateral: false, waitedMs: 1 })
       pages.outline(start.plan, parsePlan(YAML, 'plan.yaml').outline)
     },
-    report(name, { histogram, ...given }, meanNs = 1e6) {
+    report(name, { row, ...given }, meanNs = 1e6) {
       const { ops } = given
       const figures = { bytes: 4096 * ops, errors: 0, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, done: null }
       const latencies = [{ op: 'get', totalNs: ops * meanNs, first: 20, counts: [ops] }]
@@ -85,7 +85,7 @@ export async function madeUpFeed(names: readonly string[], options: FeedOptions 
         sequence: 2,
         progress,
         latencies,
-        histogram: histogramText(histogram),
+        ...(row && { row: sampleLine(row, ',') }),
       })
     },
     digest(digest) {

@@ -4,8 +4,7 @@ import { randomBytes } from 'node:crypto'
 import path from 'node:path'
 import type { Plan } from '../../../src/plan/mod.ts'
 import { unpackJournal } from '../../../src/results/folder/journal.ts'
-import { collectBatches } from '../../../src/results/folder/reader.ts'
-import { stageRowsIn } from '../../../src/results/folder/stage-rows.ts'
+import { agentRowsIn } from '../../../src/results/folder/stage-rows.ts'
 import { type PerfRow, type RunSummary, readSummary, type StageSummary } from '../../../src/results/mod.ts'
 import { putNames } from '../../../src/work/objects/collections.ts'
 import { countOf, type FineHistogram } from '../../../src/work/results/fine-histogram.ts'
@@ -58,7 +57,7 @@ async function run(given: Case, plan: Plan, site: Site, world: World, tamper?: T
   const folder = survivor?.folder ?? ''
   // An agent's folder only has a journal, and no log of rows.
   const summary = (await unpackJournal(folder)) ?? (await readSummary(folder))
-  const rows = await collectBatches(stageRowsIn(folder, summary, 'agents'))
+  const rows = (await Array.fromAsync(agentRowsIn(folder, summary))).flat()
 
   const iterations = iterationsOf(plan).flatMap((iteration) => {
     const before = states.get(iteration.sequence)
@@ -69,7 +68,7 @@ async function run(given: Case, plan: Plan, site: Site, world: World, tamper?: T
       before,
       members: stage?.members ?? agentsOf(given),
       reported: stage?.agents.map(countsOf) ?? [],
-      rows: rows.filter(({ sequence }) => sequence === iteration.sequence).map(({ row }) => rowOf(row)),
+      rows: rows.filter(({ sequence }) => sequence === iteration.sequence).map(rowOf),
       depthCells: depthCellsOf(summary, iteration.sequence),
     }
   })

@@ -13,7 +13,7 @@ import { EDITION_MS } from '../../../src/work/limits.ts'
 import { type Edition, withSamples } from '../../../src/work/results/editions.ts'
 import { decodeHistogram, totalOf } from '../../../src/work/results/histogram.ts'
 import { decodeResult, encodeResult } from '../../../src/work/results/result-codec.ts'
-import type { ToldSample } from '../../../src/work/results/so-far.ts'
+import type { Row } from '../../../src/work/results/rows.ts'
 import { summarize } from '../../../src/work/results/stats.ts'
 import type { TimedCommand } from '../../../src/work/timed-command.ts'
 import type { StageContext, StageResult } from '../../../src/work/types.ts'
@@ -53,7 +53,7 @@ function planOn(target: string, stages: readonly string[], more = '', endpoint: 
       if (isWanted(edition.result)) stop.abort()
     }
     const final = await stage.run({ startAt: now(), signal: stop.signal, onEdition })
-    const told: ToldSample[] = editions.flatMap(({ samples }) => samples)
+    const told: Row[] = editions.flatMap(({ samples }) => samples)
     return { final, editions: editions.map(({ result }) => withSamples(decodeResult(encodeResult(result)), told)) }
   }
 

@@ -4,9 +4,9 @@ import type { Reading, RunSummary } from '../../../src/criteria/mod.ts'
 import { comparedKeysOf } from '../../../src/plan/compared/keys.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { type MeasuredRun, measuredRun } from '../../../src/report/mod.ts'
-import type { PerfRow } from '../../../src/results/mod.ts'
+import { stageTotalOf } from '../../../src/results/tables/total-log.ts'
+import { EMPTY_SAMPLE, type Row } from '../../../src/work/results/rows.ts'
 import { gets, planOf, summaryOf } from '../../results/runs.ts'
-import { STARTED_AT } from '../../results/samples.ts'
 import type { Prng } from '../../sim/prng.ts'
 
 const STEPS = 'type: execute, steps: { concurrency: [2, 8, 32] }'
@@ -63,10 +63,10 @@ export function generatedRun({
     points: answer.points.map((point) => ({ ...point, metrics: stages[(point.counted[0] ?? 0) - 1]?.metrics ?? [] })),
   }))
 
-  const log = seconds.map((ops, at) => rowOf(stages[0]?.name ?? '', at + 1, ops))
+  const totals = [stageTotalOf(stages[0]?.sequence ?? 0, seconds.map(rowOf))]
   return measuredRun(
     { ...template, label, stages, answers, verdict: 'passed', ...summary },
-    { log, plan: comparedKeysOf([{ yaml: plan, agents: [] }])[0] },
+    { totals, plan: comparedKeysOf([{ yaml: plan, agents: [] }])[0] },
   )
 }
 
@@ -77,32 +77,9 @@ function scaled(metrics: readonly Reading[], rate: number, latency: number, tail
   })
 }
 
-function rowOf(stage: string, second: number, ops: number): PerfRow {
-  const get = {
-    ops,
-    bytes: 4096 * ops,
-    opsPerSecond: ops,
-    mibPerSecond: 0,
-    meanUs: 1000,
-    p50Us: 1000,
-    p90Us: 1000,
-    p99Us: 1000,
-  }
-  const idle = { ...get, ops: 0, bytes: 0 }
-  const cpu = { user: 0, system: 0, iowait: 0 }
-  return {
-    agent: 'a',
-    at: STARTED_AT + 1000 * second,
-    second,
-    stage,
-    ...get,
-    get,
-    put: idle,
-    meta: idle,
-    cpu,
-    errors: 0,
-    warm: false,
-  }
+function rowOf(ops: number, from: number): Row {
+  const get = { ops, bytes: 4096 * ops, meanNs: 1e6, p50Ns: 1e6, p90Ns: 1e6, p99Ns: 1e6 }
+  return { ...EMPTY_SAMPLE, ...get, get, from, second: from + 1 }
 }
 
 /** A single run with these rates in its seconds. */

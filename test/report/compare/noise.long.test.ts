@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import type { PerfSample } from '../../../src/work/results/measuring.ts'
+import type { PerfSample } from '../../../src/work/results/rows.ts'
 import { openResults } from '../../results/outlined.ts'
 import { madeUpRun, statsOf } from '../../results/samples.ts'
 

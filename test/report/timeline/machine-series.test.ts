@@ -9,14 +9,15 @@ import type { FigureSeries, MachineValues } from '../../../src/report/timeline/m
 import type { StageSeries } from '../../../src/report/types.ts'
 import { MachineHistory } from '../../../src/results/machines/history.ts'
 import { ResultsSoFar, SERVERS_FILE } from '../../../src/results/mod.ts'
+import { EMPTY_SAMPLE } from '../../../src/work/results/rows.ts'
 import { historyOfServers, type MachinesSketch, USUAL, writeServers } from '../../results/made-up-machines.ts'
 import { madeUpRun, STARTED_AT } from '../../results/samples.ts'
 
 const namesOf = (count: number): string[] => Array.from({ length: count }, (_, at) => `store${at + 1}`)
 
 function stageOf(seconds: number, step = 1): StageSeries {
-  const row = { second: seconds, ops: 1, bytes: 1, errors: 0, p50Us: 0, p99Us: 0 }
-  return stageSeries(1, 0, [{ name: 'a', start: 0, rows: [row] }], step)
+  const rows = [{ ...EMPTY_SAMPLE, from: 0, second: seconds }]
+  return stageSeries({ sequence: 1, from: 0, step, rows, agents: [] })
 }
 
 function drawn(given: MachinesSketch, step = 1) {

@@ -1,8 +1,8 @@
 /** Makes the samples that agents would report for a load on a storage whose speed is known. The same seed gives the same load. */
 
 import { Random } from '../../../src/work/random.ts'
-import type { PerfSample } from '../../../src/work/results/measuring.ts'
 import { joinSamplePairs, samplesMax } from '../../../src/work/results/measuring.ts'
+import type { PerfSample } from '../../../src/work/results/rows.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 
 export type Noise = 'even' | 'poisson' | 'bursts' | 'correlated' | 'wandering' | 'dips'

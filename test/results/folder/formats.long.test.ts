@@ -197,9 +197,9 @@ it('the sample of format 10 keeps its silence, its kill and the error of its clo
   expect(stages[1]?.silences).toMatchObject([{ agent: 'agent-2' }])
   expect(stages[2]?.startSpreadErrorMs).toBeGreaterThan(0)
 
-  const { perf, latencyRows = [] } = await readResults(path.join(folder, '10/chaos'))
-  expect(perf.filter(({ ops }) => ops > 0).every(({ maxUs = 0, p99Us }) => maxUs >= p99Us)).toBe(true)
-  expect(latencyRows.filter(({ sequence, bins }) => sequence === 3 && bins !== undefined)).toHaveLength(3)
+  const { perf, heatRows = [] } = await readResults(path.join(folder, '10/chaos'))
+  expect(perf.filter(({ ops }) => ops > 0).every(({ maxNs = 0, p99Ns }) => maxNs >= p99Ns)).toBe(true)
+  expect(heatRows.find(({ sequence }) => sequence === 3)?.rows.filter(({ bins }) => bins !== undefined)).toHaveLength(3)
 })
 
 it('the sample of format 11 keeps its loads, its histograms and its event when it is rebuilt', async () => {

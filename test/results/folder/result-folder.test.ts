@@ -49,7 +49,7 @@ describe('a result folder', () => {
     ])
     expect(observed).toEqual([expect.objectContaining({ event: 'leader.elected', name: 'beta', term: 2 })])
     expect(perf).toHaveLength(4)
-    expect(perf[0]).toMatchObject({ agent: 'alpha', stage: 'read, quickly', ops: 2000, opsPerSecond: 2000, p99Us: 9 })
+    expect(perf[0]).toMatchObject({ agent: 'alpha', stage: 'read, quickly', ops: 2000, second: 1, p99Ns: 9000 })
     expect(read.map(({ sequence, op, agent }) => [sequence, op, agent])).toEqual([
       [2, 'get', 'alpha'],
       [2, 'get', 'beta'],

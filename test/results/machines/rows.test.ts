@@ -4,7 +4,8 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { type PerfRow, readForReport, readResults } from '../../../src/results/mod.ts'
+import { readResults } from '../../../src/results/folder/reader.ts'
+import type { PerfRow } from '../../../src/results/mod.ts'
 import { PERF_LOG_HEAD, perfLine, perfRowReader } from '../../../src/results/tables/perf-log.ts'
 import { sum } from '../../../src/shared/numbers.ts'
 import type { MachineSample } from '../../../src/work/machines/sample.ts'
@@ -58,7 +59,7 @@ it('each agent has its figures, the total has none, and a thinned log has the sa
   })
   expect(await hostCellsIn(dir, 'perf_log_all.tsv')).toEqual({})
 
-  const [whole, thinned] = [(await readResults(dir)).perf, (await readForReport(dir, 0)).perf]
+  const [whole, thinned] = [(await readResults(dir)).perf, (await readResults(dir, { logBytesMax: 0 })).perf]
   expect(whole[0]?.machine).toEqual(MACHINE)
   expect(thinned.length).toBeLessThan(whole.length / 2)
   expect(sum(thinned, ({ machine }) => machine?.nfs?.requests ?? 0)).toBe(2 * SECONDS * 400)

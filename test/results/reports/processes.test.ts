@@ -6,7 +6,7 @@ import type { RunSummary } from '../../../src/cli/mod.ts'
 import { besideVerdict, verdictWords } from '../../../src/criteria/mod.ts'
 import { reportOf } from '../../../src/report/data.ts'
 import { sum } from '../../../src/shared/numbers.ts'
-import { emptyReading, intervalOf } from '../../../src/work/results/measuring.ts'
+import { intervalOf } from '../../../src/work/results/measuring.ts'
 import type { Quota } from '../../../src/work/results/so-far.ts'
 import type { Pause } from '../../../src/work/results/spans.ts'
 import type { StageResult } from '../../../src/work/types.ts'
@@ -23,7 +23,7 @@ const WRONG = { op: 'get', code: 'CORRUPT', class: 'wrong_data', reason: 'odd', 
 function worked(from: number, until: number, more: Partial<StageResult> = {}, ms = 1): Work {
   const seconds = until - from
   const sample = (second: number, ops: number) => ({
-    ...intervalOf(emptyReading(), 0),
+    ...intervalOf([]),
     second,
     ops,
     warm: false,

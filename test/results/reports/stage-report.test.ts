@@ -25,9 +25,10 @@ import {
   highestAt,
   totalOf,
 } from '../../../src/work/results/histogram.ts'
-import type { PerfSample } from '../../../src/work/results/measuring.ts'
-import { samplesMax, sumOfSamples } from '../../../src/work/results/measuring.ts'
+import { samplesMax } from '../../../src/work/results/measuring.ts'
 import type { OpStats } from '../../../src/work/results/result-schema.ts'
+import type { PerfSample } from '../../../src/work/results/rows.ts'
+import { sumOfSamples } from '../../../src/work/results/rows.ts'
 import { summarize } from '../../../src/work/results/stats.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { Prng } from '../../sim/prng.ts'

@@ -7,19 +7,18 @@ import { finerSamples } from '../../../src/results/tables/finer-samples.ts'
 import { sum } from '../../../src/shared/numbers.ts'
 import { machineInText, machineText } from '../../../src/work/machines/sample-text.ts'
 import { OPS } from '../../../src/work/operations.ts'
-import type { PerfSample } from '../../../src/work/results/measuring.ts'
 import { plainResult } from '../../../src/work/results/result.ts'
 import { decodeResult, encodeResult } from '../../../src/work/results/result-codec.ts'
-import type { ToldSample } from '../../../src/work/results/so-far.ts'
+import type { PerfSample, Row } from '../../../src/work/results/rows.ts'
 
 const STALL = { second: 23, ns: 5e8 }
 
 /** 40.2 s after a warm-up of 2 s, on one of 10,000 agents, so its report only has 4 samples. Second `n` has `n` puts. */
-function measured(): { readonly reported: readonly PerfSample[]; readonly kept: readonly ToldSample[] } {
+function measured(): { readonly reported: readonly PerfSample[]; readonly kept: readonly Row[] } {
   const board = openBoard({ board: newBoard(1), counts: newCounts(1) }, 1)
   const recorder = new Recorder(board, 1)
   const log = new PerfLog([board], { agents: 10_000, intervalSeconds: 1, warmupSeconds: 2 })
-  const kept: ToldSample[] = []
+  const kept: Row[] = []
   log.keepAll((sample) => kept.push(sample))
 
   for (let second = 1; second <= 42; second++) {
@@ -40,8 +39,8 @@ it('joined samples keep the highest latency and the histogram, also on their way
   const slow = reported.filter(({ maxNs = 0 }) => maxNs > 2e6)
   expect(slow).toEqual([reported.find(({ second }) => second >= STALL.second)])
   expect((slow[0]?.maxNs ?? 0) / STALL.ns).toBeCloseTo(1.004, 2)
-  expect(slow[0]?.bins?.counts.at(-1)).toBe(1)
-  expect(reported.map(({ bins }) => sum(bins?.counts ?? []))).toEqual(opsOf(reported))
+  expect(slow[0]?.histogram?.counts.at(-1)).toBe(1)
+  expect(reported.map(({ histogram }) => sum(histogram?.counts ?? []))).toEqual(opsOf(reported))
 
   const result = { ...plainResult({ startedAt: 0, endedAt: 42_200 }), perf: reported }
   // The amounts of the host travel with three digits.
@@ -59,7 +58,7 @@ it('a whole file gives a row for every interval', () => {
 it.each([
   ['has a gap', kept.toSpliced(30, 1)],
   ['ends early', kept.slice(0, 30)],
-  ['has a wrong count', kept.map((one, at) => (at === 30 ? { ...one, sample: { ...one.sample, ops: 999 } } : one))],
+  ['has a wrong count', kept.map((one, at) => (at === 30 ? { ...one, ops: 999 } : one))],
 ])('a file that %s leaves a joined row there, and the rows still add up', (_, damaged) => {
   const rows = [...finerSamples(reported, damaged)]
   expect(sum(opsOf(rows))).toBe(sum(opsOf(reported)))
@@ -70,5 +69,5 @@ it.each([
 it('rows that a lost process could no longer report are left out, and so are those that come twice', () => {
   const earlier = reported.slice(0, -1)
   const rows = [...finerSamples(earlier, [...kept, ...kept])]
-  expect(rows).toEqual(kept.map(({ sample }) => sample).filter(({ second }) => second <= (earlier.at(-1)?.second ?? 0)))
+  expect(rows).toEqual(kept.filter(({ second }) => second <= (earlier.at(-1)?.second ?? 0)))
 })

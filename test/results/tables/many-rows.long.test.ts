@@ -7,7 +7,7 @@ import { afterAll, expect, it } from 'vitest'
 import { reportOf } from '../../../src/report/data.ts'
 import { writeReport } from '../../../src/report/mod.ts'
 import { copyKeptSamples } from '../../../src/results/folder/kept-samples.ts'
-import { readForReport, rebuildResults } from '../../../src/results/mod.ts'
+import { readResults, rebuildResults } from '../../../src/results/mod.ts'
 import { sum } from '../../../src/shared/numbers.ts'
 import { folderOf, STALL_NS, tableOf } from '../long-stage.ts'
 
@@ -24,7 +24,7 @@ async function stallsIn(dir: string, name: string): Promise<number[]> {
 
 /** The cells of the heat map that have stalls. */
 async function cellsIn(dir: string): Promise<{ from: number; to: number; count: number }[]> {
-  const { heatMap } = reportOf(await readForReport(dir), { madeBy: '' })
+  const { heatMap } = reportOf(await readResults(dir), { madeBy: '' })
   const bin = (heatMap?.edgesUs ?? []).findLastIndex((us) => us <= STALL_US)
   const { edges = [], bins = [], maxUs = [] } = heatMap?.stages[0] ?? {}
   return bins.flatMap((column, at) => {

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { nameReaderOf } from '../../../src/results/folder/migrations/layout.ts'
 import { PERF_LOG_HEAD, type PerfRow, perfLine, perfRowReader } from '../../../src/results/tables/perf-log.ts'
 import { textOfCell, tsvTable } from '../../../src/results/tables/tsv.ts'
+import { EMPTY_SAMPLE } from '../../../src/work/results/rows.ts'
 import { Prng } from '../../sim/prng.ts'
 
 /** As in RFC 4180, but with tabs: a cell that begins with a quote ends at the next single quote. */
@@ -82,42 +83,31 @@ describe('texts in a TSV file', () => {
   })
 })
 
-const NONE = { ops: 0, bytes: 0, opsPerSecond: 0, mibPerSecond: 0, meanUs: 0, p50Us: 0, p90Us: 0, p99Us: 0 }
 const ROW: PerfRow = {
+  ...EMPTY_SAMPLE,
   agent: 'alpha',
   at: 1_800_000_000_000,
+  from: 0,
   second: 1,
   stage: '',
-  get: NONE,
-  put: NONE,
-  meta: NONE,
-  cpu: { user: 0, system: 0, iowait: 0 },
-  errors: 0,
-  warm: false,
-  ops: 0,
-  bytes: 0,
-  opsPerSecond: 0,
-  mibPerSecond: 0,
-  p50Us: 0,
-  p99Us: 0,
-  maxUs: 0,
+  sequence: 1,
 }
 
 describe('numbers in the performance log', () => {
   const read = perfRowReader()
   const line = perfLine({ ...ROW, stage: 'read' }).slice(0, -1)
-  const column = PERF_LOG_HEAD.split('\t').indexOf('max_us')
-  const withMax = (cell: string) => read(line.split('\t').with(column, cell).join('\t'))
+  const column = PERF_LOG_HEAD.split('\t').indexOf('bytes')
+  const withBytes = (cell: string) => read(line.split('\t').with(column, cell).join('\t'))
 
   it('are read exactly', () => {
     const prng = new Prng(1)
     const digits = (most: number) => Array.from({ length: prng.int(1, most) }, () => prng.int(0, 9)).join('')
     const cells = Array.from({ length: 5000 }, (_, at) => (at % 2 === 0 ? digits(20) : `${digits(14)}.${digits(6)}`))
-    for (const cell of [...cells, '1e+21', '.5', '5.', '7\r']) expect(withMax(cell)?.maxUs, cell).toBe(Number(cell))
+    for (const cell of [...cells, '1e+21', '.5', '5.', '7\r']) expect(withBytes(cell)?.bytes, cell).toBe(Number(cell))
   })
 
   it.each(['-1', 'NaN', 'Infinity', '.', '1.2.3', '1,5', '1\t', '1\t2'])('%j spoils its row, and no other', (cell) => {
-    expect(withMax(cell)).toBeNull()
+    expect(withBytes(cell)).toBeNull()
     expect(read(line)).not.toBeNull()
   })
 

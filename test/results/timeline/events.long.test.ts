@@ -5,6 +5,7 @@ import type { RunEvent } from '../../../src/criteria/mod.ts'
 import { readSummary } from '../../../src/results/mod.ts'
 import { EventFinder } from '../../../src/results/timeline/events/finder.ts'
 import { hashText } from '../../../src/work/random.ts'
+import { EMPTY_SAMPLE } from '../../../src/work/results/rows.ts'
 import { Dice, type Load, type Noise, resultsOf } from '../figures/generated-loads.ts'
 import { History, type HistorySketch, type Plant } from '../histories.ts'
 import { planOf, summaryOf } from '../runs.ts'
@@ -162,7 +163,14 @@ describe('at most 2 of 100 steady histories get a dip or a trend', () => {
         evenTimes: [{ from: 0, until: WEEK, inFlight: 4 }],
       })
       for (let from = 0; from < WEEK; from++) {
-        finder.add({ from, second: from + 1, ops: dice.poisson(rate * factorAt(from)), bytes: 0, errors: 0 })
+        finder.add({
+          ...EMPTY_SAMPLE,
+          from,
+          second: from + 1,
+          ops: dice.poisson(rate * factorAt(from)),
+          bytes: 0,
+          errors: 0,
+        })
       }
       const { events } = finder.finish()
       return events.length === 0 ? [] : `${name} at ${rate} ops/s: ${events.length}, ${JSON.stringify(events[0])}`

@@ -9,8 +9,8 @@ import { eventsSoFar, type Happening, readSummary, trendsSoFar } from '../../../
 import { EVENTS_MAX, EventFinder } from '../../../src/results/timeline/events/finder.ts'
 import { sum } from '../../../src/shared/numbers.ts'
 import { type Failing, FailureLog } from '../../../src/work/results/failing.ts'
-import { tailOfHistogram } from '../../../src/work/results/measuring.ts'
 import { PauseDetector } from '../../../src/work/results/pauses.ts'
+import { EMPTY_SAMPLE, NO_OPERATIONS } from '../../../src/work/results/rows.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { histogramOf } from '../../work/results/histogram-of.ts'
 import { sampleOf } from '../figures/generated-loads.ts'
@@ -28,7 +28,8 @@ function countsOf(...levels: readonly (readonly [rate: number, seconds: number])
 function rowsOf(counts: readonly number[]) {
   return counts.map((ops, from) => {
     const one = histogramOf(ops === 0 ? [] : [4e9 / ops])
-    return { from, second: from + 1, ops, bytes: 4096 * ops, errors: 0, histogram: one && { ...one, counts: [ops] } }
+    const get = { ...NO_OPERATIONS, ops, bytes: 4096 * ops, meanNs: 4e9 / ops }
+    return { ...EMPTY_SAMPLE, ...get, get, from, second: from + 1, histogram: one && { ...one, counts: [ops] } }
   })
 }
 
@@ -112,7 +113,7 @@ it('a latency that rises as an agent is lost gets its sentence, and one that fal
     const workOf = (seconds: number): Work => {
       const perf = countsOf([100, seconds]).map((ops, second) => {
         const { first = 0 } = histogramOf([MS * (second < 30 ? 20 : laterMs)]) ?? {}
-        return { ...sampleOf(second + 1, ops), ...tailOfHistogram({ first, counts: [ops] }, 1000 * MS) }
+        return { ...sampleOf(second + 1, ops), histogram: { first, counts: [ops] }, maxNs: 1000 * MS }
       })
       return loadOf(countsOf([100, seconds]), { perf })
     }
@@ -153,7 +154,14 @@ describe('happenings', () => {
   })
 
   it('have an unknown rate if their row is far longer, and an unknown p99 without histograms', () => {
-    const rows = [0, 60, 120].map((from) => ({ from, second: from + 60, ops: 6000, bytes: 0, errors: 0 }))
+    const rows = [0, 60, 120].map((from) => ({
+      ...EMPTY_SAMPLE,
+      from,
+      second: from + 60,
+      ops: 6000,
+      bytes: 0,
+      errors: 0,
+    }))
     const [event] = eventsSoFar({ sequence: 1, startAt: 0, rows, known: [at('outage', 130, 4)] })
 
     expect([event?.before, event?.during]).toEqual([{ opsPerSecond: 100, mibPerSecond: 0, p99Us: null }, null])

@@ -83,8 +83,8 @@ it.each([
 ])('refuses the text %j', (text) => expect(histogramInText(text)).toBeNull())
 
 it('is in the line of a sample once, and a later release may append cells to that line', () => {
-  const told = { from: 0, sample: sampleOf(1, [2e6, 3e6, 9e8]) }
+  const told = { from: 0, ...sampleOf(1, [2e6, 3e6, 9e8]) }
   const line = sampleLine(told, ',')
-  expect(line.split(',').filter((cell) => /[: ]/.test(cell))).toEqual([histogramText(told.sample.histogram)])
+  expect(line.split(',').filter((cell) => /[: ]/.test(cell))).toEqual([histogramText(told.histogram)])
   expect(sampleInLine(`${line},0.5,,17`, ',')).toEqual(told)
 })

@@ -17,7 +17,7 @@ import { StallMeter } from '../../system/stalls.ts'
 import { ByteRate } from './byte-rate.ts'
 import { headSum, latenciesOf, totalsOf, unfinishedBytesOf, warmupOf } from './gauge.ts'
 import { HostMeter, type Target } from './host.ts'
-import { PerfLog, type PerfLogOptions, recentLatencies } from './samples.ts'
+import { PerfLog, type PerfLogOptions } from './samples.ts'
 import { engineWarnings } from './warnings.ts'
 
 /** During a pause or a hang, readings follow more closely, to find its end. */
@@ -47,7 +47,6 @@ export interface MeterOptions extends PerfLogOptions {
  */
 export class StageMeter {
   readonly #options: MeterOptions
-  readonly #recentLatencies: ReturnType<typeof recentLatencies>
   readonly #host: HostMeter
   readonly #perf: PerfLog
   readonly #cpu = measureCpu()
@@ -65,7 +64,6 @@ export class StageMeter {
 
   constructor(options: MeterOptions) {
     this.#options = options
-    this.#recentLatencies = recentLatencies(options.boards)
     this.#host = new HostMeter(options.target)
     this.#perf = new PerfLog(options.boards, options, this.#host)
   }
@@ -105,7 +103,8 @@ export class StageMeter {
       this.#read(at)
       if (at > reportAt - CLOSE_READING_MS / 2) {
         this.#report(at, onProgress)
-        reportAt = this.#next(at, READING_MS) - READING_MS + progressIntervalMs
+        // At whole seconds, a report has the same row as the log.
+        reportAt = this.#next(at, progressIntervalMs)
       }
       return this.#next(at, this.#pauses.needsCloseReadings ? CLOSE_READING_MS : usualMs)
     })
@@ -155,6 +154,7 @@ export class StageMeter {
     this.#reported = { seconds, ops, bytes }
     const unfinishedBytes = unfinishedBytesOf(boards)
     const waiting = this.#pauses.waiting()
+    const row = this.#perf.recent(seconds)
     const isMoving = unfinishedBytes > 0 && waiting === undefined
 
     onProgress?.({
@@ -163,7 +163,8 @@ export class StageMeter {
       errors: measured.errors + warm.errors,
       opsPerSecond: (ops - last.ops) / (seconds - last.seconds),
       bytesPerSecond: this.#byteRate.read(seconds, bytes + unfinishedBytes, isMoving),
-      ...this.#recentLatencies(),
+      p99Ns: row.p99Ns,
+      row,
       done: done(seconds),
       ...(listed > 0 && { listed }),
       failure: joinFailures(errors())[0]?.reason ?? '',

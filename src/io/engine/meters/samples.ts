@@ -3,53 +3,42 @@
 import { sum } from '../../../shared/numbers.ts'
 import { BUCKETS } from '../../../work/objects/sizes.ts'
 import { GROUPS } from '../../../work/operations.ts'
-import { COARSE_LENGTH, totalOf, valueAtPercentile } from '../../../work/results/histogram.ts'
+import { COARSE_LENGTH } from '../../../work/results/histogram.ts'
 import {
-  addReading,
-  type CounterReading,
-  emptyReading,
   type GroupCounts,
-  histogramOfCoarse,
   type Interval,
   intervalOf,
   joinSamplePairs,
-  joinSamples,
-  loadSampleOf,
+  type LoadCounts,
   samplesMax,
 } from '../../../work/results/measuring.ts'
-import type { ToldSample } from '../../../work/results/so-far.ts'
+import type { Row } from '../../../work/results/rows.ts'
+import { joinSamples } from '../../../work/results/rows.ts'
 import { addCounts } from '../../../work/results/stats.ts'
-import type { PerfSample, StageProgress } from '../../../work/types.ts'
+import type { PerfSample } from '../../../work/types.ts'
 import { type Board, GROUP_OF, onePerThread, SUM, WARM } from '../../lanes/counters/board.ts'
-import { totalsOf, warmupOf } from './gauge.ts'
+import { warmupOf } from './gauge.ts'
 import { HostMeter, type HostReading } from './host.ts'
 
 const NO_COUNTS = new Float64Array(0)
 
-interface Counted {
-  readonly groups: CounterReading
-  readonly errors: number
-}
+/** What each load has counted so far. */
+type Reading = readonly LoadCounts[]
 
-/** `loads` is empty in a stage with one load. */
-interface Reading extends Counted {
-  readonly loads: readonly (Counted & { readonly name: string })[]
-}
-
-/** What the lanes have counted so far. */
 function read(boards: readonly Board[]): Reading {
   const names = boards[0]?.loads ?? []
-  if (names.length === 0) return { ...readLoad(boards), loads: [] }
-
-  const loads = names.map((name, at) => ({ name, ...readLoad(boards.filter(({ load }) => load === at)) }))
-  // Lanes go on counting, so a second reading wouldn't give the sum of the loads.
-  const groups = loads.reduce((all, load) => addReading(all, load.groups, 1), emptyReading())
-  return { groups, errors: sum(loads, ({ errors }) => errors), loads }
+  if (names.length === 0) return [readLoad('', boards)]
+  return names.map((name, at) =>
+    readLoad(
+      name,
+      boards.filter(({ load }) => load === at),
+    ),
+  )
 }
 
 /** `boards`: all that belong to one load. */
-function readLoad(boards: readonly Board[]): Counted {
-  const groups = GROUPS.map(() => ({ ops: 0, bytes: 0, ns: 0, counts: NO_COUNTS }))
+function readLoad(name: string, boards: readonly Board[]): LoadCounts {
+  const groups = GROUPS.map(() => ({ ops: 0, bytes: 0, ns: 0, errors: 0, counts: NO_COUNTS }))
   const keys = new Set<number>()
   for (const { slotOf } of onePerThread(boards)) {
     for (let key = 0; key < slotOf.length; key++) if (slotOf[key] !== 0) keys.add(key)
@@ -63,6 +52,7 @@ function readLoad(boards: readonly Board[]): Counted {
       group.ops += board.sums[at + SUM.COUNT] ?? 0
       group.bytes += board.sums[at + SUM.BYTES] ?? 0
       group.ns += board.sums[at + SUM.NS] ?? 0
+      group.errors += board.sums[at + SUM.ERRORS] ?? 0
     }
     for (const [at, group] of groups.entries()) {
       group.ops += board.warm[at * WARM.LENGTH + WARM.OPS] ?? 0
@@ -76,66 +66,33 @@ function readLoad(boards: readonly Board[]): Counted {
     group.counts = new Float64Array(COARSE_LENGTH)
     for (const { coarse } of onePerThread(boards)) addCounts(group.counts, coarse.subarray(at * COARSE_LENGTH))
   }
-  return { groups, errors: totalsOf(boards).errors + warmupOf(boards).errors }
-}
-
-/**
- * Returns a function that gives the median, the p99, the maximum and the histogram of the latencies of the operations since its last call. Progress needs them five
- * times per second, on a core that lanes need, so it reuses its counters.
- */
-export function recentLatencies(
-  boards: readonly Board[],
-): () => Pick<StageProgress, 'p50Ns' | 'p99Ns' | 'maxNs' | 'histogram'> {
-  const watched = [...onePerThread(boards)]
-    .flatMap(({ coarseOfLoads }) => coarseOfLoads)
-    .map((coarse) => ({ coarse, seen: coarse.slice() }))
-  const counts = new Float64Array(COARSE_LENGTH)
-  return () => {
-    counts.fill(0)
-    for (const { coarse, seen } of watched) addIncreases(counts, coarse, seen)
-    const total = totalOf(counts)
-    const at = (percentile: number): number => valueAtPercentile(counts, percentile, total, 8)
-    return { p50Ns: at(50), p99Ns: at(99), maxNs: at(100), histogram: histogramOfCoarse([counts]) }
-  }
-}
-
-function addIncreases(into: Float64Array, groups: Float64Array, seen: Float64Array): void {
-  for (let at = 0; at < groups.length; at++) {
-    const increase = (groups[at] as number) - (seen[at] as number)
-    if (increase === 0) continue
-    seen[at] = (seen[at] as number) + increase
-    into[at % COARSE_LENGTH] = (into[at % COARSE_LENGTH] as number) + increase
-  }
+  // Errors of the warm-up are in no group.
+  return { name, groups, errors: sum(groups, ({ errors }) => errors) + warmupOf(boards).errors }
 }
 
 function between(before: Reading, now: Reading): Interval {
-  const all = countedBetween(before, now)
-  const interval = intervalOf(all.groups, all.errors)
-  if (now.loads.length === 0) return interval
-
-  const loads = now.loads.map((load, at) => {
-    const { groups, errors } = countedBetween(before.loads[at] as Counted, load)
-    return loadSampleOf(load.name, groups, errors)
-  })
-  return { ...interval, loads }
-}
-
-function countedBetween(before: Counted, now: Counted): Counted {
-  return {
-    groups: now.groups.map((group, at) => increaseOf(group, before.groups[at])),
-    errors: now.errors - before.errors,
-  }
+  return intervalOf(
+    now.map(({ name, groups, errors }, load) => ({
+      name,
+      groups: groups.map((group, at) => increaseOf(group, before[load]?.groups[at])),
+      errors: errors - (before[load]?.errors ?? 0),
+    })),
+  )
 }
 
 /** Counters only grow. */
 function increaseOf(now: GroupCounts, before: GroupCounts | undefined): GroupCounts {
-  if (before === undefined || before.ops === 0) return now
+  if (before === undefined) return now
+  const errors = now.errors - before.errors
+  if (before.ops === 0) return { ...now, errors }
 
   const counts = new Float64Array(COARSE_LENGTH)
   for (let at = 0; at < COARSE_LENGTH; at++) counts[at] = (now.counts[at] as number) - (before.counts[at] as number)
-  return { ops: now.ops - before.ops, bytes: now.bytes - before.bytes, ns: now.ns - before.ns, counts }
+  return { ops: now.ops - before.ops, bytes: now.bytes - before.bytes, ns: now.ns - before.ns, errors, counts }
 }
 
+/** A sample and a progress report that are due together share a reading, so that the live view has the rows of the log. Seconds. */
+const SAME_READING_SECONDS = 0.02
 /** An interval is too short for a sample of its own below this share of the usual length: single operations would distort its rate. */
 const SHARE_MIN = 0.9
 /** A kept sample only joins the one before it below this share. Timers fire late on a busy host, and that must not cost rows. */
@@ -149,6 +106,11 @@ export interface PerfLogOptions {
   /** Usual length of an interval. */
   readonly intervalSeconds: number
   readonly warmupSeconds: number
+}
+
+interface TimedReading {
+  readonly second: number
+  readonly lanes: Reading
 }
 
 /** The counters of the lanes and of the host at one moment. */
@@ -243,16 +205,21 @@ export class PerfLog {
   readonly #max: number
   readonly #reported: Sampler
   /** A sample for every interval. It gets the same readings, so its samples add up to those of the result. */
-  #kept: { readonly sampler: Sampler; readonly onSample: (sample: ToldSample) => void; from: number } | null = null
+  #kept: { readonly sampler: Sampler; readonly onSample: (sample: Row) => void; from: number } | null = null
   #every = 1
   #skipped = 0
+  /** The last reading of a tick or a progress report, and that of the last report. */
+  #latest: TimedReading
+  #told: TimedReading
 
   constructor(boards: readonly Board[], options: PerfLogOptions, host: HostMeter = new HostMeter()) {
     this.#host = host
     this.#boards = boards
     this.#options = options
     this.#max = samplesMax(options.agents)
-    this.#reported = new Sampler({ lanes: read(boards), host: host.latest }, host, options.warmupSeconds)
+    this.#latest = { second: 0, lanes: read(boards) }
+    this.#told = this.#latest
+    this.#reported = new Sampler({ lanes: this.#latest.lanes, host: host.latest }, host, options.warmupSeconds)
   }
 
   /** Leaves what the host has done so far out of the first sample, because it has only waited for the start. */
@@ -263,12 +230,27 @@ export class PerfLog {
     this.#kept?.sampler.beginAt(reading)
   }
 
-  #read(): Moment {
-    return { lanes: read(this.#boards), host: this.#host.read() }
+  #lanesAt(second: number): TimedReading {
+    if (second - this.#latest.second > SAME_READING_SECONDS) this.#latest = { second, lanes: read(this.#boards) }
+    return this.#latest
+  }
+
+  /** Returns what was done since the last call, for a progress report. */
+  recent(second: number): Row {
+    const [before, now] = [this.#told, this.#lanesAt(second)]
+    this.#told = now
+    const warm = before.second < this.#options.warmupSeconds
+    return {
+      ...between(before.lanes, now.lanes),
+      from: rounded(before.second),
+      second: rounded(now.second),
+      warm,
+      cpu: null,
+    }
   }
 
   /** `onSample` gets a sample for every interval, however long the stage is. Call it before the first tick. */
-  keepAll(onSample: (sample: ToldSample) => void): void {
+  keepAll(onSample: (sample: Row) => void): void {
     this.#kept = { sampler: this.#reported.twin(), onSample, from: 0 }
   }
 
@@ -286,7 +268,7 @@ export class PerfLog {
     const isDue = ++this.#skipped >= this.#every || (isWarm && second >= this.#options.warmupSeconds)
     if (!isDue && this.#kept === null) return
 
-    const now = this.#read()
+    const now = { lanes: this.#lanesAt(second).lanes, host: this.#host.read() }
     this.#kept?.sampler.add(second, now, KEPT_SHARE_MIN * this.#options.intervalSeconds)
     // The last one may still grow.
     this.#handOver(1)
@@ -306,7 +288,7 @@ export class PerfLog {
 
     const { samples } = kept.sampler
     for (const sample of samples.splice(0, samples.length - staying)) {
-      kept.onSample({ from: kept.from, sample })
+      kept.onSample({ ...sample, from: kept.from })
       kept.from = sample.second
     }
   }
@@ -329,7 +311,7 @@ export class PerfLog {
   /** Adds the last interval and returns all samples: none for a short stage without operations. */
   finish(second: number): readonly PerfSample[] {
     const { intervalSeconds } = this.#options
-    const now = this.#read()
+    const now = { lanes: read(this.#boards), host: this.#host.read() }
     // The last tick may have come after the end of the load, and before the lanes had counted all of it.
     const end = Math.max(second, this.#reported.until, this.#kept?.sampler.until ?? 0)
     if (end > 0) {

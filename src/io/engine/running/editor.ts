@@ -124,7 +124,7 @@ class Editor implements Draft {
       const ranMs = Math.max(0, Math.round(now() - this.#startAt))
       const edition = editionOf(withSoFar(result, { at: now(), ranMs }), this.#toldUntil)
       this.#onEdition(edition)
-      this.#toldUntil = edition.samples.at(-1)?.sample.second ?? this.#toldUntil
+      this.#toldUntil = edition.samples.at(-1)?.second ?? this.#toldUntil
     } catch {
       // The load goes on. If this process is lost, the time of its last edition shows what is missing.
     }

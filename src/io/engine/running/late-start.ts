@@ -1,7 +1,7 @@
 /** A process that enters a running stage works for the time that is left. Its times are then moved onto the stage's clock. Pure. */
 
 import { PERF_SAMPLES_MAX } from '../../../work/limits.ts'
-import { emptyReading, intervalOf } from '../../../work/results/measuring.ts'
+import { EMPTY_SAMPLE, movedRow } from '../../../work/results/rows.ts'
 import type { Span } from '../../../work/results/spans.ts'
 import type { ArmedStage, StageResult } from '../../../work/types.ts'
 import { withAmendedEditions } from './editor.ts'
@@ -35,16 +35,14 @@ export function onStageClock(stage: ArmedStage, lateByMs: number): ArmedStage {
       const result = await stage.run({
         ...withAmendedEditions(options, (soFar) => movedResult(soFar, lateByMs)),
         onStarted: (at) => options.onStarted?.(at - lateByMs),
-        onSample:
-          onSample &&
-          (({ from, sample }) =>
-            onSample({ from: from + second, sample: { ...sample, second: sample.second + second } })),
-        onProgress: ({ seconds, done, ...progress }) => {
+        onSample: onSample && ((row) => onSample(movedRow(row, second))),
+        onProgress: ({ seconds, done, row, ...progress }) => {
           const moved = seconds === 0 ? 0 : seconds + lateByMs / 1000
           // The whole stage lasts for the time before this process, and its own `seconds / done`.
           options.onProgress?.({
             ...progress,
             seconds: moved,
+            row: row && movedRow(row, second),
             done: done && moved / (lateByMs / 1000 + seconds / done),
           })
         },
@@ -60,7 +58,7 @@ function movedResult(result: StageResult, lateByMs: number): StageResult {
   const second = Math.round(lateByMs) / 1000
   // A sample begins where the one before it ends, so the time without this process needs one too.
   const needsGap = second > 0 && perf.length > 0 && perf.length < PERF_SAMPLES_MAX
-  const gap = { ...intervalOf(emptyReading(), 0), second, warm: perf[0]?.warm === true, cpu: null }
+  const gap = { ...EMPTY_SAMPLE, second, warm: perf[0]?.warm === true }
   return {
     ...{ ...result, lateByMs, startedAt: startedAt - lateByMs },
     perf: [...(needsGap ? [gap] : []), ...perf.map((sample) => ({ ...sample, second: sample.second + second }))],

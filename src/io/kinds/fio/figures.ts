@@ -207,7 +207,7 @@ export class FioSamples {
       warm ||= isRamping
     }
     const { errors } = totalsOf(document)
-    const interval = intervalOf(sum, Math.max(0, errors - this.#errors))
+    const interval = intervalOf([{ name: '', groups: sum, errors: Math.max(0, errors - this.#errors) }])
     this.#before = readings
     this.#errors = errors
     // fio's last report follows soon after the one before.

@@ -28,7 +28,7 @@ const REPEAT_SECONDS = 3
 /** Each report gets an edition. If the next report is this late, an edition goes out without it, ms. */
 const LATE_REPORT_MS = 200
 
-const STILL = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, histogram: undefined, host: undefined }
+const STILL = { opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, row: undefined, host: undefined }
 
 /** Starts meters. The returned function reads them. */
 export type StartMeters = () => () => Partial<StageResult>
@@ -143,7 +143,8 @@ export class FioMeter {
     this.#hostBefore = host.latest
 
     const length = seconds - this.#perf.until
-    this.#options.onSample?.({ from: this.#perf.until, sample })
+    const from = this.#perf.until
+    this.#options.onSample?.({ ...sample, from })
     this.#perf.add(sample)
     const left = etaOf(document)
     this.#report({
@@ -151,10 +152,8 @@ export class FioMeter {
       ...totalsOf(document),
       opsPerSecond: sample.ops / length,
       bytesPerSecond: sample.bytes / length,
-      p50Ns: sample.p50Ns,
       p99Ns: sample.p99Ns,
-      maxNs: sample.maxNs,
-      histogram: sample.histogram,
+      row: { ...ofFio, from },
       done: left === null ? null : seconds / (seconds + left),
       latencies: latenciesOf(document),
       host: host.recent(),

@@ -1,7 +1,7 @@
 /** One run in the table of measurements. It has no results of single agents, so thousands of runs fit into memory. Pure. */
 
 import { describeDamage, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
-import type { PerfRow } from '../../../results/mod.ts'
+import type { StageTotal } from '../../../results/mod.ts'
 import type { MeasuredRow } from '../../machines/rows.ts'
 import { warningTopics } from '../../warnings.ts'
 import { type Curve, curvesOf } from '../released-curves.ts'
@@ -23,16 +23,16 @@ export interface MeasuredRun extends Pick<RunSummary, 'hash' | 'agents' | 'damag
 /** What a result folder has beside its summary. */
 export interface BesideSummary {
   readonly folder?: string
-  readonly log?: readonly PerfRow[] | undefined
+  readonly totals?: readonly StageTotal[] | undefined
   readonly plan?: Settings['plan'] | undefined
   readonly machines?: readonly MeasuredRow[]
 }
 
 /**
- * Reduces a run's summary, and its performance log and plan if given, to what comparisons need: its settings, measurements and troubles.
+ * Reduces a run's summary, and its rows over time and plan if given, to what comparisons need: its settings, measurements and troubles.
  */
 export function measuredRun(summary: RunSummary, beside: BesideSummary = {}): MeasuredRun {
-  const { folder, log = [], plan = null } = beside
+  const { folder, totals = [], plan = null } = beside
   const { label, line, hash, status, verdict, damaged, agents, machines, answers, stages } = summary
   const overloaded = answers.flatMap(({ points }) =>
     points.flatMap((one) => (one.outside || one.wasBusy ? one.sequences : [])),
@@ -54,7 +54,7 @@ export function measuredRun(summary: RunSummary, beside: BesideSummary = {}): Me
     damaged,
     version: machines[0]?.version ?? '',
     settings: settingsOf(summary, plan),
-    steps: measuredSteps(summary, log, beside.machines),
+    steps: measuredSteps(summary, totals, beside.machines),
     curves: curvesOf(summary),
     troubled: stages.flatMap(({ name, sequence, outcome }) =>
       outcome === 'complete' || overloaded.includes(sequence) ? [] : { name, outcome },

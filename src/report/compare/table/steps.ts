@@ -18,15 +18,17 @@ import {
   trendInWords,
 } from '../../../criteria/mod.ts'
 import { isBelowRate } from '../../../results/figures/step-load.ts'
-import { type Counting, countingOf, joinReadings, type PerfRow } from '../../../results/mod.ts'
+import { type Counting, countingOf, joinReadings, type StageTotal } from '../../../results/mod.ts'
 import { medianOf, sum } from '../../../shared/numbers.ts'
 import { countsInTotals } from '../../../work/operations.ts'
+import type { RateRange } from '../../../work/results/rate-range.ts'
+import type { Row } from '../../../work/results/rows.ts'
 import type { MeasuredRow } from '../../machines/rows.ts'
 import type { RowFigures } from '../../machines/types.ts'
 import { type RateOverTime, rateOverTime } from '../../study/chart-over-time.ts'
 import { type Loaded, type LoadedPoint, loadedPoints, loadInFlight } from '../../study/points.ts'
 import { isPreconditioning, type Marks, marksOf } from '../../study/sweeps.ts'
-import { type Samples, samplesOf } from '../../timeline/stage-samples.ts'
+import { rangeOfOperation } from '../../timeline/rate-ranges.ts'
 import { slicesOf } from './slices.ts'
 
 export interface Measurement extends Reading {
@@ -41,6 +43,8 @@ export interface OperationFacts {
   readonly errors: number
   /** The mean size; null if it moves no data. */
   readonly sizeBytes: number | null
+  /** Its slowest, median and fastest second. Null if the rows over time don't tell it from other operations. */
+  readonly range: RateRange | null
 }
 
 /** A stage, one of its steps, or a named entry of its workload. */
@@ -87,11 +91,11 @@ const UNJUDGED = { main: [], headline: null, expected: null } as const
  */
 export function measuredSteps(
   summary: RunSummary,
-  log: readonly PerfRow[],
+  totals: readonly StageTotal[],
   machines: readonly MeasuredRow[] = [],
 ): MeasuredStep[] {
   const ofMachines = new Map(machines.map(({ sequences, figures }) => [sequences[0], figures]))
-  const samples = Map.groupBy(samplesOf(summary.stages, log), ({ sequence }) => sequence)
+  const bySequence = new Map(totals.map((total) => [total.sequence, total]))
   const counts = new Map<string, number>()
 
   return loadedPoints(summary).flatMap((point) => {
@@ -102,7 +106,12 @@ export function measuredSteps(
     counts.set(name, nth)
 
     const suffix = rounds + (nth > 1 ? ` (${nth})` : '')
-    const steps = stepsOfPoint(summary, point, suffix, samples.get(point.counted[0] ?? 0) ?? [])
+    const steps = stepsOfPoint(
+      summary,
+      point,
+      suffix,
+      point.counted.flatMap((sequence) => bySequence.get(sequence) ?? []),
+    )
     return steps.map((step) => (step.entry === null ? { ...step, machines: ofMachines.get(point.counted[0]) } : step))
   })
 }
@@ -133,7 +142,7 @@ function stepsOfPoint(
   summary: RunSummary,
   point: LoadedPoint,
   suffix: string,
-  samples: readonly Samples[],
+  totals: readonly StageTotal[],
 ): MeasuredStep[] {
   const { part, steps, isWhole, isChosen, results, phase, load, inFlight, isLoadKnown, jobsFrom } = point
   const causes = results.flatMap((result) => result.causes)
@@ -161,10 +170,10 @@ function stepsOfPoint(
     marks: marksOf(point),
     entry: null,
     concurrency: concurrencyOf(ofMain),
-    operations: operationsOf(ofMain),
-    measurements: measurementsOf(point.metrics, results, usableLogs(results, samples)),
+    operations: operationsOf(ofMain, results, totals),
+    measurements: measurementsOf(point.metrics, results, usableRows(results, totals)),
     counting: countingOf(summary),
-    overTime: role.headline === null ? null : rateOverTime(results[0], samples),
+    overTime: role.headline === null ? null : rateOverTime(totals[0]?.rows ?? []),
   }
 
   const entries = [...entriesIn(results)].map(
@@ -176,7 +185,7 @@ function stepsOfPoint(
       main: role.main.filter((metric) => metricOf(metric)?.ofOp !== undefined),
       concurrency: null,
       overTime: null,
-      operations: operationsOf(alone),
+      operations: operationsOf(alone, results, totals),
       measurements: measurementsOf(joinReadings(alone), alone, []),
     }),
   )
@@ -190,22 +199,22 @@ function inFlightOfEntry({ load, inFlight, depths = [] }: LoadedPoint, entry: st
 }
 
 /** Logs only stand for a single iteration. */
-function usableLogs([only, ...others]: readonly StageSummary[], samples: readonly Samples[]): Samples[] {
+function usableRows([only, ...others]: readonly StageSummary[], [total]: readonly StageTotal[]): readonly Row[] {
   if (only === undefined || others.length > 0 || FINDINGS.some((kind) => kind.endsAtOnce?.(only))) return []
-  return samples.filter(({ agent }) => only.counted.includes(agent))
+  return total?.rows ?? []
 }
 
 function measurementsOf(
   readings: readonly Reading[],
   results: readonly StageSummary[],
-  logs: readonly Samples[],
+  rows: readonly Row[],
 ): Measurement[] {
   return readings.map((reading) => {
     const { name, op } = reading
     const repeats = results.flatMap(
       ({ metrics }) => metrics.find((one) => one.name === name && one.op === op)?.value ?? [],
     )
-    return { ...reading, repeats, slices: slicesOf(logs, op, name) }
+    return { ...reading, repeats, slices: slicesOf(rows, op, name) }
   })
 }
 
@@ -214,7 +223,12 @@ function concurrencyOf(results: readonly StageSummary[]): number | null {
   return others.length === 0 ? lanes : null
 }
 
-function operationsOf(results: readonly StageSummary[]): Map<string, OperationFacts> {
+/** `results`: a part of the operations of `iterations`. */
+function operationsOf(
+  results: readonly StageSummary[],
+  iterations: readonly StageSummary[],
+  totals: readonly StageTotal[],
+): Map<string, OperationFacts> {
   const operations = new Map<string, OperationFacts>()
 
   for (const [op, own] of Map.groupBy(
@@ -224,7 +238,8 @@ function operationsOf(results: readonly StageSummary[]): Map<string, OperationFa
     const bytes = sum(own, (one) => one.bytes)
     const count = sum(own, (one) => one.count)
     const sizeBytes = bytes > 0 && count > 0 ? Math.round(bytes / count) : null
-    operations.set(op, { errors: medianOf(own.map(({ errors }) => errors)), sizeBytes })
+    const range = rangeOfOperation(op, count, iterations, totals)
+    operations.set(op, { errors: medianOf(own.map(({ errors }) => errors)), sizeBytes, range })
   }
   return operations
 }

@@ -4,6 +4,7 @@ import { LANES, METRICS, metricOf, type Unit } from '../../../criteria/mod.ts'
 import { machineCsvColumns } from '../../machines/columns.ts'
 import { type CsvValue, csvOf } from '../../page/csv.ts'
 import { amountOf } from '../../study/varying.ts'
+import { RANGE_COLUMNS } from '../../timeline/rate-ranges.ts'
 import type { MeasuredRun } from '../table/runs.ts'
 import { differingSettings, type Settings } from '../table/settings.ts'
 import type { MeasuredStep } from '../table/steps.ts'
@@ -41,7 +42,13 @@ export function measurementsInCsv(runs: readonly MeasuredRun[]): string {
   )
 
   const study = studyOf(runs, null)
-  const own = [...placeColumns(study), ...metricColumns(rows), ...loadColumns(rows), ...machineColumns(rows)]
+  const own = [
+    ...placeColumns(study),
+    ...metricColumns(rows),
+    ...loadColumns(rows),
+    ...machineColumns(rows),
+    ...rangeColumns(),
+  ]
   const columns = [...own, ...settingColumns(runs.map(study.settingsOf), own)]
   return csvOf([
     columns.map(([title]) => title),
@@ -97,6 +104,13 @@ function loadColumns(rows: readonly CsvRow[]): CsvColumn[] {
 function machineColumns(rows: readonly CsvRow[]): CsvColumn[] {
   const columns = machineCsvColumns(rows.map(({ step }) => step.machines))
   return columns.map(([title, cellOf]) => [title, ({ step }) => cellOf(step.machines)])
+}
+
+function rangeColumns(): CsvColumn[] {
+  return RANGE_COLUMNS.map(([title, valueIn]) => [
+    title,
+    ({ step, op }) => valueIn(step.operations.get(op ?? '')?.range ?? null),
+  ])
 }
 
 function metricColumns(rows: readonly CsvRow[]): CsvColumn[] {

@@ -306,6 +306,19 @@ function dataOf({ xs, lines }: ChartSpec): UPlot.AlignedData {
   return [[...xs], ...lines.map(({ values }) => [...values])]
 }
 
+/** A value lasts until the next x, also if there is no value from then on. uPlot draws the last one up to the edge, so this hides the rest. */
+function withEndOfLine(
+  chart: UPlot,
+  _line: number,
+  _first: number,
+  last: number,
+  gaps: UPlot.Series.Gaps,
+): UPlot.Series.Gaps {
+  const [xs] = chart.data
+  const end = Math.round(chart.valToPos(xs[last + 1] ?? xs[last] ?? 0, 'x', true))
+  return [...gaps, [end, Math.max(end, chart.bbox.left + chart.bbox.width)]]
+}
+
 /** `newest` returns the spec of the last update. Only its values, marks and callbacks may differ from those at this call. */
 function optionsOf(
   newest: () => ChartSpec,
@@ -315,7 +328,10 @@ function optionsOf(
 ): UPlot.Options {
   const spec = newest()
   const isTime = spec.time !== undefined
-  const paths = isTime ? uPlot.paths.stepped?.({ align: 1 }) : undefined
+  const steps = isTime && {
+    paths: uPlot.paths.stepped?.({ align: 1, alignGaps: 1, extend: true }),
+    gaps: withEndOfLine,
+  }
   const { cells, panel } = spec
   const limit = spec.limit?.y
   const range = spec.logarithmic === true ? decades : fromZero
@@ -355,7 +371,7 @@ function optionsOf(
         dash: dashOf(line.index),
         points: { show: false },
         ...(line.filled === true ? { fill: faded(colour(lineName(line.index))) } : {}),
-        ...(paths === undefined ? {} : { paths }),
+        ...steps,
         ...(cells && { paths: () => null }),
       })),
     ],

@@ -1,6 +1,7 @@
 /** The intervals of a stage's series: where they are, and what all operations in some of them add up to. Pure. */
 
-import { HistogramSum, histogramInText, percentileOf } from '../../../work/results/fine-histogram.ts'
+import { histogramInText } from '../../../work/results/fine-histogram.ts'
+import { isTimed, WorkSum } from '../../../work/results/work-sum.ts'
 import type { AgentSeries, LoadSeries, StageSeries } from '../../types.ts'
 import type { Period } from '../clock.ts'
 
@@ -20,8 +21,8 @@ export interface PeriodFigures {
 const ROUNDING = 1e-4
 
 /** Returns where each interval of a stage begins, and where the last one ends. */
-function boundsOf({ from, to, step, total }: StageSeries): number[] {
-  return [...total.opsPerSecond.map((_, at) => from + at * step), to]
+function boundsOf({ from, ends }: StageSeries): number[] {
+  return [from, ...ends.map((end) => from + end)]
 }
 
 /** Returns the x values of a stage's lines: the bounds of its intervals, and a point right after them, which ends the line. */
@@ -61,32 +62,35 @@ export function widened(period: Period, stages: readonly StageSeries[]): Period 
  */
 export function figuresIn(stage: StageSeries, line: LoadSeries, { from, to }: Period): PeriodFigures {
   const bounds = boundsOf(stage)
-  const histograms = new HistogramSum()
-  const sums = { seconds: 0, ops: 0, mib: 0, errors: 0 }
-  const highest = { p50Us: 0, p99Us: 0, maxUs: 0 }
+  const sum = new WorkSum()
+  let seconds = 0
 
   for (const [at, opsPerSecond] of line.opsPerSecond.entries()) {
     const [begin = 0, end = 0] = [bounds[at], bounds[at + 1]]
     if (begin >= to - ROUNDING || end <= from + ROUNDING) continue
 
-    sums.seconds += end - begin
-    sums.ops += opsPerSecond * (end - begin)
-    sums.mib += (line.mibPerSecond[at] ?? 0) * (end - begin)
-    sums.errors += line.errors[at] ?? 0
-    histograms.add(histogramInText(line.histograms?.[at] ?? '') ?? undefined)
-    for (const key of ['p50Us', 'p99Us', 'maxUs'] as const) highest[key] = Math.max(highest[key], line[key]?.[at] ?? 0)
+    const nsOf = (values: LoadSeries['maxUs']): number => 1000 * (values?.[at] ?? 0)
+    seconds += end - begin
+    sum.add({
+      ops: opsPerSecond * (end - begin),
+      bytes: (line.mibPerSecond[at] ?? 0) * 2 ** 20 * (end - begin),
+      errors: line.errors[at] ?? 0,
+      untimed: line.untimed?.[at] ?? 0,
+      histogram: histogramInText(line.histograms?.[at] ?? '') ?? undefined,
+      maxNs: nsOf(line.maxUs),
+      p50Ns: nsOf(line.p50Us),
+      p99Ns: nsOf(line.p99Us),
+    })
   }
 
-  const { histogram } = histograms
-  const maxNs = 1000 * highest.maxUs || undefined
-  const percentileUs = (percent: number, upperLimitUs: number): number | null =>
-    histogram === undefined ? upperLimitUs || null : percentileOf(histogram, percent, maxNs) / 1000
+  const { work } = sum
+  const us = (ns = 0): number | null => (ns === 0 || !isTimed(work) ? null : ns / 1000)
   return {
-    opsPerSecond: sums.ops / sums.seconds,
-    mibPerSecond: sums.mib / sums.seconds,
-    errors: Math.round(sums.errors),
-    p50Us: percentileUs(50, highest.p50Us),
-    p99Us: percentileUs(99, highest.p99Us),
-    maxUs: highest.maxUs || null,
+    opsPerSecond: work.ops / seconds,
+    mibPerSecond: work.bytes / 2 ** 20 / seconds,
+    errors: work.errors,
+    p50Us: us(work.p50Ns),
+    p99Us: us(work.p99Ns),
+    maxUs: us(work.maxNs),
   }
 }

@@ -4,6 +4,7 @@ import { formatCount, formatMicroseconds, formatRate, formatShort, formatThrough
 import { sum } from '../../../shared/numbers.ts'
 import type { Focus, HeatMap, ReportData, StageSeries } from '../../types.ts'
 import { type Child, h, muted, section } from '../dom.ts'
+import { rangesTable } from '../ranges.ts'
 import { stageName } from '../stages.ts'
 import { cell, detailsTable } from '../table.ts'
 import { buttons, dropDown, folded } from '../view.ts'
@@ -68,6 +69,7 @@ function overTime(data: ReportData): Child {
     }),
     timeChart('Latency percentiles over time', data, { ...times, ...latencyLines(series, percentile, spread) }),
     data.heatMap && latencyCharts(data, data.heatMap, series, times),
+    rangesTable(data),
     folded('over time', 'Show as table', () => seriesTable(data)),
   ]
 }

@@ -16,7 +16,7 @@ import type { Span } from '../../../work/results/spans.ts'
 import type { StageResult } from '../../../work/types.ts'
 import { type AgentStage, figuredProcesses, type StageRecord } from '../../reports/plan-record.ts'
 import { knownSpanOf } from '../../reports/processes.ts'
-import { overlapOf, type Sample, type Sampled, type Time } from './intervals.ts'
+import { overlapOf, type Sampled, type Time } from './intervals.ts'
 import { INTERVALS_MIN } from './rate-change.ts'
 
 export type Facts = KindValues & Pick<StageSummary, 'ops'>
@@ -96,7 +96,8 @@ export function evenLoadsIn(stage: StageRecord, planned: IterationOutline | unde
 
 /** Returns the samples of a period, and the times in it that a pause or an outage has affected. */
 export function sampledIn({ from, until, processes, inFlight }: EvenLoad): Sampled {
-  return { from, until, inFlight, samples: processes.map(samplesOf), waits: processes.flatMap(({ waits }) => waits) }
+  const tracks = processes.map(({ start, result }) => ({ start, samples: result.perf }))
+  return { from, until, inFlight, tracks, waits: processes.flatMap(({ waits }) => waits) }
 }
 
 function startOf({ result, offsetMs }: AgentStage): number {
@@ -139,13 +140,4 @@ function secondsWithAllLanes(result: StageResult, planned: IterationOutline | un
 
 function inFlightOf({ stats, seconds, measuring }: StageResult): number {
   return Math.min(measuring.lanes, sum(stats, ({ totalNs }) => totalNs) / 1e9 / seconds || 0)
-}
-
-function samplesOf({ result: { perf }, start }: Process): Sample[] {
-  return perf
-    .map(({ second, ops, bytes, histogram, loads }, at) => {
-      const from = start + (perf[at - 1]?.second ?? 0)
-      return { from, until: start + second, ops, bytes, histogram, loads }
-    })
-    .filter(({ from, until }) => until > from)
 }

@@ -1,8 +1,11 @@
 /** Adds up the samples of several agents in intervals of one length, for each load by itself. Pure. */
 
-import { medianOf, sum } from '../../../shared/numbers.ts'
-import type { FineHistogram } from '../../../work/results/fine-histogram.ts'
-import { type LoadSample, OTHER_LOADS } from '../../../work/results/load-samples.ts'
+import { medianOf } from '../../../shared/numbers.ts'
+import { OTHER_LOADS } from '../../../work/results/load-samples.ts'
+import { rowsBetween, type Track } from '../../../work/results/row-cuts.ts'
+import { loadLinesOf, workIn } from '../../../work/results/row-lines.ts'
+import { type PerfSample, sumOfSamples, workOf } from '../../../work/results/rows.ts'
+import type { SummedWork } from '../../../work/results/work-sum.ts'
 
 /** In seconds after the start of the iteration's load, as all times here are. */
 export interface Time {
@@ -10,21 +13,8 @@ export interface Time {
   readonly until: number
 }
 
-/** The work of one agent in one of its rows. */
-export interface Sample extends Time {
-  readonly ops: number
-  readonly bytes: number
-  readonly histogram?: FineHistogram | undefined
-  readonly loads?: readonly LoadSample[] | undefined
-}
-
 /** The work of all agents in one interval. */
-export interface Interval extends Time {
-  ops: number
-  bytes: number
-  /** Of the samples whose middle lies in it. */
-  readonly histograms: FineHistogram[]
-}
+export type Interval = Time & SummedWork
 
 /** The course of one load. */
 export interface Series {
@@ -38,8 +28,8 @@ export interface Series {
 
 /** What some agents did in a time in which they asked for the same load. */
 export interface Sampled extends Time {
-  /** One list for each process. */
-  readonly samples: readonly (readonly Sample[])[]
+  /** One for each process. */
+  readonly tracks: readonly (Track & { readonly samples: readonly PerfSample[] })[]
   /** The times that say nothing about the usual load, such as pauses. */
   readonly waits: readonly Time[]
   readonly inFlight: number
@@ -54,61 +44,49 @@ export function overlapOf(a: Time, b: Time): number {
 
 /** Returns a series for each load. The loads that share one entry of the samples get none, because that would blend them. */
 export function seriesIn(sampled: Sampled): Series[] {
-  const all = sampled.samples.flat().filter((sample) => overlapOf(sample, sampled) > 0)
-  const names = new Set(all.flatMap(({ loads = [] }) => loads.map(({ name }) => name)))
-  if (names.size === 0) return [{ intervals: intervalsOf(sampled), inFlight: sampled.inFlight }]
+  const whole = sumOfSamples(rowsBetween([sampled.from, sampled.until], sampled.tracks))
+  const lines = loadLinesOf(whole)
+  if (lines.length === 0) return [seriesOf(sampled, whole, workOf)]
 
-  names.delete(OTHER_LOADS)
-  return [...names].map((name) => {
-    const loadIn = ({ loads }: Sample): LoadSample | undefined => loads?.find((one) => one.name === name)
-    const samples = sampled.samples.map((own) =>
-      own.map((sample) => ({ ops: 0, bytes: 0, ...loadIn(sample), from: sample.from, until: sample.until })),
-    )
-    const busyNs = sum(
-      all.flatMap((sample) => loadIn(sample) ?? []),
-      ({ ops, meanNs }) => ops * meanNs,
-    )
-    const inFlight = Math.min(sampled.inFlight, busyNs / 1e9 / (sampled.until - sampled.from))
-    return { name, intervals: intervalsOf({ ...sampled, samples, inFlight }), inFlight }
-  })
+  return lines
+    .filter(({ name }) => name !== OTHER_LOADS)
+    .map((line) => {
+      const { ops, meanNs } = workIn(whole, line)
+      const inFlight = Math.min(sampled.inFlight, (ops * meanNs) / 1e9 / (sampled.until - sampled.from))
+      return { name: line.name, ...seriesOf({ ...sampled, inFlight }, whole, (row) => workIn(row, line)) }
+    })
 }
 
-function intervalsOf(sampled: Sampled): Interval[] {
-  const seconds = intervalSecondsOf(sampled)
-  const length = Math.floor((sampled.until - sampled.from) / seconds + SPOILED_SHARE)
-  const intervals = Array.from({ length }, (_, at) => {
-    const from = sampled.from + at * seconds
-    return { from, until: from + seconds, ops: 0, bytes: 0, histograms: [] as FineHistogram[], waited: 0 }
-  })
-  const touchedBy = ({ from, until }: Time) =>
-    intervals.slice(
-      Math.max(0, Math.floor((from - sampled.from) / seconds)),
-      Math.max(0, Math.ceil((until - sampled.from) / seconds)),
-    )
+/** `whole`: the sum of the time. `workOfLoad` gives the part of a row that belongs to the series. */
+function seriesOf(sampled: Sampled, whole: PerfSample, workOfLoad: (row: PerfSample) => SummedWork): Series {
+  const { from, until, inFlight, tracks, waits } = sampled
+  const seconds = intervalSecondsOf(sampled, workOfLoad(whole).ops)
+  const length = Math.floor((until - from) / seconds + SPOILED_SHARE)
+  const edges = Array.from({ length: length + 1 }, (_, at) => from + at * seconds)
+  const intervals = rowsBetween(edges, tracks).map((row) => ({ ...workOfLoad(row), from: row.from, until: row.second }))
 
-  for (const sample of sampled.samples.flat()) {
-    for (const interval of touchedBy(sample)) {
-      const share = overlapOf(sample, interval) / (sample.until - sample.from)
-      interval.ops += share * sample.ops
-      interval.bytes += share * sample.bytes
+  const spoiled = new Set<Interval>()
+  for (const wait of waits) {
+    const [first, end] = [Math.floor((wait.from - from) / seconds), Math.ceil((wait.until - from) / seconds)]
+    for (const interval of intervals.slice(Math.max(0, first), Math.max(0, end))) {
+      if (overlapOf(wait, interval) > SPOILED_SHARE * seconds) spoiled.add(interval)
     }
-    const middle = (sample.from + sample.until) / 2
-    if (sample.histogram) intervals[Math.floor((middle - sampled.from) / seconds)]?.histograms.push(sample.histogram)
   }
-  for (const wait of sampled.waits) {
-    for (const interval of touchedBy(wait)) interval.waited = Math.max(interval.waited, overlapOf(wait, interval))
-  }
-
-  return intervals.filter(({ waited }) => waited <= SPOILED_SHARE * seconds)
+  return { intervals: intervals.filter((interval) => !spoiled.has(interval)), inFlight }
 }
 
 /** A whole number of samples, in which most lanes end an operation. Otherwise large objects would leave intervals empty. */
-function intervalSecondsOf(sampled: Sampled): number {
-  const within = sampled.samples.map((own) => own.filter((sample) => overlapOf(sample, sampled) > 0))
-  const lengths = within.map((own) => medianOf(own.map(({ from, until }) => until - from)))
+function intervalSecondsOf(sampled: Sampled, ops: number): number {
+  const lengths = sampled.tracks.map(({ start, samples }) => {
+    const times = samples.map(({ second }, at) => ({
+      from: start + (samples[at - 1]?.second ?? 0),
+      until: start + second,
+    }))
+    return medianOf(times.filter((time) => overlapOf(time, sampled) > 0).map(({ from, until }) => until - from))
+  })
   // Timers fire a little late, but the samples keep to their schedule.
   const sampleSeconds = Math.max(1, Math.round(10 * Math.max(...lengths)) / 10)
 
-  const latency = (sampled.inFlight * (sampled.until - sampled.from)) / sum(within.flat(), ({ ops }) => ops)
+  const latency = (sampled.inFlight * (sampled.until - sampled.from)) / ops
   return sampleSeconds * Math.max(1, Math.round(latency / sampleSeconds) || 1)
 }

@@ -3,11 +3,13 @@
 import { type Cause, causeOf, type IterationOutline, isLarge } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { NEIGHBOUR_NAME } from '../../../work/lanes/neighbour.ts'
-import { countOf, type FineHistogram, percentileOf, sumOfHistograms } from '../../../work/results/fine-histogram.ts'
+import { countOf, type FineHistogram, percentileOf } from '../../../work/results/fine-histogram.ts'
+import type { Row } from '../../../work/results/rows.ts'
+import { sumOfWork } from '../../../work/results/work-sum.ts'
 import { figuredProcesses, type StageRecord } from '../../reports/plan-record.ts'
 import { isBelowRate } from '../step-load.ts'
 import { evenLoadsIn, type Facts, hasEvenLoad, sampledIn } from './even-loads.ts'
-import { type Interval, type Sample, type Series, seriesIn, type Time } from './intervals.ts'
+import { type Interval, type Series, seriesIn, type Time } from './intervals.ts'
 import { withoutPassingDips } from './passing.ts'
 import { type Change, changeIn, exceedsCounting, LATENCY, levelsOf, RATE, TAIL_LATENCY } from './rate-change.ts'
 
@@ -116,19 +118,18 @@ function risesAcross(periods: readonly Period[]): Cause[] {
 export interface RowsSoFar {
   /** When the load began, as Unix time in ms. */
   readonly startAt: number
-  /** The total of all agents, while they asked for the same load. Each covers the seconds from `from` to `second`. */
-  readonly rows: readonly (Omit<Sample, 'until'> & { readonly second: number })[]
+  /** The total of all agents, while they asked for the same load. */
+  readonly rows: readonly Row[]
   /** The mean number of operations that run at once. */
   readonly inFlight?: number
 }
 
 /** Returns the same causes as `trendsIn`, for a stage that is still running. */
 export function trendsSoFar({ startAt, rows, inFlight = 0 }: RowsSoFar): Cause[] {
-  const samples = rows.map((row) => ({ ...row, until: row.second })).filter(({ from, until }) => until > from)
-  const time = { from: samples[0]?.from ?? 0, until: samples.at(-1)?.until ?? 0 }
+  const time = { from: rows[0]?.from ?? 0, until: rows.at(-1)?.second ?? 0 }
   const given = { startAt, commands: [], followsLoss: false, stalledSeconds: 0 }
 
-  return seriesIn({ ...time, samples: [samples], waits: [], inFlight }).flatMap((series) =>
+  return seriesIn({ ...time, tracks: [{ start: 0, samples: rows }], waits: [], inFlight }).flatMap((series) =>
     causesIn(series, movesMuch(series), given),
   )
 }
@@ -207,31 +208,20 @@ function latencyCause(series: Series, wanted: (typeof PERCENTILES)[number], give
   return causeOf('LATENCY_CHANGED', { percent, ...levels, ...timesOf(trend, given) })
 }
 
-interface TimedInterval extends Time {
-  readonly ops: number
-  readonly bytes: number
-  readonly histogram: FineHistogram
-}
+type TimedInterval = Interval & { readonly histogram: FineHistogram }
 
 /** Joins equally many intervals, so that each has about `ops` latencies or more. It leaves out those without any. */
 function timedIntervalsOf(intervals: readonly Interval[], ops: number): TimedInterval[] {
-  const timed = sum(intervals, ({ histograms }) => sum(histograms, countOf))
+  const timed = sum(intervals, ({ histogram }) => (histogram === undefined ? 0 : countOf(histogram)))
   const together = Math.ceil((ops * intervals.length) / timed)
 
-  return Array.from({ length: Math.floor(intervals.length / together) }, (_, at) => {
-    const parts = intervals.slice(at * together, (at + 1) * together)
-    return { ...totalOf(parts), histogram: sumOfHistograms(parts.flatMap(({ histograms }) => histograms)) }
-  }).filter((one): one is TimedInterval => one.histogram !== undefined)
+  return Array.from({ length: Math.floor(intervals.length / together) }, (_, at) =>
+    joined(intervals.slice(at * together, (at + 1) * together)),
+  ).filter((one): one is TimedInterval => one.histogram !== undefined)
 }
 
-/** `parts`: at least one. */
-function joined(parts: readonly TimedInterval[]): TimedInterval {
-  return { ...totalOf(parts), histogram: sumOfHistograms(parts.map(({ histogram }) => histogram)) as FineHistogram }
-}
-
-function totalOf(parts: readonly Omit<TimedInterval, 'histogram'>[]): Omit<TimedInterval, 'histogram'> {
-  const time = { from: parts[0]?.from ?? 0, until: parts.at(-1)?.until ?? 0 }
-  return { ...time, ops: sum(parts, ({ ops }) => ops), bytes: sum(parts, ({ bytes }) => bytes) }
+function joined<One extends Interval>(parts: readonly One[]): One {
+  return { ...sumOfWork(parts), from: parts[0]?.from ?? 0, until: parts.at(-1)?.until ?? 0 } as One
 }
 
 /** The seconds of one interval. */

@@ -14,8 +14,8 @@ import { jsonIn } from '../../../shared/json-in.ts'
 import { isWholeReport } from '../../reports/stage-report.ts'
 import { unwritableError } from '../files/atomic-files.ts'
 import { untilDiskIsQuiet } from '../files/quiet-disk.ts'
+import { linesIn, sizeOf, unreadableError } from '../files/reading.ts'
 import { SyncedFile, type SyncRules } from '../files/synced-file.ts'
-import { linesIn, sizeOf, unreadableError } from '../reader.ts'
 import {
   EditionCursor,
   Editions,

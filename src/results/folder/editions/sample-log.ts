@@ -7,25 +7,26 @@ import { deflateSync, inflateSync } from 'node:zlib'
 import { z } from 'zod'
 import { orElse } from '../../../shared/io-errors.ts'
 import { sum } from '../../../shared/numbers.ts'
-import { PERF_SAMPLES_MAX } from '../../../work/limits.ts'
+import { PERF_SAMPLES_MAX, SAMPLE_LINE_CHARS_MAX } from '../../../work/limits.ts'
 import { toldSampleSchema } from '../../../work/results/editions.ts'
-import { joinSamples } from '../../../work/results/measuring.ts'
+import type { Row } from '../../../work/results/rows.ts'
+import { joinSamples } from '../../../work/results/rows.ts'
 import { sampleInLine, sampleLine } from '../../../work/results/sample-cells.ts'
-import type { ToldSample } from '../../../work/results/so-far.ts'
 
 /** Samples in one block. At least this many stay uncompressed, for receivers that are a little behind. */
 const BLOCK_SAMPLES = 64
-/** A line with nine loads whose latencies fill all cells is shorter. */
-const LINE_CHARS_MAX = 32 * 1024
-const BLOCK_BYTES_MAX = LINE_CHARS_MAX * BLOCK_SAMPLES
+const BLOCK_BYTES_MAX = SAMPLE_LINE_CHARS_MAX * BLOCK_SAMPLES
 /** All samples must fit into one post. Beyond this many characters, older ones are joined in pairs. */
 const LOG_CHARS_MAX = 800_000
 
 const lineSchema = z
   .string()
-  .refine((line) => line.length <= LINE_CHARS_MAX && sampleInLine(line, ',') !== null, 'is not a sample')
+  .refine((line) => line.length <= SAMPLE_LINE_CHARS_MAX && sampleInLine(line, ',') !== null, 'is not a sample')
 /** Lines from `sampleLine`. Files up to format 9 have objects. */
-const samplesSchema = z.array(lineSchema.or(toldSampleSchema)).max(PERF_SAMPLES_MAX).readonly()
+const samplesSchema = z
+  .array(lineSchema.or(toldSampleSchema.transform((row) => sampleLine(row, ','))))
+  .max(PERF_SAMPLES_MAX)
+  .readonly()
 type Samples = z.infer<typeof samplesSchema>
 
 export const sampleNewsSchema = z.object({
@@ -47,7 +48,7 @@ interface Block {
 export class SampleLog {
   #count = 0
   #blocks: Block[] = []
-  #recent: Samples[number][] = []
+  #recent: string[] = []
 
   get count(): number {
     return this.#count
@@ -80,7 +81,7 @@ export class SampleLog {
   }
 
   /** Returns all samples in order, but leaves out a damaged block. The result then says that it lacks samples. */
-  all(): ToldSample[] {
+  all(): Row[] {
     return [...this.#blocks.flatMap(samplesInBlock), ...decoded(this.#recent)]
   }
 
@@ -107,14 +108,14 @@ export class SampleLog {
  * Joins samples in pairs, where one begins as the other ends. A stage may tell a sample again as part of a longer one, which replaces it. The
  * last sample stays alone, because the next block may replace it in that way.
  */
-function inPairs(told: readonly ToldSample[]): ToldSample[] {
+function inPairs(told: readonly Row[]): Row[] {
   const samples = told.filter(({ from }, at) => (told[at + 1]?.from ?? Number.POSITIVE_INFINITY) > from)
-  const joined: ToldSample[] = []
+  const joined: Row[] = []
   for (let at = 0; at < samples.length; at++) {
-    const [a, b] = [samples[at] as ToldSample, at + 2 < samples.length ? samples[at + 1] : undefined]
-    if (b === undefined || b.from !== a.sample.second || b.sample.warm !== a.sample.warm) joined.push(a)
+    const [a, b] = [samples[at] as Row, at + 2 < samples.length ? samples[at + 1] : undefined]
+    if (b === undefined || b.from !== a.second || b.warm !== a.warm) joined.push(a)
     else {
-      joined.push({ from: a.from, sample: joinSamples(a.sample, b.sample) })
+      joined.push({ ...joinSamples(a, b), from: a.from })
       at++
     }
   }
@@ -126,18 +127,18 @@ function blockOf(samples: Samples): Block {
 }
 
 function secondsOf(block: Block): number {
-  block.seconds ??= sum(samplesInBlock(block), ({ from, sample }) => sample.second - from)
+  block.seconds ??= sum(samplesInBlock(block), ({ from, second }) => second - from)
   return block.seconds
 }
 
 /** A damaged block has none. */
-function samplesInBlock({ text }: Block): ToldSample[] {
+function samplesInBlock({ text }: Block): Row[] {
   return orElse(() => {
     const json = inflateSync(Buffer.from(text, 'base64'), { maxOutputLength: BLOCK_BYTES_MAX }).toString()
     return decoded(samplesSchema.parse(JSON.parse(json)))
   }, [])
 }
 
-function decoded(samples: Samples): ToldSample[] {
-  return samples.flatMap((one) => (typeof one === 'string' ? (sampleInLine(one, ',') ?? []) : one))
+function decoded(samples: Samples): Row[] {
+  return samples.flatMap((one) => sampleInLine(one, ',') ?? [])
 }

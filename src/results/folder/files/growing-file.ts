@@ -80,6 +80,27 @@ export class GrowingFile {
     if (this.syncs) await append.handle.datasync()
   }
 
+  /** The position at which the next line will begin. */
+  get end(): number {
+    return this.#length ?? Buffer.byteLength(this.#head)
+  }
+
+  /** Removes the bytes between two positions, and moves the rest up. Throws ResultsError. */
+  async remove(from: number, until: number): Promise<void> {
+    try {
+      await using handle = await open(this.#temporary ?? this.file, 'r+')
+      const buffer = Buffer.alloc(CHUNK_CHARS)
+      for (let at = until; at < this.end; at += buffer.length) {
+        const { bytesRead } = await handle.read(buffer, 0, Math.min(buffer.length, this.end - at), at)
+        await handle.write(buffer, 0, bytesRead, at - until + from)
+      }
+      await handle.truncate(this.end - until + from)
+    } catch (error) {
+      throw unwritableError(this.file, error)
+    }
+    this.#length = this.end - until + from
+  }
+
   /** Removes a new version that hasn't replaced the old file. */
   async discard(): Promise<void> {
     if (this.#temporary !== null) await rm(this.#temporary, { force: true }).catch(() => {})

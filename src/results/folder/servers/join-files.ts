@@ -2,7 +2,7 @@
 
 import path from 'node:path'
 import { GrowingFile } from '../files/growing-file.ts'
-import { linesIn, sizeOf } from '../reader.ts'
+import { linesIn, sizeOf } from '../files/reading.ts'
 import { LINE_CHARS_MAX, parseServerLine, SERVERS_FILE } from './records.ts'
 
 interface Part {

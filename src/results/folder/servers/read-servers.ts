@@ -2,7 +2,7 @@
 
 import type { RunSummary } from '../../../criteria/mod.ts'
 import type { MachineRow } from '../../../work/machines/sample.ts'
-import { linesIn } from '../reader.ts'
+import { linesIn } from '../files/reading.ts'
 import {
   type ClockComparison,
   LINE_CHARS_MAX,

@@ -28,7 +28,7 @@ export interface FinderOptions extends Iteration {
   readonly known: readonly Happening[]
   /** Dips are only looked for in these times. The earliest comes first. */
   readonly evenTimes: readonly EvenTime[]
-  /** The names for `opsOfAgents` of the rows. */
+  /** The names for `opsOfTracks` of the rows. */
   readonly agentsOfRows?: readonly string[]
 }
 

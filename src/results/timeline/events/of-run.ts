@@ -2,12 +2,12 @@
 
 import { type Disturbance, FINDINGS, type RunEvent, type RunSummary, type StageSummary } from '../../../criteria/mod.ts'
 import { sum } from '../../../shared/numbers.ts'
+import type { TotalRow } from '../../../work/results/row-cuts.ts'
 import { absencesOf } from '../../figures/absences.ts'
 import { type TimedKill, timedKillsAt } from '../../figures/kills.ts'
 import { evenLoadsIn, hasEvenLoad } from '../../figures/rates/even-loads.ts'
 import { figuredAgents, figuredProcesses, type PlanRecord, type StageRecord } from '../../reports/plan-record.ts'
 import { totalOf } from '../../tables/perf-log.ts'
-import type { TotalSample } from '../../tables/perf-total.ts'
 import { absencesIn } from '../absent.ts'
 import { lagOf, seenIn } from '../seen.ts'
 import { plannedOf, timedStage } from '../timeline.ts'
@@ -21,7 +21,7 @@ type Found = FoundEvents & { readonly version: number }
 const foundIn = new WeakMap<StageRecord, Found>()
 
 /** Tells whether the events of an iteration have been found since its record last changed. */
-export function hasEvents(stage: StageRecord): boolean {
+function hasEvents(stage: StageRecord): boolean {
   return foundIn.get(stage)?.version === stage.version
 }
 
@@ -29,7 +29,7 @@ export function hasEvents(stage: StageRecord): boolean {
  * Yields the `rows` of an iteration's total, and finds its events on the way. The summaries of this record then have these events. So a
  * folder that has finer rows than the reports finds shorter dips. No check reads events, so all folders still have the same verdict.
  */
-export function* findingEvents<Row extends TotalSample>(
+export function* findingEvents<Row extends TotalRow>(
   stage: StageRecord,
   record: PlanRecord,
   rows: Iterable<Row>,
@@ -37,15 +37,14 @@ export function* findingEvents<Row extends TotalSample>(
   const { version } = stage
   const finder = finderOf(stage, record)
   for (const row of rows) {
-    const { second, ops, bytes, errors, histogram, warm } = row.sample
-    finder.add({ from: row.from, second, ops, bytes, errors, histogram, warm, opsOfAgents: row.opsOfTracks })
+    finder.add(row)
     yield row
   }
   foundIn.set(stage, { ...finder.finish(), version })
 }
 
 function eventsOf(stage: StageRecord, record: PlanRecord): FoundEvents {
-  if (!hasEvents(stage)) findingEvents(stage, record, totalOf(figuredAgents(stage))).forEach(() => {})
+  if (!hasEvents(stage)) findingEvents(stage, record, totalOf(stage)).forEach(() => {})
   return foundIn.get(stage) as Found
 }
 

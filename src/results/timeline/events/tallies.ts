@@ -5,34 +5,20 @@
 
 import type { EventLoad } from '../../../criteria/mod.ts'
 import { firstIndexWhere } from '../../../shared/numbers.ts'
-import { addHistograms, type FineHistogram, percentileOf, trimmed } from '../../../work/results/fine-histogram.ts'
+import type { TotalRow } from '../../../work/results/row-cuts.ts'
+import { type Row, workOf } from '../../../work/results/rows.ts'
+import { isTimed, type SummedWork, sumOfWork, workSince } from '../../../work/results/work-sum.ts'
 import type { Period } from './happenings.ts'
 
-/** What all agents together did from the second `from` of the load to `second`. */
-export interface EventRow {
-  readonly from: number
-  readonly second: number
-  readonly ops: number
-  readonly bytes: number
-  readonly errors: number
-  readonly histogram?: FineHistogram | undefined
-  /** It belongs to the warm-up. */
-  readonly warm?: boolean
-  /** The operations of each agent, if they are known. */
-  readonly opsOfAgents?: readonly number[] | undefined
-}
+/** A row of all agents together. The live view doesn't know the operations of each. */
+export type EventRow = Row & Partial<TotalRow>
 
 /** The sum of all rows up to the end of one. */
-export interface Tally {
+export interface Tally extends SummedWork {
   /** When that row ends, after the start of the load. */
   readonly atMs: number
   /** The time that the rows cover. It is less than `atMs` if some are missing. */
   readonly coveredMs: number
-  readonly ops: number
-  readonly bytes: number
-  /** The operations whose latencies are unknown. */
-  readonly untimed: number
-  readonly histogram: FineHistogram | undefined
   readonly opsOfAgents?: readonly number[] | undefined
 }
 
@@ -42,22 +28,17 @@ const BEFORE = { ms: 30_000, rowsMin: 8, rowsMax: 32 }
 const JITTER_MS = 50
 /** An event without a whole row gets the load of the rows around it, if these are at most this much longer than it, ms. */
 const AROUND_MS = 2100
-/** A p99 is unknown if the latencies of more than this share of the operations are. */
-const UNTIMED_SHARE = 0.01
 
 export function emptyTally(atMs: number): Tally {
-  return { atMs, coveredMs: 0, ops: 0, bytes: 0, untimed: 0, histogram: undefined }
+  return { ...sumOfWork([]), atMs, coveredMs: 0 }
 }
 
 export function tallyAfter(last: Tally, row: EventRow): Tally {
   return {
+    ...sumOfWork([last, workOf(row)]),
     atMs: 1000 * row.second,
     coveredMs: last.coveredMs + 1000 * (row.second - row.from),
-    ops: last.ops + row.ops,
-    bytes: last.bytes + row.bytes,
-    untimed: last.untimed + (row.histogram === undefined ? row.ops : 0),
-    histogram: row.histogram === undefined ? last.histogram : addHistograms(last.histogram, row.histogram),
-    opsOfAgents: row.opsOfAgents?.map((ops, agent) => ops + (last.opsOfAgents?.[agent] ?? 0)),
+    opsOfAgents: row.opsOfTracks?.map((ops, agent) => ops + (last.opsOfAgents?.[agent] ?? 0)),
   }
 }
 
@@ -136,20 +117,12 @@ export class KeptTallies {
 function loadBetween(first: Tally | undefined, last: Tally | undefined): EventLoad | null {
   if (first === undefined || last === undefined || last.coveredMs <= first.coveredMs) return null
 
-  const histogram = differenceOf(last.histogram, first.histogram)
-  const isTimed = last.untimed - first.untimed <= UNTIMED_SHARE * (last.ops - first.ops)
+  const work = workSince(first, last)
   return {
     opsPerSecond: rounded(rateBetween(first, last)),
     mibPerSecond: rounded(rateBetween(first, last, 'bytes') / 2 ** 20),
-    p99Us: histogram !== undefined && isTimed ? rounded(percentileOf(histogram, 99) / 1000) : null,
+    p99Us: work.histogram !== undefined && isTimed(work) ? rounded(work.p99Ns / 1000) : null,
   }
-}
-
-function differenceOf(all: FineHistogram | undefined, part: FineHistogram | undefined): FineHistogram | undefined {
-  if (all === undefined || part === undefined) return all
-
-  const counts = all.counts.map((count, at) => count - (part.counts[all.first + at - part.first] ?? 0))
-  return trimmed(counts, all.first)
 }
 
 function rounded(value: number): number {

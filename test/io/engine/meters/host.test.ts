@@ -10,7 +10,7 @@ import { figuresOf } from '../../../../src/work/machines/figures.ts'
 import type { MachineSample } from '../../../../src/work/machines/sample.ts'
 import { machineText } from '../../../../src/work/machines/sample-text.ts'
 import { OPS } from '../../../../src/work/operations.ts'
-import type { PerfSample } from '../../../../src/work/results/measuring.ts'
+import type { PerfSample } from '../../../../src/work/results/rows.ts'
 
 const numbers = (length: number): number[] => Array.from({ length }, (_, at) => at)
 
@@ -145,7 +145,7 @@ it('rows that are joined, kept or unfinished cover all the time, with one readin
   const recorder = new Recorder(board, 1)
   const log = new PerfLog([board], { agents: 10_000, intervalSeconds: 1, warmupSeconds: 0 }, meter)
   const kept: PerfSample[] = []
-  log.keepAll(({ sample }) => kept.push(sample))
+  log.keepAll((row) => kept.push(row))
   const readsIn = (samples: readonly PerfSample[]) => samples.map(({ machine }) => machine?.disks?.[0]?.reads)
 
   // The stage begins 5 s after the first reading.

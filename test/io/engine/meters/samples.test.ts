@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { collectStats } from '../../../../src/io/engine/meters/gauge.ts'
-import { PerfLog, recentLatencies } from '../../../../src/io/engine/meters/samples.ts'
+import { PerfLog } from '../../../../src/io/engine/meters/samples.ts'
 import { untilBeat } from '../../../../src/io/lanes/counters/beats.ts'
 import { newBoard, newCounts, openBoard, Recorder } from '../../../../src/io/lanes/counters/board.ts'
 import { OPS } from '../../../../src/work/operations.ts'
-import type { PerfSample } from '../../../../src/work/results/measuring.ts'
 import { samplesMax } from '../../../../src/work/results/measuring.ts'
+import type { PerfSample } from '../../../../src/work/results/rows.ts'
 import { execute } from '../../helpers.ts'
 
 const PUT = OPS.indexOf('put')
@@ -112,13 +112,29 @@ describe('counters', () => {
 
   it('give progress the p99 of all kinds of operations since the last report', () => {
     const { boards, recorder } = open()
-    const recent = recentLatencies(boards)
-    const p99 = () => recent().p99Ns
+    const log = new PerfLog(boards, { agents: 1, intervalSeconds: 1, warmupSeconds: 0 })
+    const p99At = (second: number) => log.recent(second).p99Ns
     recorder.success(PUT, 10, 1000)
     recorder.success(OPS.indexOf('stat'), 0, 2000)
-    expect(p99()).toBe(2007)
+    expect(p99At(1)).toBe(2007)
     recorder.success(PUT, 10, 1000)
-    expect([p99(), p99()]).toEqual([1007, 0])
+    expect([p99At(2), p99At(3)]).toEqual([1007, 0])
+  })
+
+  it('give progress the row of the log, with each kind of operation apart', () => {
+    const { boards, recorder } = open()
+    const log = new PerfLog(boards, { agents: 1, intervalSeconds: 1, warmupSeconds: 0 })
+    recorder.success(PUT, 10, 1000)
+    recorder.success(OPS.indexOf('stat'), 0, 2000)
+    log.tick(1)
+    recorder.success(PUT, 10, 1000)
+
+    const row = log.recent(1.001)
+    expect(row.loads?.map(({ kind, ops, maxNs }) => [kind, ops, maxNs])).toEqual([
+      ['put', 1, 1007],
+      ['meta', 1, 2007],
+    ])
+    expect(log.finish(2)[0]).toMatchObject({ second: row.second, ops: row.ops, loads: row.loads })
   })
 
   it('count more than 2 ** 32 operations with the same latency', () => {

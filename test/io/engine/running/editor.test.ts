@@ -2,16 +2,15 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { withAmendedEditions, withEditions } from '../../../../src/io/engine/running/editor.ts'
 import { now } from '../../../../src/io/mod.ts'
 import { type Edition, editionOf, withSamples } from '../../../../src/work/results/editions.ts'
-import type { PerfSample } from '../../../../src/work/results/measuring.ts'
-import { emptyReading, intervalOf, SampleList } from '../../../../src/work/results/measuring.ts'
+import { intervalOf, SampleList } from '../../../../src/work/results/measuring.ts'
 import { plainResult } from '../../../../src/work/results/result.ts'
-import type { ToldSample } from '../../../../src/work/results/so-far.ts'
+import type { PerfSample, Row } from '../../../../src/work/results/rows.ts'
 import type { RunOptions, StageResult } from '../../../../src/work/types.ts'
 
 vi.mock('../../../../src/io/system/clock.ts', async (original) => ({ ...(await original()), now: () => Date.now() }))
 
 const PLAIN = plainResult({ startedAt: 0, endedAt: 0 })
-const EMPTY = intervalOf(emptyReading(), 0)
+const EMPTY = intervalOf([])
 
 describe('the editor', () => {
   beforeEach(() => void vi.useFakeTimers())
@@ -69,13 +68,13 @@ describe('the editor', () => {
 
 describe('the samples of editions', () => {
   /** A stage with 10 operations in each second. */
-  function editionsOf(seconds: number, max: number): { results: StageResult[]; told: ToldSample[] } {
+  function editionsOf(seconds: number, max: number): { results: StageResult[]; told: Row[] } {
     const list = new SampleList(max)
-    const told: ToldSample[] = []
+    const told: Row[] = []
     const results = Array.from({ length: seconds }, (_, at) => {
       list.add({ ...EMPTY, ops: 10, second: at + 1, warm: true, cpu: null })
       const whole = { ...PLAIN, warmup: { ops: 10 * (at + 1), bytes: 0, errors: 0 }, perf: list.all() }
-      const { result, samples } = editionOf(whole, told.at(-1)?.sample.second ?? 0)
+      const { result, samples } = editionOf(whole, told.at(-1)?.second ?? 0)
       told.push(...samples)
       return result
     })

@@ -6,6 +6,7 @@ import { NO_OUTLINE, sentenceOf } from '../../../../src/criteria/mod.ts'
 import { hostCausesIn } from '../../../../src/results/checks/hosts/causes.ts'
 import { type Sampled, whileAllWorked } from '../../../../src/results/figures/all-working.ts'
 import { spreadsEvenly } from '../../../../src/work/lanes/lane-plan.ts'
+import { EMPTY_SAMPLE } from '../../../../src/work/results/rows.ts'
 
 const stageOf = (agents: readonly object[], classes: readonly string[] = []) =>
   ({
@@ -124,6 +125,7 @@ describe('the rate while all agents were working', () => {
       result: {
         ...{ startedAt: 1000, seconds, stats: [{ count: 1 }] },
         perf: counts.map((ops, at) => ({
+          ...EMPTY_SAMPLE,
           second: Math.min(at + 1, warm + seconds),
           ops,
           bytes: ops * 2 ** 20,

@@ -61,7 +61,7 @@ it('old editions are overwritten, each sample is written once, and the files go 
 
   expect(existsSync(path.join(dir, 'editions-1-b.jsonl'))).toBe(true)
   expect((await readEditions(dir, start)).map(workIn)).toEqual([`a: ${10 * at} gets, ${at} samples`])
-  expect(textOf('editions-1.jsonl').match(/"from"/g)).toHaveLength(at - 1)
+  expect(textOf('editions-1.jsonl').match(/"\d+,\d+,0,0,/g)).toHaveLength(at - 1)
 
   editions.settle(first)
   files.recorded(1)

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { SampleLog } from '../../../../src/results/folder/editions/sample-log.ts'
-import { sumOfSamples } from '../../../../src/work/results/measuring.ts'
+import { sumOfSamples } from '../../../../src/work/results/rows.ts'
 import { sampleLine } from '../../../../src/work/results/sample-cells.ts'
 import { History } from '../../histories.ts'
 
@@ -9,7 +9,7 @@ it('joins old samples once they no longer fit into a post, and keeps all their t
   const samples = [...new History({ seed: 1, agents: 1, seconds: 1600, loads }).samplesOf(0)]
   const log = new SampleLog()
   for (const [at, sample] of samples.entries())
-    log.add({ count: at + 1, recent: [sampleLine({ from: at, sample }, ',')] })
+    log.add({ count: at + 1, recent: [sampleLine({ ...sample, from: at }, ',')] })
 
   const news = log.since(0)
   expect(JSON.stringify(news).length).toBeLessThan(820_000)
@@ -17,6 +17,6 @@ it('joins old samples once they no longer fit into a post, and keeps all their t
   receiver.add(news)
   const kept = receiver.all()
   expect(kept.length).toBeLessThan(samples.length)
-  expect(kept.map(({ from }) => from)).toEqual([0, ...kept.slice(0, -1).map(({ sample }) => sample.second)])
-  expect(sumOfSamples(kept.map(({ sample }) => sample)).histogram).toEqual(sumOfSamples(samples).histogram)
+  expect(kept.map(({ from }) => from)).toEqual([0, ...kept.slice(0, -1).map(({ second }) => second)])
+  expect(sumOfSamples(kept).histogram).toEqual(sumOfSamples(samples).histogram)
 })

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
 import { renderPage, reportOf } from '../../../src/report/mod.ts'
-import { readForReport, readResults } from '../../../src/results/mod.ts'
+import { readResults } from '../../../src/results/folder/reader.ts'
 import { openResults } from '../outlined.ts'
 import { madeUpRun } from '../samples.ts'
 
@@ -23,7 +23,7 @@ it('a log above the limit is joined to intervals, and histograms to one for all 
   await results.finish({ status: 'completed', ending: null, unilateral: false })
 
   const whole = await readResults(results.dir)
-  const thinned = await readForReport(results.dir, 0)
+  const thinned = await readResults(results.dir, { logBytesMax: 0 })
   expect(whole.perf).toHaveLength(4 * seconds)
   expect(thinned.perf.length).toBeLessThan(2 * 1300)
   const sum = (rows: readonly { readonly ops: number }[]) => rows.reduce((total, { ops }) => total + ops, 0)

@@ -1,15 +1,15 @@
 /** One row for all agents, from their own samples. */
 
 import { describe, expect, it } from 'vitest'
-import { type Track, totalSamples } from '../../../src/results/tables/perf-total.ts'
 import { sum } from '../../../src/shared/numbers.ts'
-import { joinSamplePairs, type PerfSample } from '../../../src/work/results/measuring.ts'
-import type { ToldSample } from '../../../src/work/results/so-far.ts'
+import { joinSamplePairs } from '../../../src/work/results/measuring.ts'
+import { rowsBetween, type Track, totalRows } from '../../../src/work/results/row-cuts.ts'
+import type { PerfSample, Row } from '../../../src/work/results/rows.ts'
+import { type Operation, sampleOf, samplesOf } from '../../results/operations.ts'
 import { Prng } from '../../sim/prng.ts'
-import { type Operation, sampleOf, samplesOf } from '../operations.ts'
 
-const totalOf = (...tracks: Track[]): ToldSample[] => [...totalSamples(tracks)]
-const rateOf = ({ from, sample }: ToldSample): number => sample.ops / (sample.second - from)
+const totalOf = (...tracks: Track[]): Row[] => [...totalRows(tracks)]
+const rateOf = ({ from, second, ops }: Row): number => ops / (second - from)
 
 /** Samples that end at these seconds, of an agent with an even rate. */
 function even(ends: readonly number[], perSecond: number, ns = 1e6): PerfSample[] {
@@ -25,16 +25,16 @@ it('adds up rates, weighs means, and takes the worst percentile and the mean use
     { start: 0, samples: even([1, 2.001], 100, 1000).map(busy(0.1)) },
     { start: 0, samples: even([1.001, 2], 300, 2000).map(busy(0.5)) },
   )
-  expect(rows.map(({ sample }) => [sample.second, sample.ops])).toEqual([
+  expect(rows.map((sample) => [sample.second, sample.ops])).toEqual([
     [1.001, 400],
     [2.001, 400],
   ])
-  expect(rows[0]?.sample).toMatchObject({ get: { meanNs: 1750, p50Ns: 2007 }, maxNs: 2007, cpu: { user: 0.3 } })
+  expect(rows[0]).toMatchObject({ get: { meanNs: 1750, p50Ns: 2007 }, maxNs: 2007, cpu: { user: 0.3 } })
 })
 
 it('keeps a single agent as it is', () => {
   const samples = even([0.3, 1.3, 2.304, 9, 10, 11.6], 50).map((one, at) => ({ ...one, warm: at === 0 }))
-  expect(totalOf({ start: 0, samples }).map(({ sample }) => sample)).toEqual(samples)
+  expect(totalOf({ start: 0, samples })).toMatchObject(samples)
   expect(totalOf()).toEqual([])
 })
 
@@ -48,13 +48,31 @@ it('counts the work of an agent that stood still for the row in which it went on
   ]
   const rows = totalOf(...[even(seconds, 10), even(seconds, 10), frozen].map((samples) => ({ start: 0, samples })))
 
-  expect(rows.filter(({ sample }) => (sample.maxNs ?? 0) > 1e9).map(({ sample }) => sample.second)).toEqual([10])
-  expect(rows.map(({ sample }) => sample.ops)).toEqual([30, 30, 20, 20, 20, 20, 20, 20, 20, 100, 21, 21])
+  expect(rows.filter((sample) => (sample.maxNs ?? 0) > 1e9).map((sample) => sample.second)).toEqual([10])
+  expect(rows.map((sample) => sample.ops)).toEqual([30, 30, 20, 20, 20, 20, 20, 20, 20, 100, 21, 21])
+})
+
+it('has empty rows while all agents stood still, and also knows a stall in the first row', () => {
+  const frozen = [...even([1, 2], 10), sampleOf(7, new Array(50).fill(4.9e9)), sampleOf(8, [1e6])]
+  expect(totalOf({ start: 0, samples: frozen }).map(({ ops }) => ops)).toEqual([10, 10, 0, 0, 0, 0, 50, 1])
+
+  const early = { start: 0, samples: [sampleOf(4, new Array(40).fill(3.5e9))] }
+  const usual = { start: 0, samples: even([1, 2, 3, 4], 10) }
+  expect(totalOf(usual, early).map(({ ops }) => ops)).toEqual([10, 10, 10, 50])
+})
+
+it('cuts rows at any seconds, and leaves out the work before and after them', () => {
+  const rows = rowsBetween([1.5, 2, 4, 9], [{ start: 1, samples: even([1, 2, 3, 4], 100) }])
+  expect(rows.map(({ from, second, ops }) => [from, second, ops])).toEqual([
+    [1.5, 2, 50],
+    [2, 4, 200],
+    [4, 9, 100],
+  ])
 })
 
 it('has no spike if agents end a moment apart', () => {
   const rows = totalOf(...[3.06, 3.12, 3.18].map((end) => ({ start: 0, samples: even([1, 2, end], 6) })))
-  expect(rows.map(({ sample }) => sample.second)).toEqual([1, 2, 3.18])
+  expect(rows.map((sample) => sample.second)).toEqual([1, 2, 3.18])
   for (const row of rows) expect(rateOf(row)).toBeLessThan(19)
 })
 
@@ -106,13 +124,13 @@ describe('in generated runs', () => {
     const countsOf = (samples: readonly PerfSample[]) =>
       [true, false].map((warm) => {
         const own = samples.filter((one) => one.warm === warm)
-        const latencies = sum(own, ({ bins }) => sum(bins?.counts ?? []))
+        const latencies = sum(own, ({ histogram }) => sum(histogram?.counts ?? []))
         const highest = Math.max(...own.map(({ maxNs = 0 }) => maxNs))
         return [sum(own, ({ ops }) => ops), sum(own, ({ get }) => get.bytes), latencies, highest]
       })
     for (const { seed, agents, rows } of runs) {
       const expected = countsOf(agents.flatMap(({ samples }) => samples))
-      expect(countsOf(rows.map(({ sample }) => sample)), `seed ${seed}`).toEqual(expected)
+      expect(countsOf(rows), `seed ${seed}`).toEqual(expected)
     }
   })
 
@@ -123,13 +141,13 @@ describe('in generated runs', () => {
         const fastest = agents.map(({ start, log, samples }) => {
           const rates = samples.map(({ second }, at) => {
             const from = samples[at - 1]?.second ?? 0
-            if (start + second < row.from || start + from > row.sample.second) return 0
+            if (start + second < row.from || start + from > row.second) return 0
             return log.filter((one) => one.second > from && one.second <= second).length / (second - from)
           })
           return Math.max(...rates)
         })
-        const rounding = agents.length / (row.sample.second - row.from)
-        expect(row.sample.second - row.from, `seed ${seed}`).toBeGreaterThan(0.4)
+        const rounding = agents.length / (row.second - row.from)
+        expect(row.second - row.from, `seed ${seed}`).toBeGreaterThan(0.4)
         expect(rateOf(row), `seed ${seed}, at ${row.from} s`).toBeLessThanOrEqual(1.05 * sum(fastest) + rounding)
       }
     }
@@ -142,7 +160,7 @@ it('follows the rows of an agent that were joined once more, so that its slow op
   const usual = { start: 0, samples: rowsOf(1, () => [1e6]) }
   const joined = { start: 0.001, samples: rowsOf(2, (second) => new Array(3).fill(second === 4 ? 5e8 : 1e6)) }
 
-  const rows = [...totalSamples([usual, usual, joined])].map(({ sample }) => [
+  const rows = [...totalRows([usual, usual, joined])].map((sample) => [
     Math.round(sample.second),
     sample.ops,
     sample.p99Ns > 1e8,
