@@ -328,10 +328,7 @@ function optionsOf(
 ): UPlot.Options {
   const spec = newest()
   const isTime = spec.time !== undefined
-  const steps = isTime && {
-    paths: uPlot.paths.stepped?.({ align: 1, alignGaps: 1, extend: true }),
-    gaps: withEndOfLine,
-  }
+  const paths = isTime ? uPlot.paths.stepped?.({ align: 1, alignGaps: 1, extend: true }) : undefined
   const { cells, panel } = spec
   const limit = spec.limit?.y
   const range = spec.logarithmic === true ? decades : fromZero
@@ -371,7 +368,7 @@ function optionsOf(
         dash: dashOf(line.index),
         points: { show: false },
         ...(line.filled === true ? { fill: faded(colour(lineName(line.index))) } : {}),
-        ...steps,
+        ...(paths && { paths, gaps: withEndOfLine }),
         ...(cells && { paths: () => null }),
       })),
     ],
