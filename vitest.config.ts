@@ -31,7 +31,7 @@ const compute = [
 ]
 /** These judge rates, pauses or the moment of a start in real time, so no build, browser or crowd of peers runs beside them. */
 const timed = [
-  'test/e2e/{arming,failover,in-step,load-curves,lost-work,operator,prometheus,rolling,servers,stalls,steady,windows}.test.ts',
+  'test/e2e/{arming,failover,in-step,load-curves,lost-work,operator,prometheus,rolling,servers,stalled-agent,stalls,steady,windows}.test.ts',
   'test/lines/*.long.test.ts',
   'test/explanations/sweeps.long.test.ts',
   'test/fio-judge/requests.long.test.ts',

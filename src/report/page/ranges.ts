@@ -1,6 +1,6 @@
 /** The table of the slowest, the median and the fastest second of each measured row. */
 
-import { formatRate, formatSeconds, formatThroughput, withoutZeros } from '../../shared/format.ts'
+import { formatRate, formatSeconds, withoutZeros } from '../../shared/format.ts'
 import type { ReportData } from '../types.ts'
 import { type Child, h, muted } from './dom.ts'
 import { stageName } from './stages.ts'
@@ -25,9 +25,8 @@ export function rangesTable(data: ReportData): Child {
   )
   const throughputs = RANKS.map(
     ([rank, word]): Detail<Range> => [
-      `${word} throughput`,
-      ({ mibPerSecond }) => cell(mibPerSecond.fastest === 0 ? null : mibPerSecond[rank], formatThroughput),
-      { unit: 'MiB/s' },
+      `${word} MiB/s`,
+      ({ mibPerSecond }) => cell(mibPerSecond.fastest === 0 ? null : mibPerSecond[rank], formatRate),
     ],
   )
   const hasLongRows = ranges.some(({ rowSeconds }) => rowSeconds > 1)
@@ -38,9 +37,10 @@ export function rangesTable(data: ReportData): Child {
   ]
 
   const title = 'The slowest, median and fastest second'
-  return [
-    h('h3', {}, title),
+  return h(
+    'div',
+    { class: 'ranges' },
     detailsTable(title, ranges, [['Stage', nameOf], ...rates, ...throughputs, ...(hasLongRows ? [length] : [])]),
     hasLongRows && muted('These rows are longer than a second, so single seconds may have been slower or faster.'),
-  ]
+  )
 }
