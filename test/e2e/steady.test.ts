@@ -59,3 +59,14 @@ it('ends the rounds on all peers alike, and tells that an expectation is not met
   expect(submit.stdout).not.toMatch(/^ +4 .* of 3$/m)
   expect(submit.stderr).toMatch(/\nNOT MET {3}\S+\n$/)
 })
+
+it('a log has a line for each round of a load, and only the last table says whether the rounds were steady', async () => {
+  await using cluster = await Cluster.create()
+  const steady = 'until_steady={ round: 1s, window: 3, range: 1000%, slope: 1000%, at_most: 4 }'
+  const load = cluster.command(['load', 'data', 'randread', '--size', '1m', '--io-rate', '50', '--set', steady])
+  await load.ended
+
+  expect(load.stderr.match(/(?<=^done: .*, round )\d/gm)).toEqual(['1', '2', '3'])
+  expect(load.stderr).not.toContain('not steady')
+  expect(load.stdout).toContain('steady after 3 rounds')
+})

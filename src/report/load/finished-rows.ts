@@ -20,7 +20,7 @@ export function finishedRowLines(summary: RunSummary, width: number | null): str
   const { repeat } =
     summary.outline.stages.flatMap(({ iterations }) => iterations).find((one) => one.sequence === sequence) ?? {}
   const run = repeat && repeat.word !== 'epoch' ? `, ${repeat.word} ${repeat.number}` : ''
-  const rows = phaseRows(summary, (phase) => plannedParts(summary.outline, phase))
+  const rows = phaseRows(withoutSteadiness(summary), (phase) => plannedParts(summary.outline, phase))
   const [total] = rows
   if (total === undefined) return []
 
@@ -39,6 +39,15 @@ export function finishedRowLines(summary: RunSummary, width: number | null): str
   }
   const fitting = SPARE_FIGURES.map((_, count) => without(count)).find((line) => columnsOf(line) <= width)
   return [fitting ?? without(SPARE_FIGURES.length)]
+}
+
+/** Whether the rate is steady depends on the earlier rounds, which this summary lacks. The last table says it. */
+function withoutSteadiness(summary: RunSummary): RunSummary {
+  const answers = summary.answers.map((answer) => ({
+    ...answer,
+    points: answer.points.map((point) => ({ ...point, steady: null })),
+  }))
+  return { ...summary, answers }
 }
 
 function lineOf(label: string, { figure }: PhaseRow, metrics: readonly string[]): string {
