@@ -42,7 +42,7 @@ const timed = [
 
 /** These start first, so that no worker idles at the end. Vitest only knows the sizes of the files in a fresh clone. */
 const slowest = [
-  ...['clusters/slurm', 'clusters/kubernetes', 'hosts/ssh', 'hosts/ssh-restarts', 'hosts/load'],
+  ...['clusters/slurm', 'clusters/kubernetes', 'hosts/ssh', 'hosts/ssh-restarts', 'hosts/load', 'hosts/clocks'],
   ...['e2e/policies', 'e2e/operator', 'e2e/rolling', 'e2e/failover', 'e2e/other-tools'],
   ...['e2e/readme', 'e2e/package', 'e2e/release', 'e2e/profile', 'e2e/recipes', 'e2e/examples', 'e2e/new-kind'],
   ...['e2e/load', 'e2e/load-data', 'ci/binaries.long', 'io/native/native-lanes.long', 'e2e/kill'],

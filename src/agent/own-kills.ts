@@ -6,9 +6,10 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlanRef, StageReport, StartDecision } from '../barrier/mod.ts'
-import { type Mesh, now } from '../mesh/mod.ts'
+import type { Mesh } from '../mesh/mod.ts'
 import { isDueAt, type Kill, readKill } from '../plan/mod.ts'
 import type { ReportContent } from '../results/reports/stage-report.ts'
+import { now } from '../shared/system/clock.ts'
 import type { AgentRuntime } from './agent-runtime.ts'
 import type { Log } from './log.ts'
 

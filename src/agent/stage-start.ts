@@ -91,7 +91,8 @@ async function announcedStart({ event, runtime, mesh, signal }: ReleasedStage): 
   // A new measurement has had no time to drift.
   const errorMs = clock.offsetMs === offsetMs ? offsetErrorMs : undefined
   return {
-    startAt: startAt + offsetMs - clock.offsetMs,
+    // Without a measurement, the core has cut the wait short if the leader's clock is ahead.
+    startAt: Math.max(startAt + offsetMs, runtime.start.startAt) - clock.offsetMs,
     offsetMs: clock.offsetMs,
     offsetErrorMs: errorMs ?? clock.roundTripMs / 2,
   }

@@ -118,12 +118,12 @@ export class BarrierCore {
   /**
    * Handles one input, and returns the outputs that the driver must carry out in order. Nothing else changes the core. `now` must never
    * decrease. `send` and `broadcast` may be lost, delayed, duplicated or reordered; everything else must happen exactly once. Throws only
-   * InvariantError.
+   * InvariantError. `wallAheadMs`: the wall clock minus `now`. It only dates decisions, see plan/dating.ts.
    */
-  step(input: Input, now: number, dice: number): Output[] {
+  step(input: Input, now: number, dice: number, wallAheadMs = 0): Output[] {
     const state = this.#state
     if (state.left) return []
-    const step = new Step(state, now, dice)
+    const step = new Step(state, now, dice, wallAheadMs)
     const promised = state.promised
     const { leader, plan } = state
     const lateMs = state.expectedWakeAt === null ? 0 : now - state.expectedWakeAt

@@ -140,7 +140,7 @@ export type Output =
   | { readonly type: 'plan_started'; readonly decision: StartDecision; readonly plan: PlanRef }
   /**
    * Start the stage that ends at `sequence` at `startAt` (own clock, ms; immediately if it has passed). `offsetMs` is the
-   * clock offset used to compute it: leader's clock minus own.
+   * plan's clock minus the own one, by the measurement that gave `startAt`; 0 if there is none.
    */
   | {
       readonly type: 'run_stage'
@@ -265,7 +265,7 @@ export interface CoreStatus {
     /** Only if it has said that it was suspended: how long ago its last pause began and ended. */
     readonly pause?: { readonly fromMs: number; readonly untilMs: number } | undefined
   }[]
-  /** Leader's clock minus own, ms, and the round trip it was measured with; null before the first measurement. */
+  /** The plan's clock, or without a plan the leader's, minus the own one, ms; and the round trip to the leader. Null before the first measurement. */
   readonly clock: { readonly offsetMs: number; readonly roundTripMs: number } | null
   readonly rejected: Readonly<Record<string, number>>
 }

@@ -25,6 +25,7 @@ export { rosterOf } from './invariants.ts'
 export { limits as barrierLimits } from './limits.ts'
 export { mayReturnAs } from './membership.ts'
 export { abortWaitMs } from './pace.ts'
+export { dated } from './plan/dating.ts'
 export {
   judge,
   limitRules,

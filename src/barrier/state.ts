@@ -204,6 +204,14 @@ export interface Applicant {
   readonly isFree: boolean
 }
 
+/** What a peer knows of the clock on which a plan's dates are: see plan/dating.ts. */
+export interface PlanClock {
+  /** The name of the agent whose clock it is. */
+  readonly of: string
+  /** That clock minus the own one, ms. */
+  readonly aheadMs: number
+}
+
 /** The plan that this peer takes part in, from the proposal of its start until it ends. */
 export interface PlanState {
   readonly ref: PlanRef
@@ -217,6 +225,8 @@ export interface PlanState {
   readonly group: GroupState | null
   openSequence: number
   openSlot: number
+  /** Null until this peer has measured the clock of a leader that made one of the decisions. */
+  clock: PlanClock | null
   /** When the stage of the open sequence began, own clock. */
   openedAt: number
   /** The common start of that stage's load, own clock. Null until it is announced, and in a stage that has none. */

@@ -4,6 +4,7 @@ import type { CoreStatus } from './interface.ts'
 import { bestSample } from './leadership/offset.ts'
 import { nameOf, stageAt } from './membership.ts'
 import { awaitedNote, vacantNames } from './plan/absence.ts'
+import { planClockIn } from './plan/dating.ts'
 import { leaderless } from './plan/giving-up.ts'
 import { standingsOf } from './plan/leader.ts'
 import { waitingSubmissions } from './plan/submission.ts'
@@ -12,10 +13,7 @@ import type { CoreState } from './state.ts'
 /** Returns the status of a core: its role, leader, plan, members and known peers. */
 export function describe(state: CoreState, now: number): CoreStatus {
   const { plan, leader } = state
-  const leaderPeer = leader === null ? undefined : state.peers.get(leader.peer)
-  const best = bestSample(leaderPeer?.offsets ?? [])
-  const own = state.lead === null ? null : { offsetMs: 0, roundTripMs: 0 }
-  const vacant = plan === null || own === null ? [] : vacantNames(plan, standingsOf({ state, now }, plan))
+  const vacant = plan === null || state.lead === null ? [] : vacantNames(plan, standingsOf({ state, now }, plan))
   return {
     self: state.self,
     role: state.lead !== null ? 'leader' : state.campaign !== null ? 'candidate' : 'follower',
@@ -37,7 +35,19 @@ export function describe(state: CoreState, now: number): CoreStatus {
       lastHeardMs: now - lastHeardAt,
       ...(pause && { pause: { fromMs: now - pause.from, untilMs: now - pause.until } }),
     })),
-    clock: own ?? (best === undefined ? null : { offsetMs: best.offsetMs, roundTripMs: best.roundTripMs }),
+    clock: clockOf(state),
     rejected: Object.fromEntries(state.rejected),
   }
+}
+
+function clockOf({ plan, leader, lead, peers }: CoreState): CoreStatus['clock'] {
+  const ofLeader = leader === null ? undefined : bestSample(peers.get(leader.peer)?.offsets ?? [])
+  const sample = lead === null ? ofLeader : { offsetMs: 0, roundTripMs: 0 }
+  if (sample === undefined) return null
+
+  // Until a new leader has decided something, the earlier measurement is all that leads to the plan's clock.
+  const last = plan?.log.at(-1)
+  const clock =
+    last !== undefined && last.ballot.peer === leader?.peer ? planClockIn(last, sample.offsetMs) : plan?.clock
+  return { offsetMs: clock?.aheadMs ?? sample.offsetMs, roundTripMs: sample.roundTripMs }
 }

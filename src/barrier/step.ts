@@ -11,11 +11,14 @@ export class Step {
   readonly state: CoreState
   readonly now: number
   readonly dice: number
+  /** The wall clock minus `now`, ms. */
+  readonly wallAheadMs: number
 
-  constructor(state: CoreState, now: number, dice: number) {
+  constructor(state: CoreState, now: number, dice: number, wallAheadMs = 0) {
     this.state = state
     this.now = now
     this.dice = dice
+    this.wallAheadMs = wallAheadMs
   }
 
   emit(output: Output): void {

@@ -3,6 +3,7 @@
 import module from 'node:module'
 import { parentPort } from 'node:worker_threads'
 import { codeOf, type IoErrorCode, isIoErrorCode, messageOf } from '../shared/io-errors.ts'
+import { clockOrigin } from '../shared/system/clock.ts'
 import type { LaneWork } from '../work/lanes/lane-plan.ts'
 import { hasJobs, isWorkload } from '../work/lanes/lane-plan.ts'
 import { Ownership } from '../work/objects/ownership.ts'
@@ -71,7 +72,7 @@ function send(message: FromThread): void {
 }
 
 port.on('message', (message: ToThread) => {
-  if (message.kind === 'ping') send({ kind: 'pong', at: now(), sentAt: message.sentAt })
+  if (message.kind === 'ping') send({ kind: 'pong' })
   if (message.kind === 'job') void runJob(message)
   if (message.kind === 'stop' && running?.job.id === message.id) running.stores.cancel()
 })
@@ -140,7 +141,6 @@ const KINDS: { readonly [Type in LaneWork['type']]: LaneKind<Works[Type]> } = {
 const kindOf = ({ work }: Job): LaneKind => KINDS[work.type]
 
 async function runJob(job: Job): Promise<void> {
-  const receivedAt = now()
   const addresses = new AddressCounts()
   const remote = await remoteFor(job, addresses)
   const onListing = (): void => {
@@ -171,7 +171,7 @@ async function runJob(job: Job): Promise<void> {
     // With thousands of lanes, this would delay the start.
     const fileLanes = job.remote === null && threads !== null ? fileLanesOf(state, lanes, threads) : null
     if (isWorkload(job.work) && job.work.connectsAhead === true) await remote?.connect(lanes.length)
-    send({ kind: 'ready', id: job.id, at: now(), receivedAt })
+    send({ kind: 'ready', id: job.id })
     if (remote !== null) await renewUntilStart(state, remote)
     Atomics.wait(control, CONTROL.GO, 0)
     if (Atomics.load(control, CONTROL.GO) === 1) await runLanes(state, { lanes, fileLanes, threads }, news)
@@ -303,9 +303,9 @@ interface ArmedLanes {
 
 async function runLanes(state: JobState, { lanes, fileLanes, threads }: ArmedLanes, news: NewsClock): Promise<void> {
   const { job, timing } = state
-  const clock = new Float64Array(job.clock)
-  timing.toEngineClock = performance.timeOrigin + (clock[1 + (job.assignments[0]?.index ?? 0)] ?? 0)
-  timing.startAt = (clock[0] ?? 0) - timing.toEngineClock
+  const [startAt = 0] = new Float64Array(job.clock)
+  timing.toEngineClock = clockOrigin()
+  timing.startAt = startAt - timing.toEngineClock
   const [first] = lanes
   if (first === undefined) return
   news.keepSending()

@@ -5,6 +5,9 @@ import { parentPort } from 'node:worker_threads'
 import { causeCodeOf, codeOf, messageOf } from '../shared/io-errors.ts'
 import { TASKS } from './engine/tasks/task-table.ts'
 import type { FromThread, ToThread } from './lanes/jobs.ts'
+import { takeParentClock } from './system/thread-clock.ts'
+
+takeParentClock()
 
 parentPort?.on('message', async (message: ToThread) => {
   if (message.kind !== 'task') return

@@ -1,7 +1,8 @@
 /** Drives the barrier core: inbox -> step -> outputs, with one timer. The only source of its time and random numbers. */
 
 import { BarrierCore, type CoreStatus, type Input, type Member, type Output } from '../barrier/mod.ts'
-import { now } from './clock.ts'
+import { steadyNow } from '../shared/system/clock.ts'
+import { Dates } from './dates.ts'
 
 /** Longer timers fire at once. An early tick changes nothing. */
 const TIMER_MS_MAX = 2 ** 31 - 1
@@ -17,6 +18,7 @@ export interface Carrier {
 export class Driver {
   readonly #core: BarrierCore
   readonly #carrier: Carrier
+  readonly #dates = new Dates()
   readonly #inbox: { readonly input: Input; readonly at: number }[] = []
   #started = false
   #running = false
@@ -25,7 +27,7 @@ export class Driver {
   #timer: NodeJS.Timeout | undefined
   /** The time that the timer is set for; null if it isn't set. Most steps leave it as it is. */
   #timerAt: number | null = null
-  #last = now()
+  #last = steadyNow()
 
   constructor(self: Member, carrier: Carrier) {
     this.#core = new BarrierCore({ self, now: this.#last, dice: Math.random() })
@@ -44,7 +46,7 @@ export class Driver {
   }
 
   status(): CoreStatus {
-    return this.#core.status(now())
+    return this.#dates.ofStatus(this.#core.status(steadyNow()))
   }
 
   successors(): string[] {
@@ -56,10 +58,10 @@ export class Driver {
   }
 
   /**
-   * Queues an input for the core, and handles it at once if the driver is started and idle. `at`: when it happened, on this process's
-   * clock. For messages that is their arrival, not the time they are handled.
+   * Queues an input for the core, and handles it at once if the driver is started and idle. `at`: when it happened, by
+   * `steadyNow()`. For messages that is their arrival, not the time they are handled.
    */
-  feed(input: Input, at = now()): void {
+  feed(input: Input, at = steadyNow()): void {
     if (this.#stopped) return
     this.#inbox.push({ input, at })
     if (this.#started && !this.#running) this.#drain()
@@ -70,7 +72,8 @@ export class Driver {
     try {
       for (let next = this.#inbox.shift(); next !== undefined && !this.#stopped; next = this.#inbox.shift()) {
         this.#last = Math.max(this.#last, next.at)
-        for (const output of this.#core.step(next.input, this.#last, Math.random())) this.#carrier.carry(output)
+        const outputs = this.#core.step(next.input, this.#last, Math.random(), this.#dates.wallAheadMs)
+        for (const output of outputs) this.#carrier.carry(this.#dates.of(output))
       }
     } catch (error) {
       this.stop()
@@ -87,7 +90,7 @@ export class Driver {
     clearTimeout(this.#timer)
     this.#timerAt = wakeAt
     if (wakeAt === null || this.#stopped) return
-    const wait = Math.min(TIMER_MS_MAX, Math.max(0, Math.ceil(wakeAt - now())))
+    const wait = Math.min(TIMER_MS_MAX, Math.max(0, Math.ceil(wakeAt - steadyNow())))
     this.#timer = setTimeout(() => this.#tick(), wait)
   }
 

@@ -18,10 +18,11 @@ import {
   type StartDecision,
   type StopRequest,
 } from '../barrier/mod.ts'
+import { steadyNow } from '../shared/system/clock.ts'
 import { runtimeName } from '../shared/system/version.ts'
 import { allMessages } from './all-messages.ts'
+import { atMost } from './at-most.ts'
 import { clientChannel, requestBudget } from './client.ts'
-import { atMost, now } from './clock.ts'
 import { AddressBook, type FailedAddress } from './discovery/address-book.ts'
 import { describeUnreached, LARGE_PACKETS_LOST } from './discovery/dial-errors.ts'
 import { Finder } from './discovery/finder.ts'
@@ -530,7 +531,7 @@ class RunningMesh implements Mesh {
   /** Reports a refusal, at most one per second, reason and sender: a flood of messages must not become a flood of log lines. */
   #refused(reason: RefuseReason, from: string, expected: string, got: string, mismatch?: Mismatch): void {
     const key = `${reason} ${from}`
-    const at = now()
+    const at = steadyNow()
     if (at - (this.#refusedAt.get(key) ?? 0) < 1000) return
     if (this.#refusedAt.size > 1000) this.#refusedAt.clear()
     this.#refusedAt.set(key, at)

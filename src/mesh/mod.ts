@@ -11,7 +11,6 @@
  */
 
 export { runtimeName } from '../shared/system/version.ts'
-export { now } from './clock.ts'
 export { MeshError } from './errors.ts'
 export { GroupError, type GroupErrorCode } from './group/errors.ts'
 export { joinClosedGroup } from './group/group.ts'

@@ -168,7 +168,7 @@ function lastMoment(stages: readonly ReportStage[], agents: readonly ReportAgent
 
 function notesOf(clock: Moments, series: readonly StageSeries[], histograms: number): string[] {
   const notes = [
-    `All times use ${clock.reference}'s clock; the other hosts' clock offsets are corrected.`,
+    `All times use ${clock.reference}'s clock, as it was set at the start of the plan; the other hosts' clock offsets are corrected.`,
     "Rates are based on the slowest agent's run time, with its absences. Time spent waiting at barriers isn't counted.",
     'Percentiles cover all operations of all agents (merged histograms, not averages).',
   ]

@@ -8,7 +8,7 @@ import { printable } from '../shared/width.ts'
 /** The user has to look after each of these agents, so a line names more of them than usual. summary.json has all. */
 const NAMES_MAX = 24
 
-/** Returns one sentence for each group of agents that may work until the same time. `until` and `now`: Unix time in ms. */
+/** Returns one sentence for each group of agents that may work until the same time. `until` and `now`: Unix time in ms, on the same clock. */
 export function describeUnconfirmed(agents: Readonly<NonNullable<RunSummary['mayStillWork']>>, now: number): string[] {
   const secondOf = (until: number | null): number | null => (until === null ? null : 1000 * Math.ceil(until / 1000))
 

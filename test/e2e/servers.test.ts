@@ -329,10 +329,7 @@ stages:
     await using scene = await newScene()
     const { cluster } = scene
     const ahead = path.join(cluster.folder, 'ahead.cjs')
-    await writeFile(
-      ahead,
-      `Object.defineProperty(performance, 'timeOrigin', { value: performance.timeOrigin + ${HOUR} })`,
-    )
+    await writeFile(ahead, `const { now } = Date; Date.now = () => now() + ${HOUR}`)
     cluster.start('a', { env: { NODE_OPTIONS: `--require ${ahead}` } })
     await cluster.met()
     await writeFile(path.join(cluster.folder, 'plan.yaml'), UNTIL_RELEASED(scene.released))

@@ -1,18 +1,22 @@
-/** Compares a command's wall clock with that of an agent, so that what the command has seen itself gets its place among the agents' rows. */
+/** Compares a command's wall clock with that of an agent, so that it can turn its own times into the plan's, and back. */
 
+import type { RunSummary } from '../../criteria/mod.ts'
 import type { PeerInfo } from '../../mesh/mod.ts'
 import type { ClockComparison } from '../../results/mod.ts'
 import { type AskedMesh, agentsOf, askPeer } from './ask-peers.ts'
 import type { NodeDocument } from './client-protocol.ts'
 
-/** A wall clock may be set at any time. */
+/** The clocks of two hosts drift apart. */
 const COMPARE_EVERY_MS = 15_000
+const JUMP_MS = 100
 const RETRY_MS = 1000
 const ANSWER_MS = 3000
 /** The fastest round trip counts. */
 const ROUND_TRIPS = 3
 /** Smaller changes don't matter for rows of a second. */
 const SAME_MS = 5
+/** One answer is enough, but some agents may be cut off. */
+const ASKED_MAX = 8
 
 interface Measured extends ClockComparison {
   /** The leader's clock minus the agent's. Null if the agent doesn't know it. */
@@ -34,6 +38,8 @@ export class ClockWatch {
   #isComparing = false
   /** By `performance.now()`. */
   #dueAt = 0
+  /** The wall clock minus `performance.now()` at the last comparison. It changes if the clock is set, or the machine sleeps. */
+  #wallAheadMs = 0
 
   /** `onChange` gets the first comparison, and each that says something new. */
   constructor(mesh: AskedMesh, onChange: (comparison: ClockComparison) => void) {
@@ -48,15 +54,18 @@ export class ClockWatch {
     await this.settled
   }
 
-  /** Compares the clocks again if that is due, or if the command now follows another agent: the earlier one may be lost. */
+  /** Compares the clocks again if that is due, if the wall clock has jumped, or if the command now follows another agent: the earlier one may be lost. */
   heard(from: PeerInfo): void {
-    if (this.#isComparing || (from.peerId === this.#followed && performance.now() < this.#dueAt)) return
+    const wallAheadMs = Date.now() - performance.now()
+    const isDue = performance.now() >= this.#dueAt || Math.abs(wallAheadMs - this.#wallAheadMs) > JUMP_MS
+    if (this.#isComparing || (from.peerId === this.#followed && !isDue)) return
 
     const isMember = ({ name }: PeerInfo): boolean => this.#members.has(name)
     const peer = isMember(from) ? from : agentsOf(this.#mesh).find((one) => isMember(one) && one.connected)
     if (peer === undefined) return
 
     this.#followed = from.peerId
+    this.#wallAheadMs = wallAheadMs
     this.#isComparing = true
     this.settled = this.#compare(peer)
   }
@@ -65,7 +74,7 @@ export class ClockWatch {
     let best: Measured | null = null
     for (let trips = 0; trips < ROUND_TRIPS; trips++) {
       // It is tried again soon. Without any comparison, the results say that the rows have no place.
-      const measured = await this.#ask(peer).catch(() => null)
+      const measured = await compareClock(this.#mesh, peer).catch(() => null)
       if (measured === null) break
       if (best === null || measured.errorMs < best.errorMs) best = measured
     }
@@ -82,24 +91,52 @@ export class ClockWatch {
     if (leaderOffsetMs !== null) this.leaderAheadMs = Math.round(this.#last.offsetMs + leaderOffsetMs)
   }
 
-  async #ask(peer: PeerInfo): Promise<Measured | null> {
-    const askedAt = Date.now()
-    const read = (answer: NodeDocument): Measured | null => {
-      const at = Date.now()
-      if (answer.type !== 'clock' || at < askedAt) return null
-
-      const errorMs = Math.ceil((at - askedAt) / 2) + 1
-      const offsetMs = Math.round(answer.now - (askedAt + at) / 2)
-      // Most clocks are synchronized more precisely than this can measure.
-      const { leaderOffsetMs } = answer
-      return { at, agent: peer.name, offsetMs: Math.abs(offsetMs) <= errorMs ? 0 : offsetMs, errorMs, leaderOffsetMs }
-    }
-    return await askPeer(this.#mesh, peer, { type: 'clock' }, AbortSignal.timeout(ANSWER_MS), read)
-  }
-
   close(): void {
     this.#members = new Set()
   }
+}
+
+/**
+ * Asks the agents of a plan for the time, and returns the plan's clock minus this machine's wall clock, ms. Null if none of them answers.
+ * It asks now, because the machine may have slept since the plan began.
+ */
+export async function planAheadMs(mesh: AskedMesh, { stages }: Pick<RunSummary, 'stages'>): Promise<number | null> {
+  const compared = stages.flatMap(({ agents }) => agents).filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
+  const offsets = new Map(compared.map(({ name, offsetMs }) => [name, offsetMs]))
+  const peers = agentsOf(mesh).filter(({ name, connected }) => connected && offsets.has(name))
+  const done = new AbortController()
+
+  const ask = async (peer: PeerInfo): Promise<number> => {
+    const measured = await compareClock(mesh, peer, done.signal)
+    if (measured === null) throw new Error(`${peer.name} didn't tell its time`)
+    return measured.offsetMs + (offsets.get(peer.name) as number)
+  }
+  return await Promise.any(peers.slice(0, ASKED_MAX).map(ask))
+    .catch(() => null)
+    .finally(() => done.abort())
+}
+
+/** Makes one round trip to an agent. Null if it doesn't answer in time. */
+async function compareClock(mesh: AskedMesh, peer: PeerInfo, ...signals: AbortSignal[]): Promise<Measured | null> {
+  const askedAt = Date.now()
+  const read = (answer: NodeDocument): Measured | null => {
+    const at = Date.now()
+    // Otherwise the wall clock was set meanwhile, or the machine has slept.
+    if (answer.type !== 'clock' || at < askedAt || at > askedAt + ANSWER_MS) return null
+
+    const errorMs = Math.ceil((at - askedAt) / 2) + 1
+    const offsetMs = Math.round(answer.now - (askedAt + at) / 2)
+    // Most clocks are synchronized more precisely than this can measure.
+    const { leaderOffsetMs } = answer
+    return { at, agent: peer.name, offsetMs: Math.abs(offsetMs) <= errorMs ? 0 : offsetMs, errorMs, leaderOffsetMs }
+  }
+  return await askPeer(
+    mesh,
+    peer,
+    { type: 'clock' },
+    AbortSignal.any([AbortSignal.timeout(ANSWER_MS), ...signals]),
+    read,
+  )
 }
 
 /** Whether a comparison is with another agent, or rules out the offset of the last one. */

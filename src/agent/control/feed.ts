@@ -5,9 +5,10 @@
 
 import { z } from 'zod'
 import { type Leaderless, mayReturnAs, type PlanRef, type StartDecision, type Unreported } from '../../barrier/mod.ts'
-import { type ClientChannel, type MeshEvent, now } from '../../mesh/mod.ts'
+import type { ClientChannel, MeshEvent } from '../../mesh/mod.ts'
 import { EditionCursor, type Editions, OBSERVATIONS_MAX, type ToldEdition } from '../../results/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
+import { now } from '../../shared/system/clock.ts'
 import { type Packed, Packer } from '../../shared/system/differences.ts'
 import type { Post } from '../../work/channel/topic.ts'
 import { stateKeyOf, topicOf } from '../../work/kinds/topics.ts'

@@ -23,6 +23,7 @@ import {
   withoutZeros,
 } from '../../shared/format.ts'
 import { sum } from '../../shared/numbers.ts'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { printable } from '../../shared/width.ts'
 import type { StageProgress } from '../../work/types.ts'
 import { endedMembers } from './leaderless.ts'
@@ -250,7 +251,7 @@ export function withProgress(
   peer: string,
   sequence: number,
   progress: StageProgress,
-  heardAt = Date.now(),
+  heardAt = steadyNow(),
 ): PlanView {
   if (sequence !== view.sequence) return view
   const agents = view.agents.map((agent) => (agent.peer === peer ? { ...withReport(agent, progress), heardAt } : agent))

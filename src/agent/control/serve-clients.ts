@@ -1,11 +1,12 @@
 /** The node's side of the client protocol: reads one request from each stream and answers it. */
 
 import type { StopRequest, SubmitOutcome } from '../../barrier/mod.ts'
-import { type ClientChannel, type Mesh, MeshError, now } from '../../mesh/mod.ts'
+import { type ClientChannel, type Mesh, MeshError } from '../../mesh/mod.ts'
 import { parsePlan, toPlanSpec } from '../../plan/mod.ts'
 import { startSpreadErrorOf, startSpreadOf } from '../../results/figures/start-spread.ts'
 import { withNote } from '../../results/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
+import { now } from '../../shared/system/clock.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
 import {

@@ -1,7 +1,6 @@
 /** Makes the documents that the live page receives. */
 
 import type { RunSummary } from '../../criteria/mod.ts'
-import { now as clock } from '../../mesh/mod.ts'
 import {
   type LaneNow,
   machinesOverTime,
@@ -17,6 +16,7 @@ import {
 } from '../../report/mod.ts'
 import { KILLED } from '../../shared/deeds.ts'
 import { compareNames } from '../../shared/names.ts'
+import { now as clock } from '../../shared/system/clock.ts'
 import { percentileOf } from '../../work/results/fine-histogram.ts'
 import { type AgentView, doneShare, timeShare, totalsOf } from '../control/progress.ts'
 import type { Documents } from './hub.ts'

@@ -1,7 +1,8 @@
 /** The pages of `paceline node`, which has its news from the mesh. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Mesh, type MeshEvent, now } from '../../mesh/mod.ts'
+import type { Mesh, MeshEvent } from '../../mesh/mod.ts'
+import { now } from '../../shared/system/clock.ts'
 import type { NodeDocument, PeerStatus } from '../control/client-protocol.ts'
 import { type AgentProgress, agentProgressSchema } from '../control/feed.ts'
 import { observationOf } from '../control/observations.ts'

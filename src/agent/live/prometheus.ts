@@ -2,8 +2,9 @@
 
 import prom from '@prometheus-io/client'
 import { z } from 'zod'
-import { now as clock, runtimeName } from '../../mesh/mod.ts'
+import { runtimeName } from '../../mesh/mod.ts'
 import type { DecisionLine, ResultFolder, RunSummary } from '../../results/mod.ts'
+import { now as clock } from '../../shared/system/clock.ts'
 import { BIN_BOUNDS_NS } from '../../work/results/latency-bins.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'
 import type { AgentProgress } from '../control/feed.ts'

@@ -2,11 +2,11 @@
 
 import type { PlanRef, StageReport, StartDecision } from '../../barrier/mod.ts'
 import { NO_OUTLINE, type Outline, type RunSummary } from '../../criteria/mod.ts'
-import { now } from '../../mesh/mod.ts'
 import { shownPlan } from '../../results/folder/plan-outline.ts'
 import { clientName, clientRowsOf } from '../../results/machines/clients.ts'
 import { MachineHistory } from '../../results/machines/history.ts'
 import { type Decided, Editions, inWholeRun, type ResultFolder, ResultsSoFar } from '../../results/mod.ts'
+import { now } from '../../shared/system/clock.ts'
 import { machineInText } from '../../work/machines/sample-text.ts'
 import { sampleInLine } from '../../work/results/sample-cells.ts'
 import type { NodeDocument } from '../control/client-protocol.ts'

@@ -1,7 +1,8 @@
 /** Makes spans from the events that this node logs. Times are on its own clock, as in the log. */
 
 import type { StartDecision } from '../../barrier/mod.ts'
-import { type MeshEvent, now } from '../../mesh/mod.ts'
+import type { MeshEvent } from '../../mesh/mod.ts'
+import { now } from '../../shared/system/clock.ts'
 import type { LogEvent } from '../events.ts'
 import { RootSpan } from './root.ts'
 import { type Attributes, Span } from './span.ts'

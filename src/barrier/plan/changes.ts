@@ -4,7 +4,7 @@ import { admit } from '../group/admission.ts'
 import { isNamed } from '../invariants.ts'
 import { limits } from '../limits.ts'
 import { mayRejoin } from '../membership.ts'
-import type { Exclusion, ReleaseDecision, StageReport } from '../protocol/decisions.ts'
+import type { Dating, Exclusion, ReleaseDecision, StageReport } from '../protocol/decisions.ts'
 import { workKey } from '../protocol/editions.ts'
 import { reportsThatFit } from '../protocol/payloads.ts'
 import type { Member, StageSpec } from '../protocol/plans.ts'
@@ -13,6 +13,7 @@ import type { LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
 import { isLost, lastSignOf, withSilence } from './absence.ts'
 import { witnessNote } from './collecting.ts'
+import { datingOf } from './dating.ts'
 import { droppedWork } from './dropped-work.ts'
 import type { Standing } from './policy.ts'
 import { heldReports, keptReports } from './reports.ts'
@@ -22,13 +23,14 @@ export function headOf(
   step: Step,
   plan: PlanState,
   lead: LeaderState,
-): Pick<ReleaseDecision, 'plan' | 'sequence' | 'ballot' | 'leader' | 'changes' | 'lacksWitness'> {
+): Pick<ReleaseDecision, 'plan' | 'sequence' | 'ballot' | 'leader' | 'changes' | 'lacksWitness' | keyof Dating> {
   const { ref, openSequence, openSlot } = plan
   return {
     plan: ref,
     sequence: openSequence,
     ballot: lead.ballot,
     leader: step.state.self.name,
+    ...datingOf(step, plan),
     ...(openSlot !== openSequence && { changes: openSlot - openSequence }),
     ...witnessNote(step, plan, lead),
   }

@@ -30,6 +30,7 @@ import { type CoreState, type GroupState, type HeldReport, newPeer, type PlanSta
 import type { Step } from '../step.ts'
 import { emitStop } from './aborting.ts'
 import { withSilence } from './absence.ts'
+import { datingOf, planClockIn } from './dating.ts'
 import { canHelp, reopen, runMakeUp } from './make-up.ts'
 import { carriedFinals, dropCarried, heldReports, keptReports, reportsOf, settleEditions } from './reports.ts'
 import { unreportedNote } from './unreported.ts'
@@ -60,6 +61,7 @@ export function bind(step: Step, start: StartDecision, entry: Decision = start):
     group: start.spec.group === undefined ? null : newGroup(start),
     openSequence: 0,
     openSlot: 0,
+    clock: null,
     openedAt: now,
     loadAt: null,
     stageNotes: new Map(),
@@ -148,7 +150,7 @@ export function enterLate(step: Step, { start, releases }: Returning, entry: Rel
     mayWork: members.some(isOwn) && !finalsOf(keptReports(plan, sequence), sequence).some(isOwn),
     ...(plan.loadAt !== null && { hasLoadBegun: true }),
   }
-  const clock = clockOf(step, entry.ballot.peer) ?? EQUAL_CLOCK
+  const clock = offsetToPlan(step, entry) ?? EQUAL_CLOCK
   step.emit({ type: 'run_stage', plan: plan.ref, sequence, startAt, ...clock, members, late })
 }
 
@@ -229,7 +231,7 @@ function helpIfNamed(step: Step, plan: PlanState, decision: StartDecision | Rele
   if (makeUp === undefined || !isNamed(makeUp.helpers, step.state.self)) return
 
   const startAt = ownTime(step, decision, decision.startAt)
-  const offsetMs = offsetTo(step, decision.ballot.peer) ?? 0
+  const { offsetMs } = offsetToPlan(step, decision) ?? EQUAL_CLOCK
   runMakeUp(step, plan, { ...makeUp, members: decision.members, startAt, offsetMs })
 }
 
@@ -260,6 +262,8 @@ function record(step: Step, plan: PlanState, decision: Decision, startAt: number
   if (isKept) plan.log.push(decision)
   // The leader of a newer decision looks after the members from now on.
   if (state.farewell?.sequence !== slot || !samePlan(state.farewell.plan, plan.ref)) state.farewell = null
+  const offset = offsetTo(step, decision.ballot.peer)
+  if (offset !== null) plan.clock = planClockIn(decision, offset)
   plan.openSlot = slot + 1
   plan.accepted = null
   plan.known = null
@@ -438,9 +442,11 @@ export function releaseAlone(step: Step): void {
   plan.accepted = null
   if (state.lead !== null) resetLead(step)
 
+  const dating = datingOf(step, plan)
+  const offsetMs = dating.toDateMs ?? 0
   if (isLast && canHelp(plan, plan.position, state.self)) {
     const pass = makeUpsAt(plan.log, plan.position).length + 1
-    return runMakeUp(step, plan, { pass, helpers: [state.self], members: [state.self], startAt: now, offsetMs: 0 })
+    return runMakeUp(step, plan, { pass, helpers: [state.self], members: [state.self], startAt: now, offsetMs })
   }
 
   const decision: ReleaseDecision = {
@@ -449,6 +455,7 @@ export function releaseAlone(step: Step): void {
     sequence: plan.position,
     ballot: { term: state.promised.term, peer: state.self.peer },
     leader: state.self.name,
+    ...dating,
     policy: 'best_effort',
     members: [state.self],
     ready: [state.self.peer],
@@ -460,7 +467,7 @@ export function releaseAlone(step: Step): void {
   for (const report of decision.reports) plan.editions.held.delete(workKey(report))
   dropCarried(plan, decision)
   step.emit({ type: 'decided', decision, unilateral: true, waitedMs: now - plan.waitingSince })
-  startNext(step, plan, now, EQUAL_CLOCK)
+  startNext(step, plan, now, { offsetMs })
 }
 
 /** A peer that continues alone only calls a member dead with proof. In the stage of the loss, it says what a leader would say of it. */
@@ -525,10 +532,10 @@ function goOn(step: Step): void {
   }
   const decision = plan.decisions[plan.position]
   if (decision === undefined || decision.kind === 'abort') return
-  // Without a measurement, assume equal clocks. The maximum limits the delay if a clock jumped.
-  const clock = clockOf(step, decision.ballot.peer) ?? EQUAL_CLOCK
-  const startAt = announcedStart(plan, decision) ?? decision.startAt
-  startNext(step, plan, Math.min(startAt - clock.offsetMs, now + limits.startLeadMaxMs), clock)
+  // Without a measurement, assume equal dates. The maximum limits the delay if they differ.
+  const offsetMs = offsetTo(step, decision.ballot.peer) ?? step.wallAheadMs - (decision.toDateMs ?? 0)
+  const startAt = (announcedStart(plan, decision) ?? decision.startAt) - offsetMs
+  startNext(step, plan, Math.min(startAt, now + limits.startLeadMaxMs), offsetToPlan(step, decision) ?? EQUAL_CLOCK)
 }
 
 function startNext(step: Step, plan: PlanState, startAt: number, clock: Clock): void {
@@ -551,8 +558,14 @@ export function offsetTo(step: Step, peer: string): number | null {
   return clockOf(step, peer)?.offsetMs ?? null
 }
 
+/** Returns the clock of a decision's dates minus our own, with the largest possible error; null if its leader's was never measured. */
+export function offsetToPlan(step: Step, decision: Decision): Clock | null {
+  const clock = clockOf(step, decision.ballot.peer)
+  return clock && { ...clock, offsetMs: planClockIn(decision, clock.offsetMs).aheadMs }
+}
+
 /** Returns the other peer's clock minus our own, with the largest possible error; null if never measured. */
-export function clockOf({ state, now }: Step, peer: string): Clock | null {
+function clockOf({ state, now }: Step, peer: string): Clock | null {
   if (peer === state.self.peer) return { offsetMs: 0, offsetErrorMs: 0 }
   const best = bestSample(state.peers.get(peer)?.offsets ?? [])
   return best === undefined ? null : { offsetMs: best.offsetMs, offsetErrorMs: errorOf(best, now) }

@@ -60,6 +60,7 @@ import { giveUpIfBlocked } from './blocked.ts'
 import { changesSoFar, headOf, nextChange } from './changes.ts'
 import { awaitsEditions, ofLost, wantedEditions } from './collecting.ts'
 import { bind } from './course.ts'
+import { datingOf } from './dating.ts'
 import { awaitsSilent, awaitsSilentOf, workLeftMs } from './lease.ts'
 import { startIfAllArmed } from './load-start.ts'
 import { makeUpBefore, stageToJudge } from './make-up.ts'
@@ -473,6 +474,7 @@ function startDecision(
     sequence: 0,
     ballot: lead.ballot,
     leader: state.self.name,
+    ...(spec.group === undefined && datingOf(step, null)),
     spec,
     members,
     // Leaves members time to measure the leader's clock. If preparing takes longer, a later start is announced.

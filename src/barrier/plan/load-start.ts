@@ -16,7 +16,7 @@ import type { Message } from '../protocol/messages.ts'
 import type { PeerId } from '../protocol/plans.ts'
 import type { LeaderState, PlanState } from '../state.ts'
 import type { Step } from '../step.ts'
-import { clockOf, offsetTo, ownTime } from './course.ts'
+import { offsetTo, offsetToPlan, ownTime } from './course.ts'
 import { majorityOf, type Standing } from './policy.ts'
 
 type Of<T extends Message['type']> = Extract<Message, { type: T }>
@@ -193,9 +193,9 @@ function passedStart(step: Step, { decisions, position }: PlanState): number {
 
 /** Tells the driver to start the load of its running stage at `startAt` (own clock, ms). */
 export function startLoad(step: Step, plan: PlanState, startAt: number): void {
-  // Results refer to the clock of the leader that released the stage, even if another one leads by now.
-  const releaser = plan.unilateral ? undefined : plan.decisions[plan.position - 1]?.ballot.peer
-  const clock = releaser === undefined ? null : clockOf(step, releaser)
+  // Results refer to the decision that released the stage, even if another peer leads by now.
+  const release = plan.unilateral ? undefined : plan.decisions[plan.position - 1]
+  const clock = release === undefined ? null : offsetToPlan(step, release)
   plan.load = 'started'
   step.emit({ type: 'start_load', plan: plan.ref, sequence: plan.position, startAt, offsetMs: null, ...clock })
 }

@@ -102,7 +102,15 @@ export interface MakeUp {
   readonly helpers: readonly Member[]
 }
 
-interface DecisionBase {
+/** How the times of a decision become dates. Outside the core they are dates already: `dated` in plan/dating.ts lists every time. */
+export interface Dating {
+  /** The name of the agent on whose clock the dates are. Missing if that is the decision's leader. */
+  readonly clock?: string | undefined
+  /** Add it to a time in the clock of `ballot.peer` to get a date, ms. Missing for 0. */
+  readonly toDateMs?: number | undefined
+}
+
+interface DecisionBase extends Dating {
   readonly plan: PlanRef
   readonly sequence: number
   /** Ballot and name of the leader that first proposed this decision. */

@@ -110,7 +110,7 @@ const unreported = z
     }),
   )
   .max(limits.exclusionsMax)
-const decisionBase = { plan, sequence, ballot, leader: name }
+const decisionBase = { plan, sequence, ballot, leader: name, clock: name.optional(), toDateMs: time.optional() }
 const names = z.array(name).max(limits.membersMax)
 const lost = z.strictObject({ name, reason: z.enum(['left', 'lost', 'late', 'out of step']) })
 const groupNote = z.strictObject({

@@ -14,6 +14,7 @@ import { commandLine, describeLeftovers, type SavePlan, type Started } from './l
 import { describeResuming } from './resume/offer.ts'
 import type { SessionEnd } from './session-end.ts'
 import { shortPath } from './short-path.ts'
+import { unconfirmedHere } from './unconfirmed.ts'
 import { hasCleaned } from './unreached.ts'
 import { describeUnwritten } from './unwritten.ts'
 
@@ -60,7 +61,7 @@ export function lastLinesOf(
   const steps = [...(fix === '' ? [] : [fix]), ...advice, ...(resume.length > 0 ? resume : ofHosts)]
   const asides = [
     ...(ofPlan !== null && unwritten !== null ? [printable(`${unwritten.cause} ${unwritten.step}`)] : []),
-    ...describeUnconfirmed(end.summary?.mayStillWork ?? end.mayStillWork ?? [], Date.now()),
+    ...describeUnconfirmed(unconfirmedHere(end), Date.now()),
     ...(resume.length > 0 ? [...ofHosts, ...leftovers] : []),
   ]
 

@@ -1,10 +1,10 @@
 /** How a plan has ended for the command that followed it. */
 
-import { describeEnding, type Ending, type PlanStatus, type StopRequest } from '../../barrier/mod.ts'
+import { describeEnding, type Ending, type PlanStatus, type StopRequest, someOf } from '../../barrier/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { ShownMachines } from '../../report/shown.ts'
 import type { PlanResults, RunSummary } from '../../results/mod.ts'
-import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
+import { EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import type { KillLogs } from './kill-logs.ts'
 import type { Unwritten } from './unwritten.ts'
 
@@ -48,6 +48,8 @@ export interface SessionEnd {
   readonly mayHaveFinished?: boolean
   /** Only without a summary: the agents that hadn't confirmed the abort when the user quit. */
   readonly mayStillWork?: RunSummary['mayStillWork']
+  /** Only if the summary says until when an agent may work: the plan's clock minus this machine's, ms. Missing if no agent has told it. */
+  readonly planAheadMs?: number
   /** With `quorum_lost`: the agents that this command hasn't heard can't go on either. */
   readonly isLostForAll?: boolean
   readonly summary: RunSummary | null
@@ -91,4 +93,14 @@ export const QUIT_BY_HAND: SessionEnd = {
   results: null,
   isWhole: false,
   summary: null,
+}
+
+/** Returns the end of a command that reaches none of these agents. The plan may well complete, so its results aren't marked as ended. */
+export function outOfReach(
+  names: readonly string[],
+  runId: string,
+): Pick<SessionEnd, 'status' | 'reason' | 'exit' | 'mayGoOn'> {
+  const attachWith = `paceline submit --attach --run-id ${runId}`
+  const reason = `no connection to ${someOf(names)}; the plan may still be running. "${attachWith}" fetches its results`
+  return { status: 'lost', reason, exit: EXIT_OUT_OF_REACH, mayGoOn: true }
 }

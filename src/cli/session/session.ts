@@ -54,10 +54,11 @@ import {
   withUnwritten,
 } from '../../results/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
-import { EXIT_DATA_LOST, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
+import { EXIT_DATA_LOST } from '../../shared/exit-codes.ts'
 import { orElse } from '../../shared/io-errors.ts'
 import { wantsColor } from '../../shared/paint.ts'
 import { atMost } from '../../shared/system/at-most.ts'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import { printable } from '../../shared/width.ts'
 import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
@@ -70,9 +71,9 @@ import { explainRefusal } from './missing-agents.ts'
 import { ResumeCheck } from './resume/checking.ts'
 import { hasWorked } from './resume/resumed-run.ts'
 import { takeOverServerRows } from './server-reading.ts'
-import { CTRL_C, QUIT_BY_HAND, type SessionEnd, withAddition } from './session-end.ts'
+import { CTRL_C, outOfReach, QUIT_BY_HAND, type SessionEnd, withAddition } from './session-end.ts'
 import type { SessionOptions, Watcher } from './session-options.ts'
-import { describeAwaitedStop, stillAtWork, TELL_AWAITED_MS } from './unconfirmed.ts'
+import { describeAwaitedStop, planClockFor, stillAtWork, TELL_AWAITED_MS } from './unconfirmed.ts'
 import { describeUnwritten, type Unwritten, unwrittenOf } from './unwritten.ts'
 
 export { QUIT_BY_HAND, type SessionEnd, type SessionOptions, type Watcher }
@@ -135,7 +136,7 @@ class Session {
     this.#contact = new Contact(options.mesh)
     this.#commands = new TimedCommands(options.plan, options.runId, this.#contact)
     this.#outline = options.plan.outline
-    this.#view = newPlanView(options.runId, stageViews(options.plan.outline), Date.now())
+    this.#view = newPlanView(options.runId, stageViews(options.plan.outline), steadyNow())
     const isTerminal = canRedraw(process.stderr)
     const mode = options.quiet ? 'silent' : isTerminal ? 'live' : 'plain'
     this.#display = showProgress(process.stderr, this.#view, { mode, color: wantsColor(isTerminal, process.env) })
@@ -201,8 +202,9 @@ class Session {
       const ofMembers = end.kind === 'lost' ? null : untilWritten(mesh, this.#submission, decisions)
       this.#isClosing = true
       const own = await this.#close(end)
+      const clock = await planClockFor(mesh, own.summary)
       const writtenBy = (await Promise.race([ofMembers, signals.second.then(() => null)])) ?? []
-      const closed = { ...own, ...(this.#whyUnwritten && { unwritten: this.#whyUnwritten, writtenBy }) }
+      const closed = { ...own, ...clock, ...(this.#whyUnwritten && { unwritten: this.#whyUnwritten, writtenBy }) }
       return abort.signal.aborted && closed.exit !== 0 ? { ...closed, exit: exitAfterSignal(closed.exit) } : closed
     } finally {
       hasEnded = true
@@ -258,7 +260,7 @@ class Session {
   }
 
   #take(document: NodeDocument, from: PeerId): void {
-    const now = Date.now()
+    const now = steadyNow()
     this.#contact.heard(from)
     this.#options.onHeard?.()
     if (this.#isOutOfReach) this.#display.print('connected again')
@@ -396,7 +398,7 @@ class Session {
     this.#decisions = this.#decisions.filter(({ decision }) => decision.sequence <= sequence)
     this.#editions.forgetAfter(sequence)
     const kept = [...this.#decisions]
-    const now = Date.now()
+    const now = steadyNow()
     let view = newPlanView(this.#options.runId, this.#view.stages, now)
     for (const { decision, unilateral } of kept) view = withDecision(view, decision, unilateral, now)
     this.#show(view)
@@ -517,7 +519,7 @@ class Session {
         throw new PacelineError(end.code, end.message, { exitCode: end.exit })
       case 'lost': {
         const isAccepted = plan !== 0 || this.#options.attachedTo !== null
-        if (end.silent.length > 0 && isAccepted) return { ...nothing, ...this.#outOfReach(end.silent) }
+        if (end.silent.length > 0 && isAccepted) return { ...nothing, ...outOfReach(end.silent, this.#options.runId) }
         // Nodes with `--once` only wait a minute for a submitter that is cut off.
         const ending: Ending =
           end.silent.length === 0
@@ -540,13 +542,6 @@ class Session {
         return { plan, status, reason, ending, unilateral, exit, results, isWhole, isLostForAll, summary }
       }
     }
-  }
-
-  /** The plan may well complete: its results aren't marked as ended. */
-  #outOfReach(names: readonly string[]): Pick<SessionEnd, 'status' | 'reason' | 'exit' | 'mayGoOn'> {
-    const attachWith = `paceline submit --attach --run-id ${this.#options.runId}`
-    const reason = `no connection to ${someOf(names)}; the plan may still be running. "${attachWith}" fetches its results`
-    return { status: 'lost', reason, exit: EXIT_OUT_OF_REACH, mayGoOn: true }
   }
 
   async #finish(status: PlanStatus, ending: Ending | null, unilateral: boolean): Promise<RunSummary | null> {

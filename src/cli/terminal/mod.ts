@@ -9,6 +9,7 @@
  */
 
 import type { PlanView } from '../../agent/control/progress.ts'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { LiveBlock, type TerminalStream } from './live-block.ts'
 import { renderBlock } from './live-lines.ts'
 import { PLAIN_INTERVAL_MS, plainChanges, plainPauseMs, plainStart, plainStatus } from './plain-lines.ts'
@@ -39,7 +40,7 @@ export function showProgress(stream: TerminalStream, first: PlanView, options: D
 
 function showLive(stream: TerminalStream, first: PlanView, color: boolean): ProgressDisplay {
   let view = first
-  const block = new LiveBlock(stream, (width) => renderBlock(view, { width, color, now: Date.now() }))
+  const block = new LiveBlock(stream, (width) => renderBlock(view, { width, color, now: steadyNow() }))
   sayThrough((text) => block.print(text))
   return {
     update: (next) => {
@@ -60,7 +61,7 @@ function showPlain(stream: TerminalStream, first: PlanView): ProgressDisplay {
   const print = (text: string): void => void stream.write(`${wrapToStream(text, stream)}\n`)
   let written = { openedAt: 0, at: 0 }
   const timer = setInterval(() => {
-    const now = Date.now()
+    const now = steadyNow()
     const { openedAt } = view
     if (written.openedAt === openedAt && now - written.at < plainPauseMs(now - openedAt)) return
     written = { openedAt, at: now }

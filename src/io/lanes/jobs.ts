@@ -183,10 +183,7 @@ export interface Job {
   readonly lease?: Float64Array
   /** See `SPACE_LEASE`. Default: the lanes take no space, or nobody knows how much is free. */
   readonly spaceLease?: Float64Array | undefined
-  /**
-   * Float64. [0]: start time by the engine's clock, ms. [1 + lane]: the engine's clock minus the thread's clock, ms.
-   * [1 + lanes]: see stop-time.ts.
-   */
+  /** Float64, by the engine's clock, ms. [0]: the start. [1]: see stop-time.ts. */
   readonly clock: SharedArrayBuffer
   /** Int32 counters from which lanes take the next objects: [op] in a workload, else [0]. Prepares and cleanups add their own. */
   readonly cursors: SharedArrayBuffer
@@ -224,13 +221,11 @@ export interface Job {
   readonly kept: KeptFiles
   /** Null if operations aren't logged. */
   readonly opLog: OpLogLink | null
-  /** When this was sent, by the engine's clock, ms. */
-  readonly sentAt: number
 }
 
 export type ToThread =
   | Job
-  | { readonly kind: 'ping'; readonly sentAt: number }
+  | { readonly kind: 'ping' }
   /** `access` null: the renewal has failed. */
   | { readonly kind: 'renewed'; readonly renewal: number; readonly access: Access | null }
   | { readonly kind: 'stop'; readonly id: number }
@@ -254,12 +249,11 @@ export interface ErrorCount extends Failure {
   readonly message: string
 }
 
-/** `at`: when it was sent, by the thread's clock, ms. Together with `sentAt` it limits the difference between the clocks. */
 export type FromThread =
   | TaskAnswer
   | { readonly kind: 'renew'; readonly renewal: number; readonly identity: Identity }
-  | { readonly kind: 'pong'; readonly at: number; readonly sentAt: number }
-  | { readonly kind: 'ready'; readonly id: number; readonly at: number; readonly receivedAt: number }
+  | { readonly kind: 'pong' }
+  | { readonly kind: 'ready'; readonly id: number }
   | { readonly kind: 'error'; readonly id: number; readonly lane: number; readonly error: ErrorCount }
   | { readonly kind: 'rows'; readonly id: number; readonly text: string }
   | ({ readonly kind: 'news'; readonly id: number } & ThreadFacts)

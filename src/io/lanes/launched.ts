@@ -7,7 +7,7 @@ import type { OpLog } from './op-log.ts'
 import type { LaneThread } from './pool.ts'
 import { noteStop } from './stop-time.ts'
 
-export type LaunchedJob = Omit<Job, 'assignments' | 'sentAt' | 'opLog'>
+export type LaunchedJob = Omit<Job, 'assignments' | 'opLog'>
 
 /** Sends a stage's job to the lane threads, and then starts, stops or cancels their lanes. */
 export class Launched {
@@ -38,7 +38,7 @@ export class Launched {
       const own = assignments.filter((assignment) => assignment.index % threads.length === i)
       const link = opLog?.link() ?? null
       return thread.begin(
-        { ...job, assignments: own, sentAt: now(), opLog: link },
+        { ...job, assignments: own, opLog: link },
         {
           onError: (lane, error) => this.onError(lane, error),
           onNews: (facts) => this.onNews(i, facts),
@@ -58,11 +58,7 @@ export class Launched {
 
   /** Lets the lanes start at `startAt`, by the engine's clock, ms. */
   start(startAt: number): void {
-    const clock = new Float64Array(this.job.clock)
-    clock[0] = startAt
-    for (const { index } of this.assignments) {
-      clock[1 + index] = this.threads[index % this.threads.length]?.toEngineClock ?? 0
-    }
+    new Float64Array(this.job.clock)[0] = startAt
     this.#go(1)
   }
 

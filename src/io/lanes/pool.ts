@@ -5,11 +5,8 @@ import process from 'node:process'
 import { Worker } from 'node:worker_threads'
 import { IoError, messageOf } from '../../shared/io-errors.ts'
 import { renewAccess } from '../stores/remote.ts'
-import { now } from '../system/clock.ts'
+import { newClockLink, tellTimeWhenAsked } from '../system/thread-clock.ts'
 import type { FromThread, Job, TaskAnswer, ThreadFacts, ToThread } from './jobs.ts'
-
-/** Number of messages exchanged to measure the difference between a thread's clock and the engine's. */
-const PINGS = 4
 
 export interface JobHandlers {
   onError(lane: number, error: Extract<FromThread, { kind: 'error' }>['error']): void
@@ -33,48 +30,35 @@ export class LaneThread {
   readonly #up = Promise.withResolvers<void>()
   #running: Running | null = null
   #task: PromiseWithResolvers<TaskAnswer> | null = null
-  #pings = 0
-  // The thread's clock minus the engine's. Both run at the same speed, so these limits only get closer.
-  #differenceMin = Number.NEGATIVE_INFINITY
-  #differenceMax = Number.POSITIVE_INFINITY
   #lost: IoError | null = null
 
   constructor(entry: URL) {
-    this.#worker = new Worker(entry, { name: 'planner', ...withCompileCache() })
+    const clock = newClockLink()
+    this.#worker = new Worker(entry, { name: 'planner', workerData: { clock }, ...withCompileCache() })
+    tellTimeWhenAsked(clock, this.#worker)
     this.#up.promise.catch(() => {})
     this.#worker.on('message', (message: FromThread) => this.#receive(message))
     this.#worker.on('error', (error) => this.#lose(`A lane failed: ${messageOf(error)}`, error))
     this.#worker.on('exit', () => this.#lose('A lane ended unexpectedly'))
-    this.#ping()
+    this.#post({ kind: 'ping' })
   }
 
   get isLost(): boolean {
     return this.#lost !== null
   }
 
-  /** Resolves when the thread is running and the difference of its clock is known. */
+  /** Resolves when the thread is running. */
   get up(): Promise<void> {
     return this.#up.promise
-  }
-
-  /** Add to this thread's clock to get the engine's, ms. */
-  get toEngineClock(): number {
-    return -(this.#differenceMin + this.#differenceMax) / 2
   }
 
   #post(message: ToThread): void {
     this.#worker.postMessage(message)
   }
 
-  #ping(): void {
-    this.#post({ kind: 'ping', sentAt: now() })
-  }
-
   #receive(message: FromThread): void {
     if (message.kind === 'pong') {
-      this.#bound(message.sentAt, message.at, message.at)
-      if (++this.#pings < PINGS) this.#ping()
-      else this.#up.resolve()
+      this.#up.resolve()
       return
     }
     if (message.kind === 'renew') {
@@ -88,10 +72,8 @@ export class LaneThread {
     }
     const running = this.#running
     if (running === null || message.id !== running.job.id) return
-    if (message.kind === 'ready') {
-      this.#bound(running.job.sentAt, message.receivedAt, message.at)
-      running.ready.resolve()
-    } else if (message.kind === 'error') running.handlers.onError(message.lane, message.error)
+    if (message.kind === 'ready') running.ready.resolve()
+    else if (message.kind === 'error') running.handlers.onError(message.lane, message.error)
     else if (message.kind === 'news') running.handlers.onNews(message)
     else if (message.kind === 'rows') running.handlers.onRows(message.text)
     else {
@@ -104,12 +86,6 @@ export class LaneThread {
   async #renew({ renewal, identity }: Extract<FromThread, { kind: 'renew' }>): Promise<void> {
     const access = await renewAccess(identity).catch(() => null)
     if (this.#lost === null) this.#post({ kind: 'renewed', renewal, access })
-  }
-
-  /** Messages take an unknown time, so each one only gives an upper or a lower limit for the difference of the clocks. */
-  #bound(sentAt: number, receivedThere: number, sentThere: number): void {
-    this.#differenceMax = Math.min(this.#differenceMax, receivedThere - sentAt)
-    this.#differenceMin = Math.max(this.#differenceMin, sentThere - now())
   }
 
   #lose(message: string, cause?: unknown): void {

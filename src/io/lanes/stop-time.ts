@@ -2,14 +2,14 @@
 
 import type { Job } from './jobs.ts'
 
-type Clocked = Pick<Job, 'clock' | 'lanes'>
+type Clocked = Pick<Job, 'clock'>
 
 /** Notes in shared memory that the stage was stopped at `at`, by the engine's clock, ms. The first stop counts. */
 export function noteStop(job: Clocked, at: number): void {
-  new Float64Array(job.clock)[1 + job.lanes] = Math.min(at, stoppedAt(job))
+  new Float64Array(job.clock)[1] = Math.min(at, stoppedAt(job))
 }
 
 /** Returns when the stage was stopped before its end, by the engine's clock, ms. Infinity if it wasn't stopped. */
-export function stoppedAt({ clock, lanes }: Clocked): number {
-  return new Float64Array(clock)[1 + lanes] || Number.POSITIVE_INFINITY
+export function stoppedAt({ clock }: Clocked): number {
+  return new Float64Array(clock)[1] || Number.POSITIVE_INFINITY
 }

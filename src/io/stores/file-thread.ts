@@ -7,6 +7,7 @@ import { closeSync, constants, openSync } from 'node:fs'
 import { parentPort, Worker } from 'node:worker_threads'
 import { classOf, codeOf, type ErrorClass, IoError, messageOf } from '../../shared/io-errors.ts'
 import { whileMoving } from '../system/answering.ts'
+import { newClockLink, takeParentClock, tellTimeWhenAsked } from '../system/thread-clock.ts'
 import { entriesOf } from './entries.ts'
 import type { Folders, HeldFolder } from './folders.ts'
 
@@ -32,10 +33,12 @@ export class FileThread<Own extends Calls> {
   #moves = 0
   #lost: IoError | null = null
 
-  /** Runs the `file-worker` beside the module with the URL `beside`. In a package it is JavaScript, see scripts/dist.js. */
-  constructor(beside: string, workerData: unknown) {
+  /** Runs the `file-worker` beside the module with the URL `beside`, with `workerData.settings`. In a package it is JavaScript, see scripts/dist.js. */
+  constructor(beside: string, settings: unknown) {
     const entry = new URL(beside.endsWith('.ts') ? './file-worker.ts' : './file-worker.js', beside)
-    this.#worker = new Worker(entry, { workerData, name: 'files' })
+    const clock = newClockLink()
+    this.#worker = new Worker(entry, { workerData: { settings, clock }, name: 'files' })
+    tellTimeWhenAsked(clock, this.#worker)
     this.#worker.on('message', (answer: Answer | typeof MOVED) => {
       if (answer === MOVED) this.#moves++
       else this.#waiting.shift()?.resolve(answer)
@@ -108,6 +111,7 @@ export function tellProgress(): void {
  * error. A call's first argument must be its folder, which replaces /proc/self/fd/N/ in error messages.
  */
 export function serve(calls: Calls): void {
+  takeParentClock()
   parentPort?.on('message', (asked: [string, never[]] | null) => {
     try {
       parentPort?.postMessage({ value: asked && calls[asked[0]]?.(...asked[1]) })

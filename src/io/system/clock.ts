@@ -1,14 +1,11 @@
-/** One clock for stage times: monotonic, in milliseconds since the epoch, fractional. */
+/** The time of the engine, and its waits. */
 
 import { IoError } from '../../shared/io-errors.ts'
 
 /** A timer with a longer time fires at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
-/** Milliseconds since the epoch. Unlike the wall clock it never goes back; the two may drift apart over days. */
-export function now(): number {
-  return performance.timeOrigin + performance.now()
-}
+export { now } from '../../shared/system/clock.ts'
 
 /** Resolves after `ms`, even if that is months; rejects with the signal's reason when aborted. */
 export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {

@@ -5,20 +5,12 @@ import { now, sleep } from './clock.ts'
 /** Work without a lease looks for a new one this often, ms. */
 export const LEASE_LOOK_MS = 20
 
-/** A lease as plain data, for a task in another thread. */
-export interface SharedLease {
-  readonly end: Float64Array
-  /** Each thread may have its own clock, so they compare theirs with the wall clock. */
-  readonly aheadOfWallMs: number
-}
+/** A lease for any thread: shared memory with its end by the engine's clock, ms. Infinite for work that needs none. */
+export type SharedLease = Float64Array
 
-/**
- * Returns a function that tells whether the agent's lease, its permission to use the storage, has run out by now. It sees renewals, and
- * works in any thread. Call `watchLease` when the task begins.
- */
-export function watchLease({ end, aheadOfWallMs }: SharedLease): () => boolean {
-  const toEngineClock = Date.now() + aheadOfWallMs - performance.now()
-  return () => performance.now() + toEngineClock >= (end[0] as number)
+/** Tells whether the agent's lease, its permission to use the storage, has run out by now. */
+export function hasLapsed(lease: SharedLease): boolean {
+  return now() >= (lease[0] as number)
 }
 
 const neverWoken = new Int32Array(new SharedArrayBuffer(4))
@@ -36,8 +28,7 @@ export function blockWhile(isHeld: () => boolean, beat: () => void): void {
 
 /** Keeps the time until which this agent may use the storage, in memory that all threads can read, and adds up the time without a lease. */
 export class Lease {
-  /** Its only element is the end of the lease, by the engine's clock, ms. Infinite for work that needs none. */
-  readonly end: Float64Array = new Float64Array(new SharedArrayBuffer(8)).fill(Number.POSITIVE_INFINITY)
+  readonly end: SharedLease = new Float64Array(new SharedArrayBuffer(8)).fill(Number.POSITIVE_INFINITY)
   #renewedAt = 0
   #lapsedMs = 0
 
@@ -49,17 +40,12 @@ export class Lease {
   }
 
   get hasLapsed(): boolean {
-    return now() >= (this.end[0] as number)
+    return hasLapsed(this.end)
   }
 
   /** All time without a lease so far. */
   get lapsedMs(): number {
     return this.#lapsedMs + Math.max(0, now() - Math.max(this.#renewedAt, this.end[0] as number))
-  }
-
-  /** Returns the lease as data for another thread, which sees later renewals too. */
-  share(): SharedLease {
-    return { end: this.end, aheadOfWallMs: now() - Date.now() }
   }
 
   /** Waits until the agent has a lease. Also resolves at the signal. */

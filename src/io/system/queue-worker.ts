@@ -47,6 +47,7 @@ import {
 } from './queue-layout.ts'
 import { CLOSED, hasRequests, PATH_BYTES, type QueueWorkerData, UP } from './queue-workers.ts'
 import { Schedule } from './schedule.ts'
+import { takeParentClock } from './thread-clock.ts'
 import { WorkerProgress } from './worker-progress.ts'
 import { countFiles, endsWithZeros, hasHoles } from './worker-searches.ts'
 
@@ -58,13 +59,13 @@ const NAP_MS = 100
 /** EAGAIN usually passes at once; from a pipe it may last forever. */
 const TRIES_MAX = 100
 
-const { memory, queueLength, bell, timeOrigin, schedule: shared }: QueueWorkerData = workerData
+const { memory, queueLength, bell, schedule: shared }: QueueWorkerData = workerData
 const { files, transferBytes, isOnFuse, isOnBucket }: QueueWorkerData = workerData
 const schedule = shared === undefined ? null : new Schedule(shared)
 const queue = new RequestQueue(memory, queueLength, PATH_BYTES)
 const { words, times } = queue
 const rings = new Int32Array(bell)
-const toPlanner = performance.timeOrigin - timeOrigin
+const toPlanner = takeParentClock()
 const clock = (): number => performance.now() + toPlanner
 const buffer = pageAligned(transferBytes + PAGE_BYTES)
 const progress = new WorkerProgress(queue, clock)

@@ -4,6 +4,7 @@ import { Worker } from 'node:worker_threads'
 import { type LaneSizes, type LaneThreads, RequestQueue } from './queue.ts'
 import { HALT, MARK, NAME_BYTES, queueBytes } from './queue-layout.ts'
 import type { SharedSchedule } from './schedule.ts'
+import { type ClockLink, newClockLink, tellTime } from './thread-clock.ts'
 
 /** What a worker gets. */
 export interface QueueWorkerData {
@@ -15,8 +16,7 @@ export interface QueueWorkerData {
   readonly isOnBucket: boolean
   /** Int32 [0]: changes whenever a lane needs the thread that plans. */
   readonly bell: SharedArrayBuffer
-  /** `performance.timeOrigin` of that thread. */
-  readonly timeOrigin: number
+  readonly clock: ClockLink
   readonly schedule: SharedSchedule | undefined
 }
 
@@ -49,7 +49,7 @@ export function openWorkers({
   const memories = Array.from({ length: lanes }, () => new SharedArrayBuffer(queueBytes(length, PATH_BYTES)))
   const queues = memories.map((memory) => new RequestQueue(memory, length, PATH_BYTES))
   const workers = memories.map((memory, lane) => {
-    const { timeOrigin } = performance
+    const clock = newClockLink()
     const workerData: QueueWorkerData = {
       memory,
       queueLength: length,
@@ -58,12 +58,13 @@ export function openWorkers({
       isOnFuse,
       isOnBucket,
       bell,
-      timeOrigin,
+      clock,
       schedule: schedules[lane],
     }
-    return new Worker(ENTRY, { workerData })
+    return { worker: new Worker(ENTRY, { workerData }), clock }
   })
   // They must be up before the stage starts.
+  for (const { clock } of workers) tellTime(clock, START_WITHIN_MS)
   for (const { words } of queues) Atomics.wait(words, MARK.CLOSED, 0, START_WITHIN_MS)
   let seen = 0
   return {
@@ -79,7 +80,7 @@ export function openWorkers({
         Atomics.store(words, MARK.CLOSED, CLOSED)
         call(words)
       }
-      for (const worker of workers) worker.unref()
+      for (const { worker } of workers) worker.unref()
     },
   }
 }

@@ -8,7 +8,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Message } from '../../barrier/mod.ts'
-import { now } from '../clock.ts'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { limits } from '../limits.ts'
 import type { Listener } from '../transport/echo.ts'
 import type { PeerInfo } from '../types.ts'
@@ -50,7 +50,7 @@ export class Successors {
   /** Begins the search at the addresses of an agent that has gone. */
   onLost({ peerId, name }: PeerInfo, addrs: readonly string[]): void {
     if (addrs.length === 0) return
-    const at = now()
+    const at = steadyNow()
     this.#searches.set(peerId, { name, addrs: addrs.map(withoutPeer), lostAt: at, roundAt: at, waitMs: limits.lookMs })
     const [oldest = ''] = this.#searches.keys()
     if (this.#searches.size > limits.peersMax) this.#searches.delete(oldest)
@@ -67,7 +67,7 @@ export class Successors {
 
   /** Tries a few of the lost agents whose wait is over. Call it regularly. */
   look(): void {
-    const at = now()
+    const at = steadyNow()
     for (const [lost, { lostAt }] of this.#searches)
       if (at - lostAt > limits.successorSearchMs) this.#searches.delete(lost)
 

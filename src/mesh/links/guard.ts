@@ -1,6 +1,6 @@
 /** Limits what one peer can cost: budgets that refill, and a count of refused messages. */
 
-import { now } from '../clock.ts'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { limits } from '../limits.ts'
 
 /** Limits a rate with a token bucket that refills by `perSecond`, up to `burst`. */
@@ -8,7 +8,7 @@ export class Budget {
   readonly #perSecond: number
   readonly #burst: number
   #left: number
-  #filledAt = now()
+  #filledAt = steadyNow()
 
   constructor(perSecond: number, burst: number) {
     this.#perSecond = perSecond
@@ -18,7 +18,7 @@ export class Budget {
 
   /** Takes `amount` tokens. Returns false, and takes nothing, if too few are left. A negative amount is given back. */
   take(amount = 1): boolean {
-    const at = now()
+    const at = steadyNow()
     this.#left = Math.min(this.#burst, this.#left + ((at - this.#filledAt) / 1000) * this.#perSecond)
     this.#filledAt = at
     if (this.#left < amount) return false
@@ -41,11 +41,11 @@ export class Guard {
   /** Counts a refused message of `bytes`. Returns true if that was one too many. */
   refuse(bytes = 0): boolean {
     if (this.#refusals.take(1 + bytes / limits.refusedBytesPerRefusal)) return false
-    this.#bannedUntil = now() + limits.banMs
+    this.#bannedUntil = steadyNow() + limits.banMs
     return true
   }
 
   get banned(): boolean {
-    return now() < this.#bannedUntil
+    return steadyNow() < this.#bannedUntil
   }
 }

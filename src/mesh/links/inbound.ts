@@ -1,8 +1,8 @@
 /** A stream that another peer opened: a hello, then frames. Limits their size, their rate and how long they may take. */
 
 import type { Stream } from '@libp2p/interface'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { allMessages } from '../all-messages.ts'
-import { now } from '../clock.ts'
 import { limits } from '../limits.ts'
 import { decodeBody, FrameReader } from '../messages/frames.ts'
 import { alive, isOfType } from '../messages/wire.ts'
@@ -91,7 +91,7 @@ export class Inbound {
   #read(part: Uint8Array): void {
     // Ignore what arrives together with the end.
     if (this.#ended) return
-    const at = now()
+    const at = steadyNow()
     this.#events.onBytes()
     if (!this.#events.isFellow() && !this.#guard.bytes.take(part.length)) {
       this.#refuse('rate', `at most ${limits.bytesPerSecond} bytes per second`, 'more')

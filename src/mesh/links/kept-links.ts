@@ -4,8 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { carriesRequest } from '../client.ts'
-import { now } from '../clock.ts'
 import type { Dialer } from '../discovery/dialer.ts'
 import type { Directory } from '../discovery/directory.ts'
 import { limits } from '../limits.ts'
@@ -62,7 +62,7 @@ export class KeptLinks {
         known.every((peer) => records.get(peer) !== undefined) && !wanted.some((peer) => records.get(peer)?.present)
       )
     }
-    for (const end = now() + timeoutMs; !isSettled() && now() < end;) {
+    for (const end = steadyNow() + timeoutMs; !isSettled() && steadyNow() < end;) {
       await sleep(limits.connectingLookMs, undefined, { ref: false })
     }
   }

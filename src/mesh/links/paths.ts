@@ -2,8 +2,9 @@
 
 import { setMaxListeners } from 'node:events'
 import type { Connection } from '@libp2p/interface'
+import { steadyNow } from '../../shared/system/clock.ts'
+import { atMost } from '../at-most.ts'
 import { carriesRequest } from '../client.ts'
-import { atMost, now } from '../clock.ts'
 import type { AddressBook } from '../discovery/address-book.ts'
 import { ipOf, isLoopback, withoutPeer } from '../discovery/addresses.ts'
 import { LARGE_PACKETS_LOST, type Unreached } from '../discovery/dial-errors.ts'
@@ -66,7 +67,7 @@ export class Paths {
 
     const address = direction === 'outbound' ? remote : record.addrs.find((one) => ipOf(one) === ipOf(remote))
     if (address === undefined) return
-    const isOld = now() - record.path.triedAt > limits.echoMs
+    const isOld = steadyNow() - record.path.triedAt > limits.echoMs
     if (isOld && !this.#parts.book.losesLargePackets(address)) record.path.echoes.delete(withoutPeer(address))
 
     const echo = await this.#echo(record, address)
@@ -106,7 +107,7 @@ export class Paths {
   look(record: PeerRecord): void {
     const { path } = record
     // The peer needs a moment to follow a new link.
-    if (!record.up || now() - record.linkedAt <= limits.unansweredMs) return
+    if (!record.up || steadyNow() - record.linkedAt <= limits.unansweredMs) return
     this.#closeReplaced(record)
 
     path.looks += 1
@@ -186,7 +187,7 @@ export class Paths {
 
   async #echoAnew(record: PeerRecord, address: string): Promise<Echo> {
     const { book, secret } = this.#parts
-    record.path.triedAt = now()
+    record.path.triedAt = steadyNow()
     const echo = await tryEcho(address, echoToken(secret, record.peer), this.#closing.signal)
     // Otherwise a later outage of this peer would still be blamed on the MTU.
     if (echo === 'passed' && book.losesLargePackets(address)) {

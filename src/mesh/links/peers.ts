@@ -5,8 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection, Stream } from '@libp2p/interface'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { allMessages } from '../all-messages.ts'
-import { now } from '../clock.ts'
 import { hostOf } from '../discovery/addresses.ts'
 import { isClosedByPeer, type Unreached } from '../discovery/dial-errors.ts'
 import { Dialer } from '../discovery/dialer.ts'
@@ -364,7 +364,7 @@ export class Peers {
     if (record.linkedOver !== undefined) record.path.replaced = new Set(this.#dialer.connectionsTo(record))
     record.link = new Link(stream)
     record.linkedOver = connection
-    record.linkedAt = now()
+    record.linkedAt = steadyNow()
     stream.addEventListener('close', () => {
       if (record.link?.open || this.#dialer.parted.has(connection)) return
       record.link = undefined
@@ -398,7 +398,7 @@ export class Peers {
 
   /** The peer has changed to a new connection, because the old one was dead or on a worse network: follow it there. */
   #follow(record: PeerRecord, connection: Connection): void {
-    const isOld = record.up && now() - record.linkedAt > limits.unansweredMs
+    const isOld = record.up && steadyNow() - record.linkedAt > limits.unansweredMs
     if (isOld && record.linkedOver !== connection) void this.#link(record, connection).catch(() => undefined)
   }
 

@@ -6,7 +6,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection } from '@libp2p/interface'
-import { now } from '../clock.ts'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { limits } from '../limits.ts'
 
 /** Tracks for one peer whether an answer from it is awaited, and how often it has dropped out recently. */
@@ -24,7 +24,7 @@ export class Answers {
   }
 
   recentDropouts(): number {
-    this.dropouts = this.dropouts.filter((at) => now() - at < limits.dropoutsForgottenMs)
+    this.dropouts = this.dropouts.filter((at) => steadyNow() - at < limits.dropoutsForgottenMs)
     return this.dropouts.length
   }
 }
@@ -75,11 +75,11 @@ export class Renewal<T extends Answering> {
 
   #ifSilentFor(ms: number, answers: Answers, act: () => void): void {
     const waitMs = ms * (this.#acts.slowness?.() ?? 1)
-    const dueAt = now() + waitMs
+    const dueAt = steadyNow() + waitMs
     const check = (): void => {
       if (answers.wait !== wait || this.#closed) return
       // A process that is late itself shares its cores with too many. More handshakes would make that worse.
-      if (now() - dueAt > limits.starvedMs) this.#ifSilentFor(ms, answers, act)
+      if (steadyNow() - dueAt > limits.starvedMs) this.#ifSilentFor(ms, answers, act)
       else act()
     }
     // Sockets are looked at first: an answer may have come while this process was busy.
@@ -111,7 +111,7 @@ export class Renewal<T extends Answering> {
 
   #noteDropout(peer: T): void {
     const before = peer.answers.recentDropouts()
-    peer.answers.dropouts.push(now())
+    peer.answers.dropouts.push(steadyNow())
     // Once, until it has been quiet again.
     if (before + 1 === limits.dropoutsMax) this.#acts.onBadLine(peer, before + 1)
   }

@@ -2,7 +2,7 @@
 
 import { TopicValidatorResult } from '@chainsafe/libp2p-gossipsub'
 import type { Message } from '../../barrier/mod.ts'
-import { now } from '../clock.ts'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { limits } from '../limits.ts'
 import type { Guard } from '../links/guard.ts'
 import { type Node, topicOf } from '../transport/libp2p-node.ts'
@@ -103,7 +103,7 @@ export class GossipTopic {
 
   /** Accepts good messages, which are then passed on. Rejects what the author must not send; ignores what is merely late. */
   #take(source: string, author: string, data: Uint8Array): TopicValidatorResult {
-    const at = now()
+    const at = steadyNow()
     const gossip = this.#decode(data)
     if (typeof gossip === 'string') {
       this.#events.onRefused('gossip', author, 'a message of this run', gossip)

@@ -3,7 +3,7 @@
  * directly: to all agents in a small run, and in a large run to the peers that say that they show it.
  */
 
-import { now } from '../clock.ts'
+import { steadyNow } from '../../shared/system/clock.ts'
 import { limits } from '../limits.ts'
 
 export interface SubscriberActions {
@@ -42,7 +42,7 @@ export class Subscribers {
   }
 
   add(peer: string): void {
-    this.#watchers.set(peer, now())
+    this.#watchers.set(peer, steadyNow())
   }
 
   remove(peer: string): void {
@@ -55,7 +55,7 @@ export class Subscribers {
    */
   announceSoon(isForPlan = false): void {
     const ms = isForPlan ? 0 : this.#stretched(limits.watchingFirstMs)
-    if (this.#dueAt > now() + ms) this.#announceAfter(ms)
+    if (this.#dueAt > steadyNow() + ms) this.#announceAfter(ms)
   }
 
   close(): void {
@@ -67,7 +67,7 @@ export class Subscribers {
     clearTimeout(this.#timer)
     this.#dueAt = Number.POSITIVE_INFINITY
     if (this.#closed || !this.#acts.isWatching()) return
-    this.#dueAt = now() + ms
+    this.#dueAt = steadyNow() + ms
     this.#timer = setTimeout(() => {
       const againMs = this.#acts.slowness() * this.#stretched(limits.watchingAgainMs)
       // Others may see more agents than this peer does. If enough others watch, all progress comes by gossip anyway.
@@ -84,7 +84,7 @@ export class Subscribers {
   }
 
   #heardWithin(ms: number): string[] {
-    const since = now() - ms
+    const since = steadyNow() - ms
     return [...this.#watchers].flatMap(([peer, at]) => (at > since ? peer : []))
   }
 }

@@ -14,7 +14,7 @@ import {
 import { describeDamage, type JudgedRun, judgeRun, requirementsOf } from '../../results/mod.ts'
 import { EXIT_DATA_LOST, EXIT_EXPECTATION_NOT_MET, EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import { describeEnd } from '../causes/plan-end.ts'
-import { startOf } from '../compare/table/runs.ts'
+import { periodOf } from '../compare/table/runs.ts'
 import { reasonsOf } from '../shown-checks.ts'
 import { warningText } from '../warnings.ts'
 import { describeDoubts, describeRequirement, describeResult, describeStep } from './rows.ts'
@@ -149,8 +149,7 @@ function describeRun(run: RecordedRun, judged: JudgedRun, rows: readonly Row[]):
     }
   }
 
-  const startedAt = startOf(summary)
-  const endedAt = summary.stages.flatMap(({ agents }) => agents).reduce((last, one) => Math.max(last, one.endedAt), 0)
+  const { from: startedAt = null, until: endedAt = 0 } = periodOf(summary) ?? {}
 
   return {
     ...about,

@@ -33,13 +33,16 @@ export function whatWasTested(summary: RunSummary, origin: number | null, second
   const hosts = [...alike].map(
     ([text, own]) => `${listed([...new Set(own.map(({ host }) => host))], NAMES_MAX)}: ${text}`,
   )
+  const first = machines.find(({ name }) => name === summary.leaders[0]?.name)
+  const hasOtherHosts = first !== undefined && machines.some(({ host }) => host !== first.host)
+  const clock = hasOtherHosts ? `, by the clock of ${first.host}` : ''
   const entries = {
     Load: outline.stages.flatMap((stage) => describeLoad(stage, summary) ?? []),
     Storage: storageLines(summary),
     ...(outline.requests && { Requests: [outline.requests.join(', ')] }),
     Agents: [listed(agents, NAMES_MAX)],
     Hosts: hosts,
-    Time: origin === null ? [] : [`${formatDate(origin)} to ${formatDate(origin + 1000 * seconds)}`],
+    Time: origin === null ? [] : [`${formatDate(origin)} to ${formatDate(origin + 1000 * seconds)}${clock}`],
     Versions: machines.map(({ version, runtime }) => `Paceline ${version} on ${runtime}`),
     Plan: [`${summary.run} plan ${summary.plan}, SHA-256 ${summary.hash}`],
   }

@@ -33,13 +33,14 @@ export function momentsOf({
   decisions,
   observed,
 }: Pick<ResultFolder, 'summary' | 'decisions' | 'observed'>): Moments {
-  const leaderOf = new Map(decisions.map(({ sequence, leader }) => [sequence, leader]))
-  const reference = leaderOf.get(0) ?? summary.stages[0]?.leader ?? ''
-  // Agents report their offset to the leader whose decision started the stage. That leader's own offset links it to the first.
+  const clockOf = new Map(decisions.map(({ sequence, leader, clock = leader }) => [sequence, clock]))
+  const reference = clockOf.get(0) ?? summary.stages[0]?.leader ?? ''
+  // Agents report their offset to the clock of the decision that started the stage. If that is another agent's clock, as it may be after
+  // a resume, that agent's own offset links it to the first.
   const offsets = new Map([[reference, 0]])
   const inStage = new Map<string, number>()
   for (const { sequence, agents } of summary.stages) {
-    const base = offsets.get(leaderOf.get(sequence - 1) ?? '')
+    const base = offsets.get(clockOf.get(sequence - 1) ?? '')
     if (base === undefined) continue
     for (const { name, offsetMs } of agents) {
       inStage.set(`${sequence} ${name}`, base + offsetMs)
@@ -48,8 +49,8 @@ export function momentsOf({
   }
   const offsetOf = (name: string, sequence = 0) => inStage.get(`${sequence} ${name}`) ?? offsets.get(name) ?? 0
   const ms = new Map(
-    decisions.flatMap(({ sequence, startAt, leader }) =>
-      startAt === null ? [] : [[sequence, startAt + offsetOf(leader)]],
+    decisions.flatMap(({ sequence, startAt, leader, clock = leader }) =>
+      startAt === null ? [] : [[sequence, startAt + offsetOf(clock)]],
     ),
   )
   const firstWork = summary.stages[0]?.agents.map(({ name, startedAt }) => startedAt + offsetOf(name, 1)) ?? []
@@ -82,14 +83,14 @@ export function momentsOf({
     if (starts.length > 0) resumedAt.set(sequence, Math.min(...starts))
   }
 
-  const everybody = new Set([...leaderOf.values(), ...summary.stages.flatMap(({ counted }) => counted)])
+  const everybody = new Set([...clockOf.values(), ...summary.stages.flatMap(({ counted }) => counted)])
   return {
     reference,
     unknown: [...everybody].filter((name) => !offsets.has(name)),
     origin,
     startOf: (sequence) => resumedAt.get(sequence) ?? ends.get(sequence - 1) ?? 0,
     endOf: (sequence) => ends.get(sequence) ?? 0,
-    decided: (sequence, time) => seconds(time + offsetOf(leaderOf.get(sequence) ?? '', sequence)),
+    decided: (sequence, time) => seconds(time + offsetOf(clockOf.get(sequence) ?? '', sequence)),
     workOf: (sequence, agent) => works.get(`${sequence} ${agent}`),
     observed: seen,
   }

@@ -36,18 +36,20 @@ export function timedKillsAt(stage: StageRecord, { lines }: PlanRecord): TimedKi
   if (killed.length === 0) return []
 
   const processes = figuredProcesses(stage)
-  const { leader: successor = '', electedAt } = stage.decision ?? {}
+  const { leader: successor = '', clock, electedAt } = stage.decision ?? {}
   const formerLeader = lines.find(({ sequence }) => sequence === stage.sequence - 1)?.leader
   const elected = processes.find(({ agent, isOffsetUnknown }) => agent === successor && isOffsetUnknown !== true)
+  // A successor that knows the plan's clock dates its decisions by it. Otherwise it uses its own.
+  const toPlanMs = clock === undefined ? elected?.offsetMs : 0
 
   const victims = processes.filter(({ agent, killedBy }) => killedBy !== undefined && killed.includes(agent))
   return victims.map(({ agent, killAt, result, offsetMs }): TimedKill => {
     const at = (killAt ?? result.endedAt) + offsetMs
     if (agent !== formerLeader || successor === agent || stage.unilateral) return { agent, at }
-    if (killAt === undefined || electedAt === undefined || elected === undefined) return { agent, at, successor }
+    if (killAt === undefined || electedAt === undefined || toPlanMs === undefined) return { agent, at, successor }
 
     // An election before the kill had another reason.
-    const takeoverMs = Math.round(10 * (electedAt + elected.offsetMs - at)) / 10
+    const takeoverMs = Math.round(10 * (electedAt + toPlanMs - at)) / 10
     return takeoverMs > 0 ? { agent, at, successor, takeoverMs } : { agent, at }
   })
 }

@@ -40,8 +40,8 @@ export function unseenIn(stage: StageRecord, planned?: IterationOutline): Pick<S
   // A process that was lost before its load doesn't know when that began.
   const begun = processes.filter((one) => !isBeforeLoad(one))
   const starts = (begun.length > 0 ? begun : processes).map(({ result, offsetMs }) => result.startedAt + offsetMs)
-  // Losses have the time of the deciding leader, and that may not be the one with which the agents compared their clocks.
-  const leaderOffsetMs = byAgent.get(decision.leader)?.[0]?.offsetMs ?? 0
+  // Losses are on the clock of the decision, and that may not be the one with which the agents compared theirs.
+  const leaderOffsetMs = byAgent.get(decision.clock ?? decision.leader)?.[0]?.offsetMs ?? 0
   const load: Load = {
     startAt: Math.max(starts.length === 0 ? 0 : Math.min(...starts) - leaderOffsetMs, decision.openedAt ?? 0),
     isLong: processes.some(({ result }) => result.pauses !== undefined && knownSpanOf(result).untilMs > LOST_MS_MAX),

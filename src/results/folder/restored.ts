@@ -68,6 +68,7 @@ function baseOf(line: DecisionLine) {
     sequence: line.sequence,
     ballot: { term: line.term, peer: line.leader },
     leader: line.leader,
+    ...(line.clock !== undefined && { clock: line.clock }),
     members: membersOf(line.members),
   }
 }

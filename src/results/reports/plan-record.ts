@@ -64,6 +64,8 @@ export const decisionLineSchema = z.object({
   stage: z.string().max(1000).nullable(),
   term: z.number(),
   leader: name,
+  /** The agent on whose clock its times are. Missing if that is the leader. */
+  clock: name.optional(),
   policy: schemas.policy.nullable(),
   members: z.array(name),
   excluded: z.array(z.object({ name, reason: schemas.exclusionReason, lostAt: time, backAt: time, dueAt: time })),
@@ -88,7 +90,7 @@ export const decisionLineSchema = z.object({
   returnedAt: z.array(z.number()).optional(),
   /** If members were admitted: when the stage began, in the leader's clock. */
   openedAt: time,
-  /** From format 12 on, if the leader was elected during the stage: when, in its clock. */
+  /** From format 12 on, if the leader was elected during the stage: when, in the clock of the decision. */
   electedAt: time,
   /** In the leader's clock, ms; null if no stage starts. */
   startAt: z.number().nullable(),
@@ -439,6 +441,7 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
     stage: spec?.name ?? null,
     term: decision.ballot.term,
     leader: decision.leader,
+    ...(decision.clock !== undefined && { clock: decision.clock }),
     policy: policyOf(decision),
     members: decision.members.map(({ name }) => name),
     excluded: decision.kind === 'start' ? [] : decision.excluded.map(exclusionOf),

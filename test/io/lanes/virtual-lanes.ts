@@ -79,7 +79,6 @@ function jobFor(work: ExecuteWork): Job {
       hasFillers: false,
     },
     opLog: null,
-    sentAt: 0,
   }
 }
 

@@ -41,7 +41,7 @@ export class Worker extends EventEmitter {
   postMessage(message: ToThread): void {
     queueMicrotask(() => {
       if (message.kind !== 'job') return void this.#port.emit('message', message)
-      this.emit('message', { kind: 'ready', id: message.id, at: now(), receivedAt: now() } satisfies FromThread)
+      this.emit('message', { kind: 'ready', id: message.id } satisfies FromThread)
       this.#handOver(message)
     })
   }

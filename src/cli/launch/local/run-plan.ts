@@ -7,6 +7,7 @@ import { agentsNotice, readPlanFile } from '../../../plan/mod.ts'
 import { checkWritable } from '../../../results/mod.ts'
 import { PacelineError } from '../../../shared/errors.ts'
 import { EXIT_EXPECTATION_NOT_MET } from '../../../shared/exit-codes.ts'
+import { steadyNow } from '../../../shared/system/clock.ts'
 import { ownVersion } from '../../../shared/system/version.ts'
 import { AGENTS_MAX, run } from '../../arguments/command-table.ts'
 import { path } from '../../arguments/flags.ts'
@@ -128,7 +129,7 @@ function progressOf(view: PlanView): RunProgress | null {
   const { sequence } = view
   const stage = view.stages[sequence - 1]?.name
   if (stage === undefined || view.end !== null) return null
-  const { done, ops, bytes, errors, opsPerSecond, bytesPerSecond } = totalsOf(view, Date.now())
+  const { done, ops, bytes, errors, opsPerSecond, bytesPerSecond } = totalsOf(view, steadyNow())
   const agents = view.agents.map(({ name, state }) => ({ name, state }))
   return { stage, sequence, done, ops, bytes, errors, opsPerSecond, bytesPerSecond, agents }
 }

@@ -198,7 +198,7 @@ export class LaneStage {
       control: new SharedArrayBuffer(4 * CONTROL.LENGTH),
       lease: this.runtime.lease.end,
       spaceLease: this.#space?.lease,
-      clock: new SharedArrayBuffer(8 * (2 + lanes.length)),
+      clock: new SharedArrayBuffer(2 * Float64Array.BYTES_PER_ELEMENT),
       cursors: new SharedArrayBuffer(4 * 2),
       sources: [],
       listings: [],

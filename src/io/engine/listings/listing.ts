@@ -12,7 +12,7 @@ import type { HttpStore } from '../../stores/http/store.ts'
 import { Stores } from '../../stores/mod.ts'
 import { openRemote, type RemoteSettings } from '../../stores/remote.ts'
 import type { Store } from '../../stores/types.ts'
-import { blockWhile, type SharedLease, watchLease } from '../../system/lease.ts'
+import { blockWhile, hasLapsed, type SharedLease } from '../../system/lease.ts'
 import { encodeName } from '../../system/names.ts'
 
 /** Positions in `ListAccess.counters`: the names so far, whether they match or not, and a number that changes with any progress. */
@@ -58,7 +58,7 @@ export async function openReader(
     counters[counter] = (counters[counter] as number) + amount
   }
   const beat = (): void => add(COUNTER.BEATS, 1)
-  const isHeld = lease === undefined ? () => false : watchLease(lease)
+  const isHeld = (): boolean => lease !== undefined && hasLapsed(lease)
   const blockUntilLeased = (): void => blockWhile(isHeld, beat)
 
   const persistence = new Persistence({ limitMs: patienceOf(limits).silenceMs, isHeld })

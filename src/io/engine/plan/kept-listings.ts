@@ -265,6 +265,6 @@ export function watchListing(
       progress,
       signal,
     },
-    access: { containment, remote, limits, counters, lease: lease?.share() },
+    access: { containment, remote, limits, counters, lease: lease?.end },
   }
 }

@@ -3,7 +3,7 @@
 import { IoError } from '../../../shared/io-errors.ts'
 import { tellProgress } from '../../stores/file-thread.ts'
 import { sleep } from '../../system/clock.ts'
-import { blockWhile, LEASE_LOOK_MS, type Lease, type SharedLease, watchLease } from '../../system/lease.ts'
+import { blockWhile, hasLapsed, LEASE_LOOK_MS, type Lease, type SharedLease } from '../../system/lease.ts'
 
 /** Shared memory, so it can be sent to a thread. */
 export interface Permit {
@@ -16,13 +16,12 @@ export interface Permit {
 export function permitOf(lease: Lease, signal: AbortSignal): Permit {
   const cancelled = new Int32Array(new SharedArrayBuffer(4)).fill(Number(signal.aborted))
   signal.addEventListener('abort', () => cancelled.fill(1), { once: true })
-  return { lease: lease.share(), cancelled }
+  return { lease: lease.end, cancelled }
 }
 
 /** Throws IoError CANCELLED if the stage ends without a lease. */
 function mustWait({ lease, cancelled }: Permit): boolean {
-  const hasLapsed = watchLease(lease)
-  if (!hasLapsed()) return false
+  if (!hasLapsed(lease)) return false
   if (cancelled[0] === 1) throw new IoError('CANCELLED', 'the stage ended while this agent had no lease')
   return true
 }

@@ -88,7 +88,7 @@ export class CleanupCheck {
       acknowledged,
       memory: this.#call.memory,
       remote,
-      lease: runtime.lease.share(),
+      lease: runtime.lease.end,
       hasLost: 'lost' in found,
       hasDamaged: 'damaged' in found,
     }

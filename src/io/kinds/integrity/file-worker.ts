@@ -26,7 +26,7 @@ export type FileCalls = typeof calls
 
 const { O_RDONLY, O_WRONLY, O_CREAT, O_DIRECT = 0 } = fs.constants
 
-const { containment, size, syncs, isDirect } = workerData as FileSettings
+const { containment, size, syncs, isDirect } = workerData.settings as FileSettings
 const folders = new Folders(containment, 2)
 /** Whole pages and more than `size`, so that a read notices a file that is too long. */
 const room = (Math.floor(size / PAGE_BYTES) + 1) * PAGE_BYTES

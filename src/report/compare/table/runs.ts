@@ -47,7 +47,7 @@ export function measuredRun(summary: RunSummary, beside: BesideSummary = {}): Me
       status,
       verdict,
       agents: agents.length,
-      startedAt: startOf(summary),
+      startedAt: periodOf(summary)?.from ?? null,
     },
     hash,
     agents,
@@ -63,10 +63,18 @@ export function measuredRun(summary: RunSummary, beside: BesideSummary = {}): Me
   }
 }
 
-/** When a run began: UTC, ms; null if no agent has reported. */
-export function startOf({ stages }: RunSummary): number | null {
-  const starts = stages.flatMap(({ agents }) => agents.map(({ startedAt }) => startedAt))
-  return starts.length === 0 ? null : starts.reduce((earliest, one) => Math.min(earliest, one))
+/** When a run began and ended, on the plan's clock: UTC, ms. Null if no agent has reported. */
+export function periodOf({ stages }: RunSummary): { readonly from: number; readonly until: number } | null {
+  const all = stages.flatMap(({ agents }) => agents)
+  // A clock that wasn't compared may be hours off.
+  const compared = all.filter(({ isOffsetUnknown }) => isOffsetUnknown !== true)
+  const agents = compared.length > 0 ? compared : all
+  if (agents.length === 0) return null
+
+  return {
+    from: agents.reduce((first, one) => Math.min(first, one.startedAt + one.offsetMs), Number.POSITIVE_INFINITY),
+    until: agents.reduce((last, one) => Math.max(last, one.endedAt + one.offsetMs), 0),
+  }
 }
 
 /**

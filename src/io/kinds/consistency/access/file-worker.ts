@@ -30,7 +30,7 @@ const OPEN_FACTOR = 5
 const OPEN_MS_MAX = 200
 const READ_BYTES_MAX = 64 * 2 ** 20
 
-const containment = workerData as Containment
+const containment = workerData.settings as Containment
 const folders = new Folders(containment, 4)
 const chunk = Buffer.alloc(256 * 1024)
 /** By a number that is never used again, unlike a descriptor. `bytes`: 0 for flock. */

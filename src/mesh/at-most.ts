@@ -1,10 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** The own clock: milliseconds with fractions, near wall time, never falling while the process lives. */
-export function now(): number {
-  return performance.timeOrigin + performance.now()
-}
-
 /**
  * Waits for a promise for at most `ms`, and returns its value; undefined if it is late. Leaves no timer that would keep the process
  * running.
