@@ -86,8 +86,8 @@ const Y_TICK_HEIGHT = 19
 const X_AXIS_HEIGHT = 65
 /** The height of a panel's x axis with texts and without, and the room above its plot, CSS pixels. */
 const PANEL = { axis: 26, bareAxis: 8, above: 8 }
-/** A panel is so low that a steady line would strike through the names of the stages. Its axis then reaches this much higher. */
-const PANEL_HEADROOM = 1.25
+/** In a low chart, a steady line would strike through the names of the stages. Its axis then reaches this much higher. */
+const LOW_HEADROOM = 1.25
 /** A shorter drag is a click, CSS pixels. */
 const DRAG_MIN = 4
 /** By the keys that move the cursor: by how many points. */
@@ -336,8 +336,9 @@ function optionsOf(
   const around: UPlot.Range.Function = (_, low, high) => {
     if (cells !== undefined) return rangeOfCells(cells)
     const highest = Math.min(high ?? 1, clipping?.highest ?? Number.POSITIVE_INFINITY)
-    const hasNames = panel !== undefined && clipping === null && newest().landmarks?.some(({ text }) => text !== '')
-    const room = hasNames && spec.logarithmic !== true ? PANEL_HEADROOM : 1
+    const isLow = (spec.height ?? HEIGHT) < HEIGHT
+    const hasNames = isLow && clipping === null && newest().landmarks?.some(({ text }) => text !== '')
+    const room = hasNames && spec.logarithmic !== true ? LOW_HEADROOM : 1
     return range(Math.min(low ?? 1, limit ?? low ?? 1), Math.max(room * highest, limit ?? 0, spec.top ?? 0))
   }
 
