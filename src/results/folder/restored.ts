@@ -83,6 +83,7 @@ export function decisionOf(line: DecisionLine, here: readonly Report[], ready: r
     policy: line.policy ?? 'all_or_nothing',
     excluded: line.excluded.map((one, at) => ({ peer: one.name, ...one, ...line.losses?.[at] })),
     reports: here.map(stageReport),
+    ...(line.electedAt !== undefined && { electedAt: line.electedAt }),
     ...(line.silences && { silences: line.silences.map((one) => ({ peer: one.name, ...one })) }),
   }
   if (line.kind === 'abort') {
