@@ -247,11 +247,7 @@ export const liesOfPlans: readonly Mutation[] = [
   {
     name: 'a stage starts late because a clock jumped',
     edits: [
-      edit(
-        'plan/course.ts',
-        'Math.min(startAt - clock.offsetMs, now + limits.startLeadMaxMs), clock)',
-        'startAt - clock.offsetMs, clock)',
-      ),
+      edit('plan/course.ts', 'Math.min(startAt, now + limits.startLeadMaxMs), offsetToPlan', 'startAt, offsetToPlan'),
     ],
   },
   {
