@@ -54,7 +54,7 @@ describe.skipIf(!hasChromium)('charts over time', { timeout: 120_000 }, () => {
 
   it('show the work of the others while one of three agents stands still', async () => {
     const { dir, page, log } = await load('randread --io-rate 100 --duration 20s --agents 3', async (command) => {
-      await command.says('randread (execute)')
+      await command.says('(randread): started')
       await sleep(5000)
       const children = execFileSync('ps', ['-o', 'pid=,args=', '--ppid', `${command.process.pid}`], {
         encoding: 'utf8',

@@ -89,7 +89,6 @@ export async function withMachinesInWindows(
 
   const clients = new ClientRows(summary)
   for await (const rows of agentRowsIn(dir, summary)) {
-    for (const row of rows) machines.addLoad(row)
     for (const row of rows.flatMap((one) => clients.add(one) ?? [])) add('clients', row)
   }
   for (const row of clients.finish()) add('clients', row)

@@ -1,8 +1,7 @@
 /** Works out what the machines did in the parts of windows, from a stream of their readings. Pure. */
 
-import type { PerfRow } from '../../results/mod.ts'
 import type { MachineRow } from '../../work/machines/sample.ts'
-import { overlapOf, type TimedStage } from '../window/run-times.ts'
+import type { TimedStage } from '../window/run-times.ts'
 import type { WindowFigures, WindowPart, Windows } from '../window/types.ts'
 import { type OwnTime, ownTimesOf } from './own-times.ts'
 import { type LoadDone, rowFiguresOf } from './row-figures.ts'
@@ -18,8 +17,6 @@ export class WindowMachines {
   /** By sequence. */
   readonly #ofStages = new Map<number, MachineTally>()
   readonly #ofParts = new Map<WindowPart, MachineTally>()
-  /** The bytes of the agents' rows in each part. A mix may change over time, so that of the whole stage can't stand in. */
-  readonly #mixes = new Map<WindowPart, { read: number; written: number }>()
   /** Windows may overlap, so each has tallies of its own. */
   readonly #tallies: readonly MachineTallies[]
 
@@ -35,7 +32,6 @@ export class WindowMachines {
 
       this.#ofStages.set(part.sequence, new MachineTally([whole]))
       this.#ofParts.set(part, new MachineTally([own]))
-      this.#mixes.set(part, { read: 0, written: 0 })
     }
 
     const ofWindows = windows.windows.map(({ parts }) => parts.flatMap((part) => this.#ofParts.get(part) ?? []))
@@ -44,18 +40,6 @@ export class WindowMachines {
 
   add(side: Side, row: MachineRow): void {
     for (const tallies of this.#tallies) tallies.add(side, row)
-  }
-
-  /** Takes a row of an agent's load. */
-  addLoad({ sequence, from, second, at, get, put }: PerfRow): void {
-    const shiftMs = this.#stages.get(sequence)?.shiftMs ?? 0
-    const span = { from: at + shiftMs - 1000 * (second - from), until: at + shiftMs }
-
-    for (const [part, mix] of this.#mixes) {
-      if (part.sequence !== sequence || overlapOf(span, part) <= (span.until - span.from) / 2) continue
-      mix.read += get.bytes
-      mix.written += put.bytes
-    }
   }
 
   /** Returns the windows with the figures of the machines. `servers`: all that `--servers` named. */
@@ -74,7 +58,8 @@ export class WindowMachines {
     const lacksWork = part.gaps.some(({ isUnknown }) => isUnknown)
     const summary = this.#stages.get(part.sequence)?.summary
     const done = summary === undefined ? null : loadDoneIn([summary])
-    const mix = done?.bytes === null ? null : (this.#mixes.get(part) ?? null)
+    // A mix may change over time, so that of the whole stage can't stand in.
+    const mix = done?.bytes === null ? null : part.transferred
     const window = figuresIn(own, lacksWork ? null : part.window, mix, servers)
     const whole = figuresIn(ofStage, done && part.whole, done?.bytes ?? null, servers)
 

@@ -4,7 +4,7 @@ import { RateRanges } from '../../work/results/rate-range.ts'
 import { kindLinesOf, type Line, loadLinesOf, workIn } from '../../work/results/row-lines.ts'
 import { type Row, RowSum, workOf } from '../../work/results/rows.ts'
 import { hasOnlyPercentiles, isTimed, type SummedWork } from '../../work/results/work-sum.ts'
-import type { Span, WindowFigures } from './types.ts'
+import type { Span, WindowFigures, WindowPart } from './types.ts'
 
 /** Its span reaches from the start of its first row to the end of its last. */
 export class SpanSum implements Span {
@@ -24,6 +24,11 @@ export class SpanSum implements Span {
 
   get work(): SummedWork {
     return workOf(this.#sum.sample)
+  }
+
+  get transferred(): WindowPart['transferred'] {
+    const { get, put } = this.#sum.sample
+    return { read: get.bytes, written: put.bytes }
   }
 
   /** The loads if there are several, and the kinds of operations of each mix. */

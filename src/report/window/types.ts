@@ -58,6 +58,8 @@ export interface WindowPart extends ComparedFigures, Span {
   /** The agents whose work is in the figures. */
   readonly agents: readonly string[]
   readonly gaps: readonly Gap[]
+  /** The bytes that its rows have read and written. */
+  readonly transferred: Readonly<Record<'read' | 'written', number>>
   /** Only if the iteration has several. */
   readonly loads: readonly LoadInWindow[]
   /** The reads, the writes and the other operations of each load that is a mix. */

@@ -133,6 +133,7 @@ function partOf({ stage, whole: all }: Touched, window: Span, rows: SpanSum, isW
     isWidened: !coversStage && (span.from < window.from - slack || span.until > window.until + slack),
     ...workers,
     ...compared(),
+    transferred: rows.transferred,
     loads: loads.map((line) => ({ name: line.name, ...compared(line) })),
     kinds: kinds.map((line) => ({ ...line, ...compared(line) })),
   }
