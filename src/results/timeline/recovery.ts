@@ -164,11 +164,12 @@ interface AgentLoad {
   readonly p99: number
 }
 
-/** Returns the seconds at which the intervals after the warm-up begin and end. They are those of the agents' total, but not shorter than a tick. */
+/** Returns the seconds at which the intervals after the warm-up begin and end. They follow the finest rows, but aren't shorter than a tick. */
 function edgesOf(agents: readonly Samples[], presences: readonly Presence[]): number[] {
-  // The sample that stands for an absence is no interval of the others.
+  // If no agent was there all the time, only the rows of all together cover the stage.
   const stayed = agents.filter((_, agent) => presences[agent] === undefined)
-  const tracks = (stayed.length > 0 ? stayed : agents).map((samples) => ({ start: 0, samples }))
+  const finest = stayed.sort((a, b) => b.length - a.length).slice(0, 1)
+  const tracks = (finest.length > 0 ? finest : agents).map((samples) => ({ start: 0, samples }))
 
   const edges: number[] = []
   for (const { from, second } of totalRows(tracks).filter(({ warm }) => !warm)) {
