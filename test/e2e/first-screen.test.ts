@@ -2,13 +2,13 @@
 
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import type { PerfSample } from '../../src/work/results/rows.ts'
 import { type MadeUpFeed, madeUpFeed } from '../agent/live/made-up-feed.ts'
-import { histogramOf } from '../work/results/histogram-of.ts'
+import { sampleOf } from '../results/operations.ts'
 import { expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 
 const MARKUP = '<img src=x>&amp;'
 const RATE = 2000
-const LATENCIES = histogramOf([8e5, 8e5, 3e6])
 const PAST_SECONDS = 30
 /** A small laptop. */
 const SCREEN = { width: 1280, height: 720 }
@@ -19,6 +19,14 @@ interface Troubles {
   readonly silent?: string
 }
 
+const rows = new Map<string, PerfSample>()
+
+/** A second with a median of 0.8 ms and a p99 of 3 ms. */
+function rowOf(ops: number, maxNs: number): PerfSample {
+  const latencies = (): number[] => Array.from({ length: ops }, (_, at) => (at % 3 === 0 ? 3e6 : 8e5)).with(0, maxNs)
+  return rows.getOrInsertComputed(`${ops} ${maxNs}`, () => sampleOf(0, latencies()))
+}
+
 /** Reports every second, after some seconds at once. One second has a stall. */
 function keepReporting(feed: MadeUpFeed, names: readonly string[], { slow, lost, silent }: Troubles): void {
   let seconds = 0
@@ -26,8 +34,15 @@ function keepReporting(feed: MadeUpFeed, names: readonly string[], { slow, lost,
     seconds += 1
     for (const name of names.filter((one) => one !== silent && !lost.includes(one))) {
       const rate = name === slow ? 0.4 * RATE : RATE
-      const latencies = { p50Ns: 8e5, p99Ns: 3e6, maxNs: seconds === 20 ? 5e8 : 9e6, histogram: LATENCIES }
-      feed.report(name, { seconds, ops: seconds * rate, opsPerSecond: rate, bytesPerSecond: 4096 * rate, ...latencies })
+      const row = { ...rowOf(rate, seconds === 20 ? 5e8 : 9e6), from: seconds - 1, second: seconds }
+      feed.report(name, {
+        seconds,
+        ops: seconds * rate,
+        opsPerSecond: rate,
+        bytesPerSecond: 4096 * rate,
+        p99Ns: 3e6,
+        row,
+      })
     }
   }
 
