@@ -15,7 +15,7 @@ const launchers = [
 ]
 /** These judge rates or races on hosts of their own or in a crowd of peers, so nothing runs beside them. */
 const alone = [
-  'test/hosts/{bad-networks,diagnose}.test.ts',
+  'test/hosts/{bad-networks,diagnose,findings}.test.ts',
   'test/e2e/{editions,servers-and-sysstat}.test.ts',
   'test/clusters/{nfs,smb,storage}.test.ts',
   'test/fio-judge/{drives,lines}.long.test.ts',

@@ -23,7 +23,7 @@ it('all commands describe one run in the same words', async () => {
   const plan = 'target: null://x/\nduration: 200ms\nworkload: [{ op: put, path: d/, size: 1KiB }]\n'
   await writeFile(path.join(cluster.folder, 'plan.yaml'), plan)
   const client = ['--run-id', cluster.runId, '--no-mdns', '--wait', '30']
-  const { run, results, summary } = await documentOf(cluster, 'run', 'submit', 'plan.yaml', ...client)
+  const { run, results, summary, findings } = await documentOf(cluster, 'run', 'submit', 'plan.yaml', ...client)
   const stages = summary.stages.map(({ sequence, name }: Record<string, unknown>) => ({ sequence, name }))
   const valid = await documentOf(cluster, 'validate', 'validate', 'plan.yaml')
   expect(valid).toMatchObject({ hash: summary.hash, stages, problems: [] })
@@ -33,7 +33,7 @@ it('all commands describe one run in the same words', async () => {
   expect((await cluster.command(['report', '--compare', results, '--fail-above', '5%']).ended).code).toBe(2)
   const report = cluster.command(['report', results, '--json'])
   await report.ended
-  expect(JSON.parse(report.stdout)).toEqual(summary)
+  expect(JSON.parse(report.stdout)).toEqual({ ...summary, findings })
 }, 180_000)
 
 it('validate lists each problem with line and column, also those that its message leaves out', async () => {

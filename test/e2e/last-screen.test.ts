@@ -268,8 +268,8 @@ describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {
     const mix = '[{ op: put, path: new/, size: 4KiB }, { op: list, path: new/ }]'
     const { lines } = await typeLine(folder, `paceline run plan.yaml --set duration=1s --set 'workload=${mix}'`).ended
 
-    expect(lines.filter((line) => / p99$/.test(line))).toHaveLength(1)
-    expect(lines.filter((line) => /^ +(execute|put|list) .* m?µ?s$/.test(line))).toHaveLength(3)
+    expect(lines.filter((line) => / size x depth /.test(line))).toHaveLength(1)
+    expect(lines.filter((line) => /^ +(execute|put|list) .* ops\/s/.test(line))).toHaveLength(3)
     expect(lines.filter((line) => line.length > COLUMNS)).toEqual([])
     expect(lines.at(-1)).toMatch(/^(PASSED|DOUBTFUL) /)
   })

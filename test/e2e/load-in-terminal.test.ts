@@ -63,6 +63,6 @@ describe.skipIf(!hasScript)('before its table (needs script of util-linux)', () 
     const lines = await linesBeforeTable(cluster, `s3://bucket get:3,put:1 ${sweep} --endpoint ${endpoint}`)
 
     expect(lines.length, lines.join('\n')).toBeLessThanOrEqual(LINES_MAX + 2)
-    expect(lines.filter((one) => /^done: mixed .* ops\/s.* p99 /.test(one))).toHaveLength(2)
+    expect(lines.filter((one) => /^done: mixed .* ops\/s.* p50 /.test(one))).toHaveLength(2)
   })
 })

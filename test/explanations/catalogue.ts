@@ -72,6 +72,7 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: [WORDS, 'Use more hosts or faster links'],
     planted: [GENERATED, "the clients' links"],
     lookAlike: [GENERATED, 'busy parts with room, and few slots'],
+    taken: [['hosts/findings', 'and a faster one helps']],
   },
   {
     sentence: [WORDS, 'the rate still grew with', 'Raise concurrency'],
@@ -91,6 +92,7 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: [WORDS, "More depth or more clients won't help"],
     planted: [GENERATED, "a server's link"],
     lookAlike: [GENERATED, 'a fixed rate that nearly fills a server'],
+    taken: [['hosts/findings', "more depth or more clients don't help"]],
   },
   {
     sentence: [WORDS, 'the storage, or the network to it'],

@@ -1,6 +1,7 @@
 /** Generated runs with planted limits: the finding names the planted one or says "unknown", and never a wrong one. */
 
 import { describe, expect, it } from 'vitest'
+import { type Bottleneck, stageOfPass } from '../../src/criteria/mod.ts'
 import { overviewInMarkdown } from '../../src/report/markdown.ts'
 import { findingsInJson, overviewOf, renderOverview } from '../../src/report/mod.ts'
 import { Dice } from '../results/figures/generated-loads.ts'
@@ -119,4 +120,20 @@ it('stages with the same finding share a line, which has the lowest of their fig
     `Limit of a, b: the CPU of store2 (${Math.min(...percents)} % of 16 cores). ${NO_MORE}`,
     expect.stringMatching(/^Limit of c: unknown/),
   ])
+})
+
+it("a diagnosis only gets a server's part beside its own answer, and not if the rates of its hosts have added up", () => {
+  const toldWith = (cause: Bottleneck['cause'], most: World['most']): string[] => {
+    const one = plant({ ...ONE_STEP, most }, new Dice(1))
+    const yaml = one.yaml.replace('name: get', `name: ${stageOfPass('large-reads', 'together-again')}`)
+    const [summary, machines] = measure({ ...one, yaml })
+    const bottlenecks = [{ cause, agents: [], endpoints: [], loads: ['large-reads'], text: '' }]
+    return overviewOf({ ...summary, bottlenecks }, false, machines).findings.map(({ text }) => text)
+  }
+
+  expect(toldWith('shared', { core: 900 })).toEqual([
+    expect.stringMatching(/^Limit of large-reads: one core of store2/),
+  ])
+  expect(toldWith('clients', { core: 900 })).toEqual([])
+  expect(toldWith('shared', { clientCpu: 900 })).toEqual([])
 })

@@ -4,7 +4,15 @@ const fs = require('node:fs')
 const { syncBuiltinESMExports } = require('node:module')
 const { Socket } = require('node:net')
 
-const { port, cpus = 8, usable = cpus, busy = 0, quota, requestMs = 0 } = JSON.parse(process.env.PACELINE_TEST_HOST)
+const {
+  port,
+  cpus = 8,
+  usable = cpus,
+  busy = 0,
+  quota,
+  requestMs = 0,
+  linkMbps,
+} = JSON.parse(process.env.PACELINE_TEST_HOST)
 
 const ticks = (share) => Math.round((share * Number(process.hrtime.bigint())) / 1e7)
 const coreLine = (share, at) => `cpu${at} ${ticks(share)} 0 0 ${ticks(1 - share)} 0 0 0 0 0 0\n`
@@ -18,6 +26,12 @@ const FILES = {
   '/known/cpu.max': () => `${quota === undefined ? 'max' : quota * 100_000} 100000\n`,
   // A period has ten ticks, and the quota is used up in each.
   '/known/cpu.stat': () => `nr_throttled ${quota === undefined ? 0 : ticks(0.1)}\n`,
+}
+
+if (linkMbps !== undefined) {
+  FILES['/sys/class/net/eth0/speed'] = () => `${linkMbps}\n`
+  const list = fs.readdirSync
+  fs.readdirSync = (folder, ...rest) => (folder === '/sys/devices/virtual/net/eth0' ? [] : list(folder, ...rest))
 }
 
 const read = fs.readFileSync

@@ -37,6 +37,8 @@ export interface KnownHost {
   readonly quota?: number
   /** Each request occupies its thread for this long. */
   readonly requestMs?: number
+  /** Its eth0 is a card with this speed. */
+  readonly linkMbps?: number
 }
 
 export interface Ran {

@@ -1,11 +1,11 @@
 /** Plants a fault among three hosts and three gateways, and runs `paceline diagnose` on them. */
 
 import { execFileSync } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Bottleneck, RunSummary } from '../../src/criteria/mod.ts'
+import { cpuGroup, IS_V1 } from './cpu-group.ts'
 import type { Gateways } from './gateways.ts'
 import type { Host } from './netns.ts'
 import { SshHosts } from './ssh-hosts.ts'
@@ -14,7 +14,6 @@ import { SshHosts } from './ssh-hosts.ts'
 const MS = 50
 const TENTH_MBIT = 8
 const HUB = '10.77.0.254'
-const IS_V1 = existsSync('/sys/fs/cgroup/cpu/cpu.cfs_quota_us')
 
 export interface Fault {
   readonly name: string
@@ -58,21 +57,11 @@ export const FAULTS: readonly Fault[] = [
 
 /** Moves the agent into a new control group below that of this process, with 4 % of a core. */
 function limitCpu(set: SshHosts, host: Host): () => void {
-  const own = (IS_V1 ? /:cpu(?:,cpuacct)?:(.*)/ : /^0::(.*)/m).exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1]
-  const parent = path.join('/sys/fs/cgroup', IS_V1 ? 'cpu' : '', own ?? '')
-  const group = path.join(parent, `paceline-${randomBytes(4).toString('hex')}`)
-  mkdirSync(group)
-  writeFileSync(path.join(group, IS_V1 ? 'cpu.cfs_quota_us' : 'cpu.max'), '4000')
+  const group = cpuGroup(4000)
   for (const pid of set.processesOn(host)) {
-    if (readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('\0--stop-on-eof\0')) moveInto(group, pid)
+    if (readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('\0--stop-on-eof\0')) group.add(pid)
   }
-  return () => rmdirSync(group)
-}
-
-/** Linux refuses while a thread of the agent has real-time priority, which it has for a moment at the start of a stage. */
-function moveInto(group: string, pid: number): void {
-  const script = 'for try in $(seq 100); do echo "$1" > "$2" && exit; sleep 0.02; done; exit 1'
-  execFileSync('sh', ['-c', script, 'sh', String(pid), path.join(group, 'cgroup.procs')], { stdio: 'pipe' })
+  return group.remove
 }
 
 /** "ip netns exec" hides the control groups, so agents couldn't see that no quota holds them back. */

@@ -2,6 +2,7 @@
 
 import type { RunSummary } from '../../criteria/mod.ts'
 import type { CacheFact, Limit, ServerLimit } from '../../results/mod.ts'
+import { isOfOneHost } from '../../shared/file-systems.ts'
 import { formatCount, formatMicroseconds, listed, plural } from '../../shared/format.ts'
 import type { ShownFinding } from '../shown.ts'
 import type { StageFinding } from './findings.ts'
@@ -13,6 +14,8 @@ interface Terms {
   readonly threads: string
   readonly sweep: string
   readonly hasServers: boolean
+  /** The storage is on the agents' own hosts, so it has neither a network nor servers. */
+  readonly isLocal: boolean
   /** All agents of the run. */
   readonly agents: readonly string[]
 }
@@ -69,7 +72,10 @@ function fullnessOf({ limits }: StageFinding): number {
   return Math.min(...limits.map((limit) => ('percent' in limit ? limit.percent : 'us' in limit ? limit.us : Infinity)))
 }
 
-function termsOf({ line, outline, agents }: RunSummary, hasServers: boolean): Terms {
+function termsOf({ line, outline, agents, storage }: RunSummary, hasServers: boolean): Terms {
+  const isLocal = storage.length > 0 && storage.every(({ fileSystem }) => isOfOneHost(fileSystem))
+  const ofRun = { hasServers, isLocal, agents }
+
   if (line === undefined && outline.name !== 'profile') {
     const sweep = 'steps: { concurrency: [8, 32, 128] }'
     return {
@@ -77,15 +83,14 @@ function termsOf({ line, outline, agents }: RunSummary, hasServers: boolean): Te
       rate: 'io_rate',
       threads: 'threads in the plan',
       sweep,
-      hasServers,
-      agents,
+      ...ofRun,
     }
   }
 
   const depth = / --(io)?depth\b/.test(line ?? '') ? '--depth' : '--concurrency'
   const moreDepth = `Raise ${depth === '--depth' ? '--depth or --jobs' : depth}`
   const sweep = `${line === undefined ? 'paceline load with ' : ''}${depth} 8,32,128`
-  return { moreDepth, rate: '--io-rate', threads: 'threads with --set', sweep, hasServers, agents }
+  return { moreDepth, rate: '--io-rate', threads: 'threads with --set', sweep, ...ofRun }
 }
 
 function limitText(limits: readonly Limit[], terms: Terms): string {
@@ -98,7 +103,7 @@ function limitText(limits: readonly Limit[], terms: Terms): string {
 }
 
 function wordsOf(limit: Limit, terms: Terms): Words {
-  const { moreDepth, rate, threads, sweep, hasServers } = terms
+  const { moreDepth, rate, threads, sweep, hasServers, isLocal } = terms
 
   switch (limit.code) {
     case 'fixed_rate': {
@@ -146,8 +151,8 @@ function wordsOf(limit: Limit, terms: Terms): Words {
     case 'storage':
       return {
         flat: {
-          what: 'the storage, or the network to it',
-          advice: `More depth won't help.${hasServers ? '' : ' --servers can show which part.'}`,
+          what: isLocal ? 'the storage' : 'the storage, or the network to it',
+          advice: `More depth won't help.${hasServers || isLocal ? '' : ' --servers can show which part.'}`,
         },
         throttled: {
           what: 'the storage, which throttled requests',
@@ -159,7 +164,7 @@ function wordsOf(limit: Limit, terms: Terms): Words {
       const steps = {
         sweep: `A sweep would tell: ${sweep}.`,
         higher_step: 'A step with more depth would tell.',
-        servers: '--servers may tell.',
+        servers: isLocal ? 'Steps that differ more would tell.' : '--servers may tell.',
         undisturbed_run: 'A run without errors, pauses or missing work would tell.',
       }
       return { what: 'unknown', advice: limit.next === null ? '' : steps[limit.next] }
@@ -172,6 +177,7 @@ function wordsOf(limit: Limit, terms: Terms): Words {
 /** "the client", "all 16 clients", "h2, h5". */
 function clientsOf(names: readonly string[], { agents }: Terms): string {
   if (names.length < agents.length) return listed(names)
+  if (agents.length === 2) return 'both clients'
   return agents.length === 1 ? 'the client' : `all ${formatCount(agents.length)} clients`
 }
 

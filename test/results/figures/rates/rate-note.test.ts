@@ -12,6 +12,7 @@ import type { CauseValues } from '../../../../src/work/results/cause-row.ts'
 import { withCauses } from '../../../../src/work/results/causes.ts'
 import { plainResult } from '../../../../src/work/results/result.ts'
 import type { StageResult } from '../../../../src/work/types.ts'
+import { histogramOf } from '../../../work/results/histogram-of.ts'
 import { openResults } from '../../outlined.ts'
 import { MS, planOf, sketchOf, summaryOf } from '../../runs.ts'
 import { STARTED_AT, statsOf, type Work } from '../../samples.ts'
@@ -233,4 +234,19 @@ it('is the same in a folder that has dropped its samples, and in a rebuilt one',
   await rm(path.join(results.dir, 'summary.json'))
   await rebuildResults(results.dir)
   expect(notesIn(await readSummary(results.dir))).toEqual(notesIn(summary))
+})
+
+it('a rising latency gets no note if it is the backlog of a missed rate', () => {
+  const perf = STEADY.map((ops, at) => ({
+    ...sampleOf(at + 1, ops),
+    histogram: histogramOf(Array(ops).fill((at < 15 ? 10 : 900) * MS)) ?? expect.fail(),
+  }))
+  const isNoted = (more: Partial<StageResult>): boolean =>
+    summaryOf(planWith('io_rate: 20'), [loadOf(STEADY, { perf, ...more })]).stages.some(({ causes }) =>
+      causes.some(({ code }) => code === 'LATENCY_CHANGED'),
+    )
+
+  expect(isNoted({})).toBe(true)
+  expect(isNoted(reporting('NEIGHBOUR_BELOW_RATE', { moved: 5, wanted: 9, unit: 'ops/s' }))).toBe(true)
+  expect(isNoted(reporting('RATE_LAGGED', { reached: 20, planned: 40, lagMs: 900 }))).toBe(false)
 })
