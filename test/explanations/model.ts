@@ -41,7 +41,7 @@ export interface World {
   /** The share of the reads that the disks deliver. Default: all. */
   readonly fromDisks?: number
   /** What looks like a limit, and is none. A core polls, or another program fills a link, also without the load. */
-  readonly decoy?: 'polling core' | 'backup' | 'virtual link' | 'idle slow disk' | 'no link speeds'
+  readonly decoy?: 'polling core' | 'backup' | 'virtual link' | 'idle slow disk' | 'no link speeds' | 'busy client host'
 }
 
 export interface Planted {
@@ -163,7 +163,7 @@ function workOf(world: World, name: string, flow: Flow, mostOf: (part: Part) => 
       latencyFrom: fixedRate === undefined ? 'start' : 'intended_start',
     },
     room: {
-      ...{ cpus: 8, hostCpus: 8, busy: used('clientCpu') },
+      ...{ cpus: 8, hostCpus: 8, busy: world.decoy === 'busy client host' ? 1 : used('clientCpu') },
       ...{ quota: isThrottled ? 2 : null, throttled: isThrottled ? 0.8 : 0 },
       ...(fixedRate !== undefined && !lags && { waitedMs: 2 }),
     },

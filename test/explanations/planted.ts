@@ -129,6 +129,10 @@ export const FAMILIES: Readonly<Record<string, Family>> = {
     truth: ['depth'],
     make: (dice) => withBusy(healthy(dice, true), dice, COUNTED),
   },
+  'clients that other programs keep busy, and too little depth': {
+    truth: ['depth'],
+    make: (dice) => ({ ...healthy(dice, true), decoy: 'busy client host' }),
+  },
   'busy parts with room, and few slots': { truth: ['storage'], make: (dice) => withBusy(slots(dice), dice, COUNTED) },
   ...Object.fromEntries(
     DECOYS.flatMap((decoy): [string, Family][] => [

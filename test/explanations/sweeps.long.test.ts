@@ -8,6 +8,7 @@ import { Service } from '../../bench/calibration/storage/service.ts'
 import { type RunSummary, readingIn } from '../../src/criteria/mod.ts'
 import { compareMany, measuredRun, overviewOf } from '../../src/report/mod.ts'
 import { Cluster } from '../e2e/cluster.ts'
+import { knownEnv } from './known.ts'
 
 const FURTHER = /the rate still grew with|For more, raise io_rate/
 const NO_MORE = "More depth won't help"
@@ -30,7 +31,7 @@ async function sweep(slots: number, keys: string, { agents = 1, entry = '' } = {
   await writeFile(path.join(cluster.folder, 'plan.yaml'), `target: s3://bucket/\nstages: [${stage}]\n`)
 
   try {
-    const env = { ...BUCKET_ENVIRONMENT, AWS_ENDPOINT_URL: bucket.endpoint }
+    const env = { ...knownEnv({}, bucket.port), ...BUCKET_ENVIRONMENT }
     const program = cluster.command(['run', 'plan.yaml', '--agents', `${agents}`, '--json'], { env })
     expect((await program.ended).code, program.stderr).toBe(0)
 

@@ -50,7 +50,7 @@ function limitsOf(best: Step, steps: readonly Step[]): Limit[] {
   if (shown.some((step) => usualCauses(step, ['VERSIONS_END_LOAD']).length > 0)) return unknown(null)
 
   const growth = growthAround(best, steps.filter(isUndisturbed))
-  const clients = clientLimitsIn(shown)
+  const clients = clientLimitsIn(shown).filter((limit) => !hasOutgrown(limit, growth))
   const servers = serverLimitsIn(shown, steps, growth)
   if (isPaced(best) && !missedRate(best) && higher === undefined) {
     const hasQueued = usualCauses(best, ['WAITED_FOR_LANES']).length > 0 && isUndisturbed(best) && !lacksLanes(best)
@@ -65,6 +65,12 @@ function limitsOf(best: Step, steps: readonly Step[]): Limit[] {
   const hosts = growth?.shape === 'flat' || endpoints.length > 0 ? [] : slowHostsIn(best, clients)
   const found = [...clients, ...endpoints, ...hosts]
   return found.length > 0 ? found : depthOrStorage(best, higher, growth)
+}
+
+/** If the rate has followed the load although the CPUs were full all along, other programs have filled them, and have given way. */
+function hasOutgrown({ code }: Limit, growth: Growth | undefined): boolean {
+  if (code !== 'client_cpu' || growth?.shape !== 'rising') return false
+  return clientLimitsIn([growth.lower]).some((limit) => limit.code === code)
 }
 
 /** For a load in which no single part was full or slow. */

@@ -240,6 +240,7 @@ it('a rising latency gets no note if it is the backlog of a missed rate', () => 
   const perf = STEADY.map((ops, at) => ({
     ...sampleOf(at + 1, ops),
     histogram: histogramOf(Array(ops).fill((at < 15 ? 10 : 900) * MS)) ?? expect.fail(),
+    maxNs: 1000 * MS,
   }))
   const isNoted = (more: Partial<StageResult>): boolean =>
     summaryOf(planWith('io_rate: 20'), [loadOf(STEADY, { perf, ...more })]).stages.some(({ causes }) =>
