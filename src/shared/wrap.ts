@@ -13,12 +13,15 @@ export function wrap(text: string, width: number, first = '', later = first): st
   const lines: string[] = []
   const indent = /^ */.exec(text)?.[0] ?? ''
   let line = first + indent
+  let columns = columnsOf(line)
   for (const [at, word] of (text.match(WORD) ?? []).entries()) {
-    if (at > 0 && columnsOf(line + word.trimEnd()) > width) {
+    if (at > 0 && columns + columnsOf(word.trimEnd()) > width) {
       lines.push(line)
       line = later + indent
+      columns = columnsOf(line)
     }
     line += word
+    columns += columnsOf(word)
   }
   return [...lines, line].map((one) => one.trimEnd())
 }
