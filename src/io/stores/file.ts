@@ -236,8 +236,11 @@ export class FileStore implements QueueStore {
       let batch: string[] = []
       for (const entry of this.#entriesOf(folder, folder !== dir)) {
         guide?.onProgress()
-        if (entry.kind === 'folder') folders.push(`${folder}${entry.name}/`)
-        else if (entry.kind === 'file') batch.push(folder + entry.name)
+        if (entry.kind === 'folder') {
+          const path = `${folder}${entry.name}/`
+          if (guide?.isLeaf?.(path) === true) batch.push(path)
+          else folders.push(path)
+        } else if (entry.kind === 'file') batch.push(folder + entry.name)
         else if (entry.kind === 'link') links?.push(folder + entry.name)
         if (batch.length === BATCH || (entry.kind === 'link' && (links?.length ?? 1) % BATCH === 0)) {
           yield batch
@@ -308,12 +311,19 @@ export class FileStore implements QueueStore {
 
 /** Whether a folder wasn't removed for a harmless reason: it is gone, or contains objects of other agents or of somebody else. */
 export function isHarmlessRmdirError(error: unknown): boolean {
-  return isFolderGone(error) || ['ENOTEMPTY', 'EEXIST'].includes(codeOf(error))
+  return isFolderGone(error) || isNotEmpty(error)
+}
+
+/** Whether a folder wasn't removed because it has entries. */
+export function isNotEmpty(error: unknown): boolean {
+  return ['ENOTEMPTY', 'EEXIST'].includes(codeOf(error))
 }
 
 interface WalkGuide {
   /** Whether a subfolder is read. Its path ends with a slash. */
   enters(dir: string): boolean
+  /** Whether a subfolder is yielded among the files, with its slash, instead of being read. */
+  isLeaf?(dir: string): boolean
   /** Called for each folder and each of its entries. */
   onProgress(): void
 }

@@ -1,6 +1,6 @@
 /** The phases of mdtest for folders: create, stat, rename, remove. */
 
-import { mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs'
+import { mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { now } from '../../../src/io/mod.ts'
 import { renameTag } from '../../../src/work/objects/collections.ts'
@@ -175,3 +175,29 @@ it.each(['', 'new-'])(
     expect(namesIn(folder)).toEqual(['foreign'])
   },
 )
+
+it.each([false, true])('a cleanup removes the folders of a mkdir (per lane: %s)', async (hasLaneFolders) => {
+  const { folder, base, run } = startAgents()
+  await run(operations([op('mkdir', base, { hasLaneFolders })], 20))
+
+  await run(cleanup([], { putUris: [base] }))
+  expect(namesIn(folder)).toEqual([])
+})
+
+it("a cleanup deletes the run's own files in the folders of a mkdir, and nothing foreign", async () => {
+  const { folder, base, run } = startAgents()
+  await run(operations([op('mkdir', base)], 20))
+  const [withOwn, withFile, withFolder, linked] = namesIn(folder)
+  const ofOtherRun = `obj_${'0'.repeat(16)}_00000000_1_1_0_0`
+
+  writeFileSync(`${folder}/${withOwn}/${withOwn}`, '')
+  writeFileSync(`${folder}/${withFile}/foreign`, '')
+  mkdirSync(`${folder}/${withFolder}/foreign`)
+  mkdirSync(`${folder}/${ofOtherRun}`)
+  renameSync(`${folder}/${linked}`, `${folder}/other`)
+  symlinkSync('other', `${folder}/${linked}`)
+
+  await run(cleanup([], { putUris: [base] }))
+  const kept = [withFile, `${withFile}/foreign`, withFolder, `${withFolder}/foreign`, ofOtherRun, linked, 'other']
+  expect(namesIn(folder)).toEqual(kept.sort())
+})

@@ -38,7 +38,10 @@ export function removeFolders(lane: LaneContext, work: CleanupWork, owned: Owner
   }
 }
 
-/** Folders of mkdir and of single lanes have names like the run's puts. Each agent tries all, and the last one succeeds. */
+/**
+ * Removes the folders with names like the run's puts that are still there: those of single lanes, of unfinished renames, and of mkdirs
+ * that weren't empty at first. Each agent tries all, and the last one succeeds.
+ */
 function removeNewFolders(lane: LaneContext, owned: Ownership): void {
   for (const { folder, prefix, nameStart, hasObject } of owned.puts) {
     const store = lane.openStore(folder)

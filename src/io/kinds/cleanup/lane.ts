@@ -31,13 +31,13 @@ import {
 } from '../../lanes/lane.ts'
 import { type LoadEntry, newEntry, newPart } from '../../lanes/load/load.ts'
 import { type CollectionStores, TAKEN_AT_ONCE } from '../../lanes/load/parts.ts'
-import { isHarmlessRmdirError } from '../../stores/file.ts'
+import { isHarmlessRmdirError, isNotEmpty } from '../../stores/file.ts'
 import { Operation } from '../../stores/operation.ts'
 import type { Store } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
 import { keptObjects } from './data-sets.ts'
 import { LaneFolders } from './lane-folders.ts'
-import { filesIn, noteFound, objectsOf, wasRemoved } from './listing.ts'
+import { noteFound, putsIn, wasRemoved } from './listing.ts'
 import { type PreparedShare, preparedShareOf } from './prepared-share.ts'
 import { type PutPlace, type PutRange, PutShare } from './put-share.ts'
 import { rollOf } from './roll.ts'
@@ -121,8 +121,12 @@ export class CleanupLane implements Script {
   readonly #left: string[] = []
   #leftCount = 0
   #skipped = 0
-  /** Time spent removing folders, ms. */
+  /** Time spent removing the folders of trees, ms. */
   #foldersMs = 0
+  /** The operations under way that remove folders of mkdirs. */
+  readonly #rmdirs = new Set<Operation>()
+  /** Folders of mkdirs that weren't empty. They may contain puts of the run. */
+  readonly #filledFolders: string[] = []
   readonly resumeAt = 0
   readonly deadline = Number.POSITIVE_INFINITY
   wait: Promise<unknown> | null = null
@@ -299,19 +303,32 @@ export class CleanupLane implements Script {
     yield 'ready'
   }
 
-  *#removePuts({ folder, prefix }: PutPlace['puts'], range: PutRange): Generator<Next> {
-    const lane = this.#lane
-    const store = lane.openStore(folder)
-    const identity = [folder, prefix, range.start]
-    const laneFolders = this.#deletes.laneFolders.getOrInsertComputed(range, () => new LaneFolders())
+  /** Removes the folder of a mkdir that `#op` points to. */
+  *#removeMadeFolder(): Generator<Next> {
+    this.#op.step = 'rmdir'
+    this.#rmdirs.add(this.#op)
+    yield 'ready'
+  }
 
-    const called = { ...range, onBatch: rollOf(lane)?.note }
-    let hasFound = yield* this.#removeListed(store, identity, () => objectsOf(lane, store, called, laneFolders))
-    for (const dir of laneFolders.forOneLane()) {
+  *#removePuts(puts: PutPlace['puts'], range: PutRange): Generator<Next> {
+    const lane = this.#lane
+    const store = lane.openStore(puts.folder)
+    const laneFolders = this.#deletes.laneFolders.getOrInsertComputed(range, () => new LaneFolders())
+    const listing = { puts, range: { ...range, onBatch: rollOf(lane)?.note }, laneFolders }
+
+    for (const dir of this.#foldersToRead(laneFolders)) {
       if (isStopped(lane)) break
-      if (yield* this.#removeListed(store, [...identity, dir], () => filesIn(lane, store, called, dir))) hasFound = true
+      const identity = [puts.folder, puts.prefix, range.start, dir]
+      if (yield* this.#removeListed(store, identity, () => putsIn(lane, store, listing, dir))) noteFound(lane, range)
+
+      while (this.#rmdirs.size > 0) yield 'later'
+      for (const filled of this.#filledFolders.splice(0)) laneFolders.add(filled)
     }
-    if (hasFound) noteFound(lane, range)
+  }
+
+  *#foldersToRead(laneFolders: LaneFolders): Iterable<string> {
+    yield ''
+    yield* laneFolders.forOneLane()
   }
 
   /** Takes this lane's share of a listing, so that no list has to be kept. Returns whether it got any names. */
@@ -343,7 +360,7 @@ export class CleanupLane implements Script {
         const cut = path.lastIndexOf('/') + 1
         this.#op.store = store
         this.#op.ref.name(path.slice(0, cut), path.slice(cut))
-        yield* this.#remove()
+        yield* store.hasFolders === true && cut === path.length ? this.#removeMadeFolder() : this.#remove()
       }
     }
     yield* this.#flush()
@@ -382,8 +399,11 @@ export class CleanupLane implements Script {
     return 0
   }
 
-  #endFolder({ at: store, ref, begunAt, endedAt, error }: Operation): void {
-    this.#foldersMs += endedAt - begunAt
+  #endFolder(op: Operation): void {
+    const { at: store, ref, begunAt, endedAt, error } = op
+    if (!this.#rmdirs.delete(op)) this.#foldersMs += endedAt - begunAt
+    else if (isNotEmpty(error)) this.#filledFolders.push(ref.dir)
+
     if (error === undefined || isHarmlessRmdirError(error)) return
     this.#lane.warn(causeOf('FOLDER_NOT_REMOVED', { folder: store.describe(ref), reason: messageOf(error) }))
   }
@@ -433,7 +453,7 @@ export class CleanupLane implements Script {
   finish(at: number): void {
     const { recorder, timing } = this.#lane
     this.#tellLeft()
-    // Folders aren't counted, so their time must not lower the rate of deletes.
+    // Folders aren't counted, so the time for those of trees must not lower the rate of deletes. Those of mkdirs may be all the work.
     if (this.#foldersMs > 0) recorder.set(HEAD.MEASURED_UNTIL, at - this.#foldersMs + timing.toEngineClock)
     endLane(this.#lane, at)
   }

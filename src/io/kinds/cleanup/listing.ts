@@ -5,6 +5,7 @@ import { codeOf, isFolderGone } from '../../../shared/io-errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import { isRemote } from '../../../shared/uri.ts'
 import { isInLaneFolder } from '../../../work/objects/collections.ts'
+import type { OwnedPuts } from '../../../work/objects/ownership.ts'
 import { countListed } from '../../lanes/bulk-work.ts'
 import { isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
 import { FileStore } from '../../stores/file.ts'
@@ -66,47 +67,59 @@ export interface Listed extends Pick<PutRange, 'start' | 'hasObject' | 'skips'> 
   readonly onBatch?: ((names: readonly string[], sizes: readonly number[]) => Promise<void> | undefined) | undefined
 }
 
-/**
- * Lists the names in a store that the filter `range` accepts, in batches that may be empty. Ends early if the lane is stopped. With
- * `later`, the subfolders of `folder: per_lane` on a file system aren't read, but added to `later`.
- */
-export function objectsOf(
-  lane: LaneContext,
-  store: Store,
-  range: Listed,
-  later?: LaneFolders,
-): ReturnType<Store['walk']> {
+/** Lists the names in a store that the filter `range` accepts, in batches that may be empty. Ends early if the lane is stopped. */
+export function objectsOf(lane: LaneContext, store: Store, range: Listed): ReturnType<Store['walk']> {
   if (isRemote(store.base)) return listObjects(lane, store as HttpStore, range)
-  if (later === undefined || !(store instanceof FileStore)) return listFiles(lane, store.walk('') as Batches, range)
+  return listFiles(lane, store.walk('') as Batches, range)
+}
 
-  const enters = (dir: string): boolean => {
-    if (!isInLaneFolder(dir)) return true
-    later.add(dir)
-    return false
-  }
-  return listFiles(lane, store.walk('', undefined, { enters, onProgress: () => {} }), range)
+/** What the lanes of a cleanup list in one place of puts. */
+export interface PutListing {
+  readonly puts: Pick<OwnedPuts, 'hasObject'>
+  readonly range: Listed
+  /** Gets the subfolders of `folder: per_lane`, which aren't read. */
+  readonly laneFolders: LaneFolders
 }
 
 /**
- * Lists the files that the filter `range` accepts in `dir`, the folder of one lane, in batches. It is no error if another agent has removed
- * that folder since it was seen.
+ * Like `objectsOf`, for the run's puts below `dir`. The folders of its mkdirs are among the names, with a slash at their end. They aren't
+ * read, because they are nearly always empty. It is no error if another agent has removed a subfolder `dir` since it was seen.
  */
-export function* filesIn(lane: LaneContext, store: Store, range: Listed, dir: string): Batches {
+export function putsIn(lane: LaneContext, store: Store, listing: PutListing, dir: string): ReturnType<Store['walk']> {
+  return store instanceof FileStore ? putFiles(lane, store, listing, dir) : objectsOf(lane, store, listing.range)
+}
+
+function* putFiles(lane: LaneContext, store: FileStore, listing: PutListing, dir: string): Batches {
+  const { puts, range, laneFolders } = listing
+  const isLeaf = (folder: string): boolean => !isInLaneFolder(folder) && puts.hasObject(withoutSlash(folder))
+  const enters = (folder: string): boolean => {
+    if (!isInLaneFolder(folder)) return true
+    laneFolders.add(folder)
+    return false
+  }
+
   try {
-    yield* listFiles(lane, store.walk(dir) as Batches, range)
+    yield* listFiles(lane, store.walk(dir, undefined, { isLeaf, enters, onProgress: () => {} }), range)
   } catch (error) {
-    if (!isFolderGone(error)) throw error
+    if (dir === '' || !isFolderGone(error)) throw error
   }
 }
 
 function* listFiles(lane: LaneContext, all: Batches, { hasObject, onBatch }: Listed): Batches {
   for (const names of all) {
     countListed(lane, names.length)
-    const own = names.filter(hasObject)
-    void onBatch?.(own, [])
+    const own = names.filter((name) => hasObject(withoutSlash(name)))
+    void onBatch?.(
+      own.filter((name) => !name.endsWith('/')),
+      [],
+    )
     yield own
     if (isStopped(lane)) return
   }
+}
+
+function withoutSlash(path: string): string {
+  return path.endsWith('/') ? path.slice(0, -1) : path
 }
 
 /** If a page ends among the names of another agent, a new listing starts behind them. */
