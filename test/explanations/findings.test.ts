@@ -102,6 +102,13 @@ it('an unknown limit has no line in the terminal, and on the page the step that 
   expect(shown(worldOf('slots that fill between the last two steps')).page.join()).toContain('more depth would tell')
 })
 
+it("a slow agent isn't a slow host if all agents share one host", () => {
+  const [summary] = measure(plant({ ...ONE_STEP, slowHost: 3 }, new Dice(1)))
+  const machines = summary.machines.map((one) => ({ ...one, host: 'laptop' }))
+
+  expect(findingsInJson({ ...summary, machines })).toMatchObject([{ limits: [{ code: 'unknown' }] }])
+})
+
 it('a full link of the clients has no second line', () => {
   expect(shown({ ...ONE_STEP, most: { clientLink: 357.63 } }).terminal.match(/link of/g)).toHaveLength(1)
 })

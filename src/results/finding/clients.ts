@@ -51,6 +51,8 @@ function spreadOf({ values }: Cause): Spread {
 
 /** Returns the hosts that were clearly slower than the others, except those whose reason is among `known`. */
 export function slowHostsIn(step: Step, known: readonly Limit[]): Limit[] {
+  if (step.isOnOneHost) return []
+
   const explained = known.flatMap((limit) => ('agents' in limit ? limit.agents : []))
   const slow = usualCauses(step, ['SLOW_AGENT']).filter(({ values }) => Number(values.percent) >= SLOWER_PERCENT_MIN)
   const agents = agentsOf(slow).filter((name) => !explained.includes(name))

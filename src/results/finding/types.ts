@@ -85,6 +85,8 @@ export interface ServerEvidence {
 /** A stage, or one step of its sweep, with all its repeats. */
 export interface Step extends Pick<AnswerPoint, 'metrics' | 'isWhole' | 'outside' | 'lacksAgents'> {
   readonly results: readonly StageSummary[]
+  /** All agents ran on one host, so a slow agent isn't a slow host. */
+  readonly isOnOneHost?: boolean
   /** Missing in a run without `--servers`. */
   readonly servers?: ServerEvidence | undefined
 }
