@@ -157,7 +157,7 @@ describe.skipIf(!hasChromium)('a long run', { timeout: 120_000 }, () => {
     expect(await page.locator('#zoom').count()).toBe(0)
   })
 
-  it('has a line and zoomed figures for each of several loads, and none that blends them', async () => {
+  it('has a line and zoomed figures for each of several loads', async () => {
     const loads = [
       { name: 'reader', latencyMs: 2, opsPerSecond: 300 },
       { name: '<b>writer</b>', latencyMs: 40, opsPerSecond: 50 },
@@ -169,9 +169,10 @@ describe.skipIf(!hasChromium)('a long run', { timeout: 120_000 }, () => {
     )
 
     await dragAcross(page, 'Latency of the run', 0.2, 0.7)
-    expect(await page.locator('#zoom tbody tr').count()).toBe(2)
-    await expectTrueFigures(page, history, 0, 'reader')
-    await expectTrueFigures(page, history, 1, '<b>writer</b>')
+    expect(await page.locator('#zoom tbody tr').count()).toBe(3)
+    await expectTrueFigures(page, history)
+    await expectTrueFigures(page, history, 1, 'reader')
+    await expectTrueFigures(page, history, 2, '<b>writer</b>')
   })
 
   it('has its past on the first screen of the live page after an attach, and zooms there too', async () => {

@@ -55,10 +55,10 @@ export function zoomBar(data: ReportData): Child {
   )
 }
 
-/** Returns a row for each load of a stage. Different loads are never blended. */
+/** Returns a row for all operations of a stage, as in its log and its windows, and one for each of its lines. */
 function rowsOf(stage: StageSeries, name: string, period: Period): Row[] {
   const hasUpperLimits = stage.hasUpperLimits === true
-  return (stage.loads ?? [stage.total]).map((line) => ({
+  return [stage.total, ...(stage.loads ?? [])].map((line) => ({
     name: line === stage.total ? name : `${name}: ${line.name}`,
     hasUpperLimits,
     ...figuresIn(stage, line, period),
