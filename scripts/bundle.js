@@ -1,5 +1,6 @@
 // Bundles all sources and dependencies into a few files. Starting from these instead of nine hundred takes a third of the CPU
-// time. scripts/setup.cjs makes the bundle, and bin/paceline.js uses it until a source changes. The package contains one too.
+// time. scripts/setup.cjs makes the bundle, and bin/paceline.js uses it until a source changes. The package and the
+// executable contain one too.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
@@ -57,14 +58,15 @@ export async function makeBundle(project = root) {
   }
 }
 
-/** The bundle of the package. It finds the compiled sources in `dist` wherever the package is installed. */
+/** The bundle of the package and of the executable. It finds its other files in `dist` wherever that is installed. */
 export async function makePackageBundle(dist) {
+  const { importBundler } = await import('./packages.js')
   const dir = path.join(dist, 'bundle')
   const urlOf = (file) => `require('node:url').pathToFileURL(__dirname + ${JSON.stringify(`/${file}`)}).href`
-  const modules = await writeBundle(await import('rolldown'), root, dir, {
+  const modules = await writeBundle(await importBundler('rolldown'), root, dir, {
     source: (file) => urlOf(path.join('..', path.relative(path.join(root, 'src'), file).replace(/\.ts$/, '.js'))),
     inBundle: urlOf,
-    loader: path.relative(dir, path.join(root, 'scripts/compiled.js')),
+    loader: '../../scripts/compiled.js',
   })
   writeFileSync(path.join(dir, 'LICENSES.txt'), licensesOf(modules))
 }
@@ -112,7 +114,7 @@ async function makeProgram(bundler, project, dir, places) {
 }
 
 /** Joins the script of the report page now, which would take each run 0.15 s. It needs a Node that can run the sources. */
-export function withPageScript(project = root) {
+function withPageScript(project) {
   const [node, joiner] = [findNode(), path.join(project, 'src/report/bundle.ts')]
   if (node === undefined || !existsSync(joiner)) return {}
   const code = `import(process.argv[1]).then(({ bundle }) => process.stdout.write(bundle('main')))`

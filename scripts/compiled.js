@@ -11,59 +11,80 @@ import {
   readFileSync,
   readSync,
   renameSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs'
 import module from 'node:module'
 import path from 'node:path'
 import vm from 'node:vm'
-import { isMainThread, threadId } from 'node:worker_threads'
+import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads'
 
 const THREAD_KEEPS_MS = 100
 
 /** If set, the process saves its compiled functions; see scripts/setup.cjs. */
 export const KEEP_VARIABLE = 'PACELINE_KEEP_COMPILED'
 
-/** The folder for compiled code. Null: it lies beside each file. */
-let elsewhere = null
+/** The name under which a process hands its settings to its threads. */
+const SETTINGS = 'paceline-compiled'
+
+/** Only these commands call enough functions for their compiled code to be worth keeping. */
+const KEEPING = ['run', 'load', 'node']
+
+/** Runs the command line with the bundle `main`. See `runCompiled` for `cache`. `mayKeep`: false if nothing may be saved. */
+export function runCommand(main, cache, mayKeep = true) {
+  const command = process.argv[2]
+  const role = command === 'node' ? 'agent' : 'command'
+  runCompiled(main, { cache, role, keepsMissing: mayKeep && KEEPING.includes(command) })
+}
 
 /**
- * Runs `main` and the CommonJS files beside it that it requires. `keepsMissing`: saves the code of files that have none yet.
- * `cache`: a folder for that code, if the folder of `main` must stay as it is.
+ * Runs `main` and the CommonJS files beside it that it requires. A thread has the settings of its process:
+ * - `keepsMissing`: saves the code of files that have none yet.
+ * - `cache`: a folder for that code, if the folder of `main` must stay as it is. Null: the code lies beside each file.
+ * - `role`: agents and commands call different functions of the same files, so each role has code of its own.
  */
-export function runCompiled(main, keepsMissing = false, cache = null) {
-  elsewhere = cache
+export function runCompiled(main, settings = getEnvironmentData(SETTINGS) ?? {}) {
+  setEnvironmentData(SETTINGS, settings)
+  const { keepsMissing = false, cache = null, role = 'command' } = settings
   const folder = path.dirname(main)
   const requireBuiltin = module.createRequire(main)
   const loaded = new Map()
-  const scripts = new Map()
+  const all = []
+
   const load = (name) => {
     if (!name.startsWith('./')) return requireBuiltin(name)
     const file = path.join(folder, name)
     const known = loaded.get(file)
     if (known !== undefined) return known.exports
+
     const own = { exports: {} }
     loaded.set(file, own)
-    const script = compile(file)
-    scripts.set(file, script)
-    script.runInThisContext()(own.exports, load, own, folder)
+    const compiled = compile(file, codeFileOf(file, cache, role))
+    all.push(compiled)
+    compiled.script.runInThisContext()(own.exports, load, own, folder)
+    // A thread has no end at which it could do this, and later it may be measuring.
+    if (keepsMissing && !isMainThread) keepIfMissing(compiled)
     return own.exports
   }
+
   if (process.env[KEEP_VARIABLE] !== undefined) {
-    const keepAll = () => scripts.forEach(keep)
+    const keepAll = () => all.forEach(keep)
     // A terminated thread doesn't emit this event.
     if (isMainThread) process.on('exit', keepAll)
     else setInterval(keepAll, THREAD_KEEPS_MS).unref()
-  } else if (keepsMissing) process.on('exit', (code) => code === 0 && keepMissing(cache ?? folder, scripts))
+  } else if (keepsMissing && isMainThread) process.on('exit', (code) => code === 0 && all.forEach(keepIfMissing))
   load(`./${path.basename(main)}`)
 }
 
-function compile(file) {
-  return new vm.Script(wrapped(file), {
+function compile(file, codeFile) {
+  const cachedData = readIfThere(codeFile)
+  const script = new vm.Script(wrapped(file), {
     filename: file,
-    cachedData: readIfThere(cacheOf(file)),
+    cachedData,
     importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   })
+  return { script, codeFile, wasMissing: cachedData === undefined }
 }
 
 /** Wraps the file in a function without moving its lines. The bundle is ASCII, so it needs no decoding. */
@@ -87,10 +108,10 @@ export const isKept = (main) =>
   readdirSync(path.dirname(main)).some((name) => name.startsWith(`${path.basename(main)}.`))
 
 /** One per version of V8. If V8 rejects it, because of other flags, it compiles as usual. */
-function cacheOf(file) {
+function codeFileOf(file, cache, role) {
   // V8 only compares the length of the source, and an update of the package leaves this folder as it is.
-  const name = elsewhere === null ? file : path.join(elsewhere, `${path.basename(file)}.${statSync(file).ctimeMs}`)
-  return `${name}.${process.versions.v8}-${process.arch}`
+  const name = cache === null ? file : path.join(cache, `${path.basename(file)}.${statSync(file).ctimeMs}`)
+  return `${name}.${role}.${process.versions.v8}-${process.arch}`
 }
 
 function readIfThere(file) {
@@ -101,21 +122,27 @@ function readIfThere(file) {
   }
 }
 
-function keepMissing(folder, scripts) {
+function keepIfMissing(compiled) {
+  if (!compiled.wasMissing) return
   try {
-    accessSync(folder, constants.W_OK)
-    for (const [file, script] of scripts) if (!existsSync(cacheOf(file))) keep(script, file)
+    accessSync(path.dirname(compiled.codeFile), constants.W_OK)
+    if (!existsSync(compiled.codeFile)) keep(compiled)
   } catch {
-    // The clone belongs to another user, or the disk is full: each start compiles.
+    // The folder belongs to another user, or the disk is full: each start compiles.
   }
 }
 
 /** Keeps the largest one: it comes from the process that has called most functions. */
-function keep(script, file) {
+function keep({ script, codeFile }) {
   const data = script.createCachedData()
-  const cache = cacheOf(file)
-  if (data.length <= (statSync(cache, { throwIfNoEntry: false })?.size ?? 0)) return
-  const draft = `${cache}.${process.pid}.${threadId}`
-  writeFileSync(draft, data)
-  renameSync(draft, cache)
+  if (data.length <= (statSync(codeFile, { throwIfNoEntry: false })?.size ?? 0)) return
+
+  // V8 trusts this file. Hosts may share its folder, and may lose their power in a test.
+  const draft = `${codeFile}.${crypto.randomUUID()}`
+  try {
+    writeFileSync(draft, data, { flush: true })
+    renameSync(draft, codeFile)
+  } finally {
+    rmSync(draft, { force: true })
+  }
 }

@@ -30,5 +30,4 @@ export async function makeDist() {
     cpSync(made('src/io/native', platform), path.join(dist, `io/native/${platform}.node`))
   }
   await makePackageBundle(dist)
-  await (await import('./executable.js')).packProgram()
 }

@@ -18,10 +18,10 @@ import {
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { pathToFileURL } from 'node:url'
-import { fingerprint, THREADS, withPageScript } from './bundle.js'
-import { download } from './local-node.cjs'
+import { fingerprint, makePackageBundle } from './bundle.js'
+import { installedMain } from './dist.js'
 import { made, parts as nativeParts, platforms as PLATFORMS } from './native.js'
+import { fetchPackages } from './packages.js'
 import { cacheFolder, isInstalled, LOCAL_HOME, LOCAL_NODE, root } from './runtime.cjs'
 
 const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
@@ -32,7 +32,10 @@ const PACKAGE_FILES = ['uplot/package.json', 'uplot/LICENSE', 'uplot/dist']
 /** The live page and that of a comparison are assembled from these at run time. */
 const PAGE_SOURCES = ['report/page', 'shared', 'work/results/fine-histogram.ts', 'work/results/work-sum.ts']
 
-const PACKED_PROGRAM = path.join(root, 'dist', 'executable')
+/** What the launcher starts, and the scripts that it needs. */
+const START = 'scripts/launcher/start.cjs'
+const SCRIPTS = ['scripts/compiled.js', 'scripts/runtime.cjs']
+
 /** The oldest that hosts may have. */
 const GLIBC_MIN = '2.28'
 
@@ -57,11 +60,10 @@ async function makeExecutable(platform, work) {
   const home = path.join(work, 'home')
   mkdirSync(home, { recursive: true })
   const node = readFileSync(nodeFor(platform))
-  if (isPacked()) cpSync(PACKED_PROGRAM, home, { recursive: true })
-  else await bundleProgram(home)
-  writeFileSync(path.join(home, 'dist/package.json'), '{ "type": "commonjs" }')
-  const { name, version } = manifest
-  writeFileSync(path.join(home, 'package.json'), JSON.stringify({ name, version, commit: commitOf(root) }))
+  await addBundle(path.join(home, 'dist'))
+  for (const script of SCRIPTS) cpSync(path.join(root, script), path.join(home, script))
+  const { name, version, type } = manifest
+  writeFileSync(path.join(home, 'package.json'), JSON.stringify({ name, version, type, commit: commitOf(root) }))
   for (const file of PAGE_SOURCES)
     cpSync(path.join(root, 'src', file), path.join(home, 'dist', file), { recursive: true })
   for (const plans of ['examples/quickstart.yaml', 'examples/requirements'])
@@ -74,32 +76,19 @@ async function makeExecutable(platform, work) {
   mkdirSync(path.join(home, 'lib'))
   cpSync(made('scripts/libatomic', platform), path.join(home, 'lib/libatomic.so.1'))
   for (const library of LIBRARIES) copyLibrary(library, platform, path.join(home, 'lib'))
-  writeFileSync(path.join(home, 'start.cjs'), START)
+  cpSync(path.join(root, START), path.join(home, 'start.cjs'))
   const output = path.join(artifacts, `paceline-${platform}`)
   pack({ home, launcher: readFileSync(made('scripts/launcher', platform)), output })
   writeFileSync(sourceOf(platform), stateFor(platform))
   return output
 }
 
-async function bundleProgram(home) {
-  await bundle('cli/main.ts', path.join(home, 'dist/cli/main.cjs'))
-  // Threads are started from these names. Each thread has its own globals.
-  for (const entry of THREADS.map(({ entry }) => `io/${entry}`)) {
-    await bundle(`${entry}.ts`, path.join(home, `dist/${entry}.cjs`))
-    const up = path.relative(path.dirname(`dist/${entry}`), '.')
-    writeFileSync(
-      path.join(home, `dist/${entry}.js`),
-      `globalThis.pacelineHome = require('node:path').resolve(__dirname, '${up}')\nrequire('./${path.basename(entry)}.cjs')\n`,
-    )
-  }
+/** An installed package has the bundle already, and so needs no bundler. */
+async function addBundle(dist) {
+  const bundle = installedMain('bundle')
+  if (bundle === undefined) await makePackageBundle(dist)
+  else cpSync(path.dirname(bundle), path.join(dist, 'bundle'), { recursive: true })
 }
-
-/** For the package, which then needs no bundler to make an executable. */
-export async function packProgram() {
-  await bundleProgram(PACKED_PROGRAM)
-}
-
-const isPacked = () => isInstalled() && existsSync(PACKED_PROGRAM)
 
 const copyPackage = (from, name, home) =>
   cpSync(path.join(from, name), path.join(home, 'node_modules', name), { recursive: true })
@@ -125,48 +114,6 @@ function usesOwnNode(platform) {
   )
   const glibc = process.report.getReport().header.glibcVersionCompiler
   return !isLinkedToOthers && glibc?.localeCompare(GLIBC_MIN, 'en', { numeric: true }) <= 0
-}
-
-/** Gets packages from the registry, once per version. Returns their folder. */
-export function fetchPackages(wanted, options = []) {
-  const folder = path.join(cacheFolder(), 'platforms', hashOf(wanted).slice(0, 16))
-  if (!existsSync(folder)) {
-    const draft = `${folder}.${process.pid}`
-    download(wanted, draft, [...options, '--force'])
-    // Another process may have been faster.
-    if (existsSync(folder)) rmSync(draft, { recursive: true })
-    else renameSync(draft, folder)
-  }
-  return path.join(folder, 'node_modules')
-}
-
-/** Sources look for their files where the package has them, below the folder of the unpacked files. */
-const ownPlaces = {
-  name: 'own-places',
-  transform(code, id) {
-    const file = path.relative(path.join(root, 'src'), id).replace(/\.ts$/, '.js')
-    if (file.startsWith('..') || !code.includes('import.meta.url')) return undefined
-    const place = `require('node:url').pathToFileURL(globalThis.pacelineHome + ${JSON.stringify(`/dist/${file}`)}).href`
-    return code.replaceAll('import.meta.url', place)
-  },
-}
-
-/** It is a development dependency, which an installed package doesn't have. */
-async function loadBundler() {
-  if (existsSync(path.join(root, 'node_modules/rolldown'))) return await import('rolldown')
-  const packages = fetchPackages([`rolldown@${manifest.devDependencies.rolldown}`])
-  return await import(pathToFileURL(createRequire(`${packages}/`).resolve('rolldown')).href)
-}
-
-async function bundle(input, file) {
-  const { build } = await loadBundler()
-  await build({
-    input: path.join(root, 'src', input),
-    platform: 'node',
-    plugins: [ownPlaces],
-    transform: input === 'cli/main.ts' ? withPageScript() : {},
-    output: { file, format: 'cjs', comments: false, codeSplitting: false, minify: 'dce-only' },
-  })
 }
 
 /** Nearly all systems have them. Node needs them, so the executable brings them if this machine has them for the platform. */
@@ -237,18 +184,6 @@ function pack({ home, launcher, output }) {
 /** As in the launcher. */
 const NAME_BYTES = 200
 
-/** Runs first on Node. Other programs that Paceline starts must not get the libraries of this one. */
-const START = `
-const { LD_LIBRARY_PATH, PACELINE_LIBRARY_PATH } = process.env
-if (PACELINE_LIBRARY_PATH !== undefined) process.env.LD_LIBRARY_PATH = PACELINE_LIBRARY_PATH
-else if (LD_LIBRARY_PATH?.startsWith(__dirname)) delete process.env.LD_LIBRARY_PATH
-delete process.env.PACELINE_LIBRARY_PATH
-globalThis.pacelineHome = __dirname
-process.env.NODE_COMPILE_CACHE ??= require('node:path').join(__dirname, 'compiled')
-require('node:module').enableCompileCache?.(process.env.NODE_COMPILE_CACHE)
-require('./dist/cli/main.cjs')
-`
-
 function hashOf(parts) {
   const hash = createHash('sha256')
   for (const part of parts) hash.update(part)
@@ -262,11 +197,14 @@ function commitOf(folder) {
   return status === 0 ? stdout.trim() : undefined
 }
 
-/** Changes with the sources, what was made from C, and the Node. */
+/** Changes with the sources, the scripts that start them, what was made from C, and the Node. */
 function stateFor(platform) {
   const node = usesOwnNode(platform) ? process.version : NODE_VERSION
-  const packed = isPacked() ? String(statSync(PACKED_PROGRAM).ctimeMs) : ''
-  return hashOf([fingerprint(), node, packed, ...nativeParts.map((part) => readFileSync(made(part, platform)))])
+  const bundle = installedMain('bundle')
+  const packed = bundle === undefined ? '' : String(statSync(bundle).ctimeMs)
+  const scripts = [START, ...SCRIPTS].map((script) => path.join(root, script))
+  const files = [...scripts, ...nativeParts.map((part) => made(part, platform))]
+  return hashOf([fingerprint(), node, packed, ...files.map((file) => readFileSync(file))])
 }
 
 /** The state that an executable was made from is in a hidden file beside it. */

@@ -1,6 +1,8 @@
 // Makes the bundle load each module when it is first used. A peer that is waiting for a plan doesn't need the code for plans
 // and results, or half of Node's own modules.
-import { parseAst } from 'rolldown/parseAst'
+import { importBundler } from './packages.js'
+
+const { parseAst } = await importBundler('rolldown/parseAst')
 
 /** Prefixes of the names that the bundler gives to imported modules, and to nothing else. */
 const GIVEN = /^(?:require|node|dns)_/

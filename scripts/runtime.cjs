@@ -155,6 +155,7 @@ function become(node, args, { ignoresCopies = false } = {}) {
 module.exports = {
   become,
   cacheFolder,
+  cacheOfUser,
   environmentFor,
   findNode,
   flagsForLimits,

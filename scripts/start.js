@@ -4,7 +4,7 @@ import module from 'node:module'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { freshBundle } from './bundle.js'
-import { runCompiled } from './compiled.js'
+import { runCommand } from './compiled.js'
 import { installedMain } from './dist.js'
 import { cacheFolder, root } from './runtime.cjs'
 
@@ -14,9 +14,7 @@ const isModules = installed !== undefined && process.versions.deno !== undefined
 const cache = isModules ? null : keepCompiled()
 if (installed === undefined) setUp()
 const bundle = installed === undefined ? freshBundle() : installedMain('bundle')
-// Only these commands call enough functions for their compiled code to be worth keeping.
-const keepsCode = cache !== null && ['run', 'node'].includes(process.argv[2])
-if (bundle !== undefined && !isModules) runCompiled(bundle, keepsCode, installed === undefined ? null : cache)
+if (bundle !== undefined && !isModules) runCommand(bundle, installed === undefined ? null : cache, cache !== null)
 else if (installed !== undefined) await import(pathToFileURL(installed).href)
 else await import('../src/cli/main.ts')
 

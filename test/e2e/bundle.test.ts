@@ -70,7 +70,7 @@ it('a bundle uses code compiled by an earlier process, and ignores it if it does
     const start = path.join(project, 'start.mjs')
     await writeFile(
       start,
-      `import { runCompiled } from ${JSON.stringify(path.join(root, 'scripts/compiled.js'))}\nrunCompiled(process.argv[2], process.argv[3] === 'keep')\n`,
+      `import { runCompiled } from ${JSON.stringify(path.join(root, 'scripts/compiled.js'))}\nrunCompiled(process.argv[2], { keepsMissing: process.argv[3] === 'keep' })\n`,
     )
     expect(run(start, bundle)).toBe('hello you\n')
     const kept = async () => (await readdir(path.dirname(bundle))).filter((name) => name.endsWith(process.arch))

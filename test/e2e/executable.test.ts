@@ -20,9 +20,12 @@ import { buildExecutable } from './executable.ts'
 const LIBRARIES = ['libc.so.6', 'libm.so.6', 'libdl.so.2', 'libpthread.so.0', 'librt.so.1', 'libresolv.so.2']
 const LOADERS = ['/lib64/ld-linux-x86-64.so.2', '/lib/ld-linux-aarch64.so.1']
 const BUILDS_MS = 600_000
+const ONE_BLOCK = ['read', '--size', '4k', '--block-size', '4k', '--once', '--concurrency', '1']
 
 /** `$1`: the root folder, others: a command in it. Its mounts end with the command. */
 const ENTER = 'mount -t proc proc "$1/proc" && mount --rbind /dev "$1/dev" && exec chroot "$@"'
+
+const LOCK_HOME = 'mount --bind -o ro "$1/.cache" "$1/.cache"'
 
 function whyNot(): string | null {
   if (process.platform !== 'linux' || process.getuid?.() !== 0)
@@ -52,11 +55,12 @@ describe.skipIf(skipped !== null)('in a root folder with nothing but glibc', () 
     mkdirSync(path.join(folder, path.dirname(file)), { recursive: true })
     copyFileSync(file, path.join(folder, file))
   }
-  const paceline = (...args: string[]) =>
-    spawnSync('unshare', ['--mount', 'sh', '-c', ENTER, 'sh', folder, '/paceline', ...args], {
+  const enterWith = (script: string, args: readonly string[]) =>
+    spawnSync('unshare', ['--mount', 'sh', '-c', script, 'sh', folder, '/paceline', ...args], {
       env: { HOME: '/' },
       encoding: 'utf8',
     })
+  const paceline = (...args: string[]) => enterWith(ENTER, args)
 
   it('says its version, and keeps the two versions that were used last', () => {
     const cache = path.join(folder, '.cache', 'paceline')
@@ -85,5 +89,18 @@ describe.skipIf(skipped !== null)('in a root folder with nothing but glibc', () 
     const results = path.join(folder, 'results', name)
     expect(JSON.parse(readFileSync(path.join(results, 'summary.json'), 'utf8')).status).toBe('completed')
     expect(readFileSync(path.join(results, 'report.html'), 'utf8')).toContain('uPlot')
+  })
+
+  it.each([
+    { home: 'writable', script: ENTER, place: '.cache' },
+    { home: 'read-only', script: `${LOCK_HOME} && ${ENTER}`, place: 'tmp' },
+  ])('keeps the compiled code of the command, its agent and its threads in a $home home', ({ script, place }) => {
+    paceline('--version')
+    const { status, stdout, stderr } = enterWith(script, ['load', 'file:///tmp', ...ONE_BLOCK, '--out', '/loads'])
+    expect(status, stdout + stderr).toBe(0)
+
+    const names = readdirSync(path.join(folder, place), { recursive: true }).join('\n')
+    for (const kept of [/\/main\.js\S*\.command\./, /\/main\.js\S*\.agent\./, /\/lanes\.js\S*\.agent\./])
+      expect(names).toMatch(kept)
   })
 })

@@ -82,7 +82,7 @@ function expectHealthy(results: readonly StageResult[]): void {
 
 describe.skipIf(!canEmulate)('the modules for x64 and arm64', () => {
   beforeAll(async () => {
-    const { fetchPackages } = await import(path.join(root, 'scripts/executable.js'))
+    const { fetchPackages } = await import(path.join(root, 'scripts/packages.js'))
     const { version } = JSON.parse(read('package-lock.json')).packages[`node_modules/${DENO_PACKAGE}`]
     denoForArm = path.join(fetchPackages([`${DENO_PACKAGE}@${version}`]), DENO_PACKAGE, 'deno')
   })
