@@ -32,7 +32,8 @@ export async function untilHeard(
 /** For a dead writer of files. A busy submitter needs a while to note what it was sent, and a kill would lose that. */
 export async function untilCaughtUp(cluster: Cluster, writer: string): Promise<void> {
   await untilHeard(cluster, writer, async (ledger) => {
-    const read = (name: string) => readFile(new URL(ledger.base + folderOf(ledger.run) + name)).catch(() => null)
+    const read = ({ name }: { name: string }) =>
+      readFile(new URL(ledger.base + folderOf(ledger.run) + name)).catch(() => null)
     return !(await isOvertaken(ledger, read))
   })
 }

@@ -148,8 +148,8 @@ export const mutations: readonly VerdictMutation[] = [
     'an integrity stage accepts any bytes',
     'integrity: wrong data',
     'io/kinds/integrity/judge.ts',
-    'if ((wholeVersion(data, known) ?? 0) >= known.version) return null',
-    'if (data.length === known.size) return null',
+    ' && (wholeVersion(data, expected) ?? 0) >= expected.version',
+    '',
   ),
   bug(
     'a consistency stage counts a call without an answer as a success',

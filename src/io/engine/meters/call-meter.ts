@@ -54,6 +54,9 @@ function targetOf(uris: readonly string[]): Target {
 /** The answer of a call that shows neither that the storage works nor that it fails. */
 export const UNCOUNTED: unique symbol = Symbol('uncounted')
 
+/** Takes time that a call spent on the agent's own work, such as making contents, out of the call's latency. */
+export type LeaveOut = (ms: number) => void
+
 /** Timers may fire this much too early, ms. */
 const EARLY_MS = 2
 
@@ -165,7 +168,7 @@ export class CallMeter {
   readonly measure = async <T>(
     kind: Op | 'check' | 'cold',
     name: string,
-    perform: () => Promise<T>,
+    perform: (leaveOut: LeaveOut) => Promise<T>,
     folder: string,
     waitedMs = 0,
   ): Promise<T> => {
@@ -175,13 +178,17 @@ export class CallMeter {
     const running = { call: op, ops, since: now(), waitedMs, isAfterLoad: this.#isOver }
     if (kind !== 'cold') this.#noteWait(waitedMs)
     this.#running.add(running)
+    let ownMs = 0
     try {
-      const answer = await perform()
+      const answer = await perform((ms) => {
+        ownMs += ms
+      })
       if (answer === UNCOUNTED) return answer
       this.#counts[op].succeeded++
       if (!this.#isOver) this.#succeededAt[op] = now()
       const bytes = op === 'read' && answer === null ? 0 : size
-      if (kind !== 'cold') this.#recorder.success(ON_BOARD[op], bytes, (waitedMs + now() - running.since) * 1e6)
+      const ms = Math.max(0, now() - running.since - ownMs)
+      if (kind !== 'cold') this.#recorder.success(ON_BOARD[op], bytes, (waitedMs + ms) * 1e6)
       if (this.#outages.isWatching)
         this.#outages.succeeded(keyOf(ON_BOARD[op], hashText(name)), now() - this.#startedAt)
       return answer

@@ -1,32 +1,38 @@
 /** How a lane reaches the folders of an integrity stage, on files, object storage or a raw device. It never repeats a write by itself. */
 
-import { codeOf, IoError } from '../../../shared/io-errors.ts'
+import { causeCodeOf, codeOf, IoError } from '../../../shared/io-errors.ts'
 import { devicePath } from '../../../shared/system/paths.ts'
 import { isRemote, parseUri } from '../../../shared/uri.ts'
 import type { Disk, Home, IntegrityWork, Region, Witness } from '../../../work/kinds/integrity/data.ts'
 import { folderOf, runIn, writerOf } from '../../../work/kinds/integrity/folder.ts'
 import { SILENCE_MS } from '../../../work/progress.ts'
 import type { Containment, StoreOptions } from '../../../work/types.ts'
+import type { LeaveOut } from '../../engine/meters/call-meter.ts'
 import { type Permit, untilPermitted } from '../../engine/targets/permit.ts'
 import { listObjects, removeObjects } from '../../engine/targets/permitted-objects.ts'
 import { openMeasuredRemote } from '../../engine/tasks/measured-remote.ts'
 import { FileThread } from '../../stores/file-thread.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import { settingsFor } from '../../stores/remote.ts'
-import type { Call, Store } from '../../stores/types.ts'
+import { type Call, ObjectRef, type Store, type Verify } from '../../stores/types.ts'
 import { now } from '../../system/clock.ts'
 import { checkAllowed } from '../../system/containment.ts'
 import { byteOffsetOf } from './device-regions.ts'
-import type { FileCalls, FileSettings } from './file-worker.ts'
+import type { Checked, FileCalls, FileSettings } from './file-worker.ts'
+import { isRight, type Returned } from './judge.ts'
+import { fillContents, type Version } from './sectors.ts'
 
-/** One call at a time. `folder` is the URI of a folder below one of the bases, with a slash at its end. */
+/**
+ * One call at a time. `folder` is the URI of a folder below one of the bases, with a slash at its end. `leaveOut` gets the time that a call
+ * spent on making or checking contents.
+ */
 export interface Access {
   /** Makes the folder, and says where it is if that is a disk of this host. Fails if the disk `former` isn't mounted. */
   create(folder: string, former?: Disk): Promise<Home | undefined>
   /** Resolves when the storage has acknowledged the write. */
-  write(folder: string, name: string, data: Buffer, isNew: boolean): Promise<void>
+  write(folder: string, object: Version, isNew: boolean, leaveOut?: LeaveOut): Promise<void>
   /** Null only if the storage is there and says that the object isn't. */
-  read(folder: string, name: string, witness?: Witness): Promise<Buffer | null>
+  read(folder: string, expected: Version, witness?: Witness, leaveOut?: LeaveOut): Promise<Returned>
   /** When a large read last made progress, by the engine's clock. */
   movedAt?(): number
   list(folder: string, permit?: Permit): Promise<string[]>
@@ -126,6 +132,12 @@ function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boo
     movedAt = now()
   }
   const call: Call = { options: undefined, sentAt: 0, firstByteAt: 0, progress: { addBytes: () => {}, note } }
+  /** Memory for one object. Only a call that ends well gives it back: a failed request may still use it, and wrong data is handed on. */
+  const spare: Buffer[] = []
+  const take = (size: number): Buffer => {
+    const memory = spare.pop()
+    return memory?.length === size ? memory : Buffer.allocUnsafeSlow(size)
+  }
 
   return {
     movedAt: () => movedAt,
@@ -133,14 +145,27 @@ function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boo
       if (createsBucket) await (await import('../../stores/http/probe.ts')).provideBucket(storeOf(folder), () => {})
       return undefined
     },
-    write: async (folder, name, data) => await storeOf(folder).overwrite(name, data),
-    read: async (folder, name) => {
+    write: async (folder, object, _isNew, leaveOut) => {
+      const beganAt = now()
+      const data = fillContents(take(object.size), object, object.version)
+      leaveOut?.(now() - beganAt)
+      await storeOf(folder).overwrite(object.name, data)
+      spare.push(data)
+    },
+    read: async (folder, expected, _witness, leaveOut) => {
       const store = storeOf(folder)
-      const data = await store.read(name, call)
-      if (data !== null) return data
-      // A proxy without a backend also answers 404. Then the listing fails too.
-      await store.glance().catch((error) => (codeOf(error) === 'FORBIDDEN' ? null : Promise.reject(error)))
-      return await store.read(name)
+      const data = await readInto(take(expected.size), store, expected.name, call)
+      if (data === null) {
+        // A proxy without a backend also answers 404. Then the listing fails too.
+        await store.glance().catch((error) => (codeOf(error) === 'FORBIDDEN' ? null : Promise.reject(error)))
+        return await store.read(expected.name)
+      }
+      const beganAt = now()
+      const isExpected = isRight(data, expected)
+      leaveOut?.(now() - beganAt)
+      if (!isExpected) return data
+      spare.push(data)
+      return 'right'
     },
     list: async (folder, permit) => await listObjects(storeOf(folder), permit),
     remove: async (folder, names, permit) => {
@@ -153,6 +178,26 @@ function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boo
       if (store.usesParts) await store.abortUploads?.({ start: '', hasObject: () => true }).catch(() => {})
     },
   }
+}
+
+/** Reads a whole object into `memory`, or into new memory if it is longer. Null if the object doesn't exist. */
+async function readInto(memory: Buffer, store: HttpStore, name: string, call: Call): Promise<Buffer | null> {
+  const ref = new ObjectRef()
+  ref.name('', name)
+  let data = memory
+  let length = 0
+  const append: Verify = (_offset, piece) => {
+    if (length + piece.length > data.length) data = Buffer.concat([data], 2 * (length + piece.length))
+    length += piece.copy(data, length)
+  }
+  try {
+    await store.get(ref, append, call)
+  } catch (error) {
+    // The error for a missing bucket has another cause.
+    if (causeCodeOf(error) === 'NOT_FOUND') return null
+    throw error
+  }
+  return data.subarray(0, length)
 }
 
 async function openFiles({
@@ -203,14 +248,23 @@ function deviceAccess(thread: FileThread<FileCalls>, uri: string, regionOf: Plac
   }
   return {
     create: (_folder, former) => thread.call('findDevice', uri, former),
-    write: async (folder, name, data) => await thread.call('writeDevice', uri, offsetOf(folder, name), data),
-    read: async (folder, name, witness) => {
-      const data = await thread.call('readDevice', uri, offsetOf(folder, name), runIn(folder), witness?.disk)
-      return data && Buffer.from(data.buffer, data.byteOffset, data.length)
+    write: async (folder, object, _isNew, leaveOut) => {
+      const ownMs = await thread.call('writeDevice', uri, offsetOf(folder, object.name), object)
+      leaveOut?.(ownMs)
     },
+    read: async (folder, expected, witness, leaveOut) =>
+      returnedBy(
+        await thread.call('readDevice', uri, offsetOf(folder, expected.name), expected, witness?.disk),
+        leaveOut,
+      ),
     list: async () => [],
     remove: async () => {},
   }
+}
+
+function returnedBy({ data, ownMs }: Checked, leaveOut: LeaveOut | undefined): Returned {
+  leaveOut?.(ownMs)
+  return data === null || data === 'right' ? data : Buffer.from(data.buffer, data.byteOffset, data.length)
 }
 
 const pathOf = (uri: string): string => parseUri(uri).path
@@ -225,15 +279,19 @@ class FileAccess extends FileThread<FileCalls> implements Access {
   }
 
   readonly create: Access['create'] = (folder, former) => this.call('create', pathOf(folder), former)
-  readonly write: Access['write'] = (folder, ...args) => this.call('write', pathOf(folder), ...args)
   readonly list: Access['list'] = (folder) => this.callWhileMoving(this.#silenceMs, 'list', pathOf(folder))
   readonly remove: Access['remove'] = (folder, ...args) =>
     this.callWhileMoving(this.#silenceMs, 'remove', pathOf(folder), ...args)
 
-  async read(folder: string, name: string, witness: Witness = {}): Promise<Buffer | null> {
-    const later = witness.folder && pathOf(witness.folder)
-    const { data, isCached } = await this.call('read', pathOf(folder), name, { ...witness, folder: later })
-    this.isCached ||= isCached
-    return data && Buffer.from(data.buffer, data.byteOffset, data.length)
+  async write(folder: string, object: Version, isNew: boolean, leaveOut?: LeaveOut): Promise<void> {
+    const ownMs = await this.call('write', pathOf(folder), object, isNew)
+    leaveOut?.(ownMs)
+  }
+
+  async read(folder: string, expected: Version, witness?: Witness, leaveOut?: LeaveOut): Promise<Returned> {
+    const withPath = witness && { ...witness, folder: witness.folder && pathOf(witness.folder) }
+    const checked = await this.call('read', pathOf(folder), expected, withPath)
+    this.isCached ||= checked.isCached
+    return returnedBy(checked, leaveOut)
   }
 }

@@ -7,9 +7,10 @@ import { type Acknowledged, recordsOf } from '../../../work/kinds/integrity/ledg
 import { findingOf, type Item, type Path, unreadPath, verdictOf } from '../../../work/kinds/integrity/load-findings.ts'
 import type { Access, Place } from './access.ts'
 import { type AuditResult, type Evidence, resultOf } from './audited.ts'
-import { judge } from './judge.ts'
+import { judge, type Returned } from './judge.ts'
 import { type Clock, type Measure, RETRY_MS } from './load.ts'
 import { isOvertaken } from './overtaken.ts'
+import type { Version } from './sectors.ts'
 
 export interface AuditOptions extends Evidence {
   /** The writers to audit. */
@@ -170,8 +171,8 @@ export class Audit {
     const over = new AbortController()
     const late = clock.sleep(patienceMs, AbortSignal.any([signal, over.signal])).then(() => null)
     late.catch(() => {})
-    const read = (name: string): Promise<Buffer | null> =>
-      Promise.race([place.lanes[0]?.read(bases[0] + folderOf(ledger.run), name) ?? null, late]).catch(() => null)
+    const read = (expected: Version): Promise<Returned> =>
+      Promise.race([place.lanes[0]?.read(bases[0] + folderOf(ledger.run), expected) ?? null, late]).catch(() => null)
     return await isOvertaken(ledger, read).finally(() => over.abort())
   }
 
@@ -255,13 +256,19 @@ export class Audit {
 
   async #read(sweep: Sweep, access: Access, item: Item, path: Path, stop: AbortSignal): Promise<void> {
     const { clock, measure, diskOf, run = item.ledger.run } = this.#options
-    const { name } = item.object
+    const { name, version } = item.object
+    const expected = { run: item.ledger.run, name, version, size: item.ledger.size }
     const later = run === item.ledger.run ? undefined : sweep.base + folderOf(run)
     const witness = { folder: later, disk: diskOf?.(item.ledger) }
     const beganAt = clock.now()
-    let data: Buffer | null
+    let data: Returned
     try {
-      data = await measure('read', name, () => access.read(path.folder, name, witness), path.folder)
+      data = await measure(
+        'read',
+        name,
+        (leaveOut) => access.read(path.folder, expected, witness, leaveOut),
+        path.folder,
+      )
     } catch (error) {
       sweep.hasFailed = true
       if (!stop.aborted) path.failure = describeReason(error)
@@ -275,7 +282,7 @@ export class Audit {
     if (path.state === 'lost' || path.state === 'corrupt') this.#noteWrong(item)
   }
 
-  #judge({ ledger, object }: Item, path: Path, data: Buffer | null, beganAt: number): void {
+  #judge({ ledger, object }: Item, path: Path, data: Returned, beganAt: number): void {
     const { place, settleMs, timesOf, onWrong } = this.#options
     const { run, size, isFinal, coldFrom = Number.POSITIVE_INFINITY } = ledger
     const isAtRest = isFinal || object.lane >= coldFrom

@@ -66,18 +66,18 @@ export function deviceCalls(containment: Containment, buffer: Uint8Array, syncs:
     closeDevice,
     findDevice: (uri: string, former?: Disk): Home => look(uri, former).home,
 
-    /** Null if nothing there is of this run. That only counts if the device is still `expected`. */
+    /** Reads into `buffer`, and returns it. Null if nothing there is of this run. That only counts if the device is still `expected`. */
     readDevice(uri: string, offset: number, run: string, expected?: Disk): Uint8Array | null {
       withDevice(look(uri, undefined), O_RDONLY, (fd) => readSync(fd, buffer, 0, buffer.length, offset))
-      if (Buffer.from(buffer.buffer, 0, buffer.length).includes(` run=${run} `)) return buffer.slice()
+      if (Buffer.from(buffer.buffer, 0, buffer.length).includes(` run=${run} `)) return buffer
       look(uri, expected)
       return null
     },
 
-    writeDevice(uri: string, offset: number, data: Uint8Array): void {
+    /** Writes what `buffer` holds. */
+    writeDevice(uri: string, offset: number): void {
       const found = look(uri, written)
       written = found.home.disk
-      buffer.set(data)
       withDevice(found, O_RDWR, (fd) => {
         const bytes = writeSync(fd, buffer, 0, buffer.length, offset)
         if (syncs) fsyncSync(fd)

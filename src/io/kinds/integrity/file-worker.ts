@@ -1,4 +1,7 @@
-/** One lane's thread for files and raw devices. No file stays open between two calls: the file system may be unmounted and mounted again. */
+/**
+ * One lane's thread for files and raw devices. It makes and checks the contents in its own memory, so only wrong data travels to the
+ * caller. No file stays open between two calls: the file system may be unmounted and mounted again.
+ */
 
 import * as fs from 'node:fs'
 import path from 'node:path'
@@ -13,6 +16,8 @@ import { Folders, type HeldFolder } from '../../stores/folders.ts'
 import { pageAligned } from '../../system/direct-io.ts'
 import { deviceCalls } from './device-calls.ts'
 import { hasMount, homeOf, isBack } from './disk.ts'
+import { isRight } from './judge.ts'
+import { fillContents, type Version } from './sectors.ts'
 
 export interface FileSettings {
   readonly containment: Containment
@@ -20,6 +25,13 @@ export interface FileSettings {
   readonly syncs: boolean
   /** Writes use O_DIRECT too. */
   readonly isDirect: boolean
+}
+
+/** `ownMs`: how long the check took. `isCached`: the file system refused O_DIRECT. */
+export interface Checked {
+  readonly data: Uint8Array | null | 'right'
+  readonly ownMs: number
+  readonly isCached: boolean
 }
 
 export type FileCalls = typeof calls
@@ -32,6 +44,7 @@ const folders = new Folders(containment, 2)
 const room = (Math.floor(size / PAGE_BYTES) + 1) * PAGE_BYTES
 /** Not a Buffer, whose `slice` wouldn't copy. */
 const aligned = new Uint8Array(pageAligned(room).buffer, 0, room)
+const contents = aligned.subarray(0, size)
 let isCached = O_DIRECT === 0
 
 function syncFolder(place: string): void {
@@ -60,11 +73,12 @@ function create(folder: string, former?: Disk): Home | undefined {
   return homeOf(folder)
 }
 
+/** The next call overwrites the result. */
 function readAll(fd: number): Uint8Array {
   let length = 0
   for (let more = 1; more > 0 && length < size; length += more)
     more = fs.readSync(fd, aligned, length, room - length, length)
-  return aligned.slice(0, length)
+  return aligned.subarray(0, length)
 }
 
 function read(folder: string, name: string, { folder: later, disk }: Witness): Uint8Array | null {
@@ -105,8 +119,10 @@ function readIn(folder: string, { prefix }: HeldFolder, name: string): Uint8Arra
   try {
     const data = withFile(prefix + name, O_RDONLY, readAll)
     // A file of an odd length can fail a direct read where others don't.
-    isCached ||= data.length === size && !readsDirectly(prefix + name)
-    return data
+    if (isCached || data.length !== size) return data
+    const copy = data.slice()
+    isCached = !readsDirectly(prefix + name)
+    return copy
   } catch (error) {
     if (codeOf(error) !== 'ENOENT') throw error
     // If the folder has gone meanwhile, this throws. Opening it makes an NFS client ask the server at the next read, so that a loss
@@ -125,8 +141,7 @@ function readsDirectly(file: string): boolean {
 }
 
 /** In place: after a truncation, a crash could leave less than the acknowledged version. */
-function write({ prefix }: HeldFolder, name: string, data: Uint8Array, isNew: boolean): void {
-  aligned.set(data)
+function write({ prefix }: HeldFolder, name: string, isNew: boolean): void {
   withFile(prefix + name, O_WRONLY | (isNew ? O_CREAT : 0) | (isDirect ? O_DIRECT : 0), (fd) => {
     for (let at = 0; at < size;) at += fs.writeSync(fd, aligned, at, size - at, at)
     if (syncs) fs.fsyncSync(fd)
@@ -150,14 +165,43 @@ function remove(folder: string, names: readonly string[], permit?: Permit): void
   }
 }
 
+const asBuffer = ({ buffer, byteOffset, length }: Uint8Array): Buffer => Buffer.from(buffer, byteOffset, length)
+
+/** Makes the contents of the next write. Returns how long that took, ms. */
+function fill(object: Version): number {
+  const beganAt = performance.now()
+  fillContents(asBuffer(contents), object, object.version)
+  return performance.now() - beganAt
+}
+
+function check(data: Uint8Array | null, expected: Version): Checked {
+  const beganAt = performance.now()
+  const returned = data && (isRight(asBuffer(data), expected) ? 'right' : data.slice())
+  return { data: returned, ownMs: performance.now() - beganAt, isCached }
+}
+
+const device = deviceCalls(containment, contents, syncs)
+
+/** Writes return the result of `fill`. */
 const calls = {
-  ...deviceCalls(containment, aligned.subarray(0, size), syncs),
+  closeDevice: device.closeDevice,
+  findDevice: device.findDevice,
+  readDevice: (uri: string, offset: number, expected: Version, disk?: Disk) =>
+    check(device.readDevice(uri, offset, expected.run, disk), expected),
+  writeDevice(uri: string, offset: number, object: Version): number {
+    const ownMs = fill(object)
+    device.writeDevice(uri, offset)
+    return ownMs
+  },
   create,
   remove,
-  /** `isCached`: the file system refused O_DIRECT. */
-  read: (folder: string, name: string, witness: Witness) => ({ data: read(folder, name, witness), isCached }),
-  write: (folder: string, name: string, data: Uint8Array, isNew: boolean) =>
-    inFolder(folders, folder, (held) => write(held, name, data, isNew)),
+  read: (folder: string, expected: Version, witness: Witness = {}) =>
+    check(read(folder, expected.name, witness), expected),
+  write(folder: string, object: Version, isNew: boolean): number {
+    const ownMs = fill(object)
+    inFolder(folders, folder, (held) => write(held, object.name, isNew))
+    return ownMs
+  },
   list: (folder: string) => inFolder(folders, folder, namesIn),
 }
 

@@ -1,12 +1,17 @@
 /** The rules that judge one read. If an honest store can explain what was read, it is right. Pure. */
 
 import type { Wrong } from '../../../work/kinds/integrity/data.ts'
-import { SECTOR_BYTES } from '../../../work/kinds/integrity/data.ts'
-import { claimedVersion, contentsOf, type Identity, type Label, labelOf, wholeVersion } from './sectors.ts'
+import { SECTOR_BYTES } from '../../../work/kinds/integrity/sector.ts'
+import { claimedVersion, contentsOf, type Label, labelOf, type Version, wholeVersion } from './sectors.ts'
+
+/**
+ * What a read returned. Null: the storage says that the object doesn't exist. `right`: the thread that read the bytes has found that
+ * `isRight` holds, and has left them out.
+ */
+export type Returned = Buffer | null | 'right'
 
 /** What the reader knew before the read began. */
-export interface Known extends Identity {
-  readonly size: number
+export interface Known extends Version {
   /** The last acknowledged version, at least 1. Later versions are right too. */
   readonly version: number
   /** Object stores replace an object as a whole. Files are overwritten in place. */
@@ -30,12 +35,18 @@ const FLIPPED_BYTES_MAX = 2
 /** A tear this close to either end of the random bytes may change only a few of them. */
 const EDGE_BYTES = 16
 
+/** Tells whether `data` is the whole object, in the expected version or a later one. That is right on any storage, at any time. */
+export function isRight(data: Buffer, expected: Version): boolean {
+  return data.length === expected.size && (wholeVersion(data, expected) ?? 0) >= expected.version
+}
+
 /**
  * Compares what a read returned with the last acknowledged version of the object. Returns null if the read is right, or else how the data
- * is old or corrupt. `data`: null if the storage says that the object doesn't exist.
+ * is old or corrupt.
  */
-export function judge(data: Buffer | null, known: Known): Wrong | null {
+export function judge(data: Returned, known: Known): Wrong | null {
   if (data === null) return { kind: 'old', offset: 0, found: null, detail: 'no object' }
+  if (data === 'right' || isRight(data, known)) return null
   // File systems store a name and a size before the data, so a first write that is lost or late leaves zeros or a short file.
   if (!known.isAtomic && data.length > 0 && data.every((byte) => byte === 0)) {
     return { kind: 'old', offset: 0, found: null, detail: 'only zeros' }
@@ -45,7 +56,6 @@ export function judge(data: Buffer | null, known: Known): Wrong | null {
     const detail = `${data.length} of ${known.size} bytes`
     return { kind: known.isAtomic ? 'corrupt' : 'old', offset: data.length, found: null, detail }
   }
-  if ((wholeVersion(data, known) ?? 0) >= known.version) return null
   const versions = new Map<number, number>()
   const damaged: number[] = []
   let torn: Wrong | null = null

@@ -13,14 +13,14 @@ import { folderOf } from '../../../work/kinds/integrity/folder.ts'
 import { type Acknowledged, hotLanes, LaneRecord, recordsOf, type Write } from '../../../work/kinds/integrity/ledger.ts'
 import { hashText, Random } from '../../../work/random.ts'
 import { PAUSE_MS_MIN } from '../../../work/results/spans.ts'
+import type { LeaveOut } from '../../engine/meters/call-meter.ts'
 import type { Access, Place } from './access.ts'
 import { Endpoints } from './endpoints.ts'
-import { judge, type Known } from './judge.ts'
+import { judge, type Known, type Returned } from './judge.ts'
 import { LaneTimes } from './lane-times.ts'
 import { Observed, type Read } from './observed.ts'
 import { type Clock, Pace } from './pace.ts'
 import { Retries } from './retries.ts'
-import { contentsOf } from './sectors.ts'
 import { mayBeApart } from './visibility.ts'
 
 export type { Clock }
@@ -29,7 +29,7 @@ export type { Clock }
 export type Measure = <T>(
   op: 'read' | 'write' | 'check' | 'cold',
   name: string,
-  perform: () => Promise<T>,
+  perform: (leaveOut?: LeaveOut) => Promise<T>,
   folder: string,
   waitedMs?: number,
 ) => Promise<T>
@@ -369,8 +369,14 @@ export class Load {
   #send(access: Access, op: 'write' | 'cold', folder: string, write: Write, waitedMs: number): Promise<boolean> {
     const { name, version, before } = write
     const { work, run, measure } = this.#options
-    const data = contentsOf({ run, name }, version, work.size)
-    return measure(op, name, () => access.write(folder, name, data, before === null), folder, waitedMs).then(
+    const object = { run, name, version, size: work.size }
+    return measure(
+      op,
+      name,
+      (leaveOut) => access.write(folder, object, before === null, leaveOut),
+      folder,
+      waitedMs,
+    ).then(
       () => true,
       () => false,
     )
@@ -446,12 +452,14 @@ export class Load {
 
   /** If an endpoint fails, the next one is asked: the object is only out of reach if none has it. */
   async #read(access: Access, op: 'read' | 'check', expected: Expected, waitedMs: number): Promise<Outcome> {
-    const { clock, measure } = this.#options
-    const { name } = expected.object
+    const { work, run, clock, measure } = this.#options
+    const { name, version } = expected.object
+    const object = { run, name, version, size: work.size }
     const folders = expected.folder === undefined ? [] : [expected.folder]
     for (const folder of new Set([...folders, ...this.#endpoints.forRead()])) {
       const beganAt = clock.now()
-      const data = await measure(op, name, () => access.read(folder, name), folder, waitedMs).catch(() => undefined)
+      const read = (leaveOut?: LeaveOut): Promise<Returned> => access.read(folder, object, undefined, leaveOut)
+      const data = await measure(op, name, read, folder, waitedMs).catch(() => undefined)
       if (this.#isOver) return 'failed'
       if (data === undefined) continue
       if (this.#failing?.object.name === name) this.#failing = null
@@ -464,7 +472,7 @@ export class Load {
   }
 
   /** Returns whether the read is right. */
-  #judge(expected: Required<Expected>, data: Buffer | null, beganAt: number): boolean {
+  #judge(expected: Required<Expected>, data: Returned, beganAt: number): boolean {
     const { work, run, place } = this.#options
     const { object, lane, folder } = expected
     const { name, version } = object

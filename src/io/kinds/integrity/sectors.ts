@@ -4,12 +4,18 @@
  */
 
 import { crc32 } from 'node:zlib'
-import { SECTOR_BYTES } from '../../../work/kinds/integrity/data.ts'
+import { SECTOR_BYTES } from '../../../work/kinds/integrity/sector.ts'
 import { hashNumbers, hashText, Random } from '../../../work/random.ts'
 
 export interface Identity {
   readonly run: string
   readonly name: string
+}
+
+/** One version of an object. */
+export interface Version extends Identity {
+  readonly version: number
+  readonly size: number
 }
 
 /** What a sector with a right checksum says about itself. */
@@ -19,52 +25,97 @@ export interface Label extends Identity {
 }
 
 const CHECKSUM_AT = SECTOR_BYTES - 4
+const DIGIT_ZERO = 0x30
 const LINE = /^paceline version=(\d+) offset=(\d+) run=(\w+) object=([^\n]*)\n/
 
 /** Versions have a fixed width, so that all versions of a sector have the same layout. */
 const startOf = (version: number): string => `paceline version=${String(version).padStart(10, '0')} offset=`
 
 /**
- * Builds `size` bytes of one version of an object, from the offset `from` on. Each sector has a label and a checksum. `size` and `from` are
- * multiples of SECTOR_BYTES.
+ * Writes or compares the line of each sector of one version of an object, in the order of their offsets. Lines differ only in their
+ * offset, so the rest is encoded once. It works on four bytes at a time, and the last four may overlap with those before.
  */
-export function contentsOf({ run, name }: Identity, version: number, size: number, from = 0): Buffer {
-  const words = new Uint32Array(size / 4)
-  const data = Buffer.from(words.buffer)
-  const seed = hashText(`${run} ${name}`)
-  const start = startOf(version)
-  for (let at = 0; at < size; at += SECTOR_BYTES) {
-    const random = new Random(hashNumbers(seed, version, from + at))
-    for (let word = at / 4; word < (at + CHECKSUM_AT) / 4; word++) words[word] = random.next()
-    data.write(`${start}${from + at} run=${run} object=${name}\n`, at, CHECKSUM_AT)
-    data.writeUInt32LE(crc32(data.subarray(at, at + CHECKSUM_AT)), at + CHECKSUM_AT)
+class Lines {
+  readonly #start: string
+  readonly #end: string
+  readonly #bytes = Buffer.allocUnsafe(CHECKSUM_AT)
+  readonly #line = viewOf(this.#bytes)
+  #length = 0
+  #digitsEnd = 0
+  /** The first offset that has more digits than the current line. */
+  #longerAt = 0
+
+  constructor({ run, name }: Identity, version: number) {
+    this.#start = startOf(version)
+    this.#end = ` run=${run} object=${name}\n`
+  }
+
+  /** Writes the line for `offset` to the byte `at` of `view`. */
+  write(view: DataView, at: number, offset: number): void {
+    this.#moveTo(offset)
+    const line = this.#line
+    const last = this.#length - 4
+    for (let index = 0; index < last; index += 4) view.setInt32(at + index, line.getInt32(index, true), true)
+    view.setInt32(at + last, line.getInt32(last, true), true)
+  }
+
+  /** Tells whether the sector at this offset of a whole object begins with its line. */
+  isAt(view: DataView, offset: number): boolean {
+    this.#moveTo(offset)
+    const line = this.#line
+    const last = this.#length - 4
+    for (let index = 0; index < last; index += 4) {
+      if (view.getInt32(offset + index, true) !== line.getInt32(index, true)) return false
+    }
+    return view.getInt32(offset + last, true) === line.getInt32(last, true)
+  }
+
+  #moveTo(offset: number): void {
+    if (offset < this.#longerAt) {
+      for (let at = this.#digitsEnd - 1, rest = offset; rest > 0; at--, rest = (rest / 10) | 0)
+        this.#bytes[at] = DIGIT_ZERO + (rest % 10)
+      return
+    }
+    const digits = String(offset)
+    this.#length = this.#bytes.write(this.#start + digits + this.#end)
+    this.#digitsEnd = this.#start.length + digits.length
+    this.#longerAt = 10 ** digits.length
+  }
+}
+
+/** Builds `size` bytes of one version of an object, from the offset `from` on. Both are multiples of SECTOR_BYTES. */
+export function contentsOf(identity: Identity, version: number, size: number, from = 0): Buffer {
+  return fillContents(Buffer.alloc(size), identity, version, from)
+}
+
+/** Like `contentsOf`, into `data`, which it returns. */
+export function fillContents(data: Buffer, identity: Identity, version: number, from = 0): Buffer {
+  const { buffer, byteOffset } = data
+  const view = viewOf(data)
+  const seed = hashText(`${identity.run} ${identity.name}`)
+  const lines = new Lines(identity, version)
+  for (let at = 0; at < data.length; at += SECTOR_BYTES) {
+    new Random(hashNumbers(seed, version, from + at)).fill(view, at, at + CHECKSUM_AT)
+    lines.write(view, at, from + at)
+    view.setUint32(at + CHECKSUM_AT, crc32(new DataView(buffer, byteOffset + at, CHECKSUM_AT)), true)
   }
   return data
 }
 
 /** The version of an object whose sectors are all right and of one version; otherwise null. It takes one CRC for all of them. */
-export function wholeVersion(data: Buffer, { run, name }: Identity): number | null {
+export function wholeVersion(data: Buffer, identity: Identity): number | null {
   const version = claimedVersion(data)
-  if (version === null || crc32(data) !== checksumOfWhole(data.length)) return null
-  const [start, end] = [startOf(version), ` run=${run} object=${name}\n`]
+  if (version === null || data.length % SECTOR_BYTES !== 0 || crc32(data) !== checksumOfWhole(data.length)) return null
+  const view = viewOf(data)
+  const lines = new Lines(identity, version)
   for (let at = 0; at < data.length; at += SECTOR_BYTES) {
-    const offset = String(at)
-    const isRight =
-      hasText(data, at, start) &&
-      hasText(data, at + start.length, offset) &&
-      hasText(data, at + start.length + offset.length, end)
-    if (!isRight) return null
+    if (!lines.isAt(view, at)) return null
   }
   return version
 }
 
-/** False for text that isn't ASCII. */
-function hasText(data: Buffer, at: number, text: string): boolean {
-  for (let index = 0; index < text.length; index++) {
-    const code = text.charCodeAt(index)
-    if (data[at + index] !== code || code > 127) return false
-  }
-  return true
+function viewOf(data: Buffer): DataView {
+  return new DataView(data.buffer, data.byteOffset, data.length)
 }
 
 const checksumsBySize = new Map<number, number>()

@@ -4,8 +4,8 @@ import { z } from 'zod'
 import type { ByteRate } from '../../../shared/quantities.ts'
 import type { Data } from '../../results/result-values.ts'
 import type { OnStores } from '../../store-options.ts'
+import { SECTOR_BYTES } from './sector.ts'
 
-export const SECTOR_BYTES = 512
 export const INTEGRITY_LANES_MAX = 64
 export const EXAMPLES_MAX = 20
 /** Exceptions in the ledger of one writer. At this number it stops writing: a ledger must fit into one message. */

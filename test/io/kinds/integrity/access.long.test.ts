@@ -43,7 +43,8 @@ it('the last audit counts the objects of an earlier run as lost if their folder 
 
 it('an upload in parts is only acknowledged by the answer to its last request', async () => {
   const partBytes = 5 * 2 ** 20
-  const data = contentsOf({ run: 'r', name: 'x' }, 1, partBytes + 512)
+  const object = { run: 'r', name: 'x', version: 1, size: partBytes + 512 }
+  const data = contentsOf(object, object.version, object.size)
   const parts: Buffer[] = []
   const checksums: boolean[] = []
   let answers = true
@@ -74,7 +75,7 @@ it('an upload in parts is only acknowledged by the answer to its last request', 
     server.close().closeAllConnections()
     vi.unstubAllEnvs()
   })
-  const write = async (): Promise<void> => await place.lanes[0]?.write('s3://bucket/test/run/', 'x', data, false)
+  const write = async (): Promise<void> => await place.lanes[0]?.write('s3://bucket/test/run/', object, false)
   await write()
   expect([checksums, Buffer.concat(parts).equals(data)]).toEqual([[true, true], true])
   answers = false

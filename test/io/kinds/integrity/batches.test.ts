@@ -14,7 +14,7 @@ it('the last audit finds a loss in each batch of thinned ledgers, and forgets th
       ledgerTopic.state?.thinned?.({ ...ledgerOf('a', 1, run.repeat(12)), size: 512, lanes, marks: [[[1, 1]]] }) ?? [],
   )
   expect(JSON.stringify(earlier)).not.toMatch(/marks|"ages":\[\d/)
-  const read: Access['read'] = async (folder, name) =>
+  const read: Access['read'] = async (folder, { name }) =>
     name === 'a.0.4321.0.dat' ? null : contentsOf({ run: runIn(folder), name }, 1, 512)
   const audit = new Audit({
     ...{

@@ -14,3 +14,10 @@ it('a read that finds no object counts no bytes, because the device delivers non
     '1 write of 4096',
   ])
 })
+
+it("a latency has the wait for a lane, and leaves out the agent's own work", async () => {
+  const meter = new CallMeter({ startedAt: now(), size: 4096, lanes: 2, agents: 1, done: () => 0 })
+  // The whole call is own work, however long it takes here.
+  await meter.measure('write', 'a', async (leaveOut) => leaveOut(3_600_000), 'folder/', 5)
+  expect(meter.finish().stats).toMatchObject([{ count: 1, totalNs: 5e6 }])
+})

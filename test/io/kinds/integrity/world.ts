@@ -208,8 +208,9 @@ class Store {
       if (typeof fault === 'object' && 'takesMs' in fault) await this.#clock.sleep(fault.takesMs)
       return [`${run}/${name}`, fault]
     }
-    const write = async (folder: string, file: string, data: Buffer): Promise<void> => {
-      const [name] = await begin('write', folder, file)
+    const write: Access['write'] = async (folder, object) => {
+      const data = contentsOf(object, object.version, object.size)
+      const [name] = await begin('write', folder, object.name)
       if (this.#fails() || isDead()) {
         this.#refused.add(name)
         throw new Error('refused')
@@ -228,7 +229,7 @@ class Store {
       if (this.#fails()) throw new Error('the answer was lost')
       if (!wasUnsure && !this.#refused.has(name)) this.#unsure.delete(name)
     }
-    const read = async (folder: string, file: string): Promise<Buffer | null> => {
+    const read: Access['read'] = async (folder, { name: file }) => {
       const [name, fault] = await begin('read', folder, file)
       if (fault === 'missing') return null
       if (typeof fault === 'object' && 'asOf' in fault) return this.#at(name, START + fault.asOf) ?? null
