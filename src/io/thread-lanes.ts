@@ -27,6 +27,7 @@ import { AddressCounts, EndpointCounts, FirstBytes } from './lanes/counters/deta
 import { ErrorCounter } from './lanes/counters/error-counts.ts'
 import { NewsClock } from './lanes/counters/news.ts'
 import { OpRows } from './lanes/counters/op-rows.ts'
+import { helpThrough } from './lanes/engine-questions.ts'
 import { FileLane } from './lanes/file-lane.ts'
 import { hasHugeBuffers } from './lanes/huge-pages.ts'
 import type { FromThread, Job, LaneAssignment, ThreadFacts, Timing, ToThread } from './lanes/jobs.ts'
@@ -38,7 +39,6 @@ import { laneSeed } from './lanes/load/parts.ts'
 import { RunningLoad } from './lanes/load/running-load.ts'
 import { describeWorkload } from './lanes/load/workload-load.ts'
 import { runObjectLane } from './lanes/object-lane.ts'
-import { renewerThrough } from './lanes/renewals.ts'
 import { SharedWalks } from './lanes/shared-walk.ts'
 import { spunMs } from './lanes/spinning.ts'
 import { noteStop } from './lanes/stop-time.ts'
@@ -52,7 +52,7 @@ import type { LaneThreads } from './system/queue.ts'
 
 if (parentPort === null) throw new Error('Only a worker thread can import this file')
 const port = parentPort
-const renew = renewerThrough(port)
+const engineHelp = helpThrough(port)
 // Later threads use the code that the first one has compiled.
 if ('flushCompileCache' in module) module.flushCompileCache()
 
@@ -170,6 +170,9 @@ async function runJob(job: Job): Promise<void> {
     }
     // With thousands of lanes, this would delay the start.
     const fileLanes = job.remote === null && threads !== null ? fileLanesOf(state, lanes, threads) : null
+    const unknownName = await remote?.lookUp()
+    // In a load, these errors would look like an outage of the storage. Other work retries its requests.
+    if (unknownName != null && isWorkload(job.work)) throw unknownName
     if (isWorkload(job.work) && job.work.connectsAhead === true) await remote?.connect(lanes.length)
     send({ kind: 'ready', id: job.id })
     if (remote !== null) await renewUntilStart(state, remote)
@@ -196,7 +199,7 @@ function factsOf(state: JobState, addresses: AddressCounts, isDone: boolean): Th
   const { diagnostics, failure, busy } = state.outcome
   return {
     errors: state.errors.flatMap((counter) => counter.totals()),
-    diagnostics,
+    diagnostics: [...diagnostics, ...addresses.lateNames.values().map((host) => causeOf('NAME_SERVER_LATE', { host }))],
     busy: busy(),
     endpoints: state.endpoints?.totals() ?? [],
     addresses: addresses.totals({ hasTimes: isDone }),
@@ -277,7 +280,7 @@ async function remoteFor(job: Job, addresses: AddressCounts): Promise<Remote | n
   }
 
   return await openRemote(remote, {
-    renew,
+    ...engineHelp,
     persistence: isWorkload(work)
       ? undefined
       : persistenceFor(job, giveUp, () => running !== null && lacksLease(running)),

@@ -12,7 +12,6 @@ import type { ReadBack } from '../../work/results/put-check.ts'
 import type { Pause } from '../../work/results/spans.ts'
 import type { Containment, Failure, StageContext } from '../../work/types.ts'
 import type { Ends } from '../stores/http/connections.ts'
-import type { Access } from '../stores/http/endpoint.ts'
 import type { DeviceFile } from '../stores/operation.ts'
 import type { Identity, RemoteSettings } from '../stores/remote.ts'
 import type { SharedLease } from '../system/lease.ts'
@@ -226,8 +225,7 @@ export interface Job {
 export type ToThread =
   | Job
   | { readonly kind: 'ping' }
-  /** `access` null: the renewal has failed. */
-  | { readonly kind: 'renewed'; readonly renewal: number; readonly access: Access | null }
+  | { readonly kind: 'reply'; readonly number: number; readonly reply: unknown }
   | { readonly kind: 'stop'; readonly id: number }
   | { readonly kind: 'task'; readonly name: string; readonly args: readonly unknown[] }
 
@@ -249,9 +247,12 @@ export interface ErrorCount extends Failure {
   readonly message: string
 }
 
+/** Asks for new credentials, or for the addresses of a host name: see engine-questions.ts. */
+export type Question = { readonly identity: Identity } | { readonly host: string }
+
 export type FromThread =
   | TaskAnswer
-  | { readonly kind: 'renew'; readonly renewal: number; readonly identity: Identity }
+  | { readonly kind: 'question'; readonly number: number; readonly question: Question }
   | { readonly kind: 'pong' }
   | { readonly kind: 'ready'; readonly id: number }
   | { readonly kind: 'error'; readonly id: number; readonly lane: number; readonly error: ErrorCount }

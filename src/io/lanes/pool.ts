@@ -4,8 +4,8 @@ import module from 'node:module'
 import process from 'node:process'
 import { Worker } from 'node:worker_threads'
 import { IoError, messageOf } from '../../shared/io-errors.ts'
-import { renewAccess } from '../stores/remote.ts'
 import { newClockLink, tellTimeWhenAsked } from '../system/thread-clock.ts'
+import { replyTo } from './engine-questions.ts'
 import type { FromThread, Job, TaskAnswer, ThreadFacts, ToThread } from './jobs.ts'
 
 export interface JobHandlers {
@@ -61,8 +61,8 @@ export class LaneThread {
       this.#up.resolve()
       return
     }
-    if (message.kind === 'renew') {
-      void this.#renew(message)
+    if (message.kind === 'question') {
+      void this.#reply(message)
       return
     }
     if (message.kind === 'answer') {
@@ -83,9 +83,9 @@ export class LaneThread {
     }
   }
 
-  async #renew({ renewal, identity }: Extract<FromThread, { kind: 'renew' }>): Promise<void> {
-    const access = await renewAccess(identity).catch(() => null)
-    if (this.#lost === null) this.#post({ kind: 'renewed', renewal, access })
+  async #reply({ number, question }: Extract<FromThread, { kind: 'question' }>): Promise<void> {
+    const reply = await replyTo(question)
+    if (this.#lost === null) this.#post({ kind: 'reply', number, reply })
   }
 
   #lose(message: string, cause?: unknown): void {

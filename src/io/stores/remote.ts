@@ -190,6 +190,11 @@ export async function impliedClouds(
 export interface Remote {
   /** `profile` null: the agent's usual credentials. Default: the first of the settings. Sends nothing yet. */
   open(base: string, profile?: string | null): HttpStore
+  /**
+   * Looks up the servers of the stores that are open, so that no request waits for that. Resolves with the error for a name that has no
+   * address, else with null.
+   */
+  lookUp(): Promise<IoError | null>
   /** Divides this many connections among the servers of the stores that are open. The requests report any failure. */
   connect(count: number): Promise<void>
   /** Whether it is fetching credentials, for which the thread must not block. */
@@ -239,6 +244,10 @@ export async function openRemote(settings: RemoteSettings, options: RemoteOption
       const client = clients[at]
       if (client === undefined) throw new IoError('BAD_WORK', `${base} was not expected: there is no client for it`)
       return client.open(base)
+    },
+    async lookUp() {
+      const errors = await Promise.all(clients.map((client) => client.lookUp()))
+      return errors.flat()[0] ?? null
     },
     async connect(count) {
       const endpoints = clients.flatMap((client) => client.endpoints)

@@ -355,6 +355,12 @@ export const IO_CAUSES = {
     text: 'Requests to {server} were direct despite --proxy, because the agent has no proxy for that server',
     advice: 'Check HTTPS_PROXY, HTTP_PROXY and NO_PROXY on its host; --env-file sets them there',
   },
+  NAME_SERVER_LATE: {
+    severity: 'warning',
+    when: 'Connections to {host} failed while DNS was slow or failing, so they may have used outdated addresses',
+    text: 'Connections to {host} failed while DNS was slow or failing. If its addresses changed, DNS may have caused errors or prolonged a pause',
+    advice: "Check the name servers in the agent's /etc/resolv.conf",
+  },
   ONLY_ONE_ENDPOINT: {
     severity: 'warning',
     when: '`least_connections` had no effect on {uri}, because only one endpoint serves its bucket',

@@ -142,10 +142,15 @@ export class AddressCounts implements AddressWatch {
   /** One for each pair of addresses. */
   readonly connections: Map<string, Ends> = new Map()
   tls: readonly TlsUse[] = []
+  readonly lateNames: Set<string> = new Set()
   readonly #tallies = new Map<string, readonly [Attempt, Tally]>()
 
   onConnect(ends: Ends): void {
     this.connections.set(`${ends.local} ${ends.remote}`, ends)
+  }
+
+  onLateName(host: string): void {
+    this.lateNames.add(host)
   }
 
   onHandshake(use: TlsUse): void {

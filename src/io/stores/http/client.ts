@@ -1,5 +1,6 @@
 /** One service with one set of credentials, for one stage on one thread. Its stores share connections. */
 
+import type { IoError } from '../../../shared/io-errors.ts'
 import { SILENCE_MS } from '../../../work/progress.ts'
 import { within } from '../../system/clock.ts'
 import { BodyBuffers } from './buffers.ts'
@@ -119,6 +120,13 @@ export class ServiceClient {
       { base, endpoint: this.#endpointOf(base), buffers: this.#buffers, options, profile },
       this.#access,
     )
+  }
+
+  /** Looks up the servers of its stores, and returns an error for each name without an address. A cancellation ends it without any. */
+  async lookUp(): Promise<IoError[]> {
+    const { signal } = this.#cancelled
+    const errors = await Promise.all(this.endpoints.map(({ connections }) => connections.lookUpAhead(signal)))
+    return signal.aborted ? [] : errors.filter((error) => error !== null)
   }
 
   /** Ends all current operations, and later ones too. */

@@ -53,7 +53,13 @@ export type Dial = (onread: OnReadOpts, onReady: () => void, onLayer: (socket: S
 export class Connection implements AnswerSink {
   /** Chooses the address: its position among them, counted in a circle. */
   ticket: number
+  readonly #dial: Dial
   #socket: Socket
+  /** Counts its sockets, so that the events of a replaced one are ignored. */
+  #attempt = 0
+  #hasOpened = false
+  /** It closes after the current request. */
+  #isLeaving = false
   readonly #parser = new AnswerParser()
   #state: 'connecting' | 'open' | 'closed' = 'connecting'
   #receiver: Receiver | null = null
@@ -70,23 +76,44 @@ export class Connection implements AnswerSink {
 
   constructor(dial: Dial, ticket: number) {
     this.ticket = ticket
+    this.#dial = dial
+    this.#socket = this.#connect()
+  }
+
+  #connect(): Socket {
+    const attempt = ++this.#attempt
     const callback = (length: number): boolean => this.#read(received, length)
     const onReady = (): void => {
       if (this.#state === 'closed') return
       this.#state = 'open'
+      this.#hasOpened = true
       // A proxy's tunnel has no `onread`.
       this.#socket.on('data', (data: Buffer) => this.#read(data, data.length))
       this.#onReady?.()
       this.#onReady = null
     }
-    this.#socket = this.#watch(dial({ buffer: received, callback }, onReady, (layer) => this.#watch(layer)))
+    const watch = (socket: Socket): Socket => {
+      const isCurrent = (): boolean => attempt === this.#attempt
+      this.#socket = socket
+      socket.on('error', (error) => isCurrent() && this.#fail(error))
+      socket.on('end', () => isCurrent() && this.#onClose(this.#parser.close()))
+      return socket.on('close', () => isCurrent() && this.#onClose(false))
+    }
+    return watch(this.#dial({ buffer: received, callback }, onReady, watch))
   }
 
-  #watch(socket: Socket): Socket {
-    this.#socket = socket
-    socket.on('error', (error) => this.#fail(error))
-    socket.on('end', () => this.#onClose(this.#parser.close()))
-    return socket.on('close', () => this.#onClose(false))
+  /** Leaves an address that the host name no longer has. A request that waits goes to a new socket, and one that was sent ends first. */
+  leaveAddress(): void {
+    if (this.#state === 'connecting') {
+      this.#socket.destroy()
+      this.#quietMs = -1
+      this.#connect()
+    } else if (this.#receiver === null) this.close()
+    else this.#isLeaving = true
+  }
+
+  get hasOpened(): boolean {
+    return this.#hasOpened
   }
 
   /** The IP address of the other side. Undefined until it is connected. */
@@ -248,7 +275,7 @@ export class Connection implements AnswerSink {
     if (this.#isSending && this.#status < 300) return
     const receiver = this.#receiver
     this.#receiver = null
-    if (!isOpen || this.#isSending || !this.#parser.keepsAlive || this.#idleMs <= 0) this.close()
+    if (!isOpen || this.#isSending || this.#isLeaving || !this.#parser.keepsAlive || this.#idleMs <= 0) this.close()
     receiver?.onEnd()
   }
 

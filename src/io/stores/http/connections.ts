@@ -1,15 +1,19 @@
 /** The connections to one host. If its name has several addresses, requests take turns among them. */
 
-import dns from 'node:dns'
 import net, { type LookupFunction } from 'node:net'
 import tls from 'node:tls'
+import { IoError } from '../../../shared/io-errors.ts'
+import { SILENCE_MS } from '../../../work/progress.ts'
 import type { TlsUse } from '../../../work/results/evidence.ts'
-import { sleep } from '../../system/clock.ts'
+import { sleep, within } from '../../system/clock.ts'
+import { type Answer, lookUp, type Resolver } from '../look-up.ts'
 import { Addresses } from './addresses.ts'
 import type { TlsOptions } from './certificates.ts'
 import { tlsUseOf } from './ciphers.ts'
 import { Connection, type Dial } from './connection.ts'
-import { openTunnel } from './proxy.ts'
+import { transportError } from './faults.ts'
+import { HostName } from './host-name.ts'
+import { hostOf, openTunnel } from './proxy.ts'
 
 /** How often the time limits of connections are checked, ms. */
 const TICK_MS = 500
@@ -17,6 +21,12 @@ const TICK_MS = 500
 const PROBE_AFTER_MS = 60_000
 /** A load waits this long for connections that are opened ahead, and looks at them this often, ms. */
 const AHEAD_MS = { most: 1000, look: 5 }
+/** A stage waits this long for all addresses of a name that is `new` to its thread, or for changes of a `known` one, ms. */
+const SURVEY_MS = { new: 5000, known: 250 }
+/** A stage looks a new name up this often before it gives up. */
+const LOOK_UPS_MAX = 3
+/** A slower name server makes the pause of a failover noticeably longer, ms. */
+const LATE_MS = 100
 
 /** The addresses of a connection. */
 export interface Ends {
@@ -36,6 +46,8 @@ export interface Attempt {
 export interface AddressWatch {
   onConnect(ends: Ends): void
   onHandshake?(use: TlsUse): void
+  /** A connection to this host wasn't made, while its name server was too slow to tell whether it has other addresses now. */
+  onLateName?(host: string): void
   onAttempt(attempt: Attempt): void
 }
 
@@ -55,11 +67,19 @@ export class Connections {
   /** While requests are under way, it keeps the thread alive. The sockets never do. */
   #ticks: ReturnType<typeof setInterval> | null = null
   readonly #addresses: Addresses
+  /** Of the proxy if there is one, else of the host. Null for an IP address. */
+  readonly #name: HostName | null
 
-  constructor(origin: string, trust: TlsOptions | null, proxy: URL | null = null, watch?: AddressWatch) {
+  constructor(
+    origin: string,
+    trust: TlsOptions | null,
+    proxy: URL | null = null,
+    watch?: AddressWatch,
+    resolver: Resolver = lookUp,
+  ) {
     const { protocol, hostname, port } = new URL(origin)
     const isSecure = protocol === 'https:'
-    this.#host = hostname.replace(/^\[|\]$/g, '')
+    this.#host = hostOf({ hostname })
     this.#port = port === '' ? (isSecure ? 443 : 80) : Number(port)
     // TLS doesn't allow an IP address as the name of a server.
     const name = net.isIP(this.#host) === 0 ? { servername: this.#host } : {}
@@ -67,6 +87,8 @@ export class Connections {
     this.#proxy = proxy
     this.#origin = origin
     this.#watch = watch
+    const dialled = hostOf(proxy ?? { hostname })
+    this.#name = net.isIP(dialled) === 0 ? HostName.use(dialled, resolver, this) : null
     this.#addresses = new Addresses(this.#port, (address) =>
       watch?.onAttempt({ uri: origin, address, request: 'connect', bytes: 0, ms: null }),
     )
@@ -98,8 +120,39 @@ export class Connections {
   giveBack(connection: Connection, isClean: boolean): void {
     if (--this.#busy === 0) this.#ticks?.unref()
     if (!isClean) connection.close()
+    if (!isClean && !connection.hasOpened) this.#noteLateName()
     if (connection.isClosed) this.#all.delete(connection)
     else this.#idle[connection.ticket % this.#idle.length]?.push(connection)
+  }
+
+  /** Looks the name up before requests need it. Resolves with an error if it has no address, else with null. */
+  async lookUpAhead(signal: AbortSignal): Promise<IoError | null> {
+    const name = this.#name
+    if (name === null) return null
+
+    for (let attempt = 0; attempt < LOOK_UPS_MAX; attempt++) {
+      // A survey that takes longer goes on in the background.
+      const hasEnded = await within(name.isKnown ? SURVEY_MS.known : SURVEY_MS.new, name.survey(), signal).then(
+        () => true,
+        () => false,
+      )
+      if (name.isKnown || !hasEnded) break
+    }
+
+    try {
+      await within(SILENCE_MS, name.nextAnswer(), signal)
+      return null
+    } catch (error) {
+      const reason = error instanceof IoError ? 'the name server does not answer' : transportError(error).message
+      const advice = "Check the name, and the DNS settings of the agent's host"
+      return new IoError('NOT_REACHABLE', `Cannot look up ${name.host}: ${reason}. ${advice}`)
+    }
+  }
+
+  /** Is added to the error of a request that got no answer. */
+  get lookUpNote(): string {
+    const name = this.#name
+    return name?.isKnown === false ? ` (DNS has given no address for ${name.host})` : ''
   }
 
   async openAhead(count: number): Promise<void> {
@@ -110,10 +163,11 @@ export class Connections {
     for (const connection of opened) this.giveBack(connection, true)
   }
 
-  /** Closes the unused connections. */
+  /** Closes the unused connections, and ends the look-ups. */
   close(): void {
     for (const connection of this.#idle.flat()) connection.close()
     this.#addresses.close()
+    this.#name?.release(this)
     this.#forgetClosed()
   }
 
@@ -131,27 +185,49 @@ export class Connections {
   }
 
   #open(ticket: number): Connection {
-    const dial = this.#dial(ticket, ({ localAddress: local, remoteAddress: remote }, order) => {
+    /** The addresses in the order in which the socket tries them. */
+    let order: Answer = []
+    const lookup = this.#lookUp(ticket, (addresses) => {
+      order = addresses
+      void this.#leaveIfOutdated(connection, addresses)
+    })
+    const dial = this.#dial(lookup, ({ localAddress: local, remoteAddress: remote }) => {
       if (local === undefined || remote === undefined) return
       this.#watch?.onConnect({ local, remote })
-      connection.ticket = this.#addresses.connected(order, remote, ticket)
+      if (this.#proxy === null) connection.ticket = this.#addresses.connected(order, remote, ticket)
     })
     const connection = new Connection(dial, ticket)
     this.#all.add(connection)
     return connection
   }
 
-  /** `onConnect` gets the addresses in the order in which the socket tried them. */
-  #dial(ticket: number, onConnect: (socket: net.Socket, order: readonly dns.LookupAddress[]) => void): Dial {
+  /** A connection uses an earlier answer, so that it needn't wait. This checks afterwards that the name still has its address. */
+  async #leaveIfOutdated(connection: Connection, order: Answer): Promise<void> {
+    const name = this.#name
+    if (name === null) return
+
+    do {
+      const isComplete = await name.nextSurvey()
+      const used = order.filter(({ address }) => connection.isConnecting || address === connection.address)
+      if (connection.isClosed || used.length === 0) return
+
+      if (isComplete && !used.some(({ address }) => name.has(address))) {
+        if (connection.isConnecting) this.#noteLateName()
+        return connection.leaveAddress()
+      }
+    } while (connection.isConnecting)
+  }
+
+  #noteLateName(): void {
+    if (this.#name !== null && this.#name.lagMs > LATE_MS) this.#watch?.onLateName?.(this.#name.host)
+  }
+
+  #dial(lookup: LookupFunction, onConnect: (socket: net.Socket) => void): Dial {
     return (onread, onOpen, onLayer) => {
-      let order: readonly dns.LookupAddress[] = []
       const onReady = (): void => {
-        onConnect(socket, order)
+        onConnect(socket)
         onOpen()
       }
-      const lookup = this.#lookUp(ticket, (addresses) => {
-        order = addresses
-      })
       const [host, port, secure] = [this.#host, this.#port, this.#tls]
       const connect = (options: net.TcpNetConnectOpts & tls.ConnectionOptions): net.Socket => {
         if (secure === null) return net.connect(options, onReady)
@@ -168,22 +244,22 @@ export class Connections {
       const socket: net.Socket =
         this.#proxy === null
           ? connect({ host, port, ...choice, onread })
-          : openTunnel(this.#proxy, `${net.isIPv6(host) ? `[${host}]` : host}:${port}`, onTunnel)
+          : openTunnel(this.#proxy, `${net.isIPv6(host) ? `[${host}]` : host}:${port}`, lookup, onTunnel)
       return socket.setNoDelay(true).setKeepAlive(true, PROBE_AFTER_MS).unref()
     }
   }
 
   /** Puts the address of this ticket first. The socket tries the others if that one doesn't answer. */
-  #lookUp(ticket: number, onOrder: (addresses: readonly dns.LookupAddress[]) => void): LookupFunction {
-    return (host, options, done) => {
-      dns.lookup(host, { ...options, all: true }, (error, all) => {
-        if (error !== null) return done(error, '')
-        const ordered = this.#addresses.ordered(all, ticket)
+  #lookUp(ticket: number, onOrder: (addresses: Answer) => void): LookupFunction {
+    return (_host, options, done) => {
+      const onAnswer = (answer: Answer): void => {
+        const ordered = this.#proxy === null ? this.#addresses.ordered(answer, ticket) : [...answer]
         while (this.#idle.length < this.#addresses.count) this.#idle.push([])
         onOrder(ordered)
         if (options.all === true) done(null, ordered)
         else done(null, ordered[0]?.address ?? '', ordered[0]?.family)
-      })
+      }
+      this.#name?.nextAnswer().then(onAnswer, (error) => done(error, ''))
     }
   }
 }

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { IoError } from '../../../shared/io-errors.ts'
 import { masked, masksOf } from '../../../work/private-texts.ts'
 import { patienceOf, type TimeLimits } from '../../../work/progress.ts'
+import type { Resolver } from '../look-up.ts'
 import { type Trust, tlsOptionsFor } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type AddressWatch, Connections } from './connections.ts'
@@ -67,6 +68,8 @@ export interface Watch {
   /** Is called for each complete answer, except those to probes. */
   readonly onAnswer?: ((isThrottle: boolean) => void) | undefined
   readonly addresses?: AddressWatch | undefined
+  /** Default: look-ups on this thread. */
+  readonly resolver?: Resolver | undefined
   /** For work that has to get done: requests that are told "busy" go on as long as any other one succeeds. */
   readonly persistence?: Persistence | undefined
 }
@@ -128,6 +131,7 @@ export class Endpoint implements OperationHost {
       origin.startsWith('https:') ? tlsOptionsFor(options.access) : null,
       this.route.proxy,
       options.addresses,
+      options.resolver,
     )
 
     const limits = { ...patienceOf(options.limits ?? {}), deadMs: options.deadMs ?? null }

@@ -430,7 +430,7 @@ export class Operation implements Receiver {
   #fail(error: IoError): void {
     if (this.#isOver) return
     if (this.#answer === null && ['CONNECTION_LOST', 'TIMED_OUT'].includes(error.code))
-      error.message += this.#host.route.note
+      error.message += this.#host.connections.lookUpNote + this.#host.route.note
     this.#end(false)
     this.#reject(error)
   }

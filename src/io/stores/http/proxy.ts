@@ -40,6 +40,11 @@ export function namesProxy(variables: Environment): boolean {
   return ['https', 'http', 'all'].flatMap(namesFor).some((name) => variables[name])
 }
 
+/** The host of a URL, without the brackets of an IPv6 address. */
+export function hostOf({ hostname }: Pick<URL, 'hostname'>): string {
+  return hostname.replace(/^\[|\]$/g, '')
+}
+
 /** The name of the variable whose proxy applies to this URL; null if none does. */
 export function proxyVariable(url: string, variables: Environment): string | null {
   const server = new URL(url)
@@ -50,7 +55,7 @@ export function proxyVariable(url: string, variables: Environment): string | nul
 
 /** `entry`: `*`, a domain, an address or a network such as 10.0.0.0/8. A domain or an address may have a port. */
 function covers(entry: string, { hostname, port, protocol }: URL): boolean {
-  const address = hostname.replace(/^\[|\]$/g, '')
+  const address = hostOf({ hostname })
   const name = entry.replace(new RegExp(`(?<=^[^:]*|]):${port || (protocol === 'https:' ? 443 : 80)}$`), '')
   if (name === '*') return true
   if (net.isIP(address) === 0) return `.${hostname}`.endsWith(name.replace(/^\*?\.?/, '.'))
@@ -88,8 +93,8 @@ export function routeTo(url: string, { isUsed, variables }: ProxySettings = { is
  * Opens a CONNECT tunnel through a proxy to `target`, which is HOST:PORT, and calls `onOpen` when it is ready. The socket gets an error if
  * the proxy refuses.
  */
-export function openTunnel(proxy: URL, target: string, onOpen: () => void): net.Socket {
-  const socket = net.connect({ host: proxy.hostname.replace(/^\[|\]$/g, ''), port: Number(proxy.port || 80) })
+export function openTunnel(proxy: URL, target: string, lookup: net.LookupFunction, onOpen: () => void): net.Socket {
+  const socket = net.connect({ host: hostOf(proxy), port: Number(proxy.port || 80), lookup })
   const user = Buffer.from(`${decode(proxy.username)}:${decode(proxy.password)}`).toString('base64')
   const login = proxy.username === '' ? '' : `proxy-authorization: Basic ${user}\r\n`
   socket.write(`CONNECT ${target} HTTP/1.1\r\nhost: ${target}\r\n${login}\r\n`)

@@ -51,6 +51,8 @@ export async function openObjects(options: AccessOptions): Promise<Access> {
   let store: HttpStore
   try {
     store = remote.open(base + folder)
+    // The requests report a name without an address.
+    await remote.lookUp()
   } catch (error) {
     remote.close()
     throw error
