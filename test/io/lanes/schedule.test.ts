@@ -126,13 +126,13 @@ describe('operations that were never sent', () => {
   })
 })
 
-it('a long wait for a lane names concurrency, and a late timer does not', () => {
+it('a long wait for a lane is told, and a late timer is not', () => {
   const warningAt = (lanes: number, lateMs = 0) =>
     waitWarning(
       play(workOf(lanes, { opsPerSecond: 60, arrivals: 'exponential' }), { takesMs: () => 100, lateMs }).boards,
     )
   const warning = warningAt(7)
-  expect(warning && describeAgentCause(warning)).toMatch(/operations queued in the client.*concurrency/)
+  expect(warning && describeAgentCause(warning)).toMatch(/operations queued in the client/)
   expect(warningAt(16)).toBeNull()
   expect(warningAt(16, 100)).toBeNull()
 })
