@@ -49,7 +49,7 @@ export const CATALOGUE: readonly Explanation[] = [
     taken: [['explanations/fixed-rates.long', 'stops at a lower concurrency or rate']],
   },
   {
-    sentence: [WORDS, 'Use more hosts, or stop other programs', 'Raise the CPU limit', 'Allow more (taskset'],
+    sentence: [WORDS, 'Use more hosts, or stop other programs', 'Raise the CPU limit', 'Allow more of them'],
     planted: [GENERATED, "the clients' CPUs"],
     lookAlike: [GENERATED, 'busy parts with room, and few slots'],
     taken: [
@@ -59,7 +59,7 @@ export const CATALOGUE: readonly Explanation[] = [
     ],
   },
   {
-    sentence: [WORDS, 'Use more jobs or agents', 'Use more agents'],
+    sentence: [WORDS, 'a busy thread of'],
     planted: [GENERATED, "the clients' threads"],
     lookAlike: ['explanations/client.long', 'a storage with the same rate and latency'],
     taken: [
@@ -89,7 +89,7 @@ export const CATALOGUE: readonly Explanation[] = [
     lookAlike: [GENERATED, 'a slow client, because it gets less of a full link'],
   },
   {
-    sentence: [WORDS, "More depth or more clients won't help"],
+    sentence: [WORDS, 'depth or more clients'],
     planted: [GENERATED, "a server's link"],
     lookAlike: [GENERATED, 'a fixed rate that nearly fills a server'],
     taken: [['hosts/findings', "more depth or more clients don't help"]],

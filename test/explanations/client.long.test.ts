@@ -37,7 +37,7 @@ it('saturated CPUs are relieved by more hosts', async () => {
 
 it('an agent on one of eight CPUs is faster on all', async () => {
   const before = await run({ usable: 1, busy: 1 })
-  expect(before.printed).toMatch(/Limit: the few CPUs that the client may use\. Allow more.*may use only 1 of 8 CPUs/)
+  expect(before.printed).toMatch(/Limit: the CPUs of the client\. Allow more.*may use only 1 of 8 CPUs/)
 
   expectFaster(await run({ usable: 8, busy: 1 }), before)
 })

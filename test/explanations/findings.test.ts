@@ -63,7 +63,7 @@ it.each<[World, string | RegExp]>([
   [{ ...ONE_STEP, most: { clientLink: 357.63 } }, 'Limit: the link of all 3 clients (eth0, 1 Gb/s). Use more hosts or'],
   [SWEEP, 'Limit: too little depth (the rate still grew with it). Raise concurrency.'],
   [{ ...ONE_STEP, slowHost: 3 }, 'Limit: a slow host (h2). "paceline diagnose" tells'],
-  [{ ...ONE_STEP, slowEndpoint: 9 }, /^Limit: a slow endpoint \(.*gw2.*\)\. Check that server and its link\.$/],
+  [{ ...ONE_STEP, slowEndpoint: 9 }, /^Limit: a slow endpoint \(.*gw2.*\)\. Check that server, and the route to it\.$/],
   [
     { ...ONE_STEP, most: { serverLink: 3576 } },
     RegExp(`^Limit: the link of store2 .eth0 sent 9. % of 10 Gb/s.. ${NO_MORE}`),

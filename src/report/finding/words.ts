@@ -27,7 +27,10 @@ interface Words {
   readonly advice: string
 }
 
-const NO_MORE_LOAD = "More depth or more clients won't help."
+const ASK_SERVERS = '--servers can show more.'
+
+const useMore = (what: string): string => `Use more ${what}.`
+const wontHelp = (what: string): string => `More ${what} won't help.`
 
 /** Returns the lines for the findings of a run. Stages with the same finding share one. `hasServers`: the run has read servers. */
 export function shownFindings(findings: readonly StageFinding[], run: RunSummary, hasServers: boolean): ShownFinding[] {
@@ -97,7 +100,9 @@ function limitText(limits: readonly Limit[], terms: Terms): string {
   const all = limits.map((limit) => wordsOf(limit, terms))
   const joint = limits.some((limit) => 'sign' in limit && limit.sign === 'missed_rate') ? ' or ' : ' and '
   // A better client gains nothing while a server is full.
-  const advice = limits.some((limit) => 'server' in limit) ? [NO_MORE_LOAD] : all.map((one) => one.advice)
+  const advice = limits.some((limit) => 'server' in limit)
+    ? [wontHelp('depth or more clients')]
+    : all.map((one) => one.advice)
 
   return [`${all.map(({ what }) => what).join(joint)}.`, ...new Set(advice)].filter((text) => text !== '').join(' ')
 }
@@ -115,11 +120,11 @@ function wordsOf(limit: Limit, terms: Terms): Words {
       return {
         busy: { what: `the CPUs of ${who}`, advice: 'Use more hosts, or stop other programs.' },
         quota: { what: `the CPU quota of ${who}`, advice: 'Raise the CPU limit of the pod, container or service.' },
-        pinned: { what: `the few CPUs that ${who} may use`, advice: 'Allow more (taskset, cpuset, --cpus-per-task).' },
+        pinned: { what: `the CPUs of ${who}`, advice: 'Allow more of them (taskset, cpuset, --cpus-per-task).' },
       }[limit.sign]
     }
     case 'client_thread': {
-      const advice = { threads: `Raise ${threads}.`, jobs: 'Use more jobs or agents.', agents: 'Use more agents.' }
+      const advice = { threads: `Raise ${threads}.`, jobs: useMore('jobs or agents'), agents: useMore('agents') }
       return { what: `a busy thread of ${clientsOf(limit.agents, terms)}`, advice: advice[limit.spreadOver] }
     }
     case 'client_link':
@@ -127,15 +132,17 @@ function wordsOf(limit: Limit, terms: Terms): Words {
         what: `the link of ${clientsOf(limit.agents, terms)} (${limit.device}, ${limit.gbps} Gb/s)`,
         advice: 'Use more hosts or faster links.',
       }
-    case 'depth':
-      if (limit.sign === 'rising') {
-        return limit.grewWith === 'depth'
-          ? { what: 'too little depth (the rate still grew with it)', advice: `${moreDepth}.` }
-          : { what: `too few ${limit.grewWith} (the rate still grew with them)`, advice: 'Use more.' }
+    case 'depth': {
+      if (limit.sign !== 'rising') {
+        return { what: 'too little depth', advice: limit.sign === 'capped' ? useMore('agents') : `${moreDepth}.` }
       }
-      return limit.sign === 'capped'
-        ? { what: 'too little depth (no more lanes could start)', advice: 'Use more agents.' }
-        : { what: 'too little depth', advice: `${moreDepth}.` }
+      const { grewWith } = limit
+      const [lack, it] = grewWith === 'depth' ? ['little', 'it'] : ['few', 'them']
+      return {
+        what: `too ${lack} ${grewWith} (the rate still grew with ${it})`,
+        advice: grewWith === 'depth' ? `${moreDepth}.` : useMore(grewWith),
+      }
+    }
     case 'slow_host':
       return {
         what: `${limit.agents.length === 1 ? 'a slow host' : 'slow hosts'} (${listed(limit.agents)})`,
@@ -145,14 +152,14 @@ function wordsOf(limit: Limit, terms: Terms): Words {
       const path = limit.agents.length === 0 ? '' : `, only for ${listed(limit.agents)}`
       return {
         what: `${limit.endpoints.length === 1 ? 'a slow endpoint' : 'slow endpoints'} (${listed(limit.endpoints)}${path})`,
-        advice: path === '' ? 'Check that server and its link.' : 'Check the route between them.',
+        advice: 'Check that server, and the route to it.',
       }
     }
     case 'storage':
       return {
         flat: {
           what: isLocal ? 'the storage' : 'the storage, or the network to it',
-          advice: `More depth won't help.${hasServers || isLocal ? '' : ' --servers can show which part.'}`,
+          advice: wontHelp('depth') + (hasServers || isLocal ? '' : ` ${ASK_SERVERS}`),
         },
         throttled: {
           what: 'the storage, which throttled requests',
@@ -164,7 +171,7 @@ function wordsOf(limit: Limit, terms: Terms): Words {
       const steps = {
         sweep: `A sweep would tell: ${sweep}.`,
         higher_step: 'A step with more depth would tell.',
-        servers: isLocal ? 'Steps that differ more would tell.' : '--servers may tell.',
+        servers: ASK_SERVERS,
         undisturbed_run: 'A run without errors, pauses or missing work would tell.',
       }
       return { what: 'unknown', advice: limit.next === null ? '' : steps[limit.next] }
