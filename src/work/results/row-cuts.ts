@@ -147,7 +147,12 @@ function* rowsWhile(all: readonly Cursor[], isOpen: (cursor: Cursor) => boolean)
     const parts = takeUntil(until, SNAP_SHARE * (until - from), open, isOpen)
     // The row ends earlier if the work does.
     const second = parts.reduce((end, part) => Math.max(end, part.second), from)
-    const row = { ...sumOfSamples(parts), from, second, cpu: meanCpu(parts), opsOfTracks: all.map(countTaken) }
+    const row = Object.assign(sumOfSamples(parts), {
+      from,
+      second,
+      cpu: meanCpu(parts),
+      opsOfTracks: all.map(countTaken),
+    })
     if (last !== undefined && second - from < ROW_SHARE_MIN * usualLength) {
       const opsOfTracks = last.opsOfTracks.map((ops, at) => ops + (row.opsOfTracks[at] ?? 0))
       last = { ...joinSamples(last, row), from: last.from, cpu: last.cpu, opsOfTracks }
@@ -159,7 +164,7 @@ function* rowsWhile(all: readonly Cursor[], isOpen: (cursor: Cursor) => boolean)
   if (last !== undefined) yield last
 }
 
-/** Takes all work up to the second `until`. A sample that ends within `snap` seconds of it isn't divided. */
+/** Takes all work up to the second `until`, as copies. A sample that ends within `snap` seconds of it isn't divided. */
 function takeUntil(
   until: number,
   snap: number,

@@ -69,7 +69,12 @@ export const EMPTY_SAMPLE: PerfSample = {
 
 /** Returns all operations of a row together. */
 export function workOf(row: PerfSample): SummedWork {
-  return sumOfWork(row.loads ?? [timedWorkOf(row), missedWorkOf(row)])
+  return sumOfWork(worksOf(row))
+}
+
+/** Returns the same in parts, for a caller that adds more to them. */
+export function worksOf(row: PerfSample): readonly Work[] {
+  return row.loads ?? [timedWorkOf(row), missedWorkOf(row)]
 }
 
 /** Only operations with latencies are in the groups of a row. */

@@ -6,7 +6,7 @@
 import type { EventLoad } from '../../../criteria/mod.ts'
 import { firstIndexWhere } from '../../../shared/numbers.ts'
 import type { TotalRow } from '../../../work/results/row-cuts.ts'
-import { type Row, workOf } from '../../../work/results/rows.ts'
+import { type Row, worksOf } from '../../../work/results/rows.ts'
 import { isTimed, type SummedWork, sumOfWork, workSince } from '../../../work/results/work-sum.ts'
 import type { Period } from './happenings.ts'
 
@@ -34,12 +34,11 @@ export function emptyTally(atMs: number): Tally {
 }
 
 export function tallyAfter(last: Tally, row: EventRow): Tally {
-  return {
-    ...sumOfWork([last, workOf(row)]),
+  return Object.assign(sumOfWork([last, ...worksOf(row)]), {
     atMs: 1000 * row.second,
     coveredMs: last.coveredMs + 1000 * (row.second - row.from),
     opsOfAgents: row.opsOfTracks?.map((ops, agent) => ops + (last.opsOfAgents?.[agent] ?? 0)),
-  }
+  })
 }
 
 /** Returns the tally without the counts of single agents, which would take too much memory to keep. */
