@@ -26,8 +26,12 @@ const link = (name: string, gigabits: number, megabits?: number) => ({
 const PLANTED: readonly (readonly [string, Partial<MadeUpWork>, RegExp])[] = [
   ['a full link', { links: [link('eth0', 0.098, 100)] }, /Limit: the link of \S+ \(eth0 sent \d+ % of 0.1 Gb\/s\)\./],
   ['a full CPU', { cores: [1, 1, 0.98, 0.98] }, /Limit: the CPU of \S+ \(\d+ % of 4 cores\)\./],
-  ['one full core', { cores: [0.1, 1, 0.1, 0.1] }, /Limit: one core of \S+ \(\d+ % busy, while the others had room/],
-  ['one slow disk of twelve', { disks: twelve(1) }, /Limit: disk sda of \S+ \(.* for an operation, its equals /],
+  [
+    'one full core',
+    { cores: [0.1, 1, 0.1, 0.1] },
+    /Limit: one core of \S+ \(\d+ % busy, while its other cores had room/,
+  ],
+  ['one slow disk of twelve', { disks: twelve(1) }, /Limit: disk sda of \S+ \(.* for an operation, similar disks /],
 ]
 
 /** The RAID and the bond would be a slow disk and a full link if they counted beside their members. */

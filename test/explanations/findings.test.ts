@@ -69,8 +69,11 @@ it.each<[World, string | RegExp]>([
     RegExp(`^Limit: the link of store2 .eth0 sent 9. % of 10 Gb/s.. ${NO_MORE}`),
   ],
   [{ ...ONE_STEP, most: { serverCpu: 900 } }, /^Limit: the CPU of store2 \(9\d % of 16 cores\)/],
-  [{ ...ONE_STEP, most: { core: 900 } }, /^Limit: one core of store2 \(9\d % busy, while the others had room\)/],
-  [{ ...ONE_STEP, most: { slowDisk: 900 } }, /^Limit: disk sdc of store2 \(.* s for an operation, its equals \d+ µs\)/],
+  [{ ...ONE_STEP, most: { core: 900 } }, /^Limit: one core of store2 \(9\d % busy, while its other cores had room\)/],
+  [
+    { ...ONE_STEP, most: { slowDisk: 900 } },
+    /^Limit: disk sdc of store2 \(.* s for an operation, similar disks \d+ µs\)/,
+  ],
   [{ ...SWEEP, most: { disks: 900 } }, 'Limit: the disks of store1, store2, store3 (requests queued there, '],
   [{ ...SWEEP, most: { slots: 900 }, readsServers: false }, "network to it. More depth won't help. --servers can show"],
   [

@@ -198,11 +198,11 @@ function serverPartOf(limit: ServerLimit): string {
     case 'server_cpu':
       return `the CPU of ${server} (${limit.percent} % of ${plural(limit.cores, 'core')}${likewise})`
     case 'server_core':
-      return `one core of ${server} (${limit.percent} % busy, while the others had room${likewise})`
+      return `one core of ${server} (${limit.percent} % busy, while its other cores had room${likewise})`
     case 'server_disk': {
       const time = `${formatMicroseconds(limit.us)} for an operation`
       if (limit.device === undefined) return `the disks of ${server} (requests queued there, ${time})`
-      return `disk ${limit.device} of ${server} (${time}, its equals ${formatMicroseconds(limit.usualUs ?? 0)}${likewise})`
+      return `disk ${limit.device} of ${server} (${time}, similar disks ${formatMicroseconds(limit.usualUs ?? 0)}${likewise})`
     }
   }
 }

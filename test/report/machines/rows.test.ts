@@ -218,17 +218,17 @@ describe('the sentences', () => {
     [
       'one full core',
       { s1: underLoad(second({ cpu: 0.3, core: 1 })) },
-      `Limit: one core of s1 (100 % busy, while the others had room).${NO_MORE}`,
+      `Limit: one core of s1 (100 % busy, while its other cores had room).${NO_MORE}`,
     ],
     [
       'one slow disk of twelve',
       { s1: twelve(slow('sda')) },
-      `Limit: disk sda of s1 (9.00 ms for an operation, its equals 200 µs).${NO_MORE}`,
+      `Limit: disk sda of s1 (9.00 ms for an operation, similar disks 200 µs).${NO_MORE}`,
     ],
     [
       'the slow disk of one of four servers',
       Object.fromEntries([0.2, 9, 0.2, 0.2].map((ms, at) => [`s${at}`, second({ disks: [slow('vdb', { ms })] })])),
-      `Limit: disk vdb of s1 (9.00 ms for an operation, its equals 200 µs).${NO_MORE}`,
+      `Limit: disk vdb of s1 (9.00 ms for an operation, similar disks 200 µs).${NO_MORE}`,
     ],
     [
       'reads that no disk delivered',
