@@ -38,7 +38,7 @@ import { fitsInMemory, LoadMemory } from './lanes/load/load-memory.ts'
 import { laneSeed } from './lanes/load/parts.ts'
 import { RunningLoad } from './lanes/load/running-load.ts'
 import { describeWorkload } from './lanes/load/workload-load.ts'
-import { runObjectLane } from './lanes/object-lane.ts'
+import { prepareWaits, runObjectLane } from './lanes/object-lane.ts'
 import { SharedWalks } from './lanes/shared-walk.ts'
 import { spunMs } from './lanes/spinning.ts'
 import { noteStop } from './lanes/stop-time.ts'
@@ -170,6 +170,7 @@ async function runJob(job: Job): Promise<void> {
     }
     // With thousands of lanes, this would delay the start.
     const fileLanes = job.remote === null && threads !== null ? fileLanesOf(state, lanes, threads) : null
+    if (fileLanes === null) await prepareWaits(job)
     const unknownName = await remote?.lookUp()
     // In a load, these errors would look like an outage of the storage. Other work retries its requests.
     if (unknownName != null && isWorkload(job.work)) throw unknownName

@@ -8,8 +8,10 @@ import { Operation, type QueueStore } from '../stores/operation.ts'
 import type { Verify } from '../stores/types.ts'
 import type { RequestQueue } from '../system/queue.ts'
 import { HALT, MARK_TIME, REQUEST, RESULT } from '../system/queue-layout.ts'
+import { Alarm } from './alarm.ts'
 import { Comparison, tooLongError } from './compare-contents.ts'
 import { CONTROL, HEAD } from './counters/board.ts'
+import type { Job } from './jobs.ts'
 import { isStopped, type LaneContext, type Script, startLane } from './lane.ts'
 import { lacksLease, leaseEnd, untilLeased } from './lane-lease.ts'
 import { clearProgress, HttpProgress, showFileProgress } from './lane-progress.ts'
@@ -18,10 +20,16 @@ import { spinUntil } from './spinning.ts'
 
 /** How often a lane looks whether it may continue, ms. */
 const LOOK_MS = 1
-/** Timers can be a millisecond late, so the last part of a wait is spent in turns of the event loop, ms. */
-const COARSE_MS = 2
 /** A pausing lane notices a stop within this time, ms. */
 const PAUSE_MS_MAX = 100
+
+const alarm = new Alarm()
+
+/** Makes the waits of this thread's lanes cheap, if the job's operations have times at which they are due. Call it before the start. */
+export async function prepareWaits({ assignments, logPart, accelerators }: Job): Promise<void> {
+  const isPaced = logPart !== null || accelerators !== null || assignments.some(({ schedule }) => schedule !== undefined)
+  if (isPaced) await alarm.prepare()
+}
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
@@ -123,8 +131,7 @@ export async function runObjectLane(lane: LaneContext, script: Script, thread: F
 /** Waits until `at` (by the thread's clock, ms), or until the stage is stopped. */
 async function pauseUntil(lane: LaneContext, at: number): Promise<void> {
   for (let left = at - performance.now(); left > 0 && !isStopped(lane); left = at - performance.now()) {
-    if (left > COARSE_MS) await pause(Math.min(left - 1, PAUSE_MS_MAX))
-    else await spinUntil(() => performance.now() >= at || isStopped(lane))
+    await (left > PAUSE_MS_MAX ? pause(Math.min(left / 2, PAUSE_MS_MAX)) : alarm.until(at))
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Timers are too coarse for short waits, so a lane on object storage runs the event loop until its wait is over. That looks like work.
+ * Timers are too coarse for short waits, so a lane on object storage runs the event loop for the end of its wait. That looks like work.
  * This counts the time in which any lane of this thread does so.
  */
 
