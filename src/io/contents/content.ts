@@ -40,10 +40,23 @@ export interface Content {
   crcOfPages(offset: number, length: number, crc: number): number
 }
 
+/** The contents that a read will most likely find. */
+export interface Expected {
+  matches(offset: number, data: Buffer): boolean
+  /** Fills `into` with the contents from `offset`. */
+  write(offset: number, into: Buffer): void
+}
+
 /** One way to write an object. `halvings`: see repeats.ts. `variant`: see variants.ts. */
 export interface Edition extends ContentKey {
   readonly halvings: number
   readonly variant: number
+}
+
+/** `right` bytes at the start of some data are of `edition`. Null: not even the first. */
+interface Match {
+  readonly edition: Edition | null
+  readonly right: number
 }
 
 /** Writes whole pages of an object, from its page `first`. native/contents.c does the same, faster. */
@@ -176,7 +189,7 @@ export class ContentPool {
     const rightWith = (one: ContentKey): number =>
       isFile
         ? this.#rightInFile(one, offset, data, possible, variant)
-        : this.#rightInObject(one, offset, data, possible, variant)
+        : this.#bestEdition(one, offset, data, possible, variant).right
     // Older releases gave tiny objects the hash of their folder too.
     const mayBeTiny = size < PLACE_BYTES && offset + data.length < PLACE_BYTES
     const at = Math.max(rightWith(key), mayBeTiny ? rightWith({ name: key.name, place: ANY_PLACE }) : 0)
@@ -190,20 +203,48 @@ export class ContentPool {
     return this.#firstEdition(key, 0, start, 0, 0)
   }
 
-  /** The number of bytes at the start of `data` that are of one edition. */
-  #rightInObject(key: ContentKey, offset: number, data: Buffer, possible: readonly number[], known: number): number {
-    let most = 0
-    for (const halvings of possible) {
-      const plain = this.#firstEdition(key, offset, data, halvings, Math.max(0, known))
-      most = Math.max(most, this.#rightBytes(plain, offset, data, false))
-      const variant = most === data.length || known !== UNKNOWN_VARIANT ? 0 : this.#variantIn(plain, offset, data)
-      if (variant !== 0) most = Math.max(most, this.#rightBytes({ ...plain, variant }, offset, data, false))
-      if (most === data.length) break
+  /**
+   * Returns contents that begin with `start`, and that `findWrong` accepts in an object; null if there are none. `start` needs two pages,
+   * to show the folder and the variant. Other contents may have the same start.
+   */
+  expect(
+    key: ContentKey,
+    offset: number,
+    start: Buffer,
+    { size = -1, variant = UNKNOWN_VARIANT } = {},
+  ): Expected | null {
+    const { edition, right } = this.#bestEdition(key, offset, start, possibleHalvings(size, this.#form.copies), variant)
+    if (edition === null || right < start.length) return null
+
+    return {
+      matches: (at, data) => this.#rightBytes(edition, at, data, false) === data.length,
+      write: (at, into) => {
+        for (let done = 0; done < into.length;) {
+          const skip = (at + done) % PAGE_BYTES
+          done += this.slice(edition, at + done - skip, CHUNK_BYTES).copy(into, done, skip)
+        }
+      },
     }
-    return most
   }
 
-  /** The same for any editions, one after another. As `find_wrong` in native/contents.c. */
+  /** The edition of an object that matches the most bytes at the start of `data`, and their number. */
+  #bestEdition(key: ContentKey, offset: number, data: Buffer, possible: readonly number[], known: number): Match {
+    let best: Match = { edition: null, right: 0 }
+    const isComplete = (edition: Edition): boolean => {
+      const right = this.#rightBytes(edition, offset, data, false)
+      if (right > best.right) best = { edition, right }
+      return right === data.length
+    }
+    for (const halvings of possible) {
+      const plain = this.#firstEdition(key, offset, data, halvings, Math.max(0, known))
+      if (isComplete(plain)) break
+      const variant = known === UNKNOWN_VARIANT ? this.#variantIn(plain, offset, data) : 0
+      if (variant !== 0 && isComplete({ ...plain, variant })) break
+    }
+    return best
+  }
+
+  /** The number of bytes at the start of `data` that are of any editions, one after another. As `find_wrong` in native/contents.c. */
   #rightInFile(key: ContentKey, offset: number, data: Buffer, possible: readonly number[], known: number): number {
     const [mixes, variant] = [known === UNKNOWN_VARIANT, Math.max(0, known)]
     let edition = this.#firstEdition(key, offset, data, possible[0] ?? 0, variant)

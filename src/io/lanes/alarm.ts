@@ -7,7 +7,7 @@ import { Worker } from 'node:worker_threads'
 import { spinUntil } from './spinning.ts'
 
 /** The event loop spins for the last part of a wait, in which the wake-up may be late: from the sleeper, or from a timer, ms. */
-const SPIN_MS = { sleeper: 0.2, timer: 2 }
+const SPIN_MS = { sleeper: 0.18, timer: 2 }
 
 /** Positions in the shared memory: the number of the latest order, and how long it says to sleep. */
 const ORDER = { NUMBER: 0, MICROSECONDS: 1, LENGTH: 2 } as const
@@ -51,7 +51,7 @@ export class Alarm {
         this.#ring()
       }
       sleeper.on('message', () => (this.#sleeper === null ? use(sleeper) : this.#ring()))
-      sleeper.on('error', () => use(null))
+      for (const end of ['error', 'exit']) sleeper.on(end, () => use(null))
     }).catch(() => {})
     return this.#starting
   }

@@ -7,7 +7,7 @@ import { LINE_BYTES } from '../../work/contents/variants.ts'
 import { PAGE_BYTES } from '../../work/limits.ts'
 import { isWithin, rangesOf } from '../../work/objects/sizes.ts'
 import type { DataSpec } from '../../work/types.ts'
-import { type ContentKey, type ContentPool, type ContentPools, contentKey } from '../contents/content.ts'
+import { type ContentKey, type ContentPool, type ContentPools, contentKey, type Expected } from '../contents/content.ts'
 import type { Operation } from '../stores/operation.ts'
 import type { Verifier, Verify } from '../stores/types.ts'
 
@@ -73,8 +73,12 @@ export class Comparison implements Verifier {
     this.#writersKey = undefined
   }
 
+  readonly verify: Verify = Object.assign((offset: number, part: Buffer) => this.#compare(offset, part), {
+    expect: (offset: number, start: Buffer) => this.#expect(offset, start),
+  })
+
   /** Compares `part`, which begins at `offset` in the object. Throws IoError CORRUPT if no form has matched all parts so far. */
-  readonly verify: Verify = (offset, part) => {
+  #compare(offset: number, part: Buffer): void {
     const from = performance.now()
     const wrong = this.#candidates.map((pool) => this.#findWrong(pool, offset, part))
     this.#candidates = this.#candidates.filter((_, at) => wrong[at] === -1)
@@ -82,6 +86,26 @@ export class Comparison implements Verifier {
     this.ms = performance.now() - from
     if (this.#candidates.length > 0) return
     throw new WrongByte(Math.max(...wrong), offset, this.#forms)
+  }
+
+  /** With several candidates it expects nothing, because each part has to sort them out. */
+  #expect(offset: number, start: Buffer): Expected | null {
+    const from = performance.now()
+    const pool = this.#candidates.length === 1 ? this.#candidates[0] : undefined
+    const expected = pool?.expect(this.#key, offset, start, this.#rules) ?? null
+    if (expected === null) return null
+
+    if (offset === 0) this.#writersKey = pool?.writersKey(this.#key, start)
+    this.ms = performance.now() - from
+    return {
+      write: expected.write,
+      matches: (at, data) => {
+        const begunAt = performance.now()
+        const isRight = expected.matches(at, data)
+        this.ms = performance.now() - begunAt
+        return isRight
+      },
+    }
   }
 
   #findWrong(pool: ContentPool, offset: number, part: Buffer): number {

@@ -27,7 +27,8 @@ const alarm = new Alarm()
 
 /** Makes the waits of this thread's lanes cheap, if the job's operations have times at which they are due. Call it before the start. */
 export async function prepareWaits({ assignments, logPart, accelerators }: Job): Promise<void> {
-  const isPaced = logPart !== null || accelerators !== null || assignments.some(({ schedule }) => schedule !== undefined)
+  const isPaced =
+    logPart !== null || accelerators !== null || assignments.some(({ schedule }) => schedule !== undefined)
   if (isPaced) await alarm.prepare()
 }
 

@@ -3,9 +3,14 @@
 import type { Collection, ObjectPath } from '../../work/objects/collections.ts'
 import type { Owned } from '../../work/objects/ownership.ts'
 import type { OpOptions } from '../../work/types.ts'
+import type { Expected } from '../contents/content.ts'
 
 /** Compares the data of a get with what it should be; throws IoError CORRUPT. */
-export type Verify = (offset: number, data: Buffer) => void
+export interface Verify {
+  (offset: number, data: Buffer): void
+  /** Returns contents that begin with `start` at `offset`, and that would pass. Null if it knows none. */
+  readonly expect?: (offset: number, start: Buffer) => Expected | null
+}
 
 /** For a get that may have to begin again with another version of its object. */
 export interface Verifier {

@@ -26,7 +26,8 @@ export function keyAuthorizer(uri: string, settings: S3Settings): Authorizer {
 
       const headers = renamed.get(more) ?? more.map(withGoogleName)
       renamed.set(more, headers)
-      return signer.sign(request.method, request.path, request.query, request.extra, Date.now(), headers)
+      const extra = request.extra && withGoogleName(request.extra)
+      return signer.sign(request.method, request.path, request.query, extra, Date.now(), headers)
     },
   }
 }

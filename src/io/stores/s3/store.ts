@@ -43,6 +43,8 @@ const S3: Dialect = { batchesVersions: true, versionKey: 'versionId', versionHea
 
 /** Reads, writes, lists and deletes the objects below one prefix of a bucket, through the S3 API. */
 export class S3Store extends HttpStore {
+  /** By the headers that create an object. The signer is faster with a list that it knows. */
+  readonly #copyHeaders = new Map<readonly Header[], readonly Header[]>()
   readonly #settings: S3Settings
   readonly #bucketPath: string
   readonly #bulk: Bulk
@@ -85,22 +87,23 @@ export class S3Store extends HttpStore {
 
   async copy(from: this, ref: ObjectRef, name: string, call?: Call): Promise<void> {
     const source = `/${from.layout.bucket}/${encodeKey(from.keyOf(ref.dir + ref.file))}`
-    const own = this.creating(call)
-    const headers: Header[] = [
-      ...own,
-      ['x-amz-copy-source', source],
-      ...keyHeaders('x-amz-copy-source', this.#settings.customerKey),
-    ]
-    if (own.some(([key]) => key === 'x-amz-tagging')) headers.push(['x-amz-tagging-directive', 'REPLACE'])
     await this.endpoint.request({
       kind: 'copy',
       method: 'PUT',
       path: this.pathOf(name),
       query: '',
-      headers,
+      extra: ['x-amz-copy-source', source],
+      headers: this.#copyHeaders.getOrInsertComputed(this.creating(call), (own) => this.#headersToCopy(own)),
       creates: true,
       call,
     })
+  }
+
+  /** `own`: the headers that describe the new object. */
+  #headersToCopy(own: readonly Header[]): Header[] {
+    const headers = [...own, ...keyHeaders('x-amz-copy-source', this.#settings.customerKey)]
+    if (own.some(([key]) => key === 'x-amz-tagging')) headers.push(['x-amz-tagging-directive', 'REPLACE'])
+    return headers
   }
 
   async tag(ref: ObjectRef, call?: Call): Promise<void> {
