@@ -22,6 +22,11 @@ interface Answer {
   readonly error?: { readonly code: string; readonly errorClass: ErrorClass; readonly message: string }
 }
 
+/** An ArrayBuffer in a list of arguments or results moves to the other thread without a copy. The sender can't use it any more. */
+function movedIn(list: unknown): ArrayBuffer[] {
+  return Array.isArray(list) ? list.filter((one) => one instanceof ArrayBuffer) : []
+}
+
 /**
  * Starts a worker thread that makes blocking calls on files, one after another, and gives a promise for each call. A call that hangs blocks
  * only that thread.
@@ -69,11 +74,11 @@ export class FileThread<Own extends Calls> {
     return whileMoving(String(args[0]), ms, () => this.#moves, this.call(name, ...args))
   }
 
-  async #ask(message: unknown): Promise<unknown> {
+  async #ask(message: readonly [name: keyof Own, args: unknown] | null): Promise<unknown> {
     if (this.#lost !== null) throw this.#lost
     const answer = Promise.withResolvers<Answer>()
     this.#waiting.push(answer)
-    this.#worker.postMessage(message)
+    this.#worker.postMessage(message, movedIn(message?.[1]))
     const { value, error } = await answer.promise
     if (error !== undefined) throw Object.assign(new Error(error.message), error)
     return value
@@ -114,7 +119,8 @@ export function serve(calls: Calls): void {
   takeParentClock()
   parentPort?.on('message', (asked: [string, never[]] | null) => {
     try {
-      parentPort?.postMessage({ value: asked && calls[asked[0]]?.(...asked[1]) })
+      const value = asked && calls[asked[0]]?.(...asked[1])
+      parentPort?.postMessage({ value }, movedIn(value))
     } catch (error) {
       const message = messageOf(error).replace(/\/proc\/self\/fd\/\d+\//g, () => String(asked?.[1][0]))
       parentPort?.postMessage({ error: { code: codeOf(error), errorClass: classOf(error), message } })

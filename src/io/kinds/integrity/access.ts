@@ -5,6 +5,7 @@ import { devicePath } from '../../../shared/system/paths.ts'
 import { isRemote, parseUri } from '../../../shared/uri.ts'
 import type { Disk, Home, IntegrityWork, Region, Witness } from '../../../work/kinds/integrity/data.ts'
 import { folderOf, runIn, writerOf } from '../../../work/kinds/integrity/folder.ts'
+import { contentThreads } from '../../../work/kinds/integrity/sector.ts'
 import { SILENCE_MS } from '../../../work/progress.ts'
 import type { Containment, StoreOptions } from '../../../work/types.ts'
 import type { LeaveOut } from '../../engine/meters/call-meter.ts'
@@ -17,10 +18,11 @@ import { settingsFor } from '../../stores/remote.ts'
 import { type Call, ObjectRef, type Store, type Verify } from '../../stores/types.ts'
 import { now } from '../../system/clock.ts'
 import { checkAllowed } from '../../system/containment.ts'
+import { BucketContents } from './bucket-contents.ts'
 import { byteOffsetOf } from './device-regions.ts'
 import type { Checked, FileCalls, FileSettings } from './file-worker.ts'
-import { isRight, type Returned } from './judge.ts'
-import { fillContents, type Version } from './sectors.ts'
+import type { Returned } from './judge.ts'
+import type { Version } from './sectors.ts'
 
 /**
  * One call at a time. `folder` is the URI of a folder below one of the bases, with a slash at its end. `leaveOut` gets the time that a call
@@ -102,7 +104,7 @@ export async function openPlace(options: PlaceOptions): Promise<Place> {
 }
 
 async function openObjects(options: PlaceOptions): Promise<Place> {
-  const { bases, lanes, timeoutMs, containment, store } = options
+  const { bases, lanes, size, timeoutMs, containment, store } = options
   for (const base of bases) checkAllowed(base, containment)
   let signs = 0
   // The first of two attempts could land after the next version, and make an honest store look like a liar.
@@ -113,28 +115,44 @@ async function openObjects(options: PlaceOptions): Promise<Place> {
     },
     retries: false,
   })
+  const settings: FileSettings = { containment, size, syncs: false, isDirect: false }
+  const contents = new BucketContents(
+    Array.from({ length: contentThreads(size, lanes) }, () => new FileThread<FileCalls>(import.meta.url, settings)),
+  )
+  const close = (): void => {
+    remote.close()
+    contents.close()
+  }
+  await contents.started().catch((error) => {
+    close()
+    throw error
+  })
   const stores = new Map<string, HttpStore>()
   const storeOf = (folder: string): HttpStore => {
     return stores.getOrInsertComputed(folder, () => remote.open(folder))
   }
   return {
     isAtomic: true,
-    lanes: Array.from({ length: lanes }, () => objectAccess(storeOf, store?.createBucket !== undefined)),
+    lanes: Array.from({ length: lanes }, () => objectAccess(storeOf, contents, store?.createBucket !== undefined)),
     isCached: () => false,
     progress: () => signs,
-    close: () => remote.close(),
+    close,
   }
 }
 
-function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boolean): Access {
+function objectAccess(
+  storeOf: (folder: string) => HttpStore,
+  contents: BucketContents,
+  createsBucket: boolean,
+): Access {
   let movedAt = 0
   const note = (): void => {
     movedAt = now()
   }
   const call: Call = { options: undefined, sentAt: 0, firstByteAt: 0, progress: { addBytes: () => {}, note } }
   /** Memory for one object. Only a call that ends well gives it back: a failed request may still use it, and wrong data is handed on. */
-  const spare: Buffer[] = []
-  const take = (size: number): Buffer => {
+  const spare: Buffer<ArrayBuffer>[] = []
+  const take = (size: number): Buffer<ArrayBuffer> => {
     const memory = spare.pop()
     return memory?.length === size ? memory : Buffer.allocUnsafeSlow(size)
   }
@@ -147,23 +165,23 @@ function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boo
     },
     write: async (folder, object, _isNew, leaveOut) => {
       const beganAt = now()
-      const data = fillContents(take(object.size), object, object.version)
+      const data = await contents.fill(take(object.size), object)
       leaveOut?.(now() - beganAt)
       await storeOf(folder).overwrite(object.name, data)
       spare.push(data)
     },
     read: async (folder, expected, _witness, leaveOut) => {
       const store = storeOf(folder)
-      const data = await readInto(take(expected.size), store, expected.name, call)
-      if (data === null) {
+      const read = await readInto(take(expected.size), store, expected.name, call)
+      if (read === null) {
         // A proxy without a backend also answers 404. Then the listing fails too.
         await store.glance().catch((error) => (codeOf(error) === 'FORBIDDEN' ? null : Promise.reject(error)))
         return await store.read(expected.name)
       }
       const beganAt = now()
-      const isExpected = isRight(data, expected)
+      const [data, isRight] = await contents.check(read, expected)
       leaveOut?.(now() - beganAt)
-      if (!isExpected) return data
+      if (!isRight) return data
       spare.push(data)
       return 'right'
     },
@@ -181,7 +199,12 @@ function objectAccess(storeOf: (folder: string) => HttpStore, createsBucket: boo
 }
 
 /** Reads a whole object into `memory`, or into new memory if it is longer. Null if the object doesn't exist. */
-async function readInto(memory: Buffer, store: HttpStore, name: string, call: Call): Promise<Buffer | null> {
+async function readInto(
+  memory: Buffer<ArrayBuffer>,
+  store: HttpStore,
+  name: string,
+  call: Call,
+): Promise<Buffer<ArrayBuffer> | null> {
   const ref = new ObjectRef()
   ref.name('', name)
   let data = memory

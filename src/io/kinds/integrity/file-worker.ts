@@ -203,6 +203,10 @@ const calls = {
     return ownMs
   },
   list: (folder: string) => inFolder(folders, folder, namesIn),
+  // For bucket-contents.ts.
+  fillMemory: (memory: ArrayBuffer, object: Version) =>
+    [fillContents(Buffer.from(memory), object, object.version).buffer] as const,
+  checkMemory: (memory: ArrayBuffer, expected: Version) => [memory, isRight(Buffer.from(memory), expected)] as const,
 }
 
 serve(calls)

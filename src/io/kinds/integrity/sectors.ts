@@ -89,7 +89,7 @@ export function contentsOf(identity: Identity, version: number, size: number, fr
 }
 
 /** Like `contentsOf`, into `data`, which it returns. */
-export function fillContents(data: Buffer, identity: Identity, version: number, from = 0): Buffer {
+export function fillContents<Data extends Buffer>(data: Data, identity: Identity, version: number, from = 0): Data {
   const { buffer, byteOffset } = data
   const view = viewOf(data)
   const seed = hashText(`${identity.run} ${identity.name}`)

@@ -8,7 +8,7 @@ import { isRemote } from '../../../shared/uri.ts'
 import { INTEGRITY_LANES_MAX, type IntegrityWork } from '../../../work/kinds/integrity/data.ts'
 import { integrityFolder } from '../../../work/kinds/integrity/folder.ts'
 import { hotLanes } from '../../../work/kinds/integrity/ledger.ts'
-import { SECTOR_BYTES } from '../../../work/kinds/integrity/sector.ts'
+import { contentThreads, SECTOR_BYTES } from '../../../work/kinds/integrity/sector.ts'
 import { isFixedRate, opsPerSecondAt } from '../../../work/rates.ts'
 import { checkUploads, requestKeys } from '../../language/object-storage.ts'
 import { ioRate } from '../../language/schema-storage.ts'
@@ -90,7 +90,8 @@ export const integrity = stageKind({
     const own = bases.every(isRemote) ? memory.request * (store?.partConcurrency ?? 1) : memory.thread
     // The audit has a lane for each endpoint.
     const lanes = Math.max(concurrency, bases.length)
-    return memory.garbage + lanes * (own + objectCopies * size) + agents * objects * memory.ledgerEntry
+    const threads = bases.some(isRemote) ? contentThreads(size, lanes) * memory.thread : 0
+    return memory.garbage + threads + lanes * (own + objectCopies * size) + agents * objects * memory.ledgerEntry
   },
   load: ({ size, concurrency, opsPerSecond, throughput, syncs }) =>
     loadFrom({

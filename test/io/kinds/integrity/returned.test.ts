@@ -44,7 +44,7 @@ describe.each([
     const dir = tempFolder()
     const folder = scheme === 's3' ? 's3://bucket/run/' : `file://${dir}/`
     const place = await openPlace({
-      ...{ bases: [folder], lanes: 1, size, syncs: false, timeoutMs: 30_000, store: {} },
+      ...{ bases: [folder], lanes: 2, size, syncs: false, timeoutMs: 30_000, store: {} },
       containment: resolveContainment([folder], false),
       endpoint: scheme === 's3' ? await serveBucket(dir) : null,
     })
