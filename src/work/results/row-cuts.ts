@@ -61,7 +61,7 @@ export function* totalRows(tracks: readonly Track[]): Generator<TotalRow> {
 export function rowsBetween(edges: readonly number[], tracks: readonly Track[]): Row[] {
   const cursors = cursorsOf(tracks)
   const [first = 0, next = first] = edges
-  takeUntil(first, SNAP_SHARE * (next - first), cursors, hasMore)
+  takeUntil(first, SNAP_SHARE * (next - first), cursors, (cursor) => hasMore(cursor) && cursor.position < first)
 
   return edges.slice(1).map((second, at) => {
     const from = edges[at] as number
@@ -173,8 +173,12 @@ function takeUntil(
 ): PerfSample[] {
   const parts: PerfSample[] = []
   for (const cursor of cursors) {
-    while (isOpen(cursor) && (cursor.end <= until + snap || cursor.position < until - snap)) {
-      parts.push(cursor.take(cursor.end <= until + snap ? cursor.end : until))
+    while (isOpen(cursor)) {
+      const { position, end } = cursor
+      // A short sample that lies mostly after that second belongs to the next row, however near it ends.
+      const isWithin = end <= until + Math.max(0, Math.min(snap, until - position))
+      if (!isWithin && position >= until - snap) break
+      parts.push(cursor.take(isWithin ? end : until))
     }
   }
   return parts

@@ -70,6 +70,12 @@ it('cuts rows at any seconds, and leaves out the work before and after them', ()
   ])
 })
 
+it('keeps short rows on their side of the edges of long intervals', () => {
+  const tenths = Array.from({ length: 400 }, (_, at) => (at + 1) / 10)
+  const rows = rowsBetween([0, 20, 40], [{ start: 0, samples: even(tenths, 10) }])
+  expect(rows.map(({ ops }) => ops)).toEqual([200, 200])
+})
+
 it('has no spike if agents end a moment apart', () => {
   const rows = totalOf(...[3.06, 3.12, 3.18].map((end) => ({ start: 0, samples: even([1, 2, end], 6) })))
   expect(rows.map((sample) => sample.second)).toEqual([1, 2, 3.18])
