@@ -23,7 +23,8 @@ const rows = new Map<string, PerfSample>()
 
 /** A second with a median of 0.8 ms and a p99 of 3 ms. */
 function rowOf(ops: number, maxNs: number): PerfSample {
-  const latencies = (): number[] => Array.from({ length: ops }, (_, at) => (at % 3 === 0 ? 3e6 : 8e5)).with(0, maxNs)
+  const latencies = (): number[] =>
+    Array.from({ length: ops }, (_, at): number => (at % 3 === 0 ? 3e6 : 8e5)).with(0, maxNs)
   return rows.getOrInsertComputed(`${ops} ${maxNs}`, () => sampleOf(0, latencies()))
 }
 

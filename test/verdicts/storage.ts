@@ -86,6 +86,7 @@ export class Storage {
     this.#history = history
     this.#random = new Prng(history.seed).fork()
     Object.assign(Connections.prototype, {
+      lookUpAhead: async () => null,
       take: () => new Line(this),
       giveBack: (line: Line) => {
         line.isOpen = false

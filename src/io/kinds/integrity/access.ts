@@ -123,13 +123,17 @@ async function openObjects(options: PlaceOptions): Promise<Place> {
     remote.close()
     contents.close()
   }
-  await contents.started().catch((error) => {
-    close()
-    throw error
-  })
   const stores = new Map<string, HttpStore>()
   const storeOf = (folder: string): HttpStore => {
     return stores.getOrInsertComputed(folder, () => remote.open(folder))
+  }
+  try {
+    // No request waits for DNS. The requests report a name without an address.
+    for (const base of bases) storeOf(base)
+    await Promise.all([contents.started(), remote.lookUp()])
+  } catch (error) {
+    close()
+    throw error
   }
   return {
     isAtomic: true,
