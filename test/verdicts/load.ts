@@ -5,8 +5,7 @@ import { devNull } from 'node:os'
 import { replaceClocks } from './time.ts'
 
 const standIn = (name: string): string => new URL(`stand-ins/${name}.ts`, import.meta.url).href
-const REPLACED =
-  /\/src\/(?:io\/(?:system|lanes|engine\/commands)|plan)\/(cpu|native|alarm|run-command|parse)\.ts$/
+const REPLACED = /\/src\/(?:io\/(?:system|lanes|engine\/commands)|plan)\/(cpu|native|alarm|run-command|parse)\.ts$/
 const USES_THREADS = /\/src\/io\/(lanes\/pool|thread-lanes)\.ts/
 /** One for each agent. */
 const THREADS = 3
