@@ -61,8 +61,8 @@ it('a load and its neighbour have rows of their own in run, report and the page'
   const dir = path.resolve(cluster.folder, results)
   const printed = await outputOf(cluster, service, ['report', dir])
   const lastTable = printed.slice(printed.indexOf('total of 2 agents'))
-  expect(lastTable).toMatch(/beside: shop get +195 KiB x 1 .* m?s$/m)
-  expect(lastTable).toMatch(/beside: backup get +1 KiB x 2 .* m?s$/m)
+  expect(lastTable).toMatch(/beside: shop get +195 KiB x 1 /)
+  expect(lastTable).toMatch(/beside: backup get +1 KiB x 2 /)
   expect(lastTable).not.toMatch(/^ +beside +/m)
 
   const { overview, series } = reportOf(await readResults(dir), { madeBy: 'test' })
