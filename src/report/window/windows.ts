@@ -19,6 +19,8 @@ import type { ComparedFigures, Span, WindowFigures, WindowPart, Windows } from '
  */
 const SLACK_SHARE = 0.05
 const SLACK_MS_MAX = 100
+/** A row may have a few operations from the other side of the warm-up's end, so the rows' count may differ from a stage's by this share. */
+const COUNT_SHARE = 0.02
 
 /** The rows of an iteration, or those of them that are in one window. */
 interface Sums {
@@ -158,7 +160,8 @@ function figuresOfWhole(rows: SpanSum, summary: StageSummary): WindowFigures | n
 
   const ofRows = rows.figuresIn(summary.seconds)
   const hasOthers = summary.ops.some(({ unanswered = 0 }) => unanswered > 0) || ofMainLoad(summary) !== summary
-  const isSame = stored?.ops === ofRows.ops && !hasOthers
+  const hasSyncs = summary.ops.length > 1 && !summary.ops.every(({ op }) => countsInTotals(op))
+  const isSame = Math.abs((stored?.ops ?? 0) - ofRows.ops) <= COUNT_SHARE * ofRows.ops && !hasOthers && !hasSyncs
   return stored !== null && (isSame || hasOnlyPercentiles(rows.work)) ? { ...stored, range: ofRows.range } : ofRows
 }
 

@@ -34,6 +34,8 @@ export interface TotalRow extends Row {
 
 /** Timers fire a little late. A sample that ends within this share of a row's length from the row's end isn't divided. */
 const SNAP_SHARE = 0.02
+/** If the first measured row loses this share of its time to the warm-up, its rate is at most that much too high. */
+const OVERLAP_SHARE = 0.05
 /** A row that is shorter than this share of its samples joins the one before it: single operations would distort its rate. */
 const ROW_SHARE_MIN = 0.5
 /** A sample this many times as long as the ones before it may be that of a process that stood still. Joined ones only double. */
@@ -53,8 +55,8 @@ function isJoinedMore(length: number, usual: number): boolean {
  */
 export function* totalRows(tracks: readonly Track[]): Generator<TotalRow> {
   const cursors = cursorsOf(tracks)
-  yield* rowsWhile(cursors, ({ sample }) => sample?.warm === true)
-  yield* rowsWhile(cursors, hasMore)
+  const warmUntil = yield* rowsWhile(cursors, ({ sample }) => sample?.warm === true, 0)
+  yield* rowsWhile(cursors, hasMore, warmUntil)
 }
 
 /** Returns the rows of all tracks together between each two of these seconds, which are in order. Work outside of them is left out. */
@@ -132,13 +134,21 @@ function hasMore({ sample }: Cursor): boolean {
   return sample !== undefined
 }
 
-function* rowsWhile(all: readonly Cursor[], isOpen: (cursor: Cursor) => boolean): Generator<TotalRow> {
+/** `earlierUntil`: the end of the rows before these. Returns the end of the last row. */
+function* rowsWhile(
+  all: readonly Cursor[],
+  isOpen: (cursor: Cursor) => boolean,
+  earlierUntil: number,
+): Generator<TotalRow, number> {
   let last: TotalRow | undefined
   for (let open = all.filter(isOpen); open.length > 0; open = open.filter(isOpen)) {
-    const from = Math.max(last?.second ?? 0, lowest(open.map(({ position }) => position)))
     const firstEnd = lowest(open.map(({ nextEnd }) => nextEnd))
     const working = open.filter(({ position }) => position <= firstEnd)
     const usualLength = lowMedian(working.map(({ rowSeconds }) => rowSeconds))
+    const begin = lowest(open.map(({ position }) => position))
+    // A row begins where the one before it ends, unless the agents have ended their warm-ups far apart.
+    const overlaps = earlierUntil - begin > OVERLAP_SHARE * usualLength
+    const from = Math.max(last?.second ?? (overlaps ? 0 : earlierUntil), begin)
 
     const usualEnd = lowMedian(working.map(({ nextEnd }) => nextEnd))
     const longerEnds = working.filter((one) => one.hasLongerRows(from, usualLength)).map(({ end }) => end)
@@ -162,6 +172,7 @@ function* rowsWhile(all: readonly Cursor[], isOpen: (cursor: Cursor) => boolean)
     last = row
   }
   if (last !== undefined) yield last
+  return last?.second ?? earlierUntil
 }
 
 /** Takes all work up to the second `until`, as copies. A sample that ends within `snap` seconds of it isn't divided. */

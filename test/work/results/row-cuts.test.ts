@@ -76,6 +76,12 @@ it('keeps short rows on their side of the edges of long intervals', () => {
   expect(rows.map(({ ops }) => ops)).toEqual([200, 200])
 })
 
+it('begins the first measured row where the warm-up ends, although agents end that a moment apart', () => {
+  const samples = even([1, 2, 3], 100).map((one, at) => ({ ...one, warm: at === 0 }))
+  const rows = totalOf({ start: 0, samples }, { start: 0.015, samples })
+  expect(rows.map(({ from }) => from)).toEqual([0, ...rows.slice(0, -1).map(({ second }) => second)])
+})
+
 it('has no spike if agents end a moment apart', () => {
   const rows = totalOf(...[3.06, 3.12, 3.18].map((end) => ({ start: 0, samples: even([1, 2, end], 6) })))
   expect(rows.map((sample) => sample.second)).toEqual([1, 2, 3.18])
