@@ -1,9 +1,8 @@
 /** The program, started directly or by bin/paceline.js. Only this file decides when the process ends. */
 
 import { randomBytes } from 'node:crypto'
-import { printFailure, runCommand, runEarlyAgent } from './commands/dispatch.ts'
+import { printFailure, runCommand } from './commands/dispatch.ts'
 import { exit, exitAtOnce } from './exit.ts'
-import { isEarlyAgent } from './launch/local/early-agent.ts'
 import { followStarter } from './starter.ts'
 import { watchStandardStreams } from './terminal/standard-streams.ts'
 
@@ -21,7 +20,7 @@ async function run(argv: readonly string[]): Promise<number> {
   } catch (error) {
     return printFailure(error)
   }
-  return await (isEarlyAgent(argv) ? runEarlyAgent() : runCommand(argv))
+  return await runCommand(argv)
 }
 
 /**

@@ -5,8 +5,6 @@ import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { type CommandLine, notesOnValues, parseCommandLine } from '../arguments/parse-arguments.ts'
-import { runsHere } from '../arguments/where.ts'
-import { receiveStart, withEarlyAgent } from '../launch/local/early-agent.ts'
 import { printJson } from '../terminal/json.ts'
 import { repeatVerdict, say, sayVerdict } from '../terminal/say.ts'
 
@@ -74,10 +72,8 @@ async function dispatch(command: CommandLine, argv: readonly string[]): Promise<
     }
     case 'run':
       return await runPlan(command.options)
-    case 'load': {
-      const run = async () => await (await import('./load/load.ts')).runLoad(command.options, argv)
-      return await (mayStartEarly(command.options) ? withEarlyAgent(run) : run())
-    }
+    case 'load':
+      return await (await import('./load/load.ts')).runLoad(command.options, argv)
     case 'profile':
       return await (await import('./profile/profile.ts')).profileTarget(command.options)
     case 'check':
@@ -112,23 +108,6 @@ async function dispatch(command: CommandLine, argv: readonly string[]): Promise<
       return 0
     }
   }
-}
-
-/** Tells whether a load will need an agent on this machine, with this process's environment. Several agents should start together. */
-function mayStartEarly(line: Options<'load'>): boolean {
-  return runsHere(line) && line.agents === null && line.envFile === null && !line.printPlan
-}
-
-/** Loads the code of an agent while its command checks the plan, and then runs what that command sends. Returns the exit code. */
-export async function runEarlyAgent(): Promise<number> {
-  await Promise.all([
-    import('./node.ts'),
-    import('../arguments/command-table.ts'),
-    import('../../io/mod.ts'),
-    import('../../mesh/mod.ts'),
-  ])
-  const argv = receiveStart()
-  return argv === null ? EXIT_INTERRUPTED : await runCommand(argv)
 }
 
 /** Runs `paceline run`: starts a new run, resumes one, or attaches to one. Returns the exit code. */

@@ -50,7 +50,7 @@ export const USES: readonly Use[] = [
   {
     script: 'paceline load . put get --once --count 16 --size 4k',
     prints: VERDICT,
-    loads: [...commands('load/load', 'load/fio/offer'), 'cli/arguments/command-table.ts', 'io/mod.ts'],
+    loads: commands('load/load', 'load/fio/offer'),
   },
   { script: 'paceline replay log.csv --agents 1', prints: VERDICT, loads: commands('replay') },
   {

@@ -23,8 +23,6 @@ import type { Options } from '../../arguments/command-table.ts'
 import { nodeArguments } from '../../arguments/parse-arguments.ts'
 import { say } from '../../terminal/say.ts'
 import { isStandalone, ownPermissions } from './deno-permissions.ts'
-import { takeEarlyAgent } from './early-agent.ts'
-import { ownProgramOnNode } from './own-program.ts'
 
 export interface LocalPeersOptions {
   readonly runId: string
@@ -228,12 +226,9 @@ export class LocalPeers {
       ...(task === undefined ? { workHere: true } : { listen: task.listen, join: task.join }),
     })
     const [program, ...before] = ownProgram(this.#options, this.scratch)
-    const variables = { [PARENT_OUT_VARIABLE]: path.resolve(command.out) }
     // Deno may forbid a copy of the environment.
-    const env = orElse(() => ({ ...process.env, ...variables }), undefined)
-    const child =
-      takeEarlyAgent({ args, variables, outputs: [this.logOf(name), this.#wordsOf(name)] }) ??
-      spawn(program, [...before, ...args], { env, stdio: ['pipe', log.fd, errors.fd] })
+    const env = orElse(() => ({ ...process.env, [PARENT_OUT_VARIABLE]: path.resolve(command.out) }), undefined)
+    const child = spawn(program, [...before, ...args], { env, stdio: ['pipe', log.fd, errors.fd] })
     // Writing to a peer that has ended fails.
     child.stdin?.on('error', () => {})
     this.#processes.set(name, child)
@@ -286,9 +281,14 @@ function ownProgram(
   { names, plan, command: { secretFile } }: LocalPeersOptions,
   scratch: string,
 ): [string, ...string[]] {
-  if (process.versions.deno === undefined) return ownProgramOnNode()
-
   const place = (file: string) => fileURLToPath(new URL(file, import.meta.url))
+  const executable = process.env.PACELINE_EXECUTABLE
+  if (executable !== undefined && 'pacelineHome' in globalThis) return [executable]
+  if (process.versions.deno === undefined) {
+    // Under `ulimit -v`, a peer without these flags would start a second process that has them.
+    const flags = process.execArgv.filter((flag) => /^--(disable-)?wasm-/.test(flag))
+    return [process.execPath, ...flags, place('../../../../bin/paceline.js')]
+  }
   // An executable made by `deno compile` contains its permissions.
   if (isStandalone()) return [process.execPath]
   const storage = names
