@@ -109,7 +109,10 @@ it('a row with checks has a result, and a row that changes an outcome has a chec
 it('what explains a cause exists, and never leads back to it', () => {
   const follow = (name: string, way: readonly string[]): void => {
     expect(way).not.toContain(name)
-    expect(name in CAUSES || name in CHECKS || ['plan_end', 'server_counters'].includes(name), name).toBe(true)
+    expect(
+      name in CAUSES || name in CHECKS || ['plan_end', 'server_counters', 'client_link'].includes(name),
+      name,
+    ).toBe(true)
     for (const next of CAUSES[name]?.explainedBy ?? []) follow(next, [...way, name])
   }
   for (const code of Object.keys(CAUSES)) follow(code, [])

@@ -157,9 +157,9 @@ it('the installed package runs plans on Node and works as a library', { timeout:
     'out',
   )
   expect(out).toMatch(/^ +execute +4 KiB x \d+ +\d/m)
-  // The first run saves V8's compiled code of the bundle.
+  // The first run saves V8's compiled code of the bundle, once for the command and once for the agents.
   const bundle = path.join(modules, 'paceline', 'dist', 'bundle')
-  expect((await readdir(cache, { recursive: true })).filter((name) => name.includes('/main.js.'))).toHaveLength(1)
+  expect((await readdir(cache, { recursive: true })).filter((name) => name.includes('/main.js.'))).toHaveLength(2)
   expect(readFileSync(path.join(bundle, 'LICENSES.txt'), 'utf8')).toMatch(/^== zod .*MIT\n\nMIT License/m)
 
   const old = `data:text/javascript,Object.defineProperty(process,'versions',{value:{...process.versions,node:'20.11.1'}})`
