@@ -7,6 +7,7 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { type RunSummary, readingIn } from '../../src/criteria/mod.ts'
 import { overviewOf, readShownMachines, renderPhases } from '../../src/report/mod.ts'
@@ -45,7 +46,7 @@ async function twoHosts(cpuMs = 0) {
     })
     return child
   }
-  const script = path.join(import.meta.dirname, 'working-bucket.ts')
+  const script = fileURLToPath(new URL('working-bucket.ts', import.meta.url))
   const bucket = await serve(process.execPath, [script, `${BUCKET_PORT}`, `${cpuMs}`])
 
   /** All hosts share this machine's CPUs, so the exporter leaves them out. */
