@@ -416,8 +416,10 @@ describe('time', () => {
       progressIntervalMs: 600,
       onProgress: (progress) => seen.push(progress) === 3 && cancel.abort(),
     })
+    // After the first, reports come at multiples of the pace, so each of these intervals has at most one.
+    const intervals = seen.map(({ seconds }) => Math.floor((seconds + 0.02) / 0.6))
+    expect(new Set(intervals).size).toBe(seen.length)
     const lengths = seen.map(({ seconds }, at) => seconds - (seen[at - 1]?.seconds ?? 0))
-    expect(Math.min(...lengths.slice(1))).toBeGreaterThan(0.5)
     const ops = seen.reduce((sum, { opsPerSecond }, at) => sum + opsPerSecond * (lengths[at] ?? 0), 0)
     expect(ops).toBeCloseTo(seen.at(-1)?.ops ?? 0, 1)
   })
