@@ -199,7 +199,7 @@ async function setUpRepair(stage: LaneStage, work: PrepareWork, { own, variant }
 /** Returns an error handler that throws NOT_RESTORABLE with "Cannot `deed`", the reason and advice. */
 function refuse(deed: string): (error: unknown) => never {
   return (error) => {
-    const advice = 'Mend that and resume again, or run the plan from its start'
+    const advice = 'Fix that and resume again, or run the plan from its start'
     throw new IoError('NOT_RESTORABLE', `Cannot ${deed}: ${messageOf(error)}. ${advice}`, { cause: error })
   }
 }

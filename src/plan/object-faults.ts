@@ -21,7 +21,7 @@ const VIEWS_MAX = 16
 const OBJECTS_MAX = 1_000_000_000
 
 const OWN_ENDPOINTS =
-  'each target counts as a storage of its own, with all objects. If they lead to one storage, set distributed.shared_filesystem: true'
+  'each target counts as a separate storage system, with all objects. If they lead to the same one, set distributed.shared_filesystem: true'
 
 /**
  * Simulates which objects exist from stage to stage with these agents, and returns the entries and prepares that then can't work, such as a

@@ -122,7 +122,7 @@ it.each([
   const agents = 'agents: [{ id: a, target_override: "file:///a/" }, { id: b, target_override: "file:///b/" }]'
   const { notices } = withAgents(parsePlan(`${yamlOf(stages)}\ndistributed: { ${agents}, ${declared} }`), ['a', 'b'])
 
-  const told = notices.filter(({ message }) => message.includes('a storage of its own'))
+  const told = notices.filter(({ message }) => message.includes('a separate storage system'))
   expect(told.map(({ message }) => /stage "(s\d)/.exec(message)?.[1])).toEqual(named)
 })
 
