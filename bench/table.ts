@@ -7,7 +7,7 @@ export interface Benchmark {
 }
 
 export const BENCHMARKS: readonly Benchmark[] = [
-  { name: 'speed', file: 'speed/main.ts', measures: "the README's table of speed, from engine, lines, s3 and barrier" },
+  { name: 'speed', file: 'speed/main.ts', measures: 'the table of speed, from engine, lines, s3 and barrier' },
   { name: 'engine', file: 'engine/main.ts', measures: 'the load engine beside fio' },
   { name: 'lines', file: 'lines/main.ts', measures: 'the usual lines of fio beside those of paceline load' },
   { name: 'cpu', file: 'cpu/main.ts', measures: 'the CPU time of small direct I/O beside the engines of fio' },

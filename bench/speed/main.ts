@@ -1,4 +1,4 @@
-/** Measures the README's table of speed, with the benchmarks of parts.ts. See ../README.md. */
+/** Measures the table of speed in README.md, with the benchmarks of parts.ts. See ../README.md. */
 
 import { spawn } from 'node:child_process'
 import console from 'node:console'
@@ -15,7 +15,7 @@ import { speedText, withSpeedText } from './text.ts'
 const USAGE = `Usage: npm run bench -- speed FOLDER [--write | --quick]
 
   FOLDER   a folder on the disk to test
-  --write  also puts the table into README.md
+  --write  also puts the table into bench/speed/README.md
   --quick  only shows that everything works: its turns are too short to measure anything`
 
 interface Flags {
@@ -85,9 +85,9 @@ async function main({ folder, isQuick, writes }: Flags): Promise<void> {
   console.log(isQuick ? `With --quick, these figures mean nothing.\n\n${text}` : text)
 
   if (!writes) return
-  const readme = path.join(ROOT, 'README.md')
+  const readme = path.join(import.meta.dirname, 'README.md')
   writeFileSync(readme, withSpeedText(readFileSync(readme, 'utf8'), text))
-  console.error('\nREADME.md has the new table.')
+  console.error('\nbench/speed/README.md has the new table. Check that the lines on speed in README.md still hold.')
 }
 
 let flags: Flags

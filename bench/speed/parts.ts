@@ -1,4 +1,4 @@
-/** The benchmarks behind the README's table of speed: the flags of each, and the rows that its `--json` gives. Pure. */
+/** The benchmarks behind the table of speed: the flags of each, and the rows that its `--json` gives. Pure. */
 
 import { z } from 'zod'
 import { figuresSchema, rateOf } from '../engine/figures.ts'
@@ -7,7 +7,7 @@ import { ITSELF, ratiosOf } from '../turns.ts'
 
 /** One test beside one other tool. Each list has one number for each turn. */
 export interface Row {
-  /** As Markdown, with links from the repository's root. */
+  /** As Markdown, with links from this folder. */
   readonly test: string
   readonly peer: string
   /** Null for a row that combines several tests. */
@@ -16,6 +16,12 @@ export interface Row {
   readonly ratios: number[]
   /** Paceline beside itself in the same turns. Null if the benchmark doesn't measure that. */
   readonly toItself: number[] | null
+}
+
+/** The turn with the median ratio. Of two in the middle, it is the one that is worse for Paceline. */
+export function middleTurn({ ratios }: Row): { readonly turn: number; readonly ratio: number } {
+  const sorted = ratios.map((ratio, turn) => ({ turn, ratio })).sort((a, b) => a.ratio - b.ratio)
+  return sorted[(sorted.length - 1) >> 1] ?? { turn: 0, ratio: Number.NaN }
 }
 
 export interface Part {
@@ -44,7 +50,7 @@ interface Turns {
 }
 
 const ENGINE_TESTS = {
-  '4 KiB random read, cached': '[4 KiB random reads](bench/engine/README.md), cached, 16 threads',
+  '4 KiB random read, cached': '[4 KiB random reads](../engine/README.md), cached, 16 threads',
   '4 KiB random write, direct': '4 KiB random writes, direct I/O, 16 at once',
 }
 
@@ -100,12 +106,12 @@ const lines: Part = {
       job,
       ...rowOfRates(job, LIBAIO, 'ops/s', { ours: paceline, theirs: fio }),
     }))
-    const [worst] = jobs.toSorted((a, b) => median(a.ratios) - median(b.ratios))
+    const [worst] = jobs.toSorted((a, b) => middleTurn(a).ratio - middleTurn(b).ratio)
     const shown = jobs.find(({ job }) => job === SHOWN_LINE)
     if (worst === undefined || shown === undefined) throw new Error(`The results lack the line ${SHOWN_LINE}.`)
 
     const means = worst.ratios.map((_, turn) => geometricMean(jobs.map(({ ratios }) => ratios[turn] ?? Number.NaN)))
-    const all = `[${jobs.length} common fio commands](bench/lines/README.md), direct I/O: the mean`
+    const all = `[${jobs.length} common fio commands](../lines/README.md), direct I/O: the mean`
     return [
       { ...shown, test: '4 KiB random reads, direct I/O, queue depth 32' },
       { test: all, peer: LIBAIO, figures: null, ratios: means, toItself: null },
@@ -116,7 +122,7 @@ const lines: Part = {
 
 /** `amount`: how much of the unit one operation is. */
 const S3_TESTS = [
-  { name: 'get-4k-tls', test: '4 KiB [S3](bench/s3/README.md) gets with TLS', unit: 'ops', amount: 1 },
+  { name: 'get-4k-tls', test: '4 KiB [S3](../s3/README.md) gets with TLS', unit: 'ops', amount: 1 },
   { name: 'get-10m-tls', test: '10 MiB S3 gets with TLS', unit: 'MiB', amount: 10 },
   { name: 'put-10m-tls', test: '10 MiB S3 puts with TLS', unit: 'MiB', amount: 10 },
 ]
@@ -166,7 +172,7 @@ const barrier: Part = {
 
     return [
       {
-        test: '[a barrier of eight processes](bench/barrier/README.md)',
+        test: '[a barrier of eight processes](../barrier/README.md)',
         peer: 'etcd',
         figures: { unit: 'ms', ours, theirs },
         ratios: ratiosOf(theirs, ours),

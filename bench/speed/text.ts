@@ -1,8 +1,7 @@
-/** The README's table of speed as Markdown. Pure. */
+/** The table of speed as Markdown. Pure. */
 
-import { median } from '../statistics.ts'
 import { repeatedRatio } from '../turns.ts'
-import type { Row } from './parts.ts'
+import { middleTurn, type Row } from './parts.ts'
 
 /** What was measured, and on what. */
 export interface Setting {
@@ -21,28 +20,31 @@ export function speedText(rows: readonly Row[], { version, machine, programs }: 
   const turns = Math.min(...rows.map(({ ratios }) => ratios.length))
 
   return [
-    `\`npm run bench -- speed\` [measures](bench/README.md#the-table-of-speed) Paceline beside other tools. They take ${turns} or more turns at the same load, and each turn`,
-    'gives a ratio: above 1, Paceline is faster. The table has the medians of the figures and of these ratios. Both tools have the same unit.',
+    `\`npm run bench -- speed\` [measures](../README.md#the-table-of-speed) Paceline beside other tools. They take ${turns} or more turns at the same load, and each turn`,
+    'gives a ratio: above 1, Paceline is faster. A row has the figures of the turn with the median ratio. Both tools have the same unit.',
     '',
     ...tableOf(rows.map(cellsOf)),
     '',
     `Measured with Paceline ${version} on ${machine}.`,
     `Versions: ${programs.join(', ')}.`,
-    `A _noisy_ ratio [didn't repeat within 10 %](bench/README.md#noise).`,
+    `A _noisy_ ratio [didn't repeat within 10 %](../README.md#noise).`,
   ].join('\n')
 }
 
-function cellsOf({ test, peer, figures, ratios, toItself }: Row): string[] {
+/** A row shows one turn, because the medians of two tools may be from different turns, and then contradict the ratio. */
+function cellsOf(row: Row): string[] {
+  const { test, peer, figures, ratios, toItself } = row
   const isComplete = ratios.length > 0 && ratios.every((ratio) => Number.isFinite(ratio) && ratio > 0)
   if (!isComplete) throw new Error(`A turn of Paceline or ${peer} has no figure for "${test}".`)
 
+  const { turn, ratio } = middleTurn(row)
   const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`
   const noise = repeatedRatio(ratios, toItself ?? [1]) === null ? ', noisy' : ''
   return [
     test,
-    figures === null ? '' : `${rounded(median(figures.ours))} ${figures.unit}`,
-    figures === null ? peer : `${peer}: ${rounded(median(figures.theirs))}`,
-    `${median(ratios).toFixed(2)} (${range})${noise}`,
+    figures === null ? '' : `${rounded(figures.ours[turn] ?? Number.NaN)} ${figures.unit}`,
+    figures === null ? peer : `${peer}: ${rounded(figures.theirs[turn] ?? Number.NaN)}`,
+    `${ratio.toFixed(2)} (${range})${noise}`,
   ]
 }
 
@@ -60,10 +62,10 @@ function tableOf(rows: readonly string[][]): string[] {
 }
 
 /** From the heading to the end of its table, and the paragraph on the machine if there is one. */
-const SECTION = /(?<=^## Speed\n\n)(?:[^#|\n].*\n|\n)*(?:\|.*\n)+(?:\nMeasured with (?:.+\n)+)?/m
+const SECTION = /(?<=^## The table\n\n)(?:[^#|\n].*\n|\n)*(?:\|.*\n)+(?:\nMeasured with (?:.+\n)+)?/m
 
-/** The README with another table of speed. The rest of that section stays. */
+/** This folder's README with another table of speed. The rest of that section stays. */
 export function withSpeedText(readme: string, text: string): string {
-  if (!SECTION.test(readme)) throw new Error('README.md has no table below the heading "Speed". Paste this one in.')
+  if (!SECTION.test(readme)) throw new Error('bench/speed/README.md has no table below "The table". Paste this one in.')
   return readme.replace(SECTION, () => `${text}\n`)
 }

@@ -1,4 +1,4 @@
-/** `npm run bench -- speed` makes the README's table from the turns of other benchmarks. */
+/** `npm run bench -- speed` makes its table from the turns of other benchmarks. */
 
 import { spawnSync } from 'node:child_process'
 import { expect, it } from 'vitest'
@@ -56,8 +56,14 @@ const linesRows = (): Row[] =>
 it("shows a loss beside fio's fastest variant, with its range, and no row for a missing elbencho", () => {
   const rows = engineRows({ fio: [50, 50], 'fio-ring1': [100, 100], node: [90, 94], itself: [90, 94] })
   expect(cellsOf(rows)).toEqual([
-    ['4 KiB random writes, direct I/O, 16 at once', '92 ops/s', 'fio: 100', '0.92 (0.90 to 0.94)'],
+    ['4 KiB random writes, direct I/O, 16 at once', '90 ops/s', 'fio: 100', '0.90 (0.90 to 0.94)'],
   ])
+})
+
+it('shows the figures that give the ratio, and not the median of each tool', () => {
+  const node = [35, 60, 70]
+  const [cells] = cellsOf(engineRows({ fio: [100, 75, 100], node, itself: node }))
+  expect(cells?.slice(1)).toEqual(['70 ops/s', 'fio: 100', expect.stringMatching(/^0\.70 \(0\.35 to 0\.80\)/)])
 })
 
 it('calls a ratio noisy if Paceline differs from itself', () => {
@@ -67,7 +73,7 @@ it('calls a ratio noisy if Paceline differs from itself', () => {
 
 it("has the geometric mean of fio's commands in each turn, and the worst command", () => {
   const [, mean, worst] = cellsOf(linesRows())
-  expect(mean?.at(-1)).toBe('1.50 (1.00 to 2.00), noisy')
+  expect(mean?.at(-1)).toBe('1.00 (1.00 to 2.00), noisy')
   expect(worst).toEqual([
     expect.stringContaining('write-1m-q1'),
     '50 ops/s',
@@ -99,14 +105,14 @@ it.each([[[100]], [[100, 0]]])('makes no table if a turn has no figure: %j', (fi
 })
 
 it('replaces only the table of the README, also a second time, and keeps its lines short', () => {
-  const readme = read('README.md')
+  const readme = read('bench/speed/README.md')
   const widest = [...linesRows(), ...s3Rows({ paceline: 123_456, itself: 1, bare: 123_456 })]
   const text = speedText(widest, SETTING)
   const once = withSpeedText(readme, text)
 
-  expect(once).toContain(`## Speed\n\n${text}\n\n`)
-  expect(once.split('## Speed')[0]).toBe(readme.split('## Speed')[0])
-  expect(once.endsWith(readme.slice(readme.indexOf('When the storage is the bottleneck')))).toBe(true)
+  expect(once).toContain(`## The table\n\n${text}\n\n`)
+  expect(once.split('## The table')[0]).toBe(readme.split('## The table')[0])
+  expect(once.split(`${text}\n\n`)[1]).toBe(readme.split('#noise).\n\n')[1])
   expect(withSpeedText(withSpeedText(readme, speedText(linesRows(), SETTING)), text)).toBe(once)
   expect(text.split('\n').filter((line) => line.length > MAX_WIDTH)).toEqual([])
 })
