@@ -45,5 +45,5 @@ export const referencePages = (): ListedPage[] => pagesBelow('Reference', 'docs/
 
 export function guideIndex(): string {
   const rows = guidePages().map(({ title, file, about }) => [`[${title}](${file})`, about])
-  return `${markdownTable(['page', 'what you type or learn'], rows)}\n`
+  return `${markdownTable(['page', 'what it answers'], rows)}\n`
 }

@@ -1,4 +1,4 @@
-/** docs/guide/results.md names every file of a result folder and every column of its tables. */
+/** docs/reference/result-files.md names every file of a result folder and every column of its tables. */
 
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -7,7 +7,10 @@ import { expect, it } from 'vitest'
 import { openResults } from '../results/outlined.ts'
 import { madeUpRun } from '../results/samples.ts'
 
-const page = await readFile(path.resolve(import.meta.dirname ?? 'test/docs', '../../docs/guide/results.md'), 'utf8')
+const page = await readFile(
+  path.resolve(import.meta.dirname ?? 'test/docs', '../../docs/reference/result-files.md'),
+  'utf8',
+)
 
 it('names every file and column', async () => {
   const out = await mkdtemp(path.join(tmpdir(), 'paceline-documented-'))
