@@ -5,7 +5,7 @@ import { type Bottleneck, stageOfPass } from '../../src/criteria/mod.ts'
 import { overviewInMarkdown } from '../../src/report/markdown.ts'
 import { findingsInJson, overviewOf, renderOverview } from '../../src/report/mod.ts'
 import { Dice } from '../results/figures/generated-loads.ts'
-import { measure, plant, type World } from './model.ts'
+import { highestRate, measure, plant, type World } from './model.ts'
 import { FAMILIES } from './planted.ts'
 
 /** For more: PACELINE_TEST_VARIATIONS=200. */
@@ -95,6 +95,25 @@ it.each<[World, string | RegExp]>([
   expect(line).toMatch(words)
   expect(terminal).toMatch(RegExp(`^ {3}get .* x \\d+ .*\\n( {5}.*\\n)* {3}${RegExp.escape(line)}$`, 'm'))
   expect(markdown.replaceAll('\\', '')).toMatch(RegExp(`^- \\*\\*get: .*\\n\\n${RegExp.escape(line)}$`, 'm'))
+})
+
+it("says that more depth won't help only if the last steps show it, and then it doesn't", () => {
+  const said = { yes: 0, no: 0 }
+  for (let seed = 0; seed < 30; seed++) {
+    const world = worldOf(
+      seed % 2 === 0 ? 'the storage as a whole' : 'slots that fill between the last two steps',
+      seed,
+    )
+    const [before = 0, last = 0] = world.depths.slice(-2).map((depth) => highestRate({ ...world, depths: [depth] }))
+    const says = shown(world).terminal.includes("won't help")
+
+    if (says) expect(last / before, JSON.stringify(world)).toBeLessThan(1.15)
+    said[says ? 'yes' : 'no']++
+  }
+  expect(Math.min(said.yes, said.no)).toBeGreaterThan(5)
+  expect(shown({ ...SWEEP, depths: [1, 16], most: { slots: 600 } }).page).toEqual([
+    'Limit: the storage, or the network to it. More depth mostly adds latency.',
+  ])
 })
 
 it('an unknown limit has no line in the terminal, and on the page the step that would tell', () => {

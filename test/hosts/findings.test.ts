@@ -115,7 +115,7 @@ describe.skipIf(whyNoNamespaces() !== null || !hasExporter)('the finding', { tim
     try {
       const before = await hosts.load(`${GETS} --concurrency 2,8 ${await hosts.exportLink(10_000)}`)
       expect(before.codes, before.printed).toEqual(['storage'])
-      expect(before.printed).toContain("More depth won't help.")
+      expect(before.printed).toMatch(/More depth (won't help|mostly adds latency)/)
       expect(bestOf(await hosts.load(`${GETS} --concurrency 16`))).toBeLessThan(1.5 * bestOf(before))
 
       group.allow(20_000)

@@ -100,9 +100,8 @@ function limitText(limits: readonly Limit[], terms: Terms): string {
   const all = limits.map((limit) => wordsOf(limit, terms))
   const joint = limits.some((limit) => 'sign' in limit && limit.sign === 'missed_rate') ? ' or ' : ' and '
   // A better client gains nothing while a server is full.
-  const advice = limits.some((limit) => 'server' in limit)
-    ? [wontHelp('depth or more clients')]
-    : all.map((one) => one.advice)
+  const ofServers = limits.filter((limit) => 'server' in limit)
+  const advice = (ofServers.length > 0 ? ofServers : limits).map((limit) => wordsOf(limit, terms).advice)
 
   return [`${all.map(({ what }) => what).join(joint)}.`, ...new Set(advice)].filter((text) => text !== '').join(' ')
 }
@@ -155,18 +154,19 @@ function wordsOf(limit: Limit, terms: Terms): Words {
         advice: 'Check that server, and the route to it.',
       }
     }
-    case 'storage':
+    case 'storage': {
+      const what = isLocal ? 'the storage' : 'the storage, or the network to it'
+      const ask = hasServers || isLocal ? '' : ` ${ASK_SERVERS}`
       return {
-        flat: {
-          what: isLocal ? 'the storage' : 'the storage, or the network to it',
-          advice: wontHelp('depth') + (hasServers || isLocal ? '' : ` ${ASK_SERVERS}`),
-        },
+        flat: { what, advice: wontHelp('depth') + ask },
+        queueing: { what, advice: `More depth mostly adds latency.${ask}` },
         throttled: {
           what: 'the storage, which throttled requests',
           advice: 'To avoid that, lower the depth or the rate.',
         },
         missed_rate: { what: 'the storage', advice: `If that doesn't help, lower ${rate}.` },
       }[limit.sign]
+    }
     case 'unknown': {
       const steps = {
         sweep: `A sweep would tell: ${sweep}.`,
@@ -176,8 +176,14 @@ function wordsOf(limit: Limit, terms: Terms): Words {
       }
       return { what: 'unknown', advice: limit.next === null ? '' : steps[limit.next] }
     }
+    // A disk that has a queue may still do more with a longer one.
+    case 'server_disk':
+      return {
+        what: serverPartOf(limit),
+        advice: limit.device === undefined ? useMore('or faster disks') : 'Check that disk.',
+      }
     default:
-      return { what: serverPartOf(limit), advice: '' }
+      return { what: serverPartOf(limit), advice: wontHelp('depth or more clients') }
   }
 }
 

@@ -27,8 +27,6 @@ export interface MeasuredRow {
   readonly depth: string
   /** Of all its loads together. Null if it moves no data. */
   readonly mibPerSecond: number | null
-  readonly reads: boolean
-  readonly writes: boolean
   readonly figures: RowFigures
   /** What the findings need. Null in a run without `--servers`. */
   readonly evidence: ServerEvidence | null
@@ -122,8 +120,6 @@ function measuredRowOf(
     name,
     depth: depthOf(point),
     mibPerSecond: throughputOf(point, read + written),
-    reads: read > 0,
-    writes: written > 0,
     figures,
     evidence: servers.length === 0 ? null : evidence,
   }

@@ -10,6 +10,7 @@ import {
   demandOf,
   type Growth,
   growthAround,
+  hasStopped,
   inFlightOf,
   isPaced,
   missedRate,
@@ -89,7 +90,8 @@ function depthOrStorage(best: Step, higher: Step | undefined, growth: Growth | u
     ]
   }
   if (growth?.shape === 'flat') {
-    return [growth.lower, growth.upper].every(hadClearRoom) ? [{ code: 'storage', sign: 'flat' }] : unknown(null)
+    if (![growth.lower, growth.upper].every(hadClearRoom)) return unknown(null)
+    return [{ code: 'storage', sign: hasStopped(growth) ? 'flat' : 'queueing' }]
   }
 
   // All lanes were busy. That looks the same if they are too few, and if the storage can do no more.

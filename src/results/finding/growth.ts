@@ -11,6 +11,8 @@ const MORE_LOAD_MIN = 1.5
 const RISING_SHARE_MIN = 0.85
 /** The rate has levelled off if endless depth would add at most this share. */
 const HEADROOM_MAX = 0.25
+/** The rate has stopped growing if the deeper step gained at most this share for each doubling of the load, up to two doublings. */
+const STOPPED_GAIN_MAX = 0.05
 /** If requests queue, the median latency grows with at least this power of the load. A slow start only raises the mean. */
 const QUEUEING_POWER_MIN = 1 / 4
 
@@ -43,6 +45,12 @@ function growthBetween(lower: Step, upper: Step): Growth {
   // At a fixed rate, the latencies are mostly those of our own backlog.
   const queues = isPaced(upper) || metricOf(upper, 'p50') >= load ** QUEUEING_POWER_MIN * metricOf(lower, 'p50')
   return { shape: headroom <= HEADROOM_MAX && queues ? 'flat' : 'unclear', lower, upper }
+}
+
+/** Tells whether the steps themselves show that more load brings nothing. An estimate from a rate that still grew is often too low. */
+export function hasStopped({ lower, upper }: Growth): boolean {
+  const doublings = Math.min(2, Math.log2(inFlightOf(upper) / inFlightOf(lower)))
+  return rateOf(upper) <= (1 + STOPPED_GAIN_MAX * doublings) * rateOf(lower)
 }
 
 /** Returns what the upper step had more of. More agents may help where more depth doesn't, and so may more jobs. */

@@ -19,8 +19,11 @@ export type Limit =
   /** `agents`: empty if the endpoints were slow for most of them. */
   | { readonly code: 'slow_endpoint'; readonly endpoints: readonly string[]; readonly agents: readonly string[] }
   | ServerLimit
-  /** `flat`: more load only raised the latency. `missed_rate`: too little depth fits the evidence just as well. */
-  | { readonly code: 'storage'; readonly sign: 'flat' | 'throttled' | 'missed_rate' }
+  /**
+   * `flat`: more load only raised the latency. `queueing`: it mostly raised the latency, but the last step was still the fastest.
+   * `missed_rate`: too little depth fits the evidence just as well.
+   */
+  | { readonly code: 'storage'; readonly sign: 'flat' | 'queueing' | 'throttled' | 'missed_rate' }
   /** `next`: the step that would tell. */
   | { readonly code: 'unknown'; readonly next: 'sweep' | 'higher_step' | 'servers' | 'undisturbed_run' | null }
 

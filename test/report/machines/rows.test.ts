@@ -223,12 +223,12 @@ describe('the sentences', () => {
     [
       'one slow disk of twelve',
       { s1: twelve(slow('sda')) },
-      `Limit: disk sda of s1 (9.00 ms for an operation, similar disks 200 µs).${NO_MORE}`,
+      `Limit: disk sda of s1 (9.00 ms for an operation, similar disks 200 µs). Check that disk.`,
     ],
     [
       'the slow disk of one of four servers',
       Object.fromEntries([0.2, 9, 0.2, 0.2].map((ms, at) => [`s${at}`, second({ disks: [slow('vdb', { ms })] })])),
-      `Limit: disk vdb of s1 (9.00 ms for an operation, similar disks 200 µs).${NO_MORE}`,
+      `Limit: disk vdb of s1 (9.00 ms for an operation, similar disks 200 µs). Check that disk.`,
     ],
     [
       'reads that no disk delivered',
