@@ -14,6 +14,7 @@ import { formatMeasured } from '../../shared/format.ts'
 import { parseByteRate } from '../../shared/quantities.ts'
 import { NEIGHBOUR_NAME } from '../../work/lanes/neighbour.ts'
 import { bytesPerSecondOf, RATE_SHARE_MIN } from '../../work/rates.ts'
+import { tellingReading } from '../percentiles.ts'
 import type { Cell, Column, Row, Table } from '../shown.ts'
 import { neighbourInBrief, partInWords } from '../study/load-words.ts'
 import { loadsApart } from '../study/loads-apart.ts'
@@ -75,7 +76,7 @@ function rowsOfPhase(points: readonly LoadedPoint[], outline: Outline): Row[] {
 
 /** The metrics of a stage with a neighbour are those of its main load. */
 function figuresOf(point: LoadedPoint, alone: LoadedPoint | undefined): Cell[] {
-  const own = [cellOf(readingIn(point.metrics, 'ops')), cellOf(readingIn(point.metrics, 'p99'))]
+  const own = [cellOf(readingIn(point.metrics, 'ops')), cellOf(tellingReading(point, 'p99'))]
   const { neighbour } = point
   if (neighbour === null) return [...own, { text: '' }, { text: '' }, noteOf(point, false)]
 
@@ -101,7 +102,7 @@ function cellOf(reading: Reading | undefined): Cell {
 
 /** "1.6 x", "42 x". */
 function ratioOf(point: LoadedPoint, alone: LoadedPoint | undefined): Cell {
-  const [own, usual] = [point, alone].map((one) => one && readingIn(one.metrics, 'p99')?.value)
+  const [own, usual] = [point, alone].map((one) => one && tellingReading(one, 'p99')?.value)
   if (own === undefined || !usual) return UNKNOWN
 
   const value = own / usual
