@@ -9,11 +9,11 @@ const NAME_CHARS_MAX = 64
 
 /** Three digits keep an amount within 0.5 %. Further digits don't compress, and rows have a budget. */
 function short(amount: number): string {
-  if (amount < 1000) return String(Number(Number(amount.toPrecision(3)).toFixed(3)))
-  const [digits = '', power = ''] = amount.toExponential(2).split('e')
-  const plain = String(Number(`${digits}e${power}`))
-  const scaled = `${digits.replace('.', '')}e${Number(power) - 2}`
-  return plain.length <= scaled.length ? plain : scaled
+  const zeros = amount < 1 ? -3 : Math.floor(Math.log10(amount)) - 2
+  if (zeros < 0) return String(Math.round(amount * 10 ** -zeros) / 10 ** -zeros)
+
+  const digits = Math.round(amount / 10 ** zeros)
+  return zeros < 3 ? String(digits * 10 ** zeros) : `${digits}e${zeros}`
 }
 
 /**
@@ -108,7 +108,7 @@ export function machineInText(text: string): MachineSample | undefined | null {
 /** Empty if it is damaged. */
 function decodedName(word: string): string {
   try {
-    const name = decodeURIComponent(word)
+    const name = word.includes('%') ? decodeURIComponent(word) : word
     return name.length > NAME_CHARS_MAX ? '' : name
   } catch {
     return ''
