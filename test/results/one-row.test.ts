@@ -53,8 +53,6 @@ it.each(CASES)('all views agree with $traits (seed $seed)', async ({ seed, trait
   expect(sum(folder.perf, ({ ops }) => ops)).toBe(operations.length)
   expect((series.loads ?? []).map(({ name }) => name).sort()).toEqual(names.slice(1).sort())
 
-  // A stalled row that was joined with the one before it has moved that row's work, but the live view has heard both.
-  const isLiveFiner = traits.includes('joined rows') && traits.includes('stall of all')
   const prng = new Prng(seed)
   const isWhole = (second: number): boolean => Math.abs(second - Math.round(second)) < 0.02
   const edges = series.ends.slice(0, -1).filter(isWhole)
@@ -78,7 +76,8 @@ it.each(CASES)('all views agree with $traits (seed $seed)', async ({ seed, trait
 
         expect(figures(window?.ops ?? 0, window?.maxUs, window?.p99Us).exact, `window ${where}`).toEqual(near)
         expect(zoomed(series, name, from, to), `zoom ${where}`).toEqual(near)
-        if (!isLiveFiner) expect(zoomed(liveSeries, name, from, to), `live ${where}`).toEqual(near)
+        expect(zoomed(liveSeries, name, from, to), `live ${where}`).toEqual(near)
+        expect(part.window?.maxUs ?? 0, where).toBeLessThanOrEqual(part.whole?.maxUs ?? 0)
         const own = operations.filter(({ line }) => name === '' || line === name)
         expectWithinOneRow(logged, own, { from, to, row: series.step }, where)
       }

@@ -162,7 +162,10 @@ function figuresOfWhole(rows: SpanSum, summary: StageSummary): WindowFigures | n
   const hasOthers = summary.ops.some(({ unanswered = 0 }) => unanswered > 0) || ofMainLoad(summary) !== summary
   const hasSyncs = summary.ops.length > 1 && !summary.ops.every(({ op }) => countsInTotals(op))
   const isSame = Math.abs((stored?.ops ?? 0) - ofRows.ops) <= COUNT_SHARE * ofRows.ops && !hasOthers && !hasSyncs
-  return stored !== null && (isSame || hasOnlyPercentiles(rows.work)) ? { ...stored, range: ofRows.range } : ofRows
+  if (stored === null || !(isSame || hasOnlyPercentiles(rows.work))) return ofRows
+
+  // Rows round their maximum up, and no window may have a higher one than its stage.
+  return { ...stored, range: ofRows.range, maxUs: Math.max(stored.maxUs ?? 0, ofRows.maxUs ?? 0) || null }
 }
 
 /** The figures that the report prints for all operations of an iteration together. */

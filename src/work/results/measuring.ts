@@ -7,7 +7,7 @@ import { CELLS, cellOf, type FineHistogram, trimmed } from './fine-histogram.ts'
 import { COARSE_LENGTH, highestAt, lowestAt, totalOf, valueAtPercentile } from './histogram.ts'
 import { BIN_BOUNDS_NS } from './latency-bins.ts'
 import { histogramOfLoads, type LoadSample, loadSampleOf } from './load-samples.ts'
-import { type GroupSample, joinSamples, NO_OPERATIONS, type PerfSample, tellMore } from './rows.ts'
+import { type GroupSample, joinSamples, NO_OPERATIONS, type PerfSample, stoodStill, tellMore } from './rows.ts'
 
 /** What the operations of one group have done so far. `counts`: a coarse histogram. */
 export interface GroupCounts {
@@ -187,13 +187,23 @@ export class SampleList {
   }
 }
 
-/** Joins neighbouring samples in pairs, but never one of the warm-up with a measured one. */
+/** If more than this share of the samples are stalls, they are joined too, because the samples must become fewer. */
+const STALLS_SHARE_MAX = 0.1
+
+/**
+ * Joins neighbouring samples in pairs, but never one of the warm-up with a measured one. A stall stays alone, because all work of a joined
+ * one would seem to have ended at one moment.
+ */
 export function joinSamplePairs(samples: readonly PerfSample[]): PerfSample[] {
+  const secondsAt = (at: number): number => (samples[at]?.second ?? 0) - (samples[at - 1]?.second ?? 0)
+  const stalls = samples.filter((sample, at) => stoodStill(sample, secondsAt(at), secondsAt(at - 1)))
+  const alone = new Set(stalls.length > STALLS_SHARE_MAX * samples.length ? [] : stalls)
+
   const joined: PerfSample[] = []
   for (let at = 0; at < samples.length; at++) {
     const [a, b] = [samples[at], samples[at + 1]]
     if (a === undefined) break
-    if (b === undefined || a.warm !== b.warm) joined.push(a)
+    if (b === undefined || a.warm !== b.warm || alone.has(a) || alone.has(b)) joined.push(a)
     else {
       joined.push(joinSamples(a, b))
       at++

@@ -14,6 +14,7 @@ import {
   type PerfSample,
   type Row,
   RowSum,
+  stoodStill,
   sumOfSamples,
   withTruePercentiles,
 } from './rows.ts'
@@ -38,8 +39,6 @@ const SNAP_SHARE = 0.02
 const OVERLAP_SHARE = 0.05
 /** A row that is shorter than this share of its samples joins the one before it: single operations would distort its rate. */
 const ROW_SHARE_MIN = 0.5
-/** A sample this many times as long as the ones before it may be that of a process that stood still. Joined ones only double. */
-const STILL_LENGTHS = 2.5
 
 /**
  * Whether samples of this length were joined once or twice more than those of the `usual` length. That happens to an agent with wider
@@ -230,10 +229,8 @@ class Cursor {
     this.#advance()
   }
 
-  /** The operations of the sample have waited for most of it, so they have all ended at its end. */
   get #stoodStill(): boolean {
-    const isSudden = this.usualSeconds > 0 && this.length > STILL_LENGTHS * this.usualSeconds
-    return isSudden && (this.sample?.maxNs ?? 0) / 1e9 > this.length / 2
+    return this.sample !== undefined && stoodStill(this.sample, this.length, this.usualSeconds)
   }
 
   /** How long this agent would make the next row. While it stood still, its rows would have been empty. */

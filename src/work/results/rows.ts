@@ -96,6 +96,14 @@ function onlyKindOf({ get, put, meta }: PerfSample): OpGroup | undefined {
   return get.ops + put.ops === 0 ? 'meta' : undefined
 }
 
+/** A sample this many times as long as the ones before it may be that of a process that stood still. Joined ones only double. */
+const STILL_LENGTHS = 2.5
+
+/** Tells whether the operations of a sample of this length have waited for most of it, so that they have all ended at its end. */
+export function stoodStill({ maxNs = 0 }: PerfSample, seconds: number, usualSeconds: number): boolean {
+  return usualSeconds > 0 && seconds > STILL_LENGTHS * usualSeconds && maxNs / 1e9 > seconds / 2
+}
+
 /** Returns a row that is this many seconds later. */
 export function movedRow(row: Row, seconds: number): Row {
   return { ...row, from: row.from + seconds, second: row.second + seconds }
