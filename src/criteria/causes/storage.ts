@@ -200,7 +200,7 @@ export const STORAGE_CAUSES = {
     ...storage.unchecked,
     direction: 'none',
     when: "The load wrote so little that logs and results could explain the disk's traffic",
-    text: 'It is unknown whether synced writes reached the storage, because logs and results on the same disk could explain so little traffic',
+    text: 'It is unknown whether direct or synced writes reached the storage, because logs and results on the same disk could explain so little traffic',
     advice: 'Write more than 100 KB/s on each agent',
   },
   // Only an acceptance record has the next four, because a run may measure the cache on purpose.

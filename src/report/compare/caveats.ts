@@ -199,8 +199,9 @@ function doubts(names: RunNames): string[] {
 }
 
 function distortsComparison(code: string, isInAllRuns: boolean): boolean {
-  const { severity, effect, checks, shown } = rowOf(code) ?? {}
+  const { severity, effect, checks, shown, result, direction } = rowOf(code) ?? {}
   if (shown === 'in_comparisons') return !isInAllRuns
+  if (result === 'held' || (result === 'unchecked' && direction === 'none')) return false
 
   // Another warning names the stages whose outcome a cause has changed.
   return severity === 'limit' || (effect === undefined && checks !== undefined)

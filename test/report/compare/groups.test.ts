@@ -164,6 +164,10 @@ describe('a row', () => {
 })
 
 describe('the first sentence', () => {
+  it('gives a very large change as a factor', () => {
+    expect(sentenceOf(thrice('a', 10), thrice('b', 400))).toMatch(/^"b" is 40 times faster than "a"/)
+  })
+
   it('names the fastest group, its lead, and what got worse', () => {
     expect(sentenceOf(thrice('a', 100), thrice('b', 150, { latency: 2 }), thrice('c', 70))).toMatch(
       /^"b" is 50 % faster than "a" .*, but 100 % worse in the p99 .*; none is surely the best .*; "c" fell behind "a"\.$/,

@@ -21,7 +21,7 @@ import { deflateSync, inflateSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type RunSummary, readSummary, renderTable } from '../../../src/cli/mod.ts'
 import { readSecret } from '../../../src/cli/session/mesh-options.ts'
-import { reportOf } from '../../../src/report/mod.ts'
+import { compareMany, measuredRun, reportOf } from '../../../src/report/mod.ts'
 import { readResults, rebuildResults } from '../../../src/results/mod.ts'
 import { conclude } from '../../../src/results/verdict/conclude.ts'
 import { compareRuns } from '../../report/compare/two-runs.ts'
@@ -213,6 +213,11 @@ it('the sample of format 11 keeps its loads, its histograms and its event when i
   const mixed = reportOf(results, { madeBy: 'a test' }).series.find(({ sequence }) => sequence === 2)
   expect(mixed?.loads?.map(({ name }) => name)).toEqual(['reader', 'writer'])
   expect(mixed?.hasUpperLimits).toBeUndefined()
+})
+
+it('a comparison has no warning about a check of puts that held', async () => {
+  const run = measuredRun(await original('12/puts'))
+  expect(compareMany([run, { ...run }]).warnings.join()).not.toContain('read back')
 })
 
 it('the sample of format 12 keeps its check of puts when it is rebuilt without its private plan', async () => {

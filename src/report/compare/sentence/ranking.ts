@@ -1,7 +1,7 @@
 /** The first sentence about several groups: how the favourite does against the baseline, and whether it is the best. Pure. */
 
 import { metricOf } from '../../../criteria/mod.ts'
-import { formatPercent, plural } from '../../../shared/format.ts'
+import { formatCount, formatPercent, plural } from '../../../shared/format.ts'
 import { sum } from '../../../shared/numbers.ts'
 import { type Decided, differenceOf, isChange } from '../difference.ts'
 import { stateOf } from '../groups.ts'
@@ -183,12 +183,17 @@ function pairClauses(contest: Contest, first: Lead, leads: readonly Lead[]): Cla
   return [...clauses, [brief, full, others > 0 ? `${full} and ${others} more` : full]]
 }
 
-/** "91 % faster" or "possibly 30 % worse", from the side of the later column. */
+/** From this ratio on, a percentage is hard to read. */
+const FACTOR_MIN = 10
+
+/** "91 % faster", "possibly 30 % worse" or "140 times worse", from the side of the later column. */
 function changeText(lead: Lead): string {
   const { row, winner, loser, isSure } = lead
   const own = row.samples[Math.max(winner, loser)]?.value ?? 0
   const other = row.samples[Math.min(winner, loser)]?.value ?? 0
-  const amount = other === 0 ? '' : `${formatPercent(Math.abs(own / other - 1))} `
+  const ratio = own / other
+  const size = ratio >= FACTOR_MIN ? `${formatCount(Math.round(ratio))} times` : formatPercent(Math.abs(ratio - 1))
+  const amount = other === 0 ? '' : `${size} `
 
   return `${isSure ? '' : 'possibly '}${amount}${directionText(lead)}`
 }
