@@ -6,7 +6,7 @@ import { shortAddress } from '../mesh/host-port.ts'
 import { formatBytes, formatCount, formatSeconds } from '../shared/format.ts'
 import { describeReason } from '../shared/io-errors.ts'
 import { paint } from '../shared/paint.ts'
-import { now } from '../shared/system/clock.ts'
+import { now, steadyNow, wallAheadMs } from '../shared/system/clock.ts'
 import { describeFailure } from '../shared/system/failure.ts'
 import { printable } from '../shared/width.ts'
 import type { LogEvent } from './events.ts'
@@ -28,14 +28,23 @@ export interface LogOptions {
  * lost when the process ends.
  */
 export function createLog(options: LogOptions): Log {
-  return options.form === 'json' ? createJsonLog(options) : createPrettyLog(options)
+  // During a plan, the log has the clock of the results. An idle node follows its wall clock, which may be set while it waits.
+  let plan: number | null = null
+  const clock = (): number => (plan === null ? steadyNow() + wallAheadMs() : now())
+  const write = options.form === 'json' ? createJsonLog(options, clock) : createPrettyLog(options, clock)
+
+  return (event) => {
+    if (event.event === 'plan.accepted') plan = event.plan
+    write(event)
+    if (event.event === 'run.finished' && event.plan === plan) plan = null
+  }
 }
 
-function createJsonLog(options: LogOptions): Log {
+function createJsonLog(options: LogOptions, clock: () => number): Log {
   const destination = pino.destination({ dest: 1, sync: true })
   destination.on('error', tellLost())
   const logger = pino(
-    { base: { run: options.run, peer: options.peer }, timestamp: () => `,"time":${now().toFixed(3)}` },
+    { base: { run: options.run, peer: options.peer }, timestamp: () => `,"time":${clock().toFixed(3)}` },
     destination,
   )
   return (event) => {
@@ -70,10 +79,10 @@ function tellLost(): (error: unknown) => void {
   }
 }
 
-function createPrettyLog(options: LogOptions): Log {
+function createPrettyLog(options: LogOptions, clock: () => number): Log {
   const lost = tellLost()
   return (event) => {
-    const time = new Date(now()).toISOString().slice(0, 23).replace('T', ' ')
+    const time = new Date(clock()).toISOString().slice(0, 23).replace('T', ' ')
     const color = WARNINGS.has(event.event) ? 'yellow' : event.event.startsWith('barrier.') ? 'cyan' : 'none'
     const head = `${paint('dim', time, options.color)} ${options.peer} `
     const line = `${head}${paint(color, printable(describeEvent(event)), options.color)}\n`

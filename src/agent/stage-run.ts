@@ -37,6 +37,7 @@ export async function runFrom(
     const armed = await unlessAborted(signal, runtime.arm(sequence, members, start.lateByMs))
     return await armed.run({
       startAt: start.startAt,
+      offsetMs: start.offsetMs,
       hasMissedStart: start.isMissed === true,
       excusedMs: start.excusedMs ?? 0,
       signal,

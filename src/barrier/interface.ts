@@ -265,7 +265,10 @@ export interface CoreStatus {
     /** Only if it has said that it was suspended: how long ago its last pause began and ended. */
     readonly pause?: { readonly fromMs: number; readonly untilMs: number } | undefined
   }[]
-  /** The plan's clock, or without a plan the leader's, minus the own one, ms; and the round trip to the leader. Null before the first measurement. */
+  /**
+   * The plan's clock minus the own one, ms; and the round trip to the leader. Without a plan, the date of the leader's host takes the
+   * place of the plan's clock, and the leader itself has 0. Null before the first measurement.
+   */
   readonly clock: { readonly offsetMs: number; readonly roundTripMs: number } | null
   readonly rejected: Readonly<Record<string, number>>
 }

@@ -68,6 +68,8 @@ export interface PeerState {
   pause: Pause | null
   /** Offsets to its clock, the best sample first. */
   offsets: readonly OffsetSample[]
+  /** The date of its host minus that clock, by its last pong. */
+  toDateMs: number
 }
 
 /** A message that a barrier needs, and that hasn't passed between a member and the leader yet. */
@@ -615,5 +617,6 @@ export function newPeer(member: Member, now: number): PeerState {
     noNewsAt: null,
     pause: null,
     offsets: [],
+    toDateMs: 0,
   }
 }

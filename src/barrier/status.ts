@@ -41,13 +41,13 @@ export function describe(state: CoreState, now: number): CoreStatus {
 }
 
 function clockOf({ plan, leader, lead, peers }: CoreState): CoreStatus['clock'] {
-  const ofLeader = leader === null ? undefined : bestSample(peers.get(leader.peer)?.offsets ?? [])
-  const sample = lead === null ? ofLeader : { offsetMs: 0, roundTripMs: 0 }
+  const followed = leader === null || lead !== null ? undefined : peers.get(leader.peer)
+  const sample = lead === null ? bestSample(followed?.offsets ?? []) : { offsetMs: 0, roundTripMs: 0 }
   if (sample === undefined) return null
 
   // Until a new leader has decided something, the earlier measurement is all that leads to the plan's clock.
   const last = plan?.log.at(-1)
   const clock =
     last !== undefined && last.ballot.peer === leader?.peer ? planClockIn(last, sample.offsetMs) : plan?.clock
-  return { offsetMs: clock?.aheadMs ?? sample.offsetMs, roundTripMs: sample.roundTripMs }
+  return { offsetMs: clock?.aheadMs ?? sample.offsetMs + (followed?.toDateMs ?? 0), roundTripMs: sample.roundTripMs }
 }

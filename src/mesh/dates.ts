@@ -51,10 +51,11 @@ export class Dates {
     }
   }
 
-  /** Returns the core's status. During a plan, its offset is the plan's clock minus `now()`. */
+  /** Returns the core's status. During a plan, its offset is the plan's clock minus `now()`. Otherwise it compares the two wall clocks. */
   ofStatus(status: CoreStatus): CoreStatus {
-    const { clock, plan } = status
-    if (clock === null || plan === null) return status
-    return { ...status, clock: { ...clock, offsetMs: clock.offsetMs - dateAheadMs() } }
+    const { clock, plan, role } = status
+    if (clock === null || (plan === null && role === 'leader')) return status
+    const ownAheadMs = plan === null ? wallAheadMs() : dateAheadMs()
+    return { ...status, clock: { ...clock, offsetMs: clock.offsetMs - ownAheadMs } }
   }
 }

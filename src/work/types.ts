@@ -554,6 +554,8 @@ export interface Containment {
 export interface RunOptions {
   /** Start time by this agent's clock, ms; see `clock.ts`. If it has passed, the stage starts at once. */
   readonly startAt: number
+  /** The plan's clock minus this agent's, ms. Findings are dated by the plan's clock, because they join those of all agents. Default: 0. */
+  readonly offsetMs?: number
   readonly signal: AbortSignal
   /** The other agents have begun at `startAt`. A load with a duration then only gets the time that is left, and its result has `lateByMs`. */
   readonly hasMissedStart?: boolean

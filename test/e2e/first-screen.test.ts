@@ -97,6 +97,20 @@ describe.skipIf(!hasChromium)('the first screen', { timeout: 300_000 }, () => {
     for (const screen of SCREENS) await expectFitAndAccessible(page, 'first-screen-3', screen)
   })
 
+  it("gives the end by the plan's clock if the browser's is hours off", async () => {
+    const page = await open(['h1', 'h2', 'h3'], { slow: 'h2', lost: ['h3'] }, '2,800')
+    const figures = (): Promise<string> => page.locator('.figures.now').innerText()
+
+    await page.clock.setSystemTime(Date.now() + 3 * 3_600_000)
+    const before = await figures()
+    await expect.poll(figures, { timeout: 60_000 }).not.toBe(before)
+
+    const [since = 0, until = 0] = [...(await figures()).matchAll(/(\d\d):(\d\d) UTC/g)].map(
+      ([, hours, minutes]) => 60 * Number(hours) + Number(minutes),
+    )
+    expect(((until - since + 24 * 60) % (24 * 60)) / 60).toBeCloseTo(8, 0)
+  })
+
   it('of 1,000 agents has a cell for each, and names a slow and a silent one beside a lost rack', async () => {
     const names = Array.from({ length: 1000 }, (_, at) => (at === 731 ? MARKUP : `node${at + 1}`))
     const page = await open(names, { slow: MARKUP, lost: names.slice(400, 420), silent: 'node88' }, '1,960,000')

@@ -1,9 +1,10 @@
 /** The hosts' wall clocks are hours apart, and are set before and during plans. Every plan ends, and its dates are true. */
 
-import { readdirSync, readFileSync } from 'node:fs'
+import { globSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { zstdDecompressSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
+import type { PeerRow } from '../../src/agent/control/ask-peers.ts'
 import { type RunSummary, readSummary } from '../../src/results/mod.ts'
 import { Cluster, hasDeno, namedKey, type Program, type Runtime } from '../e2e/cluster.ts'
 import { CountingBucket, PUTS_PER_SECOND, putStage } from '../e2e/counted-puts.ts'
@@ -122,6 +123,10 @@ async function expectTrueDates(site: Site, plan: Submitted): Promise<RunSummary>
     leader,
   )
   expectDates('rows', columnOf(read('perf_log_all.tsv'), 'timestamp_epoch_ms').map(Number), plan, leader)
+  const histograms = [...read('latency.hlog').matchAll(/^Tag=[^,]*,([\d.]+)/gm)].map(
+    ([, start]) => 1000 * Number(start),
+  )
+  expectDates('histograms', histograms, plan, leader)
   expectDates('the page', [Number(/"origin":([\d.]+)/.exec(read('report.html'))?.[1])], plan, leader)
   expect(read('report.html')).toContain(`All times use ${leader}'s clock`)
 
@@ -160,6 +165,23 @@ async function runLoads(site: Site, target: string): Promise<void> {
     expectDates(`the operations of ${name}`, [starts[0] ?? 0, starts.at(-1) ?? 0], plan, name)
   }
   expect(plan.command.stderr).not.toMatch(/ \d+ h\b/)
+}
+
+/** Returns the dates in a text, such as "2027-01-08T16:52:02.123Z" and "2027-01-08 16:52:02", as Unix time in ms. */
+function datesIn(text: string): number[] {
+  const dates = text.matchAll(/(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:\.\d{3})?)/g)
+  return [...dates].map(([, day, time]) => Date.parse(`${day}T${time}Z`))
+}
+
+/** Puts other contents into the files that match, as long as they still exist. */
+function spoil(pattern: string): void {
+  for (const file of globSync(pattern)) {
+    try {
+      writeFileSync(file, 'spoiled', { flag: 'r+' })
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+    }
+  }
 }
 
 const MIXES: readonly (readonly Runtime[])[] = [
@@ -205,6 +227,83 @@ describe.skipIf(whyNoNamespaces() !== null || !hasFaketime || !hasDeno)('wall cl
     const summary = await expectTrueDates(site, plan)
     expect(summary.status, plan.command.stderr).toBe('completed')
     for (const { name, seconds } of summary.stages) expect(seconds, name).toBeLessThan(30)
+  })
+
+  it("date lost writes, lost writers and broken promises by the leader's clock", async () => {
+    await using site = await openSite(['deno', 'node', 'node'])
+    const { cluster } = site
+    const data = path.join(cluster.folder, 'data')
+    const stages = [
+      { name: 'consistency', type: 'consistency', duration: '3s', promises: ['append'] },
+      { name: 'integrity', type: 'integrity', duration: '5s', objects: 4, size: '4KiB', io_rate: 40, settle: '200ms' },
+    ]
+
+    site.set(-2 * HOUR, HOUR, 3 * HOUR, 5 * HOUR)
+    const plan = await site.submit({ target: cluster.target, barrier: { type: 'majority' }, stages })
+    const ended = jumpUntilEnd(site, plan)
+    const objects = (): string[] => globSync(`${data}/**/integrity-*/*.dat`)
+    {
+      using _ = setInterval(() => spoil(`${data}/**/append/*`), 5)
+      await expect.poll(() => objects().length, { timeout: MINUTE }).toBe(2 * 4 * NAMES.length)
+    }
+    const lost = NAMES.findLast((name) => name !== cluster.leader()) ?? ''
+    await cluster.kill(lost)
+    for (const file of objects()) rmSync(file)
+    expect(await ended, plan.command.stderr).toBe(8)
+
+    const dir = folderOf(site, plan)
+    const summary = await expectTrueDates(site, plan)
+    const leader = summary.leaders[0]?.name ?? ''
+    const { integrity } = summary.stages.at(-1) ?? {}
+    const calls = summary.stages[0]?.consistency?.promises[0]?.examples.flatMap((one) => one.calls) ?? []
+    expect(new Set(integrity?.examples.map(({ writer }) => writer))).toEqual(new Set(NAMES))
+    expect(integrity).toMatchObject({ lostFrom: expect.any(String), unfinished: [{ until: expect.any(String) }] })
+    expect(calls.filter(({ agent }) => agent !== leader)).not.toEqual([])
+
+    const read = (file: string): string => readFileSync(path.join(dir, file), 'utf8')
+    const verify = async (folder: string, ...flags: string[]): Promise<string> => {
+      const command = cluster.command(['verify', folder, ...flags])
+      await command.ended
+      return command.stdout
+    }
+    const texts = {
+      'the last screen': plan.command.stdout + plan.command.stderr,
+      'summary.json': read('summary.json'),
+      'events.tsv': read('events.tsv'),
+      'report.html': /id="data">(.*?)<\/script>/s.exec(read('report.html'))?.[1] ?? '',
+      verify: await verify(dir),
+      "verify on the lost agent's journal": await verify(folderOf(site, plan, lost), '--json'),
+    }
+    for (const [what, text] of Object.entries(texts)) expectDates(what, datesIn(text), plan, leader)
+  })
+
+  it('are followed by the log and the offset of a node that waits', async () => {
+    await using site = await openSite(['node', 'deno', 'node'])
+    const { cluster, net } = site
+    const flags = ['--run-id', cluster.runId, ...namedKey(), '--peer', `${net.host(0).address}:4001`, '--json']
+    const offsetsInHours = async (): Promise<Record<string, number>> => {
+      const prefix = ['ip', 'netns', 'exec', net.hub.namespace]
+      const command = cluster.command(['status', ...flags], { prefix })
+      await command.ended
+      const { peers }: { peers: PeerRow[] } = JSON.parse(command.stdout)
+      const hoursOf = (ms = Number.NaN): number => Math.round(ms / SLACK_MS) / (HOUR / SLACK_MS) + 0
+      return Object.fromEntries(peers.map(({ name, status }) => [name, hoursOf(status?.core.clock?.offsetMs)]))
+    }
+
+    const hours: Readonly<Record<string, number>> = { h1: 2, h2: -3, h3: 7 }
+    site.set(...NAMES.map((name) => (hours[name] ?? 0) * HOUR))
+    const leader = cluster.leader()
+    const expected = Object.fromEntries(NAMES.map((name) => [name, (hours[leader] ?? 0) - (hours[name] ?? 0)]))
+    await expect.poll(offsetsInHours, { timeout: 30_000 }).toEqual(expected)
+
+    const at = Date.now()
+    await cluster.kill('h3', 'SIGTERM')
+    await cluster.until('the others know it', () => cluster.of('peer.left').length >= 2)
+    for (const { peer, time } of [...cluster.of('node.leaving'), ...cluster.of('peer.left')]) {
+      const sinceMs = time - (hours[peer] ?? 0) * HOUR - at
+      expect(sinceMs, peer).toBeGreaterThan(-SLACK_MS)
+      expect(sinceMs, peer).toBeLessThan(Date.now() - at + SLACK_MS)
+    }
   })
 
   it('keep their dates when another host takes the lead', async () => {

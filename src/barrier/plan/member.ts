@@ -64,6 +64,7 @@ export function onPing(step: Step, known: PeerState, message: Of<'ping'>): void 
     pingSentAt: message.sentAt,
     receivedAt: now,
     sentAt: now,
+    ...(step.wallAheadMs !== 0 && { toDateMs: step.wallAheadMs }),
     plan: plan?.ref ?? null,
     sequence: plan?.openSlot ?? 0,
     planMax,
@@ -89,6 +90,7 @@ export function onPong(step: Step, known: PeerState, message: Of<'pong'>): void 
   const { leader } = state
   const sample = offsetSample(message.pingSentAt, message.receivedAt, message.sentAt, now)
   if (sample !== undefined) known.offsets = addSample(known.offsets, sample)
+  known.toDateMs = message.toDateMs ?? 0
   if (!followFor(step, known.member.peer, message, 'pong')) return
   takeRenewal(state, message)
   state.leaderPlan = message.plan

@@ -133,6 +133,8 @@ export type Message =
       readonly pingSentAt: number
       readonly receivedAt: number
       readonly sentAt: number
+      /** Add this to the leader's times to get the dates of its host. Only `status` uses it. Missing if it is 0. */
+      readonly toDateMs?: number | undefined
       readonly plan: PlanRef | null
       readonly sequence: number
       readonly planMax: number

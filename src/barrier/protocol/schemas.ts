@@ -306,6 +306,7 @@ const memberMessages = [
     pingSentAt: time,
     receivedAt: time,
     sentAt: time,
+    toDateMs: time.optional(),
     plan: plan.nullable(),
     sequence,
     planMax: count,

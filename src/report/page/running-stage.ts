@@ -114,6 +114,8 @@ function progressOf({ seconds, notice, totals, latency, open }: PlanNow, { origi
     working.length > 0 && working.every(({ progress, trouble }) => progress === null || trouble?.kind === 'silent')
   const hasBytes = totals.mibPerSecond > 0 || totals.opsPerSecond === 0
 
+  // The browser's clock may differ from that of the charts.
+  const now = origin + 1000 * seconds
   const figures = [
     figure('IOPS', isUnknown ? '–' : formatRate(totals.opsPerSecond), `${total(totals.ops)} in this stage`),
     figure('Throughput', isUnknown || !hasBytes ? '–' : formatThroughput(totals.mibPerSecond)),
@@ -121,8 +123,8 @@ function progressOf({ seconds, notice, totals, latency, open }: PlanNow, { origi
       ? figure('p99', '–')
       : figure('p99', formatMicroseconds(latency.p99Us), `p50 ${formatMicroseconds(latency.p50Us)}`),
     figure('Errors', total(errors), '', errors > 0),
-    figure('Elapsed', timeOf(seconds), `since ${clockTimeOf(origin)}`),
-    remaining(totals),
+    figure('Elapsed', timeOf(seconds), `since ${clockTimeOf(origin, now)}`),
+    remaining(totals, now),
   ]
   const bar = {
     role: 'progressbar',
@@ -142,7 +144,7 @@ function progressOf({ seconds, notice, totals, latency, open }: PlanNow, { origi
   ]
 }
 
-function remaining({ planLeft }: NonNullable<PlanNow['totals']>): HTMLElement {
+function remaining({ planLeft }: NonNullable<PlanNow['totals']>, now: number): HTMLElement {
   if (planLeft == null) return figure('Remaining', '–', 'not known yet')
 
   const { seconds, isAtMost, untimed } = planLeft
@@ -150,7 +152,7 @@ function remaining({ planLeft }: NonNullable<PlanNow['totals']>): HTMLElement {
   return figure(
     isAtMost ? 'Remaining, at most' : 'Remaining',
     timeOf(seconds),
-    `until ${clockTimeOf(Date.now() + 1000 * seconds)}${more}`,
+    `until ${clockTimeOf(now + 1000 * seconds, now)}${more}`,
   )
 }
 
@@ -164,8 +166,8 @@ function timeOf(seconds: number): string {
   return withoutZeros(formatSeconds(Math.round(seconds)))
 }
 
-/** In UTC, like the charts. With the day, unless that is today. */
-function clockTimeOf(ms: number): string {
-  const day = dayOf(ms, 0) === dayOf(Date.now(), 0) ? '' : `${dayOf(ms, 0)} `
+/** In UTC, like the charts. With the day, unless that is the day of `now`. */
+function clockTimeOf(ms: number, now: number): string {
+  const day = dayOf(ms, 0) === dayOf(now, 0) ? '' : `${dayOf(ms, 0)} `
   return `${day}${timeOfDay(ms, 0).slice(0, 5)} UTC`
 }

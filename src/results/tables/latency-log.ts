@@ -32,12 +32,13 @@ export function latenciesOf(stages: readonly StageRecord[]): Latency[] {
   )
 }
 
-/** Yields the lines of latency.hlog for one iteration: one histogram for each agent and operation. */
+/** Yields the lines of latency.hlog for one iteration: one histogram for each agent and operation, dated by the leader's clock. */
 export function* latencyLines({ sequence, name, agents }: StageRecord): Generator<string> {
-  for (const { agent, result } of agents) {
+  for (const { agent, result, offsetMs } of agents) {
+    const start = Math.max(0, result.startedAt + offsetMs) / 1000
     for (const stats of byOp(result.stats)) {
       const tag = `${sequence}_${safeName(name)}/${stats.op}/${encodeURIComponent(agent)}`
-      const numbers = [result.startedAt / 1000, result.seconds, summaryOfOp(stats, result.seconds).maxUs / 1000]
+      const numbers = [start, result.seconds, summaryOfOp(stats, result.seconds).maxUs / 1000]
       yield `${[`Tag=${tag}`, ...numbers.map((value) => value.toFixed(3)), stats.histogram].join(',')}\n`
     }
   }

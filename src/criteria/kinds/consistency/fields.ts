@@ -40,7 +40,7 @@ const promiseSchema = z.object({
   examples: z.array(
     z.object({
       what: text,
-      /** `at`: ISO 8601, by the agent's clock. */
+      /** `at`: ISO 8601, by the leader's clock. */
       calls: z.array(
         z.object({
           agent: text,

@@ -43,7 +43,7 @@ const exampleSchema = z.object({
   found: number.nullable(),
   detail: text,
   writer: text,
-  /** ISO 8601, by the writer's clock. Unless `isTimeExact`, it was at this time or before. */
+  /** ISO 8601, by the leader's clock. Unless `isTimeExact`, it was at this time or before. */
   acknowledgedAt: text,
   isTimeExact: z.boolean(),
 })
@@ -56,7 +56,7 @@ const integritySchema = z.object({
   lostWrites: number.default(0),
   /** `lost` and `lostWrites` may be too low. */
   mayHaveLostMore: z.literal(true).optional(),
-  /** They were acknowledged between these times: ISO 8601, by the writers' clocks; null if unknown, or if there are none. */
+  /** They were acknowledged between these times: ISO 8601, by the leader's clock; null if unknown, or if there are none. */
   lostFrom: text.nullable().default(null),
   lostUntil: text.nullable().default(null),
   corrupt: number,

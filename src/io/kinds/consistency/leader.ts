@@ -58,6 +58,8 @@ export interface LeaderOptions {
   readonly tag: string
   /** How much of the stage's time had passed before this leader. Default: 0. */
   readonly lateByMs?: number | undefined
+  /** See `RunOptions`. */
+  readonly offsetMs?: number | undefined
   /** Whether the stage has had a fault that the user asked for. Undefined if it can't have any. */
   readonly hasFaults?: (() => boolean) | undefined
   readonly run: string
@@ -96,7 +98,7 @@ export class Leader {
   #isOver = false
 
   constructor(options: LeaderOptions) {
-    const { work, run, tag, accesses, peers, clock, lateByMs = 0 } = options
+    const { work, run, tag, accesses, peers, clock, lateByMs = 0, offsetMs = 0 } = options
     this.#options = options
     const folder = `${folderOf(run)}${peers.own.folder}/`
     const isOnFiles = accesses[0]?.storage !== 'objects'
@@ -105,7 +107,7 @@ export class Leader {
     this.#scores = new Map(
       [...this.#kinds].map(([promise, kinds]) => [
         promise,
-        new Score(promise, kinds, `${folder}${promise}/${tag}`, mayHaveFaults),
+        new Score(promise, kinds, `${folder}${promise}/${tag}`, { mayHaveFaults, offsetMs }),
       ]),
     )
     this.#random = new Random(hashText(`${run} ${peers.own.name}`))

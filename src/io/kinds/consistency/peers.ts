@@ -15,13 +15,8 @@ const HANG_MS = 1000
 export const RETURNED = 'returned'
 const NO_ENDPOINT = { base: '', host: '', through: '', fileSystem: '' }
 
-/** The answer, with its times by the leader's clock. Only `at` is by the clock of the agent that made the call. */
-export interface Timed extends Answer {
-  readonly at: number
-}
-
 class Peer {
-  /** Its clock minus ours, from the quickest recent exchange. It only times races, and tells whether calls overlapped. */
+  /** Its clock minus ours, from the quickest recent exchange. It times races, tells whether calls overlapped, and dates them. */
   offset = { ms: 0, errorMs: Number.POSITIVE_INFINITY, at: 0 }
   roundTripMs = 0
   endpointCount: number
@@ -40,10 +35,12 @@ class Peer {
 
   learn(sent: number, { heard, answered }: Answer, at: number): void {
     const [there, back] = [heard - sent, at - answered]
-    const errorMs = (there + back) / 2
+    const [ms, errorMs] = [(there - back) / 2, (there + back) / 2]
     this.roundTripMs += (there + back - this.roundTripMs) / 8
-    const isBetter = errorMs <= this.offset.errorMs + (at - this.offset.at) * DRIFT
-    if (isBetter) this.offset = { ms: (there - back) / 2, errorMs, at }
+    const knownErrorMs = this.offset.errorMs + (at - this.offset.at) * DRIFT
+    // A restarted agent may have another clock.
+    const isContradicted = Math.abs(ms - this.offset.ms) > errorMs + knownErrorMs
+    if (errorMs <= knownErrorMs || isContradicted) this.offset = { ms, errorMs, at }
   }
 }
 
@@ -129,10 +126,10 @@ export class Peers {
   }
 
   /**
-   * Asks an agent for a call, and returns its answer, which is `unknown` if none comes by `deadline`. `ask.at` and `deadline` are by this
-   * agent's clock. Never rejects.
+   * Asks an agent for a call, and returns its answer, which is `unknown` if none comes by `deadline`. `ask.at`, `deadline`, and the answer's
+   * `began` and `ended` are by this agent's clock. Never rejects.
    */
-  async ask(agent: string, ask: Ask, deadline: number): Promise<Timed> {
+  async ask(agent: string, ask: Ask, deadline: number): Promise<Answer> {
     const { clock } = this.#options
     const [peer, sent] = [this.#peers.get(agent) as Peer, clock.now()]
     const timed = ask.at === undefined ? ask : { ...ask, at: ask.at + peer.offset.ms }
@@ -151,7 +148,6 @@ export class Peers {
         reason,
         endpoint: NO_ENDPOINT,
         endpointCount: 1,
-        at,
         heard: at,
         answered: at,
         began: at,
@@ -161,6 +157,6 @@ export class Peers {
     peer.endpointCount = answer.endpointCount
     if (agent !== this.#options.agent) peer.learn(sent, answer, at)
     const { ms } = peer.offset
-    return { ...answer, at: answer.began, began: answer.began - ms, ended: answer.ended - ms }
+    return { ...answer, began: answer.began - ms, ended: answer.ended - ms }
   }
 }

@@ -164,6 +164,7 @@ class ConsistencyStages {
       heard,
       onRoundsEnd,
       lateByMs,
+      offsetMs: options.offsetMs,
       hasFaults: options.hasFaults,
     })
     this.#removable.set(run, work)

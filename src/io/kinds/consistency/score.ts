@@ -31,6 +31,12 @@ export interface PlayedRound {
   readonly beganMs: number
 }
 
+interface ScoreOptions {
+  readonly mayHaveFaults: boolean
+  /** The plan's clock minus this agent's, ms. */
+  readonly offsetMs: number
+}
+
 interface KindScore {
   readonly kind: RoundKind
   contested: number
@@ -46,6 +52,7 @@ export class Score {
   readonly #promise: PromiseName
   /** What comes between a base and the name of a round. */
   readonly #prefix: string
+  readonly #offsetMs: number
   readonly #examples: Violation[] = []
   readonly #latestMs = { contested: 0, across: 0 }
   readonly #kinds: KindScore[]
@@ -55,12 +62,18 @@ export class Score {
   #lacks = ''
   #times: { readonly bins: Uint32Array; count: number; longestMs: number; never: number } | null = null
 
-  constructor(promise: PromiseName, kinds: readonly RoundKind[], prefix: string, mayHaveFaults = false) {
+  constructor(
+    promise: PromiseName,
+    kinds: readonly RoundKind[],
+    prefix: string,
+    { mayHaveFaults, offsetMs }: ScoreOptions,
+  ) {
     const times = mayHaveFaults ? { lastMs: { contested: [], across: [] } } : {}
 
     this.#promise = promise
     this.#kinds = kinds.map((kind) => ({ kind, contested: 0, across: 0, ...times }))
     this.#prefix = prefix
+    this.#offsetMs = offsetMs
   }
 
   add(verdict: Verdict, { kind, hasRival, beganMs }: PlayedRound): void {
@@ -143,13 +156,13 @@ export class Score {
     return { ...tally, visible: { typicalMs, longestMs, never } }
   }
 
-  #callOf({ participant, endpoint, name, op, is, at, requestId, isOfDeleted }: Reply): Call {
+  #callOf({ participant, endpoint, name, op, is, began, requestId, isOfDeleted }: Reply): Call {
     const uri = endpoint.base + this.#prefix + name
     const call = {
       agent: participant.agent,
       uri,
       what: `${op}: ${ANSWERS[is]}`,
-      at,
+      at: began + this.#offsetMs,
       ...(requestId ? { requestId } : {}),
     }
     if (isOfDeleted) return { ...call, isOfDeleted }

@@ -1,7 +1,6 @@
 /** What the judges of all promises work with. Pure. */
 
-import type { Ask } from '../../../work/kinds/consistency/topic.ts'
-import type { Timed } from './peers.ts'
+import type { Answer, Ask } from '../../../work/kinds/consistency/topic.ts'
 
 /** Calls that begin within this time count as simultaneous: the clocks of two agents can't be compared more precisely. */
 const PRECISION_MS = 1
@@ -12,8 +11,8 @@ export interface Participant {
   readonly endpoint: number
 }
 
-/** A call and its answer. */
-export interface Reply extends Timed {
+/** A call and its answer. `began` and `ended` are by the clock of the round's leader. */
+export interface Reply extends Answer {
   readonly participant: Participant
   readonly op: Ask['op']
   readonly name: string

@@ -48,6 +48,7 @@ export interface LoadOptions {
   /** It takes the place of a lost process, whose cold objects are still at rest. So it writes none, and its load begins at once. */
   readonly isSuccessor?: boolean
   readonly place: Pick<Place, 'isAtomic' | 'lanes'>
+  /** The plan's clock, which dates the ledger. */
   readonly clock: Clock
   readonly measure: Measure
 }

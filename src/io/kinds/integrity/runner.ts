@@ -45,8 +45,6 @@ import { Removal } from './removal.ts'
 import { isSilent, keepTelling } from './tell.ts'
 import { isOfAgent } from './visibility.ts'
 
-const clock = { now, sleep }
-
 /** One run of a stage on this agent. */
 interface Running {
   readonly work: IntegrityWork
@@ -251,6 +249,9 @@ class IntegrityStages {
     const writer = writerName(context.agent, writerNumber(context))
     const meter = meterOf(running, (seconds) => Math.min(1, (1000 * seconds) / work.durationMs))
     const { measure } = meter
+    // Other agents join the times of all ledgers, also those of a writer that was lost before it could report its offset.
+    const { offsetMs = 0 } = options
+    const clock = { now: () => now() + offsetMs, sleep }
     const load = new Load({ work, run, sequence, agent: writer, agentIndex, isSuccessor, place, clock, measure })
     const heard = new Map<string, { readonly ledger: Ledger; readonly at: number }>()
     const latestOf = (agent: string) => [...heard.values()].findLast(({ ledger }) => isOfAgent(ledger, agent))?.ledger

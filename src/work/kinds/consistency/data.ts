@@ -83,7 +83,7 @@ export const callSchema = z.object({
   uri: text(6000),
   /** The call and its answer, as in `create: done`. */
   what: text(200),
-  /** When the call began: Unix time in ms, by the agent's clock. */
+  /** When the call began: Unix time in ms, by the plan's clock. Up to format 11, by the agent's own. */
   at: amount,
   requestId: text(200).exactOptional(),
   /** The answer was that there is no such name. */

@@ -155,7 +155,7 @@ export const ledgerSchema = z.object({
     .multipleOf(SECTOR_BYTES),
   /** A ledger with a higher number replaces this one. */
   serial: count,
-  /** Unix time in ms, by the writer's clock. */
+  /** Unix time in ms, by the plan's clock as the writer knows it. Up to format 11, by the writer's own. */
   at: time,
   /** When the writer began, by the same clock. */
   since: time.exactOptional(),

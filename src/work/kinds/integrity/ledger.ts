@@ -12,7 +12,7 @@ export interface Acknowledged {
   readonly firstVersion: number
   /** The step that wrote this version. */
   readonly step: number
-  /** When it was acknowledged, by the writer's clock, ms. Unless `isTimeExact`, it was at this time or before. */
+  /** When it was acknowledged, by the clock of its ledger, ms. Unless `isTimeExact`, it was at this time or before. */
   readonly at: number
   readonly isTimeExact: boolean
   /** The version of a write whose outcome is unknown. It equals `version` if a retry was acknowledged. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { type PromiseName, promisesOn } from '../../../../src/work/kinds/consistency/data.ts'
 import type { Lie } from './storage.ts'
-import { alarmsOf, having, play, type Setting, sum, talliesOf } from './world.ts'
+import { alarmsOf, having, play, type Setting, START, sum, talliesOf } from './world.ts'
 
 const CONDITIONS: PromiseName[] = ['exclusive_create', 'compare_and_swap', 'upload_in_parts']
 
@@ -9,6 +9,17 @@ it('raises no alarm if calls are slow, retried, unanswered or late', async () =>
   const played = await play({ trouble: 0.05, loss: 0.002, skewMs: 5000 })
   expect(alarmsOf(played)).toEqual([])
   expect(Math.min(sum(played, 'across'), sum(played, 'undecided'))).toBeGreaterThan(10)
+})
+
+it('judges and dates calls in the same way if the clocks are hours apart', async () => {
+  const setting = { lie: 'ignores conditions', storage: 'objects', durationMs: 150 } as const
+  const [equal, apart] = [await play(setting), await play({ ...setting, skewMs: 3_600_000 })]
+
+  expect(having(apart, 'broken')).toEqual(CONDITIONS)
+  expect(having(apart, 'across')).toEqual(having(equal, 'across'))
+  const calls = alarmsOf(apart).flatMap((one) => one.calls)
+  expect(new Set(calls.map(({ agent }) => agent)).size).toBe(3)
+  for (const { at } of calls) expect(Math.abs(at - START)).toBeLessThan(apart.ms)
 })
 
 describe('a storage that lies breaks only the promises that it lies about', () => {

@@ -49,7 +49,8 @@ export interface Played {
   readonly ms: number
 }
 
-const START = 1_000_000
+/** By the plan's clock, which is that of the first agent. */
+export const START = 1_000_000
 
 export async function play(setting: Setting): Promise<Played> {
   const { storage: kind = 'files', durationMs = 400, extraMs = 0, opsPerSecond = null, loss = 0, skewMs = 0 } = setting
@@ -109,6 +110,7 @@ export async function play(setting: Setting): Promise<Played> {
     const leader: Leader = new Leader({
       ...common,
       work,
+      offsetMs: -index * skewMs,
       peers,
       caller,
       tell: (report) => told.push(report),
