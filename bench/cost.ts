@@ -26,3 +26,10 @@ export function costOf(child: Pick<ChildProcess, 'pid'>): Cost {
     wakeups: numberOf('voluntary_ctxt_switches'),
   }
 }
+
+/** CPU time of this process's children that have ended, and of theirs: fields 16 and 17 of proc(5). */
+export function childrenCpuMs(): number {
+  const stat = readFileSync('/proc/self/stat', 'utf8')
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  return (Number(fields[13]) + Number(fields[14])) * TICK_MS
+}

@@ -8,6 +8,7 @@ export interface Benchmark {
 
 export const BENCHMARKS: readonly Benchmark[] = [
   { name: 'speed', file: 'speed/main.ts', measures: 'the table of speed, from engine, lines, s3 and barrier' },
+  { name: 'wide', file: 'wide/main.ts', measures: 'each kind of stage, operation and command beside a yardstick' },
   { name: 'engine', file: 'engine/main.ts', measures: 'the load engine beside fio' },
   { name: 'lines', file: 'lines/main.ts', measures: 'the usual lines of fio beside those of paceline load' },
   { name: 'cpu', file: 'cpu/main.ts', measures: 'the CPU time of small direct I/O beside the engines of fio' },
@@ -26,10 +27,9 @@ export const BENCHMARKS: readonly Benchmark[] = [
   { name: 'idle', file: 'idle/main.ts', measures: 'CPU time and memory of idle peers' },
   { name: 'servers', file: 'servers/main.ts', measures: 'what reading 100 servers costs the command and each server' },
   { name: 'start', file: 'start/main.ts', measures: 'the time of a very short run' },
-  { name: 'training', file: 'training/main.ts', measures: 'how busy simulated accelerators are' },
   { name: 'journal', file: 'journal/main.ts', measures: "what verify doesn't know after a crash" },
   { name: 'editions', file: 'editions/main.ts', measures: 'what the reports so far cost in a long stage' },
-  { name: 'report', file: 'report/main.ts', measures: 'the time of a report on a long run' },
+  { name: 'report', file: 'report/week.ts', measures: 'CPU time and memory of a report on a week of rows' },
   { name: 'compare', file: 'compare/main.ts', measures: 'how often a comparison of runs is wrong' },
   { name: 'groups', file: 'compare/groups.ts', measures: 'how often a comparison of groups is right, and its time' },
 ]

@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs, promisify } from 'node:util'
 import type { RunSummary } from '../../src/criteria/mod.ts'
 import { median, sum, withRange } from '../statistics.ts'
+import { TreeCpu } from '../tree-cpu.ts'
 import { ratiosOf, takeTurns } from '../turns.ts'
-import { TreeCpu } from './tree-cpu.ts'
 
 interface Case {
   readonly op: 'randread' | 'randwrite'

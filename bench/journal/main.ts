@@ -1,8 +1,7 @@
 /**
- * How much of what a server has acknowledged `paceline verify` doesn't know after all processes of a run were killed, and the rate of
- * the stage beside that of another checkout.
+ * How much of what a server has acknowledged `paceline verify` doesn't know after all processes of a run were killed.
  *
- *   npm run bench -- journal [--turns 20] [--agents 2] [--writes 1000] [--against FOLDER] [--pairs 6]
+ *   npm run bench -- journal [--turns 20] [--agents 2] [--writes 1000]
  */
 
 import { execFileSync, spawn } from 'node:child_process'
@@ -26,12 +25,9 @@ const { values } = parseArgs({
     turns: { type: 'string', default: '20' },
     agents: { type: 'string', default: '2' },
     writes: { type: 'string', default: '1000' },
-    against: { type: 'string' },
-    pairs: { type: 'string', default: '6' },
   },
 })
 const HERE = fileURLToPath(new URL('../..', import.meta.url))
-const RATE_SECONDS = 5
 const folder = mkdtempSync(path.join(os.tmpdir(), 'paceline-journal-'))
 process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
 
@@ -60,20 +56,20 @@ const server = createServer((request, response) => {
 await once(server.listen(0, '127.0.0.1'), 'listening')
 const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 
-function paceline(home: string, ...args: readonly string[]) {
+function paceline(...args: readonly string[]) {
   const env = { ...process.env, AWS_ACCESS_KEY_ID: 'bench', AWS_SECRET_ACCESS_KEY: 'bench-secret', TMPDIR: folder }
-  const words = [path.join(home, 'bin/paceline.js'), ...args, '--endpoint', endpoint, '--json']
+  const words = [path.join(HERE, 'bin/paceline.js'), ...args, '--endpoint', endpoint, '--json']
   const child = spawn(process.execPath, words, { env, stdio: ['ignore', 'pipe', 'ignore'] })
   return { child, printed: text(child.stdout) }
 }
 
-function start(home: string, keys: object) {
+function start(keys: object) {
   objects.clear()
   acknowledged.clear()
   const out = mkdtempSync(path.join(folder, 'results-'))
   const stage = { name: 'failover', order: 1, type: 'integrity', objects: 100, size: '4KiB', ...keys }
   writeFileSync(`${out}.yaml`, JSON.stringify({ target: 's3://bucket/bench/', distributed: { stages: [stage] } }))
-  return { out, ...paceline(home, 'run', `${out}.yaml`, '--agents', values.agents, '--out', out) }
+  return { out, ...paceline('run', `${out}.yaml`, '--agents', values.agents, '--out', out) }
 }
 
 /** The process and all below it. */
@@ -91,7 +87,7 @@ function familyOf(pid: number): number[] {
 async function killOnce(): Promise<number> {
   // A write comes with a read before it and two reads of other lanes.
   const iops = Math.ceil((4 * Number(values.writes)) / Number(values.agents))
-  const { out, child, printed } = start(HERE, { duration: '60s', io_rate: { iops } })
+  const { out, child, printed } = start({ duration: '60s', io_rate: { iops } })
   while (acknowledged.size < Number(values.agents)) {
     if (child.exitCode !== null) throw new Error(`The run ended early: ${await printed}`)
     await sleep(50)
@@ -102,7 +98,7 @@ async function killOnce(): Promise<number> {
   for (const pid of family) process.kill(pid, 'SIGKILL')
   await printed
   const dir = path.join(out, readdirSync(out)[0] ?? '')
-  const { verdict, stages } = JSON.parse(await paceline(HERE, 'verify', dir).printed)
+  const { verdict, stages } = JSON.parse(await paceline('verify', dir).printed)
   const ledgers = (await readHeard(dir)).statesOf(ledgerTopic)
   if (stages?.[0].integrity.acknowledged !== sum(ledgers.map((one) => one.acknowledged))) {
     throw new Error(`verify does not know what ${dir} has`)
@@ -116,31 +112,9 @@ async function killOnce(): Promise<number> {
   return ms
 }
 
-/** Writes a second as the server sees them, without the first second. */
-async function rateOf(home: string): Promise<number> {
-  const { printed } = start(home, { duration: `${RATE_SECONDS}s` })
-  const output = await printed
-  const times = allTimes()
-  const last = times.at(-1)
-  if (last === undefined) throw new Error(`${home} wrote nothing: ${output}`)
-  return times.filter((at) => at > last - (RATE_SECONDS - 1) * 1000).length / (RATE_SECONDS - 1)
-}
-
 const lags: number[] = []
 for (let turn = 0; turn < Number(values.turns); turn++) lags.push(await killOnce())
 if (lags.length > 0)
   console.log(`unknown: median ${median(lags).toFixed(1)} ms, most ${Math.max(...lags).toFixed(1)} ms`)
 
-if (values.against !== undefined) {
-  const ratios: number[] = []
-  for (let pair = 0; pair < Number(values.pairs); pair++) {
-    // They take turns at going first, so that a machine that warms up or slows down favours neither.
-    const before = pair % 2 === 0 ? await rateOf(values.against) : null
-    const [own, other] = [await rateOf(HERE), before ?? (await rateOf(values.against))]
-    console.log(`${own.toFixed(0)} writes a second, and ${other.toFixed(0)} in ${values.against}`)
-    ratios.push(own / other)
-  }
-  console.log(`rate: ${median(ratios).toFixed(2)} of the other checkout's`)
-  if (median(ratios) <= 0.9) process.exitCode = 1
-}
 server.close().closeAllConnections()

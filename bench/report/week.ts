@@ -2,7 +2,7 @@
  * Measures `paceline report` on a made-up week of rows of 1 s from three agents, and on a tenth of it. The first report of a folder makes the
  * logs from the agents' own files, as the end of a run does. The second one only reads the logs.
  *
- *   node bench/report/week.ts [--days 7] [--agents 3] [--keep DIR]
+ *   npm run bench -- report [--days 7] [--agents 3] [--keep DIR]
  *
  * It fails if a report takes a minute of CPU time or 1 GB, or if ten times the rows take more than twelve times as long. The folder of a week
  * takes 1 GB on the disk.

@@ -1,10 +1,10 @@
 /** Records the CPU time of a process and of all its descendants, from /proc (Linux). */
 
 import { readFileSync } from 'node:fs'
-import { costOf } from '../cost.ts'
-import { sum } from '../statistics.ts'
+import { costOf } from './cost.ts'
+import { sum } from './statistics.ts'
 
-const SAMPLE_MS = 50
+const SAMPLE_MS = 20
 
 interface Sample {
   /** As `Date.now()`. */
