@@ -205,7 +205,9 @@ it.skipIf(!isRoot || !existsSync('/dev/loop-control'))(
     const emptyShares = () => devices.map((device) => readFileSync(device).filter((byte) => byte === 0).length / MIB)
 
     expect((await ended(cluster, `${line} --allow ${devices[0]}`, 2)).stderr).toContain(`the data on ${devices[1]}`)
-    const { storage } = summaryOf(await ended(cluster, `${allowed} --existing`))
+    const { storage, stages } = summaryOf(await ended(cluster, `${allowed} --existing`))
+    // Equal work on several devices is one load, which has a total.
+    expect(stages.flatMap(({ loads = [] }) => loads)).toEqual([])
     expect(storage.map(({ device }) => device)).toEqual(devices)
     expect(emptyShares().map(Math.round)).toEqual([8, 4])
 

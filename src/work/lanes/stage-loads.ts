@@ -60,9 +60,10 @@ function identityOf(positions: readonly number[], work: ExecuteWork): string {
   return entries.every(hasOwnTarget) ? JSON.stringify(entries.map(withoutTarget)) : positions.join()
 }
 
-/** An entry whose path isn't a full URI works on the plan's target. */
-function hasOwnTarget({ laneGroup, uris, pattern = uris[0] }: WorkloadOp): boolean {
-  return laneGroup !== undefined && pattern === uris[0]
+/** An entry whose path isn't a full URI works on the plan's target. A raw device is a target by itself. */
+function hasOwnTarget(entry: WorkloadOp): boolean {
+  const { laneGroup, uris, pattern = uris[0] } = entry
+  return laneGroup !== undefined && (pattern === uris[0] || isOnRawDevice(entry))
 }
 
 /**
