@@ -152,8 +152,11 @@ export class OwnStages {
       if (this.#isAborting) mesh.ready(plan, sequence, status, hasBegun(result) ? payload : '')
       return
     }
-    if (this.#reported?.killedBy !== undefined)
+    if (this.#reported?.killedBy !== undefined) {
+      // Only a few members get the report, but every command hears the progress.
+      this.#tell(sequence, { ...afterWork(this.#progress), row: undefined, isKilled: true })
       return await kills.carryOut(this.#reported, plan, { sequence, status, payload })
+    }
     await beforeReady?.(plan, { sequence, status, payload })
     // A new folder and a large report are synced in any case, which must not last into the next stage.
     if (holdsSyncs(this.#start.spec) && (sequence === 1 || whole !== null)) await atMost(SYNCS_MS, recorder.written)
@@ -385,15 +388,7 @@ export class OwnStages {
     const { optional, barrier } = this.#start.spec.stages[sequence - 1] ?? {}
     // A failure that excludes this agent or aborts the plan is reported at once.
     if (status === 'ok' || optional || barrier?.policy === 'best_effort') {
-      const over = {
-        ...this.#progress,
-        opsPerSecond: 0,
-        bytesPerSecond: 0,
-        p99Ns: 0,
-        waiting: undefined,
-        host: undefined,
-        isOver: true,
-      }
+      const over = afterWork(this.#progress)
       const crowdedMs = this.#options.mesh.crowdedMs?.() ?? 0
       await this.commands.untilEnded(sequence, names, {
         signal,
@@ -418,6 +413,11 @@ export class OwnStages {
   #stageName(sequence: number): string {
     return this.#start.spec.stages[sequence - 1]?.name ?? `stage ${sequence}`
   }
+}
+
+/** Returns what an agent reports after its work has ended: its last counts, without rates. */
+function afterWork(last: StageProgress): StageProgress {
+  return { ...last, opsPerSecond: 0, bytesPerSecond: 0, p99Ns: 0, waiting: undefined, host: undefined, isOver: true }
 }
 
 /** Returns the warnings about this agent's rows and its log, if a full disk or another fault has kept lines out of them. */

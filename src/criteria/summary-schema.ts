@@ -50,7 +50,7 @@ export const absenceSchema = z.object({
   backIn: number.nullable().describe('`sequence` of the iteration in which the agent rejoined; null if it never did'),
   isInTime: z.boolean().describe('true if the agent came back within `rejoin`'),
   isResumed: z.literal(true).optional().describe('true if the agent came back because the run was [resumed](#resumed)'),
-  from: number.describe("the agent's last sign of life, as Unix time in ms on the leader's clock"),
+  from: number.describe("the agent's last sign of life or its `--kill`, as Unix time in ms on the leader's clock"),
   until: number.nullable().describe('when the agent took part again; null if it never did'),
   lacking: z
     .array(number)

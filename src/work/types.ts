@@ -518,8 +518,10 @@ export interface StageProgress {
   readonly failure?: string | undefined
   /** The pause of the storage that is going on, if any. */
   readonly waiting?: Waiting | undefined
-  /** The agent's work has ended, and it waits for the submitter's commands. */
+  /** The agent's work has ended, and it waits for the submitter's commands or for its kill. */
   readonly isOver?: boolean | undefined
+  /** This is its last report, because `--kill` ends its process. */
+  readonly isKilled?: boolean | undefined
   /** The latencies of each operation since the end of the warm-up. */
   readonly latencies?: readonly LatencyBins[] | undefined
   /** What was done since the last report. Missing if the stage makes no rows over time. */

@@ -4,6 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect, it, vi } from 'vitest'
+import { readSummary } from '../../src/results/mod.ts'
 import { formatMilliseconds } from '../../src/shared/format.ts'
 import { expectFitAndAccessible, hasChromium, launch, openPage, SCREENS } from './browser.ts'
 import { Cluster } from './cluster.ts'
@@ -42,12 +43,17 @@ it.skipIf(!hasChromium)(
     const [, victim, takeover] =
       /Killed the leader (\S+) at .*?\. (\S+ took over after [\d.]+ m?s)\./.exec(run.stdout) ?? []
     expect(run.stdout).toContain(`results: ${dir}\n`)
+    expect(run.stderr).toContain(`${victim} was killed by --kill\n`)
+    expect(run.stderr).not.toMatch(/\blost\b/)
+    const { away = [], events = [] } = await readSummary(dir)
+    expect(Math.abs((away[0]?.from ?? 0) - (events[0]?.at ?? 0))).toBeLessThan(events[0]?.takeoverMs ?? 0)
 
     const report = await openPage(browser, pathToFileURL(path.join(dir, 'report.html')).href, SCREENS[0])
     for (const page of [live, report]) {
       expect(await page.locator('#events td:nth-child(3)').allTextContents()).toEqual([
         `${victim} killed by --kill; ${takeover}`,
       ])
+      expect(await page.locator('.head .facts').innerText()).toContain('1 agent killed by --kill')
       expect(await page.locator('.run-charts .legend').first().innerText()).toContain('planned kill')
       expect(await page.locator('.lane .mark').getAttribute('title')).toContain(`(first); ${takeover}`)
       expect(await page.locator('#agents .gone').innerText()).toContain('Included in the results of first.')

@@ -222,7 +222,7 @@ it('with all_or_nothing, the plan aborts at that barrier', async () => {
   const program = await run(cluster, 'all_or_nothing', ['--kill', 'agent-3@1'], { runtime: hasDeno ? 'deno' : 'node' })
   expect(program.end?.code).toBe(1)
   expect(program.stdout).toMatch(/^Killed (the leader )?agent-3 at the barrier of stage 1 \(first\)\./m)
-  expect(program.stderr).toContain('agent-3 was lost')
+  expect(program.stderr).toContain('agent-3 was killed by --kill')
 })
 
 it.each([

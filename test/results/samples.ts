@@ -57,6 +57,8 @@ export interface StageSketch {
   readonly silences?: readonly Omit<Silence, 'peer'>[]
   /** By agent: the values of `--kill` that its report names as the reason of its end. */
   readonly killedBy?: Readonly<Record<string, readonly string[]>>
+  /** By agent: when `--kill` ends it, by its own clock. */
+  readonly killAt?: Readonly<Record<string, number>>
 }
 
 export interface RunSketch {
@@ -115,6 +117,7 @@ export function madeUpRun(sketch: RunSketch): { start: StartDecision; decisions:
         ...(sketch.kill !== undefined && { format: undefined, kill: sketch.kill }),
         kills: sketch.kills?.[name],
         killedBy: stage.killedBy?.[name],
+        killAt: stage.killAt?.[name],
         skipped: work.skipped,
         ioRate: work.ioRate,
         commands: work.commands,

@@ -120,6 +120,7 @@ export const progressSchema = z.object({
   failure: z.string().max(1000).optional(),
   waiting: waitingSchema.optional(),
   isOver: z.boolean().optional(),
+  isKilled: z.boolean().optional(),
 })
 
 /** Kinds of operations in one stage. */

@@ -40,6 +40,8 @@ export interface AgentView extends Loss {
   readonly state: AgentState
   /** Progress in the running stage; null before its first report. */
   readonly progress: StageProgress | null
+  /** It has said that `--kill` ends it. */
+  readonly isKilled?: true
   /** What the former processes of its name had done in the running stage. */
   readonly former?: Counts
   /** From earlier reports, for the time left. */
@@ -148,10 +150,18 @@ export function withDecision(view: PlanView, decision: Decision, unilateral: boo
     progress: null,
   }))
   for (const { peer, name, reason, ...loss } of excluded) {
+    const isKilled = known.get(name)?.isKilled
     known.delete(name)
     if (members.has(name)) continue
     const isLost = reason === 'dead' || reason === 'left' || reason === 'unreachable'
-    agents.push({ peer, name, state: isLost ? 'dead' : 'excluded', progress: null, ...lossIn(loss) })
+    agents.push({
+      peer,
+      name,
+      state: isLost ? 'dead' : 'excluded',
+      progress: null,
+      ...lossIn(loss),
+      ...(isKilled && { isKilled }),
+    })
   }
   for (const agent of known.values()) {
     if (!members.has(agent.name)) agents.push({ ...agent, state: agent.state === 'dead' ? 'dead' : 'excluded' })
@@ -267,7 +277,8 @@ function withReport(agent: AgentView, progress: StageProgress): AgentView {
   const signs = ['ops', 'done', 'listed', 'unfinishedBytes'] as const
   const hasMoved = signs.some((sign) => progress[sign] !== agent.progress?.[sign])
   const readings = withReading(progress, agent.readings)
-  return { ...agent, progress, readings, ...(hasMoved && { movedAt: progress.seconds }) }
+  const moved = hasMoved && { movedAt: progress.seconds }
+  return { ...agent, progress, readings, ...moved, ...(progress.isKilled && { isKilled: true }) }
 }
 
 export function withLeader(view: PlanView, leader: string): PlanView {

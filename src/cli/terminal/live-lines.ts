@@ -110,13 +110,16 @@ function renderPause({ pause }: Totals, { width, color }: RenderOptions): string
 function renderAgents(view: PlanView, options: RenderOptions): string[] {
   const { width, color } = options
   const ready = namesIn(view, 'ready')
+  const gone = namesIn(view, 'dead')
+  const killed = new Set(view.agents.flatMap(({ name, isKilled }) => (isKilled ? name : [])))
   const groups: readonly (readonly [string, Color, string[]])[] = [
     [isWaiting(view) ? 'done' : 'idle', 'green', ready],
     // Once an agent is done, it waits for the others.
     [isWaiting(view) ? 'waiting for' : 'running', 'none', namesIn(view, 'working')],
     ['slow', 'yellow', slowIn(view)],
     ['failed', 'red', namesIn(view, 'failed')],
-    ['lost', 'red', namesIn(view, 'dead')],
+    ['killed', 'none', gone.filter((name) => killed.has(name))],
+    ['lost', 'red', gone.filter((name) => !killed.has(name))],
     ['excluded', 'yellow', namesIn(view, 'excluded')],
   ]
   const lines: string[] = []

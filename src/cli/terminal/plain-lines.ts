@@ -13,6 +13,7 @@ import {
 import { describePlanLeft } from '../../agent/control/time-left.ts'
 import { describeLoss, someOf } from '../../barrier/mod.ts'
 import { slowAgentsNow } from '../../report/mod.ts'
+import { KILLED } from '../../shared/deeds.ts'
 import { formatBytes, formatCount, formatRate, formatSeconds } from '../../shared/format.ts'
 import { printable } from '../../shared/width.ts'
 import { describeStandstill } from './standstill.ts'
@@ -67,8 +68,10 @@ function agentChanges(before: PlanView, after: PlanView): string[] {
   const changed = after.agents.filter(({ peer, state }) => state !== old.get(peer))
   const known = new Set(before.agents.map(({ name }) => name))
   const isBack = ({ peer, name }: AgentView) => (old.has(peer) ? old.get(peer) === 'dead' : known.has(name))
+  const dead = changed.filter(({ state }) => state === 'dead')
   const groups = [
-    ['was lost', 'were lost', changed.filter(({ state }) => state === 'dead')],
+    [`was ${KILLED}`, `were ${KILLED}`, dead.filter(({ isKilled }) => isKilled)],
+    ['was lost', 'were lost', dead.filter(({ isKilled }) => !isKilled)],
     ['is back', 'are back', changed.filter((one) => isBack(one) && (one.state === 'working' || one.state === 'ready'))],
     ['was excluded', 'were excluded', changed.filter(({ state }) => state === 'excluded')],
     ['failed', 'failed', changed.filter(({ state }) => state === 'failed')],
@@ -82,7 +85,7 @@ function agentChanges(before: PlanView, after: PlanView): string[] {
 }
 
 function whatIsKnown(agent: AgentView): string {
-  const known = agent.state === 'dead' ? describeLoss(agent) : ''
+  const known = agent.state === 'dead' && !agent.isKilled ? describeLoss(agent) : ''
   return known && ` (${known})`
 }
 

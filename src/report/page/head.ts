@@ -1,5 +1,6 @@
 /** The top of the page, and the first sheet of its print: the verdict, a line for each stage, the reasons, and what was tested. */
 
+import { KILLED } from '../../shared/deeds.ts'
 import { formatDate, formatSeconds, plural } from '../../shared/format.ts'
 import type { Headline, Overview, ShownCheck, ShownFinding, Tested } from '../shown.ts'
 import type { ReportData } from '../types.ts'
@@ -46,12 +47,19 @@ function facts(data: ReportData): HTMLElement[] {
     h('time', { datetime: new Date(data.origin).toISOString() }, formatDate(data.origin)),
     h('span', {}, data.overview.verdict.tone === 'running' ? `${time} so far` : `took ${time}`),
     ...resumed(data),
+    ...kills(data),
     ...losses(data),
   ]
 }
 
 function resumed({ resumes = 0 }: ReportData): HTMLElement[] {
   return resumes === 0 ? [] : [h('strong', {}, `resumed after ${plural(resumes, 'interruption')}`)]
+}
+
+/** "1 agent killed by --kill", also if it came back. That was asked for, so it isn't a warning. */
+function kills({ stages }: ReportData): HTMLElement[] {
+  const { size } = new Set(stages.flatMap(({ killed = [] }) => killed))
+  return size === 0 ? [] : [h('strong', {}, `${plural(size, 'agent')} ${KILLED}`)]
 }
 
 /** "1 agent lost", "2 agents excluded". */

@@ -2,7 +2,7 @@
 
 import type { Exclusion } from '../../barrier/mod.ts'
 import type { Absence, EndedAttempt, RunSummary, StageSummary } from '../../criteria/mod.ts'
-import { type DecisionLine, figuredAgents, type StageRecord } from '../reports/plan-record.ts'
+import { type DecisionLine, figuredAgents, figuredProcesses, type StageRecord } from '../reports/plan-record.ts'
 
 /**
  * Returns the field `away` of a summary: for each time that a plan with `rejoin` lost an agent, when that was, when the agent came back,
@@ -36,7 +36,7 @@ export function absencesOf(
           backIn: back?.backIn ?? null,
           isInTime: inStage?.isInTime ?? false,
           ...(isResumed && { isResumed }),
-          from: lostAt ?? lastSeen(agent, during[0], lines),
+          from: Math.max(lostAt ?? lastSeen(agent, during[0], lines), killTimeOf(lost, record)),
           until: back?.until ?? null,
           lacking: during.filter(({ counted }) => !counted.includes(agent)).map(({ sequence }) => sequence),
         },
@@ -59,6 +59,14 @@ export function returnOf(lost: Exclusion, stage: StageRecord): { until: number; 
   const { openedAt = Number.NEGATIVE_INFINITY } = stage.decision?.kind === 'release' ? stage.decision : {}
   const until = Math.max(backAt, lateByMs === undefined ? backAt : openedAt + lateByMs)
   return { until, isInTime: until <= dueAt }
+}
+
+/** Returns when `--kill` ended the lost process, or else 0. Its last sign of life may be a heartbeat earlier. */
+function killTimeOf({ name, backAt = Number.POSITIVE_INFINITY }: Exclusion, stage: StageRecord): number {
+  const times = figuredProcesses(stage).flatMap(({ agent, killAt, offsetMs }) =>
+    agent === name && killAt !== undefined ? killAt + offsetMs : [],
+  )
+  return times.find((at) => at < backAt) ?? 0
 }
 
 /** The next attempt begins with all agents. Undefined until its first iteration has a report. */

@@ -12,6 +12,7 @@ import {
 import { renderBlock } from '../../../src/cli/terminal/live-lines.ts'
 import { showProgress, showSpinner } from '../../../src/cli/terminal/mod.ts'
 import { PLAIN_INTERVAL_MS, plainChanges, plainPauseMs, plainStatus } from '../../../src/cli/terminal/plain-lines.ts'
+import { NOT_BEGUN } from '../../../src/io/mod.ts'
 import { wantsColor } from '../../../src/shared/paint.ts'
 import { columnsOf, printableLines } from '../../../src/shared/width.ts'
 import { madeUpRun } from '../../results/samples.ts'
@@ -339,6 +340,22 @@ describe('without a terminal', () => {
     expect(plainChanges(silent, tell(silent, { dead: [peer], ended: [peer] }))).toEqual([
       'beta was lost (its process ended)',
     ])
+  })
+
+  it("an agent that has announced its kill isn't called lost", () => {
+    const [alpha, beta] = [agent('alpha'), agent('beta')]
+    const healthy = view({ agents: [alpha, beta] })
+    const last = { ...NOT_BEGUN, isOver: true, isKilled: true }
+    const told = withProgress(healthy, beta.peer, healthy.sequence, last, NOW)
+    const gone = withDigest(told, {
+      ...{ plan: { number: 1, uid: 'one' }, sequence: told.sequence, digestSequence: 1 },
+      ...{ ready: [], waiting: [], failed: [], dead: [alpha.peer, beta.peer], ended: [alpha.peer, beta.peer] },
+    })
+
+    expect(plainChanges(healthy, told)).toEqual([])
+    expect(plainChanges(told, gone)).toEqual(['beta was killed by --kill', 'alpha was lost (its process ended)'])
+    const block = renderBlock(gone, { width: 100, color: false, now: NOW }).map((line) => line.trim())
+    expect(block).toEqual(expect.arrayContaining(['killed 1: beta', 'lost 1: alpha']))
   })
 
   it('an agent that was lost and answers again is back', () => {

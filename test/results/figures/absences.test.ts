@@ -50,6 +50,15 @@ const IN_TURN: readonly Sketch[] = [
   ['abc'],
 ]
 
+it.each([
+  ['from its kill, and not from its last heartbeat', 1900, 1900],
+  ['from its crash if only its successor was killed', 3000, 1250],
+])('an agent is away %s', (_, killedAfterMs, fromMs) => {
+  const kill = { killedBy: { a: ['a@1'] }, killAt: { a: STARTED_AT + killedAfterMs } }
+  const { summary } = runOf([['bc', { ...restarted('a'), ...kill }], ['abc'], ['abc']])
+  expect(summary.away?.map(({ from }) => from - STARTED_AT)).toEqual([fromMs])
+})
+
 it('passes if agents come back within rejoin, and says when they were away', () => {
   const { summary, report } = runOf(IN_TURN)
   expect(summary.checks.filter(({ verdict }) => verdict !== 'passed')).toEqual([])

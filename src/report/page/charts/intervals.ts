@@ -94,3 +94,15 @@ export function figuresIn(stage: StageSeries, line: LoadSeries, { from, to }: Pe
     maxUs: us(work.maxNs),
   }
 }
+
+/**
+ * Returns where a chart of these stages shades an event, in seconds after `origin`. What happens at the last barrier, such as a kill, comes
+ * after the chart's lines, so its shade begins at their end.
+ */
+export function placeOfEvent(
+  { at, ms }: { readonly at: number; readonly ms: number },
+  stages: readonly Pick<StageSeries, 'to'>[],
+  origin: number,
+): { from: number; to: number } {
+  return { from: Math.min((at - origin) / 1000, stages.at(-1)?.to ?? 0), to: (at + ms - origin) / 1000 }
+}

@@ -6,7 +6,7 @@ import { stageName } from '../stages.ts'
 import { compare } from '../table.ts'
 import type { ChartLine } from './chart.ts'
 import type { Landmark, Shade } from './chart-marks.ts'
-import { edgesOf, type Measure, valuesAtEdges } from './intervals.ts'
+import { edgesOf, type Measure, placeOfEvent, valuesAtEdges } from './intervals.ts'
 import { listedLoads } from './listed-loads.ts'
 import type { TimeSpec } from './time-chart.ts'
 
@@ -102,10 +102,9 @@ export function frameOf(
   stages: readonly StageSeries[],
   data: ReportData,
 ): Pick<TimeSpec, 'load' | 'xs' | 'landmarks' | 'shades'> {
-  const events = data.overview.events.marks.flatMap((event) => {
-    const stage = stages.find(({ sequence }) => sequence === event.sequence)
-    return stage === undefined ? [] : shadeOf(event, stage, data.origin)
-  })
+  const events = data.overview.events.marks
+    .filter((event) => stages.some(({ sequence }) => sequence === event.sequence))
+    .map((event) => shadeOf(event, stages, data.origin))
   const starts = stages.map(({ sequence, from }) => ({ at: from, text: stageName(data, sequence), strong: false }))
   const changes = stages.flatMap((stage) => changesOf(stage, data))
   const landmarks = [
@@ -139,8 +138,7 @@ function changesOf({ sequence, from: start }: StageSeries, { stages }: ReportDat
   return changes.map(({ from, until, text }) => ({ kind: 'change', from: start + from, to: start + until, text }))
 }
 
-function shadeOf({ at, ms, kinds, text }: EventMark, stage: StageSeries, origin: number): Shade {
-  const [, kind = 'slow'] = Object.entries(EVENT_SHADES).find(([name]) => kinds.some((own) => own === name)) ?? []
-  // What happens at the barrier, such as a kill, is marked at the end of the stage's lines, where a chart may end.
-  return { kind, from: Math.min((at - origin) / 1000, stage.to), to: (at + ms - origin) / 1000, event: text }
+function shadeOf(mark: EventMark, stages: readonly StageSeries[], origin: number): Shade {
+  const [, kind = 'slow'] = Object.entries(EVENT_SHADES).find(([name]) => mark.kinds.some((own) => own === name)) ?? []
+  return { kind, ...placeOfEvent(mark, stages, origin), event: mark.text }
 }
