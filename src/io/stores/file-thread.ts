@@ -4,7 +4,14 @@
  */
 
 import { closeSync, constants, openSync } from 'node:fs'
-import { parentPort, Worker } from 'node:worker_threads'
+import {
+  MessageChannel,
+  type MessagePort,
+  parentPort,
+  receiveMessageOnPort,
+  Worker,
+  workerData,
+} from 'node:worker_threads'
 import { classOf, codeOf, type ErrorClass, IoError, messageOf } from '../../shared/io-errors.ts'
 import { whileMoving } from '../system/answering.ts'
 import { newClockLink, takeParentClock, tellTimeWhenAsked } from '../system/thread-clock.ts'
@@ -16,6 +23,8 @@ type Calls = Record<string, (...args: never[]) => unknown>
 /** In place of an answer: the call is still making progress. */
 const MOVED = 'moved'
 const TELL_MS = 100
+/** So far below zero that the calls under way can't change the sign. */
+const CLOSED = -(2 ** 30)
 
 interface Answer {
   readonly value?: unknown
@@ -35,6 +44,10 @@ export class FileThread<Own extends Calls> {
   readonly #worker: Worker
   /** Oldest first, which is the order of the answers. */
   readonly #waiting: PromiseWithResolvers<Answer>[] = []
+  /** Shared memory, on which the thread sleeps: the calls that it hasn't begun, or CLOSED. */
+  readonly #bell = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
+  /** Calls have a port of their own, because Deno can't read from the parent's port without the event loop. */
+  readonly #calls = new MessageChannel()
   #moves = 0
   #lost: IoError | null = null
 
@@ -42,7 +55,12 @@ export class FileThread<Own extends Calls> {
   constructor(beside: string, settings: unknown) {
     const entry = new URL(beside.endsWith('.ts') ? './file-worker.ts' : './file-worker.js', beside)
     const clock = newClockLink()
-    this.#worker = new Worker(entry, { workerData: { settings, clock }, name: 'files' })
+    const port = this.#calls.port2
+    this.#worker = new Worker(entry, {
+      workerData: { settings, clock, port, bell: this.#bell },
+      transferList: [port],
+      name: 'files',
+    })
     tellTimeWhenAsked(clock, this.#worker)
     this.#worker.on('message', (answer: Answer | typeof MOVED) => {
       if (answer === MOVED) this.#moves++
@@ -78,7 +96,9 @@ export class FileThread<Own extends Calls> {
     if (this.#lost !== null) throw this.#lost
     const answer = Promise.withResolvers<Answer>()
     this.#waiting.push(answer)
-    this.#worker.postMessage(message, movedIn(message?.[1]))
+    this.#calls.port1.postMessage(message, movedIn(message?.[1]))
+    Atomics.add(this.#bell, 0, 1)
+    Atomics.notify(this.#bell, 0)
     const { value, error } = await answer.promise
     if (error !== undefined) throw Object.assign(new Error(error.message), error)
     return value
@@ -93,6 +113,10 @@ export class FileThread<Own extends Calls> {
   close(last?: Promise<unknown>): void {
     const end = (): void => {
       this.#lose(new IoError('TIMED_OUT', 'the storage did not answer before the stage ended'))
+      // Deno doesn't end a thread that sleeps.
+      Atomics.store(this.#bell, 0, CLOSED)
+      Atomics.notify(this.#bell, 0)
+      this.#calls.port1.close()
       void this.#worker.terminate().catch(() => {})
     }
     this.#worker.unref()
@@ -117,15 +141,25 @@ export function tellProgress(): void {
  */
 export function serve(calls: Calls): void {
   takeParentClock()
-  parentPort?.on('message', (asked: [string, never[]] | null) => {
-    try {
-      const value = asked && calls[asked[0]]?.(...asked[1])
-      parentPort?.postMessage({ value }, movedIn(value))
-    } catch (error) {
-      const message = messageOf(error).replace(/\/proc\/self\/fd\/\d+\//g, () => String(asked?.[1][0]))
-      parentPort?.postMessage({ error: { code: codeOf(error), errorClass: classOf(error), message } })
-    }
-  })
+  const { port, bell }: { readonly port: MessagePort; readonly bell: Int32Array } = workerData
+
+  // A turn of the event loop for each call would cost as much as a small read.
+  for (;;) {
+    while (Atomics.load(bell, 0) === 0) Atomics.wait(bell, 0, 0)
+    if (Atomics.sub(bell, 0, 1) < 0) return
+
+    const answer = answerTo(receiveMessageOnPort(port)?.message, calls)
+    parentPort?.postMessage(answer, movedIn(answer.value))
+  }
+}
+
+function answerTo(asked: [name: string, args: never[]] | null, calls: Calls): Answer {
+  try {
+    return { value: asked && calls[asked[0]]?.(...asked[1]) }
+  } catch (error) {
+    const message = messageOf(error).replace(/\/proc\/self\/fd\/\d+\//g, () => String(asked?.[1][0]))
+    return { error: { code: codeOf(error), errorClass: classOf(error), message } }
+  }
 }
 
 /**

@@ -50,13 +50,13 @@ class Lines {
     this.#end = ` run=${run} object=${name}\n`
   }
 
-  /** Writes the line for `offset` to the byte `at` of `view`. */
-  write(view: DataView, at: number, offset: number): void {
+  /** Writes the line for `offset` to the start of a sector. */
+  write(view: DataView, offset: number): void {
     this.#moveTo(offset)
     const line = this.#line
     const last = this.#length - 4
-    for (let index = 0; index < last; index += 4) view.setInt32(at + index, line.getInt32(index, true), true)
-    view.setInt32(at + last, line.getInt32(last, true), true)
+    for (let index = 0; index < last; index += 4) view.setInt32(index, line.getInt32(index, true), true)
+    view.setInt32(last, line.getInt32(last, true), true)
   }
 
   /** Tells whether the sector at this offset of a whole object begins with its line. */
@@ -88,16 +88,20 @@ export function contentsOf(identity: Identity, version: number, size: number, fr
   return fillContents(Buffer.alloc(size), identity, version, from)
 }
 
+/** Each sector is made here and then copied, which costs less than a new view of it for its checksum. */
+const draft = Buffer.alloc(SECTOR_BYTES)
+const draftView = viewOf(draft)
+const draftBody = draft.subarray(0, CHECKSUM_AT)
+
 /** Like `contentsOf`, into `data`, which it returns. */
 export function fillContents<Data extends Buffer>(data: Data, identity: Identity, version: number, from = 0): Data {
-  const { buffer, byteOffset } = data
-  const view = viewOf(data)
   const seed = hashText(`${identity.run} ${identity.name}`)
   const lines = new Lines(identity, version)
   for (let at = 0; at < data.length; at += SECTOR_BYTES) {
-    new Random(hashNumbers(seed, version, from + at)).fill(view, at, at + CHECKSUM_AT)
-    lines.write(view, at, from + at)
-    view.setUint32(at + CHECKSUM_AT, crc32(new DataView(buffer, byteOffset + at, CHECKSUM_AT)), true)
+    new Random(hashNumbers(seed, version, from + at)).fill(draftView, 0, CHECKSUM_AT)
+    lines.write(draftView, from + at)
+    draftView.setUint32(CHECKSUM_AT, crc32(draftBody), true)
+    data.set(draft, at)
   }
   return data
 }
