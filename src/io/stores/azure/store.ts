@@ -14,7 +14,7 @@ import { encodeKey, queryOf } from '../http/keys.ts'
 import { type ListedPage, type Listing, pageSize } from '../http/listing.ts'
 import { sendParts, type Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type StoreParts, type Version } from '../http/store.ts'
-import { decodeEntities, decodeUrl, markersCalled, pagesOf, tagSet, textOf } from '../http/xml.ts'
+import { decodeEntities, decodeUrl, markersCalled, pagesOf, tagSet, textOf, valuesOf } from '../http/xml.ts'
 import type { Call, ObjectRef } from '../types.ts'
 import { parsePlace } from './settings.ts'
 
@@ -33,7 +33,10 @@ const FOLDERS_AT_ONCE = 16
 /** In a list of blocks, these headers describe the list. The blob gets them with `x-ms-blob-` in front. */
 const BLOB_HEADERS = /^(?:content-(?:type|encoding|language|disposition)|cache-control)$/
 
-const SIZE = /<Content-Length>(\d+)</
+const NAMES = /<Name([^>]*)>([^<]*)/g
+const SIZES = /<Content-Length>(\d+)</g
+/** Accounts with a hierarchical namespace list their folders too. */
+const FOLDER = /<ResourceType>directory</
 
 /** One entry of a listing. */
 interface Blob {
@@ -41,8 +44,26 @@ interface Blob {
   readonly xml: string
 }
 
-/** Accounts with a hierarchical namespace list their folders too. */
-const isFolder = ({ xml }: Blob): boolean => xml.includes('<ResourceType>directory<')
+const isFolder = ({ xml }: Blob): boolean => FOLDER.test(xml)
+
+function keysIn(xml: string): string[] {
+  return valuesOf(xml, NAMES, (attributes, name) =>
+    attributes.includes('Encoded="true"') ? decodeUrl(name) : decodeEntities(name),
+  )
+}
+
+function blobsIn(page: string): Blob[] {
+  const [, ...blobs] = page.split('<Blob>')
+  return blobs.map((xml) => ({ key: keysIn(xml)[0] ?? '', xml }))
+}
+
+/** Dividing a page into its entries costs more than all the rest, so only a page with folders is divided. */
+function withoutFolders(page: string): string {
+  if (!FOLDER.test(page)) return page
+  return blobsIn(page)
+    .flatMap((blob) => (isFolder(blob) ? [] : blob.xml))
+    .join('')
+}
 
 /** Uploads, copies, tags, lists and deletes block blobs below one prefix of an Azure container. */
 export class AzureStore extends HttpStore {
@@ -227,14 +248,17 @@ export class AzureStore extends HttpStore {
   }
 
   protected async *pages(listing: Listing): AsyncIterable<ListedPage> {
-    for await (const blobs of this.#blobs(listing, listing.hasVersions ? 'versions' : '')) {
-      const objects = blobs.filter((blob) => !isFolder(blob))
-      const sizes = listing.hasSizes === true ? objects.flatMap(({ xml }) => SIZE.exec(xml)?.[1] ?? []) : []
-      yield { names: objects.map(({ key }) => key), sizes: sizes.map(Number) }
+    for await (const { text } of this.#answers(listing, listing.hasVersions ? 'versions' : '')) {
+      const objects = withoutFolders(text)
+      yield { names: keysIn(objects), sizes: listing.hasSizes === true ? valuesOf(objects, SIZES, Number) : [] }
     }
   }
 
   async *#blobs(listing: Omit<Listing, 'hasVersions'>, include: string): AsyncGenerator<readonly Blob[], undefined> {
+    for await (const { text } of this.#answers(listing, include)) yield blobsIn(text)
+  }
+
+  #answers(listing: Omit<Listing, 'hasVersions'>, include: string): AsyncIterable<{ readonly text: string }> {
     const { prefix, deadline, call } = listing
     const ask = ([marker = '']: readonly string[]) => {
       const query = queryOf({
@@ -249,13 +273,7 @@ export class AzureStore extends HttpStore {
         .getText('azureList', this.#containerPath, query, { deadline, call })
         .catch(this.endpoint.failAtBucket)
     }
-    for await (const { text } of pagesOf(ask, markersCalled('NextMarker'))) {
-      const [, ...blobs] = text.split('<Blob>')
-      yield blobs.map((xml) => {
-        const [, attributes = '', name = ''] = /<Name([^>]*)>([^<]*)/.exec(xml) ?? []
-        return { key: attributes.includes('Encoded="true"') ? decodeUrl(name) : decodeEntities(name), xml }
-      })
-    }
+    return pagesOf(ask, markersCalled('NextMarker'))
   }
 
   async createBucket(): Promise<void> {

@@ -97,9 +97,11 @@ export function parseListSizes(text: string): number[] {
   return valuesOf(text, /<Size>(\d+)<\/Size>/g, Number)
 }
 
-function valuesOf<T>(text: string, pattern: RegExp, read: (value: string) => T): T[] {
+/** Reads the first two groups of each match of a global pattern. */
+export function valuesOf<T>(text: string, pattern: RegExp, read: (first: string, second: string) => T): T[] {
   const values: T[] = []
-  for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) values.push(read(match[1] ?? ''))
+  for (let match = pattern.exec(text); match !== null; match = pattern.exec(text))
+    values.push(read(match[1] ?? '', match[2] ?? ''))
   return values
 }
 
