@@ -3,6 +3,8 @@
  * with this one.
  *
  *   npm run bench -- start [--agents 1,3] [--runs 5] [FOLDER ...]
+ *
+ * With `--hosts`, it runs hosts.ts instead: the only benchmark of a start on other hosts.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -13,12 +15,22 @@ import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { median } from '../statistics.ts'
+import { timeOnHosts } from './hosts.ts'
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { agents: { type: 'string', default: '1,3' }, runs: { type: 'string', default: '5' } },
+  options: {
+    agents: { type: 'string', default: '1,3' },
+    runs: { type: 'string', default: '5' },
+    hosts: { type: 'boolean', default: false },
+  },
 })
-const homes = [fileURLToPath(new URL('../..', import.meta.url)), ...positionals]
+const homes = [fileURLToPath(new URL('../..', import.meta.url)), ...positionals.map((home) => path.resolve(home))]
+if (values.hosts) {
+  await timeOnHosts(homes, Number(values.runs))
+  process.exit(0)
+}
+
 const folder = mkdtempSync(path.join(os.tmpdir(), 'paceline-start-'))
 process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
 const plan = path.join(folder, 'plan.yaml')
