@@ -156,7 +156,8 @@ function pack({ home, launcher, output }) {
     .filter((name) => statSync(path.join(home, name)).isFile())
     .sort()
   const files = names.map((name) => ({ name, content: readFileSync(path.join(home, name)) }))
-  const id = hashOf(files.flatMap(({ name, content }) => [`${name}\n`, content])).slice(0, 32)
+  // Hosts tell builds apart by this checksum.
+  const id = hashOf([launcher, ...files.flatMap(({ name, content }) => [`${name}\n`, content])]).slice(0, 32)
   const parts = [launcher]
   let offset = launcher.length
   const list = files.map(({ name, content }) => {

@@ -2,8 +2,8 @@
 
 import { execFile } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
-import { createReadStream, existsSync } from 'node:fs'
-import { readFile, stat } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { open, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -18,6 +18,9 @@ import type { HostFacts } from './survey.ts'
 
 /** On each host, this one included. The launcher keeps as many of what it unpacks. */
 const VERSIONS_KEPT = 3
+
+/** As `pack` in scripts/executable.js writes it. */
+const TRAILER_BYTES = 96
 
 const run = promisify(execFile)
 const compress = promisify(gzip)
@@ -44,9 +47,17 @@ async function findProgram(platform: string): Promise<Program> {
     const what = `There is no program for ${platform}: put paceline-${platform} into ${path.dirname(file)}`
     throw new PacelineError('NO_PROGRAM', what)
   }
-  const hash = createHash('sha256')
-  for await (const chunk of createReadStream(file)) hash.update(chunk)
+  const hash = createHash('sha256').update(await trailerOf(file))
   return { file, version: `${ownVersion()}-${hash.digest('hex').slice(0, 12)}` }
+}
+
+/** The end of an executable has a checksum of all its content, so reading the other 130 MB would only delay each start. */
+async function trailerOf(file: string): Promise<Buffer> {
+  await using handle = await open(file)
+  const { size } = await handle.stat()
+  const trailer = Buffer.alloc(Math.min(size, TRAILER_BYTES))
+  await handle.read(trailer, 0, trailer.length, size - trailer.length)
+  return trailer
 }
 
 /** Whether this process is the one-file executable. */
@@ -62,10 +73,11 @@ function besideOwn(platform: string): string {
 /** In a checkout or an installed package. The script builds it again only if a source has changed. */
 async function builtFor(platform: string): Promise<string> {
   const root = fileURLToPath(new URL('../../../..', import.meta.url))
-  const scripts = ['with-node.js', 'executable.js'].map((name) => path.join(root, 'scripts', name))
-  const node = process.versions.deno === undefined ? process.execPath : 'node'
+  const script = (name: string): string => path.join(root, 'scripts', name)
+  // The Node in the PATH may be too old.
+  const [node, ...before] = process.versions.deno === undefined ? [process.execPath] : ['node', script('with-node.js')]
   try {
-    const { stdout } = await run(node, [...scripts, '--if-changed', '--where', platform])
+    const { stdout } = await run(node, [...before, script('executable.js'), '--if-changed', '--where', platform])
     return path.join(stdout.trimEnd().split('\n').at(-1) ?? '', `paceline-${platform}`)
   } catch (error) {
     // The first line only repeats the command.

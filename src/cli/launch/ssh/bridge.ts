@@ -12,8 +12,8 @@ ${IS_LISTENING}
 looks=0
 until is_listening "$1"; do
   looks=$((looks + 1))
-  [ $looks -lt 50 ] && echo || exit 1
-  if [ $looks -lt 10 ]; then sleep 0.1; else sleep 0.5; fi
+  [ $looks -lt 65 ] && echo || exit 1
+  if [ $looks -lt 30 ]; then sleep 0.1; else sleep 0.5; fi
 done
 `
 
