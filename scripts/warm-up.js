@@ -1,4 +1,4 @@
-// Runs a small plan to save V8's compiled code of the bundle, so that later starts don't compile it again.
+// Runs a small plan and a small load on files to save V8's compiled code of the bundle, so that later starts don't compile it again.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -33,14 +33,19 @@ function warmUp() {
   try {
     const plan = path.join(folder, 'plan.yaml')
     writeFileSync(plan, PLAN)
-    const command = [path.join(root, 'bin', 'paceline.js'), 'run', plan, '--agents', '3', '--out', folder]
-    const { status, stderr } = spawnSync(node, command, {
-      env: { ...process.env, [KEEP_VARIABLE]: '1' },
-      encoding: 'utf8',
-      timeout: TIMEOUT_MS,
-    })
-    if (status !== 0) throw new Error(`the warm-up run ended with ${status}: ${stderr}`)
+    runKeeping(node, ['run', plan, '--agents', '3', '--out', folder])
+    runKeeping(node, ['load', folder, 'read', '--size', '4k', '--block-size', '4k', '--once', '--out', folder])
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
+}
+
+/** Each run adds the functions that it calls to the saved code. */
+function runKeeping(node, words) {
+  const { status, stderr } = spawnSync(node, [path.join(root, 'bin', 'paceline.js'), ...words], {
+    env: { ...process.env, [KEEP_VARIABLE]: '1' },
+    encoding: 'utf8',
+    timeout: TIMEOUT_MS,
+  })
+  if (status !== 0) throw new Error(`the warm-up run ended with ${status}: ${stderr}`)
 }

@@ -47,21 +47,29 @@ export function command<const N extends string, S extends Readonly<Record<string
   readonly notes: readonly string[]
 }) {
   const { name, summary, intro = [], notes } = spec
-  const all = Object.entries(spec.options).map(describeFlag)
-  const rules: readonly Rule[] = [
-    ...(spec.rules ?? []),
-    ...all.flatMap((row) => rulesOfRow(row, all)),
-    ...(spec.lastRules ?? []),
-  ]
+  // A process needs the rows of one command, and describing all would delay each start.
+  let rows: readonly Row[] | undefined
+  const all = (): readonly Row[] => {
+    rows ??= Object.entries(spec.options).map(describeFlag)
+    return rows
+  }
   return {
     name,
     summary,
     intro,
     notes,
-    rules,
-    operand: all.find(({ help }) => help === '') ?? null,
-    operands: all.filter(({ help }) => help === ''),
-    flags: all.filter(({ help }) => help !== ''),
+    get rules(): readonly Rule[] {
+      return [...(spec.rules ?? []), ...all().flatMap((row) => rulesOfRow(row, all())), ...(spec.lastRules ?? [])]
+    },
+    get operand() {
+      return all().find(({ help }) => help === '') ?? null
+    },
+    get operands() {
+      return all().filter(({ help }) => help === '')
+    },
+    get flags() {
+      return all().filter(({ help }) => help !== '')
+    },
     schema: z.object(spec.options).transform((options) => ({ name, options })),
   }
 }

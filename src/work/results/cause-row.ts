@@ -1,5 +1,7 @@
 /** A cause is a fact with a code and values. Its row in the table of causes says what it means, and how people are told. Pure. */
 
+import { formatCount } from '../../shared/format.ts'
+
 export type CauseValues = Readonly<Record<string, string | number>>
 
 /**
@@ -116,7 +118,7 @@ export function fillIn(template: string, values: CauseValues): string {
     if (noun === undefined) return String(value)
     if (noun.includes('|')) return noun.split('|')[value === 1 ? 0 : 1] ?? ''
 
-    const count = value.toLocaleString('en-US')
+    const count = Number.isSafeInteger(value) ? formatCount(Number(value)) : value.toLocaleString('en-US')
     return noun === '' ? count : `${count} ${noun}${value === 1 ? '' : 's'}`
   })
 }
