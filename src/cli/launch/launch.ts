@@ -3,7 +3,6 @@
 import { stat } from 'node:fs/promises'
 import { kinds } from '../../plan/kinds/mod.ts'
 import {
-  NO_FILE,
   type Plan,
   PlanError,
   planOfText,
@@ -28,6 +27,8 @@ import { fittedExample } from './quickstart.ts'
 /** A plan that the command has made, instead of the file `command.plan`. */
 export interface MadePlan extends Pick<Launch, 'announcement'> {
   readonly text: string
+  /** The plan of `text`, if the command has parsed it already, with all that its flags change. */
+  readonly plan?: Plan
   /** The line of `paceline load` that it comes from. */
   readonly line?: string
 }
@@ -47,6 +48,7 @@ export async function launch(
   command: Options<'run'>,
   {
     text,
+    plan: parsed,
     line,
     inputs = [],
     tell = tellEnd,
@@ -60,9 +62,10 @@ export async function launch(
   const own = text ?? (await fittedExample(command))
   const skipped = skippedTypes(command)
   const read =
-    own === null
+    parsed ??
+    (own === null
       ? await readPlanFile(command.plan, skipped, null, command.set)
-      : await planOfText(own, line === undefined ? command.plan : NO_FILE, skipped, null, command.set)
+      : await planOfText(own, command.plan, skipped, null, command.set))
   if (command.cleanupRun === null) checkAgentsAgree(command, read)
   // `paceline load` has shown the notes already, with the keys as they were typed.
   const shown = line === undefined ? withFlags(read, command) : { ...read, notices: [] }

@@ -36,7 +36,8 @@ export async function runLoad(line: LoadLine, words: readonly string[]): Promise
 
   const announcement = changesWrites(line) ? undefined : announcementOf(line, targets, site, stages, plan, neighbour)
   const places = [...new Set([...targets, neighbour].map(({ place }) => place))]
-  return await start(line, targets, places, site, stages, { text: plan.yaml, announcement, line: typedLine(words) })
+  const made = { text: plan.yaml, plan, announcement, line: typedLine(words) }
+  return await start(line, targets, places, site, stages, made)
 }
 
 function printPlan({ yaml }: Plan, { json, endpoint }: LoadLine, { agents }: Site): number {
