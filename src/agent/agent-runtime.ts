@@ -23,12 +23,10 @@ import {
   untilAnswering,
   withCommands,
 } from '../io/mod.ts'
-import { describedOutline, type Plan, type PlanStage, parsePlan } from '../plan/mod.ts'
+import { describedOutline, type Plan, type PlanStage } from '../plan/mod.ts'
 import type { PlannedCommand, PlanObjects } from '../plan/types.ts'
 import { attemptsBefore, beginsAttempt, firstSequenceOf, inWholeRun, noteOf, pastOf } from '../results/mod.ts'
 import { decodeReport, ifReadable } from '../results/reports/stage-report.ts'
-import { orElse } from '../shared/io-errors.ts'
-import { PARENT_OUT_VARIABLE } from '../shared/system/parent.ts'
 import { uriFault } from '../shared/uri.ts'
 import type { Attempt } from '../work/attempts.ts'
 import type { Interruption } from '../work/inventory/interruption.ts'
@@ -48,6 +46,7 @@ import type {
   ValidationWork,
 } from '../work/types.ts'
 import { ChannelEnd, type Wires } from './channel-end.ts'
+import { planOfSpec } from './control/submitted-plan.ts'
 import { attemptsOf, formerStorageOf, interruptionOf, validationForRest } from './earlier-attempts.ts'
 import { refuseFormerObjects } from './former-objects.ts'
 import { makeUpStage } from './make-up.ts'
@@ -70,6 +69,8 @@ export interface AgentRuntimeOptions {
   readonly endpoint: string | null
   /** Where this node keeps its result folders. */
   readonly out?: string
+  /** Where the command that has started it on this machine keeps its own. */
+  readonly parentOut?: string | undefined
   readonly start: StartDecision
   /** True if this process has been in the plan before, and was cut off. */
   readonly wasMember?: boolean
@@ -170,7 +171,7 @@ export class AgentRuntime {
 
   /** Parses the plan and creates the engine. Rejects if the plan is invalid, or names a place that this node doesn't allow. */
   async #prepare(): Promise<Prepared> {
-    const plan = parsePlan(this.start.spec.yaml, 'the plan')
+    const plan = planOfSpec(this.start.spec)
     this.#steps = new StepWatch(plan)
     this.#turns = new TurnWatch(plan.stages)
     // Steps that may be left out get their threads when they are armed.
@@ -209,9 +210,7 @@ export class AgentRuntime {
       },
       opLog,
       logFile,
-      resultFolders: [this.#options.out, orElse(() => process.env[PARENT_OUT_VARIABLE], undefined)].flatMap(
-        (out) => out ?? [],
-      ),
+      resultFolders: [this.#options.out, this.#options.parentOut].flatMap((out) => out ?? []),
       lease: this.lease,
       mayBeReplaced: plan.stages.some(({ spec }) => spec.barrier.rejoinMs !== undefined),
     })

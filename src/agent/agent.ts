@@ -59,6 +59,8 @@ export interface AgentOptions {
   readonly endpoint: string | null
   /** Parent of the result folders. */
   readonly out: string
+  /** The same for a command that has started this node on its own machine, because it writes there during the stages. */
+  readonly parentOut?: string | undefined
   /**
    * What follows when a plan ends. `all`: the tables, the logs and the page. `verdict`: no files, but the exit code needs the
    * results. `nothing`: the exit code only says how the plan ended.
@@ -108,12 +110,12 @@ export function startAgent(options: AgentOptions): Agent {
   mesh.editions?.keep((plan, wanted) => (plan.uid === work?.planId ? work.editionFor(wanted) : undefined))
   const runtimeFor = (start: StartDecision): AgentRuntime => {
     const wasMember = work?.planId === start.plan.uid
-    const { runId, containment, ownPlan, endpoint, out } = options
+    const { runId, containment, ownPlan, endpoint, out, parentOut } = options
     const self = { peer: mesh.peerId, name: mesh.name }
     const versionOf = (peer: PeerId) => mesh.peers().find(({ peerId }) => peerId === peer)?.version
     const sharesHost = (peer: PeerId) => mesh.sharesHost?.(peer) === true
     const peers = { wires, versionOf, sharesHost, offsetMs: () => mesh.status().clock?.offsetMs ?? 0 }
-    return new AgentRuntime({ self, runId, containment, ownPlan, endpoint, out, start, wasMember, ...peers })
+    return new AgentRuntime({ self, runId, containment, ownPlan, endpoint, out, parentOut, start, wasMember, ...peers })
   }
   /** The runtime that was prepared for the proposed plan, if any. */
   const takeProposed = (): AgentRuntime | null => {

@@ -13,6 +13,8 @@ import type { LogEvent } from './events.ts'
 
 type LogEventName = LogEvent['event']
 
+const STDOUT = 1
+
 export type Log = (event: LogEvent) => void
 
 export interface LogOptions {
@@ -21,6 +23,8 @@ export interface LogOptions {
   readonly peer: string
   /** Colours in the pretty form. */
   readonly color: boolean
+  /** The descriptor of a file to write to instead of standard output. */
+  readonly fd?: number | undefined
 }
 
 /**
@@ -41,7 +45,7 @@ export function createLog(options: LogOptions): Log {
 }
 
 function createJsonLog(options: LogOptions, clock: () => number): Log {
-  const destination = pino.destination({ dest: 1, sync: true })
+  const destination = pino.destination({ dest: options.fd ?? STDOUT, sync: true })
   destination.on('error', tellLost())
   const logger = pino(
     { base: { run: options.run, peer: options.peer }, timestamp: () => `,"time":${clock().toFixed(3)}` },
@@ -53,7 +57,7 @@ function createJsonLog(options: LogOptions, clock: () => number): Log {
   }
 }
 
-/** A process has one standard output, so it has one such reason. */
+/** A process has one log, so it has one such reason. */
 let loss: string | null = null
 
 /** Returns why the log has lost lines since the last call, such as a full disk. Null if it has lost none. */
@@ -87,7 +91,7 @@ function createPrettyLog(options: LogOptions, clock: () => number): Log {
     const head = `${paint('dim', time, options.color)} ${options.peer} `
     const line = `${head}${paint(color, printable(describeEvent(event)), options.color)}\n`
     try {
-      writeSync(1, line)
+      writeSync(options.fd ?? STDOUT, line)
     } catch (error) {
       lost(error)
     }

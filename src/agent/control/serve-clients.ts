@@ -2,7 +2,7 @@
 
 import type { StopRequest, SubmitOutcome } from '../../barrier/mod.ts'
 import { type ClientChannel, type Mesh, MeshError } from '../../mesh/mod.ts'
-import { parsePlan, toPlanSpec } from '../../plan/mod.ts'
+import { toPlanSpec } from '../../plan/mod.ts'
 import { startSpreadErrorOf, startSpreadOf } from '../../results/figures/start-spread.ts'
 import { withNote } from '../../results/mod.ts'
 import { atMost } from '../../shared/system/at-most.ts'
@@ -19,6 +19,7 @@ import {
 } from './client-protocol.ts'
 import type { KeptPlan, PlanFeed } from './feed.ts'
 import { gatheringOf } from './gathering.ts'
+import { parseSubmitted } from './submitted-plan.ts'
 import type { TurnedAwayList } from './turned-away.ts'
 
 export interface ServeOptions {
@@ -157,7 +158,7 @@ async function submit(
   let outcome: SubmitOutcome
   let alive: NodeJS.Timeout | undefined
   try {
-    const plain = toPlanSpec(parsePlan(request.yaml, 'the plan'), request.submission, request.agents)
+    const plain = toPlanSpec(parseSubmitted(request.yaml, request.submission), request.submission, request.agents)
     const spec = withNote(plain, request.note, version)
     alive = setInterval(() => {
       send(channel, { type: 'alive', leaderless: null, gathering: gatheringOf(spec, mesh) }).catch(() => {})

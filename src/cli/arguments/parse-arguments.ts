@@ -13,6 +13,9 @@ import { noteOnValue } from './value-notes.ts'
 type Values = Readonly<Record<string, string | boolean | readonly string[] | undefined>>
 type Environment = Readonly<Record<string, string | undefined>>
 
+/** The first words of each agent that a command starts. */
+export const NODE_WORDS = ['node', '--stop-on-eof', '--log', 'json', '--no-mdns'] as const
+
 export type CommandLine =
   Command | { readonly name: 'help'; readonly topic: Command['name'] | null } | { readonly name: 'version' }
 
@@ -54,7 +57,7 @@ export function nodeArguments(
     readonly [K in keyof Options<'node'>]?: string | boolean | readonly string[] | null
   },
 ): string[] {
-  return ['node', '--stop-on-eof', '--log', 'json', '--no-mdns', ...flagWords(options)]
+  return [...NODE_WORDS, ...flagWords(options)]
 }
 
 /** Converts options to the words of a command line. True becomes a switch, a list repeats its flag, and null and false are left out. */

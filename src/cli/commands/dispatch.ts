@@ -5,6 +5,8 @@ import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { type CommandLine, notesOnValues, parseCommandLine } from '../arguments/parse-arguments.ts'
+import { runsHere } from '../arguments/where.ts'
+import { AgentProcess, AWAIT_START } from '../launch/local/agent-process.ts'
 import { printJson } from '../terminal/json.ts'
 import { repeatVerdict, say, sayVerdict } from '../terminal/say.ts'
 
@@ -12,6 +14,8 @@ import { repeatVerdict, say, sayVerdict } from '../terminal/say.ts'
 const WITH_VERDICT = ['run', 'submit', 'load', 'profile', 'check', 'diagnose', 'replay', 'verify']
 /** Commands that take a job file of fio as their plan. */
 const WITH_PLAN = ['run', 'submit', 'validate']
+/** Commands that usually need a local agent at once. */
+const WITH_AGENT = ['run', 'load']
 const EXIT_USAGE = 2
 
 /**
@@ -20,14 +24,18 @@ const EXIT_USAGE = 2
  */
 export async function runCommand(argv: readonly string[]): Promise<number> {
   const json = argv.includes('--json')
+  if (WITH_AGENT.includes(argv[0] ?? '')) AgentProcess.startAhead()
 
   try {
+    if (argv[0] === 'node' && argv.at(-1) === AWAIT_START)
+      return await (await import('./local-agent.ts')).runLocalAgent(argv.slice(0, -1))
     if (argv[0] === 'load') await (await import('./load/fio/offer.ts')).refuseFioFlags(argv.slice(1))
     const words = WITH_PLAN.includes(argv[0] ?? '')
       ? await (await import('./fio-options.ts')).withFioOptions(argv)
       : argv
 
     const line = parseCommandLine(words, process.env)
+    if (!hasLocalAgents(line)) await AgentProcess.dismiss()
     if ('options' in line) for (const note of notesOnValues(words, process.env)) say(`note: ${note}`)
 
     const exit = await dispatch(line, argv)
@@ -42,6 +50,8 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
     if (!isWrongInput && WITH_VERDICT.includes(argv[0] ?? ''))
       sayVerdict({ verdict: exit === EXIT_INTERRUPTED ? 'unfinished' : 'failed', detail: '', exit, json })
     return exit
+  } finally {
+    await AgentProcess.dismiss()
   }
 }
 
@@ -115,6 +125,12 @@ async function runPlan(command: Options<'run'>): Promise<number> {
   if (command.resume !== null) return await (await import('../launch/resume.ts')).resumeRun(command, command.resume)
   if (command.attach === null) return await (await import('../launch/launch.ts')).launch(command)
   return await (await import('../launch/remote/attach-hosts.ts')).attachToRun(command, command.attach)
+}
+
+/** Tells whether the line is a `run` or a `load` whose agents run on this machine. */
+function hasLocalAgents(line: CommandLine): boolean {
+  if (line.name === 'run' && line.options.attach !== null) return false
+  return (line.name === 'run' || line.name === 'load') && runsHere(line.options)
 }
 
 /** Returns what `--json` prints for an error. For `validate`, the document also lists the plan's problems. */

@@ -1,7 +1,7 @@
 /** `paceline node`: one peer of a run. It runs until it is told to leave or, with --once, until its plan has ended. */
 
 import { hostname, tmpdir } from 'node:os'
-import { type Agent, startAgent, warn } from '../../agent/agent.ts'
+import { type Agent, type AgentOptions, startAgent, warn } from '../../agent/agent.ts'
 import { PlanFeed } from '../../agent/control/feed.ts'
 import { isDecided } from '../../agent/control/follow.ts'
 import { peerStatus, serveClients } from '../../agent/control/serve-clients.ts'
@@ -40,16 +40,18 @@ const CANNOT_MARK = 'Cannot note in TMPDIR whether this agent is cut off'
 
 /**
  * Runs `paceline node`: joins the run's mesh as an agent, and takes part in its plans until it is told to leave or, with `--once`, until
- * its plan has ended. Returns the exit code.
+ * its plan has ended. Returns the exit code. `local`: if a command on this machine has started it.
  */
-export async function runNode(command: Options<'node'>): Promise<number> {
+export async function runNode(command: Options<'node'>, local?: LocalStart): Promise<number> {
   if (command.envFile !== null) await setEnvironment(command.envFile)
   const name = command.name ?? defaultName()
   const isTerminal = process.stdout.isTTY === true
   const form = command.log ?? (isTerminal ? 'pretty' : 'json')
   const { runId } = command
   const observers = new Observers()
-  observers.add({ log: createLog({ form, run: runId, peer: name, color: wantsColor(isTerminal, process.env) }) })
+  observers.add({
+    log: createLog({ form, run: runId, peer: name, color: wantsColor(isTerminal, process.env), fd: local?.logFd }),
+  })
   const tracing = await startTracing({
     runId,
     peer: name,
@@ -78,11 +80,16 @@ export async function runNode(command: Options<'node'>): Promise<number> {
   mark?.follow(mesh, (error) => warn(observers, CANNOT_MARK, error))
   // Ctrl-C reaches every process of a terminal, but a parent that holds our standard input decides when to stop.
   const signals = watchSignals(command.stopOnEof ? ['SIGINT'] : [])
-  const ended = takePart({ command, mesh, observers, containment, signals, look }).finally(tracing.close)
+  const ended = takePart({ command, mesh, observers, containment, signals, look, local }).finally(tracing.close)
   return await Promise.race([
     ended,
     signals.second.then((signal) => (signal === 'SIGINT' ? EXIT_INTERRUPTED : EXIT_TERMINATED)),
   ])
+}
+
+interface LocalStart extends Pick<AgentOptions, 'parentOut'> {
+  /** The file for its log, instead of standard output. */
+  readonly logFd: number
 }
 
 interface RunningNode {
@@ -92,6 +99,7 @@ interface RunningNode {
   readonly containment: Containment
   readonly signals: StopSignals
   readonly look: Look | null
+  readonly local: LocalStart | undefined
 }
 
 interface Leaving extends Pick<RunningNode, 'command' | 'mesh' | 'observers'> {
@@ -117,7 +125,7 @@ async function startLook({ http, httpTokenFile }: Options<'node'>): Promise<Look
   return { server, openNodePages }
 }
 
-async function takePart({ command, mesh, observers, containment, signals, look }: RunningNode): Promise<number> {
+async function takePart({ command, mesh, observers, containment, signals, look, local }: RunningNode): Promise<number> {
   const { log } = observers
   const feed = new PlanFeed(mesh.name, () => mesh.status().leaderless, {
     stageEnded: () => agent.stageEnded(),
@@ -168,6 +176,7 @@ async function takePart({ command, mesh, observers, containment, signals, look }
     ownPlan: command.allowPlan,
     endpoint: command.endpoint,
     out: command.out,
+    parentOut: local?.parentOut,
     // A parent that holds our standard input follows the plan itself.
     atEnd: command.results !== 'reports' ? 'all' : command.once && !command.stopOnEof ? 'verdict' : 'nothing',
     kills: command.kill,

@@ -20,9 +20,6 @@ export const KILLED_SIGNAL = 'SIGUSR2'
 /** `paceline abort` sends that signal too if it has no key. It first writes its reason to this file in the peer's working folder. */
 export const REASON_FILE = 'abort.txt'
 
-/** A parent on the same machine names its own result folder in this variable, because it writes there during the stages. */
-export const PARENT_OUT_VARIABLE = 'PACELINE_PARENT_OUT'
-
 export interface Parent {
   /** Resolves when the plan should be aborted: to the reason that `paceline abort` gave, or to null if the parent was killed. */
   readonly killed: Promise<string | null>

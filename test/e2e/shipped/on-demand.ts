@@ -50,7 +50,12 @@ export const USES: readonly Use[] = [
   {
     script: 'paceline load . put get --once --count 16 --size 4k',
     prints: VERDICT,
-    loads: commands('load/load', 'load/fio/offer'),
+    loads: [
+      ...commands('load/load', 'load/fio/offer', 'local-agent'),
+      'cli/arguments/command-table.ts',
+      'io/mod.ts',
+      'plan/mod.ts',
+    ],
   },
   { script: 'paceline replay log.csv --agents 1', prints: VERDICT, loads: commands('replay') },
   {

@@ -1,9 +1,9 @@
 /** The peers of `paceline run`: processes on this machine that end with the run. */
 
-import { type ChildProcess, spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { copyFile, mkdir, open, readdir, readFile, rm } from 'node:fs/promises'
+import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -16,12 +16,12 @@ import { orElse } from '../../../shared/io-errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
-import { PARENT_OUT_VARIABLE } from '../../../shared/system/parent.ts'
 import { checkAddressSpace } from '../../../shared/system/process-limits.ts'
 import { keyPlaces, rendezvousDir, userFolderIn } from '../../../shared/system/user-folder.ts'
 import type { Options } from '../../arguments/command-table.ts'
-import { nodeArguments } from '../../arguments/parse-arguments.ts'
+import { flagWords } from '../../arguments/parse-arguments.ts'
 import { say } from '../../terminal/say.ts'
+import { AgentProcess, type Exit, KILLED_MS, programOnNode } from './agent-process.ts'
 import { isStandalone, ownPermissions } from './deno-permissions.ts'
 
 export interface LocalPeersOptions {
@@ -46,10 +46,6 @@ export interface SlurmTask {
 const LEAVE_MS = 10_000
 /** The same after the user has asked to quit at once. */
 const QUIT_MS = 4000
-/** A killed peer that is still there after this time waits for a dead mount. */
-const KILLED_MS = 2000
-/** Most of a peer's standard error that is shown. */
-const STDERR_CHARS_MAX = 4000
 /** Pause before a peer that somebody else has killed is started again. */
 const RESTART_MS = 500
 
@@ -179,7 +175,7 @@ export class LocalPeers {
     return path.join(this.scratch, 'results', name)
   }
 
-  /** Standard error of a peer. */
+  /** The end of a peer's standard error. */
   #wordsOf(name: string): string {
     return path.join(this.scratch, `${name}.err`)
   }
@@ -214,10 +210,10 @@ export class LocalPeers {
   async #spawn(name: string): Promise<Started> {
     const { runId, plan, command, task } = this.#options
     const { secretFile, allow, endpoint } = command
-    const log = await open(this.logOf(name), 'w')
-    const errors = await open(this.#wordsOf(name), 'w')
-    const args = nodeArguments({
-      ...{ runId, name, once: true, out: this.#outOf(name), secretFile, allow, allowPlan: plan.hash, endpoint },
+    const log = this.logOf(name)
+    await writeFile(log, '')
+    const flags = flagWords({
+      ...{ runId, once: true, out: this.#outOf(name), secretFile, allow, allowPlan: plan.hash, endpoint },
       insecure: command.insecure,
       proxy: command.proxy,
       vmIdentity: command.vmIdentity,
@@ -225,34 +221,26 @@ export class LocalPeers {
       results: 'reports',
       ...(task === undefined ? { workHere: true } : { listen: task.listen, join: task.join }),
     })
-    const [program, ...before] = ownProgram(this.#options, this.scratch)
-    // Deno may forbid a copy of the environment.
-    const env = orElse(() => ({ ...process.env, [PARENT_OUT_VARIABLE]: path.resolve(command.out) }), undefined)
-    const child = spawn(program, [...before, ...args], { env, stdio: ['pipe', log.fd, errors.fd] })
-    // Writing to a peer that has ended fails.
-    child.stdin?.on('error', () => {})
-    this.#processes.set(name, child)
-    // The run may have ended while the files were opened.
-    if (this.#stopping.signal.aborted) child.kill('SIGKILL')
-    const exited = new Promise<NodeJS.Signals | null>((resolve) => {
-      child.on('error', (error) => {
-        this.#firstFailure.resolve({ words: `${name} could not be started: ${error.message}`, exitCode: 1 })
-        resolve(null)
-      })
-      child.on('exit', (code, signal) => {
-        const isPlanned = command.kill.length > 0 && signal === 'SIGKILL'
-        if (code === 2 || (code === null && !isPlanned)) void this.#reportFailure(name, code ?? signal ?? 'unknown')
-        resolve(signal)
-      })
-    })
-    await Promise.all([log.close(), errors.close()])
-    return { exited }
+    const agent = AgentProcess.get(name, ownProgram(this.#options, this.scratch))
+    this.#processes.set(name, agent.child)
+    // The run may have ended while the file was written.
+    if (this.#stopping.signal.aborted) agent.child.kill('SIGKILL')
+    else agent.start({ flags, log, parentOut: path.resolve(command.out) })
+    return { exited: agent.exited.then((exit) => this.#noteExit(name, exit)) }
   }
 
-  async #reportFailure(name: string, code: number | string): Promise<void> {
-    const text = await readFile(this.#wordsOf(name), 'utf8').catch(() => '')
-    const words = `${name} ended with ${code}${text === '' ? '' : `: ${text.slice(-STDERR_CHARS_MAX).trim()}`}`
-    this.#firstFailure.resolve({ words, exitCode: code === 2 ? 2 : 1 })
+  /** Keeps the last words of a process, reports it if it has failed, and returns the signal that has ended it. */
+  async #noteExit(name: string, { code, signal, words }: Exit): Promise<NodeJS.Signals | null> {
+    // The disk may be full.
+    if (words !== '') await writeFile(this.#wordsOf(name), `${words}\n`).catch(() => {})
+
+    const isPlanned = this.#options.command.kill.length > 0 && signal === 'SIGKILL'
+    if (code === 2 || (code === null && !isPlanned)) {
+      const end = code ?? signal
+      const what = end === null ? `${name} could not be started` : `${name} ended with ${end}`
+      this.#firstFailure.resolve({ words: words === '' ? what : `${what}: ${words}`, exitCode: code === 2 ? 2 : 1 })
+    }
+    return signal
   }
 }
 
@@ -280,17 +268,12 @@ function canHoldKey(place: string): boolean {
 function ownProgram(
   { names, plan, command: { secretFile } }: LocalPeersOptions,
   scratch: string,
-): [string, ...string[]] {
-  const place = (file: string) => fileURLToPath(new URL(file, import.meta.url))
-  const executable = process.env.PACELINE_EXECUTABLE
-  if (executable !== undefined && 'pacelineHome' in globalThis) return [executable]
-  if (process.versions.deno === undefined) {
-    // Under `ulimit -v`, a peer without these flags would start a second process that has them.
-    const flags = process.execArgv.filter((flag) => /^--(disable-)?wasm-/.test(flag))
-    return [process.execPath, ...flags, place('../../../../bin/paceline.js')]
-  }
+): readonly [string, ...string[]] {
+  if (process.versions.deno === undefined) return programOnNode()
   // An executable made by `deno compile` contains its permissions.
   if (isStandalone()) return [process.execPath]
+
+  const place = (file: string) => fileURLToPath(new URL(file, import.meta.url))
   const storage = names
     .flatMap((name) => [...plan.targetsFor(name), ...plan.placesFor(name).map(({ uri }) => uri)])
     .map((uri) => localPath(uri) ?? uri)
