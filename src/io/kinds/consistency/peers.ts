@@ -15,7 +15,8 @@ const HANG_MS = 1000
 export const RETURNED = 'returned'
 const NO_ENDPOINT = { base: '', host: '', through: '', fileSystem: '' }
 
-class Peer {
+/** What this agent knows about one other agent. */
+export class Peer {
   /** Its clock minus ours, from the quickest recent exchange. It times races, tells whether calls overlapped, and dates them. */
   offset = { ms: 0, errorMs: Number.POSITIVE_INFINITY, at: 0 }
   roundTripMs = 0
@@ -33,7 +34,7 @@ class Peer {
     return waiting
   }
 
-  learn(sent: number, { heard, answered }: Answer, at: number): void {
+  learn(sent: number, { heard, answered }: Pick<Answer, 'heard' | 'answered'>, at: number): void {
     const [there, back] = [heard - sent, at - answered]
     const [ms, errorMs] = [(there - back) / 2, (there + back) / 2]
     this.roundTripMs += (there + back - this.roundTripMs) / 8
