@@ -14,7 +14,7 @@ import { encodeKey, queryOf } from '../http/keys.ts'
 import { type ListedPage, type Listing, pageSize } from '../http/listing.ts'
 import { sendParts, type Upload } from '../http/parts.ts'
 import { type Failures, HttpStore, type StoreParts, type Version } from '../http/store.ts'
-import { decodeEntities, decodeUrl, markersCalled, pagesOf, tagSet, textOf, valuesOf } from '../http/xml.ts'
+import { decodeEntities, decodeUrl, pagesOf, tagSet, textOf, valuesOf } from '../http/xml.ts'
 import type { Call, ObjectRef } from '../types.ts'
 import { parsePlace } from './settings.ts'
 
@@ -50,6 +50,12 @@ function keysIn(xml: string): string[] {
   return valuesOf(xml, NAMES, (attributes, name) =>
     attributes.includes('Encoded="true"') ? decodeUrl(name) : decodeEntities(name),
   )
+}
+
+/** It is at the end of a page, and empty on the last one. */
+function nextMarker({ text }: { readonly text: string }): string[] | null {
+  const marker = textOf(text.slice(Math.max(0, text.lastIndexOf('<NextMarker'))), 'NextMarker')
+  return marker === null ? null : [marker]
 }
 
 function blobsIn(page: string): Blob[] {
@@ -273,7 +279,7 @@ export class AzureStore extends HttpStore {
         .getText('azureList', this.#containerPath, query, { deadline, call })
         .catch(this.endpoint.failAtBucket)
     }
-    return pagesOf(ask, markersCalled('NextMarker'))
+    return pagesOf(ask, nextMarker)
   }
 
   async createBucket(): Promise<void> {

@@ -1,5 +1,6 @@
 /** One request with its repetitions. It gets the answers from its connection. */
 
+import { StringDecoder } from 'node:string_decoder'
 import { causeCodeOf, IoError } from '../../../shared/io-errors.ts'
 import { PROGRESS_BYTES } from '../../../work/progress.ts'
 import type { Call } from '../types.ts'
@@ -21,7 +22,7 @@ import {
 import type { Persistence } from './persistence.ts'
 import type { Route } from './proxy.ts'
 import { falseSuccess, type RequestKind } from './success.ts'
-import { breaksOff, parseFault } from './xml.ts'
+import { breaksOff, mayBeFault, parseFault } from './xml.ts'
 
 export interface HttpRequest {
   /** Says what a successful answer must contain. Its body is kept as text, except for a `get`. */
@@ -185,7 +186,8 @@ export class Operation implements Receiver {
   #timer: ReturnType<typeof setTimeout> | null = null
   /** Of the current attempt, once its head has arrived. */
   #answer: HttpResponse | null = null
-  #text: Buffer[] | null = null
+  /** Decodes a body that is kept as text, piece by piece. Copies of the pieces would cost more than parsing a listing. */
+  #decoder: StringDecoder | null = null
   #wrong: unknown = null
 
   constructor(
@@ -209,7 +211,7 @@ export class Operation implements Receiver {
     this.#queued = -1
     this.#attempt++
     this.#answer = null
-    this.#text = null
+    this.#decoder = null
     this.#signedWith = this.#host.authorizer
     let head: string
     try {
@@ -293,8 +295,8 @@ export class Operation implements Receiver {
     }
 
     if (answer.status >= 300 || this.request.kind !== 'get') {
-      this.#text ??= []
-      if (answer.bytes <= TEXT_BYTES_MAX) this.#text.push(Buffer.from(bytes.subarray(from, to)))
+      this.#decoder ??= new StringDecoder()
+      if (answer.bytes <= TEXT_BYTES_MAX) answer.text += this.#decoder.write(bytes.subarray(from, to))
     } else if (this.request.onData !== undefined && this.#wrong === null) {
       try {
         this.request.onData(bytes.subarray(from, to))
@@ -308,13 +310,10 @@ export class Operation implements Receiver {
   onEnd(): void {
     this.#release(true)
     const answer = this.#answer as HttpResponse
-    if (this.#text !== null) answer.text = Buffer.concat(this.#text).toString('utf8')
+    if (this.#decoder !== null) answer.text += this.#decoder.end()
     const { status, text } = answer
     // S3 may send a status of 200 before the work is done, and an error after it.
-    const code =
-      status >= 300 || (text.includes('<Error') && text.trimStart().startsWith('<'))
-        ? parseFault(text, answer.headers).code
-        : ''
+    const code = status >= 300 || mayBeFault(text) ? parseFault(text, answer.headers).code : ''
     const isRefused = status >= 300 || code !== ''
     const isThrottle = isRefused && isBusy(answer, code)
     if (this.request.isProbe !== true) this.#host.onAnswer(isThrottle)

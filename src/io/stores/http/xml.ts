@@ -42,6 +42,15 @@ export function parseFault(text: string, headers: Readonly<Record<string, unknow
   return { code, message, region, host }
 }
 
+/** An error is the root of its answer, so it begins within this many characters after the white space. */
+const ROOT_CHARACTERS_MAX = 4096
+
+/** Tells whether a text may be an error in XML, without reading all of a long listing. */
+export function mayBeFault(text: string): boolean {
+  const start = text.trimStart().slice(0, ROOT_CHARACTERS_MAX)
+  return start.startsWith('<') && start.includes('<Error')
+}
+
 const roots = z.record(z.string(), z.record(z.string(), z.unknown()))
 const shortValue = z.string().min(1).max(2000)
 
