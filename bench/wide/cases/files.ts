@@ -104,10 +104,10 @@ const PACED_READS = atLeastHalf(
   runJob(
     'files: 10,000 reads a second, whole run',
     (site) =>
-      loadOfFiles(site, `randread --size 64MiB --io-rate 10000 --duration ${site.duration(10)} --concurrency 1`),
+      loadOfFiles(site, `randread --size 64MiB --io-rate 10000 --duration ${site.duration(5)} --concurrency 1`),
     ALL_OPERATIONS,
   ),
-  fioJob((site) => `--size=64m --rw=randread --rate_iops=10000 --time_based --runtime=${site.duration(10)}`),
+  fioJob((site) => `--size=64m --rw=randread --rate_iops=10000 --time_based --runtime=${site.duration(5)}`),
 )
 
 const DEPTHS = Array.from({ length: 20 }, (_, at) => at + 1)

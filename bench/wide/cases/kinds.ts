@@ -124,7 +124,7 @@ function checkpoint(storage: Storage, put: Job, get: Job): Row {
 /** It counts the load, and not the cold writes before it or the audit after it. */
 function integrity(storage: Storage, bytes: number, concurrency = 4): Job {
   const keys = { type: 'integrity', objects: 100, size: sizeText(bytes), concurrency }
-  const command = (site: Site) => storage.run(site, 'kept/', [{ ...keys, duration: site.duration(4) }])
+  const command = (site: Site) => storage.run(site, 'kept/', [{ ...keys, duration: site.duration(6) }])
   return stageJob(`${storage.name}: integrity ${sizeText(bytes)}, ${concurrency} lanes`, command)
 }
 
