@@ -26,7 +26,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   { name: 'scale', file: 'scale/main.ts', measures: 'what ten times the objects cost' },
   { name: 'idle', file: 'idle/main.ts', measures: 'CPU time and memory of idle peers' },
   { name: 'servers', file: 'servers/main.ts', measures: 'what reading 100 servers costs the command and each server' },
-  { name: 'start', file: 'start/main.ts', measures: 'the time of a very short run' },
+  { name: 'start', file: 'start/main.ts', measures: 'the time to the first read on three hosts; needs root' },
   { name: 'journal', file: 'journal/main.ts', measures: "what verify doesn't know after a crash" },
   { name: 'editions', file: 'editions/main.ts', measures: 'what the reports so far cost in a long stage' },
   { name: 'report', file: 'report/week.ts', measures: 'CPU time and memory of a report on a week of rows' },

@@ -1,9 +1,6 @@
 /**
  * The time from the start of a command to its first read, on three hosts over SSH that have the executable already. Each PROGRAM is
  * another installation's folder, or an executable, and takes turns with this checkout. It needs root and sshd, as test/hosts does.
- * No other benchmark measures a start on hosts.
- *
- *   npm run bench -- start --hosts [--runs 5] [PROGRAM ...]
  */
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'

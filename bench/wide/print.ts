@@ -62,7 +62,7 @@ export function tableOf(all: readonly Judged[]): string[] {
     budget?.toFixed(2) ?? '',
     verdict === 'left out' ? reason : verdict,
     yardstick.name,
-    rate === null ? '' : `${RATE.format(rate)} ${job.unit} per ${per}`,
+    rate === null ? '' : `${RATE.format(rate)} ${job.unit} / ${per === 'second' ? 's' : 'CPU s'}`,
   ])
   const widths = head.map((_, at) => Math.max(...[head, ...body].map((cells) => cells[at]?.length ?? 0)))
   const lineOf = (cells: readonly string[]): string =>

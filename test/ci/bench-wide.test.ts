@@ -32,10 +32,10 @@ it('puts the row first that is farthest below its budget', () => {
   ]
 
   expect(linesOf(rows)).toEqual([
-    '| fast | 2.00 | 4.00 | MISSED | yardstick | 50 operations per second |',
-    '| slow | 0.40 | 0.50 | MISSED | yardstick | 20 operations per CPU second |',
-    '| just enough | 0.50 | 0.50 | held | yardstick | 25 operations per CPU second |',
-    '| free | 0.010 | | no budget | yardstick | 0.5 operations per CPU second |',
+    '| fast | 2.00 | 4.00 | MISSED | yardstick | 50 operations / s |',
+    '| slow | 0.40 | 0.50 | MISSED | yardstick | 20 operations / CPU s |',
+    '| just enough | 0.50 | 0.50 | held | yardstick | 25 operations / CPU s |',
+    '| free | 0.010 | | no budget | yardstick | 0.5 operations / CPU s |',
   ])
 })
 
@@ -51,6 +51,6 @@ it('shows no figure if either command has failed, and no ratio without a yardsti
   expect(linesOf(rows)).toEqual([
     '| yardstick | | | ERROR | failed | |',
     '| failed | | | ERROR | absent | |',
-    '| yardstick | | 1.00 | needs fio | absent | 50 operations per CPU second |',
+    '| yardstick | | 1.00 | needs fio | absent | 50 operations / CPU s |',
   ])
 })

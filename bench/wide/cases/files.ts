@@ -103,8 +103,7 @@ const WRITE_AND_VERIFY = atLeastHalf(
 const PACED_READS = atLeastHalf(
   runJob(
     'files: 10,000 reads a second, whole run',
-    (site) =>
-      loadOfFiles(site, `randread --size 64MiB --io-rate 10000 --duration ${site.duration(5)} --concurrency 1`),
+    (site) => loadOfFiles(site, `randread --size 64MiB --io-rate 10000 --duration ${site.duration(5)} --concurrency 1`),
     ALL_OPERATIONS,
   ),
   fioJob((site) => `--size=64m --rw=randread --rate_iops=10000 --time_based --runtime=${site.duration(5)}`),

@@ -117,7 +117,7 @@ function checkpoint(storage: Storage, put: Job, get: Job): Row {
   const moved = { unit: 'MiB', of: (site: Site) => 64 * site.scaled(RANKS) }
   return atLeastHalf(
     runJob(`${storage.name}: checkpoint, whole run`, command, moved),
-    oneOfEach(`${put.name}, and ${get.name}`, [put, get]),
+    oneOfEach('a put and a get of 1MiB', [put, get]),
   )
 }
 
