@@ -47,6 +47,7 @@ export function runCommand(main, cache, mayKeep = true) {
 export function runCompiled(main, settings = getEnvironmentData(SETTINGS) ?? {}) {
   setEnvironmentData(SETTINGS, settings)
   const { keepsMissing = false, cache = null, role = 'command' } = settings
+  const keepsAll = process.env[KEEP_VARIABLE] !== undefined
   const folder = path.dirname(main)
   const requireBuiltin = module.createRequire(main)
   const loaded = new Map()
@@ -62,13 +63,15 @@ export function runCompiled(main, settings = getEnvironmentData(SETTINGS) ?? {})
     loaded.set(file, own)
     const compiled = compile(file, codeFileOf(file, cache, role))
     all.push(compiled)
+    // A thread that serves calls stays in its file until it is terminated.
+    if (keepsAll && !isMainThread) keep(compiled)
     compiled.script.runInThisContext()(own.exports, load, own, folder)
     // A thread has no end at which it could do this, and later it may be measuring.
     if (keepsMissing && !isMainThread) keepIfMissing(compiled)
     return own.exports
   }
 
-  if (process.env[KEEP_VARIABLE] !== undefined) {
+  if (keepsAll) {
     const keepAll = () => all.forEach(keep)
     // A terminated thread doesn't emit this event.
     if (isMainThread) process.on('exit', keepAll)
