@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
+import { COMMANDS } from '../../src/cli/arguments/command-table.ts'
 import { command } from '../../src/cli/arguments/common-flags.ts'
 import { describeFlag, duration, flag, seconds, share, size, toggle } from '../../src/cli/arguments/flags.ts'
 import { load } from '../../src/cli/arguments/load-command.ts'
@@ -64,7 +65,8 @@ describe('the printed form', () => {
 describe('a row that names another flag', () => {
   it('must not need one that its command lacks', () => {
     const options = { fast: toggle('help', { needs: 'typo' }), name: flag('NAME', z.string(), 'help') }
-    expect(() => command({ name: 'any', summary: '', options, notes: [] })).toThrow('--fast names "typo"')
+    expect(() => command({ name: 'any', summary: '', options, notes: [] }).rules).toThrow('--fast names "typo"')
+    expect(() => COMMANDS.map(({ rules }) => rules)).not.toThrow()
   })
 
   it('names a flag of load', () => {
