@@ -1,6 +1,7 @@
 /** Measures jobs in turns. */
 
 import { spawnSync } from 'node:child_process'
+import console from 'node:console'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { messageOf } from '../../src/shared/io-errors.ts'
