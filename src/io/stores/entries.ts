@@ -36,7 +36,7 @@ function* readFolder(library: Native, prefix: string): Iterable<FolderEntry> {
       if (end === 0) return
       for (let at = 0; at < end; at += buffer.readUInt16LE(at + DIRENT.LENGTH)) {
         const start = at + DIRENT.NAME
-        const name = decodeName(buffer, start, buffer.indexOf(0, start))
+        const name = decodeName(buffer, start, endOfName(buffer, start))
         const type = buffer[at + DIRENT.TYPE]
         if (name === '.' || name === '..') continue
         const kind = type === DIRENT_UNKNOWN ? kindAt(prefix + name) : DIRENT_KINDS[type as keyof typeof DIRENT_KINDS]
@@ -46,6 +46,13 @@ function* readFolder(library: Native, prefix: string): Iterable<FolderEntry> {
   } finally {
     closeSync(fd)
   }
+}
+
+/** For texts this short, a loop is quicker than `indexOf`. */
+function endOfName(buffer: Buffer, start: number): number {
+  let end = start
+  while (buffer[end]) end++
+  return end
 }
 
 function kindAt(path: string): FolderEntry['kind'] {

@@ -11,6 +11,7 @@ import { encodeName } from '../../system/names.ts'
 /** The sample grows to this many times its size before the highest hashes are thrown out. */
 const SLACK = 1.25
 const TEXT_BYTES_MAX = 2 ** 31
+const ASCII_MAX = 0x7f
 /** Positions in the row of a name. */
 const ROW = { START: 0, END: 1, BASE: 2, SIZE: 3, HASH: 4, LENGTH: 5 } as const
 
@@ -71,7 +72,7 @@ export class NameSample {
 
     this.#makeRoom(3 * path.length)
     const start = this.#textBytes
-    this.#textBytes += path.isWellFormed() ? this.#text.write(path, start) : encodeName(path).copy(this.#text, start)
+    this.#textBytes += writeName(path, this.#text, start)
 
     const row = ROW.LENGTH * this.#count++
     this.#rows[row + ROW.START] = start
@@ -199,6 +200,16 @@ export class NameSample {
     })
     return { bases, count, text: text.buffer, offsets: offsets.buffer, baseOf: baseOf.buffer, sizes: sizes.buffer }
   }
+}
+
+/** Returns the bytes that it has written. Most names are short and ASCII, for which a loop is quicker than a call. */
+function writeName(path: string, into: Buffer, start: number): number {
+  for (let at = 0; at < path.length; at++) {
+    const code = path.charCodeAt(at)
+    if (code > ASCII_MAX) return encodeName(path).copy(into, start)
+    into[start + at] = code
+  }
+  return path.length
 }
 
 /** 52 bits, so that two of 100 million names hardly ever have the same hash at the edge of the sample. */
