@@ -9,14 +9,15 @@ import { ResultsError } from '../errors.ts'
 
 /** Of files that are kept in memory. */
 export const FILE_BYTES_MAX = 256 * 1024 * 1024
-const CHUNK_BYTES = 1024 * 1024
-const LINE_CHARS_MAX = 16 * CHUNK_BYTES
+/** The rows of a larger chunk would outlive a collection of young objects, which then has to copy them. */
+const CHUNK_BYTES = 128 * 1024
+const LINE_CHARS_MAX = 16 * 1024 * 1024
 
 /** Gets the share of a file that has been read, 0..1. */
 export type OnShare = (share: number) => void
 
 /**
- * Yields the lines of a file, about 1 MiB at a time, without an incomplete last line. A missing file has none.
+ * Yields the lines of a file, a chunk at a time, without an incomplete last line. A missing file has none.
  * Throws ResultsError.
  */
 export async function* linesIn(
@@ -32,7 +33,8 @@ export async function* linesIn(
     const stream = createReadStream(file, { highWaterMark: CHUNK_BYTES, encoding: 'utf8' })
     for await (const chunk of stream) {
       onShare?.(stream.bytesRead / size)
-      const lines = `${rest}${chunk}`.split('\n')
+      const lines: string[] = chunk.split('\n')
+      lines[0] = rest + lines[0]
       rest = lines.pop() ?? ''
       if (rest.length > lineCharsMax) throwDamaged(dir, name, 'a line is too long')
       if (lines.length > 0) yield lines
