@@ -4,9 +4,9 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import process from 'node:process'
 import { text } from 'node:stream/consumers'
+import { fileURLToPath } from 'node:url'
 import { childrenCpuMs } from '../cost.ts'
 import { KEYS } from '../s3/servers.ts'
 import { TreeCpu } from '../tree-cpu.ts'
@@ -89,7 +89,11 @@ export class Site {
 
   /** Runs one of the scripts beside this file, and returns what it has printed as JSON. */
   async script<T>(name: string, ...words: readonly (string | number)[]): Promise<T> {
-    const { stdout } = await this.run([process.execPath, fileURLToPath(new URL(name, import.meta.url)), ...words.map(String)])
+    const { stdout } = await this.run([
+      process.execPath,
+      fileURLToPath(new URL(name, import.meta.url)),
+      ...words.map(String),
+    ])
     return JSON.parse(stdout)
   }
 
