@@ -43,6 +43,7 @@ it('with majority, another leader takes over and the plan completes', async () =
     excluded: [{ name: killed.agent, reason: 'dead' }],
   })
   expect(killed.takeoverMs).toBeGreaterThan(0)
+  expect(killed.barrierMs).toBeGreaterThanOrEqual(killed.takeoverMs ?? Number.NaN)
   expect(summary.stages.map(({ counted }: { counted: string[] }) => counted.length)).toEqual([3, 3, 2])
   const log = await readFile(path.join(results, 'agents', killed.agent, 'events.jsonl'), 'utf8')
   const events = log

@@ -17,9 +17,9 @@ export interface Killed {
   readonly wasLeader: boolean
   /** The next leader; null if the agent wasn't the leader, or if nobody took over. */
   readonly successor: string | null
-  /** From the signal until the successor was elected. The results tell that, so it is null for a kill that they don't have. */
+  /** From the kill until the successor was elected; null if that is unknown. */
   readonly takeoverMs: number | null
-  /** From the signal until the barrier was released or the plan aborted; null if neither happened, or the logs don't show it. */
+  /** From the same moment until the barrier was released or the plan aborted; null if neither happened, or the logs don't show it. */
   readonly barrierMs: number | null
   /** Only if it was started again: the stage in which the new process was admitted; null if it wasn't. */
   readonly returnedAt?: number | null
@@ -183,7 +183,7 @@ function deathOf({ agent, death, offsets }: ProcessLog, all: readonly ProcessLog
     stage,
     wasLeader,
     successor: elected?.by ?? null,
-    takeoverMs: null,
+    takeoverMs: elected?.ms ?? null,
     barrierMs: decided === undefined ? null : Math.max(0, decided.ms),
     ...(later.length > 0 && { returnedAt: admissions.length === 0 ? null : Math.min(...admissions) }),
   }

@@ -28,13 +28,19 @@ export function chaosOf(summary: RunSummary | null, logs: KillLogs | undefined):
   }
 }
 
-/** Adds the takeover of the kill's event, so that the last screen has the same time as the report. */
+/**
+ * Takes the takeover from the kill's event, so that the last screen has the same time as the report. The event begins when the kill was
+ * due, and a log a moment later, at the signal. The barrier's time gets that moment too, or it could be shorter than the takeover.
+ */
 function withTakeover(kill: Killed, summary: RunSummary | null): Killed {
   const event = summary?.events?.find(
     ({ sequence, killed }) => sequence === kill.sequence && killed?.includes(kill.agent),
   )
   const { successor, takeoverMs = null } = event ?? {}
-  return kill.wasLeader && successor !== undefined ? { ...kill, successor, takeoverMs } : kill
+  if (!kill.wasLeader || successor === undefined) return kill
+
+  const earlierMs = takeoverMs === null || kill.takeoverMs === null ? 0 : takeoverMs - kill.takeoverMs
+  return { ...kill, successor, takeoverMs, barrierMs: kill.barrierMs === null ? null : kill.barrierMs + earlierMs }
 }
 
 /** The decisions say who died, but not when. */

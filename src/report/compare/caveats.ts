@@ -1,6 +1,6 @@
 /** What to know before trusting a comparison: what failed, what can't be matched, and what the intervals can't see. Pure. */
 
-import { rowOf } from '../../criteria/mod.ts'
+import { isRoutinePutCheck, rowOf } from '../../criteria/mod.ts'
 import { listed, plural } from '../../shared/format.ts'
 import { mergedSentence } from '../warnings.ts'
 import { countedRuns } from './difference.ts'
@@ -199,9 +199,9 @@ function doubts(names: RunNames): string[] {
 }
 
 function distortsComparison(code: string, isInAllRuns: boolean): boolean {
-  const { severity, effect, checks, shown, result, direction } = rowOf(code) ?? {}
+  const { severity, effect, checks, shown } = rowOf(code) ?? {}
   if (shown === 'in_comparisons') return !isInAllRuns
-  if (result === 'held' || (result === 'unchecked' && direction === 'none')) return false
+  if (isRoutinePutCheck({ code })) return false
 
   // Another warning names the stages whose outcome a cause has changed.
   return severity === 'limit' || (effect === undefined && checks !== undefined)
