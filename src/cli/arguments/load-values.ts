@@ -125,7 +125,7 @@ const FOR_AUTO = `has no "auto". To search for the highest rate with a p99 below
 
 /** Operations per second, or bytes per second as plans write them. */
 export const rates = listOf(
-  'operations per second such as 500, or bytes such as 200MiB/s',
+  'whole operations per second such as 500, or bytes such as 200MiB/s',
   (text) => {
     const inBytes = parseByteRate(text)
     if (inBytes === undefined) return within(parseCount(text), 1, 1e9)

@@ -446,7 +446,7 @@ export class ExecuteLane implements Script {
       return
     }
     const message = describeOpError(name, op.at.describe(op.ref), op.error)
-    const reason = `Stopped after ${this.#work.errorLimits?.total} errors (max_total_errors). The last one: ${message}`
+    const reason = `Stopped at error ${this.#work.errorLimits?.total} (max_total_errors): ${message}`
     this.#lane.fail('TOO_MANY_ERRORS', reason, true)
   }
 

@@ -54,7 +54,7 @@ describe('a workload that meets errors', () => {
     const ran = await meetErrors({ total: 25 }, null)
     const { count, errors } = countOf(ran, 'get')
     expect(ran).toMatchObject({ status: 'failed', code: 'TOO_MANY_ERRORS' })
-    expect(ran.reason).toMatch(/^Stopped after 25 errors \(max_total_errors\)\. The last one: get .*: does not exist/)
+    expect(ran.reason).toMatch(/^Stopped at error 25 \(max_total_errors\): get .*: does not exist/)
     // Each of the other lanes may have been in the middle of an operation.
     expect(errors).toBeGreaterThanOrEqual(25)
     expect(errors).toBeLessThanOrEqual(26)
