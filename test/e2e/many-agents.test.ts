@@ -116,7 +116,8 @@ describe.skipIf(!hasChromium)('in a browser', { timeout: 300_000 }, () => {
     expect(await hosts.locator('.slow .name').allTextContents()).toEqual(SLOW)
     expect(await page.locator('.lane .name').allTextContents()).toEqual(expect.arrayContaining(SLOW))
     expect(await page.locator('.gone li').count()).toBe(1)
-    expect(await page.evaluate('document.documentElement.scrollHeight')).toBeLessThan(7500)
+    // Several tables have a row for each stage. One row for each host would add thousands of pixels.
+    expect(await page.evaluate('document.documentElement.scrollHeight')).toBeLessThan(8000)
     await expectFitAndAccessible(page, 'report-200-hosts', SCREENS[0])
     await page.close()
   })
