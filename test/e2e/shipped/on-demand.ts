@@ -114,7 +114,8 @@ export const USES: readonly Use[] = [
     script: `echo "{ target: $PWD/data, concurrency: 1, stages: [{ type: integrity, objects: 20, duration: 1s }, { type: consistency, duration: 1s }] }" > files.yaml
       paceline run files.yaml --agents 2; paceline report results/local-* && paceline verify results/local-* && echo verified
       rm results/local-*/plan.yaml; paceline report results/local-* | grep UNFINISHED`,
-    prints: /flock.*^verified$.*as stored/ms,
+    // The last words depend on the verdict, and that on how many rounds fit into one second.
+    prints: /flock.*^verified$.*(as stored|stored verdict)/ms,
     loads: [
       ...commands('report', 'verify'),
       ...launch('local/run-local'),
