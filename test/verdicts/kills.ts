@@ -43,6 +43,19 @@ export function withKills(history: History): History {
   return { ...history, agents, runs, eventful: 0, takesTurns: false, kills }
 }
 
+function killOf({ kills }: History, hit: Hit): Kill | undefined {
+  return kills.find(({ agent, atMs }) => hit.sender.startsWith(`${agent} `) && hit.fromMs <= atMs + 50)
+}
+
+/** What the results must still know of these requests, although killed processes lose their newest measurements. */
+export function knownAfterKills(history: History, hits: readonly Hit[]): Hit[] {
+  return hits.flatMap((hit) => {
+    const knownMs = (killOf(history, hit)?.atMs ?? Number.POSITIVE_INFINITY) - LOST_MS
+    if (hit.untilMs <= knownMs) return hit
+    return hit.fromMs < knownMs && hit.fault.effect === 'hangs' ? { ...hit, untilMs: knownMs } : []
+  })
+}
+
 /** `truthOf`: the verdict that these requests would get if nobody were killed. */
 export function truthAfterKills(
   history: History,
@@ -50,13 +63,7 @@ export function truthAfterKills(
   truthOf: (hits: readonly Hit[]) => Truth,
 ): Truth {
   const { kills, durationMs } = history
-  const killOf = (hit: Hit): Kill | undefined =>
-    kills.find(({ agent, atMs }) => hit.sender.startsWith(`${agent} `) && hit.fromMs <= atMs + 50)
-  const known = hits.flatMap((hit) => {
-    const knownMs = (killOf(hit)?.atMs ?? Number.POSITIVE_INFINITY) - LOST_MS
-    if (hit.untilMs <= knownMs) return hit
-    return hit.fromMs < knownMs && hit.fault.effect === 'hangs' ? { ...hit, untilMs: knownMs } : []
-  })
+  const known = knownAfterKills(history, hits)
   const whole = truthOf(hits)
   const sure = truthOf(known)
   const loosely = whole.worst === 'data_lost' ? 'data_lost' : 'failed'

@@ -1,6 +1,7 @@
 /** The length that the longest pause of a history must have. Like truth.ts, it only knows the requests that met a fault. */
 
 import { type History, isMeasured } from './history.ts'
+import { knownAfterKills } from './kills.ts'
 import type { Hit } from './storage.ts'
 import type { Played } from './world.ts'
 
@@ -23,9 +24,12 @@ export function lengthOf(history: History, hits: readonly Hit[]): Length {
 
   // A consistency stage gives a call up at `op_timeout`. Its store closes the request a little later, while nobody waits for it.
   const patienceMs = history.stage === 'consistency' ? history.opTimeoutMs : Number.POSITIVE_INFINITY
+  const known = knownAfterKills(history, hits)
   // A hang has no tolerance, except for rounding.
-  const hangs = hits.map((hit) => counting(Math.min(hit.untilMs, durationMs, hit.fromMs + patienceMs) - hit.fromMs) - 1)
-  const failures = isMeasured(history) ? failingSpans(hits).map((ms) => counting(ms) - TOLERANCE_MS) : []
+  const hangs = known.map(
+    (hit) => counting(Math.min(hit.untilMs, durationMs, hit.fromMs + patienceMs) - hit.fromMs) - 1,
+  )
+  const failures = isMeasured(history) ? failingSpans(known).map((ms) => counting(ms) - TOLERANCE_MS) : []
 
   // A pause lasts from one success to the next, so a load can't measure it more exactly than its operations follow each other.
   const blurMs = isMeasured(history) ? 0 : 2 * usualMs + 4000 / rate
