@@ -77,7 +77,7 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     }
   }
   /** The command that a message names, without the name of the program. */
-  const attachIn = (text: string) => /"paceline (run --attach [^"]+)"/.exec(text)?.[1]?.split(' ') ?? []
+  const attachIn = (text: string) => /paceline (run --attach [^"\n]+)/.exec(text)?.[1]?.split(' ') ?? []
   const runsLeft = () => set.net.hosts.flatMap((host) => set.runsOn(host))
   /** Packets of the user's machine are lost on the way. */
   const cutLaptopFrom = (hosts: readonly Host[]) => {
@@ -229,7 +229,11 @@ describe.skipIf(skipped !== null)('run --hosts', { timeout: RUNS_MS }, () => {
     set.net.heal()
     const { code, text } = await run.ended
     expect([code, summaryOf(text).status], text).toEqual([3, 'quorum_lost'])
-    if (attachIn(text).length > 0) await set.start([executable], attachIn(text)).ended
+
+    // The others may still be running, so this follows the advice on the screen.
+    const abort = /"paceline (abort [^"]+)"/.exec(text)?.[1]?.split(' ') ?? []
+    expect([abort[0], attachIn(text)[0]], text).toEqual(['abort', 'run'])
+    for (const words of [abort, attachIn(text)]) await set.start([executable], words).ended
   })
 
   it('shows the results before it waits for a lost host, and removes only what has arrived', async () => {

@@ -65,12 +65,15 @@ export function expectTableOfLog(summary: RunSummary, log: readonly Served[]): v
 
     expect(secondsOf(false), name).toBeGreaterThan(5.9)
     expect((rate?.value ?? 0) * secondsOf(false), name).toBeCloseTo(main.count, 1)
-    expectLatency(p99?.value, main, name)
-    expect(readingIn(metrics, 'p99')?.value).toBe(p99?.value)
+    const stored = readingIn(metrics, 'p99')?.value
+    expectLatency(stored, main, name)
+    // The table leaves out a p99 of too few operations.
+    expect(p99?.value, name).toBe(main.count < 100 ? undefined : stored)
     expect((reached?.value ?? 0) * secondsOf(true), name).toBeCloseTo(neighbour.count, 1)
     if (at === 0) continue
 
-    expect(ratio?.value).toBeCloseTo((p99?.value ?? 0) / (rows[0]?.cells[2]?.value ?? 0))
+    const alone = rows[0]?.cells[2]?.value
+    expect(ratio?.value, name).toBe(p99?.value && alone && p99.value / alone)
     // At a fixed rate, a latency also has the wait for a lane, which the storage doesn't see. The first neighbour never waits.
     const ofNeighbour = readingIn(loads.find(({ isNeighbour }) => isNeighbour)?.metrics ?? [], 'p99')?.value
     if (at === 1) expectLatency(ofNeighbour, neighbour, `neighbour of ${name}`)
