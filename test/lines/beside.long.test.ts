@@ -90,6 +90,10 @@ it('a row blames the client if its CPUs were full, and not if only the storage w
 
   expect(notesAt(1)).toEqual(['', 'the client was the limit'])
   expect(notesAt(0.5)).toEqual([undefined, undefined])
+
+  // One second has too few gets for a p99 in the table.
+  for (const op of summary.stages.flatMap(({ ops }) => ops)) op.count *= 100
+  for (const op of summary.stages.flatMap(({ loads = [] }) => loads).flatMap(({ ops }) => ops)) op.count *= 100
   expect(besideTable(summary)?.rows[1]?.cells[3]?.value).toBeGreaterThan(2)
 })
 
