@@ -302,7 +302,7 @@ describe.skipIf(!hasChromium)('a report', () => {
     for (const decision of decisions) results.add(decision, false, 1)
     const page = await open(results.folder({ status: 'completed', ending: null, unilateral: false }, []))
     expect(await page.locator('*').count()).toBeLessThan(10_000)
-    await page.getByRole('button', { name: 'Show all 1,000 rows' }).click()
+    await page.getByRole('region', { name: 'Stages' }).getByRole('button', { name: 'Show all 1,000 rows' }).click()
     expect(await page.locator('.results tbody tr').count()).toBe(1000)
     expect(await page.locator('.axis span').allTextContents()).toEqual([
       '08:00',
