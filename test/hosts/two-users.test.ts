@@ -53,12 +53,6 @@ async function untilSays(program: Running, words: RegExp): Promise<void> {
   expect(program.text()).toMatch(words)
 }
 
-/** Anybody can read it in the list of processes. */
-async function annsRunId(site: Site): Promise<string> {
-  const { text } = await site.run('bob@h1', 'cat /proc/[0-9]*/cmdline')
-  return /--run-id\0([^\0]+)/.exec(text)?.[1] ?? ''
-}
-
 /** Waits until Ann listens, and returns all her addresses, as Bob can see them. */
 function annsAddresses(site: Site): Promise<string[]> {
   return vi.waitFor(async () => {
@@ -112,7 +106,8 @@ describe.skipIf(skipped !== null)('a second user of a host', { timeout: 300_000 
     await using site = await newSite()
     const run = site.startOn('h1', [...PACELINE, ...words])
     await untilSays(run, STARTED)
-    const runId = await annsRunId(site)
+    // A run's ID is no secret, so Bob may know it.
+    const runId = /\(run ([^)]+)\)/.exec(run.text())?.[1] ?? ''
     await expectBobKeptOut(site, runId)
 
     await site.startOn('h1', [...PACELINE, ...ABORT, runId]).ended
