@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
+import { isRoutinePutCheck } from '../../../src/criteria/mod.ts'
 import type { Plan } from '../../../src/plan/mod.ts'
 import { unpackJournal } from '../../../src/results/folder/journal.ts'
 import { agentRowsIn } from '../../../src/results/folder/stage-rows.ts'
@@ -108,6 +109,10 @@ function rowOf({ agent, second, ops, bytes, errors, histogram, loads }: PerfRow)
 function endOf({ status, reason, verdict, checks }: RunSummary): Pick<Run, 'abort' | 'verdict' | 'causes'> {
   const causes = checks
     .filter((check) => check.verdict !== 'passed')
-    .flatMap((check) => check.causes.map(({ code }) => ({ check: check.name, code })))
+    .flatMap(({ name, causes }) => {
+      // The routine check of puts lowers no verdict, so it only gets the blame if nothing else can.
+      const others = causes.filter((cause) => !isRoutinePutCheck(cause))
+      return (others.length > 0 ? others : causes).map(({ code }) => ({ check: name, code }))
+    })
   return { verdict, causes, ...(status !== 'completed' && { abort: `${status}: ${reason}` }) }
 }

@@ -61,11 +61,14 @@ export class Scene {
     const warmUpOps = sum(this.iteration.reported.map((one) => one.warmUpOps ?? 0))
     const most = ops.includes('get') ? requests.length - counted - warmUpOps : requests.length
 
+    const makerOf = (request: LoggedRequest): string | undefined => this.before.get(keyOf(request))?.maker
     const sample: LoggedRequest[] = []
     for (const request of requests) {
       const { op, name, agent } = request
-      const own = sample.filter((one) => one.agent === agent)
-      const isOwnPut = !isPrepared(name) && agent !== undefined && this.before.get(keyOf(request))?.maker === agent
+      const maker = makerOf(request)
+      const own = sample.filter((one) => makerOf(one) === maker)
+      // Through a gateway, the log doesn't know who has asked.
+      const isOwnPut = !isPrepared(name) && maker !== undefined && maker === (agent ?? maker)
       const isNew = own.every((one) => keyOf(one) !== keyOf(request))
       if (sample.length >= most || op !== 'get' || !isOwnPut || !isNew || own.length === SAMPLED_MAX) break
       sample.push(request)
