@@ -40,7 +40,9 @@ function wrongCounts({ cables }: Story, { summary, served }: Played): string[] {
     if (op === undefined) continue
 
     const logged = served.filter((one) => one.op === op && one.name.startsWith(folder))
-    const requests = logged.filter((one) => !one.name.includes('.paceline')).length
+    // The prepared objects are so few that the cleanup reads each once, to check its contents.
+    const sampled = op === 'get' ? PREPARED : 0
+    const requests = logged.filter((one) => !one.name.includes('.paceline')).length - sampled
     const counted = ops.find((one) => one.op === op)?.count ?? 0
     if (counted !== requests || counted !== (planned[name] ?? counted)) {
       faults.push(`${name} counts ${counted} operations, and the bucket has served ${requests}`)
