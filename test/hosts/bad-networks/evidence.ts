@@ -289,7 +289,9 @@ function keptFromStart(observed: Observed, ms: number): string | null {
 function missedStart(observed: Observed, values: Doubt['values']): string | null {
   const ms = 1000 * Number(values.seconds)
   const early = observed.requests.filter(({ from }) => from < observed.load.from + EXPLAINED_SHARE * ms)
-  return early.length > 0 ? `sent ${early.length} requests before then` : keptFromStart(observed, ms)
+  // Without a load, it may still read and write the run's lock every two seconds. Packets don't tell those requests from others.
+  const forLock = 2 * (1 + Math.floor(ms / 2000))
+  return early.length > forLock ? `sent ${early.length} requests before then` : keptFromStart(observed, ms)
 }
 
 /** It is about the agent that started last. */

@@ -4,7 +4,7 @@ import type { Doubt } from './evidence.ts'
 import type { Cut, Played, Repeat } from './play.ts'
 import type { Reading } from './probe.ts'
 import { lengthOf, overlapMs, type Span } from './spans.ts'
-import { LANES, LOAD_MS, OPS_PER_SECOND } from './story.ts'
+import { LANES, LOAD_MS, OPS_PER_SECOND, PREPARED } from './story.ts'
 
 export const AGENTS = ['h1', 'h2', 'h3']
 export const STAGE = 'read'
@@ -93,7 +93,16 @@ export function madeUp(truth: Truth, doubts: readonly Omit<Doubt, 'stage'>[], ve
     summary: summary as unknown as Played['summary'],
     exits: {},
     decisions: {},
-    served: [{ op: 'delete', name: 'data/1', size: 0, stored: 0 }],
+    // Only the cleanup's requests: it reads each prepared object.
+    served: [
+      ...Array.from({ length: PREPARED }, (_, at) => ({
+        op: 'get' as const,
+        name: `data/${at}`,
+        size: 0,
+        stored: PREPARED,
+      })),
+      { op: 'delete', name: 'data/1', size: 0, stored: 0 },
+    ],
     cuts,
     readings: readingsOf(truth),
     requests,
