@@ -65,7 +65,7 @@ async function asPackage(machine: Machine, isOld: boolean): Promise<void> {
 describe.skipIf(whyNoSsh() !== null || !hasMicromamba)('the ways to install', { timeout: 1_800_000 }, () => {
   it.for([
     { version: '20', isOld: true },
-    { version: '24', isOld: false },
+    { version: '26', isOld: false },
   ])('all run a plan on Node $version', async ({ version, isOld }) => {
     const machine = await machineWith(version)
     await fromClone(machine)
