@@ -12,7 +12,10 @@ const SPIN_MS = { sleeper: 0.18, timer: 2 }
 /** Positions in the shared memory: the number of the latest order, and how long it says to sleep. */
 const ORDER = { NUMBER: 0, MICROSECONDS: 1, LENGTH: 2 } as const
 
-/** The sleeper's program. A new order replaces the one before. Its first message says that it runs. */
+/**
+ * The sleeper's program. Its first message says that it runs. It answers each order that no newer one replaces, also if it wakes too
+ * early: the order's own signal may only come when it already sleeps. The alarm then gives a new order.
+ */
 const SLEEPER = `
   const { parentPort, workerData: order } = process.getBuiltinModule('node:worker_threads')
   parentPort.postMessage(0)
@@ -20,7 +23,8 @@ const SLEEPER = `
     Atomics.wait(order, ${ORDER.NUMBER}, number)
     number = Atomics.load(order, ${ORDER.NUMBER})
     const ms = Atomics.load(order, ${ORDER.MICROSECONDS}) / 1000
-    if (Atomics.wait(order, ${ORDER.NUMBER}, number, ms) === 'timed-out') parentPort.postMessage(0)
+    Atomics.wait(order, ${ORDER.NUMBER}, number, ms)
+    if (Atomics.load(order, ${ORDER.NUMBER}) === number) parentPort.postMessage(0)
   }`
 
 interface Waiting {

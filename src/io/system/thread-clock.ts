@@ -31,9 +31,11 @@ export function newClockLink(): ClockLink {
 
 /** Answers the thread's questions, and blocks for at most `waitMs` for each. */
 export function tellTime({ turn, answer }: ClockLink, waitMs: number): void {
-  for (;;) {
-    Atomics.wait(turn, 0, TURN.THREAD, waitMs)
-    if (Atomics.load(turn, 0) !== TURN.PARENT) return
+  while (Atomics.wait(turn, 0, TURN.THREAD, waitMs) !== 'timed-out') {
+    const whose = Atomics.load(turn, 0)
+    if (whose === TURN.DONE) return
+    // The thread's signal for the question before may only come now.
+    if (whose === TURN.THREAD) continue
 
     answer[0] = steadyNow()
     pass(turn, TURN.THREAD)

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Alarm } from '../../../src/io/lanes/alarm.ts'
 
 describe.each(['a sleeper', 'timers'])('an alarm with %s', (kind) => {
@@ -35,3 +35,20 @@ describe.each(['a sleeper', 'timers'])('an alarm with %s', (kind) => {
     await alarm.until(0)
   })
 })
+
+it('rings although the signal for an order only reaches the sleeper when it already sleeps for that order', async () => {
+  const alarm = new Alarm()
+  await alarm.prepare()
+
+  // On a busy machine, the sleeper can see a new order before its signal is sent. A second signal has the same effect.
+  const notify = Atomics.notify.bind(Atomics)
+  const spy = vi.spyOn(Atomics, 'notify').mockImplementationOnce((...args) => {
+    setTimeout(() => notify(...args), 100)
+    return notify(...args)
+  })
+  onTestFinished(() => spy.mockRestore())
+
+  const at = performance.now() + 400
+  await alarm.until(at)
+  expect(performance.now()).toBeGreaterThanOrEqual(at)
+}, 20_000)
