@@ -247,7 +247,9 @@ it('the second Ctrl-C quits submit at once even if no peer answers', async () =>
     await new Promise((resolve) => setTimeout(resolve, 100))
     submit.kill('SIGINT')
   }
-  expect((await submit.ended).code).toBe(130)
+  // One more signal may hit the process while it exits. A shell shows that as 130 too.
+  const { code, signal } = await submit.ended
+  expect(code ?? signal).toBeOneOf([130, 'SIGINT'])
   expect(JSON.parse(submit.stdout)).toMatchObject({ status: 'interrupted', exit: 130 })
 })
 

@@ -66,8 +66,10 @@ describe.skipIf(!hasChromium)('charts over time', { timeout: 120_000 }, () => {
     })
 
     const slow = log.filter((cell) => Number(cell('max_us')) > 500 * STALL_MS)
-    expect(slow).toHaveLength(1)
+    // The backlog may reach into the next row.
+    expect(slow.length).toBeOneOf([1, 2])
     const end = Number(slow[0]?.('elapsed_s'))
+    expect(Number(slow.at(-1)?.('elapsed_s')) - end).toBeLessThan(1.5)
     const [, rate, , , , p99, max] = await zoomInto(page, (end - 5.5) / 20, (end - 2.5) / 20)
 
     const text = (await page.locator('#zoom code').textContent())?.split('--window ')[1] ?? ''
