@@ -209,8 +209,7 @@ export function partsWith(seed: number): Part[] {
       ],
       rest: [
         compute.rest,
-        // Fixed seeds allow no known limit, and 171 meets one. The requests of a history change with the checksum of its plan.
-        script('verdicts -- --from 172 --runs 450'),
+        script('verdicts -- --from 151 --runs 450'),
         script("verdicts -- --only 'a small share' --from 601 --runs 40"),
         script('verdicts:records -- --from 501'),
         script('verdicts:mutations'),
