@@ -13,8 +13,8 @@ const SPIN_MS = { sleeper: 0.18, timer: 2 }
 const ORDER = { NUMBER: 0, MICROSECONDS: 1, LENGTH: 2 } as const
 
 /**
- * The sleeper's program. Its first message says that it runs. It answers each order that no newer one replaces, also if it wakes too
- * early: the order's own signal may only come when it already sleeps. The alarm then gives a new order.
+ * The sleeper's program. Its first message says that it runs. It sleeps for each order and then answers, unless a newer order has come.
+ * A late signal can wake it early. It still answers then, so that the alarm orders the rest of the sleep.
  */
 const SLEEPER = `
   const { parentPort, workerData: order } = process.getBuiltinModule('node:worker_threads')

@@ -7,7 +7,11 @@ import { newClockLink, tellTime } from '../../../src/io/system/thread-clock.ts'
 const THREAD = `
   const { parentPort, workerData: turn } = process.getBuiltinModule('node:worker_threads')
   const [THREAD, PARENT, DONE] = [0, 1, 2]
-  const pass = (to) => (Atomics.store(turn, 0, to), Atomics.notify(turn, 0))
+  function pass(to) {
+    Atomics.store(turn, 0, to)
+    Atomics.notify(turn, 0)
+  }
+
   parentPort.postMessage('up')
   while (Atomics.notify(turn, 0) === 0) Atomics.wait(turn, 0, THREAD, 1)
   Atomics.wait(turn, 0, THREAD, 100)
@@ -17,6 +21,7 @@ const THREAD = `
 
 it('a parent still tells the time after a signal without a question', async () => {
   const link = newClockLink()
+  // It is the thread's turn, as on Deno. On Node, a new link needs no questions.
   link.turn.fill(0)
   const thread = new Worker(THREAD, { eval: true, workerData: link.turn })
   onTestFinished(async () => void (await thread.terminate()))
