@@ -30,9 +30,9 @@ describe('histories that were judged wrongly', () => {
 })
 
 it('counts a known limit among new seeds, but not in the hunt for a planted bug', async () => {
-  const words = ['test/verdicts/main.ts', '--from', '700036', '--runs', '1']
+  const words = ['test/verdicts/main.ts', '--from', '700091', '--runs', '1']
   const [counted, strict] = await Promise.all([run(words, root), run([...words, '--bail'], root)])
 
-  expect(counted.text).toMatch(/^known limit "A few errors just before the end of a slow load": seed=700036/)
+  expect(counted.text).toMatch(/^known limit "Two faults count as one pause": seed=700091/)
   expect([counted.code, strict.code]).toEqual([0, 1])
 })
