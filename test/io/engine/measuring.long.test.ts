@@ -135,6 +135,14 @@ describe('warnings and limits', () => {
     expect(engineLimits(counted, result, 0.8)).toEqual([{ code: 'LANES_IDLE', values: { percent: 75 } }])
   })
 
+  it("don't blame the client for the start of lanes that worked only briefly beside one slow operation", () => {
+    const counted = { ...work, durationMs: null, opsMax: 24 }
+    const limitsAt = (busySeconds: number) =>
+      engineLimits(counted, { ...fine, measuring: { ...measuring, lanes: 8, busyShare: busySeconds } }, 0.31)
+    expect(limitsAt(0.24)).toEqual([{ code: 'LANES_ENDED_EARLY', values: { reached: 1.9, lanes: 8 } }])
+    expect(limitsAt(0.2)).toEqual([{ code: 'LANES_IDLE', values: { percent: 65 } }])
+  })
+
   it('let the lanes of a ring wait for each other, unless their thread never sleeps', () => {
     const codesAt = (busyShare: number) =>
       engineLimits(work, { ...fine, measuring: { ...measuring, threads: 'shared', busyShare } }, 1).map(

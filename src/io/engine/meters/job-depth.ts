@@ -10,7 +10,7 @@ import { HEAD } from '../../lanes/counters/board.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { workedSeconds } from './gauge.ts'
 import { jobEndNotes } from './job-ends.ts'
-import { busyShareOf, cpuLimits } from './warnings.ts'
+import { busyShareOf, cpuLimits, lowBusyShare } from './warnings.ts'
 
 /** On a fast disk, a job's thread needs up to a third of the time to replace the requests that have ended. */
 const DEPTH_SHARE_MIN = 0.6
@@ -51,8 +51,7 @@ function depthNote(
   if (share >= DEPTH_SHARE_MIN) return null
 
   // A lane without work doesn't wait for its job's thread.
-  const whileWorking = measuring.busyShare * Math.max(1, seconds / workedSeconds(boards, result.endedAt))
-  const hadWork = Math.max(share, whileWorking) < DEPTH_SHARE_MIN
+  const hadWork = lowBusyShare(result, workedSeconds(boards, result.endedAt), DEPTH_SHARE_MIN) !== null
   if (!hadWork && haveEndedApart) return null
 
   // More jobs bring more threads. They only help lanes that share one, and only if CPUs are free.

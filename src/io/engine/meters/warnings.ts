@@ -228,6 +228,19 @@ export function busyShareOf({ durationMs }: ExecuteWork, { seconds, measuring }:
 }
 
 /**
+ * Returns the share of their working time that lanes spent in operations, if they waited too much for the client; null otherwise. `worked`:
+ * the mean seconds for which a lane had work.
+ *
+ * A lane without work doesn't wait for the client: of 24 puts on 8 lanes, one slow put may keep the stage open alone. The other lanes then
+ * work so briefly that their start would look like a slow client. So they may wait as long as in the shortest stage that is judged.
+ */
+export function lowBusyShare({ seconds, measuring }: StageResult, worked: number, shareMin: number): number | null {
+  const share = measuring.busyShare * Math.max(1, seconds / worked)
+  const waited = (1 - share) * worked
+  return waited > (1 - shareMin) * Math.max(worked, JUDGED_SECONDS_MIN) ? share : null
+}
+
+/**
  * Returns warnings if lanes were idle, ended early or starved, so that something other than the storage limited the speed. Empty if the
  * lanes wait on purpose, as at a fixed rate, or if the stage was too short to judge. `worked`: the mean seconds for which a lane had work.
  */
@@ -254,10 +267,9 @@ export function engineLimits(work: ExecuteWork, result: StageResult, worked: num
   const busyShareMin = isRing ? RING_BUSY_SHARE_MIN : BUSY_SHARE_MIN
   // If the CPU was saturated, it was the limit.
   if (busyShareOf(work, result) < busyShareMin && errors === 0 && cpuLimits(result).length === 0) {
-    // A lane without work doesn't wait for the client: of 24 puts on 8 lanes, one slow put may keep the stage open alone.
-    const whileWorking = busyShare * Math.max(1, seconds / worked)
+    const low = lowBusyShare(result, worked, busyShareMin)
     const reached = Number((busyShare * lanes).toFixed(1))
-    if (whileWorking < busyShareMin) limits.push(causeOf('LANES_IDLE', { percent: Math.round(whileWorking * 100) }))
+    if (low !== null) limits.push(causeOf('LANES_IDLE', { percent: Math.round(low * 100) }))
     else if (!mayBeUneven) limits.push(causeOf('LANES_ENDED_EARLY', { reached, lanes }))
   }
 
