@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { CODES_WITH_RULES, type Doubt } from '../hosts/bad-networks/evidence.ts'
 import { faultsOf, mustPass } from '../hosts/bad-networks/judge.ts'
 import { madeUp, STAGE, type Truth } from '../hosts/bad-networks/made-up.ts'
-import { repeatsIn, requestsIn, type Segment } from '../hosts/bad-networks/packets.ts'
+import { type Request, repeatsIn, requestsIn, type Segment } from '../hosts/bad-networks/packets.ts'
 import { type Story, storyOf } from '../hosts/bad-networks/story.ts'
 import { tally } from '../hosts/bad-networks/tally.ts'
 
@@ -29,6 +29,7 @@ const cut = (from: number, until: number, host = agent): Truth => ({ cut: { host
 const lost = (from: number, until: number, receiver = agent): Truth => ({
   repeat: { sender: 'h1', receiver, from, until },
 })
+const beside = (...requests: Request[]): Truth => ({ other: { agent, requests } })
 const absent: Truth = { late: { agent, ms: 3000, isAbsent: true } }
 const behind: Truth = { late: { agent, ms: 1500, isAbsent: false } }
 
@@ -181,6 +182,23 @@ describe('any doubt', () => {
     expect(faults).toEqual([expect.stringContaining('lacks evidence: h3')])
   })
 
+  it('may be explained by a request that began before the load, but only for the time after the start', () => {
+    const atStart = { ...pause, values: { from: 0, seconds: 2 } }
+    const faultsWith = (request: Request) =>
+      faultsOf(LOSSY, madeUp({ ...idle(0, 2000), ...beside(request) }, [atStart]))
+    expect(faultsWith({ from: -200, until: 2000 })).toEqual([])
+    expect(faultsWith({ from: -2000, until: 500 })).toHaveLength(1)
+    expect(faultsWith({ from: -200, until: 2000, isOfLock: true })).toHaveLength(1)
+  })
+
+  it("doesn't take a request about the lock for a part of the load", () => {
+    const missed = { code: 'START_MISSED', agents: [agent], values: { seconds: 3 } }
+    const faultsWith = (request: Request) =>
+      faultsOf(LOSSY, madeUp({ ...absent, ...starved(0, 3000), ...beside(request) }, [missed]))
+    expect(faultsWith({ from: 500, until: 520, isOfLock: true })).toEqual([])
+    expect(faultsWith({ from: 500, until: 520 })).toEqual([expect.stringContaining('sent 1 requests before then')])
+  })
+
   it('can only blame an even network if the bucket was starved', () => {
     expect(faultsOf(EVEN, madeUp(hang(2000, 4000), [pause]))).toHaveLength(1)
     expect(faultsOf(EVEN, madeUp({ ...hang(2000, 4000), ...starved(2000, 4000, 'bucket') }, [pause]))).toEqual([])
@@ -248,10 +266,10 @@ describe('harmless stories', () => {
 
 describe('packets', () => {
   const out = (at: number, sequence: number, bytes: number): Segment => {
-    return { at, source: 'host', sourcePort: 1, target: 'server', targetPort: 2, sequence, bytes }
+    return { at, source: 'host', sourcePort: 1, target: 'server', targetPort: 2, sequence, bytes, namesLock: false }
   }
   const back = (at: number, sequence: number, bytes: number): Segment => {
-    return { at, source: 'server', sourcePort: 2, target: 'host', targetPort: 1, sequence, bytes }
+    return { at, source: 'server', sourcePort: 2, target: 'host', targetPort: 1, sequence, bytes, namesLock: false }
   }
 
   it('show each request, also with repeats and with sequence numbers that wrap', () => {
@@ -263,6 +281,14 @@ describe('packets', () => {
     expect(requestsIn([...handshake, ...answered, ...next], 'server')).toEqual([
       { from: 0, until: 1220 },
       { from: 2000, until: 2020 },
+    ])
+  })
+
+  it('show which requests are about a lock file', () => {
+    const ofLock = [out(0, 0, 0), { ...out(10, 1, 40), namesLock: true }, out(11, 41, 40), back(20, 0, 10)]
+    expect(requestsIn([...ofLock, out(100, 81, 40), back(120, 10, 10)], 'server')).toEqual([
+      { from: 0, until: 20, isOfLock: true },
+      { from: 100, until: 120 },
     ])
   })
 

@@ -28,8 +28,10 @@ interface Observed {
   readonly agent: string
   /** From the start that the agent should have had to its end. */
   readonly load: Span
-  /** Its requests that began in that time. */
+  /** The requests of its load that began in that time. */
   readonly requests: readonly Span[]
+  /** Those, and the rest of any that were under way at its start: an integrity load begins while a cold write hangs. */
+  readonly underWay: readonly Span[]
   readonly starved: readonly Span[]
 }
 
@@ -62,7 +64,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   INTEGRITY_RATE_MISSED: (observed, values) => missedRate(observed, values, LOAD_MS),
   PAUSED: paused,
   OUTAGE: hung,
-  PAUSE_UNSURE: (observed, values) => heldRequest(observed, observed.requests, 1000 * Number(values.seconds)),
+  PAUSE_UNSURE: (observed, values) => heldRequest(observed, observed.underWay, 1000 * Number(values.seconds)),
   SLOW_OPERATIONS: endedLate,
   START_MISSED: missedStart,
   STARTS_APART: startedApart,
@@ -89,15 +91,18 @@ export function objectionsTo(doubt: Doubt, story: Story, played: Played): string
 
   const found = objections((observed) => rule(observed, doubt.values))
   if (!OF_WORST_AGENT.includes(doubt.code) || found.length === all.length) return found
-  return objections((observed) => heldRequest(observed, observed.requests, PAUSE_MS))
+  return objections((observed) => heldRequest(observed, observed.underWay, PAUSE_MS))
 }
 
 function observe(story: Story, played: Played, stage: Stage, agent: string): Observed {
   const { startedAt = 0, endedAt = 0 } = stage.agents.find(({ name }) => name === agent) ?? {}
   // Packets have whole milliseconds.
   const load = { from: Math.floor(startedAt), until: endedAt }
-  const requests = (played.requests[agent] ?? []).filter(({ from }) => load.from <= from && from < load.until)
-  return { story, played, stage, agent, load, requests, starved: starvationOf(agent, played.readings) }
+  const all = (played.requests[agent] ?? []).filter(({ isOfLock }) => !isOfLock)
+  const requests = all.filter(({ from }) => load.from <= from && from < load.until)
+  const earlier = all.filter(({ from, until }) => from < load.from && load.from < until)
+  const underWay = [...earlier.map(({ until }) => ({ from: load.from, until })), ...requests]
+  return { story, played, stage, agent, load, requests, underWay, starved: starvationOf(agent, played.readings) }
 }
 
 /** Between two hosts. One to the bucket takes half of it. */
@@ -197,7 +202,7 @@ function spanOf({ stage }: Observed, values: Doubt['values']): Span {
 /** Several requests may have hung one after another. */
 function hung(observed: Observed, values: Doubt['values']): string | null {
   const span = spanOf(observed, values)
-  const long = observed.requests.filter((request) => heldRequest(observed, [request], PAUSE_MS) === null)
+  const long = observed.underWay.filter((request) => heldRequest(observed, [request], PAUSE_MS) === null)
   const heldMs = long.length === 0 ? 0 : coveredMs([...delaysOf(observed, long), ...observed.starved], span)
   return unlessEnough(heldMs, lengthOf(span), 'ms with a request that hung')
 }
@@ -289,9 +294,7 @@ function keptFromStart(observed: Observed, ms: number): string | null {
 function missedStart(observed: Observed, values: Doubt['values']): string | null {
   const ms = 1000 * Number(values.seconds)
   const early = observed.requests.filter(({ from }) => from < observed.load.from + EXPLAINED_SHARE * ms)
-  // Without a load, it may still read and write the run's lock every two seconds. Packets don't tell those requests from others.
-  const forLock = 2 * (1 + Math.floor(ms / 2000))
-  return early.length > forLock ? `sent ${early.length} requests before then` : keptFromStart(observed, ms)
+  return early.length > 0 ? `sent ${early.length} requests before then` : keptFromStart(observed, ms)
 }
 
 /** It is about the agent that started last. */

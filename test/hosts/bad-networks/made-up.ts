@@ -1,6 +1,7 @@
 /** Made-up records of runs, for the tests of the judge. Their times are in ms from the start of their only load. */
 
 import type { Doubt } from './evidence.ts'
+import type { Request } from './packets.ts'
 import type { Cut, Played, Repeat } from './play.ts'
 import type { Reading } from './probe.ts'
 import { lengthOf, overlapMs, type Span } from './spans.ts'
@@ -18,6 +19,8 @@ export interface Truth {
   readonly late?: { readonly agent: string; readonly ms: number; readonly isAbsent: boolean }
   /** In this time, the agent's requests got no answer; with `isOne`, only the first of them. */
   readonly hang?: Span & { readonly agent: string; readonly isOne?: boolean }
+  /** Requests that the agent sent beside those of its schedule. */
+  readonly other?: { readonly agent: string; readonly requests: readonly Request[] }
   /** In this time, the agent sent no request. */
   readonly idle?: Span & { readonly agent: string }
   /** In this time, the process waited for a CPU. */
@@ -38,7 +41,7 @@ const onClock = <One extends Span>(span: One): One => ({
 const isIn = (at: number, span: Span): boolean => span.from <= at && at < span.until
 
 /** Sends each request when it is due and a lane is free. */
-function requestsOf(agent: string, { late, hang, idle }: Truth): Span[] {
+function requestsOf(agent: string, { late, hang, idle, other }: Truth): Request[] {
   const startAt = late?.agent === agent ? late.ms : 0
   const endAt = late?.isAbsent ? LOAD_MS : startAt + LOAD_MS
   const requests: Span[] = []
@@ -51,7 +54,7 @@ function requestsOf(agent: string, { late, hang, idle }: Truth): Span[] {
     const hangs = hang?.agent === agent && isIn(from, hang) && !(hang.isOne && hasHung)
     requests.push({ from, until: (hangs ? hang.until : from) + USUAL_REQUEST_MS })
   }
-  return requests
+  return other?.agent === agent ? [...other.requests, ...requests] : requests
 }
 
 /** As on Linux, the reading in which a wait ends has all of it. */

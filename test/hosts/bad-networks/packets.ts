@@ -17,6 +17,12 @@ export interface Segment {
   readonly targetPort: number
   readonly sequence: number
   readonly bytes: number
+  readonly namesLock: boolean
+}
+
+export interface Request extends Span {
+  /** It reads or renews a lock file. An agent does that beside its load, and also without one. */
+  readonly isOfLock?: true
 }
 
 /**
@@ -41,7 +47,7 @@ export async function capture(network: HostNetwork, host: Host, folder: string):
 }
 
 function parseSegment(line: string): Segment {
-  const [at, source = '', sourcePort, target = '', targetPort, sequence, bytes] = line.split(' ')
+  const [at, source = '', sourcePort, target = '', targetPort, sequence, bytes, lock] = line.split(' ')
   return {
     at: Number(at),
     source,
@@ -50,6 +56,7 @@ function parseSegment(line: string): Segment {
     targetPort: Number(targetPort),
     sequence: Number(sequence),
     bytes: Number(bytes),
+    namesLock: lock === '1',
   }
 }
 
@@ -60,7 +67,7 @@ function reaches({ sequence, bytes }: Segment, position: number): boolean {
 
 interface Connection {
   /** Its latest request. */
-  readonly request: { readonly from: number; until: number }
+  readonly request: { readonly from: number; until: number; isOfLock?: true }
   isAnswered: boolean
   /** The sequence number after the last byte that the host has sent. */
   sent: number
@@ -70,8 +77,8 @@ interface Connection {
  * Returns the requests to a server, each from its first segment to the last segment of its answer. A connection has one request at a time,
  * and the first one includes the handshake.
  */
-export function requestsIn(segments: readonly Segment[], server: string): Span[] {
-  const requests: Span[] = []
+export function requestsIn(segments: readonly Segment[], server: string): Request[] {
+  const requests: Request[] = []
   const connections = new Map<number, Connection>()
   for (const segment of segments) {
     const { at, sequence, bytes } = segment
@@ -93,6 +100,7 @@ export function requestsIn(segments: readonly Segment[], server: string): Span[]
     }
     connection.sent = sequence + bytes
     connection.request.until = at
+    if (segment.namesLock) connection.request.isOfLock = true
   }
   return requests
 }

@@ -8,7 +8,7 @@ import { KEYS, type Served } from '../../e2e/resume/bucket.ts'
 import { layCable } from '../cables.ts'
 import { type Host, HostNetwork } from '../netns.ts'
 import { Probe } from './machine.ts'
-import { capture, repeatsIn, requestsIn, type Segment } from './packets.ts'
+import { capture, type Request, repeatsIn, requestsIn, type Segment } from './packets.ts'
 import type { Reading } from './probe.ts'
 import type { Span } from './spans.ts'
 import type { Outage, Story } from './story.ts'
@@ -37,7 +37,7 @@ export interface Played {
   /** How the machine has treated the agents and the bucket. */
   readonly readings: readonly Reading[]
   /** Each agent's requests to the bucket, as its packets show them. */
-  readonly requests: Readonly<Record<string, readonly Span[]>>
+  readonly requests: Readonly<Record<string, readonly Request[]>>
   readonly repeats: readonly Repeat[]
   /** When any agent learned of a leader. */
   readonly elections: readonly { readonly at: number; readonly leader: string }[]
@@ -118,7 +118,7 @@ export async function play(story: Story): Promise<Played> {
 
 /** Reads the agents' captures. The bucket runs on the `hub`. */
 function trafficOf(captures: ReadonlyMap<Host, () => Segment[]>, hub: Host): Pick<Played, 'requests' | 'repeats'> {
-  const requests: Record<string, Span[]> = {}
+  const requests: Record<string, Request[]> = {}
   const repeats: Repeat[] = []
   for (const [host, segmentsSoFar] of captures) {
     const segments = segmentsSoFar()
