@@ -96,8 +96,8 @@ export class Rehearsal {
     return witnesses
   }
 
-  /** Waits until all peers are up, one of them leads, and all run the first stage of the plan. Returns the leader. */
-  start(spec: PlanSpec): Proc {
+  /** Waits until all peers are up and one of them leads. Then it submits the plan. */
+  submit(spec: PlanSpec): void {
     const { cluster } = this
     for (const host of cluster.hosts) cluster.boot(host)
     this.until(30_000, () => this.elections().length > 0)
@@ -106,7 +106,12 @@ export class Rehearsal {
     const [first] = cluster.live()
     if (first === undefined) throw new Error('nobody is there')
     cluster.submit(first, spec)
-    this.until(30_000, () => cluster.live().every(({ stage }) => stage?.sequence === 1))
+  }
+
+  /** Submits the plan, and waits until all run its first stage. Returns the leader. */
+  start(spec: PlanSpec): Proc {
+    this.submit(spec)
+    this.until(30_000, () => this.cluster.live().every(({ stage }) => stage?.sequence === 1))
     return this.leader()
   }
 

@@ -102,7 +102,7 @@ function givesUpAt(state: CoreState, plan: PlanState): number {
 /** When this peer gives up if no majority is left. A peer that may go on alone first finishes its stage. */
 function inVainAt(state: CoreState, plan: PlanState): number {
   // A peer that was asked to abort has a short timer of its own, and ends as aborted.
-  if (plan.openSequence === 0 || plan.wantedStop !== null) return NEVER
+  if (plan.wantedStop !== null) return NEVER
   if (plan.running && plan.load !== 'armed' && mayGoAlone(plan)) return NEVER
   if (plan.unilateral) return plan.runningSince
   if (state.leader !== null || openPlan(state) === null) return NEVER
@@ -135,18 +135,23 @@ function patienceEndsAt(state: CoreState, plan: PlanState): number {
   // A wait that may take hours must survive an outage in its last minute as it would in its first.
   const mayWaitLong = plan.running || (stage !== undefined && limitRules(stage.barrier).timeout !== 'always')
   const leaderlessMs = mayWaitLong ? timeoutMs : Math.min(timeoutMs, silenceMs(state))
-  const awaitedMs = awaitedByOthersMs(plan)
-  const lostAt = Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + Math.max(leaderlessMs, awaitedMs))
-  if (stage === undefined || !mayRejoin(stage)) return lostAt
-  // It may be this peer that is cut off, and the others wait for it.
-  return Math.max(lostAt, state.leaderlessSince + (stage.barrier.rejoinMs ?? 0) + farewellMs(state))
+  const awaitedMs = awaitedByOthersMs(state, plan)
+  return Math.max(plan.waitingSince + timeoutMs, state.leaderlessSince + Math.max(leaderlessMs, awaitedMs))
 }
 
-/** For how long the others wait for this peer, if it is the one that is cut off. They may be at the next barrier by now. */
-function awaitedByOthersMs(plan: PlanState): number {
-  const stage = stageAt(plan, plan.position)
-  if (stage === undefined || limitRules(stage.barrier).timeout === 'always') return 0
-  return Math.max(lostAfterMsOf(stage), lostAfterMsOf(stageAt(plan, plan.position + 1)))
+/**
+ * For how long the others wait for this peer, if it is the one that is cut off. They may be at the next barrier by now. That also holds at
+ * the start: it may have been decided since this peer accepted it.
+ */
+function awaitedByOthersMs(state: CoreState, plan: PlanState): number {
+  const next = stageAt(plan, plan.position + 1)
+  const stage = stageAt(plan, plan.position) ?? next
+  if (stage === undefined) return 0
+
+  const hasHardTimeout = limitRules(stage.barrier).timeout === 'always'
+  const silentMs = hasHardTimeout ? 0 : Math.max(lostAfterMsOf(stage), lostAfterMsOf(next))
+  const returnMs = mayRejoin(stage) ? (stage.barrier.rejoinMs ?? 0) + farewellMs(state) : 0
+  return Math.max(silentMs, returnMs)
 }
 
 /** When this peer gives up while its stage runs, because its work gets no lease. */
