@@ -50,6 +50,7 @@ class Story extends Rehearsal {
 it.each([
   ['all_or_nothing', 2, 55_000, {}],
   ['all_or_nothing', 3, 55_000, {}],
+  ['all_or_nothing', 5, 55_000, { timeoutRule: 'always' }],
   ['best_effort', 3, 55_000, {}],
   ['majority', 3, 9 * MINUTE, REJOIN],
 ] as const)('under %s with %i members, it stays in the plan for %i ms', (policy, count, outageMs, changes) => {

@@ -144,13 +144,13 @@ function patienceEndsAt(state: CoreState, plan: PlanState): number {
  * the start: it may have been decided since this peer accepted it.
  */
 function awaitedByOthersMs(state: CoreState, plan: PlanState): number {
+  const own = stageAt(plan, plan.position)
   const next = stageAt(plan, plan.position + 1)
-  const stage = stageAt(plan, plan.position) ?? next
-  if (stage === undefined) return 0
+  const hasHardTimeout = own !== undefined && limitRules(own.barrier).timeout === 'always'
+  const silentMs = hasHardTimeout ? 0 : Math.max(lostAfterMsOf(own), lostAfterMsOf(next))
 
-  const hasHardTimeout = limitRules(stage.barrier).timeout === 'always'
-  const silentMs = hasHardTimeout ? 0 : Math.max(lostAfterMsOf(stage), lostAfterMsOf(next))
-  const returnMs = mayRejoin(stage) ? (stage.barrier.rejoinMs ?? 0) + farewellMs(state) : 0
+  const stage = own ?? next
+  const returnMs = stage !== undefined && mayRejoin(stage) ? (stage.barrier.rejoinMs ?? 0) + farewellMs(state) : 0
   return Math.max(silentMs, returnMs)
 }
 
