@@ -1,6 +1,6 @@
 /** The length that the longest pause of a history must have. Like truth.ts, it only knows the requests that met a fault. */
 
-import { type Fault, type History, isMeasured } from './history.ts'
+import { type History, isMeasured } from './history.ts'
 import { knownAfterKills } from './kills.ts'
 import type { Hit } from './storage.ts'
 import type { Played } from './world.ts'
@@ -35,7 +35,7 @@ export function lengthOf(history: History, hits: readonly Hit[]): Length {
   const blurMs = isMeasured(history) ? 0 : 2 * usualMs + 4000 / rate
   return {
     leastMs: Math.max(0, ...hangs, ...failures),
-    mostMs: Math.max(0, ...troubledSpans(history, hits).map((ms) => ms + TOLERANCE_MS + blurMs)),
+    mostMs: Math.max(0, ...troubledSpans(hits).map((ms) => ms + TOLERANCE_MS + blurMs)),
   }
 }
 
@@ -48,26 +48,17 @@ function failingSpans(hits: readonly Hit[]): number[] {
 }
 
 /** The lengths of the times in which there was a fault without a break that requests could show, or a request still waited because of one. */
-function troubledSpans(history: History, hits: readonly Hit[]): number[] {
+function troubledSpans(hits: readonly Hit[]): number[] {
   const spans: { fromMs: number; untilMs: number }[] = []
   const startOf = ({ continues, fault }: Hit): number => (continues ?? fault).fromMs
   for (const hit of hits.toSorted((a, b) => startOf(a) - startOf(b))) {
     const fromMs = startOf(hit)
     const untilMs = Math.max(hit.untilMs, hit.fault.untilMs)
     const last = spans.at(-1)
-    const isJoined = last !== undefined && fromMs - last.untilMs <= hiddenBreakMs(history, hit.fault)
-    if (isJoined) last.untilMs = Math.max(last.untilMs, untilMs)
+    if (last !== undefined && fromMs <= last.untilMs) last.untilMs = Math.max(last.untilMs, untilMs)
     else spans.push({ fromMs, untilMs })
   }
   return spans.map(({ fromMs, untilMs }) => untilMs - fromMs)
-}
-
-/**
- * The longest break before a partial fault that requests can't show: not even one of them is due for the objects that it will break. At 30
- * requests a second and 5 % of the objects, that is 0.67 s. Those objects may as well have stayed broken since the fault before.
- */
-function hiddenBreakMs(history: History, { share }: Fault): number {
-  return share === 1 || isMeasured(history) ? 0 : 1000 / (history.rate * share)
 }
 
 /** What is wrong with the metric `pause` of a run, or with its sentence; null if nothing is. */
