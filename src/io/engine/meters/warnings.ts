@@ -228,11 +228,11 @@ export function busyShareOf({ durationMs }: ExecuteWork, { seconds, measuring }:
 }
 
 /**
- * Returns the share of their working time that lanes spent in operations, if they waited too much for the client; null otherwise. `worked`:
- * the mean seconds for which a lane had work.
+ * Returns the share of their working time that lanes spent in operations, if it is below `shareMin`; null otherwise. `worked`: the mean
+ * seconds for which a lane had work.
  *
- * A lane without work doesn't wait for the client: of 24 puts on 8 lanes, one slow put may keep the stage open alone. The other lanes then
- * work so briefly that their start would look like a slow client. So they may wait as long as in the shortest stage that is judged.
+ * Of 24 puts on 8 lanes, one slow put may keep the stage open alone. The other lanes then work so briefly that their start would look like
+ * a slow client. So lanes may always be idle for as long as in the shortest stage that is judged: 0.1 s if `shareMin` is 0.8.
  */
 export function lowBusyShare({ seconds, measuring }: StageResult, worked: number, shareMin: number): number | null {
   const share = measuring.busyShare * Math.max(1, seconds / worked)
