@@ -8,6 +8,7 @@ describe('histories that were judged wrongly', () => {
   const HISTORIES = [
     ['tells two faults apart in a slow mix of gets and puts', 2000067, TWO_FAULTS],
     ['tells two faults apart in a slow mix of gets and puts', 5880, TWO_FAULTS],
+    ['ends a pause if the object that hangs next has worked since', 171, /before the command\) doubtful/],
     ['has no doubt about a calm that follows a short fault', 20874, /faults in a row\) passed/],
     ['ends a pause although no get is due for a while', 5019, /^[^)]*\) not_met/],
     ['finds a pause after a short hang of 64 lanes', 33201, /^[^)]*\) passed/],

@@ -9,7 +9,6 @@ import type { AgentCause } from '../../work/results/causes.ts'
 import type { TlsUse } from '../../work/results/evidence.ts'
 import type { Suspected } from '../../work/results/outages.ts'
 import type { ReadBack } from '../../work/results/put-check.ts'
-import type { Pause } from '../../work/results/spans.ts'
 import type { Containment, Failure, StageContext } from '../../work/types.ts'
 import type { Ends } from '../stores/http/connections.ts'
 import type { DeviceFile } from '../stores/operation.ts'
@@ -275,7 +274,7 @@ export interface ThreadFacts {
   readonly hasHugeBuffers?: boolean
   readonly firstByte: readonly CountedFirstByte[]
   readonly failing: readonly Suspected[]
-  readonly streaks: readonly Pause[]
+  readonly streaks: readonly Suspected[]
   /** Only at the end. */
   readonly putNotes?: PutNotes
   /** Set if the stage must fail. The code is that of an IoError or a system error. */

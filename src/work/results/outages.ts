@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { type Calm, Calms, cutAt, WAVE_GAP_MAX } from './calms.ts'
-import { endOf, isMostlyIn, longest, PAUSE_MS_MIN, PAUSES_MAX, type Pause, pauseSchema } from './spans.ts'
+import { endOf, isMostlyIn, longest, PAUSE_MS_MIN, PAUSES_MAX, type Pause, pauseSchema, TOLERANCE_MS } from './spans.ts'
 import { Streaks } from './streaks.ts'
 
 /** `hasHung`: it is one operation that got no answer for this long. Otherwise operations failed. */
@@ -75,6 +75,8 @@ interface Wave extends Failures {
   mixedMs: number
   /** The end of its last pause, in which everything failed. */
   pausedUntilMs: number
+  /** By key: when the objects that have worked again since its last failure did so. */
+  readonly recoveredMs: Map<number, number>
 }
 
 /** An outage, unless it is chance or calms divide it. */
@@ -100,6 +102,8 @@ export class OutageTracker {
   readonly #calms: Calms
   readonly #streaks = new Streaks()
   #found: Found[] = []
+  /** The times between a pause and a relapse, the earliest first. */
+  #breaks: Pause[] = []
   /** When a failed object last worked again. */
   #backMs = Number.NEGATIVE_INFINITY
 
@@ -130,7 +134,7 @@ export class OutageTracker {
     this.#calms.failed(op, first.fromMs, untilMs)
     this.#streaks.failed(op, first.fromMs, untilMs, this.#successesOf(op))
 
-    const wave = this.#waveOf(first)
+    const wave = this.#waveOf(first, key)
     const object = key === null ? undefined : this.#watch(key, first)
     if (object !== undefined && object.count > 0) wave.back--
     for (const one of object === undefined ? [wave] : [wave, object]) {
@@ -153,6 +157,7 @@ export class OutageTracker {
     this.#backMs = atMs
     if (count === 1) this.#sporadic.set(op, (this.#sporadic.get(op) ?? 0) + 1)
     const wave = this.#waves.get(op)
+    wave?.recoveredMs.set(key, atMs)
     if (wave === undefined || fromMs < wave.fromMs) return
 
     // Most objects come back after a pause, also if one shard stays broken. So they don't show that the later failures are random.
@@ -165,30 +170,47 @@ export class OutageTracker {
     else this.#streaks.end(op)
   }
 
-  /** The times until `atMs` that may have been one outage each: see streaks.ts. */
-  streaks(atMs: number): Pause[] {
-    return this.#streaks.dividedBy(this.#calms.byKind(), atMs)
+  /**
+   * The times until `atMs` that may have been one outage each: see streaks.ts. The outages are among them, undivided by relapses, because
+   * requests that fail at random cause relapses too.
+   */
+  streaks(atMs: number): Suspected[] {
+    return [...this.#streaks.dividedBy(this.#calms.byKind(), atMs), ...this.#outagesIn(this.#foundUntil(atMs))]
   }
 
   /** The outages, if the load ends at this time. It changes nothing, so the load may go on. */
   finish(atMs: number): Suspected[] {
+    return this.#outagesIn(this.#foundUntil(atMs).flatMap((one) => dividedAtBreaks(one, this.#breaks)))
+  }
+
+  #outagesIn(found: readonly Found[]): Suspected[] {
+    return this.#sifted(found).map(({ inRow, isUnbroken, ...outage }) => outage)
+  }
+
+  #foundUntil(atMs: number): Found[] {
     const isOpen = (one: Failures): boolean =>
       one.untilMs > this.#backMs && atMs - one.untilMs <= Math.max(PAUSE_MS_MIN, OPEN_GAPS * gapOf(one))
     const objects = [...this.#objects.values()].flatMap((object) => ofObject(object, isOpen(object)))
     const waves = [...this.#waves.values()].flatMap((wave) =>
       ofWave(wave, isOpen(wave) && this.#successesOf(wave.op) - wave.successes <= CREDIT_MAX),
     )
-    return this.#sifted([...this.#found, ...objects, ...waves]).map(({ inRow, isUnbroken, ...outage }) => outage)
+    return [...this.#found, ...objects, ...waves]
   }
 
-  #waveOf(first: Failures): Wave {
+  #waveOf(first: Failures, key: number | null): Wave {
     const successes = this.#successesOf(first.op)
     const known = this.#waves.get(first.op)
     if (known !== undefined && successes - known.successes > known.credit) this.#endWave(known)
 
     const fresh = { ...first, credit: 0, successes, back: 0, mixedMs: first.untilMs, pausedUntilMs: 0 }
-    const wave = this.#waves.get(first.op) ?? fresh
+    const wave = this.#waves.get(first.op) ?? { ...fresh, recoveredMs: new Map() }
     this.#waves.set(first.op, wave)
+    if (key !== null && isRelapse(wave, key, first.fromMs, successes)) {
+      const between = { op: first.op, fromMs: wave.untilMs, ms: first.fromMs - wave.untilMs }
+      this.#breaks = [...this.#breaks.slice(1 - PAUSES_MAX), between]
+    }
+
+    wave.recoveredMs.clear()
     if (successes > wave.successes) wave.mixedMs = first.untilMs
     if (first.untilMs - wave.mixedMs > PAUSE_MS_MIN) wave.pausedUntilMs = first.untilMs
 
@@ -243,6 +265,25 @@ export class OutageTracker {
     if (inRow === null || isUnbroken || sporadic === 0) return false
     return sporadic * (sporadic / Math.max(sporadic, this.#successesOf(op))) ** (inRow - 1) > CHANCE_MAX
   }
+}
+
+/**
+ * Whether the first failure after a pause is a new fault. A few successes after a pause prove nothing, because the load may just not have
+ * come to a broken object. But this object has worked since the pause, and then broke again.
+ */
+function isRelapse(wave: Wave, key: number, failedFromMs: number, successes: number): boolean {
+  const recoveredMs = wave.recoveredMs.get(key)
+  if (recoveredMs === undefined || recoveredMs > failedFromMs || wave.untilMs > wave.pausedUntilMs) return false
+
+  return successes - wave.successes > WAVE_GAP_MAX && failedFromMs - wave.untilMs > TOLERANCE_MS
+}
+
+/** Divides a wave at its breaks. An open one stays whole, because its last part may be too short to count. */
+function dividedAtBreaks(found: Found, breaks: readonly Pause[]): Found[] {
+  if (found.inRow !== null || found.isOpen) return [found]
+
+  const own = breaks.filter(({ op }) => op === found.op)
+  return cutAt(found, own).map((part) => ({ ...found, ...part }))
 }
 
 /**

@@ -214,7 +214,7 @@ export class PauseDetector {
   }
 
   /** For each kind of operation, its longest streak, if that is longer than its pauses and these `outages`. */
-  unsureOutages(streaks: readonly Pause[], outages: readonly Outage[]): Pause[] {
+  unsureOutages(streaks: readonly Suspected[], outages: readonly Outage[]): Pause[] {
     const known = [...this.pauses(), ...outages]
     const isLonger = ({ op, ms }: Pause): boolean => known.every((one) => one.op !== op || one.ms + TOLERANCE_MS < ms)
 

@@ -116,6 +116,56 @@ describe('at 5 gets a second, all objects fail for 2 s, and later some fail for 
   })
 })
 
+describe('20 objects fail for 2 s, then gets succeed, and object 0 times out twice', () => {
+  /** The object `back` works again at `backMs`. The first timeout begins at `againMs`, and `between` gets succeed until it ends. */
+  function trackerOf({ back = 0, backMs = 2050, againMs = 2500, between = 10, othersWork = false } = {}) {
+    let successes = 0
+    const tracker = new OutageTracker(() => successes)
+    for (let object = 0; object < 20; object++) {
+      if (othersWork) successes++
+      tracker.failed('get', keyOf(0, object), 100 * object, 100 * object + 100)
+    }
+
+    tracker.succeeded(keyOf(0, back), backMs)
+    successes += between
+    tracker.failed('get', keyOf(0, 0), againMs, 4500)
+    successes += 9
+    tracker.failed('get', keyOf(0, 0), 3000, 5000)
+    return tracker
+  }
+  const lengthsOf = (outages: readonly Outage[]): number[] => outages.map(({ ms }) => ms)
+
+  it('they are two outages if object 0 has worked in between', () => {
+    expect(lengthsOf(trackerOf().finish(END_MS))).toEqual([2500, 2000])
+  })
+
+  it('a limit must still be above both together, also with the try that waited after the timeouts', () => {
+    const detector = new PauseDetector(0, 100)
+    for (let ms = 100; ms <= 10_000; ms += 100) {
+      const oldestAt = ms > 5000 && ms < 6900 ? 5000 : ms
+      detector.read(ms, [{ op: 'get', succeeded: ms, failed: 0, bytes: 0, waiting: 1, oldestAt }])
+    }
+    const tracker = trackerOf()
+    const outages = detector.outages(tracker.finish(END_MS), () => 0)
+
+    expect(lengthsOf(detector.unsureOutages(tracker.streaks(END_MS), outages))).toEqual([6900])
+  })
+
+  it.each([
+    ['only another object has worked', { back: 1 }],
+    ['object 0 only worked after its first timeout began', { backMs: 2600 }],
+    ['a tenth of the gets still fail', { between: 9 }],
+    ['the break is too short to measure', { againMs: 2200 }],
+    ['the first fault was no pause', { othersWork: true }],
+  ])('they are one outage if %s', (_, how) => {
+    expect(lengthsOf(trackerOf(how).finish(END_MS))).toEqual([5000])
+  })
+
+  it('they are one open outage if the stage ends then', () => {
+    expect(trackerOf().finish(5000)).toMatchObject([{ ms: 5000, isOpen: true }])
+  })
+})
+
 describe('at 10 gets and 10 puts a second, all fail for 2 s', () => {
   const [ALL, FIFTH] = ['x'.repeat(20), 'x....'.repeat(6)]
   const calm = (successes: number): string => '.'.repeat(successes)

@@ -6,7 +6,6 @@ import { withSoFar } from '../../../work/results/editions.ts'
 import { FailureLog } from '../../../work/results/failing.ts'
 import type { Suspected } from '../../../work/results/outages.ts'
 import { type Activity, PauseDetector } from '../../../work/results/pauses.ts'
-import type { Pause } from '../../../work/results/spans.ts'
 import type { OpStats, RunOptions, StageResult } from '../../../work/types.ts'
 import { type Board, HEAD } from '../../lanes/counters/board.ts'
 import { joinErrors, joinFailures } from '../../lanes/counters/error-counts.ts'
@@ -38,7 +37,7 @@ export interface MeterOptions extends PerfLogOptions {
   /** Times so far in which some objects failed. */
   failing(): readonly Suspected[]
   /** Times so far that may have been one outage each. */
-  streaks(): readonly Pause[]
+  streaks(): readonly Suspected[]
 }
 
 /**
