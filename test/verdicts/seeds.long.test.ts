@@ -14,6 +14,7 @@ describe('histories that were judged wrongly', () => {
     ['finds a pause after a short hang of 64 lanes', 33201, /^[^)]*\) passed/],
     ['sees that errors have stopped, although a backlog ends with the last one', 30072, /^[^)]*\) passed/],
     ['takes no read that a consistency stage has given up for a slow answer', 208083, /^[^)]*\) doubtful/],
+    ["takes no failed request of a lock's renewal for an error of the load", 232566, /^[^)]*\) passed/],
   ] as const
 
   let lines: string[]

@@ -127,8 +127,10 @@ export class Storage {
     const fault = faults.find((one) => this.#isIn(one, request))
     const sender = `${agent} ${request.method}`
     const continues = this.#follow(sender, request.path, fault)
+    // Before an agent renews its lock, it asks whether the bucket has versions. That meets the faults too, but is no part of the load.
+    const isOfLoad = request.query !== 'versioning='
     const note = (): void => {
-      if (fault === undefined) return
+      if (fault === undefined || !isOfLoad) return
       line.hit = { fault, sender, continues, fromMs: ms, untilMs: Number.POSITIVE_INFINITY }
       this.#load?.hits.push(line.hit)
     }
