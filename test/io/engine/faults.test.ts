@@ -2,6 +2,8 @@ import { execFileSync } from 'node:child_process'
 import { chmodSync, closeSync, mkdirSync, openSync, unlinkSync, writeFileSync, writeSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
+import { now } from '../../../src/io/mod.ts'
+
 import {
   cleanup,
   context,
@@ -49,15 +51,12 @@ describe('storage that misbehaves', () => {
     const { folder, base, engine } = onFiles()
     mkdirSync(`${folder}/data`)
     for (const name of ['a', 'b']) writeFileSync(`${folder}/data/${name}.bin`, name)
-    const ran = await runStage(engine, execute([op('get', `${base}*.bin`)], { durationMs: 600 }), context(), {
-      onProgress: () => {
-        try {
-          unlinkSync(`${folder}/data/a.bin`)
-        } catch {
-          // There is more than one progress report.
-        }
-      },
-    })
+    const { signal } = new AbortController()
+    const stage = await engine.arm(operations([op('get', `${base}*.bin`)], 200), context())
+    expect(await stage.finishArming?.({ signal })).toBe(true)
+    unlinkSync(`${folder}/data/a.bin`)
+
+    const ran = await stage.run({ startAt: now(), signal })
     expect(ran.status).toBe('ok')
     expect(ran.errorSamples.map(({ message }) => message).join()).toContain('a.bin: does not exist')
     const { count, bytes, errors } = countOf(ran, 'get')
