@@ -18,8 +18,9 @@ describe('a missed rate', () => {
     expectFaster(await loadGets(`--io-rate ${rate} --concurrency 64`, { ms: 250 }), before)
   })
 
-  it('gets no advice about lanes if a busy thread missed it', async () => {
-    const { codes, printed, load } = await loadGets('--io-rate 100 --concurrency 8', { ms: 5 }, { requestMs: 40 })
+  it.each([8, 32])('gets no advice about its %i lanes if a busy thread missed it', async (lanes) => {
+    const flags = `--io-rate 100 --concurrency ${lanes}`
+    const { codes, printed, load } = await loadGets(flags, { ms: 5 }, { requestMs: 40 })
 
     expect(codes).toContain('RATE_LAGGED')
     expect(printed).toContain('A thread of the client was busy')

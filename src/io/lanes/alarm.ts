@@ -72,7 +72,8 @@ export class Alarm {
   #ring(): void {
     if (this.#isSpinning) return
     this.#isSpinning = true
-    void spinUntil(() => this.#wakeOrSleep())
+    const leftMs = (): number => (this.#waiting[0]?.at ?? 0) - performance.now()
+    void spinUntil(() => this.#wakeOrSleep(), leftMs)
   }
 
   /** Wakes the lanes that are due. True if there is no need to spin any more. */

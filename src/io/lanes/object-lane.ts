@@ -231,7 +231,8 @@ async function performOnFile(op: Operation, thread: FileThread | null, lane: Lan
     return false
   }
   let looks = 0
-  await spinUntil(() => looks++ === LOOKS_MAX || hasEnded())
+  const isDone = (): boolean => looks++ === LOOKS_MAX || hasEnded()
+  await spinUntil(isDone, () => LOOK_MS)
   while (!hasEnded()) await pause(LOOK_MS)
 
   clearProgress(lane)

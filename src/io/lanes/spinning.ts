@@ -3,21 +3,29 @@
  * This counts the time in which any lane of this thread does so.
  */
 
-let spinning = 0
-let since = 0
-let earlierMs = 0
+let totalMs = 0
+/** Several lanes may spin in one turn, which only counts once. */
+let countedUntil = 0
 
-/** Waits until `isOver` returns true, asking it in each turn of the event loop. It is for waits that are too short for a timer. */
-export async function spinUntil(isOver: () => boolean): Promise<void> {
-  if (spinning++ === 0) since = performance.now()
-  try {
-    while (!isOver()) await new Promise((resolve) => setImmediate(resolve))
-  } finally {
-    if (--spinning === 0) earlierMs += performance.now() - since
+/**
+ * Waits until `isOver` returns true, asking it in each turn of the event loop. It is for waits that are too short for a timer.
+ *
+ * `leftMs`: how long there is still nothing to do. A turn that takes longer had the work of other lanes, so its rest doesn't count.
+ * Otherwise a saturated thread would look idle.
+ */
+export async function spinUntil(isOver: () => boolean, leftMs = (): number => Number.POSITIVE_INFINITY): Promise<void> {
+  const since = performance.now()
+  while (!isOver()) {
+    const mostMs = Math.max(0, leftMs())
+    await new Promise((resolve) => setImmediate(resolve))
+
+    const now = performance.now()
+    totalMs += Math.min(mostMs, now - Math.max(since, countedUntil))
+    countedUntil = now
   }
 }
 
 /** Returns how long any lane has waited in `spinUntil`, in the whole life of this thread, ms. */
 export function spunMs(): number {
-  return earlierMs + (spinning > 0 ? performance.now() - since : 0)
+  return totalMs
 }

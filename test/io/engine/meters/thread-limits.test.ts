@@ -2,6 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { type BusyThread, threadLimits } from '../../../../src/io/engine/meters/warnings.ts'
+import { Alarm } from '../../../../src/io/lanes/alarm.ts'
 import { spinUntil, spunMs } from '../../../../src/io/lanes/spinning.ts'
 import { measureThread } from '../../../../src/io/system/cpu.ts'
 import { plainResult } from '../../../../src/work/results/result.ts'
@@ -33,4 +34,13 @@ it("a thread that runs its event loop until a lane's time has come isn't busy", 
   const end = performance.now() + 300
   await Promise.all([1, 2].map(() => spinUntil(() => performance.now() >= end)))
   expect(busy()).toBeLessThan(0.5)
+})
+
+it("the work of other lanes is no wait, although a lane's time comes during it", async () => {
+  const before = spunMs()
+  const alarm = new Alarm()
+  const woken = alarm.until(performance.now() + 1)
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100)
+  await woken
+  expect(spunMs() - before).toBeLessThanOrEqual(1)
 })
