@@ -10,10 +10,10 @@ let countedUntil = 0
 /**
  * Waits until `isOver` returns true, asking it in each turn of the event loop. It is for waits that are too short for a timer.
  *
- * `leftMs`: how long there is still nothing to do. A turn that takes longer had the work of other lanes, so its rest doesn't count.
- * Otherwise a saturated thread would look idle.
+ * `leftMs`: the most that the next turn may count as waiting. If it takes longer, the thread has worked for other lanes or waited for a
+ * CPU. Counting that too would make a saturated thread look idle.
  */
-export async function spinUntil(isOver: () => boolean, leftMs = (): number => Number.POSITIVE_INFINITY): Promise<void> {
+export async function spinUntil(isOver: () => boolean, leftMs: () => number): Promise<void> {
   const since = performance.now()
   while (!isOver()) {
     const mostMs = Math.max(0, leftMs())

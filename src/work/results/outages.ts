@@ -102,7 +102,7 @@ export class OutageTracker {
   readonly #calms: Calms
   readonly #streaks = new Streaks()
   #found: Found[] = []
-  /** The times between a pause and a relapse, the earliest first. */
+  /** The times from the end of a pause until an object that had recovered failed again (a relapse), the earliest first. */
   #breaks: Pause[] = []
   /** When a failed object last worked again. */
   #backMs = Number.NEGATIVE_INFINITY

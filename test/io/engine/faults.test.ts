@@ -3,7 +3,6 @@ import { chmodSync, closeSync, mkdirSync, openSync, unlinkSync, writeFileSync, w
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { now } from '../../../src/io/mod.ts'
-
 import {
   cleanup,
   context,

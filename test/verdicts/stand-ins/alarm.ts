@@ -9,6 +9,7 @@ export class Alarm implements Pick<real.Alarm, 'prepare' | 'until'> {
 
   async until(at: number): Promise<void> {
     if (at - now() > 2) await wait(at - now() - 1)
-    await spinUntil(() => now() >= at)
+    const leftMs = (): number => at - now()
+    await spinUntil(() => now() >= at, leftMs)
   }
 }

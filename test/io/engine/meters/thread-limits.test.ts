@@ -32,7 +32,8 @@ it("a lane's thread isn't named in a short stage, or if all CPUs were saturated"
 it("a thread that runs its event loop until a lane's time has come isn't busy", async () => {
   const busy = measureThread(spunMs)
   const end = performance.now() + 300
-  await Promise.all([1, 2].map(() => spinUntil(() => performance.now() >= end)))
+  const leftMs = () => end - performance.now()
+  await Promise.all([1, 2].map(() => spinUntil(() => leftMs() <= 0, leftMs)))
   expect(busy()).toBeLessThan(0.5)
 })
 
