@@ -22,7 +22,7 @@ import { runDisturbanceSchema } from './timeline-fields.ts'
  * coarse histogram in each row over time. 11: fine histograms and loads in those rows, whose percentiles are true ones.
  * 12: only the plan for a resume has the values of `env` and `headers`, and the arguments of commands.
  */
-export const FORMAT = 12
+export const FORMAT = 13
 
 const number = z.number()
 const text = z.string().max(100_000)
@@ -67,7 +67,7 @@ const killSchema = z.object({
 export const stageSchema = z.object({ ...firstFields, ...KIND_FIELDS, ...lastFields })
 
 export const summarySchema = z.object({
-  format: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, FORMAT]).describe('format version of the result folder'),
+  format: z.literal([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, FORMAT]).describe('format version of the result folder'),
   run: text.describe('run ID'),
   label: text.optional().describe('from `--label`'),
   line: text

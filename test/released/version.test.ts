@@ -23,6 +23,7 @@ const VERSIONS = [
   { version: '0.10.0', wire: 18, figures: FIGURES },
   { version: '0.11.0', wire: 19, figures: FIGURES },
   { version: '0.12.0', wire: 20, figures: FIGURES },
+  { version: '0.13.0', wire: 21, figures: FIGURES },
 ]
 
 /** 100 reads of 1 MiB in 2 s. Each of fio's three latencies has other values, so the figures show which one they use. */

@@ -7,7 +7,7 @@ import { MeshError } from '../errors.ts'
 import { limits } from '../limits.ts'
 
 /** Rises with every change of a message between releases, and the version of the package rises with it. */
-export const wireVersion = 20
+export const wireVersion = 21
 
 const id = z.string().min(1).max(128)
 const count = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER)
