@@ -68,12 +68,22 @@ function pack(dir: string): Sample {
   return Object.fromEntries(names.sort().map((name) => [name, read(name)]))
 }
 
+/** The first releases need a `workload` at the top, and those from e5441bd4 on refuse one that no stage runs. */
+function planFor(release: Release, plan: object = {}): object {
+  const { workload, ...rest } = plan as { workload?: unknown; distributed?: { stages: Record<string, unknown>[] } }
+  const isRun = rest.distributed?.stages.some((one) => /^(execute|hybrid)$/.test(`${one.type}`) && !('workload' in one))
+  return isRun || isBefore(release, 'e5441bd4') ? plan : rest
+}
+
 async function sampleOf(release: Release, scenario: Scenario): Promise<Sample> {
   // This fails if the folder exists, so that only our own is removed.
   mkdirSync(PLACE)
   try {
     mkdirSync(path.join(PLACE, 'data'))
-    unpack({ ...scenario.files, 'plan.yaml': stringify(scenario.plan ?? {}, { aliasDuplicateObjects: false }) }, PLACE)
+    unpack(
+      { ...scenario.files, 'plan.yaml': stringify(planFor(release, scenario.plan), { aliasDuplicateObjects: false }) },
+      PLACE,
+    )
 
     const output = await run(release, scenario)
     const summary = globSync(`${PLACE}/results/*/summary.json`).sort().at(-1)

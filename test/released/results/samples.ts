@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib'
 
-/** The oldest first. Their result formats are 1, 2, 2, 2, 3, 4, 5, 6, 7, 8, 9, 10 and 11. */
+/** The oldest first. Their result formats are 1, 2, 2, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11 and 12. */
 export const RELEASES = [
   '13608b9',
   'a088e70',
@@ -19,6 +19,7 @@ export const RELEASES = [
   '5405b20a',
   '0efdf968',
   'c35a97ac',
+  'e5441bd4',
 ] as const
 
 export type Release = (typeof RELEASES)[number]

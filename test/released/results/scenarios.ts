@@ -377,6 +377,18 @@ const SCENARIOS: readonly Scenario[] = [
     since: 'c35a97ac',
     plan: planOf([FILL, load('put', { workload: [{ ...PUT, size: '4k' }] }), CLEAN]),
   },
+  {
+    // That release kept checksums of private texts, and quoted a failed command.
+    name: 'private-texts',
+    since: 'e5441bd4',
+    plan: planOf([FILL, load('read', { duration: '2s', ...during('login', 'echo no such user; false') }), CLEAN]),
+  },
+  {
+    // That release didn't check puts after a command.
+    name: 'unchecked-puts',
+    since: 'e5441bd4',
+    plan: planOf([FILL, load('put', { workload: [PUT] }), custom('restart', 'true'), CLEAN]),
+  },
 ]
 
 export function scenariosOf(release: Release): Scenario[] {
