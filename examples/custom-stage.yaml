@@ -1,7 +1,7 @@
 # Purpose: run a command on every agent between two measurements, for example to drop caches or take a snapshot.
 # Prerequisites: none.
 # Command: paceline run examples/custom-stage.yaml --agents 2
-# Look for: the output of the command on each agent, in agents/<name>/03_note_output.txt of the result folder.
+# Look for: the output of the command on each agent, in private/03_note_<name>.txt of the result folder.
 
 target: /tmp/paceline/custom
 concurrency: 2

@@ -50,7 +50,7 @@ describe.skipIf('Deno' in globalThis)('a process that imports', () => {
     const today = tempFolder()
     cpSync(path.join(root, 'test/released/formats/12/puts'), today, { recursive: true })
     const textOf = (name: string): string => readFileSync(path.join(today, name), 'utf8')
-    const summary = { ...JSON.parse(textOf('summary.json')), hash: sha256(textOf('plan-shown.yaml')) }
+    const summary = { ...JSON.parse(textOf('summary.json')), format: 13, hash: sha256(textOf('plan-shown.yaml')) }
     writeFileSync(path.join(today, 'summary.json'), JSON.stringify(summary))
 
     expect(await partsLoadedBy('src/report/mod.ts', reading(today))).not.toContain('plan')

@@ -211,10 +211,6 @@ class PlanWork {
     this.exchange = exchange
     if (before?.planId === this.planId) exchange.editions.addAllOf(before.exchange.editions)
     observers.editions(runtime.start.plan, exchange.editions)
-    const keepWhole = (sequence: number, report: string): void =>
-      this.#recorder.write('a result that is too large to send', (results) =>
-        results?.folder.keepWhole(this.agent, sequence, report),
-      )
     this.#kills = new OwnKills(kills, runtime, mesh, observers.log)
     this.stages = new OwnStages({
       mesh,
@@ -223,7 +219,6 @@ class PlanWork {
       beforeReady,
       runtime,
       exchange,
-      keepWhole,
       recorder: this.#recorder,
     })
 

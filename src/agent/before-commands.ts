@@ -20,6 +20,8 @@ import type { ReleasedStage } from './stage-start.ts'
 
 /** Takes this agent through the commands of `before` in one iteration. */
 export class BeforeCommands {
+  /** Of the commands that `pass` has seen end. */
+  readonly outcomes: Action[] = []
   readonly #stage: ReleasedStage
   readonly #heard: HeardCommands
   /** The commands that this process has begun, by name. */
@@ -41,6 +43,7 @@ export class BeforeCommands {
     for (const command of commands) {
       const outcome = await this.#outcomeOf(command)
       if (signal.aborted) break
+      if (outcome !== null) this.outcomes.push(outcome)
       if (outcome?.reason !== '') return faultOf(command, outcome)
     }
     return signal.aborted ? new IoError('CANCELLED', 'The stage was cancelled before it started') : null

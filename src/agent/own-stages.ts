@@ -5,6 +5,7 @@ import { NOT_BEGUN, now } from '../io/mod.ts'
 import type { Mesh, MeshEvent } from '../mesh/mod.ts'
 import { keptSamplesName, SampleFile } from '../results/folder/kept-samples.ts'
 import { holdsSyncs, type Journal, type Outage, type Recorder, stepLoadOf } from '../results/mod.ts'
+import { type Printed, printedByCommands } from '../results/reports/printed.ts'
 import { type ReportContent, reportForDecision, type ToldReport } from '../results/reports/stage-report.ts'
 import { failedStage, sumOf } from '../results/reports/stage-result.ts'
 import { atMost } from '../shared/system/at-most.ts'
@@ -38,8 +39,6 @@ export interface OwnStagesOptions {
   readonly kills: OwnKills
   readonly beforeReady: BeforeReady | undefined
   readonly recorder: Pick<Recorder<Journal>, 'hold' | 'written' | 'write' | 'results'>
-  /** Stores a report that is too large to be sent. */
-  readonly keepWhole: (sequence: number, report: string) => void
 }
 
 type RunStage = Extract<Output, { type: 'run_stage' }>
@@ -144,9 +143,10 @@ export class OwnStages {
 
     const measured = await this.#measure(event, signal)
     if (late !== undefined && hasSatOut(measured.result)) return this.#onlyWait(event)
-    const { result, payload, whole } = await this.#finalReport(event, measured, signal)
+    const told = await this.#finalReport(event, measured, signal)
+    const { result, payload, whole } = told
     const { status } = result
-    if (whole !== null) this.#options.keepWhole(sequence, whole)
+    this.#keepOwn(sequence, told)
 
     if (signal.aborted) {
       if (this.#isAborting) mesh.ready(plan, sequence, status, hasBegun(result) ? payload : '')
@@ -169,18 +169,25 @@ export class OwnStages {
   /** Does this agent's part of the lost shares. Commands and `--kill` have had their turn in the stage's first pass. */
   async #help(event: RunStage, makeUp: NonNullable<RunStage['makeUp']>, signal: AbortSignal): Promise<void> {
     const { plan, sequence, members } = event
-    const { mesh, keepWhole } = this.#options
+    const { mesh } = this.#options
     // The core only names helpers that have reported.
     const earlier = this.#reported as ReportContent
     this.#runtime.beginMakeUp(event, makeUp, earlier.result)
 
     const measured = await this.#measure(event, signal, (report) => continuedReport(earlier, report))
-    const { result, payload, whole } = this.#publishFinal(event, measured, signal)
-    if (whole !== null) keepWhole(sequence, whole)
+    const told = this.#publishFinal(event, measured, signal)
+    this.#keepOwn(sequence, told)
 
     const staying = members.filter(({ name }) => !makeUp.lost.includes(name))
     if (!signal.aborted) await this.#armAhead(sequence + 1, staying)
-    if (!signal.aborted || this.#isAborting) mesh.ready(plan, sequence, result.status, payload)
+    if (!signal.aborted || this.#isAborting) mesh.ready(plan, sequence, told.result.status, told.payload)
+  }
+
+  /** Stores the parts of a final report that the journal won't have. */
+  #keepOwn(sequence: number, told: ToldReport): void {
+    this.#options.recorder.write('the own report', (results) =>
+      results?.folder.keepOwn(this.#runtime.agent, sequence, told),
+    )
   }
 
   /** Runs the stage, and publishes an edition of its report every second. `amend` changes these and the final report. */
@@ -201,10 +208,10 @@ export class OwnStages {
     const stage = { event, runtime: this.#runtime, mesh, signal, onProgress }
     const keepsSamples = await this.#runtime.keepsSamples()
     const plannedSeconds = await this.#runtime.plannedSeconds(sequence)
-    const { start, fault } = await this.#untilStart(stage)
+    const { start, fault, printed } = await this.#untilStart(stage)
 
     const reportOf = await this.#reporter(sequence, start)
-    if (fault !== null) return reportOf(failedStage(fault, now()), this.#outages.take())
+    if (fault !== null) return { ...reportOf(failedStage(fault, now()), this.#outages.take()), printed }
 
     const file = keepsSamples && makeUp === undefined ? this.#sampleFile(sequence) : undefined
     const measured = await runFrom(start, stage, {
@@ -227,11 +234,12 @@ export class OwnStages {
   }
 
   /** Waits for the commands of `before`, and then for the start. With a `fault`, the stage is neither armed nor run. */
-  async #untilStart(stage: ReleasedStage): Promise<{ start: Start; fault: Error | null }> {
+  async #untilStart(stage: ReleasedStage): Promise<{ start: Start; fault: Error | null; printed: Printed[] }> {
     const before = new BeforeCommands(stage, this.commands)
     try {
       const fault = await before.pass()
-      return { start: fault === null ? await waitForStageStart(stage) : stage.event, fault }
+      const start = fault === null ? await waitForStageStart(stage) : stage.event
+      return { start, fault, printed: printedByCommands(before.outcomes) }
     } finally {
       before.close()
     }

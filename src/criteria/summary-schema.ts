@@ -21,6 +21,7 @@ import { runDisturbanceSchema } from './timeline-fields.ts'
  * has done to objects. 8: the label, and the settings of the hosts. 9: jobs, loads, and the typed line. 10: the maximum and a
  * coarse histogram in each row over time. 11: fine histograms and loads in those rows, whose percentiles are true ones.
  * 12: only the plan for a resume has the values of `env` and `headers`, and the arguments of commands.
+ * 13: no checksums of those either, and only the private folder has what commands have printed.
  */
 export const FORMAT = 13
 

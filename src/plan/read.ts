@@ -3,7 +3,7 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { decoderFor, readWithin } from '../shared/system/text-files.ts'
 import { isJobFile } from '../work/kinds/fio/job-file.ts'
-import { hasChecksum } from '../work/private-texts.ts'
+import { lacksPrivateText, PRIVATE } from '../work/private-texts.ts'
 import { withChanges } from './changes.ts'
 import { lackingVariables, withInherited } from './inherited.ts'
 import type { StageType } from './kinds/mod.ts'
@@ -38,7 +38,7 @@ export async function readPlanFile(
   const text = await readPlanText(file, shown)
   if (!isJobFile(text)) {
     const plan = await planOfText(withInherited(text, process.env), file, skipped, cleanupRun, set)
-    refuseChecksums(plan, shown)
+    refuseShownPlan(plan, shown)
     return plan
   }
 
@@ -47,18 +47,15 @@ export async function readPlanFile(
   return await planOfText(planOfJob(text, shown, process.env, options), file, skipped, cleanupRun, others)
 }
 
-/** A plan from a result folder or a page may have checksums in place of its private texts. Commands must not run with those. */
-function refuseChecksums({ yaml, stages }: Plan, shown: string): void {
+/** A plan from a result folder or a page may lack its private texts. Commands must not run with what stands in their place. */
+function refuseShownPlan({ yaml, stages }: Plan, shown: string): void {
   const unset = lackingVariables(yaml)
   // A cleanup runs no fio job, so it needs none of its variables.
   if (unset.length > 0 && !stages.every(({ cleans }) => cleans)) throw unsetError(shown, unset)
-  if (!hasChecksum(withInherited(yaml, Object.fromEntries(unset.map((name) => [name, '']))))) return
+  if (!lacksPrivateText(withInherited(yaml, Object.fromEntries(unset.map((name) => [name, '']))))) return
 
   const advice = "Write the texts there, or use the plan.yaml of the run's result folder"
-  throw new PlanError(
-    'PLAN_INVALID',
-    `${shown} has checksums such as "text #3fa1" in place of private texts. ${advice}`,
-  )
+  throw new PlanError('PLAN_INVALID', `${shown} has "${PRIVATE}" or a checksum in place of private texts. ${advice}`)
 }
 
 /**

@@ -1,7 +1,7 @@
-/** A plan as results show it: with a checksum in place of each private text. Pure. */
+/** A plan as results show it: without its private texts. Pure. */
 
 import { isKnownOption, knownVariables } from '../work/kinds/fio/known-options.ts'
-import { checksumOf, isChecksum, programOf } from '../work/private-texts.ts'
+import { isChecksum, PRIVATE, programOf } from '../work/private-texts.ts'
 import { yamlOf } from './changes.ts'
 import { kinds } from './kinds/mod.ts'
 import { textsIn, valueAt } from './language/plain-values.ts'
@@ -20,18 +20,27 @@ let last = { yaml: '', shown: '' }
  * may have an earlier password. A text that isn't YAML gives ''.
  */
 export function shownPlan(yaml: string): string {
-  if (!MAY_BE_PRIVATE.test(yaml)) return yaml
-  if (last.yaml !== yaml) last = { yaml, shown: withChecksums(yaml) }
+  if (last.yaml !== yaml) last = { yaml, shown: withStandIns(yaml, () => PRIVATE) }
   return last.shown
 }
 
-function withChecksums(yaml: string): string {
+/** Returns what stands for a private text. If the plan lacks that text already, it gets `PRIVATE` or a checksum. */
+type StandIn = (text: string) => string
+
+/** Works like `shownPlan`, but lets `standIn` choose what stands for each text. */
+export function withStandIns(yaml: string, standIn: StandIn): string {
+  if (!MAY_BE_PRIVATE.test(yaml)) return yaml
+
   const { value } = new YamlText(yaml)
   if (value === undefined) return ''
 
-  const hider = new Hider(value)
-  const shown = hider.shown(value)
-  return hider.hidden.length === 0 ? yaml : yamlOf(shown)
+  let hasChanged = false
+  const shown = new Hider(value, (text) => {
+    const other = standIn(text)
+    hasChanged ||= other !== text
+    return other
+  }).shown(value)
+  return hasChanged ? yamlOf(shown) : yaml
 }
 
 export interface WrittenCommand {
@@ -45,8 +54,11 @@ export function privatePartsOf(yaml: string): { texts: string[]; commands: Writt
   const { value } = new YamlText(yaml)
   if (value === undefined) return null
 
-  const hider = new Hider(value)
-  hider.shown(value)
+  const texts: string[] = []
+  new Hider(value, (text) => {
+    if (!isStandIn(text)) texts.push(text)
+    return text
+  }).shown(value)
 
   const commands = textsIn(value).flatMap(({ path, text: command }) => {
     if (path.at(-1) !== 'command') return []
@@ -55,7 +67,7 @@ export function privatePartsOf(yaml: string): { texts: string[]; commands: Writt
     const args = textsIn(valueAt(holder, ['args'])).map(({ text }) => text)
     return { command, args, hasName: valueAt(holder, ['name']) !== undefined }
   })
-  return { texts: hider.hidden, commands }
+  return { texts, commands }
 }
 
 /** Tells whether stages of this type only run a command of the user. */
@@ -65,10 +77,11 @@ export function runsCommand(type: string): boolean {
 
 /** Replaces the private texts in the values of one plan. It needs no schema, so it also works on plans that this version refuses. */
 class Hider {
-  readonly hidden: string[] = []
   readonly #jobs: readonly string[]
+  readonly #standIn: StandIn
 
-  constructor(plan: unknown) {
+  constructor(plan: unknown, standIn: StandIn) {
+    this.#standIn = standIn
     this.#jobs = textsIn(plan).flatMap(({ path, text }) => (path.at(-1) === 'job' ? text : []))
   }
 
@@ -84,12 +97,12 @@ class Hider {
 
     if (key === 'job' && typeof value === 'string') return this.#shownJob(value)
     if (key === 'command' && typeof value === 'string') return this.#shownCommand(value)
-    if (key !== 'env' || !isRecord(value)) return this.#checksums(value)
+    if (key !== 'env' || !isRecord(value)) return this.#hidden(value)
 
     // An agent's variables are for all jobs.
     const jobs = typeof holder.job === 'string' ? [holder.job] : 'command' in holder ? [] : this.#jobs
     const known = new Set(jobs.flatMap(knownVariables))
-    return mapped(value, (text, name) => (known.has(name) ? text : this.#checksums(text)))
+    return mapped(value, (text, name) => (known.has(name) ? text : this.#hidden(text)))
   }
 
   #shownJob(job: string): string {
@@ -102,27 +115,28 @@ class Hider {
     const isOnlyVariable = /^(\$\{\w+\})?$/.test(value.trim())
     if (isOnlyVariable || name === 'description' || isKnownOption(name)) return line
 
-    const shown = name.startsWith('exec_') ? this.#shownCommand(value.trim()) : this.#checksum(value.trim())
+    const shown = name.startsWith('exec_') ? this.#shownCommand(value.trim()) : this.#standIn(value.trim())
     return `${name}=${shown}`
   }
 
   #shownCommand(command: string): string {
     const program = programOf(command)
-    if (program === command || isChecksum(command.slice(command.indexOf(' ') + 1))) return command
-    return `${program} ${this.#checksum(command)}`
+    if (program === command) return command
+
+    const [first, ...others] = command.split(' ')
+    const rest = others.join(' ')
+    return isStandIn(rest) ? `${first} ${this.#standIn(rest)}` : `${program} ${this.#standIn(command)}`
   }
 
-  #checksums(value: unknown): unknown {
-    if (typeof value === 'string') return this.#checksum(value)
-    if (Array.isArray(value)) return value.map((item) => this.#checksums(item))
-    return isRecord(value) ? mapped(value, (item) => this.#checksums(item)) : value
+  #hidden(value: unknown): unknown {
+    if (typeof value === 'string') return value === '' ? value : this.#standIn(value)
+    if (Array.isArray(value)) return value.map((item) => this.#hidden(item))
+    return isRecord(value) ? mapped(value, (item) => this.#hidden(item)) : value
   }
+}
 
-  #checksum(text: string): string {
-    if (text === '' || isChecksum(text)) return text
-    this.hidden.push(text)
-    return checksumOf(text)
-  }
+function isStandIn(text: string): boolean {
+  return text === PRIVATE || isChecksum(text)
 }
 
 /** Keys without a value are left out. */

@@ -12,7 +12,10 @@ const VALUE_CHARS_MIN = 4
 /** A text of this length is hidden even inside a longer word. Shorter ones, such as `root`, occur in ordinary words too. */
 const WORD_CHARS_MIN = 6
 
-/** Returns a checksum such as "text #3fa1". Four digits tell texts apart, and are too few to confirm a guessed password. */
+/** Stands for a private text in a plan that is shown. It is the same for all texts, because a checksum would confirm a guessed password. */
+export const PRIVATE = '<private>'
+
+/** Returns a checksum such as "text #3fa1", which tells texts apart. Only a file that is private itself may have it. */
 export function checksumOf(text: string): string {
   return `text #${sha256(text).slice(0, 4)}`
 }
@@ -22,9 +25,9 @@ export function isChecksum(text: string): boolean {
   return /^text #[0-9a-f]{4}$/.test(text)
 }
 
-/** Tells whether a longer text, such as a plan, contains a checksum. */
-export function hasChecksum(text: string): boolean {
-  return /\btext #[0-9a-f]{4}\b/.test(text)
+/** Tells whether a longer text, such as a plan, has something in place of a private text. */
+export function lacksPrivateText(text: string): boolean {
+  return text.includes(PRIVATE) || /\btext #[0-9a-f]{4}\b/.test(text)
 }
 
 /** Returns the program of a command. Users also write a whole line there, such as "TOKEN=abc ./login --now". */

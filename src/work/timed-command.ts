@@ -26,10 +26,21 @@ export const actionSchema = z.object({
   /** Why it failed; empty if it didn't. */
   reason: z.string().max(1000),
 })
-export type Action = z.infer<typeof actionSchema>
+
+/** The end of a failed command's output that is kept. */
+export const QUOTE_CHARS = 300
+
+/** No result has the `output`: reports carry it apart, because it is private. It is missing unless the command has failed. */
+const withOutput = actionSchema.extend({ output: z.string().max(QUOTE_CHARS).exactOptional() })
+export type Action = z.infer<typeof withOutput>
+
+/** Returns the end of an output on one line. */
+export function quoteOf(output: string): string {
+  return output.trim().replace(/\s+/g, ' ').slice(-QUOTE_CHARS)
+}
 
 /** A command that has begun, or never will. Until it has ended, only its name and `atMs` are known. */
-export const toldActionSchema = actionSchema.extend({ hasEnded: z.boolean() })
+export const toldActionSchema = withOutput.extend({ hasEnded: z.boolean() })
 export type ToldAction = z.infer<typeof toldActionSchema>
 
 /** All that the submitter or an agent knows about its own commands in one stage. */

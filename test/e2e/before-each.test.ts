@@ -209,7 +209,8 @@ describe("the step doesn't run", () => {
     const load = scene.load(LINE)
 
     expect((await summaryOf(load, 1)).verdict).toBe('failed')
-    expect(load.stdout).toMatch(/The step didn't run.*exit code 3: the server said no/)
+    expect(load.stdout).toMatch(/The step didn't run.*exit code 3/)
+    expect(load.stderr).toContain('printed: the server said no')
     expect(scene.runs).toHaveLength(2)
     expect(getsAfter(scene)).toEqual([])
     expect([...scene.service.objects.keys()]).toEqual([])

@@ -66,7 +66,7 @@ describe('run', () => {
 
   it('custom-stage.yaml: commands get the documented environment, and an optional one may fail', async () => {
     const { dir, summary } = await run('custom-stage.yaml', ['--agents', '2', '--allow-exec'])
-    const note = await readFile(path.join(dir, 'agents/agent-2/03_note_output.txt'), 'utf8')
+    const note = await readFile(path.join(dir, 'private/03_note_agent-2.txt'), 'utf8')
     expect(note).toMatch(/^hi agent-2, stage 3 of local-\w+\nwith agent-1,agent-2\n$/)
     const perhaps = summary.stages.find(({ name }) => name === 'perhaps')
     expect(perhaps?.outcome).toBe('degraded')

@@ -1,9 +1,10 @@
-/** A marked value in each place where a user can put text is in no result but the private plan.yaml, and the run can still be resumed. */
+/** A marked value in each place where a user can put text is in no result but the private files, and the run can still be resumed. */
 
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { readSummary } from '../../src/results/mod.ts'
+import { orElse } from '../../src/shared/io-errors.ts'
 import { sha256 } from '../../src/shared/sha256.ts'
 import { hasFio } from '../io/kinds/fio/fio-program.ts'
 import { filesWith } from '../results/marks.ts'
@@ -14,9 +15,18 @@ import { expectRefusal, Runs } from './resume/runs.ts'
 const PATIENT = { timeout: 120_000 }
 const MARK = 'm4rk'
 
-/** It prints its argument, a word of its script and its variable, and fails while the file `broken` exists. */
+/** What `talker` prints that no mask finds: the mark URL-encoded, and split over lines. `filesWith` decodes base64 itself. */
+const DISGUISES = ['%6D%34%72%6B', 'SPLIT-m4']
+
+/** It prints its argument, a word of its script and its variable in several forms, and fails while the file `broken` exists. */
 function talker(name: string, broken = '/nonexistent'): object {
-  const script = `echo "login: $0 ${MARK}-${name}-script $TOKEN"; [ ! -e ${broken} ]`
+  const script = [
+    'echo "$TOKEN $TOKEN" | base64 -w 0',
+    'printf %.4s "$TOKEN" | od -An -tx1 | tr " a-f" %A-F',
+    'printf "SPLI\\124-%.2s\\n%s\\n" "$TOKEN" "${TOKEN#??}"',
+    `echo "login: $0 ${MARK}-${name}-script $TOKEN"`,
+    `[ ! -e ${broken} ]`,
+  ].join('; ')
   return { command: 'sh', args: ['-c', script, `${MARK}-${name}-argument`], env: { TOKEN: `${MARK}-${name}-variable` } }
 }
 
@@ -25,13 +35,15 @@ async function expectExit(program: Program, code: number): Promise<void> {
 }
 
 function expectOnlyInPrivatePlans(folder: string): void {
-  const found = filesWith(MARK, folder)
-  expect(found.filter((file) => path.basename(file) !== 'plan.yaml')).toEqual([])
+  const found = [MARK, ...DISGUISES, 'text #'].flatMap((mark) => filesWith(mark, folder))
+  expect(found.filter((file) => !/\/(plan\.yaml|private\/[^/]+)$/.test(file))).toEqual([])
   expect(found.length).toBeGreaterThan(0)
   for (const file of found) {
     expect(statSync(file).mode & 0o777, file).toBe(0o600)
+    if (file.includes('/private/')) expect(statSync(path.dirname(file)).mode & 0o777, file).toBe(0o700)
     // Its checksum would confirm a guessed password.
-    expect(filesWith(sha256(readFileSync(file, 'utf8')).slice(0, 12), folder)).toEqual([])
+    const hashed = filesWith(sha256(readFileSync(file, 'utf8')).slice(0, 12), folder)
+    expect(hashed.filter((one) => !one.includes('/private/'))).toEqual([])
   }
 }
 
@@ -61,10 +73,16 @@ it('a plan with failing commands is private, can be resumed, and has reports wit
   const failed = await runs.end(first, 1)
   const former = runs.newest
   expect(failed.stages[1]?.actions.map(({ name, reason }) => [name, reason])).toEqual([
-    ['sh', 'sh ended with exit code 1: *** *** *** $TOKEN'],
-    ['sh (2)', 'sh ended with exit code 1: *** *** *** $TOKEN'],
+    ['sh', 'sh ended with exit code 1'],
+    ['sh (2)', 'sh ended with exit code 1'],
   ])
-  expect(first.stderr.replace(/\s+/g, ' ')).toContain(`sh printed: login: ${MARK}-before-argument`)
+  const screen = first.stderr.replace(/\s+/g, ' ')
+  expect(screen).toContain(`login: ${MARK}-before-argument`)
+  expect(screen).toMatch(/sh \(2\) printed: .* \*\*\* \*\*\* \*\*\* \$TOKEN/)
+  const privately = path.join(former, 'private')
+  for (const mark of [MARK, ...DISGUISES]) {
+    expect(filesWith(mark, privately), mark).toContain(path.join(privately, '01_login_agent-2.txt'))
+  }
 
   rmSync(broken)
   expect((await runs.end(runs.resume(), 1)).status).toBe('completed')
@@ -72,7 +90,7 @@ it('a plan with failing commands is private, can be resumed, and has reports wit
 
   const sent = path.join(folder, 'sent')
   const [one, other] = [path.join(sent, 'one'), path.join(sent, 'other')]
-  const filter = (file: string): boolean => !/\/(plan\.yaml|report\.html)$/.test(file)
+  const filter = (file: string): boolean => !/\/(plan\.yaml|private|report\.html)$/.test(file)
   cpSync(former, one, { recursive: true, filter })
   await runs.end(runs.start(JSON.stringify(plan), '--run-id', 'b', '--set', `headers.x-set=${MARK}-other`), 0)
   cpSync(runs.newest, other, { recursive: true, filter })
@@ -82,12 +100,40 @@ it('a plan with failing commands is private, can be resumed, and has reports wit
   expect(JSON.parse(report.stdout)).toMatchObject({ hash: failed.hash, verdict: failed.verdict })
   const comparison = runs.command(['report', '--compare', one, other, '--out', path.join(sent, 'compare.html')])
   await expectExit(comparison, 0)
-  expect(comparison.stdout).toMatch(/headers\.x-set.*text #/s)
+  expect(comparison.stdout.replace(/\s+/g, ' ')).toMatch(
+    /can't tell whether the runs differ in .*plan\.yaml of A and B/,
+  )
+  const ofOwner = runs.command(['report', '--compare', former, runs.newest, '--out', path.join(sent, 'own.html')])
+  await expectExit(ofOwner, 0)
+  expect(ofOwner.stdout).toMatch(/headers\.x-set.*<private \d+>/s)
+  expect(ofOwner.stdout).not.toContain("can't tell whether the runs differ")
   await runs.command(['report', '--record', other, '--out', path.join(sent, 'record.html')]).ended
   expect(readdirSync(sent)).toEqual(expect.arrayContaining(['compare.html', 'record.html', 'record.json']))
-  expect(filesWith(MARK, sent)).toEqual([])
+  expect([MARK, ...DISGUISES, 'text #'].flatMap((mark) => filesWith(mark, sent))).toEqual([])
 
   await expectRefusal(runs.command(['run', '--resume', one]), 2, 'only the user who ran it can read it')
+})
+
+it("what a command has printed isn't in the journal or the editions of a killed run", PATIENT, async () => {
+  await using runs = await Runs.create()
+  const load = { type: 'execute', duration: '60s', io_rate: 20, workload: [{ op: 'put', path: 'new/', size: '1KiB' }] }
+  const during = [{ at: '0s', on: 'agent-1', ...talker('during', '/') }]
+  const stages = [
+    { name: 'login', type: 'custom', ...talker('custom') },
+    { name: 'load', ...load, during },
+  ]
+  const run = runs.start(JSON.stringify({ target: TARGET, stages }))
+
+  // The agents' own folders are in the temp folder, and an edition has the failed command.
+  const { folder } = runs.cluster
+  const hasEdition = (): boolean => filesWith('ended with exit code 1', folder).some((file) => /editions/.test(file))
+  await expect.poll(() => orElse(hasEdition, false), { timeout: 60_000, interval: 500 }).toBe(true)
+  const found = orElse(() => DISGUISES.flatMap((mark) => filesWith(mark, folder)), [])
+  run.kill('SIGINT')
+  await run.ended
+
+  expect(found.filter((file) => !file.includes('/private/'))).toEqual([])
+  expect(found.length).toBeGreaterThan(0)
 })
 
 it('a line of load is kept without its command and its headers', { ...PATIENT, tags: ['soak'] }, async () => {

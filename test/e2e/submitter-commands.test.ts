@@ -102,6 +102,6 @@ it("only the submitter's commands get the user's environment, and it stays out o
   const stored = readdirSync(path.join(cluster.folder, 'results'), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => readFileSync(path.join(parentPath, name), 'utf8'))
-  expect(stored.some((text) => text.includes('exit code 1: $KUBECONFIG,$REGION'))).toBe(true)
+  expect(stored.some((text) => text.includes('sh printed: $KUBECONFIG,$REGION'))).toBe(true)
   expect(stored.some((text) => text.includes(env.KUBECONFIG))).toBe(false)
 })

@@ -1,6 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, it } from 'vitest'
+import { comparedKeysOf } from '../../src/plan/compared/keys.ts'
 import { lackingVariables, storedPlan, withInherited } from '../../src/plan/inherited.ts'
 import { settingText } from '../../src/plan/language/set-flag.ts'
 import { describedOutline, describePlan, parsePlan, planOfText, readPlanFile } from '../../src/plan/mod.ts'
@@ -45,8 +47,21 @@ describe.each(PLANS)('%s', (yaml) => {
   })
 })
 
-it('checksums tell private texts apart', () => {
-  const same = PLANS.filter((yaml) => shownPlan(yaml) === shownPlan(yaml.replace('m4rk', 'other')))
+it('the shown plan and its hash are the same for any private text, so they confirm no guess', () => {
+  for (const yaml of PLANS) expect(shownPlan(yaml.replace('m4rk', 'other'))).toBe(shownPlan(yaml))
+})
+
+it('the checksums in the shown plan of an older folder are hidden too', () => {
+  const old = stage('type: custom, command: "login... text #3fa1", args: ["text #00b2"]')
+  expect(shownPlan(old)).toMatch(/command: login\.\.\. <private>.*<private>/s)
+  expect(shownPlan(old)).not.toContain('text #')
+})
+
+it('a comparison tells private texts apart', () => {
+  const same = PLANS.filter((yaml) => {
+    const [one, other] = comparedKeysOf([yaml, yaml.replace('m4rk', 'other')].map((one) => ({ yaml: one, agents: [] })))
+    return isDeepStrictEqual(one, other)
+  })
   expect(same).toEqual(PLANS.filter((yaml) => /# It was|; http_pass/.test(yaml)))
 })
 

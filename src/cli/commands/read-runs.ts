@@ -18,6 +18,7 @@ import {
 import {
   damageError,
   hasResultFiles,
+  PLAN,
   planAsItRan,
   planFileIn,
   readDecisions,
@@ -131,7 +132,8 @@ async function readRun(dir: string): Promise<Folder> {
 
   const decisions = await readDecisions(dir)
   const [start] = decisions
-  const yaml = await readFile(planFileIn(dir), 'utf8')
+  // Only the whole plan tells whether private texts differ. The comparison says so if this user can't read it.
+  const yaml = await readFile(path.join(dir, PLAN), 'utf8').catch(() => readFile(planFileIn(dir), 'utf8'))
   const totals = await readTotals(dir, summary)
   const machines = await readMeasuredRows(dir, { summary, decisions, perf: await readPerf(dir, summary) })
   const run = measuredRun(summary, { folder: path.basename(path.resolve(dir)), totals, machines })

@@ -1,7 +1,8 @@
 /** The keys of plans, as comparisons tell runs apart by them: without private texts, and without the names of clients. Pure. */
 
+import { checksumOf, isChecksum, PRIVATE } from '../../work/private-texts.ts'
 import { YamlText } from '../language/yaml.ts'
-import { shownPlan } from '../shown.ts'
+import { withStandIns } from '../shown.ts'
 import { withoutDefaults } from './defaults.ts'
 import { Spellings } from './spellings.ts'
 
@@ -21,10 +22,12 @@ export interface ComparedPlan {
 
 /**
  * Returns the settings of each plan as a map, such as "stages[read].duration" to "5s", or null for a plan that can't be read. Equal values
- * get the spelling of the first plan that has them. A default that only some plans write is left out, and private texts become checksums.
+ * get the spelling of the first plan that has them. A default that only some plans write is left out. Equal private texts get the
+ * same number, as in "<private 2>". One that its plan lacks stays `PRIVATE`.
  */
 export function comparedKeysOf(plans: readonly ComparedPlan[]): (Map<string, string> | null)[] {
-  const values = withoutDefaults(plans.map(({ yaml }) => new YamlText(shownPlan(yaml)).value))
+  const numbered = numberer()
+  const values = withoutDefaults(plans.map(({ yaml }) => new YamlText(withStandIns(yaml, numbered)).value))
   const spellings = new Spellings()
 
   return plans.map(({ agents }, at) => {
@@ -34,6 +37,18 @@ export function comparedKeysOf(plans: readonly ComparedPlan[]): (Map<string, str
       .filter(([key]) => !NO_SETTING.test(key) && !WAITS_FOR_SILENT.test(key))
     return new Map(settings.map(([key, value]) => [key.replace(INHERITED, '.env.'), shownValue(key, value, agents)]))
   })
+}
+
+/** Returns a function that numbers private texts as they come. A plan has only the checksums of variables from the user's shell. */
+function numberer(): (text: string) => string {
+  const numbers = new Map<string, number>()
+  return (text) => {
+    if (text === PRIVATE) return text
+
+    const checksum = isChecksum(text) ? text : checksumOf(text)
+    if (!numbers.has(checksum)) numbers.set(checksum, numbers.size + 1)
+    return `<private ${numbers.get(checksum)}>`
+  }
 }
 
 function shownValue(key: string, value: string, agents: readonly string[]): string {

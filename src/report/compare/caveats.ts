@@ -2,6 +2,7 @@
 
 import { isRoutinePutCheck, rowOf } from '../../criteria/mod.ts'
 import { listed, plural } from '../../shared/format.ts'
+import { PRIVATE } from '../../work/private-texts.ts'
 import { mergedSentence } from '../warnings.ts'
 import { countedRuns } from './difference.ts'
 import { type Group, letterOf } from './groups.ts'
@@ -51,6 +52,7 @@ export function warningsOf(grid: Grid, { groups, steps, settingsOf }: Study, nam
       troubled.map(({ name, outcome }) => `${full}: stage ${name} is ${outcome}`),
     ),
     ...unknownSettings(groups),
+    ...unknownTexts(names),
     ...doubts(names),
   ]
 }
@@ -77,6 +79,20 @@ function unknownSettings(groups: readonly Group[]): string[] {
         return length === 0 ? [] : `${name} includes ${plural(length, 'run')} with unknown ${key}`
       }),
   )
+}
+
+/** Names the settings with private texts that some runs lack, because this user can't read their whole plan. */
+function unknownTexts(names: RunNames): string[] {
+  const unknown = [...names].flatMap(([{ settings }, { column }]) =>
+    [...(settings.plan ?? [])].flatMap(([key, value]) => (value.includes(PRIVATE) ? { key, column } : [])),
+  )
+  if (unknown.length === 0) return []
+
+  const keys = listed([...new Set(unknown.map(({ key }) => key))])
+  const columns = listed([...new Set(unknown.map(({ column }) => column))])
+  return [
+    `can't tell whether the runs differ in ${keys}: the plan.yaml of ${columns} is missing, or only its owner can read it`,
+  ]
 }
 
 function failuresIn({ runs }: Group, names: RunNames): string[] {

@@ -4,6 +4,7 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import { describeFailure } from '../../shared/system/failure.ts'
+import { withoutPrinted } from '../reports/printed.ts'
 import { ResultsError } from './errors.ts'
 import { agentFolder, stagePrefix } from './files/atomic-files.ts'
 import { readText } from './files/reading.ts'
@@ -50,8 +51,8 @@ export function reportStem(agent: string, sequence: number, stage: string, index
 /** Returns the contents of a report's file: one line of JSON. */
 export function agentReportText({ payload, undelivered, ...rest }: AgentReport): string {
   const head = JSON.stringify({ ...rest, ...(undelivered ? { undelivered } : {}) })
-  // The payload is a large JSON document that was read before, so it is copied unchanged.
-  return `${head.slice(0, -1)},"report":${payload}}\n`
+  // The payload is a large JSON document that was read before, so it is copied as text.
+  return `${head.slice(0, -1)},"report":${withoutPrinted(payload)}}\n`
 }
 
 /** Paths in `dir` of all reports, by sequence: those of a long run don't fit into memory together. Throws ResultsError. */

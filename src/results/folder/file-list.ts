@@ -1,9 +1,9 @@
 /** files.json is written last. It says how the plan ended and which files the folder had, so that a reader can tell if one is lost. */
 
-import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import { summarySchema } from '../../criteria/mod.ts'
+import { namesBelow } from '../../shared/system/private-folder.ts'
 import { unwritableError, writeWhole } from './files/atomic-files.ts'
 import { readText, sizeOf } from './files/reading.ts'
 import { keptSamplesIn } from './kept-samples.ts'
@@ -27,7 +27,7 @@ export type FileList = z.infer<typeof fileListSchema>
 
 /** Leaves out the user's own files, and the logs that a command copies from its peers later. */
 const LISTED =
-  /^(plan(-shown)?\.yaml|(outline|failover)\.json|(decisions|observed)\.jsonl|perf_log(_all)?\.tsv|latency\.hlog|(latency_over_time|events)\.tsv|\d+_.*_results\.tsv|agents\/[^/]+\/\d+_.*\.(tsv|json|txt))$/
+  /^(plan(-shown)?\.yaml|(outline|failover)\.json|(decisions|observed)\.jsonl|perf_log(_all)?\.tsv|latency\.hlog|(latency_over_time|events)\.tsv|\d+_.*_results\.tsv|agents\/[^/]+\/\d+_.*\.(tsv|json))$/
 
 /**
  * Writes files.json, which says how the plan ended and how large each result file is. `sampleFiles`: the agents' files of samples that the
@@ -38,7 +38,7 @@ export async function writeFileList(
   end: FileList['end'],
   sampleFiles: Iterable<string> = [],
 ): Promise<void> {
-  const names = await readdir(dir, { recursive: true }).catch((error: unknown) => {
+  const names = await namesBelow(dir).catch((error: unknown) => {
     throw unwritableError(dir, error)
   })
   const files: FileList['files'] = {}

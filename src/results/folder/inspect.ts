@@ -3,11 +3,12 @@
  * decisions each say which files there must be, so the loss of one of them doesn't hide the loss of others.
  */
 
-import { open, readdir } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import path from 'node:path'
 import { type Damage, NO_OUTLINE, type Outline, outlineSchema, type RunSummary } from '../../criteria/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
 import { sha256 } from '../../shared/sha256.ts'
+import { namesBelow } from '../../shared/system/private-folder.ts'
 import type { DecisionLine } from '../reports/plan-record.ts'
 import { isWholeReport } from '../reports/stage-report.ts'
 import { LATENCY_ROWS } from '../tables/latency-rows.ts'
@@ -219,7 +220,7 @@ class Files {
   readonly #problems = new Map<string, Damage['problem']>()
 
   static async of(dir: string, progress: Progress): Promise<Files> {
-    const names = await readdir(dir, { recursive: true }).catch((error: unknown) => {
+    const names = await namesBelow(dir).catch((error: unknown) => {
       throw unreadableError(path.join(dir, SUMMARY), error)
     })
     return new Files(dir, new Set(names), progress)

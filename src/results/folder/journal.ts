@@ -17,6 +17,7 @@ import {
 import { type RunSummary, summarySchema } from '../../criteria/mod.ts'
 import type { Post } from '../../work/channel/topic.ts'
 import { type DecisionLine, decisionLine, decisionLineSchema } from '../reports/plan-record.ts'
+import { withoutPrinted } from '../reports/printed.ts'
 import { agentReportText, readReports, reportFilesIn, reportStem } from './agent-report.ts'
 import { readEditions } from './editions/edition-journal.ts'
 import { writeWhole } from './files/atomic-files.ts'
@@ -71,7 +72,7 @@ type Entry = z.infer<typeof entrySchema>
 /** Appends the decisions of a running plan, with the reports of all agents, to journal.jsonl. It also writes decisions.jsonl. */
 export class Journal {
   /** The result folder, for the files that only this agent has. */
-  readonly folder: Pick<OpenFolder, 'dir' | 'logFile' | 'keepWhole' | 'addPost' | 'saveHeard'>
+  readonly folder: Pick<OpenFolder, 'dir' | 'logFile' | 'keepOwn' | 'addPost' | 'saveHeard'>
   readonly #init: ResultsInit
   readonly #start: StartDecision
   /** The member's name for each peer ID, also for the processes that came back. */
@@ -195,9 +196,9 @@ export class Journal {
     return results.summary((await replayJournal(dir, init, results, entries())).end)
   }
 
-  /** Returns a report as the journal stores it, with its member's name. */
+  /** Returns a report as the journal stores it, with its member's name, and without what commands have printed. */
   #reportOf({ peer, name, sequence, payload }: StageReport): Report {
-    return { agent: this.#names.get(peer) ?? name, process: peer, sequence, payload }
+    return { agent: this.#names.get(peer) ?? name, process: peer, sequence, payload: withoutPrinted(payload) }
   }
 
   /** Writes the queued lines: first the journal, then decisions.jsonl. */

@@ -1,6 +1,6 @@
 /**
  * The files with the plan in a result folder. plan.yaml is the plan that can run again. If it has private texts, only its owner can read it,
- * and reports use plan-shown.yaml, which has checksums in their place.
+ * and reports use plan-shown.yaml, which lacks them.
  */
 
 import { existsSync } from 'node:fs'

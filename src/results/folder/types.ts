@@ -3,6 +3,7 @@
 import type { Decision, Ending, PlanStatus, StageReport, StartDecision } from '../../barrier/mod.ts'
 import type { Outline, RunSummary } from '../../criteria/mod.ts'
 import type { Post } from '../../work/channel/topic.ts'
+import type { ToldReport } from '../reports/stage-report.ts'
 import type { Observation } from './observed.ts'
 
 export interface ResultsInit {
@@ -39,8 +40,8 @@ export interface PlanResults {
   addUndelivered(report: StageReport): void
   /** The path for a log of an agent. The folder exists, the file doesn't. */
   logFile(agent: string, name: string): Promise<string>
-  /** Keeps a report that is too large to be sent to others: text of `encodeReport`. */
-  keepWhole(agent: string, sequence: number, report: string): Promise<void>
+  /** Keeps what the journal lacks of an agent's own report: what its commands have printed, and all of it if it was too large to send. */
+  keepOwn(agent: string, sequence: number, report: Pick<ToldReport, 'payload' | 'whole'>): Promise<void>
   /** Adds an observation, which is written with the next decision or at the end. */
   observe(observation: Observation): void
   /** Throws ResultsError if the folder can't be written; `summary` still returns the results. */

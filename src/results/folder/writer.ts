@@ -13,7 +13,8 @@ import { summaryOfStage } from '../figures/iteration.ts'
 import { mergeAhead, mergedStats } from '../figures/merged.ts'
 import { stageSeconds } from '../figures/stage-time.ts'
 import { type AgentStage, type DecisionLine, decisionLine, type StageRecord } from '../reports/plan-record.ts'
-import { readAhead } from '../reports/stage-report.ts'
+import { printedIn, withoutPrinted } from '../reports/printed.ts'
+import { readAhead, type ToldReport } from '../reports/stage-report.ts'
 import { EVENT_ROWS, eventLines } from '../tables/event-rows.ts'
 import { LATENCY_LOG_HEAD, latencyLines } from '../tables/latency-log.ts'
 import { LATENCY_ROWS, LATENCY_ROWS_HEAD, latencyRowLine } from '../tables/latency-rows.ts'
@@ -38,6 +39,7 @@ import { HeardLog } from './heard-log.ts'
 import { finestSamples, keptSamplesIn } from './kept-samples.ts'
 import type { StoredBeside } from './migrations/reports.ts'
 import type { Observation } from './observed.ts'
+import { writePrinted } from './private-files.ts'
 import { ResultsSoFar } from './so-far.ts'
 import { writePlan } from './stored-plan.ts'
 import { summaryText } from './summary-text.ts'
@@ -192,9 +194,15 @@ export class ResultsFolder implements OpenFolder {
     return path.join(folder, name)
   }
 
-  async keepWhole(agent: string, sequence: number, report: string): Promise<void> {
-    const name = `${stagePrefix(sequence, this.#record.start.spec.stages[sequence - 1]?.name ?? '')}_whole.json`
-    await writeWhole(path.join(this.dir, agentFolder(agent), name), report)
+  async keepOwn(
+    agent: string,
+    sequence: number,
+    { payload, whole }: Pick<ToldReport, 'payload' | 'whole'>,
+  ): Promise<void> {
+    const name = this.#record.start.spec.stages[sequence - 1]?.name ?? ''
+    const file = path.join(this.dir, agentFolder(agent), `${stagePrefix(sequence, name)}_whole.json`)
+    if (whole !== null) await writeWhole(file, withoutPrinted(whole))
+    await writePrinted(this.dir, { sequence, name }, agent, printedIn(whole ?? payload))
   }
 
   /**
@@ -276,12 +284,26 @@ export class ResultsFolder implements OpenFolder {
       this.#stageFiles(stage).filter((one) => this.#isWanted(one)),
       yielder,
     )
+    if (this.#only === undefined) await this.#savePrinted(stage)
     for (const row of stage.agents) this.#savedRows.add(row)
     for (const [report, stem] of stemsOf(stage)) this.#savedAs.set(report, stem)
 
     await this.#logStage(stage, yielder)
     // Samples are the largest part of a result, and they are in the logs now.
     for (const agent of [...stage.agents, ...stage.reports]) agent.result = { ...agent.result, perf: [] }
+  }
+
+  /** Writes what the commands of a stage have printed, for each agent that has a new report. */
+  async #savePrinted(stage: StageRecord): Promise<void> {
+    for (const [agent, reports] of Map.groupBy(stage.reports, (report) => report.agent)) {
+      if (reports.every((report) => this.#savedAs.has(report))) continue
+      await writePrinted(
+        this.dir,
+        stage,
+        agent,
+        reports.flatMap(({ printed = [] }) => printed),
+      )
+    }
   }
 
   /**
@@ -301,7 +323,7 @@ export class ResultsFolder implements OpenFolder {
     await StageLog.write(sequence, [latencies], latencyLines(stage), [String], yielder)
   }
 
-  /** Yields the files that a stage needs written: its table, and the agents' tables, reports and outputs that are new. */
+  /** Yields the files that a stage needs written: its table, and the agents' tables and reports that are new. */
   *#stageFiles(stage: StageRecord): Generator<FileToWrite> {
     const { sequence } = stage
     const prefix = stagePrefix(sequence, stage.name)
@@ -322,7 +344,6 @@ export class ResultsFolder implements OpenFolder {
       for (const { field, ending } of KIND_FILES) {
         if (result[field]) yield this.#file(`${name}_${ending}`, () => `${result[field]}\n`)
       }
-      if (result.output !== '') yield this.#file(`${name}_output.txt`, () => result.output)
     }
   }
 

@@ -193,10 +193,11 @@ export class PlanRecord {
   forget(stage: StageRecord): void {
     stage.isForgotten = true
     for (const agent of new Set([...stage.reports, ...stage.agents])) {
-      const result = { ...agent.result, stats: [], perf: [], output: '' }
+      const result = { ...agent.result, stats: [], perf: [] }
       for (const { field } of KIND_FILES) delete result[field]
       agent.result = result
       agent.payload = ''
+      delete agent.printed
     }
   }
 

@@ -13,8 +13,9 @@ import { type Receipt, receiptSchema } from '../../work/inventory/effects.ts'
 import { failResult, plainResult } from '../../work/results/result.ts'
 import { checkResult, decodeResult, decodeResultWith, encodeResult } from '../../work/results/result-codec.ts'
 import { samplesThatFit } from '../../work/results/sample-cells.ts'
-import { commandNewsSchema, type ToldAction } from '../../work/timed-command.ts'
+import { type Action, commandNewsSchema, type ToldAction } from '../../work/timed-command.ts'
 import type { StageResult } from '../../work/types.ts'
+import { encodePrinted, type Printed, printedByCommands, printedByStage, printedIn } from './printed.ts'
 import { smallerReports } from './smaller-reports.ts'
 import { type StepLoad, stepLoadSchema } from './step-load-schema.ts'
 
@@ -49,6 +50,8 @@ export interface ReportContent {
   readonly victim?: string | undefined
   /** What the agent has heard of the submitter's commands. Missing if the stage has none, and up to format 4. */
   readonly commands?: readonly ToldAction[] | undefined
+  /** What commands have printed. Once the report is encoded, the result and the commands no longer have that. Files don't have it either. */
+  printed?: readonly Printed[] | undefined
   /** No decision contained it: a launcher or `report --join` has taken it from an agent's folder. See `markedAsAdded`. */
   readonly isAdded?: true | undefined
   /** It counts in an aborted stage like an added report, but nobody has added it. Only the migration of an old report sets this. */
@@ -87,8 +90,25 @@ const envelope = z.object({
 })
 
 /** Encodes an agent's report of a stage as text, which `decodeReport` reads. */
-export function encodeReport({ result, ...more }: ReportContent): string {
-  return JSON.stringify({ format: FORMAT, startedAt: result.startedAt, ...more, result: encodeResult(result) })
+export function encodeReport({ result, commands, printed = [], ...more }: ReportContent): string {
+  const { startedAt, actions } = result
+  return JSON.stringify({
+    format: FORMAT,
+    startedAt,
+    ...more,
+    commands: commands?.map(withoutOutput),
+    result: encodeResult({ ...result, output: '', ...(actions && { actions: actions.map(withoutOutput) }) }),
+    printed: encodePrinted([
+      ...printedByStage(result),
+      ...printed,
+      ...printedByCommands(actions),
+      ...printedByCommands(commands),
+    ]),
+  })
+}
+
+function withoutOutput<Own extends Action>({ output, ...rest }: Own): Omit<Own, 'output'> {
+  return rest
 }
 
 export interface ToldReport {
@@ -153,7 +173,7 @@ export async function readAhead(
     await yielder.yieldIfDue()
     const opened = ifReadable(openEnvelope, payload)
     const result = opened && (await decodeResultWith(opened.result, readDeflatedJson).catch(() => undefined))
-    if (opened && result) read.set(payload, contentOf(opened, result))
+    if (opened && result) read.set(payload, contentOf(opened, result, payload))
   }
   return (payload) => read.get(payload) ?? decodeReport(payload)
 }
@@ -161,7 +181,7 @@ export async function readAhead(
 /** Decodes the text of `encodeReport`. Throws IoError BAD_RESULT for text that isn't a report. */
 export function decodeReport(payload: string): ReportContent {
   const opened = openEnvelope(payload)
-  return contentOf(opened, decodeResult(opened.result))
+  return contentOf(opened, decodeResult(opened.result), payload)
 }
 
 /** Returns a readable report with the mark by which it counts in the totals of an aborted stage, although the abort didn't contain it. */
@@ -177,8 +197,13 @@ export function isWholeReport(payload: string): boolean {
   }, false)
 }
 
-function contentOf({ startedAt, load, ...content }: z.infer<typeof envelope>, result: StageResult): ReportContent {
-  return { ...content, result }
+function contentOf(
+  { startedAt, load, ...content }: z.infer<typeof envelope>,
+  result: StageResult,
+  payload: string,
+): ReportContent {
+  const printed = printedIn(payload)
+  return { ...content, result, ...(printed.length > 0 && { printed }) }
 }
 
 /** Returns `read(payload)`, or undefined if that throws for a damaged report. The results of its stage say what is wrong with it. */

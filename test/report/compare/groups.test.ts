@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/criteria/mod.ts'
+import { comparedKeysOf } from '../../../src/plan/compared/keys.ts'
 import {
   compareMany,
   comparisonInMarkdown,
@@ -102,15 +103,18 @@ describe('groups', () => {
   })
 
   it('show no secret of a plan', () => {
-    const runs = ['hunter2', 'swordfish'].map((word) =>
-      generatedRun({
-        plan: planOf(
-          'name: read, type: execute',
-          `name: login, type: custom, command: mount, args: [-p, ${word}], env: { PW: ${word} }`,
-        ),
-      }),
+    const plans = ['hunter2', 'swordfish'].map((word) =>
+      planOf(
+        'name: read, type: execute',
+        `name: login, type: custom, command: mount, args: [-p, ${word}], env: { PW: ${word} }`,
+      ),
     )
-    expect(namesOf(runs)?.[0]).toContain('text #')
+    const keys = comparedKeysOf(plans.map((yaml) => ({ yaml, agents: [] })))
+    const runs = plans.map((plan, at) => {
+      const run = generatedRun({ plan })
+      return { ...run, settings: { ...run.settings, plan: keys[at] ?? null } }
+    })
+    expect(namesOf(runs)?.[0]).toContain('<private 2>')
     expect(JSON.stringify(compareMany(runs)) + measurementsInCsv(runs)).not.toMatch(/hunter2|swordfish/)
   })
 })

@@ -39,7 +39,7 @@ it.each([
   ['run', 'run/report.html', 'restart the server'],
   ['run --json', '', 'ended with exit code 1'],
   ['run --window 0s..1s', '', 'faults'],
-  ['--compare run other --out page.html', 'page.html', 'text #'],
+  ['--compare run other --out page.html', 'page.html', 'private 1'],
   ['--record run --out page.html', 'page.html', 'restart the server'],
   ['--record run --json', 'record.json', 'faults'],
 ])('report %s shows none of them', async (words, page, shown) => {

@@ -202,7 +202,6 @@ describe('a result folder', () => {
       'agents/alpha/01_check_results.tsv',
       'agents/alpha/02_read_results.tsv',
       'agents/alpha/03_again_results.tsv',
-      'agents/beta/01_check_output.txt',
       'agents/beta/01_check_results.tsv',
       'agents/gamma/01_check_results.tsv',
       'agents/gamma/02_read_results.tsv',
@@ -216,6 +215,7 @@ describe('a result folder', () => {
       'perf_log.tsv',
       'perf_log_all.tsv',
       'plan.yaml',
+      'private/01_check_beta.txt',
       'summary.json',
     ])
   })
@@ -281,7 +281,7 @@ describe('a result folder', () => {
 
   it('is restored exactly if all derived files are missing', async () => {
     for (const name of written.keys()) {
-      const isKept = /_report\.json$|^decisions|^plan|^observed/.test(name)
+      const isKept = /_report\.json$|^decisions|^plan|^observed|^private/.test(name)
       if (!isKept) await rm(path.join(dir, name))
     }
     await writeFile(

@@ -58,7 +58,7 @@ describe('a result folder', () => {
 
   it('keeps a report that is too large to be sent in a file of its own', async () => {
     const results = await openResults({ out, runId: 'large', start: run.start })
-    await results.keepWhole('alpha', 2, '{"all":"of it"}')
+    await results.keepOwn('alpha', 2, { payload: '{}', whole: '{"all":"of it"}' })
     const file = path.join(results.dir, 'agents', 'alpha', '02_read_quickly_whole.json')
     expect(await readFile(file, 'utf8')).toBe('{"all":"of it"}')
   })

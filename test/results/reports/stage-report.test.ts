@@ -159,9 +159,9 @@ it('the same report of one of 50 agents is sent as it is', () => {
 
 it('long texts are left out before any figure changes', () => {
   const report = reportOfHours({ output: `${noise(40_000)}the end`, fioJson: noise(300_000) })
-  const { result } = decodeReport(toldReport(report, shareOf(50)).payload)
+  const { result, printed } = decodeReport(toldReport(report, shareOf(50)).payload)
   expect(result.stats).toEqual(report.result.stats)
-  expect(result.output).toMatch(/the end$/)
+  expect(printed?.[0]?.text).toMatch(/the end$/)
   expect(result.diagnostics?.map(({ values }) => values.details)).toEqual(['the beginning of the output', 'fio.json'])
 })
 

@@ -153,7 +153,8 @@ async function fetchOwnFiles(at: PeerFolder, dir: string, { end }: Leaving): Pro
 /** Returns the name patterns of the files in a peer's folder that no other peer has, such as its logs. */
 export function ownFilesOf({ name }: PeerFolder): string[] {
   const own = `results/*/${agentFolder(name)}`
-  return ['log*.jsonl', `${own}/*.tsv.zst`, `${own}/fio_*`, `${own}/samples_*`, `${own}/*_whole.json`]
+  const ofStages = ['*.tsv.zst', 'fio_*', 'samples_*', '*_whole.json'].map((pattern) => `${own}/${pattern}`)
+  return ['log*.jsonl', ...ofStages, 'results/*/private/*.txt']
 }
 
 /** Returns a function that maps the name of a file in a peer's folder to its path in the local result folder `dir`. */

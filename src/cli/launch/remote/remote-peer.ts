@@ -1,7 +1,7 @@
 /** One peer on a host: started, watched and ended with shell scripts. */
 
 import { existsSync } from 'node:fs'
-import { mkdir, open, rename, rm } from 'node:fs/promises'
+import { chmod, mkdir, open, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import { OWNER_ONLY } from '../../../results/mod.ts'
@@ -10,6 +10,7 @@ import { jsonIn } from '../../../shared/json-in.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { HostError } from '../../../shared/system/host-error.ts'
 import { HERE, HERE_EVERY_MS, KILLED_SIGNAL, OWNS, STOP } from '../../../shared/system/parent.ts'
+import { PRIVATE_FOLDER, PRIVATE_FOLDER_MODE } from '../../../shared/system/private-folder.ts'
 import { say } from '../../terminal/say.ts'
 import { HOMES } from './home.ts'
 import { escapedLine, type Host, printedBy, type Script, whyFailed } from './host.ts'
@@ -163,7 +164,7 @@ each_home find_in
 `
 
 /**
- * Each file: a line with its length and name, then its content. The line of a plan with private texts begins with "private". `$1`: folder of
+ * Each file: a line with its length and name, then its content. The line of a file that only its owner may read begins with "private". `$1`: folder of
  * the peer, others: patterns of names.
  */
 const FETCH = `
@@ -173,7 +174,7 @@ for pattern; do
   for file in $pattern; do
     [ -f "$file" ] || continue
     size=$(wc -c < "$file") || exit 4
-    case $file in */plan.yaml) [ ! -f "\${file%.yaml}-shown.yaml" ] || printf 'private ' ;; esac
+    case $file in */plan.yaml) [ ! -f "\${file%.yaml}-shown.yaml" ] || printf 'private ' ;; results/*/private/*.txt) printf 'private ' ;; esac
     echo "$((size)) $file"
     head -c "$((size))" < "$file"
   done
@@ -433,7 +434,9 @@ export async function fetchFiles(
     if (name.split('/').includes('..')) throw notFetched(host)
     const file = placeOf(name)
     const draft = `${file}.part`
-    await mkdir(path.dirname(file), { recursive: true })
+    const parent = path.dirname(file)
+    await mkdir(parent, { recursive: true })
+    if (isPrivate && path.basename(parent) === PRIVATE_FOLDER) await chmod(parent, PRIVATE_FOLDER_MODE)
     try {
       const handle = await open(draft, 'w', isPrivate ? OWNER_ONLY : 0o666)
       try {

@@ -21,9 +21,6 @@ const causes = {
 
 const causeOf = causeMakerOf<typeof causes>()
 
-/** The output of a validation stage that has checked a job. */
-const VERSION = /^fio-[\w.-]+$/
-
 /** The options in a job's load that are amounts of bytes. */
 const IN_BYTES = ['bs', 'size', 'rate']
 
@@ -40,8 +37,8 @@ export const fio = {
   causes,
   causesOfIteration(_, { all }) {
     const versions = Map.groupBy(
-      all.filter(({ result }) => VERSION.test(result.output)),
-      ({ result }) => result.output,
+      all.filter(({ result }) => result.fioVersion !== undefined),
+      ({ result }) => result.fioVersion,
     )
     const who = [...versions].map(([version, own]) => `${version} on ${own.map(({ agent }) => agent).join(', ')}`)
     return who.length < 2 ? [] : [causeOf('FIO_VERSIONS_DIFFER', { versions: who.join('; ') })]

@@ -1,14 +1,11 @@
 /** Runs the commands of `during`, each at its time, and those of `before`. */
 
 import { withSoFar } from '../../../work/results/editions.ts'
-import type { Action, TimedCommand } from '../../../work/timed-command.ts'
+import { type Action, quoteOf, type TimedCommand } from '../../../work/timed-command.ts'
 import type { ArmedStage, Containment, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { withAmendedEditions, withEditions } from '../running/editor.ts'
 import { runCommand, type UsersHost } from './run-command.ts'
-
-/** The end of a failed command's output that its reason quotes. */
-const OUTPUT_CHARS = 300
 
 /**
  * Tracks when the load of a stage began. Commands count from there, as pauses and samples do. Agents may start later than planned, so their
@@ -93,19 +90,15 @@ export async function runAction(timed: TimedCommand, options: ActionOptions): Pr
   const onHiddenOutput = (output: string): void => host?.onHiddenOutput(`${name} printed: ${quoteOf(output)}`)
   const timing = { startAt: now(), signal }
   const result = await runCommand(command, context, containment, timing, host && { ...host, onHiddenOutput })
-  const output = quoteOf(result.output)
-  const reason = result.status === 'ok' ? '' : `${result.reason}${output === '' ? '' : `: ${output}`}`
+  const output = result.status === 'ok' ? '' : quoteOf(result.output)
   return {
     name,
     atMs: Math.round(Math.max(0, result.startedAt - start.at)),
     ms: Math.round(result.endedAt - result.startedAt),
     exitCode: result.exitCode,
-    reason: reason.slice(0, 1000),
+    reason: result.reason.slice(0, 1000),
+    ...(output !== '' && { output }),
   }
-}
-
-function quoteOf(output: string): string {
-  return output.trim().replace(/\s+/g, ' ').slice(-OUTPUT_CHARS)
 }
 
 /** Runs a command of `before`, which has no time to wait for, and returns its outcome. */

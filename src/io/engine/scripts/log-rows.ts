@@ -3,12 +3,13 @@
  * that the first row names. It is usually packed with zstd.
  */
 
-import { readdir, readFile, stat } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { z } from 'zod'
 import { parseDate } from '../../../shared/dates.ts'
 import { codeOf, IoError, messageOf } from '../../../shared/io-errors.ts'
 import { schemeOf, shortUri } from '../../../shared/schemes.ts'
+import { namesBelow } from '../../../shared/system/private-folder.ts'
 import { asFolder } from '../../../shared/uri.ts'
 import { REPLAYED_OPS_MAX } from '../../../work/limits.ts'
 import { logNameOf, OPERATIONS, OPS } from '../../../work/operations.ts'
@@ -159,7 +160,7 @@ export function unreadableLogError(log: string, error: unknown): IoError {
 
 async function filesOf(log: string): Promise<string[]> {
   if (!(await stat(log)).isDirectory()) return [log]
-  const names = (await readdir(log, { recursive: true })).filter((name) => name.endsWith('.tsv.zst')).sort()
+  const names = (await namesBelow(log)).filter((name) => name.endsWith('.tsv.zst')).sort()
   if (names.length > 0) return names.map((name) => path.join(log, name))
   throw new IoError(
     'BAD_LOG',

@@ -190,9 +190,9 @@ export class DelayedMeters {
 }
 
 function measured(result: StageResult, end: FioEnd, { sections, meters }: MeteredJob, bits: number): StageResult {
-  const { document, messages, exitCode } = end
+  const { document, messages, output, exitCode } = end
   const { traffic: seen, ...metered } = meters.read()
-  const ended = { ...result, ...metered, exitCode, output: messages.join('\n') }
+  const ended = { ...result, ...metered, exitCode, output }
   if (document === null) return ended
   const spans = spansOf(document, sections, end.departures, result.endedAt - result.startedAt)
   const loads = loadsOf(sections, document)

@@ -32,7 +32,7 @@ import {
 } from './gate.ts'
 import { type FioDocument, FioOutput, withOptions } from './output.ts'
 import type { PlacedJob } from './paths.ts'
-import { masksOfJob } from './private-output.ts'
+import { masksOfJob, quotableLines } from './private-output.ts'
 import { OWN_THREADS } from './silence.ts'
 
 /** How often arrivals at the gate are counted, ms. */
@@ -56,6 +56,8 @@ export interface FioEnd {
   readonly document: FioDocument | null
   /** The last document as text. */
   readonly json: string
+  /** All that was printed besides the documents, which is private, and those of its lines that results may quote. */
+  readonly output: string
   readonly messages: readonly string[]
   /** By position of the section: when its threads left the gate, in ms after the common start. */
   readonly departures: ReadonlyMap<number, readonly number[]>
@@ -164,12 +166,14 @@ export class FioRun {
     // The gate's folder goes when fio ends.
     this.#departed = orElse(() => this.#departures(), this.#departed)
     const { exitCode, signalCode } = this.#child
+    const lines = this.#messages().map((line) => masked(line, this.#masks))
     return {
       exitCode,
       signal: signalCode,
       document: this.#document,
       json: this.#output.last,
-      messages: this.#messages().map((line) => masked(line, this.#masks)),
+      output: lines.join('\n'),
+      messages: quotableLines(this.#sections, lines),
       departures: this.#departed,
     }
   }

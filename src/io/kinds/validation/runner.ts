@@ -175,7 +175,10 @@ async function validate(
   // Deno may hide the size of the memory.
   const limits = works.map((one) => fitsInMemory(one, orElse(totalmem, null)))
   const deviceIds = context.agents.length > 1 ? runtime.devices.ids : []
-  const told = { output: fioVersion, ...(deviceIds.length > 0 && { forInventory: { deviceIds } }) }
+  const told = {
+    ...(fioVersion !== '' && { fioVersion }),
+    ...(deviceIds.length > 0 && { forInventory: { deviceIds } }),
+  }
   const result = withCauses({ ...resultSince(startedAt), ...told }, [...warnings, ...limits])
   return failures.length === 0 ? result : failResult(result, joinFailures(failures))
 }

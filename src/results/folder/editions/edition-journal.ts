@@ -11,6 +11,7 @@ import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { StageReport, StartDecision } from '../../../barrier/mod.ts'
 import { jsonIn } from '../../../shared/json-in.ts'
+import { withoutPrinted } from '../../reports/printed.ts'
 import { isWholeReport } from '../../reports/stage-report.ts'
 import { unwritableError } from '../files/atomic-files.ts'
 import { untilDiskIsQuiet } from '../files/quiet-disk.ts'
@@ -150,13 +151,13 @@ class StageFiles {
     const file = await this.#file(this.#current)
     // Until this file is synced, the other one has the only editions that would survive a power cut.
     const mayRotate = file.hasSynced && performance.now() - this.#rotatedAt >= ROTATION_MS_MIN
-    if (!mayRotate) return await file.append(changed.map(({ report }) => report))
+    if (!mayRotate) return await file.append(changed.map(({ report }) => asSaved(report)))
 
     this.#current = this.#current === '-a' ? '-b' : '-a'
     this.#rotatedAt = performance.now()
     const next = await this.#file(this.#current)
     await next.empty()
-    await next.append(all.map(({ report }) => report))
+    await next.append(all.map(({ report }) => asSaved(report)))
   }
 
   async #file(ending: Ending): Promise<SyncedFile> {
@@ -180,10 +181,15 @@ function isRunning({ samples }: HeldEdition): boolean {
   return samples !== null
 }
 
+/** Returns a report without what commands have printed. */
+function asSaved<Report extends { readonly payload: string }>(report: Report): Report {
+  return { ...report, payload: withoutPrinted(report.payload) }
+}
+
 /** What no later edition repeats: a whole report, or new samples. */
 function lastingPartOf(told: ToldEdition): Partial<ToldEdition> | null {
   const { sequence, peer, samples } = told
-  if (samples === undefined) return told
+  if (samples === undefined) return asSaved(told)
   return samples.recent.length === 0 ? null : { sequence, peer, samples }
 }
 

@@ -1,7 +1,7 @@
 /**
  * Takes the private texts of a plan out of results up to format 11. Those have them in the descriptions of custom stages, in the names of
  * commands, in the list of headers, and in the quoted output of programs. Their `hash` is that of the whole plan, which confirms a
- * guessed password. Pure.
+ * guessed password. So does that of format 12, whose shown plan has checksums, and whose reasons still quote commands. Pure.
  */
 
 import type { Outline, RunSummary } from '../../../criteria/mod.ts'
@@ -22,6 +22,9 @@ const NAME_CHARS = 200
 /** Fields that may quote a program or a server. */
 const QUOTING = ['reason', 'message']
 
+/** The reason of a failed command, with the end of its output. fio's own messages stay. */
+const QUOTED_OUTPUT = /((?<!\bfio )ended with (?:exit code \d+|signal \w+)|\(its timeout\)): .*/s
+
 /** Returns what was read from a result folder without the private texts of its plan, which is `yaml`, and with the hash of the shown plan. */
 export function withoutPrivateTexts<Own extends Read>(read: Own, yaml: string): Own {
   const { format, hash } = read.summary
@@ -29,12 +32,18 @@ export function withoutPrivateTexts<Own extends Read>(read: Own, yaml: string): 
   const hidden = read.plan === undefined ? read : { ...read, plan: shown }
   const isHashed = hash === sha256(yaml)
   // Such a folder has lost its plan, or only the shown one. Its results never had private texts.
-  if (format >= 12 && !isHashed) return hidden
+  if (format >= 13 && !isHashed) return hidden
 
   const parts = privatePartsOf(yaml)
-  const clean = parts === null ? withoutAnyCommands(hidden) : withoutParts(hidden, parts.texts, parts.commands)
+  const unquoted = parts?.commands.length === 0 ? hidden : withoutQuotes(hidden)
   // If the plan is missing or damaged, nobody knows whether the stored hash gives something away.
-  return withHash(clean, isHashed ? sha256(shown) : 'unknown')
+  const clean = withHash(unquoted, isHashed ? sha256(shown) : 'unknown')
+  if (format === 12) return clean
+  return parts === null ? withoutAnyCommands(clean) : withoutParts(clean, parts.texts, parts.commands)
+}
+
+function withoutQuotes<Own extends Read>(read: Own): Own {
+  return withTexts(read, (text, key) => (key === 'plan' ? text : text.replace(QUOTED_OUTPUT, '$1')))
 }
 
 /** The start in `decisions` has the hash too. */

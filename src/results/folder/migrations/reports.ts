@@ -7,6 +7,7 @@ import { type Failure, resultSchema } from '../../../work/results/result-schema.
 import { actionSchema } from '../../../work/timed-command.ts'
 import { attemptsBefore } from '../../reports/plan-note.ts'
 import type { AgentStage, PlanRecord, SentReport, StageRecord } from '../../reports/plan-record.ts'
+import { printedByStage } from '../../reports/printed.ts'
 import type { ReportContent } from '../../reports/stage-report.ts'
 import { isPartial } from '../../reports/stage-result.ts'
 import { diagnosticsIn } from './diagnostics.ts'
@@ -40,13 +41,14 @@ export function reportFormatOf({ format, about }: ReportContent, payload: string
 
 /** Returns a decoded report with what today's agents would have said. `sent`: its agent, and the text that it was decoded from. */
 export function migrateReport(
-  report: ReportContent,
+  decoded: ReportContent,
   sent: SentReport,
   stage: StageRecord,
   record: PlanRecord,
   stored: StoredBeside,
 ): ReportContent {
-  const format = reportFormatOf(report, sent.payload)
+  const format = reportFormatOf(decoded, sent.payload)
+  const report = withOutputApart(decoded)
   if (format >= 10) return report
 
   const written: unknown = JSON.parse(sent.payload)
@@ -65,6 +67,16 @@ export function migrateReport(
     // An abort didn't carry the work that it stopped, so each folder counted the reports that it had.
     ...(format < 6 && { countsAfterAbort: true }),
   }
+}
+
+/** Up to format 12, the result had the output of the stage's program. That of a validation stage was fio's version. */
+function withOutputApart(report: ReportContent): ReportContent {
+  const { output } = report.result
+  if (output === '') return report
+
+  const result = { ...report.result, output: '' }
+  if (/^fio-[\w.-]+$/.test(output)) return { ...report, result: { ...result, fioVersion: output } }
+  return { ...report, result, printed: printedByStage(report.result) }
 }
 
 function commandsIn(stored: StoredBeside, { sequence }: StageRecord): Pick<ReportContent, 'commands'> {

@@ -47,6 +47,8 @@ export const groupSchema = z.object({
 export type NewFiles = Data<typeof groupSchema>
 
 export const fioResult = {
+  /** Such as "fio-3.33", from a validation stage that has checked a job. */
+  fioVersion: text(100).exactOptional(),
   /** fio's last JSON document. */
   fioJson: text(RESULT_JSON_BYTES_MAX).exactOptional(),
   /** The measured time of each section that has figures, and its begin after the start of the stage. Missing if unknown. */
