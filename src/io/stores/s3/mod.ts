@@ -10,9 +10,9 @@ import { connectionFor, readS3Settings, type S3Connection, type S3Settings } fro
 import { Signer } from './signer.ts'
 import { S3Store } from './store.ts'
 
-function urlOf(uri: string, { endpoint, isVirtual }: S3Connection): string {
+function urlOf(uri: string, { endpoint, isAws, isVirtual }: S3Connection): string {
   const { host, bucket } = parsePlace(uri)
-  const url = host === null ? endpoint : endpointFor(host, endpoint)
+  const url = host === null ? endpoint : endpointFor(host, isAws ? null : endpoint)
   return isVirtual && fitsHost(bucket, url) ? url.replace('://', `://${bucket}.`) : url
 }
 

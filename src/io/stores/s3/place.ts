@@ -19,10 +19,10 @@ export function lacksBucket(uri: string): boolean {
 
 /**
  * Returns the base URL for the `host:port` in an s3:// URI: https if the port is 443 or the `configured` endpoint uses https, else http.
- * Throws IoError BAD_URI.
+ * `configured`: null if nobody has named one. Throws IoError BAD_URI.
  */
-export function endpointFor(host: string, configured: string): string {
-  const isSecure = host.endsWith(':443') || configured.startsWith('https://')
+export function endpointFor(host: string, configured: string | null): string {
+  const isSecure = host.endsWith(':443') || configured?.startsWith('https://') === true
   const url = URL.parse(`${isSecure ? 'https' : 'http'}://${host}`)
   if (url === null) throw new IoError('BAD_URI', `Cannot use s3://${host}/: "${host}" is not a host and port`)
   return url.origin

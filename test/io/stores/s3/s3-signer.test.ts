@@ -1,8 +1,10 @@
 import aws4 from 'aws4'
 import { describe, expect, it } from 'vitest'
 import { encodeKey, encodePart } from '../../../../src/io/stores/http/keys.ts'
+import { serversOf } from '../../../../src/io/stores/remote.ts'
 import { endpointFor, parsePlace } from '../../../../src/io/stores/s3/place.ts'
 import { Signer } from '../../../../src/io/stores/s3/signer.ts'
+import { hideClouds } from '../store-servers.ts'
 
 const credentials = { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY' }
 
@@ -85,6 +87,16 @@ describe('s3 URIs', () => {
     for (const uri of ['s3://host:9000/', 's3://bad bucket/', 's3://a?x/', 's3:///x/']) {
       expect(() => parsePlace(uri), uri).toThrow('Cannot use')
     }
+  })
+
+  it.each([
+    ['127.0.0.1:80', null, 'http://127.0.0.1'],
+    ['host:9000', null, 'http://host:9000'],
+    ['host:443', null, 'https://host'],
+    ['host:9000', 'https://other', 'https://host:9000'],
+  ])('with the server %s and the endpoint %s lead to %s', async (server, endpoint, url) => {
+    hideClouds()
+    expect(await serversOf(`s3://${server}/bucket/`, endpoint)).toMatchObject([{ url }])
   })
 
   it('with an impossible port are refused', () => {
