@@ -132,7 +132,7 @@ export class Connections {
 
     for (let attempt = 0; attempt < LOOK_UPS_MAX; attempt++) {
       // A survey that takes longer goes on in the background.
-      const hasEnded = await within(name.isKnown ? SURVEY_MS.known : SURVEY_MS.new, name.survey(), signal).then(
+      const hasEnded = await within(name.isKnown ? SURVEY_MS.known : SURVEY_MS.new, name.surveyAhead(), signal).then(
         () => true,
         () => false,
       )

@@ -1,20 +1,14 @@
 /** What a thread knows about a host name. Connections use its last answers at once, while it is looked up again in the background. */
 
 import { sleep } from '../../system/clock.ts'
-import type { Answer, LookUp, Resolver } from '../look-up.ts'
+import { type Answer, keyOfAnswer, type LookUp, PACE_MS, type Resolver } from '../look-up.ts'
 
 /** Some name servers give each client another part of the addresses. So a survey asks this often for each different answer. */
 const ASKS_PER_ANSWER = 4
 /** A survey ends with this many different answers, because the names of clouds have ever new ones. */
 const ANSWERS_MAX = 64
-/** Between two surveys, ms. A failover is noticed at most this much later. */
+/** Between two surveys, ms. It makes a name's first look-ups last longer. */
 const REST_MS = 100
-
-const keyOf = (answer: Answer): string =>
-  answer
-    .map(({ address }) => address)
-    .sort()
-    .join()
 
 /** Keeps the different answers for one host name, and hands them out in turn. A survey, which is a series of look-ups, renews them. */
 export class HostName {
@@ -30,6 +24,8 @@ export class HostName {
   #askedAt: number | null = null
   /** Resolves when the first look-up of the latest survey has ended. */
   #firstLookUp: Promise<void> = Promise.resolve()
+  /** Resolves when look-ups have begun to wait for their turn. */
+  readonly #paced = Promise.withResolvers<void>()
   #survey: Promise<boolean> | null = null
   #surveyedAt = Number.NEGATIVE_INFINITY
 
@@ -58,7 +54,9 @@ export class HostName {
   /** How long the name server now needs for an answer, ms. Infinite if it gives none. */
   get lagMs(): number {
     if (this.#last?.failure != null) return Number.POSITIVE_INFINITY
-    return Math.max(this.#last?.ms ?? 0, this.#askedAt === null ? 0 : performance.now() - this.#askedAt)
+
+    const ownWaitMs = this.#last?.isPaced === true ? PACE_MS : 0
+    return Math.max(this.#last?.ms ?? 0, this.#askedAt === null ? 0 : performance.now() - this.#askedAt - ownWaitMs)
   }
 
   /** Resolves with the answer for a new connection. Only a name that is still unknown makes it wait, or reject with the resolver's error. */
@@ -91,6 +89,13 @@ export class HostName {
     return this.#survey
   }
 
+  /** Like `survey`, for a stage that waits for it. A survey of a known name that is paced goes on in the background. */
+  async surveyAhead(): Promise<void> {
+    const survey = this.survey()
+    await this.#firstLookUp
+    await (this.isKnown ? Promise.race([survey, this.#paced.promise]) : survey)
+  }
+
   /** Like `survey`, but all its answers are newer than this call. */
   async nextSurvey(): Promise<boolean> {
     if (this.#askedAt !== null) await this.#survey
@@ -108,9 +113,9 @@ export class HostName {
 
       const { answer, failure } = await this.#ask()
       if (answer !== null && (failure === null || !this.isKnown)) {
-        found.set(keyOf(answer), answer)
+        found.set(keyOfAnswer(answer), answer)
         // After a failover, new connections must not wait for the end of the survey.
-        if (!known.has(keyOf(answer))) this.#answers = found
+        if (!known.has(keyOfAnswer(answer))) this.#answers = found
       }
       onLookUp()
       if (failure !== null) return false
@@ -123,6 +128,7 @@ export class HostName {
     this.#askedAt = performance.now()
     this.#last = await this.#resolver(this.host)
     this.#askedAt = null
+    if (this.#last.isPaced) this.#paced.resolve()
     return this.#last
   }
 }

@@ -149,6 +149,34 @@ it.each([
   expect([...counts.lateNames]).toEqual(isNamed ? [where.host] : [])
 })
 
+it.each([
+  { dns: 'has ever new answers', answer: (asked: number) => [1, 2, 3, 4, 5 + (asked % 250)] },
+  { dns: 'always gives the same answer', answer: () => [1] },
+])('new connections cost DNS that $dns four look-ups a second, after the first ones', async ({ answer }) => {
+  const where = await site(answer)
+  const begunAt = performance.now()
+  const { remote, counts, send } = await clientOf(where)
+  await remote.lookUp()
+  while (!(await lookUp(where.host)).isPaced);
+
+  where.closes = true
+  while (where.asked < 128 + 6) await send(8)
+  expect(where.asked - 128).toBeLessThanOrEqual((performance.now() - begunAt) / 250 + 1)
+  expect([...counts.lateNames]).toEqual([])
+})
+
+it('a change of an answer that has stood for long is confirmed without the usual pauses', async () => {
+  const where = await site(() => [1])
+  while (where.asked < 128 + 9) await lookUp(where.host)
+
+  where.answer = () => [2]
+  await lookUp(where.host)
+  const timers = vi.spyOn(globalThis, 'setTimeout')
+  onCleanup(() => timers.mockRestore())
+  for (let asked = 0; asked < 16; asked++) await lookUp(where.host)
+  expect(timers).not.toHaveBeenCalled()
+})
+
 it('a first look-up that fails is repeated', async () => {
   const flaky = await site((asked) => (asked < 2 ? failing('EAI_AGAIN')() : [1]))
   expect(await (await clientOf(flaky)).remote.lookUp()).toBeNull()
