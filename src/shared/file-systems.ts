@@ -35,6 +35,8 @@ export interface FileSystemKind {
   readonly counters?: FileProtocol | 'own reads'
   /** The default size of a buffer for each open file, whose hits the counters take for reads from the servers. */
   readonly countedBufferBytes?: number
+  /** It only reports deleted space as free after a sync, and may then need this long, ms. Default: it does so at once. */
+  readonly freeingMs?: number
   /** Why it has no counters. */
   readonly hiddenBy?: 'HIDDEN_BY_FUSE' | 'HIDDEN_BY_OVERLAY' | 'HIDDEN_BY_OWN_CACHE'
   /** A cache beside the page cache, which no program can empty. */
@@ -59,13 +61,22 @@ const LOCAL_LOCKS = `The mount option {option} keeps locks within one client. ${
 /** The client then asks the server about each name. `noac` shows as `acdirmax=0`. */
 const NO_NAME_CACHE = ['lookupcache=none', 'acdirmax=0']
 
+/** File systems that free space in the background usually commit, or update their counts, every 5 s. */
+const TWO_COMMITS_MS = 11_000
+
 const IN_BEEGFS_CONFIG = 'in beegfs-client.conf on each client, mount again, and check again'
 
 export const FILE_SYSTEMS = {
   disk: { types: /^(ext[234]|xfs|bcachefs|jfs|vfat|exfat|ntfs3)$/, home: 'host' },
-  btrfs: { types: /^btrfs$/, home: 'host', buffersUnaligned: 0x9123683e },
+  btrfs: { types: /^btrfs$/, home: 'host', freeingMs: 0, buffersUnaligned: 0x9123683e },
   F2FS: { types: /^f2fs$/, home: 'host', buffersUnaligned: 0xf2f52010 },
-  ZFS: { types: /^zfs$/, home: 'host', hiddenBy: 'HIDDEN_BY_OWN_CACHE', ownCache: 'the ARC' },
+  ZFS: {
+    types: /^zfs$/,
+    home: 'host',
+    freeingMs: TWO_COMMITS_MS,
+    hiddenBy: 'HIDDEN_BY_OWN_CACHE',
+    ownCache: 'the ARC',
+  },
   overlay: { types: /^overlay$/, home: 'host', hiddenBy: 'HIDDEN_BY_OVERLAY' },
   memory: { types: /^(tmpfs|ramfs|hugetlbfs)$/, home: 'memory' },
   system: { types: /^(devtmpfs|proc)$/, home: 'memory' },
@@ -77,7 +88,7 @@ export const FILE_SYSTEMS = {
     needsFileSyncs: true,
   },
   virtiofs: { types: /^(virtiofs|9p)/, hiddenBy: 'HIDDEN_BY_FUSE', needsFileSyncs: true },
-  CephFS: { types: /^ceph$/, alwaysSends: ['direct stat'] },
+  CephFS: { types: /^ceph$/, freeingMs: TWO_COMMITS_MS, alwaysSends: ['direct stat'] },
   GPFS: { types: /^gpfs$/, hiddenBy: 'HIDDEN_BY_OWN_CACHE', ownCache: 'the pagepool', buffersUnaligned: 0x47504653 },
 
   NFS: {
@@ -149,6 +160,7 @@ export const FILE_SYSTEMS = {
 
   Lustre: {
     types: /^lustre$/,
+    freeingMs: TWO_COMMITS_MS,
     counters: 'own reads',
     alwaysSends: ['setattr'],
     hasOneStripe: true,

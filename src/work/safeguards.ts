@@ -50,7 +50,7 @@ export function mayFill({ keepFree }: Safeguards = {}): boolean {
 export function roomOf(counts: FileSystemCounts, unit: number, safeguards: Safeguards = {}): Room {
   const size = { bytes: counts.blocks * unit, inodes: counts.files }
   const free = {
-    // Mounts of object storage and a tmpfs without a limit report no size.
+    // A tmpfs without a limit reports no size.
     bytes: counts.blocks === 0 ? Number.POSITIVE_INFINITY : counts.bavail * unit,
     // rclone reports no free inode, although it takes new files.
     inodes: counts.files === 0 || counts.ffree === 0 ? Number.POSITIVE_INFINITY : counts.ffree,

@@ -10,10 +10,10 @@ import { printJson } from '../../terminal/json.ts'
 import { say } from '../../terminal/say.ts'
 import { checkedPlan } from './checked-plan.ts'
 import type { LoadLine, Site } from './line.ts'
-import { checkLine } from './refusals.ts'
+import { canRun, checkLine } from './refusals.ts'
 import { adviceOnLoad, adviceOnMount, announcementOf, linesOnDataSet, linesOnKept } from './sentences.ts'
 import { changesWrites } from './settings.ts'
-import { chooseTargets, roomOf, siteOf, type Targets } from './site.ts'
+import { chooseTargets, reclaimSpaceOf, roomOf, siteOf, type Targets } from './site.ts'
 import type { TranslatedStage } from './stages.ts'
 import { hasTemporaryData, stagesOfLine } from './translate.ts'
 import { typedLine } from './typed-line.ts'
@@ -29,7 +29,11 @@ export async function runLoad(line: LoadLine, words: readonly string[]): Promise
 
   const stages = stagesOfLine(line, site)
   const plan = await checkedPlan(line, site, stages)
-  if (!line.printPlan) checkLine(line, site, await roomOf(line, targets, neighbour))
+  if (!line.printPlan) {
+    const room = await roomOf(line, targets, neighbour)
+    const mayHaveMore = !canRun(line, site, room) && (await reclaimSpaceOf([...targets, neighbour]))
+    checkLine(line, site, mayHaveMore ? await roomOf(line, targets, neighbour) : room)
+  }
 
   for (const { message } of plan.notices) say(`note: ${message}`)
   if (line.printPlan) return printPlan(plan, line, site)

@@ -109,6 +109,11 @@ export function checkLine(line: LoadLine, site: Site, room: Room = {}): void {
   throw usageError([fault.why, offer, lineText(cured)].join('\n'))
 }
 
+/** Tells whether `checkLine` would accept the line. */
+export function canRun(line: LoadLine, site: Site, room: Room): boolean {
+  return faultOf(line, site, room) === null
+}
+
 /**
  * Returns the line corrected until `checkLine` would accept it, by applying the suggested fix of each fault in turn. Returns `given` itself
  * if it has no fault, and null if the fixes lead to no valid line.

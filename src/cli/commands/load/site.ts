@@ -2,7 +2,7 @@
 
 import { opendir, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { checkOwnFile, unsupportedOps } from '../../../io/mod.ts'
+import { checkOwnFile, reclaimSpaceIn, unsupportedOps } from '../../../io/mod.ts'
 import { hasRange } from '../../../plan/language/ranges.ts'
 import { inputError, usageError } from '../../../shared/errors.ts'
 import { plural } from '../../../shared/format.ts'
@@ -231,6 +231,14 @@ export async function roomOf(line: LoadLine, targets: Targets, neighbour: Target
     hasDataSet: rooms.some(({ hasDataSet }) => hasDataSet),
     ...(beside && { neighbour: { ...beside, isShared: rooms.some(({ volume }) => volume === beside.volume) } }),
   }
+}
+
+/** Makes the folders of this machine report the space of deleted files. Returns whether any of them may have more room now. */
+export async function reclaimSpaceOf(targets: readonly Target[]): Promise<boolean> {
+  const folders = new Set(targets.flatMap(({ kind, isHere, place }) => (kind === 'files' && isHere ? place : [])))
+  let mayHaveMore = false
+  for (const folder of folders) if (await reclaimSpaceIn(folder)) mayHaveMore = true
+  return mayHaveMore
 }
 
 interface TargetRoom extends Room {

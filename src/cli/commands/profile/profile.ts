@@ -1,5 +1,6 @@
 /** `paceline profile`: measures a folder or a bucket with a generated plan, in a new subfolder that it always removes. */
 
+import { reclaimSpaceIn } from '../../../io/mod.ts'
 import { formatBytes, formatSeconds, withoutZeros } from '../../../shared/format.ts'
 import type { Options } from '../../arguments/command-table.ts'
 import { type Disk, usableText } from '../../launch/disk.ts'
@@ -24,7 +25,7 @@ export async function profileTarget(given: Options<'profile'>): Promise<number> 
   const { place, isHere, command } = chosen
   const { agents } = command
   const isFolder = chosen.kind === 'files'
-  const disk = isFolder && isHere ? await checkedDisk(place, given.set) : null
+  const disk = isFolder && isHere ? await checkedDisk(place, given, agents ?? 1) : null
   const target = `${isFolder ? schemeFor(given, disk) : ''}${ownFolderIn(place, command.runId)}/`
 
   const bytes = bytesOf(given, disk, agents ?? 1, isHere || !isFolder)
@@ -50,8 +51,12 @@ function schemeFor({ target, buffered }: Options<'profile'>, disk: Disk | null):
   return typed ?? (buffered || disk?.hasDirect === false ? 'file://' : '')
 }
 
-async function checkedDisk(folder: string, settings: readonly string[]): Promise<Disk> {
-  const disk = await writableDisk('profile', folder, 'For a single file, use a plan with read and write', settings)
+async function checkedDisk(folder: string, { set, size }: Options<'profile'>, agents: number): Promise<Disk> {
+  const look = () => writableDisk('profile', folder, 'For a single file, use a plan with read and write', set)
+  const first = await look()
+  const isShort = (first.usableBytes ?? Number.POSITIVE_INFINITY) < agents * (size ?? 2 * USUAL_BYTES.here)
+  const disk = isShort && (await reclaimSpaceIn(folder)) ? await look() : first
+
   if (disk.isMemory) say(`note: ${folder} is in memory, not on a disk`)
   else if (!disk.hasDirect) {
     say(`note: ${folder} has no direct I/O, so writes are synced, and the cache is dropped before reads`)

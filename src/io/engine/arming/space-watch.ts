@@ -25,10 +25,12 @@ import type { StageContext, StageResult } from '../../../work/types.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import { newSpaceLease, SPACE_LEASE } from '../../lanes/lane-lease.ts'
 import type { Launched } from '../../lanes/launched.ts'
+import { amountText, checkRoom, hasSize, SMALLER_OBJECTS, unitOf } from '../../stores/free-space.ts'
+import { freeingMsOf } from '../../stores/late-space.ts'
 import { mountOf } from '../../stores/mounts.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { usableCpus } from '../../system/cpu.ts'
-import { amountText, checkRoom, SMALLER_OBJECTS, unitOf } from '../../system/free-space.ts'
+import { reclaimSpaceIn } from '../tasks/reclaim.ts'
 import { type Grant, SpaceBudget } from './space-budget.ts'
 
 /** The free space of a file system that takes longer to answer before the start counts as unknown, ms. */
@@ -52,6 +54,8 @@ interface Volume {
   /** The agents that may write to it: those of this host, or all. */
   readonly sharers: number
   readonly unit: number
+  /** A sync makes it report the space of deleted files, as on btrfs. */
+  readonly freesAtSync: boolean
   /** Its last reading before the start. */
   room: Room
 }
@@ -91,7 +95,12 @@ export class SpaceWatch {
     if (writes.growths.length === 0 || mayFill(safeguards)) return null
 
     const volumes = await within(ANSWER_MS, volumesOf(writes.growths, context, safeguards), signal).catch(() => [])
-    return volumes.length === 0 ? null : new SpaceWatch(writes, volumes, context, safeguards)
+    if (volumes.length === 0) return null
+
+    const watch = new SpaceWatch(writes, volumes, context, safeguards)
+    // A timed load would end early if the deletes before it didn't count.
+    for (const volume of volumes) if (volume.freesAtSync && !watch.#fits(volume)) await watch.#reclaim(volume, signal)
+    return watch
   }
 
   /** Throws IoError NO_SPACE if writes of a known size don't fit. It only takes time if they didn't fit when the stage was armed. */
@@ -104,9 +113,18 @@ export class SpaceWatch {
       if (lackOf(needed, usableIn(volume.room)) === undefined) continue
 
       // Other agents may still have been deleting then.
-      volume.room = await within(ANSWER_MS, this.#read(volume), signal).catch(() => volume.room)
+      await this.#readAgain(volume, signal)
+      if (lackOf(needed, usableIn(volume.room)) !== undefined) await this.#reclaim(volume, signal)
       checkRoom(volume.folder, volume.room, needed, SMALLER_OBJECTS)
     }
+  }
+
+  async #reclaim(volume: Volume, signal: AbortSignal): Promise<void> {
+    if (await reclaimSpaceIn(volume.folder, signal)) await this.#readAgain(volume, signal)
+  }
+
+  async #readAgain(volume: Volume, signal: AbortSignal): Promise<void> {
+    volume.room = await within(ANSWER_MS, this.#read(volume), signal).catch(() => volume.room)
   }
 
   /** Reads the free space until `signal`, renews the lease of the lanes, and ends their load when its room is used up. */
@@ -151,6 +169,9 @@ export class SpaceWatch {
     endAt: number,
     signal: AbortSignal,
   ): Promise<void> {
+    const { work } = launched.job
+    const deletesLate = volume.freesAtSync && isWorkload(work) && removesAny(work)
+    let hasJustSynced = false
     while (!signal.aborted) {
       const askedAt = now()
       const room = await this.#read(volume).catch(() => null)
@@ -159,6 +180,14 @@ export class SpaceWatch {
       // A server may fail to answer during a failover, and be back afterwards.
       const usable = room === null ? spaceOf(() => Number.POSITIVE_INFINITY) : this.#usableIn(room, volume, launched)
       const grant = budget.take(usable, askedAt, now())
+      if (grant.lack !== undefined && deletesLate && !hasJustSynced) {
+        // The load's own deletes may not count yet. The lanes wait meanwhile, which counts as a stall.
+        await reclaimSpaceIn(volume.folder, signal)
+        hasJustSynced = true
+        continue
+      }
+
+      hasJustSynced = false
       if (grant.lack !== undefined && room !== null) {
         this.#reached ??= { folder: volume.folder, kept: amountText(room.kept, grant.lack) }
         return launched.finish()
@@ -237,13 +266,20 @@ async function volumesOf(
   for (const together of Map.groupBy(placed, ({ device }) => device).values()) {
     const { folder = '/' } = together[0] ?? {}
     const counts = await statfs(folder).catch(() => null)
-    if (counts === null || counts.blocks === 0) continue
+    if (counts === null || !hasSize(counts, folder)) continue
 
     const unit = unitOf(counts, folder)
     const isOfHost = isOfOneHost(mountOf(resolvePath(folder))?.fileSystem ?? '')
     const sharers = isOfHost ? (context.agentsOnHost ?? 1) : context.agents.length
     const positions = together.map(({ position }) => position)
-    volumes.push({ folder, positions, sharers, unit, room: roomOf(counts, unit, safeguards) })
+    volumes.push({
+      folder,
+      positions,
+      sharers,
+      unit,
+      freesAtSync: freeingMsOf(folder) === 0,
+      room: roomOf(counts, unit, safeguards),
+    })
   }
   return volumes
 }

@@ -16,7 +16,7 @@ import type { AgentCause } from '../../../work/results/causes.ts'
 import { mayFill, type Safeguards, type Space, spaceOf } from '../../../work/safeguards.ts'
 import type { PrepareWork, StageContext, StageWork, ValidationWork, WorkloadOp } from '../../../work/types.ts'
 import type { LogPart } from '../../lanes/jobs.ts'
-import { checkFreeSpace, missingOf, SMALLER_OBJECTS, type SpaceNeed, sizeOfFile } from '../../system/free-space.ts'
+import { checkFreeSpace, missingOf, SMALLER_OBJECTS, type SpaceNeed, sizeOfFile } from '../../stores/free-space.ts'
 
 /** In larger sets, this many objects stand for all when we look for those that exist. */
 const SAMPLES = 2000

@@ -8,6 +8,7 @@ import { leftoversOf } from '../../../work/inventory/leftovers.ts'
 import { listingOps } from '../../../work/inventory/outlook.ts'
 import { resolve } from '../../../work/inventory/resolve.ts'
 import { measureEpoch } from '../../lanes/load/workload-load.ts'
+import { reclaimSpace } from '../../stores/late-space.ts'
 import { renewAccess } from '../../stores/remote.ts'
 import { foreignBases, hasForeignMatch, hasForeignObject } from '../listings/foreign-names.ts'
 import { makeLaneFolders } from '../listings/lane-folders.ts'
@@ -38,6 +39,7 @@ export const TASKS = {
   readBack,
   readBackListed,
   readFiles,
+  reclaimSpace,
   syncFileSystems,
   renewAccess,
   after: afterStage,

@@ -1,6 +1,6 @@
 import type fs from 'node:fs'
 import { expect, it, vi } from 'vitest'
-import { checkFreeSpace } from '../../../src/io/system/free-space.ts'
+import { checkFreeSpace } from '../../../src/io/stores/free-space.ts'
 import { tempFolder } from '../helpers.ts'
 
 vi.mock('node:fs', async (original) => ({ ...(await original<typeof fs>()), statfsSync: vi.fn() }))

@@ -17,7 +17,9 @@ import {
   spaceOf,
   usableIn,
 } from '../../work/safeguards.ts'
-import { native } from './native.ts'
+import { native } from '../system/native.ts'
+import { reclaimSpace } from './late-space.ts'
+import { isOnMountedBucket } from './mounted-buckets.ts'
 
 export interface SpaceNeed {
   /** An absolute path, which may not exist yet. */
@@ -44,20 +46,38 @@ export function checkFreeSpace(needs: readonly SpaceNeed[], advice: string, safe
     const [first] = together
     if (first === undefined) continue
     const uri = first.need.folder
+    const read = (): Room => readRoom(first.folder, safeguards)
     let room: Room
     try {
-      const counts = statfsSync(first.folder)
-      if (counts.blocks === 0) throw new Error('the file system reports no size')
-      room = roomOf(counts, unitOf(counts, first.folder), safeguards)
+      room = read()
     } catch (error) {
       notes.push(causeOf('SPACE_UNKNOWN', { uri, reason: messageOf(error) }))
       continue
     }
 
     const own = together.map(({ need }) => need)
-    if (lackOf(totalOf(own), usableIn(room)) !== undefined) checkRoom(uri, room, totalOf(own.map(missingOf)), advice)
+    if (fits(totalOf(own), room)) continue
+    const missing = totalOf(own.map(missingOf))
+    if (fits(missing, room)) continue
+
+    reclaimSpace(first.folder, () => fits(missing, read()))
+    checkRoom(uri, read(), missing, advice)
   }
   return notes
+}
+
+const fits = (needed: Space, room: Room): boolean => lackOf(needed, usableIn(room)) === undefined
+
+/** Throws if the file system has no size. */
+function readRoom(folder: string, safeguards: Safeguards | undefined): Room {
+  const counts = statfsSync(folder)
+  if (!hasSize(counts, folder)) throw new Error('the file system reports no size')
+  return roomOf(counts, unitOf(counts, folder), safeguards)
+}
+
+/** Tells whether a folder's counts from statfs mean anything. A bucket has no size, so the program that mounts it makes one up. */
+export function hasSize({ blocks }: Pick<StatsFs, 'blocks'>, folder: string): boolean {
+  return blocks > 0 && !isOnMountedBucket(folder)
 }
 
 /** Returns the part of a need that isn't on the storage yet. It looks at files, and blocks the thread. */
