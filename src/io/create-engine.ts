@@ -17,6 +17,7 @@ import type {
   ArmingOptions,
   Containment,
   Engine,
+  LeftFiles,
   PastStage,
   RestoreStep,
   Resumption,
@@ -94,6 +95,8 @@ class PlanEngine implements Engine {
   /** The stages from `recall` that their kinds haven't been told about yet. */
   #past: PastStage[] = []
   #hasCaughtUp = false
+  /** Whether the latest stage has ended well. A stage that is running, failed or was stopped hasn't. */
+  #hasEndedWell = false
   /** The outcome of `checkAllowed`. If it rejects, every stage fails. */
   #allowed: Promise<void> = Promise.resolve()
   /** Settles when the last requested stage is armed. Stages are armed one after another. */
@@ -191,7 +194,13 @@ class PlanEngine implements Engine {
 
   async arm(work: StageWork, context: StageContext): Promise<ArmedStage> {
     const stage = await this.#enqueue(() => this.#arm(work, context))
-    return { ...stage, run: (options) => withEditions(options, stage.run) }
+    const run = async (options: RunOptions): Promise<StageResult> => {
+      this.#hasEndedWell = false
+      const result = await withEditions(options, stage.run)
+      this.#hasEndedWell = result.status === 'ok' && !options.signal.aborted
+      return result
+    }
+    return { ...stage, run }
   }
 
   async loadAfterMs(work: StageWork, context: StageContext): Promise<number> {
@@ -293,7 +302,7 @@ class PlanEngine implements Engine {
     }
     runtime.attendance.enter(context)
 
-    if ((effects.prepares ?? effects.loads) !== undefined) runtime.locks.throwIfRefused()
+    if ((effects.prepares ?? effects.loads ?? effects.scripts) !== undefined) runtime.locks.throwIfRefused()
     await runtime.checkConsent(work, context, false)
     await runtime.retention.guard(effects.fills ?? [], context, runtime, store, runtime.closing)
     return { ...stage, describeTargets, inventory: await runtime.inventory.before(context) }
@@ -348,8 +357,8 @@ class PlanEngine implements Engine {
 
   /** Takes the locks that a prepare or a workload still lacks. A cleanup waits for other runs itself. */
   async #lock(work: StageWork, context: StageContext, signal: AbortSignal): Promise<void> {
-    const { prepares, loads } = this.#runtime.effectsOf(work)
-    if ((prepares ?? loads) !== undefined) await this.#runtime.locks.takeFor(work, context, signal)
+    const { prepares, loads, scripts } = this.#runtime.effectsOf(work)
+    if ((prepares ?? loads ?? scripts) !== undefined) await this.#runtime.locks.takeFor(work, context, signal)
   }
 
   #lacksMount(stage: StageToArm): boolean {
@@ -461,7 +470,7 @@ class PlanEngine implements Engine {
     await armed?.disarm?.()
   }
 
-  async close(): Promise<void> {
+  async close(onLeft?: (left: readonly LeftFiles[]) => void): Promise<void> {
     const { states, pool, locks, opLog, devices } = this.#runtime
     this.#closing.abort()
     await this.#disarm()
@@ -471,7 +480,8 @@ class PlanEngine implements Engine {
     await this.#arming
     await this.#disarm()
     devices.releaseBefore(Number.POSITIVE_INFINITY)
-    await locks.close()
+    const left = await locks.close(this.#hasEndedWell)
+    onLeft?.(left)
     const unlogged = (await opLog?.close()) ?? null
     if (unlogged !== null) throw new IoError('FAILED', describeAgentCause(unlogged))
   }

@@ -648,11 +648,18 @@ export interface Resumption {
 export type RestoreStep = (signal: AbortSignal) => Promise<void>
 
 /** Runs the stages of one plan. Its lanes are kept from stage to stage. */
+/** Lock files and markers in one folder that an agent couldn't remove at the end of its plan. */
+export interface LeftFiles {
+  readonly folder: string
+  readonly names: readonly string[]
+  readonly reason: string
+}
+
 export interface Engine {
   /** Gets a stage ready, so that only its start is missing. It replaces a stage that was armed and not run. */
   arm(work: StageWork, context: StageContext): Promise<ArmedStage>
-  /** Ends the engine's threads, and releases its locks and devices. */
-  close(): Promise<void>
+  /** Ends the engine's threads, and releases its locks and devices. `onLeft` gets the lock files that stay. */
+  close(onLeft?: (left: readonly LeftFiles[]) => void): Promise<void>
   /** Tells the engine of an agent that comes back which stages ran before. The next `arm` first learns what they have left. */
   recall(stages: readonly PastStage[]): void
   /** Checks ahead that `--allow` covers these stages. If it doesn't, every stage fails with NOT_ALLOWED. Call it before the first `arm`. */

@@ -8,12 +8,14 @@ import { dirname, resolve } from 'node:path'
 import { codeOf, isRefusal } from '../../shared/io-errors.ts'
 import { asFolder, isRemote, parseUri } from '../../shared/uri.ts'
 import type { StoreOptions } from '../../work/types.ts'
+import { now } from '../system/clock.ts'
 import { checkAllowed } from '../system/containment.ts'
 import { systemError } from '../system/system-error.ts'
+import { MayBeMissing } from './http/faults.ts'
 import { Persistence } from './http/persistence.ts'
 import type { HttpStore } from './http/store.ts'
 import { openRemote, type StorageAccess, settingsFor } from './remote.ts'
-import { ObjectRef } from './types.ts'
+import { callIfExists, ObjectRef } from './types.ts'
 
 /** Of one request. */
 const REQUEST_MS = 10_000
@@ -34,6 +36,10 @@ export interface SmallFile {
 }
 
 export interface SmallFiles {
+  /** Grows with each answer of the storage. A wait for several requests only gives up if this stands still. */
+  readonly answers: number
+  /** How long one request of the last `read` took, ms. */
+  readonly readMs: number
   /** Null if there is no such file. */
   read(name: string): Promise<SmallFile | null>
   /** Whether the storage says that there is no such file, of any size. Other errors give false. */
@@ -71,11 +77,13 @@ export async function openSmallFiles(
   const settings = await settingsFor([uri], access, { ...options, storageClass: undefined, encryption })
   const persistence = new Persistence({ limitMs: REQUEST_MS, isLimitFixed: true })
   const remote = await openRemote(settings, { persistence, timeoutMs: REQUEST_MS })
-  return new InBucket(remote.open(asFolder(uri)), remote.close)
+  return new InBucket(remote.open(asFolder(uri)), persistence, remote.close)
 }
 
 /** Mounts of object stores only show a file after it is closed, and can't delete an open one. */
 class OnFileSystem implements SmallFiles {
+  answers = 0
+  readMs = 0
   readonly #folder: string
   readonly #named: string
 
@@ -87,14 +95,20 @@ class OnFileSystem implements SmallFiles {
 
   /** A command of the plan may have put a link to another place there. */
   async #pathOf(name: string): Promise<string> {
-    if ((await realpath(this.#folder)) === this.#folder) return asFolder(this.#folder) + name
+    const real = await realpath(this.#folder)
+    this.answers++
+    if (real === this.#folder) return asFolder(this.#folder) + name
     throw systemError(os.constants.errno.ENOENT, 'open', this.#folder)
   }
 
   async read(name: string): Promise<SmallFile | null> {
     try {
       const path = await this.#pathOf(name)
-      if (!(await lstat(path)).isFile()) return null
+      const askedAt = now()
+      const stats = await lstat(path).finally(() => {
+        this.readMs = now() - askedAt
+      })
+      if (!stats.isFile()) return null
       const [text = null, holder = ''] = await linesOf(path).catch(() => [])
       // Opening the file has made NFS ask the server for its times.
       return { text, holder, stamp: `${(await lstat(path)).mtimeMs}` }
@@ -139,6 +153,7 @@ class OnFileSystem implements SmallFiles {
     let seen = 0
     for await (const { name } of await opendir(await this.#pathOf(''), { bufferSize: 1024 })) {
       if (name.startsWith(start)) names.push(name)
+      this.answers++
       if (++seen === NAMES_MAX) break
     }
     return names
@@ -150,6 +165,7 @@ class OnFileSystem implements SmallFiles {
     // One after the other: a mount that hangs then holds only one of the runtime's threads for files.
     for (const name of names) {
       if ((await lstat(folder + name).catch(nullIfGone)) !== null) found.push(name)
+      this.answers++
     }
     return found
   }
@@ -187,26 +203,63 @@ async function linesOf(path: string): Promise<string[]> {
 
 /** The second line of an object is its stamp: the times of objects only count seconds. The third is its holder. */
 class InBucket implements SmallFiles {
+  readMs = 0
   readonly #store: HttpStore
+  readonly #persistence: Persistence
   readonly close: () => void
   /** The version that this agent has written last, by name, if the storage tells. */
   readonly #versions = new Map<string, string | undefined>()
   /** `stuck`: the storage has refused to delete an old version, so further touches would pile up. */
   #history: 'possible' | 'none' | 'stuck' = 'possible'
 
-  constructor(store: HttpStore, close: () => void) {
+  constructor(store: HttpStore, persistence: Persistence, close: () => void) {
     this.#store = store
+    this.#persistence = persistence
     this.close = close
   }
 
+  get answers(): number {
+    return this.#persistence.successes
+  }
+
   async read(name: string): Promise<SmallFile | null> {
-    const body = await this.#store.read(name).catch((error) => {
+    const body = await this.#contentsOf(name).catch((error) => {
       // AWS answers this for a missing object if the credentials may not list the bucket.
       if (codeOf(error) !== 'FORBIDDEN') throw error
       return null
     })
     const [text = '', stamp, holder = ''] = body?.toString('utf8', 0, TEXT_BYTES_MAX).split('\n') ?? []
     return stamp === undefined ? null : { text, holder, stamp }
+  }
+
+  /** After a status of 500, the object is only missing if a listing lacks it, and a second get, for a listing that lags, fails too. */
+  async #contentsOf(name: string): Promise<Buffer | null> {
+    const first = await this.#get(name)
+    if (first !== 'may be missing') return first
+
+    const isListed = await this.#isListed(name).catch(() => true)
+    if (isListed) return await this.#store.read(name)
+
+    const second = await this.#get(name)
+    return second === 'may be missing' ? null : second
+  }
+
+  async #get(name: string): Promise<Buffer | null | 'may be missing'> {
+    const askedAt = now()
+    try {
+      const body = await this.#store.read(name, callIfExists())
+      this.readMs = now() - askedAt
+      return body
+    } catch (error) {
+      if (error instanceof MayBeMissing) return 'may be missing'
+      throw error
+    }
+  }
+
+  /** A name comes before all others that start with it, so the first page is enough. */
+  async #isListed(name: string): Promise<boolean> {
+    for await (const page of this.#store.walk(name)) return page.includes(name)
+    return false
   }
 
   async lacks(name: string): Promise<boolean> {

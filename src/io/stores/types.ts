@@ -139,6 +139,13 @@ export interface Call {
   /** Requests that failed and were sent again. */
   retries?: number
   readonly progress?: CallProgress | undefined
+  /** It asks for an object that may well not exist. A status of 500 isn't repeated then, and throws `MayBeMissing`. */
+  readonly mayBeMissing?: boolean
+}
+
+/** Returns the call of a request for an object that may well not exist. */
+export function callIfExists(): Call {
+  return { options: undefined, sentAt: 0, firstByteAt: 0, mayBeMissing: true }
 }
 
 /** Hears how far the requests of an operation are. */

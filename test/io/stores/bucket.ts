@@ -34,6 +34,10 @@ export class Bucket {
   /** Other objects are read as zeros. Default: probes and lock files. */
   keepsContents: (key: string) => boolean = (key) => key.includes('.paceline-')
   mayList = true
+  /** The status of a get or a stat of a key that doesn't exist, if listing is allowed. */
+  missingStatus = 404
+  /** Deletes of these keys are denied. */
+  keeps: (key: string) => boolean = () => false
   /** Requests about lock files are neither counted nor told "busy". */
   sparesLocks = false
   /** Each object then has one version. */
@@ -80,13 +84,14 @@ export class Bucket {
   }
 
   #deleteOne(key: string, response: ServerResponse): void {
+    if (this.keeps(key)) return sendError(response, 403, 'AccessDenied')
     this.objects.delete(key)
     response.writeHead(204).end()
   }
 
   #look(key: string, query: URLSearchParams, response: ServerResponse): void {
     const size = this.objects.get(key)
-    if (size === undefined) response.writeHead(this.mayList ? 404 : 403).end()
+    if (size === undefined) response.writeHead(this.mayList ? this.missingStatus : 403).end()
     else if (this.#service === 'gs' && !query.has('alt')) response.end(JSON.stringify({ size }))
     else response.writeHead(200, { 'content-length': size }).end(this.#contents.get(key) ?? Buffer.alloc(size))
   }

@@ -1,6 +1,6 @@
 /** Keeps a plan's lock files for a server whose other answers a test writes itself. It speaks S3, Azure and Google's JSON API. */
 
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import { LOCK } from '../../../src/io/engine/targets/signed-files.ts'
 
@@ -44,4 +44,10 @@ export class LockFiles {
       response.writeHead(200, { 'content-length': content.length }).end(content)
     }
   }
+}
+
+/** Returns a listener that keeps the lock files itself, and passes all other requests to `serve`. */
+export function besideLocks(serve: RequestListener): RequestListener {
+  const locks = new LockFiles()
+  return (request, response) => locks.answer(request, response) || serve(request, response)
 }

@@ -6,16 +6,8 @@ import { neighboursOf } from '../../../work/inventory/common-folders.ts'
 import type { Mark } from '../../../work/inventory/effects.ts'
 import { rankAmong } from '../../../work/objects/shares.ts'
 import type { StageContext, StoreOptions } from '../../../work/types.ts'
-import { now, sleep, within } from '../../system/clock.ts'
-import {
-  type Folder,
-  forEachFolder,
-  LOCK,
-  LOOK_MS,
-  markerOf,
-  type SignedFiles,
-  waitBriefly,
-} from '../targets/signed-files.ts'
+import { now, sleep } from '../../system/clock.ts'
+import { type Folder, forEachFolder, LOCK, LOOK_MS, markerOf, type SignedFiles } from '../targets/signed-files.ts'
 
 /** Time for another agent to write its marker, and for the storage to show it. */
 const FOUND_MS = 12_000
@@ -66,7 +58,7 @@ export class Markers {
     const look = async (folder: Folder): Promise<void> => {
       if (await this.#signed.finds(folder, LOCK)) found++
     }
-    await waitBriefly(forEachFolder(folders, look))
+    await this.#signed.whileAnswered(forEachFolder(folders, look)).catch(() => {})
     return found === folders.length
   }
 
@@ -88,7 +80,7 @@ export class Markers {
       }
       return [...seen]
     }
-    return await within(FOUND_MS, look()).catch(() => [])
+    return await signed.whileAnswered(look(), FOUND_MS).catch(() => [])
   }
 
   /**
@@ -126,7 +118,7 @@ export class Markers {
       }
       return groups
     }
-    return await within(FOUND_MS, look())
+    return await this.#signed.whileAnswered(look(), FOUND_MS)
   }
 
   /** The folders that show a marker of this one, including itself. */
@@ -148,7 +140,7 @@ export class Markers {
       throw new IoError('FAILED', `${current.base}${LOCK}-*: ${messageOf(error)}`, { cause: error })
     } finally {
       // No heir would know its name. If this fails, the end of the plan tries again.
-      await folder.files.remove(marker).catch(() => {})
+      await this.#signed.remove(folder, marker).catch(() => {})
     }
   }
 }

@@ -2,16 +2,18 @@
  * Lock files. Until a plan ends, a small file beside the prepared objects names the plan that uses them, on file systems and in object
  * storage alike. A plan that changes the objects takes the folder's one lock, and each plan that only reads them takes a reader's lock.
  * Each writes its own file first, and then looks for the other kind. So if two start at once, at least one stops with IN_USE.
+ * A plan that puts new objects also locks its run ID there: see run-locks.ts.
  */
 
-import { classOf, describeOpError, IoError, messageOf, orElse } from '../../../shared/io-errors.ts'
+import { classOf, describeOpError, IoError, orElse } from '../../../shared/io-errors.ts'
 import { kindOf } from '../../../shared/schemes.ts'
 import { asFolder, levelsBelow } from '../../../shared/uri.ts'
+import { effectsOf } from '../../../work/kinds/effects.ts'
 import { urisOf } from '../../../work/lanes/lane-plan.ts'
 import { rankAmong } from '../../../work/objects/shares.ts'
 import { patienceOf } from '../../../work/progress.ts'
 import { hashText } from '../../../work/random.ts'
-import type { CleanupWork, StageContext, StageWork, ValidationWork } from '../../../work/types.ts'
+import type { CleanupWork, LeftFiles, StageContext, StageWork, ValidationWork } from '../../../work/types.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { RELEASED, RENEWED_MS } from './holders.ts'
 import type { LockRules, Wanted } from './lock-rules.ts'
@@ -30,16 +32,18 @@ import {
   untilReadersEnd,
   type Waiting,
 } from './other-runs.ts'
+import { runLocksOf } from './run-locks.ts'
 import {
   ALL,
   type Folder,
   forEachFolder,
+  isRunLock,
   keyOf,
   LOCK,
+  LOOK_MS,
   markerOf,
   PATIENCE_MS,
   type SignedFiles,
-  waitBriefly,
 } from './signed-files.ts'
 
 /** How often a run shows that it is alive. */
@@ -48,6 +52,10 @@ const RENEW_MS = 2000
 const STAND_IN_MS = 3000
 /** Shortest wait for the write of another run that has found the lock free at the same moment. */
 const SETTLE_MS = 20
+/** This many agents get a turn of their own to write the lock of the run ID. All further ones share the last turn. */
+const TURNS_MAX = 4
+/** After a good last stage, the storage may be silent for this long before a lock is given up. */
+const RELEASE_MS = 15_000
 
 type Wait = (waiting: Waiting) => Promise<unknown>
 
@@ -91,7 +99,7 @@ export class Locks {
   #wantedBy(works: readonly StageWork[], context: StageContext): Wanted[] {
     const isRead = works.some((work) => this.#rulesOf(work).readsShared?.(work))
     const needed = works
-      .flatMap((work) => this.#rulesOf(work).locks?.(work, context, isRead) ?? [])
+      .flatMap((work) => [...(this.#rulesOf(work).locks?.(work, context, isRead) ?? []), ...runLocksOf(work, context)])
       .filter(({ base, lock, needsOthers }) => kindOf(base) !== 'nothing' && (lock !== null || needsOthers))
     return [...Map.groupBy(needed, keyOf).values()].flatMap((same) => same.toSorted(byNeed).slice(0, 1))
   }
@@ -119,8 +127,14 @@ export class Locks {
   ): Promise<void> {
     this.haveFirstKeeper = this.#signed.folders.size === 0 && !this.#isResumed
     this.#refusal = null
+    // A cleanup also names the folders of stages that are skipped, and `guard` looks into those.
+    const putting = works.filter((work) => effectsOf(work).cleans === undefined)
+    const putLocks = new Set(putting.flatMap((work) => runLocksOf(work, context)).map(keyOf))
+    const wantedFolders = this.#wantedBy(works, context).filter(
+      (wanted) => !isRunLock(wanted.lock) || putLocks.has(keyOf(wanted)),
+    )
     await settleAll(
-      this.#wantedBy(works, context).map(async (wanted) => {
+      wantedFolders.map(async (wanted) => {
         try {
           const folder = await this.#take(wanted, context, signal)
           if (wanted.needsOthers && !isAlone) await onShared?.(folder)
@@ -136,8 +150,8 @@ export class Locks {
 
   /**
    * Takes the locks that a stage needs and the plan lacks, as it does without a validation. Call it when the stage is armed. `all`: only
-   * these, for objects that the stage has listed. Throws IoError IN_USE. A stage that changes the objects also fails if the storage
-   * doesn't tell whether another run holds them. The stage itself reports all other problems.
+   * these, for objects that the stage has listed. Throws IoError IN_USE. A stage that changes prepared objects also fails if the
+   * storage doesn't tell whether another run holds them. The stage itself reports all other problems.
    */
   async takeFor(work: StageWork, context: StageContext, signal: AbortSignal, all?: readonly Wanted[]): Promise<void> {
     if (this.#isForgone) return
@@ -147,7 +161,9 @@ export class Locks {
       const onlyReads = wanted.onlyReads === true
       if (onlyReads && this.#unlockable.has(keyOf(wanted))) return
 
-      const answerMs = onlyReads ? Math.min(RENEWED_MS, silenceMs) : silenceMs
+      // A workload measures the errors of a storage that is down, and its puts can't do harm there.
+      const goesOnUnsure = onlyReads || isRunLock(wanted.lock)
+      const answerMs = goesOnUnsure ? Math.min(RENEWED_MS, silenceMs) : silenceMs
       try {
         const known = this.#signed.folders.get(keyOf(wanted))
         // A folder that can't be made has no objects.
@@ -158,7 +174,7 @@ export class Locks {
       } catch (error) {
         if (isInUse(error)) throw error
         if (signal.aborted) return
-        if (!onlyReads) throwIfUnknown(wanted.base, error)
+        if (!goesOnUnsure) throwIfUnknown(wanted.base, error)
         if (classOf(error) !== 'missing') this.#unlockable.add(keyOf(wanted))
       }
     }
@@ -182,26 +198,29 @@ export class Locks {
   async resume(work: ValidationWork, context: StageContext, signal: AbortSignal): Promise<void> {
     this.#isResumed = true
     // If the storage fails, the stage itself reports that.
-    await within(RENEWED_MS + PATIENCE_MS, this.make(work, context, signal)).catch(throwIfInUse)
+    await this.#signed.whileAnswered(this.make(work, context, signal), RENEWED_MS + PATIENCE_MS).catch(throwIfInUse)
     for (const folder of this.#signed.folders.values()) folder.own.add(markerOf(context.agent))
   }
 
-  #waiting(signal: AbortSignal, answerMs?: number): Waiting {
-    return { signature: this.#signed.signature, signal, answerMs, onWait: (base) => this.onWait(base) }
+  #waiting({ attempts = [], plan }: StageContext, signal: AbortSignal, answerMs?: number): Waiting {
+    const continuesRun = attempts.length > 0 || plan > 1
+    return { signature: this.#signed.signature, continuesRun, signal, answerMs, onWait: (base) => this.onWait(base) }
   }
 
   /** `answerMs`: only for a stage that uses the objects. It goes on if it can't write its lock, whereas a validation throws. */
   async #take(wanted: Wanted, context: StageContext, signal: AbortSignal, answerMs?: number): Promise<Folder> {
     const open = (): Promise<Folder> => this.#signed.open(wanted, context)
-    const folder = await answerOf(wanted.base, open, this.#waiting(signal, answerMs))
+    const folder = await answerOf(wanted.base, open, this.#waiting(context, signal, answerMs))
     const { lock } = folder
     if (lock === null) return folder
 
-    const waiting = this.#waiting(signal, answerMs)
+    const waiting = this.#waiting(context, signal, answerMs)
     const onlyReads = wanted.onlyReads === true && this.#lastChangeOf(wanted, context) === 0
-    const name = await (onlyReads
-      ? this.#lockToRead(folder, lock, context, waiting)
-      : this.#lockToChange(folder, lock, context, waiting))
+    let name: string | null
+    if (isRunLock(lock)) name = await this.#lockRun(folder, lock, context, waiting)
+    else if (onlyReads) name = await this.#lockToRead(folder, lock, context, waiting)
+    else name = await this.#lockToChange(folder, lock, context, waiting)
+
     if (name !== null) this.#names.set(folder, name)
     if (name !== null || onlyReads) this.#ours.add(folder)
     this.#watch(folder, context)
@@ -241,6 +260,30 @@ export class Locks {
       await untilUnused()
     }
     this.#keepAlive()
+    return lock
+  }
+
+  /**
+   * Takes the lock of the run ID, and returns its name. Null if the storage keeps all that is written. Hosts may have their own disks or
+   * targets, so any agent writes the lock if it finds none. They take turns, so that a shared folder gets few writes.
+   */
+  async #lockRun(folder: Folder, lock: string, context: StageContext, waiting: Waiting): Promise<string | null> {
+    if (this.#signed.isKept(folder.base)) return null
+
+    let look = await untilFree(folder, lock, waiting)
+    if (look.holder !== 'this plan' && context.agentIndex > 0) {
+      const turnMs = LOOK_MS + 3 * (now() - look.lookedAt)
+      await sleep(Math.min(context.agentIndex, TURNS_MAX) * turnMs, waiting.signal)
+      look = await untilFree(folder, lock, waiting)
+    }
+
+    if (look.holder !== 'this plan') {
+      await this.#write(folder, lock, look.lookedAt, waiting)
+      await untilFree(folder, lock, waiting)
+    } else if (isKeeper(folder, context) || (context.incarnation ?? 0) > 0) {
+      folder.own.add(lock)
+      this.#keepAlive()
+    }
     return lock
   }
 
@@ -315,7 +358,7 @@ export class Locks {
 
   /** A keeper may be lost long before the next stage, so the second agent watches its lock. */
   #watch(folder: Folder, context: StageContext): void {
-    if (folder.lock !== LOCK || this.#signed.isKept(folder.base) || rankAmong(folder.sharers, context).agentIndex !== 1)
+    if (!isOfAll(folder) || this.#signed.isKept(folder.base) || rankAmong(folder.sharers, context).agentIndex !== 1)
       return
     if (!this.#watched.has(folder)) this.#watched.set(folder, { stamp: '', since: now() })
     this.#keepAlive()
@@ -368,10 +411,11 @@ export class Locks {
       const look = (): Promise<Wait[]> => this.#lookBeforeCleanup(wanted, work, context)
       return { base: wanted.base, look, first: look() }
     })
-    await waitBriefly(Promise.allSettled(looks.map(({ first }) => first)))
+    await this.#waitBriefly(Promise.allSettled(looks.map(({ first }) => first)))
 
     return async (signal) => {
-      const waiting = this.#waiting(signal, patienceOf(work).silenceMs)
+      const usual = this.#waiting(context, signal, patienceOf(work).silenceMs)
+      const waiting = { ...usual, continuesRun: true }
       await settleAll(
         looks.map(async ({ base, look, first }) => {
           try {
@@ -401,13 +445,32 @@ export class Locks {
     }
     if (lock === null || this.#ours.has(folder)) return waits
 
+    if (isRunLock(lock)) return await this.#lookForSameId(folder, lock)
+
     const adopt = (): void => {
-      if (isKeeper(folder, context)) folder.own.add(ALL)
+      if (isKeeper(folder, context)) folder.own.add(ALL).add(lock)
     }
     const [file, readers] = await Promise.all([folder.files.read(lock), findReaders(folder, lock)])
     if (file === null || file.text === this.#signed.signature) adopt()
     else waits.push((waiting) => untilFree(folder, lock, waiting).then(adopt))
     return [...waits, (waiting) => untilReadersEnd(folder, readers, waiting)]
+  }
+
+  /** Returns a wait for another plan with this run ID that has put objects into the folder. The lock of a killed one is removed. */
+  async #lookForSameId(folder: Folder, lock: string): Promise<Wait[]> {
+    const file = await folder.files.read(lock)
+    if (file === null) return []
+    if (file.text === this.#signed.signature) {
+      // This agent's former process may have written it.
+      folder.own.add(lock)
+      return []
+    }
+
+    const wait: Wait = async (waiting) => {
+      const { holder } = await untilFree(folder, lock, waiting)
+      if (holder === 'a killed run') await removeDead(folder, lock, waiting)
+    }
+    return [wait]
   }
 
   /** Returns a folder of prepared objects in which this plan's lock is missing now, so that another run could delete them. */
@@ -417,8 +480,8 @@ export class Locks {
       const name = this.#names.get(folder)
       if (name === undefined || !(await this.#signed.finds(folder, name))) unheld ??= folder.base
     }
-    const locked = [...this.#signed.folders.values()].filter(({ lock }) => lock !== null)
-    await waitBriefly(forEachFolder(locked, look))
+    const locked = [...this.#signed.folders.values()].filter(({ lock }) => lock !== null && !isRunLock(lock))
+    await this.#waitBriefly(forEachFolder(locked, look))
     return unheld
   }
 
@@ -442,13 +505,19 @@ export class Locks {
         else folder.own.add(LOCK)
       }
     }
-    await waitBriefly(look())
+    await this.#waitBriefly(look())
     return dataSets.filter((base) => !shared.has(base))
   }
 
-  async close(): Promise<void> {
+  /** Waits for looks that a stage can do without, while the storage answers. */
+  async #waitBriefly(looks: Promise<unknown>): Promise<void> {
+    await this.#signed.whileAnswered(looks).catch(() => {})
+  }
+
+  /** Removes the plan's files, and returns those that stay. `isPatient`: nobody has stopped the plan, and its storage has worked so far. */
+  async close(isPatient = false): Promise<LeftFiles[]> {
     clearInterval(this.#timer)
-    await this.#signed.close(this.#renewal)
+    return await this.#signed.close(this.#renewal, isPatient ? RELEASE_MS : PATIENCE_MS)
   }
 }
 
@@ -462,9 +531,14 @@ function levelsToRemove(base: string, work: CleanupWork, context: StageContext):
   return levelsBelow(base, targets) + Number(hasTarget)
 }
 
-/** The first agent keeps the lock of shared objects. */
-function isKeeper({ lock, sharers }: Folder, context: StageContext): boolean {
-  return lock !== LOCK || rankAmong(sharers, context).agentIndex === 0
+/** Tells whether one lock stands for all agents. Otherwise each has its own. */
+function isOfAll({ lock }: Folder): boolean {
+  return lock === LOCK || isRunLock(lock)
+}
+
+/** The first agent keeps a lock that stands for all. */
+function isKeeper(folder: Folder, context: StageContext): boolean {
+  return !isOfAll(folder) || rankAmong(folder.sharers, context).agentIndex === 0
 }
 
 /** Sorts what stages want in one folder. The strictest comes first, and stands for all. */
@@ -478,8 +552,8 @@ function byNeed(one: Wanted, other: Wanted): number {
 function throwIfUnknown(base: string, error: unknown): void {
   if (isFinalAnswer(error)) return
 
-  const what = `Can't tell whether another run uses the objects in ${base}, so they stay as they are`
-  throw new IoError(error instanceof IoError ? error.code : 'FAILED', `${what}: ${messageOf(error)}`, { cause: error })
+  const code = error instanceof IoError ? error.code : 'FAILED'
+  throw new IoError(code, describeOpError('use', base, error), { cause: error })
 }
 
 function isInUse(error: unknown): error is IoError {

@@ -4,7 +4,7 @@ import { classOf, codeOf, IoError, isOverload } from '../../../shared/io-errors.
 import { whileMoving } from '../../system/answering.ts'
 import { now, sleep } from '../../system/clock.ts'
 import { judgeHolder, RENEWED_MS } from './holders.ts'
-import { type Folder, LOCK, LOOK_MS, runIn } from './signed-files.ts'
+import { type Folder, isRunLock, LOCK, LOOK_MS, runIn } from './signed-files.ts'
 
 /** The time between two looks at a lock that has missed its renewals. */
 const SLOW_LOOK_MS = 1000
@@ -25,6 +25,8 @@ const OTHER_LOCKS_MAX = 16
 export interface Waiting {
   /** The text of its own files. */
   readonly signature: string
+  /** The plan resumes, cleans up or follows another one with its run ID, so that one should be over. */
+  readonly continuesRun: boolean
   readonly signal: AbortSignal
   /** How long one request may take, with its repeats. Without it, the caller must limit the time. */
   readonly answerMs?: number | undefined
@@ -104,13 +106,18 @@ export async function untilFree(folder: Folder, lock: string, waiting: Waiting):
 
       const run = runIn(file.text)
       const isOwnRun = run === runIn(signature)
-      const finding = judgeHolder(file.holder, isOwnRun)
+      const finding = judgeHolder(file.holder, isOwnRun && waiting.continuesRun)
       if (silentMs >= finding.afterMs) {
         if (finding.is === 'free') return { lookedAt, holder: 'a killed run' }
-        throw inUse(folder, run, `Its process ${finding.pid} on this host is paused or hangs. Let it finish, end it`)
+        throw inUse(
+          folder,
+          lock,
+          run,
+          `Its process ${finding.pid} on this host is paused or hangs. Let it finish, end it`,
+        )
       }
       // Writing a file changes its stamp once, before its text can be read. And the run's previous plan may renew its lock while it ends.
-      if (stamps.size > (run === null || isOwnRun ? 2 : 1)) throw inUse(folder, run, 'Wait until it ends')
+      if (stamps.size > (run === null || isOwnRun ? 2 : 1)) throw inUse(folder, lock, run, 'Wait until it ends')
 
       const isLate = silentMs >= RENEWED_MS
       if (isLate) onWait(folder.base)
@@ -122,7 +129,12 @@ export async function untilFree(folder: Folder, lock: string, waiting: Waiting):
   }
 }
 
-function inUse({ base }: Folder, run: string | null, advice: string): IoError {
+function inUse({ base }: Folder, lock: string, run: string | null, advice: string): IoError {
+  if (isRunLock(lock)) {
+    const what = `Another run with the ID ${run ?? 'of this one'} is putting objects into ${base}, under the same names`
+    return new IoError('IN_USE', `${what}. ${advice}, or use another --run-id`)
+  }
+
   const what = `${run === null ? 'Another run' : `Run ${run}`} is using the objects in ${base}`
   return new IoError('IN_USE', `${what}. ${advice}, or use another target`)
 }

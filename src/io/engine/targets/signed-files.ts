@@ -1,23 +1,28 @@
 /** The small files by which a plan shows itself on its storage: locks and markers. Each has the plan's signature, and goes when it ends. */
 
-import { isRefusal } from '../../../shared/io-errors.ts'
+import { describeReason, isRefusal } from '../../../shared/io-errors.ts'
+import { sum } from '../../../shared/numbers.ts'
 import { kindOf, localPath } from '../../../shared/schemes.ts'
 import { asFolder } from '../../../shared/uri.ts'
 import { hashHex } from '../../../work/random.ts'
-import type { StageContext, StoreOptions } from '../../../work/types.ts'
+import type { LeftFiles, StageContext, StoreOptions } from '../../../work/types.ts'
 import { Folders } from '../../stores/folders.ts'
 import type { StorageAccess } from '../../stores/remote.ts'
 import { openSmallFiles, type SmallFiles } from '../../stores/small-files.ts'
+import { whileMoving } from '../../system/answering.ts'
 import { within } from '../../system/clock.ts'
 import { describeHolder, RELEASED } from './holders.ts'
 
 export const LOCK = '.paceline-in-use'
-/** In `Folder.own`: every lock file and marker of this run, whichever plans and agents it had. */
+const RUN_LOCK = `${LOCK}-run-`
+/** In `Folder.own`: every marker and lock of prepared objects of this run, whichever plans and agents it had. */
 export const ALL = '*'
 /** The time between two looks at a file that another process may write. */
 export const LOOK_MS = 100
-/** A storage that hangs delays a stage, or the end of the plan, by at most this time. */
+/** A storage that hangs delays a stage, or the end of a plan that has failed, by this time. */
 export const PATIENCE_MS = 2000
+/** A slow storage may also be silent for this many times its usual answer. */
+const USUAL_ANSWERS = 3
 
 /**
  * Returns the name of an agent's marker: a small file that shows other agents whether they see the same storage. The name has a hash of the
@@ -25,9 +30,14 @@ export const PATIENCE_MS = 2000
  */
 export const markerOf = (agent: string): string => `${LOCK}-${hashHex(agent)}`
 
+/** Returns the name of the lock that keeps other runs with this ID out of a folder: see run-locks.ts. */
+export const runLockOf = (run: string): string => RUN_LOCK + hashHex(run)
+
+export const isRunLock = (name: string | null | undefined): boolean => name?.startsWith(RUN_LOCK) === true
+
 export interface WantedFolder {
   readonly base: string
-  /** The name of its lock. It needs none if the names of its objects contain the run, or if it only gets markers. */
+  /** The name of its lock. It has none if it only gets markers. */
   readonly lock?: string | null
   readonly sharers?: readonly string[] | undefined
   readonly store?: StoreOptions | undefined
@@ -40,6 +50,8 @@ export interface Folder extends WantedFolder {
   readonly files: SmallFiles
   /** What this agent has written, or taken over from a lost one. */
   readonly own: Set<string>
+  /** The files of this plan that are known to be there. */
+  readonly present: Set<string>
   /** After a cleanup: the levels of empty folders that only these files keep from being removed. */
   levels: number
 }
@@ -80,7 +92,7 @@ export class SignedFiles {
     const known = this.folders.get(keyOf(wanted))
     if (known !== undefined) return known
     const files = await openSmallFiles(wanted.base, this.#access, wanted.store)
-    const folder = { lock: null, ...wanted, files, own: new Set<string>(), levels: 0 }
+    const folder = { lock: null, ...wanted, files, own: new Set<string>(), present: new Set<string>(), levels: 0 }
     this.folders.set(keyOf(wanted), folder)
     return folder
   }
@@ -107,6 +119,12 @@ export class SignedFiles {
     if (this.isClosed) return
     folder.own.add(name)
     await folder.files.write(name, this.signature, this.#holder)
+    folder.present.add(name)
+  }
+
+  async remove(folder: Folder, name: string): Promise<void> {
+    await folder.files.remove(name)
+    folder.present.delete(name)
   }
 
   /** Shows that this plan is alive, and that this process keeps the file now. */
@@ -120,30 +138,68 @@ export class SignedFiles {
   }
 
   /**
-   * Removes this plan's files, and waits at most PATIENCE_MS for that. `writing`: a write that is under way, and would bring a file back.
+   * Waits for work on these files, however long it takes while the storage answers. Throws its error, or IoError NOT_REACHABLE after a
+   * silence of `ms`, or longer on a slow storage.
    */
-  async close(writing: Promise<unknown> | null = null): Promise<void> {
-    this.isClosed = true
-    const folders = [...this.folders.values()]
-    this.folders.clear()
-    await waitBriefly(Promise.resolve(writing).then(() => forEachFolder(folders, (folder) => this.#release(folder))))
-    for (const { files } of folders) files.close()
+  async whileAnswered<T>(work: Promise<T>, ms = PATIENCE_MS, signal?: AbortSignal): Promise<T> {
+    const all = (): Folder[] => [...this.folders.values()]
+    const usualMs = Math.max(0, ...all().map(({ files }) => files.readMs))
+    const silenceMs = Math.max(ms, Math.ceil((USUAL_ANSWERS * usualMs) / 1000) * 1000)
+    const answers = (): number => sum(all(), ({ files }) => files.answers)
+    return await whileMoving(all()[0]?.base ?? 'the plan', silenceMs, answers, work, signal)
   }
 
-  async #release({ files, own, levels }: Folder): Promise<void> {
-    const names = own.has(ALL) ? await files.namesStartingWith(LOCK) : [...own]
+  /**
+   * Removes this plan's files, and returns those that stay. It gives up after a silence of `patienceMs`. `writing`: a write that is under
+   * way, and would bring a file back.
+   */
+  async close(writing: Promise<unknown> | null = null, patienceMs = PATIENCE_MS): Promise<LeftFiles[]> {
+    this.isClosed = true
+    const folders = [...this.folders.values()]
+    const reasons = new Map<Folder, string>()
+    const release = (folder: Folder): Promise<void> =>
+      this.#release(folder).catch((error) => void reasons.set(folder, describeReason(error)))
+
+    const released = Promise.resolve(writing).then(() => forEachFolder(folders, release))
+    await this.whileAnswered(released, patienceMs).catch(() => {})
+    this.folders.clear()
+    for (const { files } of folders) files.close()
+
+    return folders
+      .filter(({ present }) => present.size > 0)
+      .map((folder) => ({
+        folder: folder.base,
+        names: [...folder.present],
+        reason: reasons.get(folder) ?? 'the storage gave no answer',
+      }))
+  }
+
+  /** Goes on after a file that the storage refuses to delete, and throws that error at the end. */
+  async #release(folder: Folder): Promise<void> {
+    const { files, own, present, levels } = folder
+    const names = new Set(own)
+    // A listing may lag, so it only adds names.
+    if (names.delete(ALL)) for (const name of await files.namesStartingWith(LOCK)) if (!isRunLock(name)) names.add(name)
+
+    let refusal: unknown
     for (const name of names) {
       const text = (await files.read(name))?.text ?? ''
       const isOwn = own.has(ALL) ? runIn(text) === runIn(this.signature) : this.isOwn(text)
-      if (!isOwn) continue
+      if (!isOwn) {
+        present.delete(name)
+        continue
+      }
 
-      // Credentials may allow a put and no delete. The next run then needn't wait for this file.
-      await files.remove(name).catch((error) => {
+      present.add(name)
+      await this.remove(folder, name).catch((error) => {
         if (!isRefusal(error)) throw error
+        // Credentials may allow a put and no delete. The next run then needn't wait for this file.
+        refusal = error
         return files.write(name, text, RELEASED)
       })
     }
-    if (names.length > 0) await files.removeBase(levels)
+    if (refusal !== undefined) throw refusal
+    if (names.size > 0) await files.removeBase(levels)
   }
 }
 
@@ -175,5 +231,5 @@ export async function forEachFolder(
   )
 }
 
-/** Waits for `work` for at most PATIENCE_MS, and ignores its errors. */
+/** Waits for one call for at most PATIENCE_MS, and ignores its errors. */
 export const waitBriefly = (work: Promise<unknown>): Promise<unknown> => within(PATIENCE_MS, work).catch(() => {})

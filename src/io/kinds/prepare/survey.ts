@@ -17,7 +17,7 @@ import { addKept } from '../../lanes/counters/kept-objects.ts'
 import { beat, isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
 import type { OwnPart } from '../../lanes/load/parts.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
-import { ObjectRef } from '../../stores/types.ts'
+import { callIfExists, ObjectRef } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
 
 /** So few objects aren't worth a listing. */
@@ -178,7 +178,7 @@ export class Survey {
 
     const from = performance.now()
     try {
-      return await store.stat(ref)
+      return await store.stat(ref, callIfExists())
     } finally {
       this.#lane.recorder.warm(STAT, 0, (performance.now() - from) * 1e6)
     }

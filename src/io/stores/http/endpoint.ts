@@ -210,7 +210,7 @@ export class Endpoint implements OperationHost {
     throw this.#base === '' ? error : bucketError(error)
   }
 
-  /** Asks for a name that no cache knows. Refusals are answers too, but a proxy without a backend says 502 to 504. */
+  /** Asks for a name that no cache knows. Refusals are answers too, even 500, but a proxy without a backend says 502 to 504. */
   async #probe(): Promise<boolean> {
     if (this.probeFolder === null) return false
 
@@ -223,7 +223,7 @@ export class Endpoint implements OperationHost {
       tolerates: () => true,
       deadline: performance.now() + this.silenceMs,
     }
-    return await this.#perform(request, ({ status }) => status < 500 || status === 501).catch(() => false)
+    return await this.#perform(request, ({ status }) => status <= 501).catch(() => false)
   }
 
   #startSweep(): ReturnType<typeof setInterval> {

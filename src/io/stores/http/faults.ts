@@ -86,6 +86,16 @@ class MissingObject extends IoError {
 }
 
 /**
+ * A status of 500 for an object that may not exist. StorageGRID answers that for a missing key while a node is down, because that node can't
+ * confirm it. Only a listing tells it from a real fault.
+ */
+export class MayBeMissing extends IoError {
+  constructor() {
+    super('NOT_FOUND', 'may not exist (500)')
+  }
+}
+
+/**
  * Tells whether a response rejects the credentials, so that other ones may help. `code`: the server's error code; the answer to a HEAD has
  * none.
  */

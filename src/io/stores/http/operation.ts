@@ -14,6 +14,7 @@ import {
   isBusy,
   isPassing,
   isUnconnected,
+  MayBeMissing,
   NO_ANSWER,
   pauseAsked,
   refusesCredentials,
@@ -320,6 +321,8 @@ export class Operation implements Receiver {
 
     const wrong = (isRefused ? null : falseSuccess(this.request.kind, answer)) ?? this.#wrong
     if (isRefused && this.request.tolerates?.(status, code) !== true) {
+      if (status === 500 && !isThrottle && this.request.call?.mayBeMissing === true)
+        return this.#fail(new MayBeMissing())
       if (isPassing(answer, code) && this.#repeat(isThrottle, false, pauseAsked(answer))) return
       const error = answerError(answer, (words) => this.#host.redact(words, this.request))
       if (refusesCredentials(status, code) && !this.#hasRenewed) void this.#repeatIfRenewed(error)

@@ -109,6 +109,11 @@ export class Persistence {
     }
   }
 
+  /** The number of requests that have got their answer. */
+  get successes(): number {
+    return Atomics.load(this.#counters, SUCCESSES)
+  }
+
   noteSuccess(): void {
     Atomics.add(this.#counters, SUCCESSES, 1)
   }

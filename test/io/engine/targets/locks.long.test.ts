@@ -15,6 +15,7 @@ import {
   agentOf,
   allowing,
   cleanup,
+  dataIn,
   execute,
   objectSet,
   onCleanup,
@@ -179,7 +180,8 @@ it('a plan that goes on after IN_USE touches no object until a validation succee
   const check = { ...validation(base, true), works, isAlone: true }
 
   for (const work of [check, ...works]) expect((await runStage(engine, work)).code).toBe('IN_USE')
-  expect(files()).toEqual(['.paceline-in-use'])
+  expect(dataIn(`${folder}/one/data`)).toEqual([])
+  expect(readFileSync(mark(), 'utf8')).toMatch(/^first /)
 
   await first.locks.close()
   for (const work of [check, fill]) expect((await runStage(engine, work)).status).toBe('ok')

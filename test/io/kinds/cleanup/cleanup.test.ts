@@ -49,7 +49,7 @@ it('names what stays because this run did not create it', async () => {
   const put = operations([op('put', `${base}up/`)], 4)
   // Like a run that was killed before its cleanup.
   await runStage(engine, put, context({ run: 'earlier' }))
-  const earlier = readdirSync(`${folder}/data/up`)
+  const earlier = dataIn(`${folder}/data/up`)
   await runStage(engine, put, context({ sequence: 2 }))
   const trees = [tree(base, { width: 1, depth: 1 })]
   await runStage(engine, prepare([], { trees }), context({ sequence: 3 }))
@@ -64,7 +64,7 @@ it('names what stays because this run did not create it', async () => {
   expect([status, objects.deleted]).toEqual(['ok', 3 + 4])
   expect(limits).toHaveLength(1)
   expect(limits[0]).toContain(`5 objects stay in ${base}, because this run did not create them: `)
-  expect(readdirSync(`${folder}/data/up`)).toEqual(earlier)
+  expect(dataIn(`${folder}/data/up`)).toEqual(earlier)
   const named = limits[0]?.match(/[^ ,]+(?=,|$)/g) ?? []
   for (const name of named.filter((name) => name.startsWith('up/'))) expect(earlier).toContain(name.slice(3))
 })

@@ -11,6 +11,7 @@ import { openRemote, readSettings } from '../../../../src/io/stores/remote.ts'
 import { parsePlan } from '../../../../src/plan/mod.ts'
 import { context, onCleanup, runStage, validation } from '../../helpers.ts'
 import { createTestEngine } from '../../test-plan.ts'
+import { besideLocks } from '../lock-files.ts'
 import { setEnvironment } from '../s3-servers.ts'
 import { AZURE_KEY, doing, hideClouds, listen, makeAuthority, planText } from '../store-servers.ts'
 
@@ -23,10 +24,13 @@ it.each(['s3://bucket/', 'az://account.blob.core.windows.net/container/', 'gs://
     const folder = makeAuthority()
     const [key, cert] = ['private.key', 'public.crt'].map((name) => readFileSync(`${folder}/${name}`))
     let requests = 0
-    const server = createServer({ key, cert }, (request, response) => {
-      requests++
-      request.resume().on('end', () => response.setHeader('etag', '"tag"').end())
-    })
+    const server = createServer(
+      { key, cert },
+      besideLocks((request, response) => {
+        requests++
+        request.resume().on('end', () => response.setHeader('etag', '"tag"').end())
+      }),
+    )
     const endpoint = `https://127.0.0.1:${await listen(server)}`
     setEnvironment({
       ...{ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_CA_BUNDLE: undefined },
@@ -75,12 +79,15 @@ it.each([64 * 1024, 64 * 1024 + 1, 2 ** 20 + 5])('puts all %i bytes through TLS,
   const folder = makeAuthority()
   const [key, cert] = ['private.key', 'public.crt'].map((name) => readFileSync(`${folder}/${name}`))
   const seen: { size: number; isRight: boolean; port: number | undefined }[] = []
-  const server = createServer({ key, cert }, async (request, response) => {
-    const body = await buffer(request)
-    const crc = Buffer.from(String(request.headers['x-amz-checksum-crc32']), 'base64').readUInt32BE()
-    seen.push({ size: body.length, isRight: crc32(body) === crc, port: request.socket.remotePort })
-    response.setHeader('etag', '"tag"').end()
-  })
+  const server = createServer(
+    { key, cert },
+    besideLocks(async (request, response) => {
+      const body = await buffer(request)
+      const crc = Buffer.from(String(request.headers['x-amz-checksum-crc32']), 'base64').readUInt32BE()
+      seen.push({ size: body.length, isRight: crc32(body) === crc, port: request.socket.remotePort })
+      response.setHeader('etag', '"tag"').end()
+    }),
+  )
   const endpoint = `https://127.0.0.1:${await listen(server)}`
   setEnvironment({ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_CA_BUNDLE: undefined })
   const target = 's3://bucket/'
@@ -103,11 +110,14 @@ it.each([
   const folder = makeAuthority()
   const [key, cert] = ['private.key', 'public.crt'].map((name) => readFileSync(`${folder}/${name}`))
   const rightChecksums = new Set<number>()
-  const server = createServer({ key, cert, ...options }, async (request, response) => {
-    const crc = Buffer.from(String(request.headers['x-amz-checksum-crc32']), 'base64').readUInt32BE()
-    if (crc32(await buffer(request)) === crc) rightChecksums.add(crc)
-    response.setHeader('etag', '"tag"').end()
-  })
+  const server = createServer(
+    { key, cert, ...options },
+    besideLocks(async (request, response) => {
+      const crc = Buffer.from(String(request.headers['x-amz-checksum-crc32']), 'base64').readUInt32BE()
+      if (crc32(await buffer(request)) === crc) rightChecksums.add(crc)
+      response.setHeader('etag', '"tag"').end()
+    }),
+  )
   const endpoint = `https://127.0.0.1:${await listen(server)}`
   setEnvironment({ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret', AWS_CA_BUNDLE: `${folder}/ca.crt` })
   const target = 's3://bucket/'

@@ -20,6 +20,7 @@ import {
   tempFolder,
 } from '../../helpers.ts'
 import { createTestEngine } from '../../test-plan.ts'
+import { besideLocks } from '../lock-files.ts'
 import { setEnvironment } from '../s3-servers.ts'
 import { hideClouds, listen } from '../store-servers.ts'
 
@@ -155,7 +156,7 @@ describe('a fixed amount of work', () => {
 
   it('waits for the storage in a test of a failover', async () => {
     let count = 0
-    const engine = await engineOn((_, response) => ++count > 6 && succeed(response))
+    const engine = await engineOn(besideLocks((_, response) => ++count > 6 && succeed(response)))
     const armed = await engine.arm({ ...puts, opsMax: 10 }, context())
     const result = await armed.run({ startAt: now(), signal: new AbortController().signal, hasFaults: () => true })
 
@@ -202,10 +203,10 @@ describe('credentials', () => {
 
     const tokens: number[] = []
     const engine = await engineOn(
-      ({ headers }, response) => {
+      besideLocks(({ headers }, response) => {
         tokens.push(Number(headers['x-amz-security-token']))
         succeed(response)
-      },
+      }),
       { AWS_CONFIG_FILE: config, AWS_CONTAINER_CREDENTIALS_FULL_URI: `http://127.0.0.1:${await listen(issuer)}/` },
     )
     const armed = await engine.arm({ ...puts, concurrency: 1 }, context())

@@ -1,0 +1,46 @@
+/**
+ * Says where a plan locks its run ID. The names of new objects come from that ID, so two runs with one ID would overwrite and delete each
+ * other's puts. Runs with other IDs have other locks, and may put into the same folder. Pure.
+ */
+
+import { kindOf } from '../../../shared/schemes.ts'
+import { asFolder } from '../../../shared/uri.ts'
+import { effectsOf } from '../../../work/kinds/effects.ts'
+import { patternsOf } from '../../../work/objects/glob.ts'
+import { type Claim, putPatternsOf } from '../../../work/objects/ownership.ts'
+import { OPERATIONS } from '../../../work/operations.ts'
+import { signedBy } from '../../../work/store-options.ts'
+import type { StageContext, StageWork, StoreOptions } from '../../../work/types.ts'
+import type { Wanted } from './lock-rules.ts'
+import { runLockOf } from './signed-files.ts'
+
+/** Returns a lock for each folder into which a stage puts objects, or from which it deletes the run's puts. Throws IoError BAD_WORK. */
+export function runLocksOf(work: StageWork, { run }: StageContext): Wanted[] {
+  const { owns } = effectsOf(work)
+  if (owns === undefined) return []
+
+  return putPatternsOf(owns)
+    .filter(({ folder }) => kindOf(folder) !== 'nothing')
+    .map(({ folder }) => ({
+      base: preparedFolderAround(folder, owns) ?? folder,
+      lock: runLockOf(run),
+      store: storeFor(folder, work),
+      needsOthers: false,
+      isOptional: true,
+      isCreated: true,
+    }))
+}
+
+/** A file in a subfolder of a prepared tree would keep a workload or the cleanup from removing that subfolder. */
+function preparedFolderAround(folder: string, { objects, trees }: Claim): string | undefined {
+  const bases = [...objects, ...trees].flatMap(({ baseUris, isKept }) => (isKept === true ? [] : baseUris))
+  return bases.map(asFolder).find((base) => folder.startsWith(base))
+}
+
+/** Returns the settings of the storage, with the credentials of the entry that puts into the folder. */
+function storeFor(folder: string, work: StageWork): StoreOptions | undefined {
+  const entry = ('ops' in work ? work.ops : []).find(
+    (op) => OPERATIONS[op.op].does === 'create' && patternsOf(op).some((one) => one.folder === folder),
+  )
+  return signedBy('store' in work ? work.store : undefined, entry?.credentials)
+}

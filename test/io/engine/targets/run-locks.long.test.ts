@@ -1,0 +1,97 @@
+/** Two live runs with one ID would put objects under the same names. */
+
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
+import { runLockOf } from '../../../../src/io/engine/targets/signed-files.ts'
+import { resolveContainment } from '../../../../src/io/mod.ts'
+import type { Engine } from '../../../../src/work/types.ts'
+import {
+  agentOf,
+  allowing,
+  cleanup,
+  context,
+  countOf,
+  isData,
+  op,
+  operations,
+  runStage,
+  startEngine,
+  tempFolder,
+} from '../../helpers.ts'
+import { keysBelow, startStorage } from '../../stores/s3-servers.ts'
+import { TestPlan } from '../../test-plan.ts'
+import { killedLock } from './left-locks.ts'
+
+const AGENTS = ['a', 'b', 'c']
+
+describe.each(['files', 'a bucket'])('on %s', (kind) => {
+  async function start() {
+    const folder = tempFolder()
+    const bucket = kind === 'files' ? null : await startStorage()
+    const base = bucket?.base ?? `file://${folder}/`
+    const names = async (): Promise<string[]> => (bucket === null ? readdirSync(folder) : await keysBelow(bucket))
+    return {
+      names,
+      objects: async () => (await names()).filter(isData),
+      puts: operations([op('put', base)], 3),
+      clean: cleanup([], { putUris: [base] }),
+      engineOf: (plan: TestPlan): Engine => startEngine(resolveContainment([base], false), {}, plan),
+    }
+  }
+
+  it('a second run with the ID neither puts nor deletes, but one with another ID does', async () => {
+    const { names, objects, puts, clean, engineOf } = await start()
+    const first = engineOf(new TestPlan('first'))
+    await runStage(first, puts)
+
+    const refused = await Promise.all([puts, clean].map((work) => runStage(engineOf(new TestPlan('second')), work)))
+    expect(refused).toMatchObject(Array(2).fill({ code: 'IN_USE', reason: expect.stringContaining('--run-id') }))
+    const other = engineOf(new TestPlan('other'))
+    for (const work of [puts, clean]) expect((await runStage(other, work, context({ run: 'other' }))).status).toBe('ok')
+    expect(await objects()).toHaveLength(3)
+
+    await Promise.all([first.close(), other.close()])
+    expect(await names()).toHaveLength(3)
+    expect((await runStage(engineOf(new TestPlan('third')), clean)).objects.deleted).toBe(3)
+  })
+
+  it('if two runs start at the same moment, only the agents of one put', async () => {
+    const { names, puts, engineOf } = await start()
+    const plans = [new TestPlan('one'), new TestPlan('other')]
+    const results = await Promise.all(
+      plans.map((plan) => Promise.all(AGENTS.map((_, at) => runStage(engineOf(plan), puts, agentOf(AGENTS, at))))),
+    )
+
+    const outcomes = results.map((all) => all.map(({ code, status }) => code || status).join())
+    expect(outcomes.sort()).toEqual(['IN_USE,IN_USE,IN_USE', 'ok,ok,ok'])
+    expect((await names()).filter((name) => !isData(name))).toHaveLength(1)
+  })
+})
+
+it('an agent with a disk of its own locks that, although it is not the first', async () => {
+  const folder = tempFolder()
+  const puts = operations([op('put', `file://${folder}/new/`)], 3)
+  const own = startEngine(allowing(folder), {}, new TestPlan('first'))
+  await runStage(own, puts, agentOf(AGENTS, 2))
+
+  const second = startEngine(allowing(folder), {}, new TestPlan('second'))
+  expect((await runStage(second, puts)).code).toBe('IN_USE')
+  await own.close()
+  expect(readdirSync(`${folder}/new`).every(isData)).toBe(true)
+})
+
+it.each(['puts', 'cleans up'])("a run that %s replaces or removes a killed run's lock", async (what) => {
+  const folder = tempFolder()
+  const base = `file://${folder}/new/`
+  const { run } = context()
+  mkdirSync(`${folder}/new`)
+  writeFileSync(`${folder}/new/${runLockOf(run)}`, killedLock(run))
+
+  const engine = startEngine(allowing(folder))
+  const work = what === 'puts' ? operations([op('put', base)], 3) : cleanup([], { putUris: [base] })
+  const result = await runStage(engine, work)
+  await engine.close()
+
+  expect(result.status).toBe('ok')
+  expect(readdirSync(`${folder}/new`)).toHaveLength(countOf(result, 'put').count)
+})
