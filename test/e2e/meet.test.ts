@@ -41,3 +41,16 @@ it('a long wait is explained, and Ctrl-C ends it', async () => {
   waiting.kill('SIGINT')
   expect((await waiting.ended).code).toBe(130)
 })
+
+it('names a member that has come and given up, so that the user sees who never came', async () => {
+  await using cluster = await Cluster.create()
+  const patient = meet(cluster, ['--size', '3', '--name', 'bravo', '--timeout', '20'])
+  const hasty = meet(cluster, ['--size', '3', '--name', 'alpha'])
+  await hasty.says('there were only alpha, bravo')
+  hasty.kill('SIGTERM')
+
+  expect([(await hasty.ended).code, (await patient.ended).code]).toEqual([143, 4])
+  expect(patient.stderr).toContain(
+    'within 20 s there were only alpha, bravo. No longer connected: alpha [NOT_ENOUGH_MEMBERS]',
+  )
+})

@@ -67,6 +67,8 @@ class Membership implements Group {
   #waiting: PromiseWithResolvers<Meeting<unknown>> | null = null
   /** Why peers were refused, by address or name. */
   readonly #failures = new Map<string, string>()
+  /** The names of all processes that this one has been connected to while it waited. */
+  readonly #arrived = new Set<string>()
 
   constructor(mesh: Mesh, settings: Settings) {
     this.#mesh = mesh
@@ -80,6 +82,7 @@ class Membership implements Group {
     const timer = setTimeout(giveUp, joinTimeoutMs)
     signal?.addEventListener('abort', () => this.#end(signal.reason), { signal: this.#ended.signal })
     if (signal?.aborted === true) this.#end(signal.reason)
+    for (const name of this.#connected()) this.#arrived.add(name)
     this.#mesh.onEvent((event) => this.#take(event))
     try {
       await this.#joined.promise
@@ -150,6 +153,9 @@ class Membership implements Group {
         return this.#end(this.#errorOf(event))
       case 'submit_outcome':
         return this.#end(new GroupError('NAME_TAKEN', `Another member is named "${this.name}". Choose another name`))
+      case 'peer_joined':
+        if (this.#next === undefined) this.#arrived.add(event.peer.name)
+        return
       case 'refused':
         return this.#noteFailure(event)
       case 'fault':
@@ -181,13 +187,23 @@ class Membership implements Group {
 
   whyWaiting(waitedMs: number): string {
     const { size } = this.#settings
-    const here = this.#mesh.peers().flatMap(({ name, connected }) => (connected ? [name] : []))
+    const here = this.#connected()
+    const gone = [...this.#arrived].filter((name) => !here.includes(name))
+    const came = [...here, ...gone].sort().join(', ')
     const within = `within ${waitedMs / 1000} s`
-    const what =
-      here.length < size
-        ? `The group needs ${size} members, and ${within} there were only ${here.join(', ')}`
-        : `No group let this process in ${within}: a peer doesn't answer. Connected are ${here.join(', ')}`
-    return [what, ...new Set(this.#failures.values()), ...this.#networkProblems()].join('. ')
+
+    let what = `No group let this process in ${within}: a peer doesn't answer. Connected are ${here.join(', ')}`
+    if (here.length + gone.length < size)
+      what = `The group needs ${size} members, and ${within} there were only ${came}`
+    else if (here.length < size)
+      what = `The group needs ${size} members at the same time, and ${within} these came: ${came}`
+
+    const left = gone.length === 0 ? [] : [`No longer connected: ${gone.sort().join(', ')}`]
+    return [what, ...left, ...new Set(this.#failures.values()), ...this.#networkProblems()].join('. ')
+  }
+
+  #connected(): string[] {
+    return this.#mesh.peers().flatMap(({ name, connected }) => (connected ? [name] : []))
   }
 
   #networkProblems(): string[] {
