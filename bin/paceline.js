@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // Starts paceline on this Node or, if it is too old, on the one that the setup has installed.
 // Node 12.0 runs this file, so it is CommonJS: see package.json in this folder.
+require('../scripts/hold-signals.cjs')
 const { become, findNode, flagsForLimits, isInstalled } = require('../scripts/runtime.cjs')
 
 /** Returns the path as one word of the shell. */

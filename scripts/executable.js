@@ -34,7 +34,7 @@ const PAGE_SOURCES = ['report/page', 'shared', 'work/results/fine-histogram.ts',
 
 /** What the launcher starts, and the scripts that it needs. */
 const START = 'scripts/launcher/start.cjs'
-const SCRIPTS = ['scripts/compiled.js', 'scripts/runtime.cjs']
+const SCRIPTS = ['scripts/compiled.js', 'scripts/hold-signals.cjs', 'scripts/runtime.cjs']
 
 /** The oldest that hosts may have. */
 const GLIBC_MIN = '2.28'

@@ -41,9 +41,9 @@ function setUp() {
     import.meta.resolve('libp2p')
   } catch {
     // Standard output is for the command itself.
-    const { status } = spawnSync(process.execPath, [path.join(root, 'scripts', 'setup.cjs')], {
+    const { status, signal } = spawnSync(process.execPath, [path.join(root, 'scripts', 'setup.cjs')], {
       stdio: ['ignore', 2, 2],
     })
-    if (status !== 0) process.exit(2)
+    if (status !== 0) process.exit(signal === null ? 2 : 130)
   }
 }

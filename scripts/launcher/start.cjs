@@ -1,4 +1,5 @@
 // The first JavaScript of the executable. scripts/executable.js puts it into the root of the unpacked files.
+require('./scripts/hold-signals.cjs')
 const { accessSync, constants } = require('node:fs')
 const path = require('node:path')
 const { runCommand } = require('./scripts/compiled.js')

@@ -1,8 +1,10 @@
 /** The program, started directly or by bin/paceline.js. Only this file decides when the process ends. */
 
+import './catch-signals.ts'
 import { randomBytes } from 'node:crypto'
 import { printFailure, runCommand } from './commands/dispatch.ts'
 import { exit, exitAtOnce } from './exit.ts'
+import { nextSignal } from './session/signals.ts'
 import { followStarter } from './starter.ts'
 import { watchStandardStreams } from './terminal/standard-streams.ts'
 
@@ -12,7 +14,9 @@ process.on('uncaughtException', (error) => exitAtOnce(printFailure(error)))
 const printed = watchStandardStreams()
 // Keeps the process alive while a command waits only for timers and sockets that wouldn't.
 setInterval(nudgeThreadPool, NUDGE_MS)
-void run(process.argv.slice(2)).then(printed).then(exit)
+void run(process.argv.slice(2))
+  .then((code) => printed(code, nextSignal()))
+  .then(exit)
 
 async function run(argv: readonly string[]): Promise<number> {
   try {

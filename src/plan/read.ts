@@ -8,7 +8,7 @@ import { withChanges } from './changes.ts'
 import { lackingVariables, withInherited } from './inherited.ts'
 import type { StageType } from './kinds/mod.ts'
 import { PlanError } from './language/errors.ts'
-import { checkAsWritten, PlanSource, planBytesMax } from './language/source.ts'
+import { checkAsWritten, NO_FILE, PlanSource, planBytesMax } from './language/source.ts'
 import { refuseOtherResults, refuseOtherWorkload } from './other-tools.ts'
 import { parsePlan } from './parse.ts'
 import { readJobFiles } from './read-jobs.ts'
@@ -44,7 +44,7 @@ export async function readPlanFile(
 
   const options = set.flatMap((word) => (word.startsWith(OF_FIO) ? word.slice(OF_FIO.length) : []))
   const others = set.filter((word) => !word.startsWith(OF_FIO))
-  return await planOfText(planOfJob(text, shown, process.env, options), file, skipped, cleanupRun, others)
+  return await planOfText(planOfJob(text, shown, process.env, options), NO_FILE, skipped, cleanupRun, others)
 }
 
 /** A plan from a result folder or a page may lack its private texts. Commands must not run with what stands in their place. */

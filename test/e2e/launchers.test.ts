@@ -110,8 +110,9 @@ it.each([
 ] as const)('on %s, a busy process does not take the copy of a Ctrl-C for a second one', async (_, program, args) => {
   const script = `
     import { once } from 'node:events'
-    import { watchSignals } from './src/cli/session/signals.ts'
+    import { catchSignals, nextSignal, watchSignals } from './src/cli/session/signals.ts'
     const alive = setInterval(() => {}, 1000)
+    catchSignals()
     const signals = watchSignals()
     process.kill(process.pid, 'SIGINT')
     await signals.first
@@ -120,11 +121,12 @@ it.each([
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000)
     await copy
     process.kill(process.pid, 'SIGTERM')
+    console.log(await nextSignal())
     console.log(await signals.second)
     const again = setInterval(() => process.kill(process.pid, 'SIGINT'), 100)
-    console.log(await signals.next())
+    console.log(await nextSignal())
     clearInterval(again)
     clearInterval(alive)`
   const { stdout } = await promisify(execFile)(program, [...args, script], { cwd: root })
-  expect(stdout).toBe('SIGTERM\nSIGINT\n')
+  expect(stdout).toBe('SIGTERM\nSIGINT\nSIGINT\n')
 })

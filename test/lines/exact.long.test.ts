@@ -44,8 +44,8 @@ async function play(line: ExactLine, kills: readonly string[] = []): Promise<Req
     const { stages, answers } = summary
     expect(stages.flatMap(({ killed = [] }) => killed)).toHaveLength(kills.length)
     const measured = stages.filter(({ sequence }) => answers.some(({ sequences }) => sequences.includes(sequence)))
-    if (line.stepFile !== undefined) {
-      const steps = await readFile(path.join(cluster.folder, line.stepFile), 'utf8')
+    for (const file of [line.stepFile, line.duringFile].filter((one) => one !== undefined)) {
+      const steps = await readFile(path.join(cluster.folder, file), 'utf8')
       expect(steps.trimEnd().split('\n')).toEqual(measured.map(({ name }) => name))
     }
     if (line.intervalMs !== undefined) {

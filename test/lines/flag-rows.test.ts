@@ -29,6 +29,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   'SIZE,...': '4KiB,1MB',
   TEXT: 'two words',
   TIME: '90s',
+  "'TIME COMMAND'": '90s ssh gw1 reboot',
   'UID[:GID]': '1000:2000',
   'URI-PREFIX': '/dev/sdx',
   'URL,...': 'http://gw1:9000,http://gw2:9000',

@@ -25,6 +25,8 @@ export interface ExactLine {
   readonly intervalMs?: number
   /** With --before-each, a file gets the name of each step. */
   readonly stepFile?: string
+  /** With --during, a file gets the name of each step. */
+  readonly duringFile?: string
   /** Missing: no --beside. It works on objects or blocks of NEIGHBOUR_BYTES. */
   readonly neighbour?: { readonly op: string; readonly depth: number; readonly rate: number | null }
 }
@@ -77,6 +79,8 @@ export function exactLine(seed: number): ExactLine {
     notShared: agents > 1 && random.chance(0.4),
     ...(seed % 3 === 1 && { intervalMs: 200 }),
     ...(seed % 5 < 2 && { stepFile: 'steps.txt' }),
+    // Only a timed phase is sure to last until its command.
+    ...(seed % 4 > 1 && !isOnce && !text.endsWith('delete') && { duringFile: 'during.txt' }),
   }
 
   // The judge counts the objects of a timed put in the log, and can't know which put a later phase reads.
@@ -101,6 +105,7 @@ export function wordsOf({
   notShared,
   intervalMs,
   stepFile,
+  duringFile,
   neighbour,
 }: ExactLine): string[] {
   const inK = (all: readonly number[]): string => all.map((bytes) => `${bytes / 1024}k`).join()
@@ -121,8 +126,9 @@ export function wordsOf({
     intervalMs && `--interval ${intervalMs}ms`,
   ]
   const command = stepFile === undefined ? [] : ['--before-each', `echo "$PACELINE_STAGE" >> ${stepFile}`]
+  const during = duringFile === undefined ? [] : ['--during', `200ms echo "$PACELINE_STAGE" >> ${duringFile}`]
   const beside = neighbour === undefined ? [] : ['--beside', neighbourText(neighbour)]
-  return [...words.filter(Boolean).join(' ').split(' '), ...command, ...beside]
+  return [...words.filter(Boolean).join(' ').split(' '), ...command, ...during, ...beside]
 }
 
 function neighbourText({ op, depth, rate }: NonNullable<ExactLine['neighbour']>): string {
@@ -164,6 +170,7 @@ const ANY_FLAGS = [
   ['--agents 2', '--agents 3', '--agents 1,3'],
   ['--interval 200ms'],
   ['--before-each true'],
+  ["--during '0s true'"],
 ]
 /** The first five are those that a neighbour takes. */
 const NEIGHBOUR_FLAGS = ANY_FLAGS.slice(0, 5)

@@ -204,6 +204,7 @@ it.each([
     'paceline load s3://b get --set headers.x-team=... --set=part_size=8MiB',
   ],
   ['load s3://b get --set=tags.team=p4ss', 'paceline load s3://b get --set=tags.team=...'],
+  ['load /x get --during p4ss --during=p4ss', 'paceline load /x get --during ... --during=...'],
   ['load /x get --before-each p4ss --before-each=p4ss', 'paceline load /x get --before-each ... --before-each=...'],
   ['load az://a/c?sig=p4ss get --endpoint=http://me:p4ss@gw:1', 'paceline load az://a/c get --endpoint=http://gw:1'],
 ])('results keep "%s" without its secrets', (typed, kept) => {

@@ -130,7 +130,12 @@ it.each([
   ['/mnt/x read --bs=4k', 'use --block-size'],
   ['/mnt/x read --iodepth 4', 'use --depth'],
   ['s3://bucket get --obj.size 1MiB', 'use --size'],
-  ['s3://bucket put --part-size 8MiB', '--set part_size=8MiB'],
+  ['/mnt/x put --during ./restart.sh', "needs a time and a command in one word, such as '10s ./restart.sh'"],
+  [
+    "/mnt/x put --during '10s true' --duration 5s",
+    'the time of a command must be before the end of the stage, which takes 5s',
+  ],
+  ["/mnt/x put --during '1s true' --hosts a --detach", 'This command runs it'],
   ['/mnt/x get --set part_size=8MiB', 'needs s3://'],
   ['s3://bucket get --set page_size=10', 'no phase of this line takes it'],
   ['/mnt/x /mnt/y/../x/ get', 'are one target'],

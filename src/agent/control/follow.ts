@@ -21,8 +21,8 @@ export interface FollowOptions {
   readonly peers?: FollowedPeers
   /** How long to look for agents that are out of reach once the plan was accepted, ms: as long as it can run. Default: a minute. */
   readonly patienceMs?: number
-  /** Once the plan was accepted, waits for agents until `isUnwanted`, even if all seem to have ended. */
-  readonly neverGivesUp?: boolean
+  /** While this is true, no silence ends the wait, even if all agents seem to have ended: the caller knows better. */
+  readonly mustWait?: (isAccepted: boolean) => boolean
   /** Whether to return as soon as the plan is accepted. */
   readonly detach: boolean
   /** Gets each decision once, in order, and other documents as they arrive. Must not throw. */
@@ -228,8 +228,8 @@ class PlanFollower {
   #mayHearMore(): boolean {
     const now = performance.now()
     const silentMs = now - this.#heardAt
-    const isEndless = this.#options.neverGivesUp === true && this.#accepted && this.#quorumLost === null
-    const silent = isEndless ? this.#members.map(({ name }) => name) : this.#silent()
+    const isEndless = this.#quorumLost === null && this.#options.mustWait?.(this.#accepted) === true
+    const silent = isEndless && this.#members.length > 0 ? this.#members.map(({ name }) => name) : this.#silent()
     // After a lost quorum there already is an end to report: don't wait as long.
     if (silent.length > 0 && this.#quorumLost === null) this.#reachedAt = now
     if (silentMs < TELL_SILENCE_AFTER_MS) this.#isSilenceTold = false

@@ -1,5 +1,6 @@
 /** The flags of `paceline load`, and those of other tools that mean the same. */
 
+import { ACTIONS_MAX } from '../../work/timed-command.ts'
 import {
   allow,
   CLEANING_KEYS,
@@ -44,6 +45,7 @@ import {
   sizes,
 } from './load-values.ts'
 import { neighbour } from './neighbour.ts'
+import { timedCommand } from './timed-command.ts'
 
 const HOUR_MS = 3_600_000
 const WEEK_MS = 7 * 24 * HOUR_MS
@@ -125,7 +127,7 @@ const options = {
   duration: optional(
     'TIME',
     duration.refine((ms) => ms >= 1 && ms <= WEEK_MS, 'must be between 1ms and 7d'),
-    'how long each phase runs (default: 10s); with --once, its time limit',
+    'how long each phase runs (default: 10s, or a minute past the last --during); with --once, its time limit',
     {
       group: 'Usual flags',
       otherNames: ['--runtime', '--time', '--timelimit', '--time_based', '--infloop', '--max-duration'],
@@ -187,6 +189,17 @@ const options = {
       decides: 'measurement',
       excludes: [{ flag: 'detach', advice: 'This command runs it, so it has to stay' }],
       planKeys: [{ key: 'before', isSettable: true }],
+    },
+  ),
+  during: repeatable(
+    "'TIME COMMAND'",
+    timedCommand,
+    "run this shell command on this machine at that time of each phase and step, as in '10s ./restart.sh'; may be repeated. Errors during such a fault don't fail the run, but a command that fails does",
+    ACTIONS_MAX,
+    {
+      decides: 'measurement',
+      excludes: [{ flag: 'detach', advice: 'This command runs it, so it has to stay' }],
+      planKeys: [{ key: 'during', isSettable: true }],
     },
   ),
   sync: toggleOr(
@@ -317,10 +330,6 @@ const OTHER_FLAGS: Readonly<Record<string, string>> = {
   '--data NAME, or --no-cleanup': '--keep-data --noclear --keep -k',
   '--endpoint for servers of object storage, and --hosts for clients': '--host',
   '--endpoint, with http:// or https://': '--s3endpoints --endpoints --endpoint-url --tls',
-  '--set part_size=SIZE': '--part.size',
-  '--set page_size=NAMES': '--max-keys',
-  '--set checksum=md5': '--md5',
-  "--set 'size={ type: log_uniform, min: 40KiB, max: 10MiB }'": '--obj.randsize',
   'phases after the target, such as write randread': '--rw --readwrite --read --write --rand --op --only -r -w',
   'a phase with weights, such as randread:70,randwrite:30': '--rwmixread --rwmixwrite --rwmixpct',
   'a phase with weights, such as get:45,stat:30,put:15,delete:10':

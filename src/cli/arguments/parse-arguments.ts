@@ -1,13 +1,13 @@
 /** argv -> command. Pure: reads no file, looks at no network. */
 
 import { parseArgs } from 'node:util'
-import { type PacelineError, usageError } from '../../shared/errors.ts'
+import { PacelineError, usageError } from '../../shared/errors.ts'
 import { nearestWord } from '../../shared/nearest.ts'
 import { COMMANDS, type Command, type CommandSpec, type FlagSpec, type Options, type Rule } from './command-table.ts'
 import { checkSettingsAgree } from './contradictions.ts'
 import { flagName } from './flags.ts'
 import { adviceOnOtherFlag } from './load-command.ts'
-import { adviceOnKeyFlag, faultOfSetting } from './set-keys.ts'
+import { adviceOnOwnFlag, faultOfSetting, type KeySetting, settingsOfFlag } from './set-keys.ts'
 import { noteOnValue } from './value-notes.ts'
 
 type Values = Readonly<Record<string, string | boolean | readonly string[] | undefined>>
@@ -18,6 +18,20 @@ export const NODE_WORDS = ['node', '--stop-on-eof', '--log', 'json', '--no-mdns'
 
 export type CommandLine =
   Command | { readonly name: 'help'; readonly topic: Command['name'] | null } | { readonly name: 'version' }
+
+/** Refuses a flag that is named like a plan key. Its message advises no `--set`, because only the plan can tell whether one would work. */
+export class UnknownKeyFlag extends PacelineError {
+  /** The start of the message, without advice. */
+  readonly fault: string
+  /** Each setting that the flag may stand for, and the whole line with it in place of the flag. */
+  readonly guesses: readonly { readonly setting: KeySetting; readonly argv: readonly string[] }[]
+
+  constructor(fault: string, advice: string, guesses: UnknownKeyFlag['guesses']) {
+    super('USAGE', `${fault}: ${advice}`, { exitCode: 2 })
+    this.fault = fault
+    this.guesses = guesses
+  }
+}
 
 /**
  * Parses the arguments into a command with its options, or a request for help or the version. Throws a PacelineError with code `USAGE`,
@@ -143,7 +157,7 @@ function tokenize(spec: CommandSpec, argv: readonly string[], env: Environment):
       continue
     }
     const flag = flags.find(({ name }) => token.rawName === `--${name}`)
-    if (flag === undefined) throw unknownFlag(spec, token.rawName, token.value ?? argv[token.index + 1])
+    if (flag === undefined) throw unknownFlag(spec, argv, token)
     const value = flagValue(flag, token.value)
     if (flag.key === 'set') checkSetting(spec, String(value))
     if (flag.repeatable) add(flag.key, value)
@@ -190,16 +204,33 @@ function checkSetting(spec: CommandSpec, word: string): void {
   if (fault !== null) throw usageError(fault)
 }
 
-/** `next`: the word after the flag. */
-function unknownFlag(spec: CommandSpec, raw: string, next: string | undefined): PacelineError {
-  const ofOtherTool = spec.name === 'load' ? adviceOnOtherFlag(raw) : undefined
-  const advice = ofOtherTool ?? adviceOnKeyFlag(spec, raw, next?.startsWith('--') ? undefined : next)
-  if (advice !== undefined) return usageError(`paceline ${spec.name} has no flag ${raw}: ${advice}`)
+/** `argv`: the words after the command's name. `index`: the flag's place among them. `value`: what follows its "=". */
+function unknownFlag(
+  spec: CommandSpec,
+  argv: readonly string[],
+  {
+    rawName: raw,
+    index,
+    value,
+  }: { readonly rawName: string; readonly index: number; readonly value?: string | undefined },
+): PacelineError {
+  const fault = `paceline ${spec.name} has no flag ${raw}`
+  const help = `"paceline ${spec.name} --help" lists its flags`
+  const advice = (spec.name === 'load' ? adviceOnOtherFlag(raw) : undefined) ?? adviceOnOwnFlag(spec, raw)
+  if (advice !== undefined) return usageError(`${fault}: ${advice}`)
+
+  const next = value !== undefined || argv[index + 1]?.startsWith('--') ? undefined : argv[index + 1]
+  const guesses = settingsOfFlag(spec, raw, value ?? next)
+    .filter(({ takesValue }) => takesValue || value === undefined)
+    .map((setting) => {
+      const replaced = setting.takesValue && next !== undefined ? 2 : 1
+      return { setting, argv: [spec.name, ...argv.toSpliced(index, replaced, '--set', setting.word)] }
+    })
+  if (guesses.length > 0) return new UnknownKeyFlag(fault, help, guesses)
 
   // The flag of another command isn't mistyped, but it may be the start of one of this command.
   const isOfOther = COMMANDS.some(({ flags }) => flags.some(({ name }) => raw === `--${name}`))
   const own = [...spec.flags.map(({ name }) => `--${name}`), '--help']
   const near = nearestWord(raw, isOfOther ? own.filter((flag) => flag.startsWith(raw) || raw.startsWith(flag)) : own)
-  const hint = near === undefined ? `"paceline ${spec.name} --help" lists its flags` : `did you mean ${near}?`
-  return usageError(`paceline ${spec.name} has no flag ${raw}: ${hint}`)
+  return usageError(`${fault}: ${near === undefined ? help : `did you mean ${near}?`}`)
 }

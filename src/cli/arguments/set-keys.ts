@@ -41,6 +41,14 @@ const OTHER_WORDS: ReadonlyMap<string, string> = new Map([
   ['bs', 'workload.*.block_size'],
   ['count', 'prepare.ensure_objects.*.count'],
   ['header', 'headers'],
+  ['part.size', 'part_size'],
+  ['max_keys', 'page_size'],
+])
+
+/** Each with its key and value. */
+const SWITCHES_OF_WARP: ReadonlyMap<string, readonly [string, string]> = new Map([
+  ['--md5', ['checksum', 'md5']],
+  ['--obj.randsize', ['size', '{ type: log_uniform, min: 40KiB, max: 10MiB }']],
 ])
 
 const hasFlag = ({ flags }: CommandSpec, name: string): boolean => flags.some((flag) => flag.name === name)
@@ -82,19 +90,51 @@ function flagInsteadOf(spec: CommandSpec, key: string): string | undefined {
   return name && `use --${name}`
 }
 
-/**
- * Returns what to type instead of an unknown flag that is named like a plan's key: "use --set duration=10s" for `--duration 10s`, or the
- * command's own flag for that key. Undefined for other flags, and if the command has no `--set`.
- */
-export function adviceOnKeyFlag(spec: CommandSpec, flag: string, value = 'VALUE'): string | undefined {
-  if (!hasFlag(spec, 'set')) return undefined
+/** A `--set` that an unknown flag may stand for. */
+export interface KeySetting {
+  readonly key: string
+  /** KEY=VALUE, to try it. */
+  readonly word: string
+  /** The flag as advice shows it: without a private text, or with placeholders. */
+  readonly shown: string
+  /** It has used up the flag's value. */
+  readonly takesValue: boolean
+}
 
+/** Returns the plan key that an unknown flag is named like, such as `io_rate` for `--io-rate` and `--rate`. It may be no key at all. */
+function keyOfFlag(spec: CommandSpec, flag: string): string {
   const word = flag.replace(/^--/, '').replace(/^[^.]+/, (first) => first.replaceAll('-', '_'))
-  const key = ENTRY_KEYS.includes(word) && spec.name !== 'load' ? `workload.*.${word}` : (OTHER_WORDS.get(word) ?? word)
-  if (!setKeysOf(spec).includes(key.split('.')[0] ?? '')) return readsPlan(spec) ? undefined : flagInsteadOf(spec, key)
+  return ENTRY_KEYS.includes(word) && spec.name !== 'load' ? `workload.*.${word}` : (OTHER_WORDS.get(word) ?? word)
+}
 
-  if (key === 'headers' || key === 'tags') return `use --set ${key}.NAME=VALUE`
-  const isUsualInStages = key === 'duration' || key.startsWith('workload.')
-  const inStages = isUsualInStages ? `, or ${setFlag(`stages.*.${key}`, value)} for stages that have their own` : ''
-  return `use ${setFlag(key, value)}${inStages}`
+/** Returns advice such as "use --time" if a command that makes its plan has a flag of its own for the key that `flag` is named like. */
+export function adviceOnOwnFlag(spec: CommandSpec, flag: string): string | undefined {
+  return hasFlag(spec, 'set') && !readsPlan(spec) ? flagInsteadOf(spec, keyOfFlag(spec, flag)) : undefined
+}
+
+/**
+ * Returns the settings that an unknown flag may stand for, the most likely first: `duration=10s` for `--duration 10s`. None if it isn't
+ * named like a key that the command takes. Only the plan can tell whether one of them works. `value`: the word after the flag.
+ */
+export function settingsOfFlag(spec: CommandSpec, flag: string, value?: string): KeySetting[] {
+  if (!hasFlag(spec, 'set')) return []
+
+  const ofSwitch = spec.name === 'load' ? SWITCHES_OF_WARP.get(flag) : undefined
+  if (ofSwitch !== undefined) return [settingOf(...ofSwitch, false)]
+
+  const key = keyOfFlag(spec, flag)
+  if (!setKeysOf(spec).includes(key.split('.')[0] ?? '')) return []
+  if (key === 'headers' || key === 'tags')
+    return [{ ...settingOf(`${key}.x-name`, 'value', true), shown: `--set ${key}.NAME=VALUE` }]
+
+  // The stages of a plan may have their own value. And the next word may be an operand, as in `--verify plan.yaml`.
+  const keys = readsPlan(spec) ? [key, `stages.*.${key}`] : [key]
+  return [
+    ...(value === undefined ? [] : keys.map((one) => settingOf(one, value, true))),
+    ...keys.map((one) => settingOf(one, 'true', false)),
+  ]
+}
+
+function settingOf(key: string, value: string, takesValue: boolean): KeySetting {
+  return { key, word: `${key}=${value}`, shown: setFlag(key, value), takesValue }
 }

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import {
+  NO_FILE,
   type Plan,
   PlanError,
   planInFolder,
@@ -38,6 +39,8 @@ import { tellRecord } from './record.ts'
 /** A plan that is checked and ready to run. */
 interface Prepared {
   readonly name: string
+  /** How messages name the plan: the user's file, or NO_FILE for one that ships with Paceline. */
+  readonly file: string
   readonly runId: string
   /** The folders or URIs in which it gets its subfolder. */
   readonly parents: readonly string[]
@@ -64,7 +67,7 @@ export async function acceptTarget(given: Options<'accept'>): Promise<number> {
   }
 
   // Each run applies --set itself, but the last plan must not refuse it after the others have run.
-  for (const { name, plan } of plans) await planOfText(plan.yaml, `${name}.yaml`, [], null, given.set)
+  for (const { file, plan } of plans) await planOfText(plan.yaml, file, [], null, given.set)
 
   const out = path.resolve(given.out, command.runId)
   if (given.junit !== null) await checkJunit(given.junit)
@@ -128,10 +131,22 @@ async function prepare(
   runIdAt: (at: number) => string,
 ): Promise<Prepared[]> {
   const text = await readPlanText(file)
+  const { name, dir } = path.parse(file)
+  const isShipped = path.resolve(dir) === path.resolve(REQUIREMENTS)
+  const shown = isShipped ? NO_FILE : file
   const runIn = (own: readonly string[], runId: string): Prepared => {
     const folders = own.map((parent) => ownFolderIn(parent, runId))
-    const plan = planInFolder(text, file, scheme + parents[0], ...folders)
-    return { name: path.parse(file).name, runId, parents: own, plan }
+    try {
+      return {
+        name,
+        file: shown,
+        runId,
+        parents: own,
+        plan: planInFolder(text, shown, scheme + parents[0], ...folders),
+      }
+    } catch (error) {
+      throw isShipped && error instanceof PlanError ? usageError(`--for ${name}: ${error.message.trim()}`) : error
+    }
   }
 
   const together = runIn(parents, runIdAt(0))
@@ -145,8 +160,6 @@ async function prepare(
 
 /** A plan that doesn't pass lets the others run. Ctrl-C, or a launcher that can't start, ends all. */
 async function runAll(plans: readonly Prepared[], command: Options<'run'>): Promise<RecordedRun[]> {
-  // Each run adds listeners for signals.
-  process.setMaxListeners(process.getMaxListeners() + 2 * plans.length)
   let stop: Pick<RecordedRun, 'reason' | 'exit'> | undefined
   void watchSignals().first.then(() => {
     stop ??= { reason: 'the command was interrupted before this plan', exit: EXIT_INTERRUPTED }
@@ -176,7 +189,7 @@ async function runAll(plans: readonly Prepared[], command: Options<'run'>): Prom
   return runs
 }
 
-async function runOne({ name, runId, parents, plan }: Prepared, command: Options<'run'>) {
+async function runOne({ name, file, runId, parents, plan }: Prepared, command: Options<'run'>) {
   const ends: SessionEnd[] = []
   const keep: typeof tellEnd = (end, id, started, advice = []) => {
     ends.push(end)
@@ -187,7 +200,7 @@ async function runOne({ name, runId, parents, plan }: Prepared, command: Options
   const folders = parents.map((parent) => ownFolderIn(parent, runId))
   const announcement = `It works in a new folder, which is deleted at the end: ${folders.join(' and ')}`
   const own = withLocalAgents({ ...command, plan: `${name}.yaml`, runId }, severalAgents(plan))
-  const exit = await launchInOwnFolder(own, { text: plan.yaml, announcement }, parents, { show: keep })
+  const exit = await launchInOwnFolder(own, { text: plan.yaml, file, announcement }, parents, { show: keep })
   const end = ends.at(-1)
   const reason = end === undefined ? 'no results arrived' : whyOf(end)
   return { summary: end?.summary ?? null, folder: end?.results?.dir ?? null, reason, exit }

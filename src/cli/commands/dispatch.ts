@@ -4,9 +4,10 @@ import { PlanError, type PlanProblem } from '../../plan/language/errors.ts'
 import { EXIT_INTERRUPTED } from '../../shared/exit-codes.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import type { Options } from '../arguments/command-table.ts'
-import { type CommandLine, notesOnValues, parseCommandLine } from '../arguments/parse-arguments.ts'
+import { type CommandLine, notesOnValues, parseCommandLine, UnknownKeyFlag } from '../arguments/parse-arguments.ts'
 import { runsHere } from '../arguments/where.ts'
 import { AgentProcess, AWAIT_START } from '../launch/local/agent-process.ts'
+import { StoppedEarly, unlessStopped } from '../session/signals.ts'
 import { printJson } from '../terminal/json.ts'
 import { repeatVerdict, say, sayVerdict } from '../terminal/say.ts'
 
@@ -16,6 +17,8 @@ const WITH_VERDICT = ['run', 'submit', 'load', 'profile', 'check', 'diagnose', '
 const WITH_PLAN = ['run', 'submit', 'validate']
 /** Commands that usually need a local agent at once. */
 const WITH_AGENT = ['run', 'load']
+/** Commands that answer even an early signal themselves. */
+const WITHOUT_LAST_SCREEN = ['node', 'meet']
 const EXIT_USAGE = 2
 
 /**
@@ -27,21 +30,13 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
   if (WITH_AGENT.includes(argv[0] ?? '')) AgentProcess.startAhead()
 
   try {
-    if (argv[0] === 'node' && argv.at(-1) === AWAIT_START)
-      return await (await import('./local-agent.ts')).runLocalAgent(argv.slice(0, -1))
-    if (argv[0] === 'load') await (await import('./load/fio/offer.ts')).refuseFioFlags(argv.slice(1))
-    const words = WITH_PLAN.includes(argv[0] ?? '')
-      ? await (await import('./fio-options.ts')).withFioOptions(argv)
-      : argv
-
-    const line = parseCommandLine(words, process.env)
-    if (!hasLocalAgents(line)) await AgentProcess.dismiss()
-    if ('options' in line) for (const note of notesOnValues(words, process.env)) say(`note: ${note}`)
-
-    const exit = await dispatch(line, argv)
+    const start = () => parseAndRun(argv)
+    const exit = await (WITHOUT_LAST_SCREEN.includes(argv[0] ?? '') ? start() : unlessStopped(start))
     repeatVerdict()
     return exit
   } catch (error) {
+    if (error instanceof StoppedEarly) return (await import('../session/ending.ts')).tellEarlyStop(error.reason, json)
+
     // With --json there is always a document.
     if (json) printJson(failureDocument(error, argv[0]))
     const exit = printFailure(error)
@@ -52,6 +47,28 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
     return exit
   } finally {
     await AgentProcess.dismiss()
+  }
+}
+
+async function parseAndRun(argv: readonly string[]): Promise<number> {
+  if (argv[0] === 'node' && argv.at(-1) === AWAIT_START)
+    return await (await import('./local-agent.ts')).runLocalAgent(argv.slice(0, -1))
+  if (argv[0] === 'load') await (await import('./load/fio/offer.ts')).refuseFioFlags(argv.slice(1))
+  const words = WITH_PLAN.includes(argv[0] ?? '') ? await (await import('./fio-options.ts')).withFioOptions(argv) : argv
+
+  const line = await parseOrAdvise(words)
+  if (!hasLocalAgents(line)) await AgentProcess.dismiss()
+  if ('options' in line) for (const note of notesOnValues(words, process.env)) say(`note: ${note}`)
+
+  return await dispatch(line, argv)
+}
+
+async function parseOrAdvise(words: readonly string[]): Promise<CommandLine> {
+  try {
+    return parseCommandLine(words, process.env)
+  } catch (error) {
+    if (!(error instanceof UnknownKeyFlag)) throw error
+    throw await (await import('./flag-advice.ts')).withTriedAdvice(error, process.env)
   }
 }
 

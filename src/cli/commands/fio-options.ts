@@ -6,7 +6,7 @@ import { nearestWord } from '../../shared/nearest.ts'
 import { printable } from '../../shared/width.ts'
 import { isJobFile } from '../../work/kinds/fio/job-file.ts'
 import { COMMANDS, type CommandSpec } from '../arguments/command-table.ts'
-import { adviceOnKeyFlag } from '../arguments/set-keys.ts'
+import { settingsOfFlag } from '../arguments/set-keys.ts'
 import { whileAnswering } from '../session/mounts.ts'
 import { say } from '../terminal/say.ts'
 import { hintOnTypo, isFioOption, knownName } from './load/fio/options.ts'
@@ -54,7 +54,7 @@ export async function withFioOptions(argv: readonly string[]): Promise<readonly 
 /** Whether the parser has better advice on this unknown flag than fio would have. */
 function isMeantForUs(key: string, spec: CommandSpec): boolean {
   if (isFioOption(key) || key === 'section') return false
-  if (key === 'h' || key === 'help' || key.includes('-') || adviceOnKeyFlag(spec, `--${key}`) !== undefined) return true
+  if (key === 'h' || key === 'help' || key.includes('-') || settingsOfFlag(spec, `--${key}`).length > 0) return true
 
   const names = spec.flags.map(({ name }) => name)
   return nearestWord(key, names) !== undefined

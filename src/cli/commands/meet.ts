@@ -33,12 +33,13 @@ const NO_TIMEOUT_MS = 2 ** 31 - 1
  * and returns the exit code.
  */
 export async function meet(command: Options<'meet'>): Promise<number> {
-  const data = command.data === '-' ? await text(process.stdin) : command.data
   const stop = new AbortController()
   const signals = watchSignals()
   const exit = signals.first.then((signal) => (signal === 'SIGINT' ? EXIT_INTERRUPTED : EXIT_TERMINATED))
   void exit.then(() => stop.abort())
   try {
+    const data = command.data === '-' ? await Promise.race([text(process.stdin), exit]) : command.data
+    if (typeof data === 'number') return data
     return await Promise.race([holdMeeting(command, data, stop.signal), signals.second.then(() => exit)])
   } catch (error) {
     if (stop.signal.aborted) return await exit

@@ -1,6 +1,7 @@
 /** `paceline node`: one peer of a run. It runs until it is told to leave or, with --once, until its plan has ended. */
 
 import { hostname, tmpdir } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Agent, type AgentOptions, startAgent, warn } from '../../agent/agent.ts'
 import { PlanFeed } from '../../agent/control/feed.ts'
 import { isDecided } from '../../agent/control/follow.ts'
@@ -31,11 +32,13 @@ import { setEnvironment } from '../session/env-file.ts'
 import { readSecret } from '../session/mesh-options.ts'
 import { checkAllowedMounts, checkOut } from '../session/mounts.ts'
 import { isOwnFolder, removeOwnFolder } from '../session/own-folders.ts'
-import { type StopSignals, watchSignals } from '../session/signals.ts'
+import { type StopSignals, stopSignal, watchSignals } from '../session/signals.ts'
 
 /** With --once: time for clients to receive the end of the plan and the last results before the node exits. */
 const DRAIN_MS = 2000
 const LEAVE_MS = 3000
+/** After a signal, a local agent waits this long for its command to abort the plan. */
+const PARENT_ABORT_MS = 2000
 const CANNOT_MARK = 'Cannot note in TMPDIR whether this agent is cut off'
 
 /**
@@ -43,6 +46,12 @@ const CANNOT_MARK = 'Cannot note in TMPDIR whether this agent is cut off'
  * its plan has ended. Returns the exit code. `local`: if a command on this machine has started it.
  */
 export async function runNode(command: Options<'node'>, local?: LocalStart): Promise<number> {
+  const signals = watchSignals()
+  const quit = signals.second.then((signal) => (signal === 'SIGINT' ? EXIT_INTERRUPTED : EXIT_TERMINATED))
+  return await Promise.race([startAndTakePart(command, signals, local), quit])
+}
+
+async function startAndTakePart(command: Options<'node'>, signals: StopSignals, local?: LocalStart): Promise<number> {
   if (command.envFile !== null) await setEnvironment(command.envFile)
   const name = command.name ?? defaultName()
   const isTerminal = process.stdout.isTTY === true
@@ -71,6 +80,15 @@ export async function runNode(command: Options<'node'>, local?: LocalStart): Pro
     vmIdentity,
     ...(command.workHere && { currentFolder: process.cwd() }),
   }
+
+  // The others must not count on a node that would leave at once.
+  const signal = stopSignal()
+  if (signal !== null) {
+    observers.log({ event: 'node.leaving', reason: signal })
+    // The command that has started a local agent takes this code for a failed start.
+    return local === undefined ? 0 : EXIT_TERMINATED
+  }
+
   const look = await startLook(command)
   // No successor can have the address of a process without a fixed port.
   const needsMark = command.listen.some((address) => /\/tcp\/[1-9]/.test(address))
@@ -78,13 +96,7 @@ export async function runNode(command: Options<'node'>, local?: LocalStart): Pro
   const isAfterCutOff = needsMark && (mark === null || mark.wasLeft)
   const mesh = await startMesh(command, name, isAfterCutOff)
   mark?.follow(mesh, (error) => warn(observers, CANNOT_MARK, error))
-  // Ctrl-C reaches every process of a terminal, but a parent that holds our standard input decides when to stop.
-  const signals = watchSignals(command.stopOnEof ? ['SIGINT'] : [])
-  const ended = takePart({ command, mesh, observers, containment, signals, look, local }).finally(tracing.close)
-  return await Promise.race([
-    ended,
-    signals.second.then((signal) => (signal === 'SIGINT' ? EXIT_INTERRUPTED : EXIT_TERMINATED)),
-  ])
+  return await takePart({ command, mesh, observers, containment, signals, look, local }).finally(tracing.close)
 }
 
 interface LocalStart extends Pick<AgentOptions, 'parentOut'> {
@@ -186,11 +198,16 @@ async function takePart({ command, mesh, observers, containment, signals, look, 
 
   const parent = command.stopOnEof ? parentOf(mesh) : NO_PARENT
   const stopped = Promise.race([signals.first, parent.stopped])
-  const ends = [signals.first, planEnded.promise, broken.promise, parent.ended]
+  // `timeout` and service managers signal a command together with its agents. Its abort must be the reason, and not their leaving.
+  const signalled = signals.first.then(async (signal) => {
+    if (local !== undefined && mesh.status().plan !== null) await sleep(PARENT_ABORT_MS)
+    return signal
+  })
+  const ends = [signalled, planEnded.promise, broken.promise, parent.ended]
   const why = await Promise.race(ends)
   const exit = typeof why === 'string' ? await leaveRun(why, { command, mesh, observers, stopped, agent }) : why
   if (typeof why === 'number') {
-    await Promise.race([feed.drain(DRAIN_MS), signals.first, parent.ended])
+    await Promise.race([feed.drain(DRAIN_MS), signalled, parent.ended])
     // A command that has started this node can read its result folder instead.
     if (!command.stopOnEof) await untilClientsLeft(mesh, feed.latest, stopped, log)
     await leaveAfterPlan(mesh, stopped)

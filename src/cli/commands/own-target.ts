@@ -17,6 +17,7 @@ import { type hasLauncher, isSlurmTask, runsHere } from '../arguments/where.ts'
 import { type Disk, lookAtDisk } from '../launch/disk.ts'
 import { commandLine, placeFlags, srunWords } from '../session/leftovers.ts'
 import { whileAnswering } from '../session/mounts.ts'
+import { holdStop } from '../session/signals.ts'
 
 export interface Endpoints {
   /** The run that works in them. */
@@ -180,6 +181,7 @@ export async function writableDisk(
   ofFile: string,
   settings: readonly string[],
 ): Promise<Disk> {
+  using _whileProbing = holdStop()
   const looking = lookAtDisk(folder, safeguardsIn(settings)).catch(({ code = '', message }: NodeJS.ErrnoException) => {
     const whys: Record<string, string> = {
       ENOENT: 'this folder does not exist. Create it, or mount its file system',

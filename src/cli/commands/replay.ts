@@ -4,6 +4,8 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { isKvTrace } from '../../io/mod.ts'
 import { isNamedLikeTrace, planOfLog } from '../../plan/mod.ts'
+import { usageError } from '../../shared/errors.ts'
+import { shellWord } from '../../shared/width.ts'
 import { type Options, run } from '../arguments/command-table.ts'
 import { launch } from '../launch/launch.ts'
 import { checkAnswering } from '../session/mounts.ts'
@@ -12,6 +14,12 @@ import { checkAnswering } from '../session/mounts.ts'
 export async function replayLog(command: Options<'replay'>): Promise<number> {
   const { log, speed, target, from, concurrency, cacheBlocks, blockSize } = command
   const isOnHosts = command.hosts !== null || command.hostsFile !== null
+  if (isOnHosts && !path.isAbsolute(log))
+    throw usageError(
+      `On other hosts, the log needs its full path there, such as ${shellWord(path.resolve(log))}: got ${shellWord(log)}`,
+    )
+  if (from !== null && target === null) throw usageError('--from needs --target, which takes its place')
+
   const file = isOnHosts ? log : path.resolve(log)
   await checkAnswering(file)
   const isHere = existsSync(file)

@@ -23,8 +23,9 @@ import { joinAsClient } from '../session/mesh-options.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
 import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/former-agents.ts'
 import { nextAttempt, readUnfinished, type Unfinished } from '../session/resume/resumed-run.ts'
-import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
-import { watchSignals } from '../session/signals.ts'
+import { followSession, type SessionEnd, type SessionOptions } from '../session/session.ts'
+import { quitBy } from '../session/session-end.ts'
+import { type StopReason, watchSignals } from '../session/signals.ts'
 import { checkDetachable } from '../session/unrun-commands.ts'
 import { withKillLogs } from '../session/with-kill-logs.ts'
 import { tellNotices } from '../terminal/notices.ts'
@@ -50,15 +51,15 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
   }
   const signals = watchSignals()
   const servers = await startServers(command, signals.first)
-  if (servers === 'cancelled') {
-    tellEnd(QUIT_BY_HAND, command.runId, command)
-    return QUIT_BY_HAND.exit
-  }
+  if (servers === 'cancelled') return tellQuit(await signals.first, command).exit
 
   const live = await startLiveView(command, { runId: command.runId, isAttachable: true })
   const follow = async (mesh: Mesh): Promise<SessionEnd> => {
-    const followed =
-      task ?? (await (unfinished === null ? attachedTask(mesh, command.runId) : resumedTask(mesh, unfinished, command)))
+    const asked =
+      task ?? (unfinished === null ? attachedTask(mesh, command.runId) : resumedTask(mesh, unfinished, command))
+    const followed = await Promise.race([signals.first, asked])
+    if (typeof followed === 'string') return quitBy(followed)
+
     return await followSession({
       mesh,
       runId: command.runId,
@@ -69,7 +70,6 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
       signals,
       watcher: live?.follow({ mesh, plan: followed.plan, isAttached: followed.attachedTo !== null }),
       servers,
-      isPatient: true,
       quitBeforeStart: false,
       onStarted: () => {},
     })
@@ -87,15 +87,13 @@ export async function submitPlan(given: Options<'submit'>): Promise<number> {
 /** Tells the end. Nodes with `--once` wait for their clients, so the mesh is closed before the live view lingers. */
 async function followWhileJoined(
   command: Options<'submit'>,
-  stop: Promise<string>,
+  stop: Promise<StopReason>,
   follow: (mesh: Mesh) => Promise<SessionEnd>,
 ): Promise<SessionEnd> {
   // Ctrl-C while peers are looked for ends the command at once; the search ends with the process.
   const mesh = await Promise.race([joinAsClient(command), stop])
-  if (typeof mesh === 'string') {
-    tellEnd(QUIT_BY_HAND, command.runId, command)
-    return QUIT_BY_HAND
-  }
+  if (typeof mesh === 'string') return tellQuit(mesh, command)
+
   try {
     const end = await withLogsBeside(await follow(mesh))
     tellEnd(await withMachineTable(end), command.runId, command)
@@ -103,6 +101,12 @@ async function followWhileJoined(
   } finally {
     await mesh.close()
   }
+}
+
+function tellQuit(reason: StopReason, command: Options<'submit'>): SessionEnd {
+  const end = quitBy(reason)
+  tellEnd(end, command.runId, command)
+  return end
 }
 
 /** Nodes that were started in this folder have their decision logs beside the command's own. */

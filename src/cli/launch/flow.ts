@@ -4,9 +4,9 @@ import type { Mesh } from '../../mesh/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { Options } from '../arguments/command-table.ts'
 import { readKillLogs } from '../session/kill-logs.ts'
-import { followSession, QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../session/session.ts'
-import { newAftermath } from '../session/session-end.ts'
-import type { StopSignals } from '../session/signals.ts'
+import { followSession, type SessionEnd, type SessionOptions } from '../session/session.ts'
+import { newAftermath, quitBy } from '../session/session-end.ts'
+import { nextSignal, type StopReason } from '../session/signals.ts'
 import { checkCommandsHaveAgents } from '../session/unrun-commands.ts'
 import { withKillLogs } from '../session/with-kill-logs.ts'
 import type { Leaving } from './leave.ts'
@@ -27,13 +27,13 @@ export interface StartedPeers {
   readonly plan?: Plan
   /** Rejects when a peer has failed. */
   readonly failure: Promise<never>
-  readonly session: Pick<SessionOptions, 'isPatient' | 'cutOff' | 'onHeard' | 'onView'>
+  readonly session: Pick<SessionOptions, 'children' | 'cutOff' | 'onHeard' | 'onView'>
   /** Joins the peers' mesh as a client. `stop` ends the search. */
   join(stop: Promise<unknown>): Promise<Mesh>
   /** Called when the plan has started. `stopWanted`: the first Ctrl-C. */
   onStarted?(mesh: Mesh, stopWanted: Promise<unknown>): void
   /** Adds what the launcher knows about an end, while the mesh is open. `quit`: the second Ctrl-C. */
-  conclude(end: SessionEnd, quit: Promise<unknown>): Promise<SessionEnd>
+  conclude(end: SessionEnd, quit: Promise<StopReason>): Promise<SessionEnd>
 }
 
 /** The part of a run that differs among launchers. */
@@ -54,8 +54,7 @@ export interface PeerSet {
 }
 
 /** The command line, or a program. */
-export interface Caller extends Pick<SessionOptions, 'stoppedBy' | 'onView' | 'noted'> {
-  readonly signals: SessionOptions['signals'] & Partial<StopSignals>
+export interface Caller extends Pick<SessionOptions, 'signals' | 'onView' | 'noted'> {
   readonly onEnd?: (end: SessionEnd, runId: string) => void
 }
 
@@ -83,7 +82,7 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
   const leave = (): Promise<void> => {
     // The second Ctrl-C ends a started plan, and this command too.
     const isHurried = plan.started === 'yes' && end?.status === 'interrupted'
-    quit ??= isHurried ? Promise.resolve() : (signals.next?.() ?? null)
+    quit ??= isHurried ? Promise.resolve() : nextSignal()
     left ??= set.leave({ started: plan.started, end, quit, looseEnds, aftermath })
     return left
   }
@@ -94,7 +93,7 @@ export async function runOnPeers(set: PeerSet, run: Run, caller: Caller): Promis
     const peers = opened === 'cancelled' ? null : await Promise.race([set.start(signals.first), signals.first])
     end =
       peers === null || typeof peers === 'string'
-        ? QUIT_BY_HAND
+        ? quitBy(await signals.first)
         : await follow(peers, { ...run, live, servers }, caller, plan)
     looseEnds = LooseEnds.of(end)
     if (run.command.kill.length > 0 && end.results !== null && end.summary !== null) {
@@ -156,15 +155,15 @@ async function follow(
   })
 }
 
-/** Calls `use` with the joined mesh, and closes the mesh afterwards. Returns QUIT_BY_HAND if `stop` comes before a peer is found. */
+/** Calls `use` with the joined mesh, and closes the mesh afterwards. It doesn't call `use` if `stop` comes before a peer is found. */
 async function whileJoined(
   joining: Promise<Mesh>,
-  stop: Promise<string>,
+  stop: Promise<StopReason>,
   use: (mesh: Mesh) => Promise<SessionEnd>,
 ): Promise<SessionEnd> {
   try {
-    const mesh = await Promise.race([joining, stop])
-    return typeof mesh === 'string' ? QUIT_BY_HAND : await use(mesh)
+    const mesh = await Promise.race([stop, joining])
+    return typeof mesh === 'string' ? quitBy(mesh) : await use(mesh)
   } finally {
     await (await joining.catch(() => null))?.close()
   }

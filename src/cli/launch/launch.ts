@@ -3,6 +3,7 @@
 import { stat } from 'node:fs/promises'
 import { kinds } from '../../plan/kinds/mod.ts'
 import {
+  NO_FILE,
   type Plan,
   PlanError,
   planOfText,
@@ -27,6 +28,8 @@ import { fittedExample } from './quickstart.ts'
 /** A plan that the command has made, instead of the file `command.plan`. */
 export interface MadePlan extends Pick<Launch, 'announcement'> {
   readonly text: string
+  /** The user's file that it was made from, with the same lines. Without one, messages cite no plan. */
+  readonly file?: string
   /** The plan of `text`, if the command has parsed it already, with all that its flags change. */
   readonly plan?: Plan
   /** The line of `paceline load` that it comes from. */
@@ -48,12 +51,14 @@ export async function launch(
   command: Options<'run'>,
   {
     text,
+    file = NO_FILE,
     plan: parsed,
     line,
     inputs = [],
     tell = tellEnd,
     ownFolders = [],
     announcement,
+    signals,
     isResumable = text === undefined,
   }: Partial<Omit<Launch, 'plan'> & Generated> = {},
 ): Promise<number> {
@@ -65,7 +70,7 @@ export async function launch(
     parsed ??
     (own === null
       ? await readPlanFile(command.plan, skipped, null, command.set)
-      : await planOfText(own, command.plan, skipped, null, command.set))
+      : await planOfText(own, text === undefined ? command.plan : file, skipped, null, command.set))
   if (command.cleanupRun === null) checkAgentsAgree(command, read)
   // `paceline load` has shown the notes already, with the keys as they were typed.
   const shown = line === undefined ? withFlags(read, command) : { ...read, notices: [] }
@@ -74,7 +79,7 @@ export async function launch(
 
   const requests = requestSettingsOf(plan).join(', ')
   const whole = announcement && requests ? `Requests use ${requests}.\n${announcement}` : announcement
-  return await launchPlan(command, { plan, inputs, tell, announcement: whole, line, noted }, ownFolders)
+  return await launchPlan(command, { plan, inputs, tell, announcement: whole, line, noted, signals }, ownFolders)
 }
 
 /** The cleanup of a run may have that run's flags. It measures nothing, so it has no use for `--before-each`. */

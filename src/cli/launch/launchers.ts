@@ -5,7 +5,7 @@ import { PacelineError, withLines } from '../../shared/errors.ts'
 import type { Options } from '../arguments/command-table.ts'
 import type { Launch } from '../session/ending.ts'
 import { checkOut } from '../session/mounts.ts'
-import { QUIT_BY_HAND, type SessionEnd } from '../session/session.ts'
+import { quitBy, type SessionEnd } from '../session/session-end.ts'
 import { watchSignals } from '../session/signals.ts'
 import { checkDetachable } from '../session/unrun-commands.ts'
 import { type PeerSet, runOnPeers } from './flow.ts'
@@ -76,7 +76,7 @@ function chosenBy(command: Choice): Row | undefined {
 /** Runs a plan with the launcher that the flags choose, else on local peers. Returns the exit code. */
 export async function runWithLauncher(
   command: Options<'run'>,
-  { plan, inputs, tell, announcement, line, noted }: Launch,
+  { plan, inputs, tell, announcement, line, noted, signals: given }: Launch,
   ownFolders: readonly string[],
 ): Promise<number> {
   if (command.detach) checkDetachable(plan)
@@ -86,11 +86,12 @@ export async function runWithLauncher(
   if (command.cleanupRun !== null) await checkNotRunning(runId, command.secretFile, launcherOfSaved)
   const start = { command, runId, plan, inputs, ownFolders, announcement, line }
   // The first line is printed before the peers start, and Ctrl-C must have its usual effect from then on.
-  const signals = watchSignals()
-  const peers = await Promise.race([peersFor(start), signals.first])
+  const signals = given ?? watchSignals()
+  const peers = await Promise.race([signals.first, peersFor(start)])
   if (typeof peers === 'string') {
-    tell(QUIT_BY_HAND, runId, command)
-    return QUIT_BY_HAND.exit
+    const end = quitBy(peers)
+    tell(end, runId, command)
+    return end.exit
   }
   await checkOut(command.out)
   const onEnd = (end: SessionEnd): void => tell(end, runId, { ...command, ...peers.flags() })

@@ -89,12 +89,11 @@ function areOnFiles(folders: readonly string[]): boolean {
 
 /** Makes the rare signals stop the run as SIGTERM does, so that its folders are removed. */
 function stopOnRareSignals(): void {
-  const stop = (): void => {
-    const hasListener = process.emit('SIGTERM')
-    // Without a listener for SIGTERM, nothing has been started yet.
-    if (!hasListener) process.kill(process.pid, 'SIGTERM')
-  }
-  for (const signal of RARE_SIGNALS) process.on(signal, stop)
+  for (const signal of RARE_SIGNALS) if (!process.listeners(signal).includes(asSigterm)) process.on(signal, asSigterm)
+}
+
+function asSigterm(): void {
+  process.emit('SIGTERM')
 }
 
 function warnOfSecondInterrupt(folders: readonly string[]): void {

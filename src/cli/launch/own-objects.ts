@@ -11,6 +11,7 @@ import type { tellEnd } from '../session/ending.ts'
 import { cleanupLine, describeLeftovers, leftByAbsent, type Started } from '../session/leftovers.ts'
 import { leavesOf, withOwnFolders } from '../session/own-data.ts'
 import type { SessionEnd } from '../session/session.ts'
+import { signalsFromNow } from '../session/signals.ts'
 import { say } from '../terminal/say.ts'
 import { launch, type MadePlan } from './launch.ts'
 
@@ -93,6 +94,7 @@ function describeRest(cleaned: SessionEnd, { end, started }: Untidy, runId: stri
 
 /** Runs only the cleanup of a plan, on the hosts that answer, and returns its end. Null if it couldn't start. */
 async function runCleanup({ command, folders }: OwnRun, text: string): Promise<SessionEnd | null> {
+  const signals = signalsFromNow()
   say('Removing what this run has written; press Ctrl-C to quit now')
   // The plan's own sentence would warn of objects that were there before, but these folders are new.
   const announcement = `Deleting the objects below ${folders.join('/ and ')}/.`
@@ -103,7 +105,7 @@ async function runCleanup({ command, folders }: OwnRun, text: string): Promise<S
 
   const out = await mkdtemp(path.join(tmpdir(), 'paceline-cleanup-'))
   try {
-    await launch(cleanupCommand(command, out), { text, tell, announcement })
+    await launch(cleanupCommand(command, out), { text, tell, announcement, signals })
     return cleaned
   } catch (error) {
     say(`warning: ${describeFailure(error).message}`)

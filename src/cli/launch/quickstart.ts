@@ -5,6 +5,7 @@ import path from 'node:path'
 import { readPlanText } from '../../plan/read.ts'
 import { type Options, QUICKSTART } from '../arguments/command-table.ts'
 import { runsHere } from '../arguments/where.ts'
+import { holdStop } from '../session/signals.ts'
 import { lookAtDisk } from './disk.ts'
 
 const USUAL_FOLDER = '/tmp/paceline/'
@@ -33,6 +34,7 @@ async function fittedQuickstart(command: Options<'run'>): Promise<string> {
   const placeIn = async (folder: string) =>
     isHere && command.allow.length === 0 ? await ownFolderIn(folder) : `${folder}/paceline/`
   for (const folder of !isHere ? [] : command.allow.length > 0 ? ['/tmp'] : ['/tmp', '/var/tmp']) {
+    using _whileProbing = holdStop()
     const disk = await lookAtDisk(folder).catch(() => null)
     if (disk?.hasDirect === true && !disk.isMemory) return text.replaceAll(WRITTEN, `direct://${await placeIn(folder)}`)
   }

@@ -14,6 +14,7 @@ import { tellEnd } from '../session/ending.ts'
 import { checkFolderIsQuiet, tellUnknown } from '../session/resume/former-agents.ts'
 import { cannotResume } from '../session/resume/refusals.ts'
 import { checkAgents, nextAttempt, readUnfinished, type Unfinished, withNewsOf } from '../session/resume/resumed-run.ts'
+import { holdStop, nextSignal, StoppedEarly } from '../session/signals.ts'
 import { type FormerPeers, findFormerPeersHere, findFormerPeersOnHosts } from './former-peers.ts'
 import { agentsOn, checkFlags, launchPlan } from './launch.ts'
 import { loadRun } from './remote/run-state.ts'
@@ -96,11 +97,16 @@ async function lookBack(
     return { former: { stopped: [], folders: [] }, unfinished: read }
   }
 
+  using _whileDrafting = holdStop()
+  const stopped = nextSignal()
   const draft = await mkdtemp(path.join(tmpdir(), 'paceline-resume-'))
   try {
-    const former = await (hasLauncher(command)
+    const search = hasLauncher(command)
       ? findFormerPeersOnHosts(read, command, draft)
-      : findFormerPeersHere(read, command))
+      : findFormerPeersHere(read, command)
+    const former = await Promise.race([search, stopped])
+    if (typeof former === 'string') throw new StoppedEarly(former)
+
     return { former, unfinished: await withNewsOf(read, former.folders, former.fetch) }
   } finally {
     await rm(draft, { recursive: true, force: true })

@@ -11,10 +11,12 @@ import { printJson } from '../terminal/json.ts'
 import type { Announced } from '../terminal/notices.ts'
 import { canRedraw, lookOf, say, sayVerdict, wrapToStream } from '../terminal/say.ts'
 import { chaosOf, describeChaos } from './kill.ts'
-import { lastLinesOf, verdictOfEnd } from './last-lines.ts'
+import { lastLinesOf, verdictOfEnd, whyOf } from './last-lines.ts'
 import type { Started } from './leftovers.ts'
 import type { SessionEnd, SessionOptions } from './session.ts'
+import { quitBy } from './session-end.ts'
 import { shortPath } from './short-path.ts'
+import type { StopReason, StopSignals } from './signals.ts'
 
 /** A plan that a command starts. */
 export interface Launch extends Announced, Pick<SessionOptions, 'noted'> {
@@ -22,6 +24,8 @@ export interface Launch extends Announced, Pick<SessionOptions, 'noted'> {
   readonly inputs: readonly string[]
   /** Reports how the plan ended. */
   readonly tell: typeof tellEnd
+  /** What stops it. Default: the first two signals of the process. */
+  readonly signals?: StopSignals | undefined
 }
 
 /** Returns the end with the table of the machines, which only the result folder has. The results of the load don't depend on it. */
@@ -72,6 +76,15 @@ export function tellEnd(end: SessionEnd, runId: string, command: Started, advice
   sayVerdict({ verdict, ...word, detail: besideVerdict(end.summary, placeOf(end)), exit, json })
 }
 
+/** Prints the last screen of a command that was stopped before it had a run, and returns its exit code. */
+export function tellEarlyStop(reason: StopReason, json: boolean): number {
+  const end = quitBy(reason)
+  if (json) printJson(endDocument(null, end))
+  say(`${whyOf(end)}.`, 'warning')
+  sayVerdict({ verdict: verdictOfEnd(end), detail: placeOf(end), exit: end.exit, json })
+  return end.exit
+}
+
 /** For the cleanup command of a run without a result folder. Null if the temp folder can't be written either. */
 function savePlan(yaml: string): string | null {
   try {
@@ -104,7 +117,7 @@ function placeOf({ results, isWhole }: SessionEnd): string {
   return shortPath(isWhole ? path.join(results.dir, 'report.html') : results.dir)
 }
 
-function endDocument(runId: string, end: SessionEnd): object {
+function endDocument(runId: string | null, end: SessionEnd): object {
   const { plan, status, reason, unilateral, exit, results, summary } = end
   const chaos = chaosOf(summary, end.killLogs)
   const kills = chaos && { killed: chaos.kills[0] ?? null, kills: chaos.kills, decisionLogs: chaos.decisions }

@@ -105,8 +105,7 @@ function objectsLeft(plan: Plan, end: SessionEnd, outlives: (place: string) => b
   const agents = agentsIn(end) ?? ['']
   const places = [...new Set(agents.flatMap((agent) => ownedFolders(plan, agent)))].filter(outlives)
   const isCompleted = end.status === 'completed' && !(plan.onlyPrepares && summary?.verdict === 'failed')
-  const amount =
-    summary === null || end.mayHaveFinished ? 'may have left objects' : amountLeft(plan, summary, isCompleted)
+  const amount = summary === null ? 'may have left objects' : amountLeft(plan, summary, isCompleted)
   if (places.length === 0 || amount === null) return []
 
   return [{ sentence: `This run ${amount} ${whereOf(places)}.`, places }]

@@ -12,6 +12,8 @@ import type { ClientFlags } from '../arguments/command-table.ts'
 import { say } from '../terminal/say.ts'
 import { noPeerError, type Search } from './no-peer.ts'
 
+const STARTING_POLL_MS = 1000
+
 /**
  * Reads the key of a mesh from a file; null if `file` is null. Warns about a file that everybody can read. Throws a PacelineError
  * `SECRET_UNREADABLE`, or a MeshError `MESH_SECRET` if the file doesn't contain a key.
@@ -20,6 +22,15 @@ export async function readSecret(file: string | null): Promise<Uint8Array | null
   if (file === null) return null
   const { normalizeSecret } = await import('../../mesh/mod.ts')
   return normalizeSecret(await readKeyFile(file), file)
+}
+
+/** Resolves when an agent is connected, when `isStarting` turns false, or when `stop` settles. */
+async function whileStarting(mesh: Mesh, isStarting: () => boolean, stop?: Promise<unknown>): Promise<void> {
+  const stopped = new AbortController()
+  stop?.finally(() => stopped.abort()).catch(() => {})
+  while (isStarting() && !stopped.signal.aborted) {
+    if (await waitForAgent(mesh, STARTING_POLL_MS, stop)) return
+  }
 }
 
 async function readKeyFile(file: string): Promise<Uint8Array> {
@@ -40,10 +51,11 @@ async function readKeyFile(file: string): Promise<Uint8Array> {
 /**
  * Joins a run as a client and waits until one of its peers is found; the caller closes the mesh. Throws a PacelineError
  * with code `NO_PEER`. `secret`: its content, if it has been read already. `stop`: ends the search when it settles.
- * `busyPeerMs`: further time for a peer of this host that is running but hasn't answered yet.
+ * `busyPeerMs`: further time for a peer of this host that is running but hasn't answered yet. `isStarting`: `wait` only begins once
+ * this is false.
  */
 export async function joinAsClient(
-  flags: ClientFlags & Pick<Search, 'hosts'> & { readonly busyPeerMs?: number },
+  flags: ClientFlags & Pick<Search, 'hosts'> & { readonly busyPeerMs?: number; readonly isStarting?: () => boolean },
   secret?: Uint8Array | null,
   stop?: Promise<unknown>,
 ): Promise<Mesh> {
@@ -69,6 +81,7 @@ export async function joinAsClient(
     if (event.type === 'refused') refused.push(event)
   })
   const { wait, busyPeerMs = 0 } = flags
+  if (flags.isStarting !== undefined) await whileStarting(mesh, flags.isStarting, stop)
   const isFound =
     (await waitForAgent(mesh, wait, stop)) ||
     (busyPeerMs > 0 && mesh.awaitsLocalPeer?.() === true && (await waitForAgent(mesh, busyPeerMs, stop)))

@@ -1,6 +1,5 @@
 /** Keeps a mount whose server doesn't answer from holding the command. */
 
-import { once } from 'node:events'
 import { statfs } from 'node:fs/promises'
 import { checkWritable } from '../../results/mod.ts'
 import { PacelineError } from '../../shared/errors.ts'
@@ -9,6 +8,7 @@ import { localPath } from '../../shared/schemes.ts'
 import { atMost } from '../../shared/system/at-most.ts'
 import { printable } from '../../shared/width.ts'
 import { say } from '../terminal/say.ts'
+import { holdStop, nextSignal } from './signals.ts'
 
 /** The user hears about a call that takes longer, ms. */
 const QUIET_MS = 2000
@@ -46,11 +46,8 @@ async function waitFor(answer: Promise<null>, place: string, isHurried: boolean)
   const hangs = (exitCode: number): PacelineError =>
     new PacelineError('MOUNT_HANGS', `the file system of ${place} doesn't answer. Check its server`, { exitCode })
   if (isHurried) throw hangs(EXIT_INTERRUPTED)
-  const waiting = new AbortController()
-  const signals = ['SIGINT', 'SIGTERM'].map((name) => once(process, name, { signal: waiting.signal }))
   say(printable(`Waiting up to ${PATIENCE_MS / 1000} s for the file system of ${place}; press Ctrl-C to quit now`))
-  const end = await atMost(PATIENCE_MS - QUIET_MS, Promise.race([answer, ...signals]))
-  waiting.abort()
+  const end = await atMost(PATIENCE_MS - QUIET_MS, Promise.race([answer, nextSignal()]))
   if (end !== null) throw hangs(end === 'late' ? 2 : EXIT_INTERRUPTED)
 }
 
@@ -78,5 +75,6 @@ export async function checkAllowedMounts(places: readonly string[]): Promise<voi
 
 /** Throws unless result folders can be made in `out`. */
 export async function checkOut(out: string): Promise<void> {
+  using _whileProbing = holdStop()
   await whileAnswering(out, checkWritable(out))
 }

@@ -11,6 +11,7 @@ import { describeFailure } from '../../shared/system/failure.ts'
 import { printable, shellWord } from '../../shared/width.ts'
 import { say } from '../terminal/say.ts'
 import { whileAnswering } from './mounts.ts'
+import { nextSignal } from './signals.ts'
 
 /** The user hears about a removal that takes longer, ms. A dead mount has been noticed by then. */
 const QUIET_MS = 3000
@@ -46,12 +47,8 @@ export async function removeOwnFolder(folder: string, isHurried = false): Promis
   if ((await atMost(QUIET_MS, removed)) !== 'late') return
 
   // A frozen file system still answers, so only the user can tell it from a large folder.
-  const waiting = new AbortController()
-  const signals = ['SIGINT', 'SIGTERM'].map((name) => once(process, name, { signal: waiting.signal }))
   if (!isHurried) say(printable(`Removing ${folder}; press Ctrl-C to quit now`))
-  const end = await Promise.race([removed.then(() => 'removed'), ...signals, ...(isHurried ? ['quit'] : [])]).finally(
-    () => waiting.abort(),
-  )
+  const end = await Promise.race([removed.then(() => 'removed'), isHurried ? 'quit' : nextSignal()])
   if (end !== 'removed') throw new PacelineError('MOUNT_HANGS', "its file system hasn't finished the removal yet")
 }
 

@@ -1,11 +1,12 @@
 /** How a plan has ended for the command that followed it. */
 
-import { describeEnding, type Ending, type PlanStatus, type StopRequest, someOf } from '../../barrier/mod.ts'
+import { describeEnding, type Ending, type PlanStatus, type StopRequest } from '../../barrier/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { ShownMachines } from '../../report/shown.ts'
 import type { PlanResults, RunSummary } from '../../results/mod.ts'
 import { EXIT_INTERRUPTED, EXIT_OUT_OF_REACH } from '../../shared/exit-codes.ts'
 import type { KillLogs } from './kill-logs.ts'
+import type { StopReason } from './signals.ts'
 import type { Unwritten } from './unwritten.ts'
 
 /** What a launcher has to tell once it has left its peers. A line that begins with a space is a command to copy. */
@@ -42,10 +43,8 @@ export interface SessionEnd {
   /** The plan was aborted in its validation, which removes its own probes. */
   readonly hasWrittenNothing?: boolean
   readonly aftermath?: Aftermath
-  /** The agents are out of reach, and may still work on the plan. */
+  /** The agents are out of reach, so the plan may go on, or may have ended without this command. */
   readonly mayGoOn?: boolean
-  /** The agents ended while they were out of reach, so they may have done more than the results say. */
-  readonly mayHaveFinished?: boolean
   /** Only without a summary: the agents that hadn't confirmed the abort when the user quit. */
   readonly mayStillWork?: RunSummary['mayStillWork']
   /** Only if the summary says until when an agent may work: the plan's clock minus this machine's, ms. Missing if no agent has told it. */
@@ -80,27 +79,21 @@ export function withAddition(end: SessionEnd, sentence: string): SessionEnd {
   return { ...end, reason: `${end.reason}. ${sentence}`, additions: [...(end.additions ?? []), sentence] }
 }
 
-export const CTRL_C: StopRequest = { code: 'stopped', by: 'ctrl_c' }
+const STOPPERS = { SIGINT: 'ctrl_c', SIGTERM: 'signal', SIGHUP: 'signal', program: 'program' } as const
 
-/** The end of a session that was cancelled before a peer was asked for anything. */
-export const QUIT_BY_HAND: SessionEnd = {
-  plan: 0,
-  status: 'interrupted',
-  reason: describeEnding(CTRL_C),
-  ending: CTRL_C,
-  unilateral: false,
-  exit: EXIT_INTERRUPTED,
-  results: null,
-  isWhole: false,
-  summary: null,
+/** Returns the reason of a stop as the agents and the results know it. */
+export function stopRequest(reason: StopReason): StopRequest {
+  return { code: 'stopped', by: STOPPERS[reason] }
 }
 
-/** Returns the end of a command that reaches none of these agents. The plan may well complete, so its results aren't marked as ended. */
-export function outOfReach(
-  names: readonly string[],
-  runId: string,
-): Pick<SessionEnd, 'status' | 'reason' | 'exit' | 'mayGoOn'> {
-  const attachWith = `paceline submit --attach --run-id ${runId}`
-  const reason = `no connection to ${someOf(names)}; the plan may still be running. "${attachWith}" fetches its results`
-  return { status: 'lost', reason, exit: EXIT_OUT_OF_REACH, mayGoOn: true }
+/** The fields of an end without a plan and without results. */
+export const NO_RESULTS = { plan: 0, unilateral: false, results: null, isWhole: false, summary: null } as const
+
+/** Returns the end of a command that was stopped, and didn't wait for the end of a plan. */
+export function quitBy(reason: StopReason): SessionEnd {
+  const ending = stopRequest(reason)
+  return { ...NO_RESULTS, status: 'interrupted', reason: describeEnding(ending), ending, exit: EXIT_INTERRUPTED }
 }
+
+/** The fields of an end at which the command reaches no agent, and doesn't know what becomes of the plan. */
+export const OUT_OF_REACH = { status: 'lost', exit: EXIT_OUT_OF_REACH, mayGoOn: true } as const

@@ -14,6 +14,13 @@ export interface Watcher extends ServerWatcher {
   overruled(sequence: number): void
 }
 
+/** The agents that a command has started on its own machine. They end with it. */
+export interface ChildAgents {
+  /** The plan has no other agents. Under srun it has. */
+  readonly areAll: boolean
+  isAnyAlive(): boolean
+}
+
 export interface SessionOptions {
   readonly mesh: Mesh
   readonly runId: string
@@ -31,15 +38,13 @@ export interface SessionOptions {
   /** Show no progress: the caller prints one document at the end. */
   readonly quiet: boolean
   /** The first aborts the plan cleanly, the second ends the session at once. */
-  readonly signals: Pick<StopSignals, 'first' | 'second'>
-  /** Who sends them, for the results. Default: Ctrl-C, or a signal. */
-  readonly stoppedBy?: 'program'
+  readonly signals: StopSignals
   readonly onView?: (view: PlanView) => void
   readonly watcher?: Watcher | undefined
   /** The machines of `--servers`. The session finishes their reading. */
   readonly servers?: ServerReading | null | undefined
-  /** Agents that can't be reached are looked for as long as the plan can run, not just for a minute. */
-  readonly isPatient: boolean
+  /** Only if the command is the parent of agents. It waits for them while they live; for others, as long as the plan can run. */
+  readonly children?: ChildAgents
   /** Ctrl-C before the plan is accepted quits at once (the peers are our own). */
   readonly quitBeforeStart: boolean
   /** Resolves if no agent can be reached any more, or all have ended. If it rejects, so does the session. */

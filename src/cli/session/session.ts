@@ -24,11 +24,9 @@ import {
   barrierLimits,
   describeEnding,
   type Ending,
-  firstOf,
   type PeerId,
   type PlanStatus,
   type StageReport,
-  type StopRequest,
   someOf,
 } from '../../barrier/mod.ts'
 import { exitAfterSignal, exitOf, type Outline } from '../../criteria/mod.ts'
@@ -71,12 +69,14 @@ import { explainRefusal } from './missing-agents.ts'
 import { ResumeCheck } from './resume/checking.ts'
 import { hasWorked } from './resume/resumed-run.ts'
 import { takeOverServerRows } from './server-reading.ts'
-import { CTRL_C, outOfReach, QUIT_BY_HAND, type SessionEnd, withAddition } from './session-end.ts'
+import { OUT_OF_REACH, quitBy, type SessionEnd, stopRequest, withAddition } from './session-end.ts'
 import type { SessionOptions, Watcher } from './session-options.ts'
+import type { StopReason } from './signals.ts'
 import { describeAwaitedStop, planClockFor, stillAtWork, TELL_AWAITED_MS } from './unconfirmed.ts'
+import { unheardEnd } from './unheard-end.ts'
 import { describeUnwritten, type Unwritten, unwrittenOf } from './unwritten.ts'
 
-export { QUIT_BY_HAND, type SessionEnd, type SessionOptions, type Watcher }
+export type { SessionEnd, SessionOptions, Watcher }
 
 /** After the first Ctrl-C, a command that only watches waits this long for its result folder, ms. */
 const QUIT_WRITES_MS = 10_000
@@ -144,15 +144,15 @@ class Session {
   }
 
   async run(): Promise<SessionEnd> {
-    const { mesh, plan, agents, detach, signals, attachedTo, isPatient, onHeard } = this.#options
+    const { mesh, plan, agents, detach, signals, attachedTo, children, onHeard } = this.#options
     const abort = this.#abort
     let hasEnded = false
-    void signals.first.then((signal) => {
+    void signals.first.then((reason) => {
       if (attachedTo !== null || hasEnded) return
-      this.#display.print('aborting the plan; press Ctrl-C again to quit at once')
+      const hurry = reason === 'SIGINT' ? 'press Ctrl-C again to quit at once' : 'a second signal quits at once'
+      if (!this.#isClosing) this.#display.print(`aborting the plan; ${hurry}`)
       this.#commands.cancel()
-      const by = this.#options.stoppedBy ?? (signal === 'SIGINT' ? 'ctrl_c' : 'signal')
-      abort.abort({ code: 'stopped', by } satisfies StopRequest)
+      abort.abort(stopRequest(reason))
       void this.#tellAwaited()
     })
     const { servers, watcher } = this.#options
@@ -167,8 +167,10 @@ class Session {
       mesh,
       peers: this.#peers,
       plan: { yaml: plan.yaml, note, agents, submission: this.#submission, isAccepted: attachedTo !== null },
-      ...(isPatient ? { patienceMs: longestRunMs(plan) } : {}),
-      neverGivesUp: onHeard !== undefined,
+      ...(children === undefined && { patienceMs: longestRunMs(plan) }),
+      // A stalled child may go on at any time. But a user who has stopped the plan doesn't want to wait for that.
+      mustWait: (isAccepted) =>
+        children === undefined ? isAccepted && onHeard !== undefined : children.isAnyAlive() && !abort.signal.aborted,
       detach,
       abortPlan: abort.signal,
       watchCommands: (tell) => this.#commands.watch(tell),
@@ -182,7 +184,8 @@ class Session {
       onOverruled: (sequence) => this.#goBack(sequence),
       onSilent: (names) => {
         this.#isOutOfReach = true
-        this.#display.print(`no answer from ${someOf(names)} (overloaded, or the network is down); still trying`)
+        const why = children?.areAll ? 'stalled, or this machine is overloaded' : 'overloaded, or the network is down'
+        this.#display.print(`no answer from ${someOf(names)} (${why}); still trying`)
       },
       onWaiting: (name) =>
         this.#display.print(`${name} is still running the plan; waiting for the results of its group`),
@@ -194,7 +197,7 @@ class Session {
       if (typeof end === 'string') {
         // A folder without its first decision belongs to no plan, so the whole results would never replace it.
         await atMost(QUIT_WRITES_MS, Promise.race([this.#recorder.written, signals.second]))
-        return this.#quit()
+        return this.#quit(end)
       }
       await this.#commands.finish()
       await this.#recorder.written
@@ -229,13 +232,13 @@ class Session {
   }
 
   /** Doesn't wait for the plan. Data that it has lost so far still decides the exit code. */
-  #quit(): SessionEnd {
+  #quit(reason: StopReason): SessionEnd {
     // The command ends its own local agents. One that only watches has asked for no abort.
-    const leavesAgents = this.#abort.signal.aborted && this.#options.noted?.note.origin.agentsOn !== 'this machine'
+    const leavesAgents = this.#abort.signal.aborted && this.#options.children?.areAll !== true
     const mayStillWork = leavesAgents ? this.#notStopped().map((agent) => ({ agent, until: null })) : []
     const isDetached = this.#options.attachedTo !== null
-    const quit = { ...QUIT_BY_HAND, plan: this.#accepted, results: this.#recorder.results, mayStillWork, isDetached }
-    const end = { status: 'aborted', ending: CTRL_C, unilateral: false } as const
+    const quit = { ...quitBy(reason), plan: this.#accepted, results: this.#recorder.results, mayStillWork, isDetached }
+    const end = { status: 'aborted', ending: stopRequest(reason), unilateral: false } as const
     if (this.#inMemory(end)?.verdict !== 'data_lost') return quit
     return withAddition({ ...quit, exit: EXIT_DATA_LOST }, 'The plan had found lost data by then')
   }
@@ -250,7 +253,7 @@ class Session {
     return { kind: 'lost', silent: how === 'ended' ? [] : names }
   }
 
-  #earlyQuit(): Promise<string> {
+  #earlyQuit(): Promise<StopReason> {
     return new Promise((resolve) => {
       void this.#options.signals.first.then((signal) => {
         const { quitBeforeStart, attachedTo } = this.#options
@@ -519,16 +522,17 @@ class Session {
         throw new PacelineError(end.code, end.message, { exitCode: end.exit })
       case 'lost': {
         const isAccepted = plan !== 0 || this.#options.attachedTo !== null
-        if (end.silent.length > 0 && isAccepted) return { ...nothing, ...outOfReach(end.silent, this.#options.runId) }
-        // Nodes with `--once` only wait a minute for a submitter that is cut off.
-        const ending: Ending =
-          end.silent.length === 0
-            ? { code: 'peers_lost', ...(this.#isOutOfReach && { mayHaveFinished: true }) }
-            : { code: 'peers_silent', ...firstOf(end.silent) }
-        const reason = describeEnding(ending)
+        const stop = this.#abort.signal.reason ?? null
+        const known = unheardEnd({ ...end, isAccepted, wasOutOfReach: this.#isOutOfReach, stop }, this.#options)
+        if (known.is === 'unknown') return { ...nothing, ...OUT_OF_REACH, reason: known.reason }
+
+        const { ending } = known
+        if (known.is === 'stopped')
+          return await this.#close({ kind: 'finished', status: 'aborted', ending, unilateral })
+
         const summary = await this.#finish('quorum_lost', ending, unilateral)
         const exit = plan === 0 ? 4 : exitOf('quorum_lost', summary?.verdict ?? 'unfinished')
-        return { ...nothing, status: 'lost', reason, exit, summary, mayHaveFinished: this.#isOutOfReach }
+        return { ...nothing, status: 'lost', reason: describeEnding(ending), exit, summary }
       }
       case 'finished': {
         const { status, ending, unilateral } = end

@@ -1,22 +1,22 @@
 /** Standard output and error may be closed, slow or full while a command runs. The command continues in any case. */
 
-import { constants } from 'node:os'
+import { exitAfterSignal } from '../../criteria/mod.ts'
 
 /**
  * Catches write errors on standard output and standard error until the process ends. The returned function takes the command's exit code
  * and resolves, once all output has been read, to the code to exit with. Lost standard output is reported and makes a success a failure,
- * except when the reader closed the pipe (EPIPE): `head`, for example, has seen enough.
+ * except when the reader closed the pipe (EPIPE): `head`, for example, has seen enough. `quit` ends the wait for a slow reader.
  */
-export function watchStandardStreams(): (exit: number) => Promise<number> {
+export function watchStandardStreams(): (exit: number, quit: Promise<unknown>) => Promise<number> {
   let lost: Error | null = null
   process.stdout.on('error', (error) => {
     if (!('code' in error && error.code === 'EPIPE')) lost ??= error
   })
   // An error on stderr has nowhere to be reported.
   process.stderr.on('error', () => {})
-  return async (exit) => {
-    const interrupted = await Promise.race([allRead(), nextSignal()])
-    if (interrupted !== null) return interrupted
+  return async (exit, quit) => {
+    const isCutShort = await Promise.race([allRead().then(() => false), quit.then(() => unreadStreams().length > 0)])
+    if (isCutShort) return exitAfterSignal(exit)
     if (lost === null) return exit
     process.stderr.write(
       `paceline: standard output could not be written (${lost.message}): free space, or send it elsewhere\n`,
@@ -26,21 +26,14 @@ export function watchStandardStreams(): (exit: number) => Promise<number> {
 }
 
 /** `process.exit` discards what a pipe hasn't taken yet, and a slow reader can take any time. */
-async function allRead(): Promise<null> {
-  // Deno writes synchronously, and after a failed write it would never call back.
-  const streams = process.versions.deno === undefined ? [process.stdout, process.stderr] : []
-  const waiting = streams.filter((stream) => stream.writableLength > 0)
-  await Promise.all(waiting.map((stream) => new Promise<void>((resolve) => stream.write('', () => resolve()))))
+async function allRead(): Promise<void> {
+  await Promise.all(unreadStreams().map((stream) => new Promise<void>((resolve) => stream.write('', () => resolve()))))
   // The 'error' event of a failed write comes after its callback.
   await new Promise((resolve) => setImmediate(resolve))
-  return null
 }
 
-/** Commands catch signals while they work. Now a signal ends the process even if nobody reads its output. */
-function nextSignal(): Promise<number> {
-  return new Promise((resolve) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-      process.once(signal, () => resolve(128 + constants.signals[signal]))
-    }
-  })
+function unreadStreams(): (typeof process.stdout | typeof process.stderr)[] {
+  // Deno writes synchronously, and after a failed write it would never call back.
+  const streams = process.versions.deno === undefined ? [process.stdout, process.stderr] : []
+  return streams.filter((stream) => stream.writableLength > 0)
 }

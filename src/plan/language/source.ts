@@ -30,7 +30,7 @@ export interface ChangedFrom {
   readonly flags: readonly { readonly path: Path; readonly name: string }[]
 }
 
-/** As the name of a plan that its user has never seen. Messages then name no lines. */
+/** As the name of a plan that its user has never seen. Messages then have no line and no path of keys. */
 export const NO_FILE = ''
 
 const IN_FLAG = { line: 0, column: 0 }
@@ -48,7 +48,10 @@ export class PlanSource extends YamlText {
   constructor(text: string, origin: string | ChangedFrom) {
     const file = typeof origin === 'string' ? origin : origin.original.#file
     if (Buffer.byteLength(text) > planBytesMax) {
-      throw new PlanError('PLAN_TOO_LARGE', `${file} is too large: a plan can have at most ${planBytesMax} bytes`)
+      throw new PlanError(
+        'PLAN_TOO_LARGE',
+        `${file || 'The plan'} is too large: a plan can have at most ${planBytesMax} bytes`,
+      )
     }
     // The parser doesn't know line ends of a lone CR, which YAML allows.
     super(text.replace(/\r(?!\n)/g, '\n'))
@@ -102,9 +105,11 @@ export class PlanSource extends YamlText {
   /** `write` gets the part of the path that the place doesn't name already. */
   #placed(path: Path, what: 'key' | 'value', write: (shown: Path) => string): PlanProblem {
     const flag = this.#flags.findLast((one) => startsWith(path, one.path)) ?? this.#flagThatAdded(path)
+    if (flag === undefined && this.#file === NO_FILE) return { ...IN_FLAG, message: write(inWords(path)) }
     if (flag === undefined) return { ...this.#original.placeOf(path, what), message: write(path) }
 
-    const shown = startsWith(path, flag.path) ? path.slice(flag.path.length) : path
+    const whole = this.#file === NO_FILE ? inWords(path) : path
+    const shown = startsWith(path, flag.path) ? path.slice(flag.path.length) : whole
     return { ...IN_FLAG, message: `${flag.name}: ${write(shown)}` }
   }
 
@@ -115,9 +120,7 @@ export class PlanSource extends YamlText {
   }
 
   #firstLine({ line, column, message }: PlanProblem): string {
-    return line === IN_FLAG.line || this.#file === NO_FILE
-      ? cut(message)
-      : `${this.#file}:${line}:${column}: ${cut(message)}`
+    return line === IN_FLAG.line ? cut(message) : `${this.#file}:${line}:${column}: ${cut(message)}`
   }
 
   /** Throws PlanError with every problem found so far. */
@@ -132,8 +135,8 @@ export class PlanSource extends YamlText {
     const hasLines = sorted.some(({ line }) => line !== IN_FLAG.line)
     if (flags !== '' && hasLines) shown.push(cut(`The plan was checked with ${flags}`))
 
-    // A flag with * has the same problem in each item.
-    const distinct = flags === '' ? shown : [...new Set(shown)]
+    // A flag with * has the same problem in each item, and so may a generated plan.
+    const distinct = flags === '' && hasLines ? shown : [...new Set(shown)]
     throw new PlanError(code, distinct.join('\n'), { problems: sorted })
   }
 
@@ -181,6 +184,21 @@ export function pathText(path: Path): string {
     if (typeof key === 'number') return `${text}[${key}]`
     return text === '' ? String(key) : `${text}.${String(key)}`
   }, '')
+}
+
+/** Names the value at a path for a user who hasn't seen the plan: "the block size" for `stages[1].workload[0].block_size`. */
+function inWords(path: Path): Path {
+  const key = path.findLast((one) => typeof one === 'string')
+  if (key === undefined) return []
+  return [`the ${VALUE_NAMES[key] ?? key.replaceAll('_', ' ')}`]
+}
+
+/** For keys that aren't the name of their value. */
+const VALUE_NAMES: Readonly<Record<string, string>> = {
+  stages: 'stage',
+  workload: 'load',
+  ensure_objects: 'data',
+  at: 'time of a command',
 }
 
 function sentence(path: Path, message: string): string {

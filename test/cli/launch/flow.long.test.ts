@@ -24,7 +24,8 @@ import { programFor } from '../../../src/cli/launch/remote/program.ts'
 import { findPeers } from '../../../src/cli/launch/remote/remote-peer.ts'
 import { HostPeers } from '../../../src/cli/launch/remote/run-hosts.ts'
 import { loadRun } from '../../../src/cli/launch/remote/run-state.ts'
-import { followSession, QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
+import { followSession } from '../../../src/cli/session/session.ts'
+import { quitBy, type SessionEnd } from '../../../src/cli/session/session-end.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import { readSummary } from '../../../src/results/folder/reader.ts'
 import { rebuildResults } from '../../../src/results/folder/rebuild.ts'
@@ -53,7 +54,7 @@ const PEER =
   '#!/bin/sh\numask > umask\nprintf %s "$a" > a\ncat /dev/fd/3 > key\necho ready\nwhile read -r _; do :; done\n'
 const plan = parsePlan('target: null://x/\nduration: 1s\nworkload: [{ op: put, path: a/, size: 1 }]\n')
 const never = new Promise<never>(() => {})
-const signals = { first: never, second: never, next: () => never }
+const signals = { first: never, second: never }
 
 const top = mkdtempSync(path.join(tmpdir(), 'paceline-flow-'))
 afterAll(() => rmSync(top, { recursive: true }))
@@ -131,7 +132,7 @@ async function start(launcher: FakeLauncher, script: Script = {}): Promise<Sessi
       writeFileSync(`${own}/op_log.tsv.zst`, TARGETS[at] ?? '')
     }
     await script.meanwhile?.()
-    return { ...QUIT_BY_HAND, plan: 1, results: { dir }, ...(script.end ?? COMPLETED) }
+    return { ...quitBy('SIGINT'), plan: 1, results: { dir }, ...(script.end ?? COMPLETED) }
   })
   const { options: command } = commandOf(
     '--kubernetes',

@@ -6,7 +6,7 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { run } from '../../../src/cli/arguments/command-table.ts'
 import { tellEnd } from '../../../src/cli/session/ending.ts'
 import { whyOf } from '../../../src/cli/session/last-lines.ts'
-import { QUIT_BY_HAND, type SessionEnd } from '../../../src/cli/session/session.ts'
+import { quitBy, type SessionEnd } from '../../../src/cli/session/session-end.ts'
 import { describeAwaitedStop } from '../../../src/cli/session/unconfirmed.ts'
 import { tellNotices } from '../../../src/cli/terminal/notices.ts'
 import { repeatVerdict, say } from '../../../src/cli/terminal/say.ts'
@@ -26,7 +26,7 @@ function printed(end: Partial<SessionEnd>, after = (): void => {}): { stdout: st
       return true
     })
   }
-  tellEnd({ ...QUIT_BY_HAND, ...end }, 'run', run.schema.parse({}).options)
+  tellEnd({ ...quitBy('SIGINT'), ...end }, 'run', run.schema.parse({}).options)
   after()
   return texts
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { describeLeftovers, type Started } from '../../../src/cli/session/leftovers.ts'
-import { QUIT_BY_HAND } from '../../../src/cli/session/session.ts'
+import { quitBy } from '../../../src/cli/session/session-end.ts'
 import type { RunSummary, StageSummary } from '../../../src/criteria/mod.ts'
 import { parsePlan, withLeftBehind } from '../../../src/plan/mod.ts'
 import { integrityFolder } from '../../../src/work/kinds/integrity/folder.ts'
@@ -137,7 +137,7 @@ it('offers the command after a refused resume only if objects are gone', () => {
   const source = { ...parsePlan(FILLS), resumesAt: 2, wanted: { kind: 'names', names: ['a', 'b'] } } as const
   const { options } = parseCommandLine(['run', '--resume', '/old'], {}) as { options: Started }
   const linesIf = (lacksObjects: boolean) =>
-    describeLeftovers({ ...QUIT_BY_HAND, status: 'rejected', source, lacksObjects }, 'r', options)
+    describeLeftovers({ ...quitBy('SIGINT'), status: 'rejected', source, lacksObjects }, 'r', options)
 
   expect(linesIf(true)[1]).toBe('  paceline run /old/plan.yaml --cleanup-run r --agents 2')
   expect(linesIf(false)).toEqual([])

@@ -46,6 +46,17 @@ export const USES: readonly Use[] = [
   { script: 'paceline --version', prints: /^\d+\.\d+/, loads: ['shared/system/version.ts'] },
   { script: 'paceline completion bash', prints: /complete /, loads: ['cli/arguments/completion/mod.ts'] },
   { script: 'paceline validate null.yaml', prints: /hybrid/, loads: commands('validate', 'fio-options') },
+  {
+    script: 'paceline run null.yaml --concurrency 3',
+    prints: /use --set concurrency=3/,
+    loads: commands('flag-advice'),
+  },
+  {
+    // The opening of the pipe waits for the command, which then waits for its plan.
+    script: 'mkfifo waits; paceline run waits & exec 3> waits; kill $!; wait',
+    prints: /Stopped by a signal/,
+    loads: ['cli/session/ending.ts'],
+  },
   { script: 'paceline meet group hello --size 1', prints: /"hello"/, loads: commands('meet') },
   {
     script: 'paceline load . put get --once --count 16 --size 4k',

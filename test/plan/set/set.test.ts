@@ -117,11 +117,6 @@ describe('refusals', () => {
 
 describe('the command line', () => {
   it.each([
-    ['run p --duration 10s', 'use --set duration=10s'],
-    ['validate p --target=s3://b/', 'use --set target=s3://b/'],
-    ['submit p --io-rate 5', 'use --set io_rate=5'],
-    ['run p --block-size 4KiB', "use --set 'workload.*.block_size=4KiB'"],
-    ['check t --encryption sse-s3', 'use --set encryption=sse-s3'],
     ['profile t --set duration=1s', 'use --time'],
     ['diagnose t --set target=/a', 'only takes keys for requests'],
     ['accept t --for etcd --set expect.p99_below=1h', 'only takes keys for requests'],

@@ -47,7 +47,7 @@ import {
 } from './line.ts'
 import { lineOfNeighbour } from './neighbour.ts'
 import { asFaultOfLine, ofNeighbourInLine } from './neighbour-faults.ts'
-import { USUAL_DURATION_MS } from './stages.ts'
+import { usualDurationOf } from './stages.ts'
 import { hasFileForEachJob, stagesOfLine, storedBy, withDefaults } from './translate.ts'
 
 /** What is known about a storage of this machine, for each target. */
@@ -447,7 +447,8 @@ function* ofIdleFlags(line: LoadLine, site: Site): Iterable<Fault> {
 
   const stages = stagesOfLine({ ...line, beside: null }, site)
   if (count !== null && storedBy(stages).objects === 0) {
-    const cure = phases.some((phase) => phase.length > 1) ? { count: null } : { once: true }
+    const needsTime = line.beside !== null || phases.some((phase) => phase.length > 1)
+    const cure = needsTime ? { count: null } : { once: true }
     yield { why: `--count has no effect: without --once, ${ops[0]} creates as many as it can in its time`, cure }
   }
   if (size !== null && !ops.includes('put') && !stages.some(({ keys }) => 'ensure_objects' in keys)) {
@@ -471,7 +472,7 @@ function lossOf(phase: Phase): number {
 function* ofSupply(line: LoadLine, site: Site): Iterable<Fault> {
   const { count, ioRate, duration, warmup } = withDefaults(line, site)
   const rate = Math.max(0, ...(ioRate ?? []).filter((one) => typeof one === 'number'))
-  const seconds = ((duration ?? USUAL_DURATION_MS) + (warmup ?? 0)) / 1000
+  const seconds = ((duration ?? usualDurationOf(line)) + (warmup ?? 0)) / 1000
 
   for (const phase of line.phases.filter((one) => !runsOnce(one, line))) {
     // Later phases use what this one creates.

@@ -15,6 +15,7 @@ import type { ExecuteWork } from '../../../work/types.ts'
 import { simplest, sizesFor } from '../../arguments/block-sizes.ts'
 import type { LoadOp } from '../../arguments/load-values.ts'
 import { REQUEST_KEYS } from '../../arguments/set-keys.ts'
+import { timeText } from '../../arguments/timed-command.ts'
 import { cleanupLine, type Started } from '../../session/leftovers.ts'
 import type { SessionEnd } from '../../session/session.ts'
 import { adviceOnFill, type Target } from '../own-target.ts'
@@ -60,7 +61,10 @@ export function announcementOf(
   const places = aboutPlaces(line, targets, site, own, paced)
   const beside = aboutNeighbour(line, neighbour, site, stages, plan)
   const command = line.beforeEach === null ? [] : [`Before each step, this runs here: ${printable(line.beforeEach)}`]
-  return [places, ...aboutPacedWrites('load', line, site, paced), ...beside, ...command].join('\n')
+  const timed = line.during.map(
+    ({ atMs, text }) => `At ${timeText(atMs)} of each step, this runs here: ${printable(text)}`,
+  )
+  return [places, ...aboutPacedWrites('load', line, site, paced), ...beside, ...command, ...timed].join('\n')
 }
 
 /** Empty without `--beside`. */

@@ -9,6 +9,7 @@ import { listsNames } from '../../../work/operations.ts'
 import { type BlockShare, blockSizeText, sizesFor } from '../../arguments/block-sizes.ts'
 import type { ListFlag } from '../../arguments/load-command.ts'
 import { type LoadOp, type Phase, phaseText } from '../../arguments/load-values.ts'
+import { timeText } from '../../arguments/timed-command.ts'
 import { deviceFill, type Keys } from '../own-plan.ts'
 import { keptFolderOf } from './data-set.ts'
 import {
@@ -40,6 +41,13 @@ import type { SetupLanes } from './setup-lanes.ts'
 const MIB = 2 ** 20
 const USUAL_BLOCK_BYTES = { random: 4096, sequential: MIB }
 export const USUAL_DURATION_MS = 10_000
+/** A fault needs time to pass. */
+const AFTER_COMMAND_MS = 60_000
+
+/** Returns how long a timed phase runs without `--duration`. */
+export function usualDurationOf({ during }: LoadLine): number {
+  return during.length === 0 ? USUAL_DURATION_MS : Math.max(...during.map(({ atMs }) => atMs)) + AFTER_COMMAND_MS
+}
 
 const STEP_KEYS: Readonly<Record<ListFlag, string>> = {
   size: 'size',
@@ -331,6 +339,9 @@ export class StageWriter {
         ...(Object.keys(steps).length > 0 && { steps }),
         ...(dropsCache && { cache: 'drop' }),
         ...(line.beforeEach !== null && { before: [{ command: 'sh', args: ['-c', line.beforeEach] }] }),
+        ...(line.during.length > 0 && {
+          during: line.during.map(({ atMs, text }) => ({ at: timeText(atMs), command: 'sh', args: ['-c', text] })),
+        }),
         ...(overwritesFiles && { only_own_files: true }),
         workload,
       },
@@ -367,7 +378,7 @@ export class StageWriter {
     const repeated = repeat !== null && repeat > 1 && { repeat }
     if (!runsOnce(phase, this.#line)) {
       // Rounds have a length of their own. Only the repeats after them take the duration.
-      const ms = duration ?? (runsRounds(this.#line) && !repeated ? null : USUAL_DURATION_MS)
+      const ms = duration ?? (runsRounds(this.#line) && !repeated ? null : usualDurationOf(this.#line))
       const time = ms !== null && { duration: durationText(ms) }
       return { type: 'execute', ...time, ...(warmup && { warmup_period: durationText(warmup) }), ...repeated }
     }

@@ -4,6 +4,8 @@ import { settingText } from '../../../plan/language/set-flag.ts'
 import { commandLine } from '../../session/leftovers.ts'
 
 const CHARS_MAX = 4000
+/** Their values are shell commands. */
+const COMMAND_FLAGS = ['--before-each', '--during']
 
 /**
  * Returns the command line as results keep it: without private texts and logins, and cut if it is very long. `words`: all
@@ -11,8 +13,9 @@ const CHARS_MAX = 4000
  */
 export function typedLine(words: readonly string[]): string {
   const shown = words.map((word, at) => {
-    if (word.startsWith('--before-each=')) return '--before-each=...'
-    if (words[at - 1] === '--before-each') return '...'
+    const joined = COMMAND_FLAGS.find((flag) => word.startsWith(`${flag}=`))
+    if (joined !== undefined) return `${joined}=...`
+    if (COMMAND_FLAGS.includes(words[at - 1] ?? '')) return '...'
     if (word.startsWith('--set=')) return `--set=${shownSetting(word.slice('--set='.length))}`
     return words[at - 1] === '--set' ? shownSetting(word) : withoutLogin(word)
   })

@@ -2,7 +2,7 @@
 
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -12,6 +12,7 @@ import { z } from 'zod'
 import { hasRejoin, type Plan } from '../../../plan/mod.ts'
 import { makeFolder } from '../../../results/mod.ts'
 import { inputError } from '../../../shared/errors.ts'
+import { EXIT_TERMINATED } from '../../../shared/exit-codes.ts'
 import { orElse } from '../../../shared/io-errors.ts'
 import { localPath } from '../../../shared/schemes.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
@@ -83,6 +84,7 @@ export class LocalPeers {
   readonly #stopping = new AbortController()
   readonly #allEnded = Promise.withResolvers<void>()
   readonly #firstFailure = Promise.withResolvers<PeerFailure>()
+  #haveEnded = false
 
   constructor(options: LocalPeersOptions) {
     this.#options = options
@@ -100,7 +102,10 @@ export class LocalPeers {
     for (const name of this.#options.names) {
       this.#peers.push({ name, ended: this.#keepRunning(name, await this.#spawn(name)) })
     }
-    void Promise.all(this.#peers.map((peer) => peer.ended)).then(() => this.#allEnded.resolve())
+    void Promise.all(this.#peers.map((peer) => peer.ended)).then(() => {
+      this.#haveEnded = true
+      this.#allEnded.resolve()
+    })
   }
 
   /** Resolves when a peer couldn't start or crashed. The exit codes of a plan don't count. */
@@ -110,6 +115,17 @@ export class LocalPeers {
 
   get ended(): Promise<void> {
     return this.#allEnded.promise
+  }
+
+  /** Whether all processes have ended, and none will be started again. */
+  get haveEnded(): boolean {
+    return this.#haveEnded
+  }
+
+  /** Whether a process lives, but none has logged its start yet. On an overloaded host, that can take any time. */
+  get areStarting(): boolean {
+    const hasLogged = (name: string) => (statSync(this.logOf(name), { throwIfNoEntry: false })?.size ?? 0) > 0
+    return !this.#haveEnded && !this.#options.names.some(hasLogged)
   }
 
   /** Resolves after `ms` if no plan has started on the first peer by then. Otherwise it only resolves when all peers have ended. */
@@ -235,7 +251,7 @@ export class LocalPeers {
     if (words !== '') await writeFile(this.#wordsOf(name), `${words}\n`).catch(() => {})
 
     const isPlanned = this.#options.command.kill.length > 0 && signal === 'SIGKILL'
-    if (code === 2 || (code === null && !isPlanned)) {
+    if (code === 2 || code === EXIT_TERMINATED || (code === null && !isPlanned)) {
       const end = code ?? signal
       const what = end === null ? `${name} could not be started` : `${name} ended with ${end}`
       this.#firstFailure.resolve({ words: words === '' ? what : `${what}: ${words}`, exitCode: code === 2 ? 2 : 1 })

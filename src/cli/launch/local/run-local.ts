@@ -137,8 +137,8 @@ function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask
         names: task?.all ?? names,
         plan,
         failure,
-        session: { isPatient: false },
-        join: (stop) => join(run, secret, stop),
+        session: { children: { areAll: task === undefined, isAnyAlive: () => !peers.haveEnded } },
+        join: (stop) => join(run, peers, secret, stop),
         conclude: async (end) => end,
       }
     },
@@ -159,12 +159,18 @@ function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask
   }
 }
 
-async function join({ command, runId }: LocalRun, secret: Uint8Array | null, stop: Promise<unknown>): Promise<Mesh> {
+async function join(
+  { command, runId }: LocalRun,
+  peers: LocalPeers,
+  secret: Uint8Array | null,
+  stop: Promise<unknown>,
+): Promise<Mesh> {
   // These peers may all be starting on one busy CPU. If one of them fails, the search ends at once.
   const flags = { runId, secretFile: command.secretFile, noMdns: true, peer: [], wait: 4 * FIND_PEER_MS }
   const spinner =
     canRedraw(process.stderr) && !command.json ? showSpinner(process.stderr, 'waiting for the local peers') : null
-  return await joinAsClient(flags, secret, stop).finally(() => spinner?.close())
+  const isStarting = () => peers.areStarting
+  return await joinAsClient({ ...flags, isStarting }, secret, stop).finally(() => spinner?.close())
 }
 
 async function leave(peers: LocalPeers, names: readonly string[], leaving: Leaving): Promise<void> {

@@ -12,7 +12,7 @@ import { ownVersion } from '../../../shared/system/version.ts'
 import { AGENTS_MAX, run } from '../../arguments/command-table.ts'
 import { path } from '../../arguments/flags.ts'
 import { whyOf } from '../../session/last-lines.ts'
-import type { StopSignal } from '../../session/signals.ts'
+import type { StopReason } from '../../session/signals.ts'
 import { runOnLocalPeers } from './run-local.ts'
 
 export interface RunPlanOptions {
@@ -103,8 +103,8 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
     const progress = progressOf(view)
     if (progress !== null && !signal.aborted) await options.onProgress?.(progress)
   }
-  const stopped = Promise.withResolvers<StopSignal>()
-  const stop = () => stopped.resolve('SIGTERM')
+  const stopped = Promise.withResolvers<StopReason>()
+  const stop = () => stopped.resolve('program')
   signal.addEventListener('abort', stop)
   const end = await runOnLocalPeers(command, plan, null, {
     signals: { first: stopped.promise, second: new Promise(() => {}) },
@@ -113,7 +113,6 @@ export async function runPlan(file: string, options: RunPlanOptions = {}): Promi
         origin: { version: ownVersion(), label: options.label, ...(command.runId === null && { isNewRun: true }) },
       },
     },
-    stoppedBy: 'program',
     onView: (view) => void onView(view).catch((error) => thrown.abort(error)),
   }).finally(() => signal.removeEventListener('abort', stop))
   signal.throwIfAborted()

@@ -9,9 +9,9 @@ import { tellEnd } from '../../session/ending.ts'
 import { readEnvironment } from '../../session/env-file.ts'
 import { findPlan } from '../../session/find-plan.ts'
 import { checkOut } from '../../session/mounts.ts'
-import { followSession, QUIT_BY_HAND, type SessionEnd } from '../../session/session.ts'
+import { followSession, type SessionEnd } from '../../session/session.ts'
 import { newAftermath, withAddition } from '../../session/session-end.ts'
-import { type StopSignals, watchSignals } from '../../session/signals.ts'
+import { nextSignal, StoppedEarly, type StopSignals, watchSignals } from '../../session/signals.ts'
 import { say } from '../../terminal/say.ts'
 import { launcherOfRun } from '../launchers.ts'
 import { leaveAndTell } from '../leave-and-tell.ts'
@@ -56,7 +56,7 @@ export async function attachToRun(command: Options<'run'>, runId: string): Promi
   const signals = watchSignals()
   try {
     const servers = await startServers(command, signals.first)
-    if (servers === 'cancelled') return QUIT_BY_HAND.exit
+    if (servers === 'cancelled') throw new StoppedEarly(await signals.first)
     return await attachWith(launcher, { command, runId, state, signals, live, servers }).finally(() => servers?.close())
   } finally {
     await live?.close()
@@ -73,7 +73,9 @@ export async function attachWith(launcher: Launcher, attaching: Attaching): Prom
 
   const isListed = command.hosts !== null || command.hostsFile !== null
   const saved = !isListed && state?.site.kind === launcher.site.kind ? state : null
-  const found = await findRun(launcher, runId, saved)
+  const found = await Promise.race([findRun(launcher, runId, saved), attaching.signals.first])
+  if (typeof found === 'string') throw new StoppedEarly(found)
+
   try {
     const { targets, peers, silent } = found
     const answering = peers.filter(({ hasFiles }) => hasFiles)
@@ -109,7 +111,7 @@ async function followToEnd(launcher: Launcher, attached: Attached): Promise<numb
     return end.exit
   }
 
-  const [looseEnds, aftermath, quit] = [LooseEnds.of(end), newAftermath(), signals.next()]
+  const [looseEnds, aftermath, quit] = [LooseEnds.of(end), newAftermath(), nextSignal()]
   const left = forgetGone(runId, found).then(() => run.leave({ started: 'yes', end, quit, looseEnds, aftermath }))
   const whole = await leaveAndTell(end, { left, aftermath, looseEnds, quit }, (told) => tell(told, launcher, attached))
   await live?.linger(whole, signals.first)

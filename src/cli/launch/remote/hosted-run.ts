@@ -13,8 +13,9 @@ import { fewAtOnce } from '../../../shared/few-at-once.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { joinAsClient } from '../../session/mesh-options.ts'
 import { removePartialFolders, withLossInPartial } from '../../session/partial-results.ts'
-import { QUIT_BY_HAND, type SessionEnd, type SessionOptions } from '../../session/session.ts'
-import { withAddition } from '../../session/session-end.ts'
+import type { SessionEnd, SessionOptions } from '../../session/session.ts'
+import { NO_RESULTS, OUT_OF_REACH, quitBy, withAddition } from '../../session/session-end.ts'
+import type { StopReason } from '../../session/signals.ts'
 import { say } from '../../terminal/say.ts'
 import { FIND_PEER_MS } from '../flow.ts'
 import type { Leaving } from '../leave.ts'
@@ -45,14 +46,7 @@ const GROUP_MIN = 2
 const FETCHED_ELSEWHERE = 'The hosts no longer have its files: another "paceline run --attach" may have fetched them'
 
 /** The end for a command that has heard no agent. */
-export const UNHEARD: SessionEnd = {
-  ...QUIT_BY_HAND,
-  status: 'lost',
-  reason: '',
-  ending: null,
-  exit: EXIT_OUT_OF_REACH,
-  mayGoOn: true,
-}
+export const UNHEARD: SessionEnd = { ...NO_RESULTS, ...OUT_OF_REACH, reason: '', ending: null }
 
 export interface HostedRunOptions extends Omit<RunOnHosts, 'gone'> {
   /** All hosts of the run. */
@@ -93,9 +87,8 @@ export class HostedRun {
   }
 
   /** The options for the session that follows the plan. That session waits for silent agents until the lookout gives up. */
-  get session(): Required<Pick<SessionOptions, 'isPatient' | 'cutOff' | 'onHeard' | 'onView'>> {
+  get session(): Required<Pick<SessionOptions, 'cutOff' | 'onHeard' | 'onView'>> {
     return {
-      isPatient: true,
       cutOff: this.#lookout.outcome.then((outcome) =>
         outcome === 'over' && this.#hasHeardAll() ? 'ended' : 'unreachable',
       ),
@@ -160,10 +153,10 @@ export class HostedRun {
   }
 
   /** Completes the end that a session has heard with what the hosts and the launcher know. `quit` ends the wait for them. */
-  async conclude(heard: SessionEnd, quit: Promise<unknown>): Promise<SessionEnd> {
+  async conclude(heard: SessionEnd, quit: Promise<StopReason>): Promise<SessionEnd> {
     this.#restarts?.stop()
     try {
-      const cancelled = quit.then(() => ({ ...QUIT_BY_HAND, plan: heard.plan, results: heard.results }))
+      const cancelled = quit.then((reason) => ({ ...quitBy(reason), plan: heard.plan, results: heard.results }))
       const end = (await this.#mayKnowMore(heard)) ? await Promise.race([this.#endOnHosts(heard), cancelled]) : heard
       const exit = this.#isStopWanted && end.exit !== 0 ? exitAfterSignal(end.exit) : end.exit
       return await this.#withCause(await withLossInPartial({ ...end, exit }))

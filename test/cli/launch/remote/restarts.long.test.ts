@@ -10,8 +10,7 @@ import { leaveHosts } from '../../../../src/cli/launch/remote/leave-hosts.ts'
 import { installProgram, programFor } from '../../../../src/cli/launch/remote/program.ts'
 import { Restarts } from '../../../../src/cli/launch/remote/restarts.ts'
 import { needsOf, startPeer } from '../../../../src/cli/launch/remote/start-peer.ts'
-import { QUIT_BY_HAND } from '../../../../src/cli/session/session.ts'
-import { newAftermath } from '../../../../src/cli/session/session-end.ts'
+import { newAftermath, quitBy } from '../../../../src/cli/session/session-end.ts'
 import type { PeerInfo } from '../../../../src/mesh/mod.ts'
 import { parsePlan } from '../../../../src/plan/mod.ts'
 import { FakeHost, FakeLauncher, TARGETS } from '../fake-launcher.ts'
@@ -96,7 +95,7 @@ stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 
     const run = { runId: 'run', launcher, out: dir, ownFolders: [], silent: [], gone: restarts.emptied() }
     await leaveHosts(peers, run, {
       started: 'yes',
-      end: { ...QUIT_BY_HAND, results: { dir }, isWhole: true },
+      end: { ...quitBy('SIGINT'), results: { dir }, isWhole: true },
       quit: null,
       aftermath: newAftermath(),
     })

@@ -1,0 +1,114 @@
+/** Advises the `--set` that an unknown flag stands for, but only after trying it on the plan of the line. */
+
+import { stat } from 'node:fs/promises'
+import { NO_FILE, planOfText, readPlanFile, skippedTypes } from '../../plan/mod.ts'
+import { PacelineError, usageError } from '../../shared/errors.ts'
+import { parseCommandLine, UnknownKeyFlag } from '../arguments/parse-arguments.ts'
+import type { KeySetting } from '../arguments/set-keys.ts'
+import { whileAnswering } from '../session/mounts.ts'
+import { checkedPlan } from './load/checked-plan.ts'
+import { checkLine } from './load/refusals.ts'
+import { chooseTargets, siteOf } from './load/site.ts'
+import { stagesOfLine } from './load/translate.ts'
+import { CLEANUP, planText } from './own-plan.ts'
+import { folderOf } from './own-target.ts'
+
+type Environment = Parameters<typeof parseCommandLine>[1]
+
+type Trial =
+  /** `settings`: one for each unknown flag of the line. */
+  | { readonly is: 'accepted'; readonly settings: readonly KeySetting[] }
+  | { readonly is: 'refused'; readonly why: string }
+  /** The plan is in a pipe, or there is no target to try it on. */
+  | { readonly is: 'unknown' }
+
+/** Each further flag multiplies the trials. */
+const FLAGS_MAX = 6
+
+/** Returns the refusal of an unknown flag: with the `--set` that the line accepts in its place, or with the reason why it accepts none. */
+export async function withTriedAdvice(error: UnknownKeyFlag, env: Environment): Promise<PacelineError> {
+  const trial = await tryInstead(error, env, 1)
+  switch (trial.is) {
+    case 'accepted': {
+      const others = trial.settings.length > 1 ? ', in place of it and the other unknown flags' : ''
+      return usageError(`${error.fault}: use ${trial.settings.map(({ shown }) => shown).join(' ')}${others}`)
+    }
+    case 'refused':
+      return usageError(`${error.fault}. With the plan key in its place, the line is refused too:\n${trial.why}`)
+    case 'unknown':
+      return error
+  }
+}
+
+/** Tries the settings in turn. If all are refused, the reason is that of the first, which is the most likely. */
+async function tryInstead({ guesses }: UnknownKeyFlag, env: Environment, flags: number): Promise<Trial> {
+  let first: Trial | undefined
+  for (const { setting, argv } of guesses) {
+    const trial = await tryLine(argv, env, flags)
+    if (trial.is === 'accepted') return { is: 'accepted', settings: [setting, ...trial.settings] }
+
+    // The user hasn't typed that `--set`, and must not take it for advice.
+    first ??=
+      trial.is === 'refused'
+        ? { ...trial, why: trial.why.replaceAll(`--set ${setting.key}:`, `${setting.key}:`) }
+        : trial
+  }
+  return first ?? { is: 'unknown' }
+}
+
+async function tryLine(argv: readonly string[], env: Environment, flags: number): Promise<Trial> {
+  try {
+    return (await checkPlanOf(argv, env)) ? { is: 'accepted', settings: [] } : { is: 'unknown' }
+  } catch (error) {
+    if (error instanceof UnknownKeyFlag)
+      return flags < FLAGS_MAX ? await tryInstead(error, env, flags + 1) : { is: 'unknown' }
+    if (error instanceof PacelineError) return { is: 'refused', why: error.message }
+    throw error
+  }
+}
+
+/** Checks the plan of a line without writing anything. Throws as the command would, and returns false if it can't get at the plan. */
+async function checkPlanOf(argv: readonly string[], env: Environment): Promise<boolean> {
+  const line = parseCommandLine(argv, env)
+  switch (line.name) {
+    case 'run':
+    case 'submit':
+    case 'validate': {
+      const { plan, set } = line.options
+      // Reading a pipe may wait forever.
+      if (plan === null || !(await isFile(plan))) return false
+      await readPlanFile(plan, skippedTypes(line.options), null, set)
+      return true
+    }
+    case 'load': {
+      const { targets, neighbour, agents } = await chooseTargets(line.options)
+      const site = siteOf(line.options, targets, agents, neighbour)
+      checkLine(line.options, site)
+      await checkedPlan(line.options, site, stagesOfLine(line.options, site))
+      return true
+    }
+    case 'profile':
+    case 'check':
+    case 'diagnose':
+    case 'accept': {
+      const { target, set } = line.options
+      if (target === null) return false
+      await planOfText(standInPlan(line.name, target), NO_FILE, [], null, set)
+      return true
+    }
+    default:
+      return false
+  }
+}
+
+async function isFile(file: string): Promise<boolean> {
+  const looking = stat(file).catch(() => null)
+  return (await whileAnswering(file, looking))?.isFile() === true
+}
+
+/** These commands probe their target before they make their plan. Their keys are about requests, so any plan with puts takes the same. */
+function standInPlan(verb: string, target: string): string {
+  const place = `${(folderOf(verb, target, true) ?? target).replace(/\/+$/, '')}/`
+  const put = { type: 'execute', duration: '1s', workload: [{ op: 'put', path: 'objects/', size: '1MiB' }] }
+  return planText(verb, { target: place }, [put, CLEANUP])
+}
