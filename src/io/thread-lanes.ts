@@ -14,6 +14,7 @@ import { type AgentCause, causeOf } from '../work/results/causes.ts'
 import { OutageTracker } from '../work/results/outages.ts'
 import type { CleanupWork, ExecuteWork, Works } from '../work/types.ts'
 import { ContentPools } from './contents/content.ts'
+import { deleteByName, unsurePrepared } from './kinds/cleanup/by-name.ts'
 import { removeFolders } from './kinds/cleanup/empty-folders.ts'
 import { finishCleanup } from './kinds/cleanup/hidden-objects.ts'
 import { CleanupLane, describeCleanup } from './kinds/cleanup/lane.ts'
@@ -251,7 +252,7 @@ function openJob(job: Job, stores: Stores): JobState {
     endpoints: isWorkload(job.work) && job.work.endpoints !== undefined ? new EndpointCounts(job.work.endpoints) : null,
     firstBytes: job.remote === null ? null : new FirstBytes(),
     pools: new ContentPools(nativeFill()),
-    putNotes: { suspects: [], reads: [], hasListedAll: false },
+    putNotes: { suspects: [], reads: [], foundByName: 0, unlisted: 0, hasListedAll: false },
   }
 }
 
@@ -386,9 +387,10 @@ async function runTogether(state: JobState, lanes: readonly CreatedLane[], threa
 /** Removes folders if this is the last thread: until then, others may still delete files in them. */
 async function endCleanup(lane: LaneContext, work: CleanupWork, lanes: number, notes: AgentCause[]): Promise<void> {
   if (Atomics.add(lane.control, CONTROL.ENDED_LANES, lanes) + lanes !== lane.job.lanes) return
-  await rollOf(lane)?.confirmAbsent()
 
   const owned = new Ownership([work], lane.job.context)
+  await rollOf(lane)?.deleteUnlisted(owned)
+  await deleteByName(lane, unsurePrepared(lane, work))
   removeFolders(lane, work, owned)
   notes.push(...(await finishCleanup(lane, work, owned)))
 }

@@ -46,11 +46,11 @@ export function loadOnBucket(line: string, storage: Storage = {}): Promise<Outco
   return onBucket(storage, (cluster, endpoint) => load(cluster, `s3://bucket ${line} --endpoint ${endpoint}`))
 }
 
-/** Runs a plan with these stages on two agents. */
-export function runOnBucket(stages: readonly object[], storage: Storage = {}): Promise<Outcome> {
+/** Runs a plan with these stages and other `keys` on two agents. */
+export function runOnBucket(stages: readonly object[], storage: Storage = {}, keys: object = {}): Promise<Outcome> {
   return onBucket(storage, (cluster, endpoint) => {
     const file = path.join(cluster.folder, 'plan.yaml')
-    writeFileSync(file, JSON.stringify({ target: 's3://bucket/', stages }))
+    writeFileSync(file, JSON.stringify({ target: 's3://bucket/', stages, ...keys }))
     return command(cluster, ['run', file, '--agents', '2', '--endpoint', endpoint])
   })
 }

@@ -1,15 +1,26 @@
 /** What was put must be there: faulty storage gets DATA LOST, and storage that only looks faulty doesn't. */
 
-import type { ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { describe, expect, it } from 'vitest'
 import { endOf } from '../../src/report/causes/plan-end.ts'
-import { FAULTS, type Fault, isData, loadOnBucket, loadOnFolder, type Outcome, runOnBucket } from './faulty-puts.ts'
+import {
+  FAULTS,
+  type Fault,
+  isData,
+  loadOnBucket,
+  loadOnFolder,
+  type Outcome,
+  runOnBucket,
+  type Storage,
+} from './faulty-puts.ts'
 
 const EXIT_DATA_LOST = 8
 const CODES: Readonly<Record<Fault, string>> = { drop: 'PUTS_LOST', shorten: 'PUTS_DAMAGED', zero: 'PUTS_DAMAGED' }
 const MIX = 'get:45,stat:30,put:15,delete:10 --count 60 --duration 2s --io-rate 100 --concurrency 2'
 
 const CLEANUP = { type: 'cleanup' }
+const COMMAND = { name: 'restart', type: 'custom', command: 'true' }
+const MANY_SHARDS = { prepare: { key_prefix_shards: 300 } }
 const preparing = (keys: object = {}) => ({
   type: 'prepare',
   ensure_objects: [{ base_uri: 'old/', count: 40, size: 8192 }],
@@ -30,6 +41,15 @@ function refuse(response: ServerResponse, status: number, code: string): true {
   return true
 }
 
+const isRead = (request: IncomingMessage): boolean => isData(request) && ['GET', 'HEAD'].includes(request.method ?? '')
+
+/** Announces a lifecycle rule, as S3 does. */
+function expiringIn(seconds: number): NonNullable<Storage['intercept']> {
+  const date = new Date(Date.now() + seconds * 1000).toUTCString()
+  return (request, response) =>
+    void (isData(request) && response.setHeader('X-Amz-Expiration', `expiry-date="${date}", rule-id="1"`))
+}
+
 function expectLoss({ code, summary, codes, left }: Outcome, cause: string): void {
   expect({ code, verdict: summary.verdict, codes, left }).toEqual({
     code: EXIT_DATA_LOST,
@@ -43,7 +63,7 @@ it('a bucket that drops one put in ten has lost data, and the cleanup goes on', 
   const outcome = await loadOnBucket('put --once --count 200', { fault: 'drop', every: 10 })
   expectLoss(outcome, 'PUTS_LOST')
   expect(outcome.summary.checks.find(({ name }) => name === 'no_loss')?.text).toMatch(
-    /: s3:\/\/bucket\/.*obj_.*lacks 20 in all, but Paceline only asks for a few/,
+    /At least 20 objects are gone .*: s3:\/\/bucket\/.*obj_/,
   )
 })
 
@@ -304,19 +324,73 @@ describe('no false loss', { tags: ['soak'] }, () => {
         },
       },
     )
-    expect(codes).toEqual(['PUTS_UNCHECKED'])
+    expect(codes).toEqual(['PUTS_FOUND'])
   })
 
-  it('objects with an announced expiry may be gone', async () => {
-    const outcome = await loadOnBucket('put --once --count 20', {
+  it('objects may be gone after their announced date', async () => {
+    const outcome = await loadOnBucket('put get --once --count 20', {
       fault: 'drop',
-      intercept: (request, response) => void (isData(request) && response.setHeader('X-Amz-Expiration', 'rule-id="1"')),
+      every: 2,
+      intercept: expiringIn(0),
     })
     expect([outcome.code, outcome.codes]).toEqual([0, ['PUTS_UNCHECKED']])
   })
 
-  it('a command may have removed them', async () => {
-    const outcome = await loadOnBucket('put --once --count 20 --repeat 2 --before-each true', { fault: 'drop' })
-    expect([outcome.code, outcome.codes]).toEqual([0, ['PUTS_UNCHECKED']])
+  it('a command and many shards leave the check on', async () => {
+    const { code, codes, left } = await runOnBucket([PUTS, COMMAND, CLEANUP], {}, MANY_SHARDS)
+    expect({ code, codes, left }).toEqual({ code: 0, codes: ['PUTS_FOUND'], left: [] })
+  })
+})
+
+describe('puts are counted', () => {
+  const textOf = ({ summary }: Outcome): string | undefined =>
+    summary.checks.find(({ causes }) => causes.some(({ code }) => code === 'PUTS_MISSING'))?.text
+
+  it('after a command, which may have removed them', async () => {
+    const outcome = await runOnBucket([PUTS, COMMAND, CLEANUP], { fault: 'drop', every: 2 })
+    expect([outcome.summary.verdict, outcome.codes, outcome.left]).toEqual(['doubtful', ['PUTS_MISSING'], []])
+    expect(textOf(outcome)).toMatch(/40 objects that the run had put are missing: .* or a command of the plan/)
+  })
+
+  describe('also', { tags: ['soak'] }, () => {
+    it('with --before-each', async () => {
+      const outcome = await loadOnBucket('put --once --count 20 --repeat 2 --before-each true', { fault: 'drop' })
+      expect([outcome.summary.verdict, outcome.codes]).toEqual(['doubtful', ['PUTS_MISSING']])
+    })
+
+    it('before their announced date', async () => {
+      expectLoss(
+        await loadOnBucket('put --once --count 20', { fault: 'drop', intercept: expiringIn(3600) }),
+        'PUTS_LOST',
+      )
+    })
+
+    it('in many shards', async () => {
+      expectLoss(await runOnBucket([PUTS, CLEANUP], { fault: 'drop', every: 10 }, MANY_SHARDS), 'PUTS_LOST')
+    })
+
+    it('if the storage refuses to say whether it has them', async () => {
+      const outcome = await loadOnBucket('put --once --count 20', {
+        fault: 'drop',
+        every: 10,
+        intercept: (request, response) => isRead(request) && refuse(response, 403, 'AccessDenied'),
+      })
+      expect(textOf(outcome)).toMatch(/^2 objects that the run had put are missing from the listing/)
+    })
+
+    it('if two agents have deleted most of them', async () => {
+      const deletes = working('deletes', { op: 'delete', path: 'new/' }, { type: 'hybrid', expected_tasks: 30 })
+      let deleted = 0
+      const outcome = await runOnBucket([PUTS, deletes, CLEANUP], {
+        intercept(request, response, { objects }) {
+          if (request.method !== 'DELETE' || !isData(request)) return false
+          objects.delete(request.url?.replace('/bucket/', '') ?? '')
+          if (++deleted === 60) for (const key of objects.keys()) if (key.includes('obj_')) objects.delete(key)
+          response.writeHead(204).end()
+          return true
+        },
+      })
+      expect(textOf(outcome)).toMatch(/^20 objects that the run had put are missing/)
+    })
   })
 })

@@ -1,10 +1,20 @@
-/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses] [--before] [--fault F [--every N] | --zeroed-sets | --trouble]: plays generated plans, by default through real nodes. */
+/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses] [--before] [--fault F [--every N] | --forget | --zeroed-sets | --trouble | --odd KIND]: plays generated plans, by default through real nodes. */
 
 import { parseArgs } from 'node:util'
 import type { Case } from './case.ts'
 import { describeCase, describeFinding, describeRun } from './describe.ts'
 import { generate } from './generator/generate.ts'
-import { checksAllPuts, checksPrepared, playWithFault, playWithTrouble, playWithZeroedSets } from './nodes/lost-puts.ts'
+import {
+  checksAllPuts,
+  checksPrepared,
+  hasPuts,
+  MOMENTS,
+  playForgetting,
+  playWithFault,
+  playWithTrouble,
+  playWithZeroedSets,
+} from './nodes/lost-puts.ts'
+import { fitsOddity, ODDITIES, playOnOddStorage } from './nodes/odd-storage.ts'
 import { play } from './nodes/play.ts'
 import { useProfiles } from './nodes/profiles.ts'
 import { FAULTS } from './nodes/site.ts'
@@ -30,7 +40,11 @@ const { values: flags } = parseArgs({
     // Damages puts, which must be noticed. It leaves out the plans that can't be sure to.
     fault: { type: 'string' },
     every: { type: 'string', default: '1' },
-    // Lets buckets fail, lag or refuse reads, and only looks for a false loss.
+    // The storage forgets all puts: at once with an even seed, and at a command with an odd one. No run may pass.
+    forget: { type: 'boolean', default: false },
+    // Healthy storage with one of ODDITIES. It leaves out the sites that can't have it.
+    odd: { type: 'string' },
+    // Lets buckets fail or refuse reads, and only looks for a false loss.
     trouble: { type: 'boolean', default: false },
     /** Only the seeds whose cleanup must notice prepared objects of zeros, on storage that has those. */
     'zeroed-sets': { type: 'boolean', default: false },
@@ -40,6 +54,9 @@ const { values: flags } = parseArgs({
 
 const fault = FAULTS.find((one) => one === flags.fault)
 if (fault !== flags.fault) throw new Error(`--fault must be one of ${FAULTS.join(', ')}`)
+
+const oddity = ODDITIES.find((one) => one === flags.odd)
+if (oddity !== flags.odd) throw new Error(`--odd must be one of: ${ODDITIES.join(', ')}`)
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`)
@@ -51,15 +68,19 @@ function numberOf(flag: 'seed' | 'from' | 'count' | 'jobs' | 'every'): number {
   return number
 }
 
+/** Returns null if the flags ask for plain storage. */
+function playOnSpecialStorage(given: Case): Promise<Finding[]> | null {
+  if (flags['zeroed-sets']) return playWithZeroedSets(given)
+  if (flags.trouble) return playWithTrouble(given)
+  if (flags.forget) return playForgetting(given, MOMENTS[given.seed % 2] ?? 'at once')
+  if (oddity !== undefined) return playOnOddStorage(given, oddity)
+  return fault === undefined ? null : playWithFault(given, fault, numberOf('every'))
+}
+
 async function examine(given: Case): Promise<{ first: Finding | undefined; details: string }> {
   try {
-    if (flags['zeroed-sets']) return { first: (await playWithZeroedSets(given))[0], details: describeCase(given) }
-    if (fault !== undefined || flags.trouble) {
-      const [first] = await (fault === undefined
-        ? playWithTrouble(given)
-        : playWithFault(given, fault, numberOf('every')))
-      return { first, details: describeCase(given) }
-    }
+    const special = playOnSpecialStorage(given)
+    if (special !== null) return { first: (await special)[0], details: describeCase(given) }
 
     const evidence = await (flags.pure ? playPure(given) : play(given))
     const findings = judge(given, evidence)
@@ -99,6 +120,8 @@ const chosen =
 const seeds = chosen
   .filter((seed) => fault === undefined || checksAllPuts(generate(seed)))
   .filter((seed) => !flags['zeroed-sets'] || checksPrepared(generate(seed)))
+  .filter((seed) => !flags.forget || hasPuts(generate(seed)))
+  .filter((seed) => oddity === undefined || fitsOddity(generate(seed), oddity))
   .filter((seed) => !flags.losses || generate(seed).loss !== undefined)
   .filter((seed) => !flags.before || generate(seed).plan.stages.some(({ before }) => before !== undefined))
 const jobs = numberOf('jobs')

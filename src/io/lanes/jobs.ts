@@ -1,6 +1,6 @@
 /** Messages between the engine and its lane threads. */
 
-import type { Acknowledged } from '../../work/inventory/acknowledged.ts'
+import type { Acknowledged, OrphanLane } from '../../work/inventory/acknowledged.ts'
 import type { Leftovers, Source } from '../../work/inventory/sources.ts'
 import type { JobPosition } from '../../work/lanes/job-positions.ts'
 import type { LaneWork } from '../../work/lanes/lane-plan.ts'
@@ -115,16 +115,20 @@ export interface GatewayLoads {
   readonly tickets: Int32Array
 }
 
-/** What the lanes of a cleanup need to check the agent's puts. */
+/** What the lanes of a cleanup need to find all puts of the agent, whatever the listings show. */
 export interface PutRoll {
   readonly acknowledged: Acknowledged
   /** See `RollCall`. */
   readonly memory: Int32Array
+  readonly orphans: readonly OrphanLane[]
+  /** See `OrphanCall`. */
+  readonly orphanMemory: Int32Array
+  /** False with `check_puts: false`: the agent's own puts are only deleted. */
+  readonly checks: boolean
   /** With the credentials of the writers, which may differ from those of the cleanup. */
   readonly remote: RemoteSettings | null
   readonly lease: SharedLease
-  /** The sample has confirmed such a fault already, so the lanes needn't wait for another one. */
-  readonly hasLost: boolean
+  /** The sample has confirmed a wrong size or content already, so the lanes needn't wait for another one. */
   readonly hasDamaged: boolean
 }
 
@@ -134,6 +138,9 @@ export interface PutNotes {
   readonly suspects: string[]
   /** What a cleanup has read back. */
   readonly reads: ReadBack[]
+  /** The puts that its listings lacked: those that it has found by their names, and those that had to exist and weren't found. */
+  foundByName: number
+  unlisted: number
   /** All lanes of a cleanup have come to the end of their listings. */
   hasListedAll: boolean
 }

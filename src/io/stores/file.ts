@@ -184,9 +184,13 @@ export class FileStore implements QueueStore {
     }
   }
 
+  remove(ref: ObjectRef): void {
+    unlinkSync(this.#pathOf(ref))
+  }
+
   /** Removes a file if it can: the error that left it incomplete has been reported. */
   discard(ref: ObjectRef): void {
-    orElse(() => unlinkSync(this.#pathOf(ref)), undefined)
+    orElse(() => this.remove(ref), undefined)
   }
 
   /** Folders whose names begin with `start`, as paths below the base. Their subfolders come before them. */

@@ -117,8 +117,8 @@ export interface StorageAccess {
    * A cleanup needs it if it may not list uploads.
    */
   readonly openUploads?: Int32Array
-  /** One flag in shared memory, which is set if an answer announces that its object expires. A missing object then proves no loss. */
-  readonly expiries?: Int32Array
+  /** One date in shared memory: the earliest at which an answer has said that its object expires, by the engine's clock, ms. */
+  readonly expiry?: Float64Array
   /** Ends the wait for credentials. */
   readonly closing?: AbortSignal
 }
@@ -129,11 +129,11 @@ export interface StorageAccess {
  */
 export async function settingsFor(
   uris: readonly string[],
-  { containment, endpoint, openUploads, expiries, closing }: StorageAccess,
+  { containment, endpoint, openUploads, expiry, closing }: StorageAccess,
   options: StoreOptions = {},
 ): Promise<RemoteSettings> {
   const settings = await readSettings(uris, endpoint, options, containment, closing)
-  return settings.map((one) => ({ ...one, access: { ...one.access, openUploads, expiries } }))
+  return settings.map((one) => ({ ...one, access: { ...one.access, openUploads, expiry } }))
 }
 
 /** Warnings about the connections to the servers of these URIs: certificates that this node doesn't check, and proxies. */

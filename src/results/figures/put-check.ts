@@ -9,7 +9,7 @@ interface AgentCheck extends PutCheck {
   readonly agent: string
 }
 
-/** Returns the causes for the puts that an iteration has checked: lost, damaged, unchecked or found. */
+/** Returns the causes for the puts that an iteration has checked: lost, damaged, missing, unchecked or found. */
 export function putCheckIn(stage: StageRecord): Cause[] {
   const { decision, unilateral, members } = stage
   const excluded = decision?.kind === 'release' ? decision.excluded.filter(({ reason }) => reason !== 'failed') : []
@@ -21,7 +21,7 @@ export function putCheckIn(stage: StageRecord): Cause[] {
     return [wasLeft ? { agent, doubt: 'agent' } : { ...putCheck, agent }]
   })
 
-  const faults = [faultOf('lost', checks), faultOf('damaged', checks)].filter((one) => one !== null)
+  const faults = faultsIn(checks, members.length)
   if (faults.length > 0 || checks.every(({ expected, doubt }) => (expected ?? doubt) === undefined)) return faults
 
   const { doubt = excluded.length > 0 ? 'agent' : undefined, error } =
@@ -35,19 +35,50 @@ export function putCheckIn(stage: StageRecord): Cause[] {
   const count = sum(checks, ({ expected = 0 }) => expected)
   if (lacksObjects || count === 0 || stage.agents.length < members.length) return []
 
-  return [causeOf('PUTS_FOUND', { count, verified: sum(checks, ({ verified = 0 }) => verified) })]
+  const verified = sum(checks, (check) => check.verified ?? 0)
+  const foundByName = sum(checks, (check) => check.foundByName ?? 0)
+  return [causeOf('PUTS_FOUND', { count, verified, ...(foundByName > 0 && { foundByName }) })]
 }
 
-function faultOf(kind: 'lost' | 'damaged', checks: readonly AgentCheck[]): Cause | null {
-  const own = checks.filter((check) => check[kind] !== undefined)
-  if (own.length === 0) return null
+function faultsIn(checks: readonly AgentCheck[], members: number): Cause[] {
+  const proven = checks.filter(({ suspect }) => suspect === undefined)
+  const lost = confirmedIn(proven, ['lost'])
+  const damaged = confirmedIn(proven, ['damaged'])
 
-  const count = sum(own, (check) => check[kind]?.count ?? 0)
-  const named = own.flatMap((check) => check[kind]?.examples ?? []).slice(0, EXAMPLES_MAX)
-  const values = { count, examples: named.join(', ') + (count > named.length ? ', …' : '') }
-  const about = { agents: own.map(({ agent }) => agent) }
-  if (kind === 'damaged') return causeOf('PUTS_DAMAGED', values, about)
-
+  const causes: Cause[] = []
   const unlisted = sum(checks, (check) => check.unlisted ?? 0)
-  return causeOf('PUTS_LOST', { ...values, ...(unlisted > count && { unlisted }) }, about)
+  if (lost !== null) {
+    const values = { ...lost.values, ...(unlisted > lost.values.count && { unlisted }) }
+    causes.push(causeOf('PUTS_LOST', values, lost.about))
+  }
+  if (damaged !== null) causes.push(causeOf('PUTS_DAMAGED', damaged.values, damaged.about))
+  if (causes.length > 0) return causes
+
+  // An agent may have deleted the objects of another, so the balance needs them all.
+  const balances = checks.flatMap(({ balance }) => balance ?? [])
+  const missing = Math.max(unlisted, balances.length === members ? sum(balances, (one) => one) : 0)
+
+  const confirmed = confirmedIn(checks, ['lost', 'damaged'])
+  const suspect = checks.find((check) => check.suspect !== undefined)?.suspect
+  if (confirmed === null)
+    return missing > 0 ? [causeOf('PUTS_MISSING', { count: missing, ...(suspect && { suspect }) })] : []
+
+  const differing = sum(checks, (check) => check.damaged?.count ?? 0)
+  const count = Math.max(missing, confirmed.values.count - differing)
+  const values = { ...confirmed.values, count, ...(differing > 0 && { differing }), ...(suspect && { suspect }) }
+  return [causeOf('PUTS_MISSING', values, confirmed.about)]
+}
+
+/** Adds up the objects that the agents have confirmed as faulty in these ways. Null if there are none. */
+function confirmedIn(checks: readonly AgentCheck[], kinds: readonly ('lost' | 'damaged')[]) {
+  const faultsOf = (check: AgentCheck) => kinds.flatMap((kind) => check[kind] ?? [])
+  const faults = checks.flatMap(faultsOf)
+  if (faults.length === 0) return null
+
+  const count = sum(faults, (fault) => fault.count)
+  const named = faults.flatMap(({ examples }) => examples).slice(0, EXAMPLES_MAX)
+  return {
+    values: { count, examples: named.join(', ') + (count > named.length ? ', …' : '') },
+    about: { agents: checks.filter((check) => faultsOf(check).length > 0).map(({ agent }) => agent) },
+  }
 }

@@ -123,7 +123,7 @@ function isLoss(cause: Cause): boolean {
 }
 
 function isAboutStorage(cause: Cause, { promises = [] }: Pick<StageOutline, 'promises'>): boolean {
-  if (isLoss(cause) || cause.code === 'WRONG_DATA_UNSURE' || cause.code === 'OBJECTS_MISSING') return true
+  if (isLoss(cause) || ['WRONG_DATA_UNSURE', 'OBJECTS_MISSING', 'PUTS_MISSING'].includes(cause.code)) return true
   return resultOf(cause) === 'broken' && ['no_errors', 'no_pause', ...promises].includes(cause.check ?? '')
 }
 

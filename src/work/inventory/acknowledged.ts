@@ -21,8 +21,12 @@ export interface LanePuts {
   readonly first: number
   readonly end: number
   readonly failed: readonly number[]
+  /** The lane has sent no put with this number, or a higher one. */
+  readonly triedEnd: number
   /** A workload that may delete them has read a sample first. */
   readonly wasSampled?: true
+  /** That workload's listing has shown them all, so a later listing only lacks those that are deleted. */
+  readonly wasListed?: true
 }
 
 /** The same, with what later stages may have done to them. */
@@ -32,6 +36,9 @@ export interface CheckedPuts extends LanePuts {
   /** Writes of blocks may have changed their contents. */
   readonly mayBeRewritten: boolean
 }
+
+/** A lane of a process that can't tell how far it has come: it was lost, or ran an earlier attempt. It may not have put at all. */
+export type OrphanLane = Pick<LanePuts, 'op' | 'lane' | 'tag' | 'profile'>
 
 /** What one agent can check. Plain data, for threads. */
 export interface Acknowledged {
@@ -72,29 +79,55 @@ export function stretchesOf(total: number, most: number): { first: number; count
   })
 }
 
+/** Returns the folder and the path of a lane's put. */
+export function addressOf({ op, lane, tag }: OrphanLane, number: number): { folder: string; path: string } {
+  const places = patternsOf(op)
+  const { folder = '', prefix = '' } = places[(lane + number) % places.length] ?? {}
+  return { folder, path: putPath(prefix + tag, number, op) }
+}
+
+/** Splits the path or URI of a put into its lane's tag and its number. `start` begins the tag. Null for any other name. */
+export function parsePutName(path: string, start: string): { tag: string; number: number } | null {
+  const cut = path.lastIndexOf('_') + 1
+  const number = Number(path.slice(cut))
+  return cut < path.length && Number.isInteger(number)
+    ? { tag: path.slice(path.lastIndexOf(start), cut), number }
+    : null
+}
+
+/** Tells whether the storage has acknowledged a put, and its lane hasn't deleted it. */
+export function hasSucceeded({ lane, number }: NumberedPut): boolean {
+  return number >= lane.first && number < lane.end && !lane.failed.includes(number)
+}
+
 /** Finds an agent's successful puts by their names, and computes their places, sizes and contents. */
 export class OwnPuts {
   readonly agentTag: string
   /** The lanes whose objects must all exist. */
   readonly sure: readonly CheckedPuts[]
+  readonly lanes: readonly CheckedPuts[]
   readonly #all: Acknowledged
   readonly #byTag: ReadonlyMap<string, CheckedPuts>
 
   constructor(all: Acknowledged) {
     this.#all = all
     this.agentTag = putNames(all.context, all.context.agent).agentTag
+    this.lanes = all.lanes
     this.sure = all.lanes.filter(({ mayBeDeleted }) => !mayBeDeleted)
     this.#byTag = new Map(all.lanes.map((lane) => [lane.tag, lane]))
   }
 
   /** Returns the successful put that has this path or URI; null for any other name. */
   find(path: string): NumberedPut | null {
-    const cut = path.lastIndexOf('_') + 1
-    const lane = this.#byTag.get(path.slice(path.lastIndexOf(this.agentTag), cut))
-    if (lane === undefined || cut === path.length) return null
+    const put = this.findTried(path)
+    return put !== null && hasSucceeded(put) ? put : null
+  }
 
-    const number = Number(path.slice(cut))
-    return number >= lane.first && number < lane.end && !lane.failed.includes(number) ? { lane, number } : null
+  /** The same for a put that may have failed. */
+  findTried(path: string): NumberedPut | null {
+    const { tag = '', number = 0 } = parsePutName(path, this.agentTag) ?? {}
+    const lane = this.#byTag.get(tag)
+    return lane !== undefined && number >= lane.first && number < lane.triedEnd ? { lane, number } : null
   }
 
   sizeOf({ lane: { op, tag }, number }: NumberedPut): number {
@@ -103,18 +136,17 @@ export class OwnPuts {
   }
 
   objectOf(put: NumberedPut): WrittenObject {
-    const { op, lane, tag, profile, hasMoved, mayBeDeleted, mayBeRewritten } = put.lane
-    const places = patternsOf(op)
-    const own = places[(lane + put.number) % places.length]
-    const folders = [own, ...(hasMoved ? places : [])].flatMap((place) => place?.folder ?? [])
+    const { op, profile, hasMoved, mayBeDeleted, mayBeRewritten } = put.lane
+    const { folder, path } = addressOf(put.lane, put.number)
+    const others = hasMoved ? patternsOf(op).map((place) => place.folder) : []
 
     return {
-      folders: [...new Set(folders)],
-      path: putPath((own?.prefix ?? '') + tag, put.number, op),
+      folders: [...new Set([folder, ...others])],
+      path,
       profile,
       size: this.sizeOf(put),
       contents: mayBeRewritten ? null : { data: op.data, variant: this.#all.variant },
-      mayBeDeleted,
+      mayBeDeleted: mayBeDeleted || !hasSucceeded(put),
     }
   }
 

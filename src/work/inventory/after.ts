@@ -5,11 +5,10 @@ import { withUnknownFileAuthors } from './authors.ts'
 import { afterDeviceIds } from './common-devices.ts'
 import { afterMarkers, withCommonFolders } from './common-folders.ts'
 import type { Effects, Outcome } from './effects.ts'
-import { type Inventory, isGone, joinRanges, withPutDoubt } from './inventory.ts'
+import { type Inventory, isGone, joinRanges, withSuspect } from './inventory.ts'
 import { afterLoad } from './loading.ts'
 import { afterCleanup, afterPrepare } from './preparing.ts'
 import { afterRefill, withWritten } from './puts.ts'
-import { withTallies } from './tallies.ts'
 import { withComparedFolders, withSameFolders } from './twins.ts'
 
 /** Returns the inventory after a stage, from what the stage does to objects and what its agents have reported. */
@@ -24,19 +23,19 @@ export function afterStage(inventory: Inventory, effects: Effects, outcome: Outc
   const seeing = crew.agents.filter((agent) => receipts.get(agent)?.forInventory?.seesLocks === true)
 
   const hasAbsence = late.length > 0 || crew.agents.some((agent) => !receipts.has(agent))
-  const attended = hasAbsence ? withPutDoubt(next, 'agent') : next
+  const attended = hasAbsence ? withSuspect(next, 'agent') : next
 
   return {
-    ...(isUnknown ? afterCommand(withPutDoubt(attended, 'command')) : attended),
+    ...(isUnknown ? afterCommand(withSuspect(attended, 'command')) : attended),
     seeingLocks: [...new Set([...inventory.seeingLocks, ...seeing])],
     late,
   }
 }
 
-/** Prepared objects stay expected: finding missing or wrong ones is the purpose of a failover test. */
+/** All objects stay expected: finding missing or wrong ones is the purpose of a failover test. */
 function afterCommand(inventory: Inventory): Inventory {
   const ranges = joinRanges(inventory.ranges.map((range) => ({ ...range, mayRemain: isGone(range) })))
-  return withTallies({ ...inventory, ranges }, ({ tally }) => ({ ...tally, hasMetCommand: true }))
+  return { ...inventory, ranges }
 }
 
 function afterWork(inventory: Inventory, effects: Effects, outcome: Outcome): Inventory {

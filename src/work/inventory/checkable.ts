@@ -1,16 +1,24 @@
 /** Says which of an agent's objects must still be as it has written them. In doubt, it expects nothing: a false loss is worse than none. Pure. */
 
+import { sum } from '../../shared/numbers.ts'
 import { kindOf } from '../../shared/schemes.ts'
-import { placeOf } from '../../shared/uri.ts'
+import { isRemote, placeOf } from '../../shared/uri.ts'
 import { UNKNOWN_VARIANT } from '../contents/variants.ts'
-import { agentFolder, type Collection, collectionOf, parentFolderOf } from '../objects/collections.ts'
+import {
+  agentFolder,
+  type Collection,
+  collectionOf,
+  laneTag,
+  parentFolderOf,
+  stageTag,
+} from '../objects/collections.ts'
 import { patternsOf } from '../objects/glob.ts'
 import { has } from '../objects/selection.ts'
 import { effectOf } from '../operations.ts'
-import type { PutDoubt } from '../results/put-check.ts'
+import type { Suspect } from '../results/put-check.ts'
 import { credentialsIn } from '../store-options.ts'
-import type { CleanupWork, ExecuteWork, StageContext, WorkloadOp } from '../types.ts'
-import type { Acknowledged, LanePuts, WrittenObject } from './acknowledged.ts'
+import type { CleanupWork, ExecuteWork, StageContext, StoreOptions, WorkloadOp } from '../types.ts'
+import type { Acknowledged, LanePuts, OrphanLane, WrittenObject } from './acknowledged.ts'
 import { mayAffect } from './changes.ts'
 import { takesAway } from './choices.ts'
 import { hasSizesOfSet, type Inventory, type ObjectRange, type Removal, type Written } from './inventory.ts'
@@ -18,12 +26,11 @@ import { isMadeBy } from './preparing.ts'
 import { distinctForms } from './puts.ts'
 import { mayReach } from './tallies.ts'
 
-/** Returns the entries that have put objects with new names on real storage since the last cleanup. */
+/** Returns the entries that have put or copied objects under new names on real storage since the last cleanup. */
 export function storedPutsIn({ written }: Inventory): Written[] {
-  return written.filter(({ op, sizes }) => {
-    // The puts of scripts have no sizes here: only their kind knows their names.
-    const isNumbered = op.op === 'put' && Object.keys(sizes).length > 0
-    return isNumbered && op.uris.some((uri) => kindOf(uri) !== 'nothing')
+  return written.filter(({ op, stages }) => {
+    const isCounted = stages.length > 0 || op.op === 'copy'
+    return isCounted && op.uris.some((uri) => kindOf(uri) !== 'nothing')
   })
 }
 
@@ -38,19 +45,76 @@ export function hasOwnPrepared({ ranges }: Inventory): boolean {
   )
 }
 
-/** Returns why a missing or changed object may not be the storage's fault; null if nothing but the storage can explain it. */
-export function doubtAboutPuts({ putDoubt }: Inventory, context: StageContext): PutDoubt | null {
+/** Returns what may have removed or changed an object of the run, besides the storage; null if nothing can have. */
+export function suspectIn({ suspect }: Inventory, context: StageContext): Suspect | null {
   const { attempts, gone = [], unfinished = [], incarnation = 0, incarnations = {} } = context
   if (attempts !== undefined) return 'resume'
 
   const hasSuccessor = [incarnation, ...Object.values(incarnations)].some((number) => number > 0)
-  return putDoubt ?? (gone.length > 0 || unfinished.length > 0 || hasSuccessor ? 'agent' : null)
+  return suspect ?? (gone.length > 0 || unfinished.length > 0 || hasSuccessor ? 'agent' : null)
 }
 
 /** Returns how many objects of this agent's puts must exist at least. The deletes of all agents may have taken this one's. */
 export function putsLeftOf(inventory: Inventory, { agent }: StageContext): number {
   const counts = storedPutsIn(inventory).map(({ tally }) => (tally.made.get(agent) ?? 0) - tally.deletedMax)
   return counts.reduce((sum, count) => sum + Math.max(0, count), 0)
+}
+
+/**
+ * Returns the objects that this agent has put or copied, minus those that it has deleted. They may be other agents' objects, so only the
+ * sum over all agents says how many must be left. The deletes of agents that have gone count for each of the others.
+ */
+export function balanceOf(inventory: Inventory, { agent, agents }: StageContext): number {
+  const tallies = storedPutsIn(inventory).map(({ tally }) => tally)
+  const made = sum(tallies, (tally) => (tally.made.get(agent) ?? 0) + (tally.copied.get(agent) ?? 0))
+
+  // A delete that reaches several entries is in each of their tallies.
+  const deletedByPath = new Map<string, number>()
+  for (const [path, counts] of tallies.flatMap(({ deleted }) => [...deleted])) {
+    const own = sum([...counts], ([deleter, count]) => (deleter === agent || !agents.includes(deleter) ? count : 0))
+    deletedByPath.set(path, Math.max(own, deletedByPath.get(path) ?? 0))
+  }
+  return made - sum([...deletedByPath.values()], (count) => count)
+}
+
+/**
+ * Returns the lanes on object storage in which other processes of these agents may have put since the last cleanup. `ownStages`: the
+ * `stageTag` of each stage that this process has run itself.
+ */
+export function orphanLanesOf(
+  inventory: Inventory,
+  { store }: CleanupWork,
+  context: StageContext,
+  { agents, ownStages }: { readonly agents: readonly string[]; readonly ownStages: ReadonlySet<string> },
+): OrphanLane[] {
+  const lanes: OrphanLane[] = []
+  for (const { op, stages } of storedPutsIn(inventory).filter((one) => one.op.uris.every(isRemote))) {
+    const profile = profileFor(op, store)
+
+    for (const stage of stages.filter(({ sequence }) => sequence > (inventory.cleanedAt ?? 0))) {
+      const performers = agents.filter((agent) => stage.agents.includes(agent))
+      const writers = performers.flatMap((agent) => writersOf({ ...context, agent, sequence: stage.sequence }))
+
+      for (const writer of writers.filter((one) => !ownStages.has(stageTag(one)))) {
+        for (let index = 0; index < stage.lanes; index++) {
+          const lane = index * stage.entries + stage.position
+          lanes.push({ op, lane, tag: laneTag(writer, lane), profile })
+        }
+      }
+    }
+  }
+  return lanes
+}
+
+/** Returns a profile with which an entry has put; null for the agent's usual credentials. */
+export function profileFor(op: WorkloadOp, store: StoreOptions | undefined): string | null {
+  return (op.credentials ?? credentialsIn(store, op.uris[0] ?? ''))?.[0] ?? null
+}
+
+/** Returns the context of the process that began an agent's stage, and of each restarted one that may have entered it later. */
+function writersOf({ lateByMs: _, ...context }: StageContext): StageContext[] {
+  const restarts = context.incarnations?.[context.agent] ?? 0
+  return [context, ...Array.from({ length: restarts }, (_, at) => ({ ...context, incarnation: at + 1, lateByMs: 0 }))]
 }
 
 /** Tells whether `op` may work on the objects of `put`. The path of an agent with another target may lead anywhere. */

@@ -145,7 +145,7 @@ export function needsOf(inventory: Inventory, later: readonly StageEffects[]): N
       for (const choice of choices) addRange(work, op, choice, crew)
 
       const usesPuts = choices.length === 0 && needsNames(entry, loads)
-      if (usesPuts && countIn(tallyFor(entry, inventory.written, loads)) > 0) {
+      if (usesPuts && countIn(tallyFor(entry, inventory.written)) > 0) {
         ofPuts.set(op.uris.join(), { work, wanted: { op, onlyPuts: true, hasEachMade: false, isThinned: false } })
       }
     }

@@ -6,7 +6,7 @@
 import { oncePer } from '../../shared/once-per.ts'
 import type { PreparedSet } from '../objects/collections.ts'
 import { intersection, type Selection, union, without } from '../objects/selection.ts'
-import type { PutDoubt } from '../results/put-check.ts'
+import type { Suspect } from '../results/put-check.ts'
 import type { Reached } from '../results/result-schema.ts'
 import type { DataSpec, SizeSpec, StageContext, WorkloadOp } from '../types.ts'
 
@@ -78,9 +78,22 @@ export interface Written {
   /** Who has deleted there since: nobody, all of `agents` together, or others, who may have taken all that one agent had made. */
   readonly thinnedBy: 'nobody' | 'makers' | 'others'
   readonly sizes: PutSizes
+  /** The stages in which it has put objects with numbered names. */
+  readonly stages: readonly PutStage[]
   readonly tally: Tally
   /** It may have left files with a mix of contents, which no read can verify. */
   readonly mayMix: boolean
+}
+
+/** What any agent needs to name the puts of an entry in one stage, also those of another process. */
+export interface PutStage {
+  readonly sequence: number
+  /** The entry's position, and the number of all entries. */
+  readonly position: number
+  readonly entries: number
+  /** No agent had more lanes. */
+  readonly lanes: number
+  readonly agents: readonly string[]
 }
 
 /** An entry that has removed listed objects or folders. */
@@ -103,15 +116,15 @@ export type CountsByAgent = ReadonlyMap<string, number>
 export interface Tally {
   /** What each agent has reported since the last stage that may have removed any number. */
   readonly made: CountsByAgent
+  /** The same for copies, whose names nobody can compute. Only a cleanup counts them. */
+  readonly copied: CountsByAgent
   /** Deletes have taken at most this many of them. */
   readonly deletedMax: number
   /** By the path of a delete that may have taken some: all that it has deleted. */
   readonly deleted: ReadonlyMap<string, CountsByAgent>
-  /** A command has run since. */
-  readonly hasMetCommand: boolean
 }
 
-export const NO_TALLY: Tally = { made: new Map(), deletedMax: 0, deleted: new Map(), hasMetCommand: false }
+export const NO_TALLY: Tally = { made: new Map(), copied: new Map(), deletedMax: 0, deleted: new Map() }
 
 /** An epoch that has written each block of its region on a raw device. */
 export interface DeviceFill {
@@ -145,7 +158,7 @@ export interface Inventory {
   /** The variant of the objects that puts have named. */
   readonly putsVariant: number
   /** The first thing that may have removed or changed any object of the run. Missing if nothing has. */
-  readonly putDoubt?: PutDoubt
+  readonly suspect?: Suspect
   /** The sequence of the last cleanup. Missing before the first one. */
   readonly cleanedAt?: number
   /** `variant` null: the plan hasn't written to a device yet. */
@@ -185,9 +198,9 @@ export const EMPTY_INVENTORY: Inventory = {
 export type Crew = Pick<StageContext, 'agent' | 'agents' | 'targets' | 'agentsOnHost' | 'incarnation'> &
   Partial<Pick<StageContext, 'sequence' | 'makeUp' | 'gone' | 'incarnations'>>
 
-/** Returns the inventory in which a missing or changed object no longer proves that the storage has lost it. */
-export function withPutDoubt(inventory: Inventory, doubt: PutDoubt): Inventory {
-  return { ...inventory, putDoubt: inventory.putDoubt ?? doubt }
+/** Returns the inventory in which the storage is no longer the only one to blame for a missing or changed object. */
+export function withSuspect(inventory: Inventory, suspect: Suspect): Inventory {
+  return { ...inventory, suspect: inventory.suspect ?? suspect }
 }
 
 /** Tells whether a workload or a cleanup has deleted the objects of a range. */

@@ -2,7 +2,7 @@
 
 import { isRemote } from '../../shared/uri.ts'
 import { collectionOf, type PreparedSet, setsIn } from '../objects/collections.ts'
-import { atPositions, NO_NUMBERS, type Selection, union, without } from '../objects/selection.ts'
+import { atPositions, intersection, NO_NUMBERS, type Selection, union, without } from '../objects/selection.ts'
 import { shareOf } from '../objects/shares.ts'
 import { Subtrees } from '../objects/subtrees.ts'
 import type { CleanupWork, StageContext } from '../types.ts'
@@ -49,9 +49,13 @@ export function leftoversOf(
 
     const there = numbersOf(shares.filter(({ state }) => state === 'there'))
     const unsure = numbersOf(shares.filter((range) => (isGone(range) ? range.mayRemain : range.state === 'unsure')))
+    const ofThisRun = numbersOf(shares.filter(({ makers }) => makers.agents.length > 0 && !makers.arePresumed))
+
     // Nobody knows how far the lost agents have come.
-    if (makeUp !== undefined)
-      return { isShared, all: numbersOf(shares), there: NO_NUMBERS, unsure: union(there, unsure) }
+    if (makeUp !== undefined) {
+      const left = union(there, unsure)
+      return { isShared, all: numbersOf(shares), there: NO_NUMBERS, unsure: left, tried: intersection(left, ofThisRun) }
+    }
 
     const copies = isShared ? NO_NUMBERS : copiesOf(all, crew.agent)
 
@@ -60,20 +64,32 @@ export function leftoversOf(
       all: union(numbersOf(shares), copies),
       there,
       unsure: union(unsure, without(copies, there)),
+      tried: intersection(unsure, ofThisRun),
     }
   })
 
   if (work.sharing !== 'isolated') return own
 
   // Only a lost agent knew what was left in its own folder.
-  const inherited = own.map((one) => ({ ...one, there: NO_NUMBERS, unsure: one.all }))
+  const inherited = own.map((one) => ({
+    ...one,
+    there: NO_NUMBERS,
+    unsure: one.all,
+    tried: union(one.there, one.tried),
+  }))
   return [
     ...(makeUp === undefined ? own : own.map(() => NOTHING_LEFT)),
     ...(crew.heirOf ?? []).flatMap(() => inherited),
   ]
 }
 
-const NOTHING_LEFT: Leftovers = { isShared: true, all: NO_NUMBERS, there: NO_NUMBERS, unsure: NO_NUMBERS }
+const NOTHING_LEFT: Leftovers = {
+  isShared: true,
+  all: NO_NUMBERS,
+  there: NO_NUMBERS,
+  unsure: NO_NUMBERS,
+  tried: NO_NUMBERS,
+}
 
 const numbersOf = (ranges: readonly ObjectRange[]): Selection =>
   ranges.map(({ numbers }) => numbers).reduce(union, NO_NUMBERS)

@@ -2,6 +2,7 @@
 
 import { asFolder, isRemote, placeOf } from '../../shared/uri.ts'
 import { UNKNOWN_VARIANT } from '../contents/variants.ts'
+import { mostLanes } from '../lanes/lane-plan.ts'
 import { PAGE_BYTES } from '../limits.ts'
 import { blockOf } from '../objects/amounts.ts'
 import { agentFolder, collectionOf, setsIn } from '../objects/collections.ts'
@@ -22,9 +23,8 @@ import {
   type Inventory,
   isGone,
   joinRanges,
-  NO_TALLY,
   type ObjectRange,
-  withPutDoubt,
+  withSuspect,
 } from './inventory.ts'
 import {
   alsoIn,
@@ -39,7 +39,7 @@ import {
 import { withAssumedSets } from './preparing.ts'
 import { distinctForms, mayTear, putForms, withRemoval, withWritten } from './puts.ts'
 import { rewrittenBy, withoutVariants, writesOnce } from './rewrites.ts'
-import { hasFailedTaker, tallyAfter, withTallies } from './tallies.ts'
+import { tallyAfter, withTallies } from './tallies.ts'
 
 /** Something that has happened to some objects of a range. */
 interface Change {
@@ -69,7 +69,7 @@ const toDeleted = (): Partial<ObjectRange> => ({
 /** Returns the inventory after a workload or a replay, with the objects that it has put, rewritten, renamed or deleted. */
 export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome): Inventory {
   const inventory = withAssumedSets(before, setsInUse(work))
-  if (work.loggedOps != null) return afterReplay(withPutDoubt(inventory, 'replay'), work, outcome)
+  if (work.loggedOps != null) return afterReplay(withSuspect(inventory, 'replay'), work, outcome)
   if (work.ops.every(({ op }) => OPERATIONS[op].does === 'read')) return inventory
   if (work.ops.some(isOnRawDevice)) return afterDeviceWrites(inventory, work, outcome)
 
@@ -101,10 +101,7 @@ export function afterLoad(before: Inventory, work: ExecuteWork, outcome: Outcome
   const openWrites = distinct([...inventory.openWrites, ...open])
   const next: Inventory = { ...inventory, ranges: joinRanges(ranges), putsVariant, openWrites }
   const noted = entries.reduce((known, entry) => withEntry(known, entry, entries), next)
-  const hasFailed = noted.written.some(({ op }) => op.op === 'put' && hasFailedTaker(op, work, choices, outcome))
-  return withTallies(hasFailed ? withPutDoubt(noted, 'deletes') : noted, (one) =>
-    tallyAfter(one, work, choices, outcome),
-  )
+  return withTallies(noted, (one) => tallyAfter(one, work, choices, outcome))
 }
 
 function changesOf(entry: Ended, inventory: Inventory): Iterable<Change> {
@@ -203,7 +200,8 @@ function* ofListed({ op, work, outcome }: Ended, { ranges }: Inventory): Iterabl
 }
 
 /** Notes what an entry has done to objects that only a listing can name. */
-function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, all: readonly Ended[]): Inventory {
+function withEntry(inventory: Inventory, entry: Ended, all: readonly Ended[]): Inventory {
+  const { op, position, choices, work, outcome } = entry
   const { crew } = outcome
   const performers = performersAmong(crew.agents, op)
   if (performers.length === 0) return inventory
@@ -219,9 +217,16 @@ function withEntry(inventory: Inventory, { op, choices, work, outcome }: Ended, 
     return withWritten(inventory, op, [], mayTear(replacing.map((other) => other.op)))
   }
   if (effectOf(op) === 'create') {
-    return withWritten(inventory, op, performers, false, { [crew.sequence ?? 0]: all.map(sizeOfNew) })
+    const { sequence = 0 } = crew
+    const stage = { sequence, position, entries: all.length, lanes: mostLanes(work), agents: performers }
+    const sizes = { [sequence]: all.map(sizeOfNew) }
+    return withWritten(inventory, op, performers, false, { sizes, stage: op.op === 'put' ? stage : undefined })
   }
-  if (effectOf(op) !== 'remove' || choices.some(({ range }) => range.state === 'there')) return inventory
+
+  // A rename that has failed may have left its file under another name.
+  const mayLoseNames = effectOf(op) === 'rename' && troubledAmong(performers, outcome).length > 0
+  if (effectOf(op) !== 'remove' && !mayLoseNames) return inventory
+  if (choices.some(({ range }) => range.state === 'there')) return inventory
 
   const sharers = performersAmong(sharersIn(crew, work.sharing, op.sharers), op)
   const isComplete = isWholeEpoch(work) && sharers.length > 0 && troubledAmong(sharers, outcome).length === 0
@@ -259,8 +264,7 @@ function afterReplay(inventory: Inventory, work: ExecuteWork, outcome: Outcome):
       ranges = joinRanges(ranges.flatMap((range) => changePiece(range, intersection(alsoIn(set, range), named), to)))
     }
   }
-  // The log of an earlier run with the same ID may name the objects of puts.
-  return withTallies({ ...known, ranges }, () => NO_TALLY)
+  return { ...known, ranges }
 }
 
 function afterLogged(range: ObjectRange, { op, objects, min, max }: LoggedChange): Partial<ObjectRange> {

@@ -15,6 +15,7 @@ import {
   type Inventory,
   NO_TALLY,
   type PutSizes,
+  type PutStage,
   type Removal,
   type Written,
 } from './inventory.ts'
@@ -147,7 +148,7 @@ export function withWritten(
   op: WorkloadOp,
   agents: readonly string[],
   mayMix: boolean,
-  sizes: PutSizes = {},
+  { sizes = {}, stage }: { readonly sizes?: PutSizes; readonly stage?: PutStage | undefined } = {},
 ): Inventory {
   const known = inventory.written.find((one) => keyOf(one.op) === keyOf(op))
   const entry: Written = {
@@ -155,6 +156,7 @@ export function withWritten(
     agents: [...new Set([...(known?.agents ?? []), ...agents])],
     thinnedBy: known?.thinnedBy ?? 'nobody',
     sizes: joinedSizes([known?.sizes ?? {}, sizes]),
+    stages: (known?.stages ?? []).concat(stage ?? []),
     tally: known?.tally ?? NO_TALLY,
     mayMix: mayMix || known?.mayMix === true,
   }

@@ -50,6 +50,8 @@ export interface Leftovers {
   readonly there: Selection
   /** Also what it has made before a later prepare gave those objects to other agents. */
   readonly unsure: Selection
+  /** Those of `unsure` that this run has prepared, or tried to. */
+  readonly tried: Selection
 }
 
 /** Where an op takes its objects from. The inventory decides this for all lanes. */

@@ -71,6 +71,8 @@ export function tallyAfter(
     return hasNewNames && keyOf(op) === keyOf(put)
   })
   const made = sumByAgent([tally.made, ...makers.map((entry) => countsOf(entry, 0))])
+  const copiers = entries.filter(({ op }) => op.op === 'copy' && keyOf(op) === keyOf(put))
+  const copied = sumByAgent([tally.copied, ...copiers.map((entry) => countsOf(entry, 0))])
 
   if (hasFailedTaker(put, work, choices, outcome)) return NO_TALLY
 
@@ -82,11 +84,11 @@ export function tallyAfter(
     deleted.set(path, sumByAgent([deleted.get(path) ?? new Map(), counts]))
     inAll += totalOf(counts)
   }
-  return Number.isFinite(inAll) ? { ...tally, made, deleted, deletedMax: Math.min(inAll, totalOf(made)) } : NO_TALLY
+  return Number.isFinite(inAll) ? { made, copied, deleted, deletedMax: Math.min(inAll, totalOf(made)) } : NO_TALLY
 }
 
 /** Tells whether an entry that may delete or rename the objects of `put` may have failed to, or has an agent that didn't finish. */
-export function hasFailedTaker(
+function hasFailedTaker(
   put: WorkloadOp,
   work: ExecuteWork,
   choices: readonly (readonly Choice[])[],
@@ -131,18 +133,18 @@ export function mayReach(op: WorkloadOp, put: WorkloadOp, { targets = [] }: Crew
 
 /**
  * Adds up the counts of created and deleted objects of the earlier puts whose objects the op's path all matches. They tell how many objects
- * a listing must find. A command may remove objects on purpose, so puts before a command only count with `verify`.
+ * a listing must find.
  */
-export function tallyFor(op: WorkloadOp, written: readonly Written[], { verify }: ExecuteWork): Tally {
-  const all = written.filter((one) => findsAll(op, one.op) && (verify || !one.tally.hasMetCommand))
+export function tallyFor(op: WorkloadOp, written: readonly Written[]): Tally {
+  const all = written.filter((one) => findsAll(op, one.op))
   // A delete that reaches several entries is in each of their tallies. The oldest tally has all of it, and comes last.
   const deletes = all.flatMap(({ tally }) => [...tally.deleted]).sort(([, a], [, b]) => totalOf(a) - totalOf(b))
 
   return {
+    ...NO_TALLY,
     made: sumByAgent(all.map(({ tally }) => tally.made)),
     deletedMax: all.reduce((sum, { tally }) => sum + tally.deletedMax, 0),
     deleted: new Map(deletes),
-    hasMetCommand: all.some(({ tally }) => tally.hasMetCommand),
   }
 }
 

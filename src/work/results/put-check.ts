@@ -8,24 +8,18 @@ export const EXAMPLES_MAX = 3
 export const EXAMPLE_CHARS_MAX = 1000
 
 /**
- * Why the check proves nothing. `deletes`: one has failed, or its stage has. `agent`: one was lost or late. `shards`: the agents of the
- * cleanup delete each other's objects. `listing`: the cleanup's listing failed, or lacked objects that exist. `unseen`: a workload has
- * deleted some puts before any request had read them.
+ * What may have removed or changed an object, besides a fault of the storage. `agent`: one that was lost or late. `age`: a lifecycle rule
+ * that the service doesn't announce.
  */
-const doubt = z.enum([
-  'command',
-  'replay',
-  'deletes',
-  'agent',
-  'resume',
-  'expiry',
-  'shards',
-  'unreadable',
-  'listing',
-  'unseen',
-])
+const suspect = z.enum(['command', 'replay', 'agent', 'resume', 'age'])
 
-export type PutDoubt = z.infer<typeof doubt>
+export type Suspect = z.infer<typeof suspect>
+
+/**
+ * Why some puts weren't checked. `agent`: their agent was lost or late. `deletes`: one has failed, so nobody knows how many must be left.
+ * `expiry`: they are gone, and their date has passed. `listing`: the cleanup's listing didn't end. `renames`: the plan ends while other agents may rename them. `unseen`: a workload has deleted them before any request had read them.
+ */
+export type PutDoubt = 'agent' | 'deletes' | 'expiry' | 'listing' | 'renames' | 'unreadable' | 'unseen'
 
 /** `count`: how many the agent has confirmed, each by several requests. */
 const confirmed = z.object({ count, examples: z.array(text(EXAMPLE_CHARS_MAX)).max(EXAMPLES_MAX) })
@@ -34,12 +28,19 @@ export const putCheckSchema = z.object({
   /** The objects that the cleanup had to find, and those that it has read back and found right. Missing in a workload. */
   expected: count.exactOptional(),
   verified: count.exactOptional(),
-  /** The objects that had to exist, and that a listing lacked. */
+  /** The objects that had to exist, and that neither a listing nor a request for their names has found. */
   unlisted: count.exactOptional(),
+  /** The objects that the cleanup's listing lacked, and that it has found by their names. */
+  foundByName: count.exactOptional(),
+  /** The agent's `balanceOf`, minus its objects that the cleanup has found. If the sum of all agents is above 0, objects are missing. */
+  balance: z.number().exactOptional(),
   lost: confirmed.exactOptional(),
   /** Their examples say what is wrong. */
   damaged: confirmed.exactOptional(),
-  doubt: doubt.exactOptional(),
+  /** With it, `lost` and `damaged` prove no fault of the storage. */
+  suspect: suspect.exactOptional(),
+  /** A `PutDoubt`. The journals of earlier releases have other words too. */
+  doubt: text(20).exactOptional(),
   /** The error behind the doubt `unreadable`. */
   error: text(EXAMPLE_CHARS_MAX).exactOptional(),
 })

@@ -87,11 +87,11 @@ async function serve(s3: S3, origin: Origin): Promise<Server> {
     const chunks: Buffer[] = []
     request.on('data', (chunk) => chunks.push(chunk))
     request.on('end', () => {
-      const { status, body = '', headers } = s3.answer(request, Buffer.concat(chunks), origin)
+      const { status, body = '', headers, delayMs = ANSWER_MS } = s3.answer(request, Buffer.concat(chunks), origin)
       setTimeout(() => {
         response.emit('answered')
         response.writeHead(status, { etag: '"1"', 'content-length': body.length, ...headers }).end(body)
-      }, ANSWER_MS)
+      }, delayMs)
     })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')

@@ -1,9 +1,18 @@
-/** A few generated plans for each fault. `npm run plans -- --fault` and `--trouble` play more. */
+/** A few generated plans for each fault. `npm run plans -- --fault`, `--forget` and `--trouble` play more. */
 
 import { beforeAll, describe, expect, it } from 'vitest'
 import { isBucket, yamlOf } from '../case.ts'
 import { generate } from '../generator/generate.ts'
-import { checksAllPuts, checksPrepared, playWithFault, playWithTrouble, playWithZeroedSets } from './lost-puts.ts'
+import {
+  checksAllPuts,
+  checksPrepared,
+  hasPuts,
+  MOMENTS,
+  playForgetting,
+  playWithFault,
+  playWithTrouble,
+  playWithZeroedSets,
+} from './lost-puts.ts'
 import { useProfiles } from './profiles.ts'
 
 beforeAll(useProfiles)
@@ -28,6 +37,11 @@ describe.concurrent.each([true, false])('on buckets: %s', (isOnBucket) => {
     },
   )
 
+  it.each(MOMENTS)('no run passes if the storage forgets its puts %s', async (moment) => {
+    for (const given of cases.filter((one) => hasPuts(one) && isBucket(one.site) === isOnBucket).slice(0, 3))
+      expect(await playForgetting(given, moment), `seed ${given.seed}`).toEqual([])
+  })
+
   it('prepared objects of zeros are lost data', async () => {
     const given = cases.find(
       (one) => checksPrepared(one) && isBucket(one.site) === isOnBucket && yamlOf(one.plan).includes('ensure_objects'),
@@ -36,7 +50,7 @@ describe.concurrent.each([true, false])('on buckets: %s', (isOnBucket) => {
   })
 })
 
-it.concurrent.each([0, 1, 2])('trouble %i is no loss', async (kind) => {
-  const given = cases.find((one) => one.seed % 3 === kind && isBucket(one.site) && checksAllPuts(one))
+it.concurrent.each([0, 1])('trouble %i is no loss', async (kind) => {
+  const given = cases.find((one) => one.seed % 2 === kind && isBucket(one.site) && checksAllPuts(one))
   expect(given && (await playWithTrouble(given))).toEqual([])
 })

@@ -3,7 +3,6 @@
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
 import { isRoutinePutCheck } from '../../../src/criteria/mod.ts'
-import type { Plan } from '../../../src/plan/mod.ts'
 import { unpackJournal } from '../../../src/results/folder/journal.ts'
 import { agentRowsIn } from '../../../src/results/folder/stage-rows.ts'
 import { type PerfRow, type RunSummary, readSummary, type StageSummary } from '../../../src/results/mod.ts'
@@ -16,7 +15,7 @@ import type { AgentCounts, Evidence, Row, Run } from '../oracle/evidence.ts'
 import type { StoredObject } from '../storage.ts'
 import { iterationsOf, validate } from '../validate.ts'
 import { startBucketSite } from './bucket-site.ts'
-import { Cluster } from './cluster.ts'
+import { Cluster, type ClusterOptions } from './cluster.ts'
 import { createFolderSite } from './folder-site.ts'
 import type { Site } from './site.ts'
 
@@ -24,7 +23,11 @@ import type { Site } from './site.ts'
 export type Tamper = (site: Site, sequence: number) => void
 
 /** Called before the run, with the target and the endpoint of the first agent. */
-export type SetUp = (target: string, endpoint: string | null) => Promise<void>
+export type SetUp = (
+  target: string,
+  endpoint: string | null,
+  run: { readonly site: Site; readonly runId: string },
+) => Promise<void>
 
 export async function play(given: Case, tamper?: Tamper, setUp?: SetUp): Promise<Evidence> {
   const world = await World.create()
@@ -35,17 +38,19 @@ export async function play(given: Case, tamper?: Tamper, setUp?: SetUp): Promise
     const plan = validate(given, site.localize(yamlOf(given.plan)))
     if ('problems' in plan) return plan
     if (given.impossibleStage !== undefined) return { iterations: [], log: [], final: [] }
-    await setUp?.(plan.targetsFor('agent-1')[0] ?? '', site.endpointOf('agent-1'))
-    return await run(given, plan, site, world, tamper)
+
+    // Agents trust an ID of the first form to be new. The second is like one from `--run-id`.
+    const runId = `${given.seed % 4 === 3 ? 'named' : 'local'}-${randomBytes(4).toString('hex')}`
+    await setUp?.(plan.targetsFor('agent-1')[0] ?? '', site.endpointOf('agent-1'), { site, runId })
+    return await run({ given, plan, site, world, runId }, tamper)
   } finally {
     await site.close()
     await world[Symbol.asyncDispose]()
   }
 }
 
-async function run(given: Case, plan: Plan, site: Site, world: World, tamper?: Tamper): Promise<Run> {
-  // Agents trust an ID of the first form to be new. The second is like one from `--run-id`.
-  const runId = `${given.seed % 4 === 3 ? 'named' : 'local'}-${randomBytes(4).toString('hex')}`
+async function run(options: Omit<ClusterOptions, 'onIteration'>, tamper?: Tamper): Promise<Run> {
+  const { given, plan, site, runId } = options
   const states = new Map<number, StoredObject[]>()
   const onIteration = (sequence: number): void => {
     tamper?.(site, sequence)
@@ -53,7 +58,7 @@ async function run(given: Case, plan: Plan, site: Site, world: World, tamper?: T
     states.set(sequence, withMakers(site.snapshot(), given, runId))
   }
 
-  const results = await new Cluster({ given, plan, site, world, runId, onIteration }).run()
+  const results = await new Cluster({ ...options, onIteration }).run()
   const survivor = results.findLast(({ agent }) => agent !== given.loss?.agent)
   const folder = survivor?.folder ?? ''
   // An agent's folder only has a journal, and no log of rows.
@@ -92,12 +97,12 @@ function withMakers(objects: readonly StoredObject[], given: Case, run: string):
   }))
 }
 
-function countsOf({ name, status, reason, ops, warmup, errors }: StageSummary['agents'][number]): AgentCounts {
+function countsOf({ name, status, reason, code, ops, warmup, errors }: StageSummary['agents'][number]): AgentCounts {
   const failed = ops.reduce((sum, row) => sum + row.errors, warmup?.errors ?? 0)
   // An abort cancels the stage on the other agents, which says nothing about its cause.
   const texts = status === 'ok' || reason.includes('cancelled') ? [] : [reason]
   if (failed > 0) texts.push(`${failed} operations failed: ${JSON.stringify(errors[0])}`)
-  return { agent: name, ops, warmUpOps: warmup?.ops ?? 0, errors: texts }
+  return { agent: name, ops, warmUpOps: warmup?.ops ?? 0, errors: texts, code }
 }
 
 function rowOf({ agent, second, ops, bytes, errors, histogram, loads }: PerfRow): Row {

@@ -2,18 +2,23 @@
 
 import { hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
+import { isBookkeeping } from '../names.ts'
 import { type Address, keyOf, type MemoryStorage, type Request, type StoredObject } from '../storage.ts'
 import type { Trouble } from './site.ts'
 
 const PREFIX = 'bench/'
 /** For `Trouble`. */
 const FAILING_EVERY = 7
-const LAG_MS = 1500
+const UNLISTED_EVERY = 4
+const DAY_MS = 86_400_000
+/** Paceline has its own time limits for lock files and probes, so only those wait long. Otherwise a plan would take an hour. */
+const SLOW_MS = { bookkeeping: 1200, other: 20 }
 
 export interface Answer {
   readonly status: number
   readonly body?: string | Buffer
   readonly headers?: Readonly<Record<string, string>>
+  readonly delayMs?: number
 }
 
 /** What the port of a request says about it. */
@@ -35,7 +40,9 @@ const NOT_FOUND = failure(404, 'NoSuchKey')
 export class S3 {
   readonly #storage: MemoryStorage
   readonly #contents = new Map<string, Buffer>()
-  readonly #putAt = new Map<string, number>()
+  /** The keys of the objects that no listing shows yet. Swift takes minutes for that, which is longer than a run. */
+  readonly #unlisted = new Set<string>()
+  #created = 0
   #requests = 0
   trouble: Trouble | null = null
 
@@ -53,6 +60,22 @@ export class S3 {
   }
 
   answer(request: IncomingMessage, body: Buffer, origin: Origin): Answer {
+    const answer = this.#answerOrFail(request, body, origin)
+    switch (this.trouble) {
+      case 'lifecycle rule': {
+        const expiration = `expiry-date="${new Date(Date.now() + DAY_MS).toUTCString()}", rule-id="all"`
+        return { ...answer, headers: { ...answer.headers, 'x-amz-expiration': expiration } }
+      }
+      case 'slow answers':
+        return { ...answer, delayMs: isBookkeeping(request.url ?? '') ? SLOW_MS.bookkeeping : SLOW_MS.other }
+      case '500 for missing keys':
+        return answer === NOT_FOUND ? failure(500, 'InternalError') : answer
+      default:
+        return answer
+    }
+  }
+
+  #answerOrFail(request: IncomingMessage, body: Buffer, origin: Origin): Answer {
     const { method, url = '' } = request
     const isForData = /\/(obj_|prepared-)[^?]*$/.test(url) || url.includes('?delete')
     if (!isForData) return this.#answer(request, body, origin)
@@ -88,13 +111,22 @@ export class S3 {
   }
 
   #put(asked: Asked, body: Buffer): Answer {
+    this.#noteNew(asked)
     this.#storage.perform({ ...asked, op: 'put', size: body.length })
     this.setContents(asked, body)
-    this.#putAt.set(keyOf(asked), performance.now())
     return success()
   }
 
+  #noteNew(address: Address): void {
+    const key = keyOf(address)
+    if (this.trouble !== 'lagging listings' || this.#storage.objects.has(key)) return
+
+    if (++this.#created % UNLISTED_EVERY === 0) this.#unlisted.add(key)
+    else this.#unlisted.delete(key)
+  }
+
   #copy(asked: Asked, name: string): Answer {
+    this.#noteNew(asked)
     const source = this.#storage.perform({ ...asked, op: 'copy', name, copyName: asked.name })
     if (source === undefined) return NOT_FOUND
 
@@ -137,8 +169,7 @@ export class S3 {
       const folder = query.get('delimiter') ? key.slice(0, key.indexOf('/', prefix.length) + 1) : ''
       const fields = tag('Key', key) + tag('Size', size)
 
-      const ageMs = performance.now() - (this.#putAt.get(keyOf({ ...asked, name })) ?? Number.NEGATIVE_INFINITY)
-      if (this.trouble === 'lagging listings' && !hasVersions && name.includes('obj_') && ageMs < LAG_MS) continue
+      if (this.#unlisted.has(keyOf({ ...asked, name }))) continue
       if (key <= after || (folder !== '' && folder === after)) continue
       if (folder !== '') rows.set(folder, tag('CommonPrefixes', tag('Prefix', folder)))
       else if (hasVersions) rows.set(key, tag('Version', fields, tag('VersionId', 'null'), tag('IsLatest', 'true')))

@@ -11,7 +11,9 @@ export interface ResultFolder {
 export const FAULTS = ['lose', 'corrupt', 'shorten', 'zero'] as const
 export type Fault = (typeof FAULTS)[number]
 
-export type Trouble = 'errors' | 'lagging listings' | 'write only'
+/** What a bucket may do without losing anything. The first two make operations fail; with the others, it is healthy. */
+export type Trouble =
+  'errors' | 'write only' | 'lagging listings' | 'lifecycle rule' | 'slow answers' | '500 for missing keys'
 
 /** Returns what an object contains after a fault that doesn't lose it. */
 export function damaged(contents: Buffer, fault: Exclude<Fault, 'lose'>): Buffer {

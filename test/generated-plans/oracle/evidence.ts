@@ -9,6 +9,8 @@ export interface AgentCounts {
   readonly ops: readonly { readonly op: string; readonly count: number }[]
   readonly warmUpOps?: number
   readonly errors?: readonly string[]
+  /** Why its stage has failed. */
+  readonly code?: string | undefined
 }
 
 export interface RowCounts {

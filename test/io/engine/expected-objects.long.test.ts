@@ -6,7 +6,7 @@ import { resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import type { StageResult } from '../../../src/work/types.ts'
 import { planOf, startAgents } from '../../plan/agents.ts'
-import { context, countOf, execute, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
+import { context, countOf, dataIn, execute, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
 
 const PREPARE = 'type: prepare, ensure_objects: [{ base_uri: data/, count: 60, size: 4KiB }]'
 const READ = 'type: execute, epochs: 1, workload: [{ op: get, path: data/ }]'
@@ -33,7 +33,7 @@ async function getsAfter(root: string, stages: readonly string[], damage: () => 
   return { ...countOf(result, 'get'), doubts }
 }
 
-const firstIn = (root: string): string => `${root}/data/${readdirSync(`${root}/data`)[0]}`
+const firstIn = (root: string): string => `${root}/data/${dataIn(`${root}/data`)[0]}`
 const ONE_MISSING = [{ code: 'OBJECTS_MISSING', values: { count: 1 } }]
 
 it.each([
@@ -79,7 +79,7 @@ it.each([
 ])('notices a truncated put %s', async (_, stages, bytes) => {
   const root = tempFolder()
   const gets = await getsAfter(root, stages, () => {
-    const files = readdirSync(`${root}/data`).map((name) => `${root}/data/${name}`)
+    const files = dataIn(`${root}/data`).map((name) => `${root}/data/${name}`)
     truncateSync(files.find((file) => statSync(file).size > bytes) ?? '', bytes)
   })
   expect(gets).toMatchObject({ errors: 1, doubts: [] })
@@ -87,7 +87,7 @@ it.each([
 
 it.each([
   ['notices a truncated put', [], 1],
-  ['accepts a put that a command may have truncated', ['type: custom, command: "true"'], 0],
+  ['also notices it after a command', ['type: custom, command: "true"'], 1],
 ])('without verify, it %s', async (_, between, errors) => {
   const root = tempFolder()
   const stages = [tasks(9, VARIED_PUT), ...between]
@@ -141,7 +141,7 @@ it('expects in each object the size that its stage has put', async () => {
   const at = (sequence: number) => context({ sequence, isNewRun: true })
 
   await runStage(engine, operations([put(8192)], 5), at(1))
-  truncateSync(`${root}/${readdirSync(root)[0]}`, 4096)
+  truncateSync(`${root}/${dataIn(root)[0]}`, 4096)
   await runStage(engine, operations([put(4096)], 5), at(2))
   await runStage(engine, operations([put(100), put(200)], 20), at(3))
 

@@ -35,6 +35,7 @@ function laneOf(lane: number, more: Partial<CheckedPuts>): CheckedPuts {
     first: 0,
     end: 0,
     failed: [],
+    triedEnd: more.end ?? 0,
     ...flags,
     ...more,
   }
@@ -88,7 +89,8 @@ it.each([1, 3])('a lane only vouches for objects whose %i puts all succeeded', (
     }
     noteEndOfPuts(lane, 0, 0)
 
-    const { end = 0, failed = [] } = acknowledgedBy(lane, 0, versions) ?? {}
+    const { end = 0, failed = [], triedEnd = 0 } = acknowledgedBy(lane, 0, versions) ?? {}
+    expect(triedEnd, `seed ${seed}`).toBe(Math.ceil(puts / versions))
     const vouched = Array.from({ length: end }, (_, number) => number).filter((number) => !failed.includes(number))
     const whole = successes.flatMap((count, number) => (count === versions ? number : []))
     const isComplete = versions === 1 && puts - whole.length < 60

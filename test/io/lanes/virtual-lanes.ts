@@ -102,7 +102,7 @@ function laneFor(job: Job, work: ExecuteWork, assignment: LaneAssignment): LaneC
     timing: { startAt: START, toEngineClock: 0 },
     endpoints: null,
     firstBytes: null,
-    putNotes: { suspects: [], reads: [], hasListedAll: false },
+    putNotes: { suspects: [], reads: [], foundByName: 0, unlisted: 0, hasListedAll: false },
     openStore: () => store,
     alternativesTo: () => [store],
     warn: () => {},

@@ -58,7 +58,7 @@ it.each([1, 16, 256, 65_536])(
 
 it.each([1, 4, 256, 1000])('gives each put in %i shards to one agent, and nothing else to any', (putShards) => {
   const work = cleanup([], { putUris: [`${BASE}c-`, `${BASE}sub/c-`], putsAreLiteral: true, putShards })
-  const places = AGENTS.flatMap((_, at) => new PutShare(work, agentOf(AGENTS, at)).places)
+  const places = AGENTS.flatMap((_, at) => new PutShare(work, { ...agentOf(AGENTS, at), gone: ['lost'] }).places)
   const deletersOf = (path: string): number =>
     places
       .filter(({ puts }) => (BASE + path).startsWith(puts.folder))

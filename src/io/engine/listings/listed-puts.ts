@@ -51,11 +51,11 @@ export class ListedPuts {
   readonly #here: readonly Maker[]
 
   constructor(op: WorkloadOp, all: Matches, stage: ListingStage) {
-    const { work, context, written } = stage
+    const { context, written } = stage
     this.#op = op
     this.#all = all
     this.#stage = stage
-    this.#tally = tallyFor(op, written, work)
+    this.#tally = tallyFor(op, written)
 
     const agentTag = `(?<agentTag>${putNames(context, context.agent).runTag}[0-9a-f]+_)`
     const laneTag = `(?<laneTag>${agentTag}(?<plan>\\d+)_(?<sequence>\\d+)_(r\\d+_)?(?<lane>\\d+)_)`
@@ -171,7 +171,6 @@ export class ListedPuts {
 
   /**
    * Adds the sizes that gets of whole objects must find to a part of the listing. They also save the request that finds the end of a file.
-   * A command may change objects on purpose. Those are in no tally without `verify`, so their sizes stay unknown.
    */
   withSizes(share: Listing): Listing {
     const op = this.#op

@@ -228,7 +228,7 @@ function checked(share: Listing, wanted: ToList, lister: Lister): Listing {
   }
 
   const puts = new ListedPuts(op, all, lister)
-  noteMissing(puts.countMissing())
+  if (work.checksPuts !== false || work.verify) noteMissing(puts.countMissing())
   const absent = puts.absent()
   if (absent.count > 0) lister.absent.push(absent)
   if (op.op === 'delete') lister.wrongSizes.push(...puts.withWrongSizes())

@@ -9,18 +9,20 @@ import { ContentPools } from '../../contents/content.ts'
 import { Comparison, WrongByte } from '../../lanes/compare-contents.ts'
 import { isMissing } from '../../lanes/lane.ts'
 import { FileStore } from '../../stores/file.ts'
+import { MayBeMissing } from '../../stores/http/faults.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import { Operation } from '../../stores/operation.ts'
+import { callIfExists } from '../../stores/types.ts'
 import { sleep } from '../../system/clock.ts'
 import { type ListAccess, openReader, pagesIn, type Reader, withProfile } from './listing.ts'
 
 /** A gateway or a mount may show a new object late. So a fault is only confirmed if it is still there after each of these waits, ms. */
-const WAITS_MS = [1000, 4000]
+export const WAITS_MS = [1000, 4000]
 /** Of a larger object, a sample only reads the size and both ends. */
 const WHOLE_BYTES_MAX = 16 * CHUNK_BYTES
 /** No further object is asked for once this many bytes were read, or this many objects couldn't be. */
 const READ_BYTES_MAX = 64 * CHUNK_BYTES
-const UNREADABLE_MAX = 2
+export const UNREADABLE_MAX = 2
 /** The pages of a listing in which a sample is looked for. */
 const PAGES_MAX = 8
 
@@ -112,7 +114,7 @@ function readsEnds({ object, reads }: Question): boolean {
 }
 
 /** If the put may have used any of several endpoints, the best answer counts. */
-async function ask(question: Question, reader: Reader, pools: ContentPools): Promise<ReadBack> {
+export async function ask(question: Question, reader: Reader, pools: ContentPools): Promise<ReadBack> {
   const answers: ReadBack[] = []
   for (const folder of question.object.folders) {
     const answer = await askThrough(folder, question, reader, pools)
@@ -145,7 +147,8 @@ async function askThrough(folder: string, question: Question, reader: Reader, po
       return { uri, outcome: 'right', reason: '', hasContents: question.reads !== 'size' && contents !== null }
     return { uri, outcome: 'damaged', reason: `has ${found} bytes, but ${size} were written` }
   } catch (error) {
-    if (isMissing(error)) return { uri, outcome: mayBeDeleted ? 'deleted' : 'lost', reason: '' }
+    if (isMissing(error) && !(error instanceof MayBeMissing))
+      return { uri, outcome: mayBeDeleted ? 'deleted' : 'lost', reason: '' }
     if (error instanceof WrongByte) return { uri, outcome: 'damaged', reason: error.message }
     return { uri, outcome: 'unreadable', reason: describeReason(error) }
   }
@@ -159,7 +162,8 @@ async function inspect(op: Operation, question: Question, comparison: Comparison
   if (question.reads !== 'size' && !readsEnds(question)) return await read(op, 0, Number.POSITIVE_INFINITY, comparison)
 
   const store = op.at
-  const found = store instanceof FileStore ? store.sizeOf(op.ref) : await (store as HttpStore).stat(op.ref)
+  const call = question.object.mayBeDeleted ? callIfExists() : undefined
+  const found = store instanceof FileStore ? store.sizeOf(op.ref) : await (store as HttpStore).stat(op.ref, call)
   if (found < 0) throw new IoError('STORE_REFUSED', 'the answer has no size')
   if (found !== size || question.reads === 'size') return found
 

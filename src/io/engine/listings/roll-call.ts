@@ -1,6 +1,12 @@
 /** Finds the puts of an agent that a listing lacks, without keeping any names. */
 
-import type { CheckedPuts, NumberedPut, OwnPuts, WrittenObject } from '../../../work/inventory/acknowledged.ts'
+import {
+  type CheckedPuts,
+  hasSucceeded,
+  type NumberedPut,
+  type OwnPuts,
+  type WrittenObject,
+} from '../../../work/inventory/acknowledged.ts'
 
 /** Puts that get a bit, which takes 8 MiB. Further ones are only counted. */
 const BITS_MAX = 2 ** 26
@@ -24,9 +30,10 @@ export class RollCall {
   /** `memory`: that of another roll call of the same puts. Default: a new one. */
   constructor(puts: OwnPuts, memory?: Int32Array) {
     let bits = 0
-    for (const lane of puts.sure) {
+    const unseen = puts.lanes.filter(({ mayBeDeleted, wasListed }) => mayBeDeleted && wasListed !== true)
+    for (const lane of [...puts.sure, ...unseen]) {
       this.#starts.set(lane, bits)
-      bits += lane.end - lane.first
+      bits += lane.triedEnd - lane.first
     }
 
     const words = FIRST_WORD + Math.ceil(Math.min(bits, BITS_MAX) / 32)
@@ -44,37 +51,42 @@ export class RollCall {
     if (!path.includes(this.#puts.agentTag)) return null
     Atomics.add(this.memory, LISTED, 1)
 
-    const put = this.#puts.find(path)
+    const put = this.#puts.findTried(path)
     const bit = put === null ? BITS_MAX : this.#bitOf(put.lane, put.number)
     if (bit < BITS_MAX) Atomics.or(this.memory, FIRST_WORD + (bit >>> 5), 1 << (bit & 31))
-    return put
+    return put !== null && hasSucceeded(put) ? put : null
   }
 
   /** Returns the number of objects that must exist and weren't listed, and up to `most` of them, spread over all. */
   absent(most: number): Absent {
     let count = 0
-    this.#forEachAbsent(() => count++)
+    for (const _ of this.#absent()) count++
     if (count === 0 || most === 0) return { count, examples: [] }
 
     const examples: WrittenObject[] = []
     let seen = 0
-    this.#forEachAbsent((lane, number) => {
-      if (seen++ >= (examples.length * count) / most) examples.push(this.#puts.objectOf({ lane, number }))
-    })
+    for (const put of this.#absent()) {
+      if (seen++ >= (examples.length * count) / most) examples.push(this.#puts.objectOf(put))
+    }
     return { count, examples }
+  }
+
+  /** Yields the puts that weren't listed although they may exist. That includes failed ones, and some that a workload may have deleted. */
+  *unlisted(): Generator<NumberedPut> {
+    for (const [lane, start] of this.#starts) {
+      const end = Math.min(start + lane.triedEnd - lane.first, BITS_MAX)
+      for (let bit = start; bit < end; bit++) {
+        const word = this.memory[FIRST_WORD + (bit >>> 5)] ?? 0
+        if ((word & (1 << (bit & 31))) === 0) yield { lane, number: lane.first + bit - start }
+      }
+    }
+  }
+
+  #absent(): Iterable<NumberedPut> {
+    return this.unlisted().filter((put) => !put.lane.mayBeDeleted && hasSucceeded(put))
   }
 
   #bitOf(lane: CheckedPuts, number: number): number {
     return (this.#starts.get(lane) ?? BITS_MAX) + number - lane.first
-  }
-
-  #forEachAbsent(visit: (lane: CheckedPuts, number: number) => void): void {
-    for (const lane of this.#puts.sure) {
-      let bit = this.#bitOf(lane, lane.first)
-      for (let number = lane.first; number < lane.end && bit < BITS_MAX; number++, bit++) {
-        const word = this.memory[FIRST_WORD + (bit >>> 5)] ?? 0
-        if ((word & (1 << (bit & 31))) === 0 && !lane.failed.includes(number)) visit(lane, number)
-      }
-    }
   }
 }

@@ -3,23 +3,25 @@
 import { describeReason } from '../../../shared/io-errors.ts'
 import { kindOf } from '../../../shared/schemes.ts'
 import { isRemote } from '../../../shared/uri.ts'
-import type { Acknowledged, LanePuts, OwnPuts } from '../../../work/inventory/acknowledged.ts'
-import { checkablePuts, doubtAboutPuts } from '../../../work/inventory/checkable.ts'
+import type { Acknowledged, LanePuts, OrphanLane, OwnPuts } from '../../../work/inventory/acknowledged.ts'
+import { checkablePuts, orphanLanesOf, suspectIn } from '../../../work/inventory/checkable.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
 import { isFed } from '../../../work/inventory/puts.ts'
 import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
-import { laneTag } from '../../../work/objects/collections.ts'
+import { laneTag, stageTag } from '../../../work/objects/collections.ts'
 import { placesOf } from '../../../work/objects/glob.ts'
-import type { PutDoubt, ReadBack } from '../../../work/results/put-check.ts'
+import { doubtAmong, faultsAmong, type PutCheck, type ReadBack, type Suspect } from '../../../work/results/put-check.ts'
 import { signedBy } from '../../../work/store-options.ts'
 import type { CleanupWork, Containment, ExecuteWork, StageContext } from '../../../work/types.ts'
 import { acknowledgedBy, hasRemovedOwn } from '../../lanes/counters/put-progress.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { profileOfLane } from '../../lanes/tenants.ts'
 import { type RemoteSettings, settingsFor } from '../../stores/remote.ts'
+import type { CountedPuts, Maker } from '../listings/count-puts.ts'
 import { type Question, SAMPLED } from '../listings/read-back.ts'
 import { inThread } from '../tasks/run-task.ts'
 import { watchListing } from './kept-listings.ts'
+import { Lifetimes } from './lifetimes.ts'
 import type { KindState, PlanRuntime } from './runtime.ts'
 
 /** The most lanes whose puts are remembered, over all stages. The puts of the others are only counted, by the inventory. */
@@ -28,9 +30,6 @@ const LANES_MAX = 8192
 /** A folder's listing has no sizes, so a sample asks for those of more files. */
 const SIZED_FILES = 256
 
-/** Request headers of Azure and Swift that give a new object an end. */
-const SETS_EXPIRY = /^x-(ms-expiry-|delete-(at|after)$)/i
-
 /** The stage that checks. */
 export interface Checking {
   readonly work: LaneWork
@@ -38,26 +37,37 @@ export interface Checking {
   readonly signal: AbortSignal
 }
 
+/** What a listing has found of an agent's puts, and its `balanceOf`. */
+interface Counts extends Omit<CountedPuts, 'reads'> {
+  readonly balance: number
+}
+
 type Place = Pick<Question['object'], 'folders' | 'profile'>
 
 /** One for each plan: see `PlanRuntime.stateOf`. Its memory is bounded, however much and in however many stages the plan puts. */
 export class PutChecker implements KindState {
+  readonly lifetimes: Lifetimes
+  /** The latest workload, whose settings reach the puts. Null before the first. */
+  lastWork: ExecuteWork | null = null
   readonly #runtime: PlanRuntime
   #lanes: LanePuts[] = []
-  #hasSetExpiry = false
+  /** The `stageTag` of each stage whose puts this process has noted. */
+  readonly #stages = new Set<string>()
   /** The last stage that has deleted its own puts without reading any; 0 if none has. */
   #unreadIn = 0
 
   constructor(runtime: PlanRuntime) {
     this.#runtime = runtime
+    this.lifetimes = new Lifetimes(runtime)
   }
 
-  /** Whether a stage checks at all. */
-  isOn({ checksPuts }: ExecuteWork | CleanupWork): boolean {
-    return checksPuts !== false
+  /** Call it before a workload is armed. */
+  begin(work: ExecuteWork): void {
+    this.lastWork = work
+    this.lifetimes.beginStage(work.store?.headers)
   }
 
-  /** Notes the successful puts of a workload whose lanes have ended. */
+  /** Notes the puts of a workload whose lanes have ended. */
   note(work: ExecuteWork, { job, assignments }: Launched): void {
     const { context, sources } = job
     const readsOwnPuts = work.ops.some((op) => op.op === 'get' && op.weight > 0 && isFed(op, work))
@@ -66,9 +76,10 @@ export class PutChecker implements KindState {
         continue
 
       const hasMoved = work.endpointStrategy === 'least_connections'
-      this.noteHeaders({ ...work.store?.headers, ...op.options?.headers })
+      this.#stages.add(stageTag(context))
+      this.lifetimes.notePuts(stageTag(context), { ...work.store?.headers, ...op.options?.headers })
 
-      for (const assignment of assignments) {
+      for (const assignment of assignments.filter(({ ops }) => ops.includes(position))) {
         if (!readsOwnPuts && hasRemovedOwn({ job, assignment }, position)) this.#unreadIn = context.sequence
 
         const numbers = acknowledgedBy({ job, assignment }, position, op.versions)
@@ -90,15 +101,10 @@ export class PutChecker implements KindState {
     while (this.#lanes.length > LANES_MAX) this.#lanes = this.#lanes.filter((_, at) => at % 2 === 0)
   }
 
-  /** Notes the request headers with which objects were written. */
-  noteHeaders(headers: Readonly<Record<string, string>> = {}): void {
-    this.#hasSetExpiry ||= Object.keys(headers).some((name) => SETS_EXPIRY.test(name))
-  }
-
-  /** Notes that a workload has read a sample of these puts before its deletes. */
-  noteSampled(sampled: readonly LanePuts[]): void {
-    const tags = new Set(sampled.map(({ tag }) => tag))
-    this.#lanes = this.#lanes.map((lane) => (tags.has(lane.tag) ? { ...lane, wasSampled: true } : lane))
+  /** Notes what a workload has done with these puts before its deletes. */
+  mark(lanes: readonly LanePuts[], marks: Pick<LanePuts, 'wasSampled' | 'wasListed'>): void {
+    const tags = new Set(lanes.map(({ tag }) => tag))
+    this.#lanes = this.#lanes.map((lane) => (tags.has(lane.tag) ? { ...lane, ...marks } : lane))
   }
 
   /** Tells whether a workload since the last cleanup may have deleted puts of this process that no sample could have. */
@@ -106,10 +112,39 @@ export class PutChecker implements KindState {
     return this.#unreadIn > cleanedAt || lanes.some(({ mayBeDeleted, wasSampled }) => mayBeDeleted && !wasSampled)
   }
 
-  /** Returns why a missing or changed object may not be the storage's fault; null if nothing else can explain it. */
-  doubt(inventory: Inventory, context: StageContext): PutDoubt | null {
-    const mayExpire = this.#hasSetExpiry || Atomics.load(this.#runtime.expiries, 0) !== 0
-    return doubtAboutPuts(inventory, context) ?? (mayExpire ? 'expiry' : null)
+  /**
+   * Returns what these reads and counts prove. `counts`: null if no listing was complete. `hasFaults`: a command runs beside the stage.
+   */
+  conclude(
+    allReads: readonly ReadBack[],
+    counts: Counts | null,
+    inventory: Inventory,
+    context: StageContext,
+    hasFaults = false,
+  ): PutCheck {
+    const reads = this.lifetimes.withoutExpired(allReads)
+    const suspect = this.#suspect(reads, inventory, context) ?? (hasFaults ? 'command' : null)
+    const check = { ...faultsAmong(reads), ...(suspect !== null && { suspect }), ...doubtAmong(reads) }
+    const expired = { ...check, doubt: 'expiry' }
+    if (reads.length < allReads.length) return expired
+    if (counts === null) return check
+
+    const { listed, foundByName, unlisted } = counts
+    const balance = counts.balance - listed - foundByName
+    const mayHaveExpired = this.lifetimes.hasAnyExpired && (unlisted > 0 || balance > 0)
+    return mayHaveExpired ? expired : { ...check, foundByName, unlisted, balance }
+  }
+
+  /** Returns what else than the storage may have caused the faults among these reads; null if nothing can have. */
+  #suspect(reads: readonly ReadBack[], inventory: Inventory, context: StageContext): Suspect | null {
+    const faults = reads.filter(({ outcome }) => outcome === 'lost' || outcome === 'damaged')
+    const areOld = faults.every(({ outcome, uri }) => outcome === 'lost' && this.lifetimes.mayExpireUnannounced(uri))
+    return suspectIn(inventory, context) ?? (faults.length > 0 && areOld ? 'age' : null)
+  }
+
+  /** Returns the lanes in which other processes of these agents may have put. */
+  orphans(agents: readonly string[], inventory: Inventory, work: CleanupWork, context: StageContext): OrphanLane[] {
+    return orphanLanesOf(inventory, work, context, { agents, ownStages: this.#stages })
   }
 
   /** Returns the puts of this process that the plan hasn't cleaned up. */
@@ -118,7 +153,7 @@ export class PutChecker implements KindState {
   }
 
   /** Returns the settings with which the writers of these puts reach them; null if all are files. Throws IoError NO_CREDENTIALS. */
-  settingsOf({ lanes }: Acknowledged, work: LaneWork): Promise<RemoteSettings | null> {
+  settingsOf(lanes: readonly OrphanLane[], work: LaneWork): Promise<RemoteSettings | null> {
     return this.#settingsOf(placesIn(lanes), work)
   }
 
@@ -139,11 +174,25 @@ export class PutChecker implements KindState {
     )
   }
 
-  async #watch(
+  /** Lists where these entries have put, in a thread of the pool. If that fails, it only returns the error as a read. */
+  async count(
+    all: Acknowledged,
+    makers: readonly Maker[],
+    checking: Checking,
+  ): Promise<CountedPuts | { reads: ReadBack[] }> {
+    if (makers.length === 0) return { reads: [], listed: 0, foundByName: 0, unlisted: 0 }
+
+    const counted = await this.#watch(placesIn([...makers, ...all.lanes]), checking, ({ watched, access }) =>
+      inThread(this.#runtime.pool, watched, 'countPuts', all, makers, access),
+    )
+    return Array.isArray(counted) ? { reads: counted } : counted
+  }
+
+  async #watch<Found>(
     places: readonly Place[],
     { work, containment, signal }: Checking,
-    read: (watch: ReturnType<typeof watchListing>) => Promise<ReadBack[]>,
-  ): Promise<ReadBack[]> {
+    read: (watch: ReturnType<typeof watchListing>) => Promise<Found>,
+  ): Promise<Found | ReadBack[]> {
     const folders = [...new Set(places.flatMap((place) => place.folders))]
     try {
       const remote = await this.#settingsOf(places, work)
@@ -180,7 +229,7 @@ export function sampleOf(puts: OwnPuts): Question[] {
   ]
 }
 
-function placesIn(lanes: readonly LanePuts[]): Place[] {
+function placesIn(lanes: readonly Maker[]): Place[] {
   return [...Map.groupBy(lanes, ({ op }) => op)].flatMap(([op, own]) =>
     [...new Set(own.map(({ profile }) => profile))].map((profile) => ({ folders: placesOf(op), profile })),
   )

@@ -155,8 +155,10 @@ export class PlanRuntime {
   readonly retention = new Retention((work) => this.effectsOf(work).cleans !== undefined)
   /** A counter of unfinished multipart uploads, in shared memory: see `StorageAccess`. */
   readonly openUploads: Int32Array = new Int32Array(new SharedArrayBuffer(4))
-  /** A flag in shared memory: see `StorageAccess`. */
-  readonly expiries: Int32Array = new Int32Array(new SharedArrayBuffer(4))
+  /** A date in shared memory: see `StorageAccess`. */
+  readonly expiry: Float64Array = new Float64Array(new SharedArrayBuffer(8)).fill(Number.POSITIVE_INFINITY)
+  /** When this process began the plan, by the engine's clock, ms. */
+  readonly begunAt: number = now()
   readonly pool = newPool()
   readonly mounts = new MissingMounts()
   readonly attendance = new Attendance()

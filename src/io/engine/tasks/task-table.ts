@@ -10,6 +10,7 @@ import { resolve } from '../../../work/inventory/resolve.ts'
 import { measureEpoch } from '../../lanes/load/workload-load.ts'
 import { reclaimSpace } from '../../stores/late-space.ts'
 import { renewAccess } from '../../stores/remote.ts'
+import { countPuts } from '../listings/count-puts.ts'
 import { foreignBases, hasForeignMatch, hasForeignObject } from '../listings/foreign-names.ts'
 import { makeLaneFolders } from '../listings/lane-folders.ts'
 import { listAll } from '../listings/op-listing.ts'
@@ -38,6 +39,7 @@ export const TASKS = {
   fileGroups,
   readBack,
   readBackListed,
+  countPuts,
   readFiles,
   reclaimSpace,
   syncFileSystems,

@@ -1,141 +1,156 @@
 /**
- * A cleanup checks that what this agent has put or prepared is still there: it reads a few objects before the deletes, and misses no put in
- * its listing.
+ * A cleanup checks that what this agent has put or prepared is still there: it reads a few objects before the deletes, and counts the puts
+ * in its listing.
  */
 
+import { sum } from '../../../shared/numbers.ts'
 import { type Acknowledged, OwnPuts } from '../../../work/inventory/acknowledged.ts'
-import { hasOwnPrepared, putsLeftOf, storedPutsIn } from '../../../work/inventory/checkable.ts'
+import { balanceOf, hasOwnPrepared, putsLeftOf, storedPutsIn } from '../../../work/inventory/checkable.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
 import type { Leftovers } from '../../../work/inventory/sources.ts'
-import { causeOf, withCauses } from '../../../work/results/causes.ts'
-import {
-  doubtAmong,
-  faultsAmong,
-  type PutCheck,
-  type PutDoubt,
-  type ReadBack,
-} from '../../../work/results/put-check.ts'
+import { putNames } from '../../../work/objects/collections.ts'
+import { faultsAmong, type PutCheck, type PutDoubt, type ReadBack } from '../../../work/results/put-check.ts'
 import type { CleanupWork, RunOptions, StageResult } from '../../../work/types.ts'
 import type { LaneStage } from '../../engine/arming/lane-stage.ts'
-import { ASKED_MAX, type Question } from '../../engine/listings/read-back.ts'
+import type { Question } from '../../engine/listings/read-back.ts'
 import { RollCall } from '../../engine/listings/roll-call.ts'
 import { type Checking, PutChecker, sampleOf } from '../../engine/plan/put-checker.ts'
 import type { PutRoll } from '../../lanes/jobs.ts'
 import type { Launched } from '../../lanes/launched.ts'
+import { OrphanCall } from './orphan-call.ts'
 import { preparedSampleOf } from './prepared-sample.ts'
-import { deletesPutsOfOthers } from './put-share.ts'
+import { inheritedBy } from './put-share.ts'
 
 /** The engine's side of the check. roll.ts has that of the lanes. */
 export class CleanupCheck {
   readonly #stage: LaneStage
   readonly #work: CleanupWork
   readonly #checker: PutChecker
+  /** False if the cleanup only looks for the puts to delete them. */
+  readonly #checks: boolean
+  #inventory: Inventory
+  /** Why some puts stay unchecked, whatever the cleanup finds. */
   #doubt: PutDoubt | null = null
   #expected = 0
-  #hasUnseen = false
   /** Null if the run has no puts to look for. */
   #call: RollCall | null = null
   #sample: readonly ReadBack[] = []
   #prepared: readonly ReadBack[] = []
 
-  /** Returns null if the cleanup has nothing to check. */
+  /** Returns null if the cleanup has nothing to look for. */
   static of(stage: LaneStage, work: CleanupWork, inventory: Inventory): CleanupCheck | null {
-    const hasWritten = storedPutsIn(inventory).length > 0 || hasOwnPrepared(inventory)
-    const isDue = stage.context.makeUp === undefined && hasWritten
-    return isDue && stage.runtime.stateOf(PutChecker).isOn(work) ? new CleanupCheck(stage, work) : null
+    const check = new CleanupCheck(stage, work, inventory)
+    return storedPutsIn(inventory).length > 0 || (check.#checks && hasOwnPrepared(inventory)) ? check : null
   }
 
-  constructor(stage: LaneStage, work: CleanupWork) {
+  constructor(stage: LaneStage, work: CleanupWork, inventory: Inventory) {
     this.#stage = stage
     this.#work = work
+    this.#inventory = inventory
     this.#checker = stage.runtime.stateOf(PutChecker)
+    this.#checks = work.checksPuts !== false && stage.context.makeUp === undefined
   }
 
   /** Reads the sample, and returns what the lanes need for their part. Call it after the stage before has ended on all agents. */
   async begin(leftovers: readonly Leftovers[], signal: AbortSignal): Promise<PutRoll | undefined> {
     const { context, runtime, containment } = this.#stage
     const work = this.#work
+    const checker = this.#checker
     const inventory = await runtime.inventory.before(context)
-    const hasPuts = storedPutsIn(inventory).length > 0
-    this.#checker.noteHeaders(work.store?.headers)
-    this.#doubt = this.#checker.doubt(inventory, context)
-    if (this.#doubt === null && hasPuts && deletesPutsOfOthers(work, context)) this.#doubt = 'shards'
-    if (this.#doubt !== null) return undefined
+    this.#inventory = inventory
+    checker.lifetimes.beginStage(work.store?.headers)
 
     const checking = { work, containment, signal }
-    const prepared = preparedSampleOf(work, { context, leftovers }, inventory)
+    if (this.#checks) await this.#readPrepared(leftovers, checking)
+    if (storedPutsIn(inventory).length === 0) return undefined
+
+    // An agent that finishes the shares of lost agents has deleted its own puts before.
+    const isHelper = context.makeUp !== undefined
+    const all = checker.acknowledged(inventory, context)
+    const acknowledged = isHelper ? { ...all, lanes: [] } : all
+    const owners = [...(isHelper ? [] : [context.agent]), ...inheritedBy(work, context)]
+    const orphans = checker.orphans(owners, inventory, work, context)
+
+    const puts = new OwnPuts(acknowledged)
+    if (this.#checks) await this.#readPuts(acknowledged, puts, checking)
+    this.#call = new RollCall(puts)
+
+    return {
+      acknowledged,
+      memory: this.#call.memory,
+      orphans,
+      orphanMemory: new OrphanCall(orphans, putNames(context, '').runTag).memory,
+      checks: this.#checks,
+      // The sample has said why there are no credentials.
+      remote: await checker.settingsOf([...acknowledged.lanes, ...orphans], work).catch(() => null),
+      lease: runtime.lease.end,
+      hasDamaged: 'damaged' in faultsAmong(this.#sample),
+    }
+  }
+
+  async #readPrepared(leftovers: readonly Leftovers[], checking: Checking): Promise<void> {
+    const prepared = preparedSampleOf(this.#work, { context: this.#stage.context, leftovers }, this.#inventory)
     const questions = prepared.map(
       (object): Question => ({ object, reads: object.contents === null ? 'size' : 'sample' }),
     )
     this.#prepared = await this.#checker.readBack(questions, checking)
-    if (!hasPuts) return undefined
-
-    const acknowledged = this.#checker.acknowledged(inventory, context)
-    const puts = new OwnPuts(acknowledged)
-    const named = puts.sure.reduce(
-      (sum, { first, end, failed }) => sum + end - first - failed.filter((one) => one >= first).length,
-      0,
-    )
-    this.#expected = Math.max(named, putsLeftOf(inventory, context))
-    this.#sample = await this.#readSample(acknowledged, puts, checking)
-    this.#hasUnseen = this.#checker.hasUnseen(acknowledged, inventory)
-    this.#call = new RollCall(puts)
-
-    // The sample has said why there are no credentials.
-    const remote = await this.#checker.settingsOf(acknowledged, this.#work).catch(() => null)
-    const found = faultsAmong(this.#sample)
-    return {
-      acknowledged,
-      memory: this.#call.memory,
-      remote,
-      lease: runtime.lease.end,
-      hasLost: 'lost' in found,
-      hasDamaged: 'damaged' in found,
-    }
   }
 
-  #readSample(acknowledged: Acknowledged, puts: OwnPuts, checking: Checking): Promise<ReadBack[]> {
+  async #readPuts(acknowledged: Acknowledged, puts: OwnPuts, checking: Checking): Promise<void> {
+    const named = sum(puts.sure, ({ first, end, failed }) => end - first - failed.filter((one) => one >= first).length)
+    this.#expected = Math.max(named, putsLeftOf(this.#inventory, this.#stage.context))
+    this.#doubt = this.#doubtAbout(acknowledged)
+
     const questions = sampleOf(puts)
-    if (questions.length === 0 && this.#expected > 0) return this.#checker.readBackListed(acknowledged, checking)
-    return this.#checker.readBack(questions, checking)
+    const needsListing = questions.length === 0 && this.#expected > 0
+    this.#sample = await (needsListing
+      ? this.#checker.readBackListed(acknowledged, checking)
+      : this.#checker.readBack(questions, checking))
+  }
+
+  #doubtAbout(acknowledged: Acknowledged): PutDoubt | null {
+    const { agent, gone = [] } = this.#stage.context
+    const entries = storedPutsIn(this.#inventory)
+    if (entries.some(({ agents }) => agents.some((one) => gone.includes(one)))) return 'agent'
+    if (this.#checker.hasUnseen(acknowledged, this.#inventory)) return 'unseen'
+
+    // A delete that fails makes the inventory forget its counts.
+    const isCounted = entries.some(({ tally }) => tally.made.has(agent))
+    const needsCount = acknowledged.lanes.some(({ mayBeDeleted, op }) => mayBeDeleted && op.versions === undefined)
+    return needsCount && !isCounted ? 'deletes' : null
   }
 
   /** Returns the cleanup's result with the outcome of the check. */
   addTo(result: StageResult, { putNotes }: Launched, { hasFaults }: RunOptions): StageResult {
-    const doubt = this.#doubt ?? (hasFaults?.() === true ? 'command' : null)
-    if (doubt !== null) return { ...result, putCheck: { doubt } }
     const call = this.#call
-    if (call === null && this.#prepared.length === 0) return result
+    if (!this.#checks || (call === null && this.#prepared.length === 0)) return result
 
+    const { context } = this.#stage
     const samples = [...this.#sample, ...this.#prepared]
     const reads = [...samples, ...putNotes.flatMap((notes) => notes.reads)]
     const isRight = ({ outcome }: ReadBack): boolean => outcome === 'right'
 
     const hasListedAll =
-      call !== null &&
-      result.code !== 'CANCELLED' &&
-      putNotes.some(({ hasListedAll }) => hasListedAll) &&
+      putNotes.some((notes) => notes.hasListedAll) &&
       result.stats.every(({ op, errors }) => op !== 'list' || errors === 0)
-    const unlisted = hasListedAll ? call.absent(0).count : 0
-    const hasSeenAll = call === null || (hasListedAll && unlisted <= ASKED_MAX)
+    const counts =
+      call !== null && hasListedAll
+        ? {
+            listed: call.listed,
+            foundByName: sum(putNotes, (notes) => notes.foundByName),
+            unlisted: sum(putNotes, (notes) => notes.unlisted),
+            balance: balanceOf(this.#inventory, context),
+          }
+        : null
+    const doubt = call !== null && !hasListedAll ? 'listing' : this.#doubt
+
     const putCheck: PutCheck = {
       // No listing counts the prepared objects, so only those of the sample are known to be there.
       expected: this.#expected + this.#prepared.filter(isRight).length,
       verified: samples.filter((read) => isRight(read) && read.hasContents === true).length,
-      ...faultsAmong(reads),
-      ...(unlisted > 0 && { unlisted }),
-      ...(doubtAmong(reads) ?? this.#gap(hasSeenAll)),
+      ...(doubt !== null && { doubt }),
+      ...this.#checker.conclude(reads, counts, this.#inventory, context, hasFaults?.()),
     }
-
-    // The objects that deletes have left have no known names, so nobody can ask for a missing one.
-    const count = hasListedAll && unlisted === 0 ? this.#expected - call.listed : 0
-    const missing = count > 0 ? causeOf('OBJECTS_MISSING', { uri: this.#work.putUris.join(', '), count }) : null
-    return withCauses({ ...result, putCheck }, [missing])
-  }
-
-  /** Says why some puts stay unchecked. `hasSeenAll`: each one that must exist was in the listing, or was asked for. */
-  #gap(hasSeenAll: boolean): Pick<PutCheck, 'doubt'> {
-    if (!hasSeenAll) return { doubt: 'listing' }
-    return this.#hasUnseen ? { doubt: 'unseen' } : {}
+    return { ...result, putCheck }
   }
 }

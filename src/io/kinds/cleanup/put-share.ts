@@ -9,16 +9,15 @@ import { type Owned, type OwnedPuts, Ownership } from '../../../work/objects/own
 import { type Rank, rankAmong } from '../../../work/objects/shares.ts'
 import { hashText } from '../../../work/random.ts'
 import type { CleanupWork, StageContext } from '../../../work/types.ts'
+import { LISTED_SHARDS_MAX } from '../../engine/listings/count-puts.ts'
 
-/** More shards than this aren't worth a listing by each agent. */
-const LISTED_SHARDS_MAX = 256
 /** The names of shards and the tags of agents start with one of these. */
 const HEX_DIGITS = [...'0123456789abcdef']
 const SHARD = /^[0-9a-f]{2,}\//
 
 /**
- * - `own`: the agent's tag in one folder or shard. For files, the whole folder: no part of it can be listed alone.
- * - `orphans`: the tags of agents that aren't members, such as lost ones.
+ * - `own`: the tag of the agent, or of a lost one whose heir it is, in one folder or shard. For files, the whole folder: no part of it can be listed alone.
+ * - `orphans`: the tags of agents that the plan doesn't know, such as those of an earlier run.
  * - `rest`: all other subfolders.
  */
 type RangeKind = 'own' | 'orphans' | 'rest'
@@ -47,6 +46,8 @@ export class PutShare {
   readonly #all: readonly OwnedPuts[]
   /** How the names of this agent's puts start. */
   readonly #ownTag: string
+  /** That, and the same for the lost agents whose puts it deletes. */
+  readonly #ownTags: ReadonlySet<string>
   /** The same for all members that put into these folders, and for the lost agents whose puts those delete. */
   readonly #tags: ReadonlySet<string>
   /** Those of them whose agents put into other folders. */
@@ -55,6 +56,7 @@ export class PutShare {
   readonly #rank: Rank
   /** The folders in which each agent lists its own tag. */
   readonly #dirs: ReadonlySet<string>
+  /** Each agent then lists all shards, by their first digits. */
   readonly #hasManyShards: boolean
   #ids = 0
 
@@ -68,7 +70,10 @@ export class PutShare {
     const members = context.agents.filter((agent) => sharers.has(agent))
     // An agent with another target or endpoint may have this storage all the same, and must find its puts there.
     const strangers = context.agents.filter((agent) => !sharers.has(agent) && work.putWriters?.includes(agent))
-    const skipped = [...members, ...strangers, ...inheritedByOthers(work, context)]
+    const skipped = [...members, ...strangers, ...lostWithHeirs(work, context)]
+    this.#ownTags = new Set(
+      [context.agent, ...inheritedBy(work, context)].map((agent) => putNames(context, agent).agentTag),
+    )
     this.#tagsOfStrangers = new Set(strangers.map((agent) => putNames(context, agent).agentTag))
     this.#tags = new Set([this.#ownTag, ...skipped.map((agent) => putNames(context, agent).agentTag)])
     this.#rank = work.sharing === 'isolated' ? { agentIndex: 0, agents: 1 } : rankAmong(work.putSharers, context)
@@ -98,13 +103,15 @@ export class PutShare {
     return this.#range(puts, { kind: 'own', group: 0, start: '' }, (path) => {
       const name = nameIn(path)
       const tag = this.#tagAt(name, puts.prefix.length)
-      return this.#tags.has(tag) ? tag === this.#ownTag : this.isDealt(hashText(name, 1))
+      return this.#tags.has(tag) ? this.#ownTags.has(tag) : this.isDealt(hashText(name, 1))
     })
   }
 
   #own(puts: OwnedPuts): PutRange[] {
-    return [...this.#dirs].map((dir, group) =>
-      this.#range(puts, { kind: 'own', group, start: dir + puts.prefix + this.#ownTag }, () => true),
+    return [...this.#ownTags].flatMap((tag) =>
+      [...this.#dirs].map((dir, group) =>
+        this.#range(puts, { kind: 'own', group, start: dir + puts.prefix + tag }, () => true),
+      ),
     )
   }
 
@@ -126,7 +133,9 @@ export class PutShare {
     return ranges.filter((_, at) => this.isDealt(at))
   }
 
-  /** Whoever lists such a range deletes the objects of all agents in it, unless they may have storage of their own. */
+  /**
+   * Outside shards, the agent that lists such a range deletes the objects of all agents in it, unless they may have storage of their own.
+   */
   #rest(puts: OwnedPuts): PutRange[] {
     const { agent, plan, isNewRun, unfinished = [] } = this.#context
     // Other plans of the same run may have put into any subfolder.
@@ -135,18 +144,21 @@ export class PutShare {
 
     return starts.flatMap((start, group) => {
       const isDealt = this.isDealt(group)
+      const isInShards = start !== ''
       // A late agent may have put more since the others listed their ranges.
-      if (!isDealt && !unfinished.includes(agent)) return []
+      if (!isDealt && !isInShards && !unfinished.includes(agent)) return []
 
       const skips = (path: string): string | null => this.#listedElsewhere(puts, path)
       return this.#range(puts, { kind: 'rest', group, start, skips }, (path) => {
         if (skips(path) !== null) return false
-        if (this.#hasManyShards && SHARD.test(path) !== (start !== '')) return false
+        if (this.#hasManyShards && SHARD.test(path) !== isInShards) return false
 
         const tag = this.#tagAt(nameIn(path), puts.prefix.length)
         if (tag === this.#ownTag) return true
-        if (this.#tagsOfStrangers.has(tag) && !this.#hasManyShards) return false
-        return isDealt && !(this.#work.sharing === 'isolated' && this.#tags.has(tag))
+        // Each agent counts its own puts, so nobody else may delete them.
+        if (isInShards || this.#work.sharing === 'isolated')
+          return this.#tags.has(tag) ? this.#ownTags.has(tag) : isDealt
+        return isDealt && !this.#tagsOfStrangers.has(tag)
       })
     })
   }
@@ -187,20 +199,15 @@ export class PutShare {
   }
 }
 
-/** Tells whether an agent of this cleanup may delete the puts of another member, which then can't check them. */
-export function deletesPutsOfOthers({ putShards = 1, putUris }: CleanupWork, { agents }: StageContext): boolean {
-  return agents.length > 1 && putShards > LISTED_SHARDS_MAX && putUris.some(isRemote)
+/** On object storage, the puts of each lost agent go to one member. It sees which of their numbers the listing lacks. */
+function lostWithHeirs({ putUris }: CleanupWork, { gone = [] }: StageContext): readonly string[] {
+  return putUris.some(isRemote) ? gone : []
 }
 
-/**
- * Isolated agents each look for all orphans. But object storage confirms every delete, so two of them would count the same objects.
- * There, the puts of each lost agent go to one member.
- */
-function inheritedByOthers(work: CleanupWork, context: StageContext): readonly string[] {
-  if (work.sharing !== 'isolated' || !work.putUris.some(isRemote)) return []
-
+/** Returns the lost agents whose puts on object storage this agent deletes. */
+export function inheritedBy(work: CleanupWork, context: StageContext): string[] {
   const { agentIndex, agents } = rankAmong(work.putSharers, context)
-  return (context.gone ?? []).filter((_, at) => at % agents !== agentIndex)
+  return lostWithHeirs(work, context).filter((_, at) => at % agents === agentIndex)
 }
 
 function nameIn(path: string): string {

@@ -1,20 +1,31 @@
-/** The lanes of a cleanup tick off this agent's puts in their listings, and ask for those that are absent or have a wrong size. */
+/** The lanes of a cleanup tick off this agent's puts in their listings, ask for those with a wrong size, and delete the absent ones. */
 
 import { describeReason } from '../../../shared/io-errors.ts'
-import { OwnPuts, type WrittenObject } from '../../../work/inventory/acknowledged.ts'
+import { isRemote } from '../../../shared/uri.ts'
+import {
+  addressOf,
+  type CheckedPuts,
+  type OrphanLane,
+  OwnPuts,
+  type WrittenObject,
+} from '../../../work/inventory/acknowledged.ts'
+import { putNames } from '../../../work/objects/collections.ts'
+import type { Ownership } from '../../../work/objects/ownership.ts'
 import { limitsOfUnmeasuredWork } from '../../../work/progress.ts'
-import { COUNTER } from '../../engine/listings/listing.ts'
-import { ASKED_MAX, type Question, readBack } from '../../engine/listings/read-back.ts'
+import { COUNTER, type ListAccess, openReader } from '../../engine/listings/listing.ts'
+import { ASKED_MAX, readBack } from '../../engine/listings/read-back.ts'
 import { RollCall } from '../../engine/listings/roll-call.ts'
 import type { Job, PutRoll } from '../../lanes/jobs.ts'
 import { isStopped, type LaneContext } from '../../lanes/lane.ts'
+import { OrphanCall } from './orphan-call.ts'
+import { UnlistedPuts } from './unlisted-puts.ts'
 
 /** How often a thread that asks looks whether its stage was stopped, ms. */
 const LOOK_MS = 100
 
 const rollsByJob = new WeakMap<Job, Roll>()
 
-/** Returns the roll that the lanes of this thread share; null if the cleanup checks no puts. */
+/** Returns the roll that the lanes of this thread share; null if the run has no puts to look for. */
 export function rollOf(lane: LaneContext): Roll | null {
   const { job } = lane
   const { putRoll } = job
@@ -28,6 +39,7 @@ class Roll {
   readonly #given: PutRoll
   readonly #puts: OwnPuts
   readonly #call: RollCall
+  readonly #orphans: OrphanCall
   /** Some gateways list the size after their compression, so wrong sizes are only asked about once. */
   #asksAboutSizes: boolean
 
@@ -36,13 +48,15 @@ class Roll {
     this.#given = given
     this.#puts = new OwnPuts(given.acknowledged)
     this.#call = new RollCall(this.#puts, given.memory)
-    this.#asksAboutSizes = !given.hasDamaged
+    this.#orphans = new OrphanCall(given.orphans, putNames(lane.job.context, '').runTag, given.orphanMemory)
+    this.#asksAboutSizes = given.checks && !given.hasDamaged
   }
 
   /** Ticks off the names of a page. If it returns a promise, they must not be deleted before that has settled. */
   readonly note = (names: readonly string[], sizes: readonly number[]): Promise<void> | undefined => {
     const suspects: WrittenObject[] = []
     for (const [at, name] of names.entries()) {
+      this.#orphans.note(name)
       const put = this.#call.note(name)
       if (put === null || sizes.length === 0 || !this.#asksAboutSizes || suspects.length === ASKED_MAX) continue
 
@@ -52,36 +66,61 @@ class Roll {
     if (suspects.length === 0) return undefined
 
     this.#asksAboutSizes = false
-    return this.#ask(suspects, 'sample')
+    const questions = suspects.map((object) => ({ object, reads: 'sample' as const }))
+    return this.#withAccess(async (access, signal) => {
+      this.#lane.putNotes.reads.push(...(await readBack(questions, access, signal)))
+    })
   }
 
-  /** Asks for some of the puts that no listing had. Call it after all lanes have ended, and before anything hidden is deleted. */
-  async confirmAbsent(): Promise<void> {
-    if (isStopped(this.#lane)) return
-    this.#lane.putNotes.hasListedAll = true
+  /** Deletes the puts that no listing had. Call it after all lanes have ended, and before anything hidden is deleted. */
+  async deleteUnlisted(owned: Ownership): Promise<void> {
+    const lane = this.#lane
+    if (isStopped(lane)) return
 
-    const { examples } = this.#call.absent(ASKED_MAX)
-    if (examples.length > 0 && !this.#given.hasLost) await this.#ask(examples, 'size')
-  }
-
-  /** It has a client of its own, so that its errors can't make the cleanup give up. */
-  async #ask(objects: readonly WrittenObject[], reads: Question['reads']): Promise<void> {
-    const { job, putNotes } = this.#lane
-    const { containment, work } = job
-    const counters = new Float64Array(COUNTER.LENGTH)
-    const access = {
-      containment,
-      remote: this.#given.remote,
-      limits: limitsOfUnmeasuredWork(work),
-      counters,
-      lease: this.#given.lease,
+    const isOwned = (puts: OrphanLane): boolean => {
+      const { folder, path } = addressOf(puts, 0)
+      return owned.has(folder + path)
     }
+    const orphans = this.#orphans.listed().filter((listed) => isOwned(listed.lane))
+    // A folder lists its files at once, so there it only looks for those that must exist.
+    const wanted = new Set(
+      this.#puts.lanes.filter((puts) => isOwned(puts) && (!puts.mayBeDeleted || puts.op.uris.every(isRemote))),
+    )
+
+    if (orphans.length > 0 || !this.#unlistedOf(wanted).next().done) {
+      await this.#withAccess(async (access, signal) => {
+        const reader = await openReader(access, signal)
+        try {
+          const unlisted = new UnlistedPuts(lane, reader)
+          await unlisted.deleteOwn(this.#unlistedOf(wanted), { asks: this.#given.checks })
+          await unlisted.deleteOrphans(orphans)
+          await unlisted.confirmDeletes()
+        } finally {
+          reader.close()
+        }
+      })
+    }
+    lane.putNotes.hasListedAll = !isStopped(lane)
+  }
+
+  #unlistedOf(lanes: ReadonlySet<CheckedPuts>): IteratorObject<WrittenObject> {
+    return this.#call
+      .unlisted()
+      .filter(({ lane }) => lanes.has(lane))
+      .map((put) => this.#puts.objectOf(put))
+  }
+
+  /** Questions have a client of their own, so that their errors can't make the cleanup give up. */
+  async #withAccess(ask: (access: ListAccess, signal: AbortSignal) => Promise<void>): Promise<void> {
+    const { job, putNotes } = this.#lane
+    const { remote, lease } = this.#given
+    const counters = new Float64Array(COUNTER.LENGTH)
+    const access = { containment: job.containment, remote, limits: limitsOfUnmeasuredWork(job.work), counters, lease }
 
     const stopped = new AbortController()
     const timer = setInterval(() => isStopped(this.#lane) && stopped.abort(), LOOK_MS)
     try {
-      const questions = objects.map((object) => ({ object, reads }))
-      putNotes.reads.push(...(await readBack(questions, access, stopped.signal)))
+      await ask(access, stopped.signal)
     } catch (error) {
       putNotes.reads.push({ uri: '', outcome: 'unreadable', reason: describeReason(error) })
     } finally {

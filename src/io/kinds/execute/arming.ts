@@ -185,7 +185,7 @@ export class WorkloadArming {
     options.onAllListed?.()
 
     if (startsTogether) await this.#missed.checkBeforeLoad(listed, options.signal)
-    warnings.push(...listed.warnings, ...checkSupply(work, context, resolved, listed))
+    warnings.push(...this.#missed.afterListing(listed), ...checkSupply(work, context, resolved, listed))
     return listed
   }
 

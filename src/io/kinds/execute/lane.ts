@@ -9,7 +9,7 @@ import { wrongSizeError } from '../../lanes/compare-contents.ts'
 import { take } from '../../lanes/counters/allowances.ts'
 import { HEAD } from '../../lanes/counters/board.ts'
 import { addToEntry } from '../../lanes/counters/entry-totals.ts'
-import { noteAcknowledged, noteEndOfPuts, noteFailedPut } from '../../lanes/counters/put-progress.ts'
+import { noteAcknowledged, noteEndOfPuts, noteFailedPut, noteUnsentPut } from '../../lanes/counters/put-progress.ts'
 import { noteFailedWrite, noteWritten } from '../../lanes/counters/write-progress.ts'
 import {
   beat,
@@ -258,7 +258,7 @@ export class ExecuteLane implements Script {
   drop(op: Operation): void {
     op.action?.gate?.leave(op)
     this.#pace?.noteUnsent(op)
-    if (op.step === 'put') noteFailedPut(this.#lane, op.action?.position, op.ref.file)
+    if (op.step === 'put') noteUnsentPut(this.#lane, op.action?.position, op.ref.file)
     // Other lanes of its job may have written later blocks.
     if (op.step === 'write' && this.#lane.assignment.inJob.depth > 1)
       noteFailedWrite(this.#lane, op.action?.position, op.item)
@@ -390,7 +390,7 @@ export class ExecuteLane implements Script {
       }
       if (action.op === DELETE) recorder.add(HEAD.DELETED, 1)
       if (op.step === 'put') noteAcknowledged(this.#lane, action.position, 1)
-      if (action.op === DELETE || op.step === 'put') addToEntry(this.#lane.job, action, 1)
+      if (action.op === DELETE || op.step === 'put' || op.step === 'copy') addToEntry(this.#lane.job, action, 1)
     }
     this.#replay?.noteEnd(op)
     logOperation(this.#lane, op, action.name, from, isWarm)

@@ -4,8 +4,10 @@ import { OwnPuts, type WrittenObject } from '../../../work/inventory/acknowledge
 import { mayTake, ownPreparedAt } from '../../../work/inventory/checkable.ts'
 import { takesAway } from '../../../work/inventory/choices.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
+import { findsAll } from '../../../work/inventory/tallies.ts'
+import { isOwnOp } from '../../../work/lanes/lane-plan.ts'
 import { putNames } from '../../../work/objects/collections.ts'
-import { doubtAmong, faultsAmong, type PutCheck, type ReadBack } from '../../../work/results/put-check.ts'
+import type { ReadBack } from '../../../work/results/put-check.ts'
 import type { ExecuteWork, RunOptions, StageResult } from '../../../work/types.ts'
 import type { LaneStage } from '../../engine/arming/lane-stage.ts'
 import type { Listed, ListJob } from '../../engine/listings/op-listing.ts'
@@ -29,16 +31,27 @@ export class MissedObjects {
     this.#work = work
     this.#inventory = inventory
     this.#checker = stage.runtime.stateOf(PutChecker)
+    this.#checker.begin(work)
   }
 
-  get #canProve(): boolean {
-    return this.#checker.isOn(this.#work) && this.#checker.doubt(this.#inventory, this.#stage.context) === null
+  get #checks(): boolean {
+    return this.#work.checksPuts !== false
   }
 
   /** Returns the puts that the stage's listings must show. `inventory`: with the reports of the stage before. */
   forListing(inventory: Inventory): Pick<ListJob, 'acknowledged'> {
     this.#inventory = inventory
-    return this.#canProve ? { acknowledged: this.#checker.acknowledged(inventory, this.#stage.context) } : {}
+    return { acknowledged: this.#checker.acknowledged(inventory, this.#stage.context) }
+  }
+
+  /** Notes which puts the listings of the stage's deletes have shown. Returns their warnings, without those that an expiry explains. */
+  afterListing({ absent, deletes, warnings }: Listed): Listed['warnings'] {
+    const own = deletes.filter((op) => isOwnOp(op, this.#stage.context))
+    const shown = this.#putsBefore(own).sure.filter((lane) => own.some((op) => findsAll(op, lane.op)))
+    if (absent.length === 0) this.#checker.mark(shown, { wasListed: true })
+
+    const { hasAnyExpired } = this.#checker.lifetimes
+    return warnings.filter(({ code }) => code !== 'OBJECTS_MISSING' || !hasAnyExpired)
   }
 
   /**
@@ -49,31 +62,27 @@ export class MissedObjects {
     { absent, deletes, wrongSizes }: Pick<Listed, 'absent' | 'deletes' | 'wrongSizes'>,
     signal: AbortSignal,
   ): Promise<void> {
+    if (!this.#checks) return
+
     this.#unlisted = Math.max(0, ...absent.map(({ count }) => count))
     const unlisted = absent.flatMap(({ examples }) => examples).slice(0, ASKED_MAX)
     const puts = this.#putsBefore(deletes)
-    const sample = puts === null ? [] : sampleOf(puts)
+    const sample = sampleOf(puts)
     await this.#ask(
       [...questionsAbout(unlisted, 'size'), ...questionsAbout(wrongSizes.slice(0, ASKED_MAX), 'sample'), ...sample],
       signal,
     )
     this.#hasSampled = sample.length > 0 && !signal.aborted
-    if (this.#hasSampled) this.#checker.noteSampled(puts?.sure ?? [])
+    if (this.#hasSampled) this.#checker.mark(puts.sure, { wasSampled: true })
   }
 
   /** Notes the puts of the load, and asks again for the objects that its gets found missing or of a wrong size. */
   async afterLoad(launched: Launched, { signal }: RunOptions): Promise<void> {
-    if (!this.#checker.isOn(this.#work)) return
     this.#checker.note(this.#work, launched)
 
     const suspects = launched.putNotes.flatMap((notes) => notes.suspects)
-    if (
-      suspects.length === 0 ||
-      this.#reads.some(({ outcome }) => outcome === 'lost') ||
-      signal.aborted ||
-      !this.#canProve
-    )
-      return
+    const hasLost = this.#reads.some(({ outcome }) => outcome === 'lost')
+    if (!this.#checks || suspects.length === 0 || hasLost || signal.aborted) return
 
     const objects = [...this.#ownPuts(suspects, launched), ...this.#ownPrepared(suspects, launched).slice(0, ASKED_MAX)]
     // A write of this stage may have changed their contents, and the cleanup checks those anyway.
@@ -83,20 +92,19 @@ export class MissedObjects {
 
   /** Returns the result with the confirmed faults, or with the reason why its sample proves nothing. */
   addTo(result: StageResult, { hasFaults, hasMissedStart }: RunOptions): StageResult {
-    // Commands may remove objects, and agents that began earlier may have deleted them.
-    const doubt = hasFaults?.() === true ? 'command' : hasMissedStart === true ? 'agent' : null
-    const faults = faultsAmong(this.#reads)
-    if (doubt === null && Object.keys(faults).length > 0)
-      return { ...result, putCheck: { ...faults, ...(this.#unlisted > 0 && { unlisted: this.#unlisted }) } }
+    // Agents that began earlier may have deleted the objects.
+    if (hasMissedStart === true) return this.#hasSampled ? { ...result, putCheck: { doubt: 'agent' } } : result
 
-    const putCheck: PutCheck | null = doubt === null ? doubtAmong(this.#reads) : { doubt }
-    return this.#hasSampled && putCheck !== null ? { ...result, putCheck } : result
+    const check = this.#checker.conclude(this.#reads, null, this.#inventory, this.#stage.context, hasFaults?.())
+    if ((check.lost ?? check.damaged) === undefined)
+      return this.#hasSampled && check.doubt !== undefined ? { ...result, putCheck: check } : result
+
+    const unlisted = this.#checker.lifetimes.hasAnyExpired ? 0 : this.#unlisted
+    return { ...result, putCheck: { ...check, ...(unlisted > 0 && { unlisted }) } }
   }
 
-  /** The puts that these entries may delete; null if the stage checks none. */
-  #putsBefore(deletes: Listed['deletes']): OwnPuts | null {
-    if (deletes.length === 0 || !this.#canProve) return null
-
+  /** The puts that these entries may delete. */
+  #putsBefore(deletes: Listed['deletes']): OwnPuts {
     const { context } = this.#stage
     const all = this.#checker.acknowledged(this.#inventory, context)
     const lanes = all.lanes.filter((lane) => deletes.some((op) => mayTake(op, lane.op, context)))

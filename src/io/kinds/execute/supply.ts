@@ -49,12 +49,12 @@ function noObjects(op: WorkloadOp, causes: readonly AgentCause[]): IoError {
 type Counted = Pick<Job, 'cursors' | 'entryTotals' | 'sources' | 'listings'>
 
 /**
- * Returns the result with how many objects each op of the workload has put or deleted, so that the other agents know which objects are new,
- * and which are gone. Without puts and deletes, the result stays as it is.
+ * Returns the result with how many objects each op of the workload has put, copied or deleted, so that the other agents know which objects are new,
+ * and which are gone. Without such ops, the result stays as it is.
  */
 export function withCounts(result: StageResult, work: ExecuteWork, job: Counted): StageResult {
   const told = withTaken(result, work, job)
-  if (!work.ops.some(({ op }) => op === 'put' || op === 'delete')) return told
+  if (!work.ops.some(({ op }) => op === 'put' || op === 'copy' || op === 'delete')) return told
 
   const totals = work.ops.map(({ op }, at) => (listsNames(op) ? 0 : entryTotalOf(job, at)))
   return { ...told, forInventory: { ...told.forInventory, totals } }

@@ -9,8 +9,8 @@ import type { ExecuteWork } from '../../../work/types.ts'
 /** The failures that a lane notes for an entry. Its puts after the last of them are only counted. */
 const FAILED_MAX = 60
 
-/** Positions in the numbers of one lane and entry. The numbers of its failed puts come last. */
-const AT = { SUCCEEDED: 0, REMOVED: 1, HAS_ENDED: 2, FAILURES: 3, FAILED: 4 } as const
+/** Positions in the numbers of one lane and entry. `FAILED_END` follows its last failed put. The failed numbers come last. */
+const AT = { SUCCEEDED: 0, REMOVED: 1, HAS_ENDED: 2, FAILED_END: 3, FAILURES: 4, FAILED: 5 } as const
 const LENGTH = AT.FAILED + FAILED_MAX
 
 export interface PutProgress {
@@ -42,14 +42,27 @@ export function noteAcknowledged(lane: Lane, position: number | undefined, count
   if (numbers !== undefined && start >= 0) numbers[start + AT.SUCCEEDED] = (numbers[start + AT.SUCCEEDED] ?? 0) + count
 }
 
-/** Notes that the put with this name has failed, or wasn't sent. */
+/** Notes that the put with this name has failed. The storage may have its object all the same. */
 export function noteFailedPut(lane: Lane, position: number | undefined, name: string): void {
   const own = numbersOf(lane, position)
-  const failures = own?.[AT.FAILURES] ?? 0
-  if (own === null || failures === FAILED_MAX) return
+  if (own === null) return
 
-  own[AT.FAILED + failures] = Number(name.slice(name.lastIndexOf('_') + 1))
+  own[AT.FAILED_END] = numberIn(name) + 1
+  noteUnsentPut(lane, position, name)
+}
+
+/** Notes that the number in this name is used up without a success. */
+export function noteUnsentPut(lane: Lane, position: number | undefined, name: string): void {
+  const own = numbersOf(lane, position)
+  if (own === null) return
+
+  const failures = own[AT.FAILURES] ?? 0
+  if (failures < FAILED_MAX) own[AT.FAILED + failures] = numberIn(name)
   own[AT.FAILURES] = failures + 1
+}
+
+function numberIn(name: string): number {
+  return Number(name.slice(name.lastIndexOf('_') + 1))
 }
 
 /** Notes that the lane has ended, and how many of its first objects of this entry its own deletes have taken. */
@@ -62,26 +75,36 @@ export function noteEndOfPuts(lane: Lane, position: number, removed: number): vo
 }
 
 /**
- * Returns the numbers of an entry's objects that must exist. Null if there are none, or if the lane was abandoned: it may not have told its
- * last failure. `versions`: the puts of each object.
+ * Returns the numbers of an entry's objects that must exist, and of those that may. Null if there are none. `versions`: the puts of each
+ * object.
  */
 export function acknowledgedBy(
   lane: Lane,
   position: number,
   versions = 1,
-): Pick<LanePuts, 'first' | 'end' | 'failed'> | null {
+): Pick<LanePuts, 'first' | 'end' | 'failed' | 'triedEnd'> | null {
   const own = numbersOf(lane, position)
-  if (own?.[AT.HAS_ENDED] !== 1) return null
+  if (own === null) return null
 
-  const [succeeded = 0, first = 0, failures = 0] = [own[AT.SUCCEEDED], own[AT.REMOVED], own[AT.FAILURES]]
-  const failed = [...new Set(own.subarray(AT.FAILED, AT.FAILED + failures))].sort((a, b) => a - b)
+  const succeeded = own[AT.SUCCEEDED] ?? 0
+  const failures = own[AT.FAILURES] ?? 0
+  const usedUp = Math.ceil((succeeded + failures) / versions)
+  // An abandoned lane hangs in one more put, and hasn't told which of its objects it has deleted.
+  if (own[AT.HAS_ENDED] !== 1) return { first: 0, end: 0, failed: [], triedEnd: usedUp + 1 }
+
+  const first = own[AT.REMOVED] ?? 0
+  const failed = [...new Set(own.subarray(AT.FAILED, AT.FAILED + Math.min(failures, FAILED_MAX)))].sort((a, b) => a - b)
 
   // Each failure before the last success has used up a number. With versions, a failure may have used up only a part of one.
   let end = Math.floor(succeeded / versions)
   for (const number of failed) if (number < end) end = versions > 1 ? number : end + 1
-  if (failures === FAILED_MAX) end = Math.min(end, failed.at(-1) ?? 0)
+  if (failures >= FAILED_MAX) end = Math.min(end, failed.at(-1) ?? 0)
 
-  return end > first ? { first, end, failed: failed.filter((number) => number < end) } : null
+  const isExact = versions === 1 && failures < FAILED_MAX
+  const triedEnd = isExact ? Math.max(end, own[AT.FAILED_END] ?? 0) : usedUp
+  if (triedEnd <= first) return null
+
+  return { first, end: Math.max(first, end), failed: failed.filter((number) => number < end), triedEnd }
 }
 
 /** Tells whether the lane's own deletes have taken some objects of an entry. */

@@ -8,15 +8,9 @@ import type { Resolver } from '../look-up.ts'
 import { type Trust, tlsOptionsFor } from './certificates.ts'
 import type { Header } from './checksum.ts'
 import { type AddressWatch, Connections } from './connections.ts'
+import { noteExpiry } from './expiry.ts'
 import { bucketError } from './faults.ts'
-import {
-  announcesExpiry,
-  type HttpRequest,
-  type HttpResponse,
-  Operation,
-  type OperationHost,
-  type RepeatRules,
-} from './operation.ts'
+import { type HttpRequest, type HttpResponse, Operation, type OperationHost, type RepeatRules } from './operation.ts'
 import type { Persistence } from './persistence.ts'
 import { type ProxySettings, type Route, routeTo } from './proxy.ts'
 import { HeadWriter } from './request-head.ts'
@@ -43,7 +37,7 @@ export interface Access extends RepeatRules, Trust {
   readonly proxy?: ProxySettings
   /** See `StorageAccess`. */
   readonly openUploads?: Int32Array | undefined
-  readonly expiries?: Int32Array | undefined
+  readonly expiry?: Float64Array | undefined
 }
 
 export interface Authorizer {
@@ -186,7 +180,8 @@ export class Endpoint implements OperationHost {
       const deadline =
         request.isLast === true ? performance.now() + LAST_WORDS_MS : (request.deadline ?? this.deadline())
       const end = (answer: HttpResponse): void => {
-        if (request.method !== 'GET' && announcesExpiry(answer)) this.#options.access.expiries?.fill(1)
+        const { expiry } = this.#options.access
+        if (request.method !== 'GET' && expiry !== undefined) noteExpiry(answer.head, expiry)
         resolve(conclude(answer))
       }
       const operation = new Operation(request, deadline, this, end, reject)

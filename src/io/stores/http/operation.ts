@@ -87,12 +87,6 @@ export class HttpResponse {
   }
 }
 
-/** Tells whether an answer says that the storage will remove its object by itself, as with a lifecycle rule. */
-export function announcesExpiry({ head }: HttpResponse): boolean {
-  // Each put asks, and the plain search is much quicker than the pattern.
-  return head.includes('xpir') && /^x-(amz-expiration|goog-expiration|ms-expiry-time):/im.test(head)
-}
-
 /** The object's size in an answer to HEAD; -1 if the server doesn't tell it. */
 export function sizeIn({ headers }: HttpResponse): number {
   const length = Number(headers['content-length'] ?? -1)

@@ -1,0 +1,66 @@
+/** Counts one agent's puts by a listing, without changing them. It blocks the thread on files. */
+
+import { isRemote } from '../../../shared/uri.ts'
+import { type Acknowledged, type OrphanLane, OwnPuts } from '../../../work/inventory/acknowledged.ts'
+import { isPutFolder, putNames, shardFolders } from '../../../work/objects/collections.ts'
+import { patternsOf } from '../../../work/objects/glob.ts'
+import { Inquiry, type Unlisted } from './inquiry.ts'
+import { type ListAccess, openReader, pagesIn, withProfile } from './listing.ts'
+import { RollCall } from './roll-call.ts'
+
+/** More shards than this aren't worth a listing each. */
+export const LISTED_SHARDS_MAX = 256
+const QUESTIONS_AT_ONCE = 16
+
+/** An entry that has put or copied, and the credentials that see its objects. */
+export type Maker = Pick<OrphanLane, 'op' | 'profile'>
+
+export interface CountedPuts extends Unlisted {
+  /** The agent's objects that the listings had. */
+  readonly listed: number
+}
+
+interface Place {
+  readonly folder: string
+  readonly profile: string | null
+  /** How the paths begin. A folder of files is always read whole. */
+  readonly start: string
+  readonly shards: number
+}
+
+/** Lists where these entries have put, and asks for the agent's puts that are absent. */
+export async function countPuts(all: Acknowledged, makers: readonly Maker[], access: ListAccess): Promise<CountedPuts> {
+  const { runTag, agentTag } = putNames(all.context, all.context.agent)
+  const puts = new OwnPuts(all)
+  const call = new RollCall(puts)
+  const reader = await openReader(access)
+  try {
+    for (const { folder, profile, start, shards } of placesOf(makers, agentTag)) {
+      const enters = (dir: string): boolean => isPutFolder(dir, { runTag, shards })
+      for await (const { names } of pagesIn(folder, withProfile(reader, profile), { start, enters })) {
+        for (const name of names) call.note(name)
+      }
+    }
+
+    const found: Unlisted = { reads: [], foundByName: 0, unlisted: 0 }
+    const options = { concurrency: QUESTIONS_AT_ONCE, isStopped: () => false, onAnswer: reader.beat }
+    const absent = call.unlisted().map((put) => puts.objectOf(put))
+    await new Inquiry(reader, found, options).askAll(absent, async () => {})
+    return { ...found, listed: call.listed }
+  } finally {
+    reader.close()
+  }
+}
+
+/** Returns each listing once. */
+function placesOf(makers: readonly Maker[], agentTag: string): Place[] {
+  const shards = Math.max(1, ...makers.map(({ op }) => op.prefixShards ?? 1))
+  const places = makers.flatMap(({ op, profile }) =>
+    patternsOf(op).flatMap(({ folder, prefix }) => {
+      const isWhole = !isRemote(folder) || shards > LISTED_SHARDS_MAX
+      const starts = isWhole ? [''] : ['', ...shardFolders(op.prefixShards)].map((dir) => dir + prefix + agentTag)
+      return starts.map((start) => ({ folder, profile, start, shards }))
+    }),
+  )
+  return [...new Map(places.map((place) => [`${place.folder} ${place.start}`, place])).values()]
+}
