@@ -33,6 +33,8 @@ export const touchSchema = z.object({
   skipsCache: z.boolean(),
   /** The cached data of the files was dropped before the start. */
   isDropped: z.boolean(),
+  /** The program drops the files itself when it opens them, as fio does. */
+  dropsItself: z.literal(true).exactOptional(),
 })
 
 export interface Touch extends Data<typeof touchSchema> {}

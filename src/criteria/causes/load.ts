@@ -254,12 +254,6 @@ export const LOAD_CAUSES = {
     text: '"{limit}" is about one operation in {needed}, but was judged on only {count}',
     advice: 'Let the stage run longer',
   },
-  NAMES_MAY_BE_CACHED: {
-    severity: 'note',
-    when: 'The client may have answered {op} from its cache. This file system has no counters to check that',
-    text: 'The client may have answered {op} from its cache: this file system does not count what reaches the storage',
-    advice: 'Compare with the counters of the storage',
-  },
   RECOVERED: {
     shown: 'as_answer',
     severity: 'note',

@@ -14,8 +14,8 @@ const WARM_MAX = 1 - REACHED_MIN + 1e-9
 const isRead = (op: string): boolean => transferOf(op) === 'get'
 
 /**
- * Returns a cause if the plan lets a cache serve over a tenth of an iteration's reads, or of its operations on names, which would
- * improve the figure of this limit. Null if it doesn't, or if the counters show that they reached the storage.
+ * Returns a cause if a cache may have served over a tenth of an iteration's reads, or of its operations on names, which would improve the
+ * figure of this limit. Null if the plan rules that out, or if the counters show that they reached the storage.
  */
 export function doubtAboutReads(
   iteration: StageSummary,
@@ -28,14 +28,14 @@ export function doubtAboutReads(
 
   for (const touches of [cacheable, limited]) {
     const reads = touches.filter(({ op }) => isRead(op))
-    const warm = wereDelivered(reads, iteration) ? null : warmPercent(reads, iteration, history)
-    if (warm !== null)
-      return causeOf(reads.some((one) => one.isDropped) ? 'CACHE_REFILLED' : 'CACHE_ASKED_FOR', { warm })
+    const warmth = wereDelivered(reads, iteration) ? null : warmthOf(reads, iteration, history)
+    if (warmth !== null)
+      return causeOf(reads.some((one) => one.isDropped) ? 'CACHE_REFILLED' : 'CACHE_ASKED_FOR', warmth)
 
     for (const op of CACHEABLE_OPS.filter((one) => !wereSent(one, iteration))) {
       const calls = touches.filter((touch) => touch.op === op)
-      const warm = warmPercent(calls, iteration, history)
-      if (warm !== null) return causeOf('NAME_CACHE_ASKED_FOR', { op, warm })
+      const warmth = warmthOf(calls, iteration, history)
+      if (warmth !== null) return causeOf('NAME_CACHE_ASKED_FOR', { op, ...warmth })
     }
   }
 
@@ -52,9 +52,21 @@ function wereSent(op: string, iteration: StageSummary): boolean {
   return (iteration.fromServer?.[op] ?? 0) >= REACHED_MIN && !sharesRequests(iteration, op)
 }
 
+/** Null if at most a tenth can have been cached. `warm`: the percentage that this run has cached; missing if an earlier one may have. */
+function warmthOf(
+  touches: readonly Touch[],
+  { sequence }: StageSummary,
+  history: CacheHistory,
+): { warm?: number } | null {
+  const warm = warmPercent(touches, (touch) => history.warmShare(touch, sequence))
+  if (warm !== null) return { warm }
+
+  return warmPercent(touches, (touch) => Number(history.mayBeWarmFromBefore(touch, sequence))) === null ? null : {}
+}
+
 /** Of the operations or the bytes, on the warmest host. Null if it is at most a tenth. */
-function warmPercent(touches: readonly Touch[], { sequence }: StageSummary, history: CacheHistory): number | null {
-  const judged = touches.map((touch) => ({ ...touch, warm: history.warmShare(touch, sequence) }))
+function warmPercent(touches: readonly Touch[], shareOf: (touch: Touch) => number): number | null {
+  const judged = touches.map((touch) => ({ ...touch, warm: shareOf(touch) }))
 
   let most = 0
   for (const ofHost of Map.groupBy(judged, ({ cache }) => cache).values()) {

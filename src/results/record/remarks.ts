@@ -11,9 +11,7 @@ import {
   valuesOfLimit,
 } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
-import { CACHEABLE_OPS } from '../../work/results/evidence.ts'
 import { timedIn } from '../../work/results/stats.ts'
-import { isOnFileServer } from '../checks/reached-storage.ts'
 import { checkOfStep, type MeasuredPoint } from './steps.ts'
 
 /**
@@ -23,8 +21,7 @@ import { checkOfStep, type MeasuredPoint } from './steps.ts'
 export function remarksOn(stage: StageOutline, limit: MetricExpectation, point: MeasuredPoint): Cause[] {
   if (limit.metric === 'pause' || limit.metric === 'recovery') return point.results.flatMap(effectOfCommands)
 
-  const ofNames = point.results.flatMap((run) => uncountedNames(limit, run))
-  return [...missedRuns(stage, limit, point), ...tooFewOperations(limit, point), ...ofNames]
+  return [...missedRuns(stage, limit, point), ...tooFewOperations(limit, point)]
 }
 
 /** The median of 20, 30 and 600 ms meets `p99_below: 300ms`, although one run didn't. */
@@ -61,16 +58,6 @@ function rowsOf({ entry, isOfEachAgent }: MetricExpectation, run: StageSummary):
 function countOf(limit: MetricExpectation, figures: StageSummary['ops']): number {
   const limited = figures.filter(({ op }) => (limit.op ?? op) === op)
   return sum(limited, timedIn)
-}
-
-/** Only NFS and SMB count these requests, and `reached_storage` judges those. A million stats a second on ext4 never reach the disk. */
-function uncountedNames(limit: MetricExpectation, run: StageSummary): Cause[] {
-  if (!run.agents.some(({ reach }) => reach?.on === 'files' && !isOnFileServer(reach))) return []
-
-  const figures = rowsOf(limit, run).flatMap(({ ops }) => ops)
-  const used = CACHEABLE_OPS.filter((op) => (limit.op ?? op) === op && countOf({ ...limit, op }, figures) > 0)
-
-  return used.map((op) => causeOf('NAMES_MAY_BE_CACHED', { op }))
 }
 
 /** A seamless failover looks like a command that did nothing. */

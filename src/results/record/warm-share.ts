@@ -3,6 +3,7 @@
 import type { StageSummary } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { transferOf } from '../../work/operations.ts'
+import { REACHED_MIN } from '../../work/results/evidence.ts'
 import type { Touch } from '../../work/touches.ts'
 
 /** Keeps which files each host has read or written in each iteration of a run, and estimates how much of a read its cache could answer. */
@@ -38,6 +39,21 @@ export class CacheHistory {
     const firstTimes = covered(reader, warmPasses + passes) - covered(reader, warmPasses)
     return 1 - (passes === 0 ? 1 : firstTimes / passes) * (1 - byOthers)
   }
+
+  /**
+   * Tells whether the files of `reader` may be cached from before the run. They aren't if the run has dropped them from this cache, or has
+   * written them itself.
+   */
+  mayBeWarmFromBefore(reader: Touch, sequence: number): boolean {
+    if (reader.dropsItself) return false
+
+    const soFar = this.#iterations.filter((iteration) => iteration.sequence <= sequence)
+    if (soFar.some(({ byCache }) => byCache.get(reader.cache)?.some((other) => dropsFor(other, reader)))) return false
+
+    const all = soFar.flatMap(({ byCache }) => [...byCache.values()].flat())
+    const writers = all.filter((other) => transferOf(other.op) === 'put' && hasCommonPrefix(other, reader))
+    return sum(writers, (other) => other.files * covered(other, other.passes)) < REACHED_MIN * reader.files
+  }
 }
 
 /** Returns the touches of all agents in an iteration. A touch says which files an operation used, in which order and how often. */
@@ -62,9 +78,13 @@ function dropsFor(other: Touch, reader: Touch): boolean {
 /** Any operation leaves its name in a cache, but only a buffered transfer leaves data. */
 function mayWarm(other: Touch, reader: Touch): boolean {
   if (readsData(reader) && (other.skipsCache || transferOf(other.op) === undefined)) return false
-  if (!other.prefix.startsWith(reader.prefix) && !reader.prefix.startsWith(other.prefix)) return false
+  if (!hasCommonPrefix(other, reader)) return false
 
   return Object.entries(reader.pieces).every(([division, piece]) => (other.pieces[division] ?? piece) === piece)
+}
+
+function hasCommonPrefix(one: Touch, other: Touch): boolean {
+  return one.prefix.startsWith(other.prefix) || other.prefix.startsWith(one.prefix)
 }
 
 /** The share of the reader's operations on blocks or names that `other` may have used first. */

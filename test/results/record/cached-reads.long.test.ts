@@ -12,7 +12,7 @@ import { summaryOf } from '../runs.ts'
 import type { Work } from '../samples.ts'
 
 /** `hosts`: one letter for each agent. FOLDER stands for the target, in which `old/` has 40 files of 1 MiB. */
-async function judge(stages: readonly string[], hosts = 'x'): Promise<'warm' | 'cold'> {
+async function judge(stages: readonly string[], hosts = 'x'): Promise<'warm' | 'cold' | 'unknown'> {
   const folder = tempFolder()
   mkdirSync(`${folder}/old`)
   for (let at = 0; at < 40; at++) writeFileSync(`${folder}/old/${at}`, Buffer.alloc(2 ** 20, 1))
@@ -52,8 +52,10 @@ async function judge(stages: readonly string[], hosts = 'x'): Promise<'warm' | '
   const [doubt] = iterations
     .slice(-1)
     .flatMap((last) => doubtAboutReads(last, limit, new CacheHistory(iterations)) ?? [])
-  if (doubt !== undefined) expect(doubt.values.warm).toBeGreaterThan(10)
-  return doubt === undefined ? 'cold' : 'warm'
+  if (doubt === undefined) return 'cold'
+  if (doubt.values.warm === undefined) return 'unknown'
+  expect(doubt.values.warm).toBeGreaterThan(10)
+  return 'warm'
 }
 
 const prepare = (base = 'data/', count = 40): string =>
@@ -78,9 +80,10 @@ it.each<[string, string, string[], string?]>([
   ['warm', 'a few hot blocks', [prepare(), times(200, `${READ}, skew: { zipf: 1.2 }`, DROP)]],
   ['warm', 'what the warm-up read', [prepare('data/', 1), times(5, READ, `${DROP}, warmup_period: 500ms`)]],
   ['warm', 'what another entry reads too', [epoch(`${OLD} }, { ${OLD}`)]],
-  ['cold', 'existing files, once', [prepare(), epoch(OLD)]],
+  ['unknown', 'existing files, once', [prepare(), epoch(OLD)]],
+  ['cold', 'the same after a drop', [epoch(OLD, DROP)]],
   ['warm', 'existing files, again', [epoch(OLD), epoch('op: get, path: "old/1*"')]],
-  ['cold', 'a few blocks of existing files', [times(500, 'op: read, path: "old/*"')]],
+  ['unknown', 'a few blocks of existing files', [times(500, 'op: read, path: "old/*"')]],
   ['warm', 'many blocks of existing files', [times(5000, 'op: read, path: "old/*"')]],
   ['cold', 'what another host prepared', [prepare(), epoch(GET, 'shift: 1')], 'xy'],
   ['warm', 'what another agent of the host prepared', [prepare(), epoch(GET, 'shift: 1')], 'xx'],
@@ -89,10 +92,10 @@ it.each<[string, string, string[], string?]>([
   ['cold', 'the names that another host put', [PUTS, epoch(STAT, 'shift: 1')], 'xy'],
   ['warm', 'prepared names, even after a drop', [prepare(), epoch(STAT, DROP)]],
   ['warm', 'direct stats on a disk', [prepare(), epoch('op: stat, path: "direct://FOLDER/data/*"')]],
-  ['cold', 'one listing', [times(1, 'op: list, path: old/')]],
+  ['unknown', 'one listing', [times(1, 'op: list, path: old/')]],
   ['warm', 'two listings', [times(2, 'op: list, path: old/')]],
   ['cold', 'a checkpoint', ['type: checkpoint, path: saved/, size: 1MiB, count: 1'], 'xx'],
-  ['cold', 'a log without repeats', ['type: replay, log: FOLDER/once.csv'], 'xx'],
+  ['unknown', 'a log without repeats', ['type: replay, log: FOLDER/once.csv'], 'xx'],
   ['warm', 'a log with repeats', ['type: replay, log: FOLDER/twice.csv']],
 ])('%s: %s', async (expected, _, stages, hosts = 'x') => {
   expect(await judge(stages, hosts)).toBe(expected)

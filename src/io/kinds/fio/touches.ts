@@ -75,6 +75,7 @@ async function watchSection(
       warmPasses: isKnown ? 1 : (passes * rampSeconds) / (row.seconds || 1),
       skipsCache: movesData && place.skipsCache,
       isDropped,
+      ...(!keepsLayout && { dropsItself: true as const }),
     }))
   }
 }
