@@ -105,6 +105,9 @@ describe('storage that misbehaves', () => {
     expect(countOf(ran, 'get')).toEqual({ count: 0, bytes: 0, errors })
     expect(ran.errorSamples).toHaveLength(1)
     expect(ran.errorSamples[0]?.message).toMatch(/byte 4000\d is not what was written/)
+
+    const limited = execute([op('get', `${base}*`)], { prepared: [set], verify: true, errorShareMax: 0.5 })
+    expect(await runStage(engine, limited)).toMatchObject({ status: 'failed', code: 'CORRUPT' })
   })
 
   it('strict cleanup fails on a missing object after deleting the rest; a tolerant one does not', async () => {

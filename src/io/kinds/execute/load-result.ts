@@ -44,6 +44,7 @@ export function completeResult(watched: StageResult, measured: Measured, options
   result = withRequests(result, work, launched)
 
   result = withErrorShareJudged(result, work, options)
+  result = withWrongDataNamed(result)
   result = withLostDevice(result, workload)
 
   result = measured.addTouches(result)
@@ -89,6 +90,12 @@ function withErrorShareJudged(result: StageResult, work: ExecuteWork, options: R
   // Results judge by this value, so 0.25 must not become 0.3. Only the noise of the multiplication goes.
   const percent = Number((100 * errorShareMax).toPrecision(12))
   return withCauses(result, [causeOf('ERROR_SHARE_EXCEEDED', { percent })])
+}
+
+/** Gives a stage with too many errors the code of wrong data, if any of them was that. A higher limit would be the wrong advice. */
+function withWrongDataNamed(result: StageResult): StageResult {
+  const isWrong = result.code === 'TOO_MANY_ERRORS' && result.failures.some((one) => one.class === 'wrong_data')
+  return isWrong ? { ...result, code: 'CORRUPT' } : result
 }
 
 /** Fails the result if a raw device is no longer held. That reason replaces any other, such as the cancellation that it has caused. */

@@ -58,7 +58,7 @@ export function roleOf(cause: Cause, stage: StageSummary): 'count_of_errors' | '
 
 function hasOnlyFailedForErrors({ status, code, ops }: StageSummary['agents'][number]): boolean {
   const hasOnlyErrors = ops.length > 0 && ops.every(({ count, errors }) => count === 0 && errors > 0)
-  return status === 'ok' || code === 'TOO_MANY_ERRORS' || hasOnlyErrors
+  return status === 'ok' || code === 'TOO_MANY_ERRORS' || code === 'CORRUPT' || hasOnlyErrors
 }
 
 /**
