@@ -100,6 +100,10 @@ function ofRemoval(entry: Entry): (Piece | string)[] {
   const deals = dealsOf(op, choices, work).filter(({ range }) => range.state === 'there')
   if (deals.length > 0) {
     const left = new Map(crew.agents.map((agent) => [agent, takenMax(agent, entry)]))
+    // Preparing all of them again would hide the objects that the storage has lost.
+    if (!entry.isClean && removals.taken !== null && [...left.values()].includes(undefined))
+      return lost('and nobody knows how many, so objects that the storage has lost would go unnoticed')
+
     return deals.flatMap((deal): (Piece | string)[] => {
       const numbers = firstOf(deal, takeFrom(deal, left))
       if (numbers.count === 0) return []

@@ -115,6 +115,16 @@ it('neither offers nor begins a resume after deletes of earlier puts', async () 
   await expectRefusal(runs.resume(), 2, 'which earlier workloads had created')
 })
 
+it('refuses a timed delete after a kill, because preparing all again would hide lost objects', async () => {
+  await using runs = await Runs.create()
+  const thin = `{ name: thin, type: execute, duration: 5s, io_rate: 10, workload: [${DELETE}] }`
+  const first = runs.start(planOf([MANY, thin, back('data')]))
+  await interrupt(runs, first, 'a kill', 2, () => namesIn(runs, 'data').length < 195)
+
+  await expectRefusal(runs.resume(), 2, 'objects that the storage has lost would go unnoticed')
+  expect(runs.bucket.served('put', 'data/')).toHaveLength(200)
+})
+
 it('never runs a prepare that was skipped', async () => {
   await using runs = await Runs.create()
   const plan = planOf([MANY, slow('thin', DELETE)])

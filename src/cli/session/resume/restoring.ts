@@ -31,7 +31,7 @@ export function interruptedIn(run: RunSummary): number[] {
 export function damagesOf(plan: Plan, run: RunSummary): Damage[] {
   const interrupted = interruptedIn(run)
   const released = run.stages.filter(({ sequence }) => !interrupted.includes(sequence))
-  const removals = { seen: removalsSeen(run), taken: null }
+  const removals = { seen: removalsSeen(run), taken: [] }
 
   const viewers = viewersOf(plan, run).slice(0, VIEWERS_MAX)
   return viewers.map((viewer) => {
