@@ -1,11 +1,11 @@
 /** The commands in the last lines delete the data that stages name themselves, and nothing else. */
 
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import type { Program } from './cluster.ts'
-import { CLEAN, FILL, filesIn, planOf, Runs } from './resume/runs.ts'
+import { CLEAN, FILL, filesIn, killAll, planOf, Runs, until } from './resume/runs.ts'
 
 const INTEGRITY = '{ type: integrity, duration: 1s, objects: 4, size: 4KiB, concurrency: 2, io_rate: { iops: 40 } }'
 const FAIL = '{ type: custom, command: "false" }'
@@ -78,6 +78,35 @@ it.skipIf(spawnSync('fio', ['--version']).status !== 0).each(['a new file', 'a f
 
     await paste(runs, run, '--cleanup-run', 1)
     expect(readdirSync(data)).toEqual([name])
+  },
+)
+
+it.skipIf(spawnSync('fio', ['--version']).status !== 0)(
+  'after a kill, a file that was written since is neither overwritten by a resume nor deleted',
+  async () => {
+    await using runs = await Runs.create()
+    const data = path.join(runs.cluster.folder, 'data')
+    const keys = `directory=${data}\nsize=64k\nrw=randwrite\nrate_iops=10\ntime_based\nruntime=20`
+    const job = JSON.stringify(`[global]\n${keys}\n[a]\nfilename=own\n[b]\nfilename=theirs\n`)
+    const run = runs.start(planOf([`{ type: fio, job: ${job} }`, CLEAN], `file://${data}/`), '--run-id', 'killed')
+    await until(() => /[1-9]\d* ops/.test(run.stderr))
+    killAll(run)
+    await run.ended
+
+    const [theirs, folder] = [path.join(data, 'theirs'), runs.newest]
+    const writtenAt = Date.now() + 3000
+    await until(() => Date.now() > writtenAt)
+    writeFileSync(theirs, 'my only copy')
+    await until(() => Date.now() > writtenAt + 2000)
+
+    const resume = runs.command(['run', '--resume', folder])
+    expect((await resume.ended).code).not.toBe(0)
+    expect(resume.stderr.replace(/\s+/g, ' ')).toContain(`overwrites ${theirs}`)
+
+    const cleanup = runs.command(['run', path.join(folder, 'plan.yaml'), '--cleanup-run', 'killed'])
+    expect((await cleanup.ended).code).toBe(1)
+    expect((cleanup.stdout + cleanup.stderr).replace(/\s+/g, ' ')).toContain("since the run's last sign of life")
+    expect([readdirSync(data), readFileSync(theirs, 'utf8')]).toEqual([['theirs'], 'my only copy'])
   },
 )
 

@@ -1,17 +1,16 @@
 /** Gives a deletion what only result folders know: names, mounts, hosts, and whether the run exists or is still running. */
 
 import { existsSync } from 'node:fs'
-import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { barrierLimits } from '../../barrier/mod.ts'
 import { type Plan, parsePlan, readablePlan, withLeftBehind } from '../../plan/mod.ts'
 import { agentsWithHosts } from '../../results/checks/removal.ts'
-import { planAsItRan, type RunSummary, readHeard, safeName } from '../../results/mod.ts'
+import { planAsItRan, safeName } from '../../results/mod.ts'
 import { PacelineError, usageError } from '../../shared/errors.ts'
-import { sum } from '../../shared/numbers.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { shellWord } from '../../shared/width.ts'
+import type { Topic } from '../../work/channel/topic.ts'
 import { endsByFolder } from '../../work/kinds/fio/ends.ts'
 import { fileEndsTopic, newFilesTopic } from '../../work/kinds/fio/topic.ts'
 import type { LeftBehind } from '../../work/kinds/table.ts'
@@ -33,8 +32,6 @@ import { foldersOf, leavesOf } from './own-data.ts'
 import { isStillWritten } from './resume/former-agents.ts'
 import { hasWorked } from './resume/resumed-run.ts'
 
-/** The storage's clock may be this far ahead, ms. */
-const CLOCK_SLACK_MS = 60_000
 const NO_NAMES: LeftBehind = { folders: [], files: [] }
 
 type Facts = Partial<LeftBehind>
@@ -79,7 +76,7 @@ export async function withFactsFromResults(plan: Plan, file: string, flags: Clea
     const worked = all.find((one) => hasWorked(one.plan, one.summary))
     // Steps over the size have their sizes in the names of their folders.
     if (worked !== undefined) yaml = await planAsItRan(yaml, worked.summary)
-    if (own !== null) facts = { ...(await namesOf(own, dir)), lacksNames: false, ...factsOf(own, flags) }
+    if (own !== null) facts = { ...namesOf(own), lacksNames: false, ...factsOf(own, flags) }
     else if (!hasFacts && worked !== undefined) {
       facts = { ...facts, ...factsOf(worked, flags), ...(await otherPlanOf(worked, plan, out)) }
     } else if (!hasFacts && all.length === 0) facts = { ...facts, otherRuns: await runIdsIn(out) }
@@ -166,43 +163,34 @@ function withFacts(plan: Plan, file: string, facts: Facts): Plan {
   return facts.lacksNames === false ? known : { ...known, notices: plan.notices }
 }
 
-async function namesOf({ plan: { stages }, summary, start }: EarlierRun, dir: string): Promise<LeftBehind> {
+function namesOf({ plan: { stages }, summary, start, past }: EarlierRun): LeftBehind {
   if (start.id === undefined || stages.every((stage) => leavesOf(stage, null) === undefined)) return NO_NAMES
 
   // Without an agreed end, the agents may have come further than the folder knows.
   const begun = summary.status === 'aborted' && !summary.unilateral ? stages.slice(0, summary.stages.length) : stages
   const folders = begun.flatMap((stage) => foldersOf(stage, { summary, planId: start.id }))
-  return { folders, ...(await filesOfFio(dir, summary)) }
+  return { folders, ...filesOfFio(past) }
 }
 
-async function filesOfFio(dir: string, { stages }: RunSummary): Promise<Pick<LeftBehind, 'files' | 'fileEnds'>> {
-  const heard = await readHeard(dir)
-  const notes = heard.statesOf(newFilesTopic).filter(({ groups }) => groups.length > 0)
+function filesOfFio({ states }: EarlierRun['past']): Pick<LeftBehind, 'files' | 'fileEnds'> {
+  const statesOf = <Message>({ name, schema }: Topic<Message>): Message[] =>
+    states.flatMap(({ topic, message }) => (topic === name ? [schema.parse(message)] : []))
+
+  const notes = statesOf(newFilesTopic).filter(({ groups }) => groups.length > 0)
   const cut = notes.find(({ isCut }) => isCut)
   if (cut !== undefined)
     say(
       `warning: fio created more files than the results can name, so some will stay. Look into ${cut.groups[0]?.folder}`,
     )
 
-  const endedAt = await lastChangeIn(dir)
-  const runMs = 1000 * sum(stages, ({ seconds }) => seconds)
-  // A later run of the job uses the same names.
-  const all = notes.flatMap(({ agent, groups, toldAt = 0 }) => {
-    // The agent's clock may be ahead of this host's.
-    const afterRun = Math.max(endedAt, toldAt + runMs) + CLOCK_SLACK_MS
-    return groups.map(({ newestAt = afterRun, ...group }) => ({ ...group, agent, madeBefore: Math.ceil(newestAt) }))
-  })
-
   // Agents may share a file, and each may have created it again.
+  const all = notes.flatMap(({ agent, groups, lives = [] }) =>
+    groups.map((group) => ({ ...group, agent, lives: [...lives] })),
+  )
   const files = [...Map.groupBy(all, ({ identity }) => identity).values()].flatMap((groups) => {
-    const madeBefore = Math.max(...groups.map((group) => group.madeBefore))
-    return groups.map((group) => ({ ...group, madeBefore }))
+    const newestAt = Math.max(...groups.map((group) => group.newestAt ?? Number.POSITIVE_INFINITY))
+    return groups.map(({ newestAt: _, ...group }) => (Number.isFinite(newestAt) ? { ...group, newestAt } : group))
   })
-  const fileEnds = [...endsByFolder(heard.statesOf(fileEndsTopic))].map(([folder, end]) => ({ folder, end }))
+  const fileEnds = [...endsByFolder(statesOf(fileEndsTopic))].map(([folder, end]) => ({ folder, end }))
   return files.length === 0 ? { files } : { files, fileEnds }
-}
-
-async function lastChangeIn(dir: string): Promise<number> {
-  const all = await Promise.all((await readdir(dir)).map((name) => stat(path.join(dir, name))))
-  return Math.max(...all.map(({ mtimeMs }) => mtimeMs))
 }

@@ -3,6 +3,7 @@
 import type { Decision, ReleaseDecision, StageReport } from '../../barrier/mod.ts'
 import type { RunSummary } from '../../criteria/mod.ts'
 import { isRemote } from '../../shared/uri.ts'
+import type { Life } from '../../work/channel/topic.ts'
 import { TOPICS } from '../../work/kinds/topics.ts'
 import { damageError } from '../folder/damage.ts'
 import { reportsToJoin } from '../folder/editions/join.ts'
@@ -38,7 +39,10 @@ export async function readAttempt(dir: string, others: readonly string[] = []): 
 
   const heard = await readHeard(dir)
   const states = TOPICS.filter(({ state }) => state?.inResult === undefined).flatMap((topic) =>
-    heard.statesOf(topic).map((message) => ({ topic: topic.name, message })),
+    heard.statesOf(topic).map((message) => {
+      const later = topic.state?.afterRun?.(message, lifeOf(summary, init.start.startAt, topic.authorOf?.(message)))
+      return { topic: topic.name, message: later ?? message }
+    }),
   )
   const releases = results.releases.map((release) => keptOf(release, found.lines[release.sequence] as DecisionLine))
   const servers = summary.storage.filter(({ uri }) => isRemote(uri))
@@ -46,6 +50,14 @@ export async function readAttempt(dir: string, others: readonly string[] = []): 
   const past = { releases, states, servers, mounts: mountsIn(results), removals }
 
   return { summary, start: found.lines[0] as DecisionLine, past }
+}
+
+/** Returns when a run was alive, by the clock of one agent. An agent that was killed has given a sign of life every second. */
+function lifeOf({ stages }: RunSummary, startAt: number, agent: string | undefined): Life {
+  const all = stages.flatMap(({ agents }) => agents)
+  const until = all.reduce((last, { endedAt, offsetMs }) => Math.max(last, endedAt + offsetMs), startAt)
+  const { offsetMs = 0 } = all.findLast(({ name }) => name === agent) ?? {}
+  return { from: startAt - offsetMs, until: until - offsetMs }
 }
 
 function mountsIn({ stages }: PlanRecord): Past['mounts'] {

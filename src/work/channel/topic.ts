@@ -24,10 +24,18 @@ export interface StateRule<Message = unknown> {
   inResult?(result: StageResult): readonly Message[]
   /** The state without the details that only its own stage needs. A plan of many hours keeps thousands of states. */
   thinned?(message: Message): Message
+  /** The state as a later command gets it from a result folder. `life`: when the run was alive, by the clock of the state's author. */
+  afterRun?(message: Message, life: Life): Message
   /** If set, every result folder keeps the newest states under this name in failover.json, and in its journal. */
   readonly keptAs?: string
   /** failover.json only has that name if there is such a state. */
   readonly isRare?: boolean
+}
+
+/** From the start of a run to its last sign of life: Unix time, ms. */
+export interface Life {
+  readonly from: number
+  readonly until: number
 }
 
 /** A message as it travels, with the name of its topic. */

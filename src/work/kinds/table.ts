@@ -7,7 +7,7 @@ import { acceleratorsResult, type PacedWork } from './accelerators/data.ts'
 import { type CheckpointWork, checkpointCauses, checkpointResult } from './checkpoint/data.ts'
 import { type ConsistencyWork, consistencyResult } from './consistency/data.ts'
 import { type FioWork, fioCauses, fioResult, groupSchema } from './fio/data.ts'
-import { endSchema } from './fio/ends.ts'
+import { endSchema, livesSchema } from './fio/ends.ts'
 import { type IntegrityWork, integrityCauses, integrityResult } from './integrity/data.ts'
 import { type KvCacheWork, kvCacheCauses, kvCacheFolders, kvCacheResult } from './kv-cache/data.ts'
 
@@ -50,8 +50,8 @@ export const KIND_CAUSES = {
 export const leftBehindSchema = z.object({
   /** Below the targets. They are deleted with all that is in them, so no other name is accepted. */
   folders: z.array(z.string().regex(/^(integrity|consistency)-[0-9a-f]{12}\/$/)),
-  /** Those of fio. `madeBefore`: wall clock, ms. */
-  files: z.array(groupSchema.extend({ agent: text(256), madeBefore: z.number() })),
+  /** Those of fio. `lives`: when the run's attempts were alive. */
+  files: z.array(groupSchema.extend({ agent: text(256), lives: livesSchema.default([]) })),
   /** How fio has left its files in each folder. A folder in which it was killed has no entry. */
   fileEnds: z.array(z.object({ folder: z.string(), end: endSchema })).exactOptional(),
   /** Where each agent had its folders. Missing if no result folder says so. */

@@ -30,9 +30,11 @@ import { commandEnvironment } from '../../system/environment.ts'
 import { allowedFolder, checkWritable, workingFolder } from './folder.ts'
 import { gatedJob, gateVariables } from './gate.ts'
 import { withOwnLogs } from './logs.ts'
+import { describeNewFiles, missingFilesOf } from './new-files.ts'
 import { sharedFileNotes, withFiles } from './own-names.ts'
 import { jobsIn, namesDevice, type PlacedJob, type SectionFiles } from './paths.ts'
 import { masksOfJob } from './private-output.ts'
+import { withOwnSeed } from './seeds.ts'
 import { spaceOfEach } from './space.ts'
 
 const run = promisify(execFile)
@@ -78,7 +80,8 @@ export function placeJob(work: FioWork, context: StageContext, containment: Cont
     for (const one of folders) if (`${one}/`.startsWith(`${root}/`)) mkdirSync(one, { recursive: true })
   }
   const threadsBefore = (work.earlierNumjobs ?? []).reduce((sum, value) => sum + jobsIn(expanded(value, env)), 0)
-  return { text, sections, threadsBefore, env, folder, isCurrentFolder: folder === containment.currentFolder }
+  const seeded = sections.map((section) => withOwnSeed(section, threadsBefore))
+  return { text, sections: seeded, threadsBefore, env, folder, isCurrentFolder: folder === containment.currentFolder }
 }
 
 function makeFolder(folder: string, { safeguards }: Containment): void {
@@ -127,6 +130,8 @@ export async function checkJob(
   }
   if (job.isCurrentFolder) checkWritable(job.sections, job.folder)
   const warnings = [...checkSpaceOfJob(job, context, containment), ...sharedFileNotes(job, context)]
+  // These throw if the job's files can't be recorded.
+  describeNewFiles(missingFilesOf(job))
   await checkOptions(job)
   return { version, warnings }
 }

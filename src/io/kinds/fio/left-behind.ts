@@ -23,7 +23,7 @@ async function removeFiles(
   let failure: string | undefined
   for (const group of groups) {
     const files = await removal.reached(group)
-    const why = await removal.remove(files, foldersBetween(group.folder, files), group.madeBefore)
+    const why = await removal.remove(files, foldersBetween(group.folder, files), group)
     failure ??= why
   }
   if (failure !== undefined) return failure

@@ -1,10 +1,11 @@
 /** Before a layout, an agent tells which files fio will create. So a later attempt, or another agent, can delete exactly those. */
 
-import { statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import path from 'node:path'
 import { isOfOneHost } from '../../../shared/file-systems.ts'
-import { orElse } from '../../../shared/io-errors.ts'
+import { formatCount } from '../../../shared/format.ts'
+import { IoError, orElse } from '../../../shared/io-errors.ts'
 import { resolvePath } from '../../../shared/system/paths.ts'
 import { type NewFiles, NOTE_CHARS_MAX, SERIES_FILES_MAX, type Series } from '../../../work/kinds/fio/data.ts'
 import type { Containment } from '../../../work/types.ts'
@@ -12,28 +13,46 @@ import { mountOf } from '../../stores/mounts.ts'
 import { checkAllowed, checkExecAllowed } from '../../system/containment.ts'
 import { creationTimeOf } from '../../system/creation-time.ts'
 import { isInside, nearestExisting } from './folder.ts'
+import { FILES_MAX, namesDevice, type PlacedJob } from './paths.ts'
+
+/** Returns the files of a job that don't exist yet. Throws IoError BAD_JOB if it would create more than Paceline can keep track of. */
+export function missingFilesOf({ sections }: PlacedJob): string[] {
+  const isMissing = (file: string): boolean => !namesDevice(file) && !existsSync(file)
+  const tooLarge = sections.find(({ hasMoreFiles, files }) => hasMoreFiles && files.some(isMissing))
+  if (tooLarge !== undefined) {
+    const limit = `would create over ${formatCount(FILES_MAX)} files on one agent, so a cleanup couldn't find them all`
+    throw new IoError('BAD_JOB', `fio job ${tooLarge.name} ${limit}. Divide them among several sections or agents`)
+  }
+  return [...new Set(sections.flatMap(({ files }) => files))].filter(isMissing)
+}
 
 /**
- * Describes the files that fio will create in a compact form, by folder and as numbered series, so that they can be deleted later. Files
- * beyond the size of one note are left out. `missing`: absolute paths.
+ * Describes the files that fio will create in a compact form, by folder and as numbered series, so that they can be deleted later. Throws
+ * IoError BAD_JOB if that doesn't fit into one note. `missing`: absolute paths.
  */
 export function describeNewFiles(missing: readonly string[]): NewFiles[] {
-  const groups: NewFiles[] = []
-  let room = NOTE_CHARS_MAX
-  const fits = (part: object): boolean => {
-    room -= JSON.stringify(part).length
-    return room >= 0
-  }
-
-  for (const [parent, files] of Map.groupBy(missing, (file) => path.dirname(file))) {
-    const folder = nearestExisting(parent)
+  const existing = new Map<string, string>()
+  const byFolder = Map.groupBy(missing, (file) => existing.getOrInsertComputed(path.dirname(file), nearestExisting))
+  const groups = [...byFolder].flatMap(([folder, files]) => {
     const identity = identityOf(folder)
-    if (identity === null) continue
-    if (!fits({ folder, identity })) break
+    return identity === null
+      ? []
+      : { folder, identity, series: seriesOf(files.map((file) => path.relative(folder, file))) }
+  })
+  if (JSON.stringify(groups).length <= NOTE_CHARS_MAX) return groups
 
-    groups.push({ folder, identity, series: seriesOf(files.map((file) => path.relative(folder, file))).filter(fits) })
-  }
-  return groups
+  const limit = "The names of fio's new files are too many to record, so a cleanup couldn't find them after a crash"
+  throw new IoError('BAD_JOB', `${limit}. Use fewer jobs with several files each, or divide the jobs among more agents`)
+}
+
+/**
+ * Returns a record of `describeNewFiles` with `aheadMs`, if one of its files shows that the storage's clock differs. `madeSince`: when fio
+ * began to create them; wall clock, ms.
+ */
+export function withStorageClock(group: NewFiles, madeSince: number): NewFiles {
+  const time = orElse(() => statSync(filesIn(group).at(-1) ?? '').mtimeMs, madeSince)
+  const aheadMs = Math.round(time - Math.min(Math.max(time, madeSince), Date.now()))
+  return aheadMs === 0 ? group : { ...group, aheadMs }
 }
 
 /**
@@ -58,20 +77,32 @@ export function withNewest(group: NewFiles, used: ReadonlySet<string>): NewFiles
 function seriesOf(names: readonly string[]): Series[] {
   const all: Series[] = []
   for (const name of names) {
-    const [, stem = name, digits] = /^(.*?)(0|[1-9]\d{0,8})$/.exec(name) ?? []
     const last = all.at(-1)
-    const isOpen = last?.stem === stem && last.numbers > 0 && last.numbers < SERIES_FILES_MAX
+    const open = last && (last.numbers === 0 ? seriesFrom(last.stem) : [last])
+    const continued = open?.find((one) => one.numbers < SERIES_FILES_MAX && nameIn(one, one.numbers) === name)
 
-    if (isOpen && last.from + last.numbers === Number(digits)) last.numbers += 1
-    else all.push({ stem, from: Number(digits ?? 0), numbers: digits === undefined ? 0 : 1 })
+    if (continued === undefined) all.push({ stem: name, from: 0, numbers: 0 })
+    else all[all.length - 1] = { ...continued, numbers: continued.numbers + 1 }
   }
   return all
 }
 
+/** Returns the series that can begin with a name: one for each number in it. */
+function seriesFrom(name: string): Series[] {
+  return [...name.matchAll(/[1-9]\d{0,8}|0/g)].map(({ 0: digits, index }) => {
+    const tail = name.slice(index + digits.length)
+    return { stem: name.slice(0, index), from: Number(digits), numbers: 1, ...(tail !== '' && { tail }) }
+  })
+}
+
+function nameIn({ stem, from, tail = '' }: Series, position: number): string {
+  return `${stem}${from + position}${tail}`
+}
+
 /** Returns the absolute paths of all files in a group of `describeNewFiles`. */
 export function filesIn({ folder, series }: NewFiles): string[] {
-  const namesIn = ({ stem, from, numbers }: Series): string[] =>
-    numbers === 0 ? [stem] : Array.from({ length: numbers }, (_, at) => `${stem}${from + at}`)
+  const namesIn = (one: Series): string[] =>
+    one.numbers === 0 ? [one.stem] : Array.from({ length: one.numbers }, (_, at) => nameIn(one, at))
   return series.flatMap(namesIn).map((name) => path.join(folder, name))
 }
 
@@ -85,7 +116,7 @@ export function reachedFiles(group: NewFiles, containment: Containment): string[
 
   const files = filesIn(group)
 
-  // The same rules as for a job of its own. The files of a group have one parent, so that is checked only once.
+  // The same rules as for a job of its own. Each parent folder is checked only once.
   const allowed = ([parent, own]: [string, string[]]): string[] => {
     checkExecAllowed('fio', containment)
     if (containment.planPlaces === undefined) checkAllowed(`file://${parent}`, containment)

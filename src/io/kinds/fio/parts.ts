@@ -1,20 +1,15 @@
 /** The two stages of a fio job: all hosts create their files and stop at the gate, then start together. */
 
-import { randomUUID } from 'node:crypto'
 import { existsSync, type Stats, statSync } from 'node:fs'
 import path from 'node:path'
 import { IoError, orElse } from '../../../shared/io-errors.ts'
 import { widenModes } from '../../../shared/system/user-umask.ts'
 import { asFolder } from '../../../shared/uri.ts'
-import type { NewFiles } from '../../../work/kinds/fio/data.ts'
 import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
 import { isReported, optionOf, writes } from '../../../work/kinds/fio/job-file.ts'
-import { newFilesTopic } from '../../../work/kinds/fio/topic.ts'
 import { patienceOf } from '../../../work/progress.ts'
-import { causeOf } from '../../../work/results/causes.ts'
 import { failResult, type Removed } from '../../../work/results/result.ts'
 import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
-import type { Channel } from '../../engine/channel/channel.ts'
 import type { HostMeter } from '../../engine/meters/host.ts'
 import type { LogFile, PlanRuntime } from '../../engine/plan/runtime.ts'
 import type { PlanDevices } from '../../engine/targets/plan-devices.ts'
@@ -26,16 +21,17 @@ import type { Lease } from '../../system/lease.ts'
 import { checkSpaceOfJob, placeJob } from './check-job.ts'
 import { holdDevicesOf } from './devices.ts'
 import { FileEnds } from './file-ends.ts'
+import { FileNotes } from './file-notes.ts'
 import { checkWritable, describeFolder, workingFolder } from './folder.ts'
 import { JobClock, withDelayLeft } from './job-clock.ts'
 import { isKeptFile, keepFiles } from './kept-files.ts'
 import { deliverLogs, withOwnLogs } from './logs.ts'
 import { isNamedByFio } from './losses.ts'
 import { DelayedMeters, FioMeter, type MeteredJob, reasonIn, type StartMeters } from './meter.ts'
-import { describeNewFiles, filesIn, reachedFiles, withNewest } from './new-files.ts'
+import { missingFilesOf } from './new-files.ts'
 import { namesDevice, type PlacedJob } from './paths.ts'
 import { FioRun } from './process.ts'
-import { FileRemoval, foldersBetween } from './removal.ts'
+import { FileRemoval } from './removal.ts'
 import { type FioWatch, whileLayingOut, whileRunning } from './silence.ts'
 import { firstMeasuredMs, plannedMs } from './timing.ts'
 
@@ -43,21 +39,17 @@ const UNREADABLE = 'fio ended without results that Paceline can read: check "fio
 
 /** Runs the fio jobs of one plan: it lays out their files, starts them at the common start, and deletes the files in a cleanup. */
 export class FioStages {
+  readonly notes: FileNotes
   readonly #containment: Containment
   readonly #devices: PlanDevices
-  readonly #channel: Channel
   readonly #lease: Lease
   readonly #logFile: LogFile
-  /** IDs of the notes about new files that this process has sent, or has cleaned up after. */
-  readonly #settled = new Set<string>()
   /** Files that didn't exist before fio created them. */
   readonly #made = new Set<string>()
   readonly #madeFolders = new Set<string>()
   /** Files that the user has named, and that fio has created in this run or an earlier one. */
   readonly #named = new Set<string>()
   readonly #ends: FileEnds
-  /** When the plan began here; wall clock, ms. */
-  readonly #since = Date.now()
   readonly #clock = new JobClock()
   #atGate: FioRun | null = null
   /** The last job that has passed the gate. */
@@ -74,7 +66,7 @@ export class FioStages {
   }: Pick<PlanRuntime, 'containment' | 'devices' | 'channel' | 'lease' | 'logFile'>) {
     this.#logFile = logFile
     this.#lease = lease
-    this.#channel = channel
+    this.notes = new FileNotes(channel, containment)
     this.#ends = new FileEnds(channel)
     this.#devices = devices
     this.#containment = containment
@@ -82,17 +74,18 @@ export class FioStages {
 
   /** Files that fio has created in this plan, also for the former processes of this agent. */
   madeBy(agent: string): string[] {
-    return [...this.#made, ...this.#leftBy([agent]).flatMap((group) => reachedFiles(group, this.#containment))]
+    return [...this.#made, ...this.notes.leftBy(agent)]
   }
 
   /** Tells whether an earlier run has left this file, or another agent of this one has created it. */
   isRecorded(file: string, stats: Stats): boolean {
     // The other agent's note may still be on its way. A file system that doesn't know the time says 0.
     const createdAt = creationTimeOf(stats)
-    if ((createdAt > this.#since && createdAt <= Date.now()) || isKeptFile(file, stats)) return true
-
-    const groups = this.#channel.snapshot(newFilesTopic).flatMap((note) => note.groups)
-    return groups.some((group) => filesIn(group).includes(file) && reachedFiles(group, this.#containment).length > 0)
+    return (
+      (createdAt > this.notes.since && createdAt <= Date.now()) ||
+      isKeptFile(file, stats) ||
+      this.notes.has(file, stats)
+    )
   }
 
   /** Notes which files a job may change before it starts, and which of those with a user's names are fio's. */
@@ -114,33 +107,6 @@ export class FioStages {
   /** Records how fio has left its files. After a failure or an abort, the storage gets little time for that. */
   recordEnd(isHealthy: boolean): Promise<void> {
     return this.#ends.end(isHealthy ? this.#patience.silenceMs : PATIENCE_MS)
-  }
-
-  /** What other processes with these names have laid out. */
-  #leftBy(agents: readonly string[]): NewFiles[] {
-    const notes = this.#channel.snapshot(newFilesTopic)
-    return notes.flatMap(({ agent, id, groups }) => (agents.includes(agent) && !this.#settled.has(id) ? groups : []))
-  }
-
-  #tellNew(missing: readonly string[], { agent }: StageContext): void {
-    if (missing.length === 0) return
-
-    const id = randomUUID()
-    this.#settled.add(id)
-    const groups = describeNewFiles(missing)
-    const isCut = groups.flatMap(filesIn).length < missing.length
-    this.#channel.send(newFilesTopic, { agent, id, groups, toldAt: Date.now(), isCut })
-  }
-
-  #tellNewest({ sections }: PlacedJob, { agent }: StageContext): void {
-    const lasting = sections.filter((section) => optionOf(section, 'unlink_each_loop') === null)
-    const used = new Set(lasting.flatMap(({ files }) => files))
-
-    for (const note of this.#channel.snapshot(newFilesTopic).filter((one) => one.agent === agent)) {
-      const groups = note.groups.map((group) => withNewest(group, used))
-      if (groups.every((group, at) => group === note.groups[at])) continue
-      this.#channel.send(newFilesTopic, { ...note, groups, serial: (note.serial ?? 1) + 1 })
-    }
   }
 
   /** The job that was laid out last. */
@@ -191,7 +157,10 @@ export class FioStages {
     const files = new Set(sections.flatMap((section) => section.files).filter((file) => !namesDevice(file)))
     const unknown = [...files].filter((file) => !this.#made.has(file))
     this.#ends.adopt([...files], agent)
-    if (created === unknown.length) for (const file of unknown) this.#made.add(file)
+    if (created !== unknown.length) return
+
+    const overwritten = this.notes.overwritten()
+    for (const file of unknown) if (!overwritten.has(file)) this.#made.add(file)
   }
 
   /** Tells the user fio's working folder, which only the agent knows. */
@@ -215,10 +184,9 @@ export class FioStages {
 
       await holdDevicesOf(job, context, this.#devices)
       this.#devices.tell(context.agent)
-      const files = new Set(job.sections.flatMap((section) => section.files))
-      const missing = [...files].filter((file) => !namesDevice(file) && !existsSync(file))
+      const missing = missingFilesOf(job)
+      this.notes.tellNew(missing, context.agent)
       for (const file of missing) this.#made.add(file)
-      this.#tellNew(missing, context)
       this.#beginRecord(job, context)
       // fio creates them for names with a slash.
       for (const folder of new Set(missing.map((file) => path.dirname(file)))) {
@@ -239,7 +207,7 @@ export class FioStages {
       }
       this.#atGate = run
       widenModes([...this.#madeFolders, ...missing])
-      this.#tellNewest(job, context)
+      this.notes.tellTimes(job, context.agent)
       const result = resultSince(startedAt)
       return { ...result, objects: { ...result.objects, created: missing.filter(existsSync).length } }
     })
@@ -354,38 +322,12 @@ export class FioStages {
   remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
     const removal = new FileRemoval(this.#containment, this.#lease, this.watchOf(signal), this.#ends.known)
     const folders = [...this.#made].map((file) => path.dirname(file))
-    return removal.watched(folders, () => this.#removeWithInherited(removal, context))
-  }
-
-  async #removeWithInherited(
-    removal: FileRemoval,
-    { agent, gone = [] }: StageContext,
-  ): Promise<Omit<Removed, 'deleted'>> {
-    const told = this.#channel.snapshot(newFilesTopic).filter(({ groups }) => groups.length > 0)
-    const inherited = told.filter((note) => [agent, ...gone].includes(note.agent) && !this.#settled.has(note.id))
-
-    let failure = await removal.remove([...this.#made], [...this.#madeFolders])
-    this.#made.clear()
-    this.#madeFolders.clear()
-
-    const missed = new Set<string>()
-    for (const note of inherited) {
-      if (note.isCut) missed.add(note.agent)
-      for (const group of note.groups) {
-        const files = await removal.reached(group)
-        const why = await removal.remove(files, foldersBetween(group.folder, files))
-        if (files.length === 0 || why !== undefined) missed.add(note.agent)
-        // A lost agent may have had other rights, so its files can't fail the cleanup.
-        if (note.agent === agent) failure ??= why
-      }
-      // From now on, a file with such a name is somebody else's.
-      if (note.agent !== agent) this.#settled.add(note.id)
-    }
-
-    if (failure === undefined && !missed.has(agent)) {
-      for (const note of told) if (note.agent === agent) this.#channel.send(newFilesTopic, { ...note, groups: [] })
-    }
-    return { failure, notes: [...missed].map((owner) => causeOf('FIO_FILES_LEFT', { owner })) }
+    return removal.watched(folders, async () => {
+      const failure = await removal.remove([...this.#made], [...this.#madeFolders])
+      this.#made.clear()
+      this.#madeFolders.clear()
+      return await this.notes.removeInherited(removal, context, failure)
+    })
   }
 
   /** Ends a job that created its files but was never started, and waits for one that still writes its logs. */

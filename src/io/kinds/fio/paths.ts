@@ -12,6 +12,8 @@ export interface SectionFiles {
   /** Folders that the section names. fio doesn't create them. */
   readonly folders: readonly string[]
   readonly files: readonly string[]
+  /** It has more than `FILES_MAX`, and `files` lacks the others. */
+  readonly hasMoreFiles?: boolean
   /** Size of each file, in bytes; null if only fio can tell (a share of the device, or a range). */
   readonly bytes: number | null
 }
@@ -20,7 +22,7 @@ export interface PlacedJob {
   readonly text: string
   /** With the values of variables. */
   readonly sections: readonly (JobSection & SectionFiles)[]
-  /** The threads of the job's earlier groups. Only a job with logs knows them. */
+  /** The threads of the job's earlier groups. */
   readonly threadsBefore?: number
   readonly env: Readonly<Record<string, string>>
   /** fio's working folder. */
@@ -33,8 +35,8 @@ export interface PlacedJob {
 
 export const DEFAULT_FORMAT = '$jobname.$jobnum.$filenum'
 
-/** Maximum number of files per section to look for. Cleanup leaves any others. */
-const FILES_MAX = 100_000
+/** Maximum number of files per section to look for. A section that would create more is refused. */
+export const FILES_MAX = 100_000
 
 /**
  * Works out the folders and files that a section of a fio job uses, and the size of each file. `folder`: fio's working folder, where
@@ -71,7 +73,7 @@ export function filesOf(section: JobSection, folder: string): SectionFiles {
     )
     return fileIn(name, job)
   })
-  return { folders, files: [...new Set(files)], bytes: sizeOfEach(count) }
+  return { folders, files: [...new Set(files)], hasMoreFiles: named < count, bytes: sizeOfEach(count) }
 }
 
 /** The full path of a file. fio puts `directory` before every name, even if that begins with a slash. */

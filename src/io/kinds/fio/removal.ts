@@ -4,8 +4,9 @@ import type { Stats } from 'node:fs'
 import { rmdir, stat, unlink } from 'node:fs/promises'
 import path from 'node:path'
 import { codeOf, messageOf } from '../../../shared/io-errors.ts'
+import type { Life } from '../../../work/channel/topic.ts'
 import type { NewFiles } from '../../../work/kinds/fio/data.ts'
-import { type FilesEnd, hasChanged } from '../../../work/kinds/fio/ends.ts'
+import { type FilesEnd, hasChanged, isOutsideOf } from '../../../work/kinds/fio/ends.ts'
 import type { Removed } from '../../../work/results/result.ts'
 import type { Containment } from '../../../work/types.ts'
 import { type Permit, permitOf, untilPermitted } from '../../engine/targets/permit.ts'
@@ -13,6 +14,9 @@ import { creationTimeOf } from '../../system/creation-time.ts'
 import type { Lease } from '../../system/lease.ts'
 import { reachedFiles } from './new-files.ts'
 import { type FioWatch, whileWorking } from './silence.ts'
+
+/** What the result folder of an earlier run says about the times of its files. */
+type EarlierTimes = Pick<NewFiles, 'newestAt' | 'aheadMs'> & { readonly lives: readonly Life[] }
 
 /** Deletes and counts files and folders that fio has created, without blocking the thread, and only while the agent has a lease. */
 export class FileRemoval {
@@ -66,27 +70,22 @@ export class FileRemoval {
   }
 
   /**
-   * Deletes the files, and then the folders that are empty. Returns why something is left, or undefined. `madeBefore`: files that were
-   * created later stay; wall clock, ms.
+   * Deletes the files, and then the folders that are empty. Returns why something is left, or undefined. `earlier`: only if they are
+   * those of an earlier run.
    */
   async remove(
     files: readonly string[],
     folders: readonly string[],
-    madeBefore = Number.POSITIVE_INFINITY,
+    earlier?: EarlierTimes,
   ): Promise<string | undefined> {
     const failures: string[] = []
     for (const file of files) {
       const stats = await this.look(file)
       // A device may have got this name since.
       if (stats === null || stats.isBlockDevice() || stats.isCharacterDevice()) continue
-      // Some file systems, such as NFS, only tell the last change.
-      if ((creationTimeOf(stats) || stats.mtimeMs) > madeBefore) {
-        failures.push(`${file} is newer than the run. Check whose it is before you delete it`)
-        continue
-      }
-      const end = this.#ends.get(path.dirname(file))
-      if (end !== undefined && stats.isFile() && hasChanged(stats, end)) {
-        failures.push(`${file} has changed since fio ended. Check whose it is before you delete it`)
+      const sign = this.#signOfOtherOwner(file, stats, earlier)
+      if (sign !== null) {
+        failures.push(`${file} ${sign}. Check whose it is before you delete it`)
         continue
       }
 
@@ -112,6 +111,19 @@ export class FileRemoval {
       }
     }
     return failures[0] && `${failures.length} of fio's files could not be deleted: ${failures[0]}`
+  }
+
+  /** Says what shows that a file may no longer be fio's. Null if nothing does. */
+  #signOfOtherOwner(file: string, stats: Stats, earlier: EarlierTimes | undefined): string | null {
+    const { newestAt = Number.POSITIVE_INFINITY } = earlier ?? {}
+    if (creationTimeOf(stats) > Math.ceil(newestAt)) return 'is newer than the run'
+    if (!stats.isFile()) return null
+
+    const end = this.#ends.get(path.dirname(file))
+    if (end !== undefined) return hasChanged(stats, end) ? 'has changed since fio ended' : null
+
+    const isOutside = earlier !== undefined && isOutsideOf(earlier.lives, stats, earlier.aheadMs)
+    return isOutside ? "has changed since the run's last sign of life" : null
   }
 }
 

@@ -54,7 +54,8 @@ export const fio: Runner<FioWork> = {
       orElse(() => jobs.adopt(placeJob(work, context, runtime.containment), own.objects.created, context), undefined)
     // The former process had the consent for the files that the job writes. They are older than this one, but not foreign.
     const sections = own?.status === 'ok' ? orElse(() => placeJob(work, context, runtime.containment).sections, []) : []
-    for (const file of sections.filter(writes).flatMap(({ files }) => files)) runtime.harmless.add(file)
+    const written = new Set(sections.filter(writes).flatMap(({ files }) => files))
+    for (const file of written.difference(jobs.notes.overwritten())) runtime.harmless.add(file)
 
     // The fio that waited for the next stage has died with the former process.
     if (later.length > 1) return

@@ -90,7 +90,7 @@ export const fio = stageKind({
           job: group.job,
           ...(hasDelays &&
             position > 0 && { group: groupAfter(groups.slice(0, position), environmentOf(on, variables)) }),
-          ...(position > 0 && jobHasLogs(group.job) && { earlierNumjobs: numjobs.slice(0, position).flat() }),
+          ...(position > 0 && { earlierNumjobs: numjobs.slice(0, position).flat() }),
           ...limitsOfUnmeasuredWork(on.plan.settings),
           env: environmentOf(on, variables),
           ...(dropsCache && !on.isSetup ? { dropsCache } : {}),

@@ -17,22 +17,23 @@ export interface FioWork {
    * their `runtime`.
    */
   readonly group?: { readonly position: number; readonly plannedAtMs: number }
-  /** Only for a later group with logs: `numjobs` of each section before it, as written. fio numbers its logs through all groups. */
+  /** Only for a later group: `numjobs` of each section before it, as written. fio numbers its threads through all groups, for logs and seeds. */
   readonly earlierNumjobs?: readonly string[]
   readonly env: Readonly<Record<string, string>>
   /** Drop the cached pages of the job's files before the start. Default: no. */
   readonly dropsCache?: boolean
 }
 
-/** Every agent gets each note about new files. Only their own process deletes the files that don't fit. */
+/** Every agent gets each note about new files. A job whose names don't fit is refused. */
 export const NOTE_CHARS_MAX = 32_000
 export const SERIES_FILES_MAX = 100_000
 
-/** Files whose names differ in their last number: `job.0.` with 3 numbers from 0. Without numbers, `stem` is one whole name. */
+/** Files whose names differ in one number, between `stem` and `tail`: `job.0.` with 3 numbers from 0. Without numbers, `stem` is a whole name. */
 const seriesSchema = z.object({
   stem: text(NOTE_CHARS_MAX),
   from: z.number().int().min(0),
   numbers: z.number().int().min(0).max(SERIES_FILES_MAX),
+  tail: text(NOTE_CHARS_MAX).exactOptional(),
 })
 export type Series = z.infer<typeof seriesSchema>
 
@@ -43,6 +44,8 @@ export const groupSchema = z.object({
   series: z.array(seriesSchema).max(NOTE_CHARS_MAX),
   /** When the newest of them was created, by the storage's clock, ms. Missing until all exist, or if the storage doesn't tell. */
   newestAt: z.number().exactOptional(),
+  /** How far the storage's clock was ahead of the agent's at least, or behind it, ms. Missing if their times agreed. */
+  aheadMs: z.number().exactOptional(),
 })
 export type NewFiles = Data<typeof groupSchema>
 
@@ -79,7 +82,10 @@ export const fioCauses = {
     text: 'fio job {job} ended during its ramp_time, so it has no results. Set time_based and runtime, or shorten ramp_time',
   },
   FIO_FILES_LEFT: {
-    severity: 'note',
+    severity: 'warning',
+    checks: ['cleaned_up'],
+    result: 'unchecked',
+    verdict: 'doubtful',
     when: 'The cleanup may have missed files that fio created on an agent ({owner}) before that agent was lost',
     text: 'The cleanup may have missed files that fio created for a lost process of {owner}',
   },

@@ -1,12 +1,15 @@
 /** What fio's files were like when fio ended. A file that has changed since then is somebody else's. Pure. */
 
 import { z } from 'zod'
+import type { Life } from '../../channel/topic.ts'
 import type { Data } from '../../results/result-values.ts'
 
 const SIZES_MAX = 32
 /** Some file systems round times to seconds, or take them from the server when their cache expires, ms. */
 const COARSE_SLACK_MS = 2000
 const FINE_SLACK_MS = 100
+/** A killed agent's last sign of life can be this old, ms. */
+const UNSEEN_MS = 2000
 
 /** It describes all of fio's files in one folder, because a job may have too many to list. */
 export const endSchema = z.object({
@@ -52,6 +55,18 @@ export function endsByFolder(notes: readonly Ends[]): Map<string, FilesEnd> {
     if (known.length === all.length) ends.set(folder, known.reduce(joinEnds))
   }
   return ends
+}
+
+export const livesSchema = z.array(z.object({ from: z.number(), until: z.number() })).max(1000)
+
+/**
+ * Tells whether a file was last written while none of a run's attempts was alive. That is all there is to know if fio was killed. `aheadMs`:
+ * the storage's clock minus that of `lives`.
+ */
+export function isOutsideOf(lives: readonly Life[], file: FileState, aheadMs = 0): boolean {
+  return lives.every(({ from, until }) =>
+    hasChanged(file, { from: from + aheadMs - UNSEEN_MS, until: until + aheadMs + UNSEEN_MS }),
+  )
 }
 
 /** Tells whether a file has another size than fio has left, or clearly another time. */

@@ -4,27 +4,30 @@ import { z } from 'zod'
 import type { Topic } from '../../channel/topic.ts'
 import { type Data, text } from '../../results/result-values.ts'
 import { groupSchema, NOTE_CHARS_MAX } from './data.ts'
-import { endSchema } from './ends.ts'
+import { endSchema, livesSchema } from './ends.ts'
 
-/** The agent sends the note again after a layout, with `newestAt`, and after its cleanup, without groups. */
+/** The agent sends the note again after a layout, with the times of its groups, and after its cleanup, without groups. */
 const noteSchema = z.object({
   agent: text(256),
   id: text(64),
   serial: z.number().int().exactOptional(),
   groups: z.array(groupSchema).max(NOTE_CHARS_MAX),
-  /** By the wall clock of the agent's host, ms. */
-  toldAt: z.number().exactOptional(),
-  /** The groups lack some of the files. */
+  /** When the run's earlier attempts were alive, by the clock of the agent's host. Missing in a note of the running attempt. */
+  lives: livesSchema.exactOptional(),
+  /** Up to format 12: the groups lack some of the files. */
   isCut: z.boolean().exactOptional(),
 })
 
-export const newFilesTopic: Topic<Data<typeof noteSchema>> = {
+export type NewFilesNote = Data<typeof noteSchema>
+
+export const newFilesTopic: Topic<NewFilesNote> = {
   name: 'fioFiles',
   schema: noteSchema,
   authorOf: ({ agent }) => agent,
   state: {
     keyOf: ({ agent, id }) => `${agent} ${id}`,
     serialOf: ({ groups, serial = 1 }) => (groups.length === 0 ? serial + 1 : serial),
+    afterRun: (note, life) => ({ ...note, lives: [...(note.lives ?? []), life] }),
     keptAs: 'fioFiles',
     isRare: true,
   },

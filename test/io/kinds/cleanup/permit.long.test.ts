@@ -34,7 +34,7 @@ it('removes no file without a lease, and does not take that wait for silence', a
   const place = await openPlace({ ...runtime, bases, lanes: 1, size: 1, syncs: false, timeoutMs: 1000, store: {} })
   onTestFinished(place.close)
   const fio = new FileRemoval(runtime.containment, lease, { ...patienceOf({}), longCallMs: 1000, signal })
-  expect(await fio.remove(files, [], -1)).toContain('is newer than the run')
+  expect(await fio.remove(files, [], { newestAt: -1, lives: [] })).toContain('is newer than the run')
 
   lease.renew(0)
   const removals = Promise.all([

@@ -87,6 +87,42 @@ describe.skipIf(!hasFio)('a fio job', () => {
     return { folder, containment: { ...allowing(folder), allowExec: true } }
   }
 
+  it('gives a later group other random offsets than an earlier one, and the same in each run', async () => {
+    const { folder, containment } = allowed()
+    const engine = startEngine(containment)
+    const offsetsAfter = async (earlierNumjobs: string[], log: string): Promise<string> => {
+      const job = `[a]\nrw=randread\nsize=1m\nnumber_ios=20\nwrite_iolog=${log}\n`
+      for (const phase of ['layout', 'run'] as const) {
+        const result = await runStage(engine, { type: 'fio', phase, job, env: {}, earlierNumjobs })
+        expect(result.reason).toBe('')
+      }
+      return [...readFileSync(path.join(folder, log), 'utf8').matchAll(/read (\d+)/g)].map(([, at]) => at).join()
+    }
+
+    const first = await offsetsAfter([], 'first')
+    const second = await offsetsAfter(['1'], 'second')
+    const third = await offsetsAfter(['1', '1'], 'third')
+    expect(first.split(',')).toHaveLength(20)
+    expect(new Set([first, second, third]).size).toBe(3)
+    expect(await offsetsAfter(['1'], 'again')).toBe(second)
+  })
+
+  it('is refused before it creates more files than a cleanup could find', async () => {
+    const { folder, containment } = allowed()
+    const result = await runPhase(startEngine(containment), 'layout', '[a]\nnrfiles=100001\nfilesize=4k\n')
+    expect(result).toMatchObject({ code: 'BAD_JOB', reason: expect.stringContaining('over 100,000 files') })
+    expect(readdirSync(folder)).toEqual([])
+  })
+
+  it("doesn't quote what its own command has printed", async () => {
+    const job = '[a]\nsize=64k\nexec_postrun=echo error $(echo kr4m | rev) && false\n'
+    const engine = startEngine(allowed().containment)
+    await runPhase(engine, 'layout', job)
+    const { output, ...rest } = await runPhase(engine, 'run', job)
+    expect(output).toContain('m4rk')
+    expect(JSON.stringify(rest)).not.toContain('m4rk')
+  })
+
   it('does no I/O before the start, and has exactly the results that fio reports', async () => {
     const { folder, containment } = allowed()
     const engine = startEngine(containment)
@@ -350,7 +386,7 @@ runtime=1h
     it('a good job passes and names the version of fio', async () => {
       const result = await check('[a]\nrw=read\nsize=1m\n')
       expect(result.reason).toBe('')
-      expect(result.output).toMatch(/^fio-\d/)
+      expect(result.fioVersion).toMatch(/^fio-\d/)
     })
 
     it.each([
