@@ -350,6 +350,12 @@ export const firstFields = {
     .literal(true)
     .optional()
     .describe('true if there were failures, and expired credentials explain them all'),
+  wasRejected: z
+    .literal(true)
+    .optional()
+    .describe(
+      "true if there were failures, and in all of them the storage rejected the credentials, but didn't say that they had expired",
+    ),
   failures: z
     .array(failures)
     .default([])

@@ -39,7 +39,7 @@ import { killedAt } from './kills.ts'
 import { mergedStats } from './merged.ts'
 import { putCheckIn } from './put-check.ts'
 import { trendsIn } from './rates/rate-note.ts'
-import { haveOnlyExpired, replyIn } from './replies.ts'
+import { faultOfCredentials, replyIn } from './replies.ts'
 import { reportedCauses } from './reported-causes.ts'
 import { outagesOf, silencesOf } from './silences.ts'
 import { stageSeconds } from './stage-time.ts'
@@ -167,7 +167,7 @@ function summarizeStage(stage: StageRecord, record: PlanRecord): StageSummary {
     repeated: null,
     expectations: [],
     ...verifiedBy(processes),
-    ...(haveOnlyExpired(processes) && { hasExpired: true as const }),
+    ...faultOfCredentials(processes),
     ...watchedBy(processes),
     actions: actionsOf(telling),
     ...joinFindings(telling),

@@ -1,5 +1,6 @@
 /** What the error responses of the storage say about a failure. Pure. */
 
+import type { StageSummary } from '../../criteria/mod.ts'
 import type { Reply } from '../../shared/io-errors.ts'
 import type { StageResult } from '../../work/types.ts'
 
@@ -16,11 +17,17 @@ export function replyIn({ status, cause, reply, failures }: Result): { reply?: R
   return status === 'ok' || own === undefined ? {} : { reply: own }
 }
 
-/** How S3 and Azure say it. Azure has one code for all credentials that it doesn't accept, and Google has the status 401. */
-const EXPIRED = ['ExpiredToken', 'InvalidToken', 'InvalidTokenId', 'TokenRefreshRequired', 'AuthenticationFailed']
+const EXPIRED = ['ExpiredToken', 'TokenRefreshRequired']
+/** Azure has one code for all credentials that it doesn't accept, and Google has the status 401. */
+const REJECTED = ['InvalidToken', 'InvalidTokenId', 'AuthenticationFailed']
 
 function isExpiry({ code, reply }: Refusal): boolean {
-  return code === 'EKEYEXPIRED' || reply?.status === 401 || EXPIRED.includes(reply?.code ?? '')
+  return code === 'EKEYEXPIRED' || EXPIRED.includes(reply?.code ?? '')
+}
+
+/** The credentials may have expired, or the storage has wrongly rejected valid ones. */
+function isRejection({ reply }: Refusal): boolean {
+  return reply?.status === 401 || REJECTED.includes(reply?.code ?? '')
 }
 
 /** The response to a HEAD has no code. */
@@ -28,15 +35,19 @@ function mayBeExpiry({ reply }: Refusal): boolean {
   return reply?.code === '' && [400, 403].includes(reply.status)
 }
 
-/** Tells whether these processes have failures, and all of them come from expired credentials. */
-export function haveOnlyExpired(processes: readonly { readonly result: Result; readonly partial: boolean }[]): boolean {
+/** Says whether credentials explain all failures of these processes: they have expired, or were rejected without a reason. Empty otherwise. */
+export function faultOfCredentials(
+  processes: readonly { readonly result: Result; readonly partial: boolean }[],
+): Pick<StageSummary, 'hasExpired' | 'wasRejected'> {
   // A lane that hangs has no error to show.
-  if (processes.some(({ result }) => result.code === 'LANE_LOST')) return false
+  if (processes.some(({ result }) => result.code === 'LANE_LOST')) return {}
 
   const refusals = processes.flatMap(({ result, partial }): readonly Refusal[] => {
     const { status, code, cause = code, reply, failures } = result
     // An agent may fail before its first operation, as in a listing.
     return status === 'failed' && !partial && failures.length === 0 ? [{ code: cause, reply }] : failures
   })
-  return refusals.some(isExpiry) && refusals.every((one) => isExpiry(one) || mayBeExpiry(one))
+  if (!refusals.every((one) => isExpiry(one) || isRejection(one) || mayBeExpiry(one))) return {}
+  if (refusals.some(isExpiry)) return { hasExpired: true }
+  return refusals.some(isRejection) ? { wasRejected: true } : {}
 }

@@ -127,14 +127,17 @@ function isAboutStorage(cause: Cause, { promises = [] }: Pick<StageOutline, 'pro
   return resultOf(cause) === 'broken' && ['no_errors', 'no_pause', ...promises].includes(cause.check ?? '')
 }
 
-/** They weigh as much as they would have at the barrier. */
-function storageFailures({ agents, members }: StageSummary, { optional, policy }: IterationOutline): Cause[] {
+/** They weigh as much as they would have at the barrier. Rejected credentials may have expired, so they only leave a doubt. */
+function storageFailures(
+  { agents, members, wasRejected }: StageSummary,
+  { optional, policy }: IterationOutline,
+): Cause[] {
   // The code of a fio job only says that fio has failed.
   const failed = agents
     .filter(({ status, partial }) => status === 'failed' && !partial)
     .filter(({ code = '', ops }) => STORAGE_FAILURES.includes(code) || ops.some(({ errors }) => errors > 0))
   const tolerated = { all_or_nothing: 0, majority: (members.length - 1) / 2, best_effort: members.length - 1 }[policy]
-  const code = optional || failed.length <= tolerated ? 'AGENT_FAILED' : 'STORAGE_HAD_FAILED'
+  const code = optional || wasRejected || failed.length <= tolerated ? 'AGENT_FAILED' : 'STORAGE_HAD_FAILED'
 
   return failed.map(({ name, reason }) => causeOf(code, { reason }, { agents: [name] }))
 }
@@ -156,15 +159,15 @@ function brokenLimits(
   const runs = stage.iterations.filter(
     (one) => one.part === part && JSON.stringify(one.steps) === JSON.stringify(steps),
   )
-  const hasExpired = result.hasExpired === true
-  const isFinished = result.counted.length === result.members.length && !hasExpired
+  const mayHaveExpired = result.hasExpired === true || result.wasRejected === true
+  const isFinished = result.counted.length === result.members.length && !mayHaveExpired
 
   const isForGood = (limit: MetricExpectation): boolean => {
     const { takesWorst, atLeast, tail } = metricOf(limit.metric) ?? {}
     // Pauses count in every round. Other figures only count in the answer, and there the median may outvote one run.
     if (atLeast === undefined && planned.role !== 'answer') return false
     if (!takesWorst && runs.length > 1) return false
-    if (hasExpired && excusesLimit(limit.metric, limit.limit, result)) return false
+    if (mayHaveExpired && excusesLimit(limit.metric, limit.limit, result)) return false
     if (isFinished) return true
     if (limit.side === 'above') return false
     if (takesWorst && (limit.metric !== 'errors' || limit.limit === 0)) return true

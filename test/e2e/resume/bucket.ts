@@ -17,9 +17,13 @@ export const KEYS = {
 /** A request, with the number of objects after it. */
 export type Served = Pick<LoggedRequest, 'op' | 'name' | 'size'> & { readonly stored: number }
 
-export type Fault = 'corrupt' | 'error' | 'expired' | 'denied' | { readonly delayMs: number } | null
+export type Fault = 'corrupt' | 'error' | 'expired' | 'rejected' | 'denied' | { readonly delayMs: number } | null
 
-const REFUSALS = { expired: [400, 'ExpiredToken'], denied: [403, 'AccessDenied'] } as const
+const REFUSALS = {
+  expired: [400, 'ExpiredToken'],
+  rejected: [400, 'InvalidToken'],
+  denied: [403, 'AccessDenied'],
+} as const
 
 export class Bucket implements AsyncDisposable {
   readonly log: Served[] = []
@@ -33,7 +37,7 @@ export class Bucket implements AsyncDisposable {
     request.on('end', () => {
       const fault = this.faultOf(request.method ?? '', request.url ?? '')
       if (fault === 'error') return void response.writeHead(500, { 'content-length': 0 }).end()
-      if (fault === 'expired' || fault === 'denied') {
+      if (fault === 'expired' || fault === 'rejected' || fault === 'denied') {
         const [status, code] = REFUSALS[fault]
         return void response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`)
       }

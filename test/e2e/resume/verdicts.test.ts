@@ -114,6 +114,7 @@ it('a failure of the storage stays', async () => {
 
 it.each([
   ['expired', 0],
+  ['rejected', 0],
   ['denied', 1],
 ] as const)('after requests that were %s, a resume ends with %i', async (fault, exit) => {
   await using runs = await Runs.create()
@@ -126,6 +127,7 @@ it.each([
   runs.bucket.faultOf = () => null
   const run = await runs.end(runs.resume(), exit)
   expect(run.resumed?.[0]?.causes.length === 0).toBe(fault === 'expired')
+  if (fault === 'rejected') expect(objections(run)).toContain('AGENT_FAILED')
 })
 
 it('finds lost and changed puts of the first attempt', async () => {

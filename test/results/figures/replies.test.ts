@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { answerError } from '../../../src/io/stores/http/faults.ts'
-import { haveOnlyExpired } from '../../../src/results/figures/replies.ts'
+import { faultOfCredentials } from '../../../src/results/figures/replies.ts'
 import { IoError, replyOf } from '../../../src/shared/io-errors.ts'
 import { failResult, plainResult } from '../../../src/work/results/result.ts'
 
@@ -16,18 +16,22 @@ it.each([
   ['a lane that hangs', [EXPIRED], 'LANE_LOST', false],
 ])('judges a stage with an expired token and %s', (_, errors, code, isExcused) => {
   const failures = errors.map((error) => ({ op: 'get', reason: '', count: 1, ...replyOf(error) }))
-  expect(haveOnlyExpired([{ result: { status: 'failed', code, failures }, partial: false }])).toBe(isExcused)
+  expect(faultOfCredentials([{ result: { status: 'failed', code, failures }, partial: false }])).toEqual(
+    isExcused ? { hasExpired: true } : {},
+  )
 })
 
 it('judges an agent that fails before its first operation by the cause of its error', () => {
   const failedBy = (cause: Error) => {
     const error = new IoError('NOT_REACHABLE', 'Cannot list', { cause })
-    return haveOnlyExpired([{ result: failResult(plainResult({ startedAt: 0, endedAt: 0 }), error), partial: false }])
+    return faultOfCredentials([
+      { result: failResult(plainResult({ startedAt: 0, endedAt: 0 }), error), partial: false },
+    ])
   }
   expect([EXPIRED, answer(401, ''), answer(403, ''), answer(403, 'AccessDenied')].map(failedBy)).toEqual([
-    true,
-    true,
-    false,
-    false,
+    { hasExpired: true },
+    { wasRejected: true },
+    {},
+    {},
   ])
 })
