@@ -26,6 +26,7 @@ const STORAGES: readonly Storage[] = [
     name: 'rclone',
     targets: BUCKET,
     listsDeleted: true,
+    rarelyBroken: 'delete_stays',
     broken: ['exclusive_create', 'compare_and_swap', 'upload_in_parts', 'atomic_replace'],
   },
   { name: 'swift', targets: BUCKET, broken: ['upload_in_parts'], notOffered: ['exclusive_create', 'compare_and_swap'] },

@@ -11,7 +11,7 @@ import type { Peers } from './peers.ts'
 import { append } from './promises/append.ts'
 import { atomicReplace } from './promises/atomic-replace.ts'
 import { compareAndSwap } from './promises/compare-and-swap.ts'
-import { deleteStays } from './promises/delete-stays.ts'
+import { deleteStays, findStillListed } from './promises/delete-stays.ts'
 import { exclusiveCreate } from './promises/exclusive-create.ts'
 import { listAfterWrite } from './promises/list-after-write.ts'
 import { lockRule } from './promises/locks.ts'
@@ -19,7 +19,7 @@ import { readAfterWrite } from './promises/read-after-write.ts'
 import { LATE_MS, NAME_REST_MS, Round, type Rule, type Table } from './round.ts'
 import { Score } from './score.ts'
 import { Sharing } from './sharing.ts'
-import { isDone, type Participant, type Reply } from './verdict.ts'
+import { isDone, type Participant, type Reply, type Verdict } from './verdict.ts'
 
 const RULES: Record<PromiseName, () => Rule> = {
   exclusive_create: () => exclusiveCreate,
@@ -95,6 +95,8 @@ export class Leader {
   #endsAt: number
   /** The kinds of rounds to play: all during the duration, and then those that are still wanted. */
   #kinds: ReadonlyMap<PromiseName, readonly RoundKind[]>
+  /** The first result of `findStillListed`, with the score of the promise whose name it is. */
+  #stillListed: { readonly verdict: Verdict; readonly owner: Score } | null = null
   #isOver = false
 
   constructor(options: LeaderOptions) {
@@ -142,6 +144,7 @@ export class Leader {
       this.#sharing.probe(unjudged, agent, accesses.length, (at) => this.#sleepUntil(at)),
       ...[...this.#scores].map(([promise, score]) => this.#play(promise, score)),
     ])
+    this.#judgeStillListed()
 
     // The last round of another agent may rest twice before it needs this one: before a delete, and before its race.
     const quietMs = PING_MS + (this.#names.areLimited ? 2 * NAME_REST_MS : 0)
@@ -213,6 +216,8 @@ export class Leader {
     const { lanes = 1 } = rule
     /** The rounds that hold a lane, and when they began. */
     const open = new Map<Round, number>()
+    /** The rounds whose names may exist. */
+    const undeleted = new Set<number>()
     let lastCalls = 0
     const keepPlaying = async (firstAt: number): Promise<void> => {
       for (let nextAt = firstAt; await this.#waitUntil(nextAt);) {
@@ -224,10 +229,13 @@ export class Leader {
 
         const round = new Round(newTable(kind), number++, this.#participants())
         open.set(round, began)
+        if (rule.finish === undefined) undeleted.add(round.number)
         await rule.play(round, kind)
         const { remover } = round
-        if (remover !== null && !score.evidence.has(String(round.number)))
-          await round.call(round.participants[0], { op: remover })
+        if (remover !== null && !score.evidence.has(String(round.number))) {
+          const removal = await round.call(round.participants[0], { op: remover })
+          if (isDone(removal) && round.unanswered === 0) undeleted.delete(round.number)
+        }
         lastCalls = round.calls
         if (!open.delete(round)) return
         nextAt = Math.max(began + round.calls * this.#callMs(lanes), restMs === 0 ? 0 : clock.now() + restMs)
@@ -251,9 +259,28 @@ export class Leader {
     await Promise.all(playing)
     if (defects.length > 0) throw defects[0]
     const [first, ...more] = accesses.map((_, endpoint) => ({ agent, endpoint }))
-    if (first === undefined || rule.finish === undefined || score.counts.rounds === 0) return
-    const last = new Round({ ...newTable(null), deadline: clock.now() + LAST_LOOK_MS }, number, [first, ...more])
-    score.endLastLook(await rule.finish(last))
+    if (first === undefined || score.counts.rounds === 0) return
+
+    const table = { ...newTable(null), deadline: clock.now() + LAST_LOOK_MS }
+    if (rule.finish !== undefined)
+      return score.endLastLook(await rule.finish(new Round(table, number, [first, ...more])))
+
+    if (!this.#scores.has('delete_stays') || table.storage !== 'objects') return
+
+    const isDeleted = (name: string): boolean => Number(name) < number && !undeleted.has(Number(name))
+    const verdict = await findStillListed(new Round(table, number, [first, ...more]), isDeleted)
+    if (verdict !== null) this.#stillListed ??= { verdict, owner: score }
+  }
+
+  /** A deleted name that is listed in the folder of another promise breaks `delete_stays`, even if all its own rounds have held. */
+  #judgeStillListed(): void {
+    const score = this.#scores.get('delete_stays')
+    if (this.#stillListed === null || score === undefined || score.counts.broken > 0 || score.counts.rounds === 0)
+      return
+
+    const { verdict, owner } = this.#stillListed
+    score.add(verdict, { kind: null, hasRival: true, beganMs: this.#options.clock.now() - this.#startedAt, owner })
+    this.#tell()
   }
 
   /** A round gives up its lane while it waits for its name, or for an endpoint that hangs while this agent has another. */

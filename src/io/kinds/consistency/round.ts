@@ -77,6 +77,8 @@ export class Round {
   /** At least two. */
   readonly participants: readonly [Participant, ...Participant[]]
   calls = 0
+  /** Its calls that are under way, or ended without an answer. They may still take effect. */
+  unanswered = 0
   /** Null if nothing is left to remove. */
   remover: 'delete' | 'rmdir' | null = 'delete'
   /** It waits until its name may be written again. */
@@ -129,7 +131,9 @@ export class Round {
     const { peers, folder, deadline, clock, names } = this.table
     const ask = { name: String(this.number), ...request, endpointIndex: participant.endpoint, folder }
     this.calls++
+    this.unanswered++
     const answer = await peers.ask(participant.agent, ask, deadline)
+    if (answer.is !== 'unknown') this.unanswered--
     if (WRITES.includes(ask.op) && answer.is === 'done') this.#wroteAt = clock.now()
     names.areLimited ||= answer.isThrottled === true && answer.isConflict === true
     const reply = { ...answer, participant, op: ask.op, name: ask.name, sent: ask.contents ?? '' }

@@ -29,6 +29,8 @@ export interface PlayedRound {
   readonly hasRival: boolean
   /** After the start. A round that hangs through a fault says nothing about the time after it. */
   readonly beganMs: number
+  /** The score of the promise in whose folder the name is. Default: this one. */
+  readonly owner?: Score
 }
 
 interface ScoreOptions {
@@ -76,7 +78,7 @@ export class Score {
     this.#offsetMs = offsetMs
   }
 
-  add(verdict: Verdict, { kind, hasRival, beganMs }: PlayedRound): void {
+  add(verdict: Verdict, { kind, hasRival, beganMs, owner = this }: PlayedRound): void {
     const { counts } = this
     if (verdict.is === 'undecided') {
       counts.undecided++
@@ -106,9 +108,9 @@ export class Score {
     if (this.#examples.length === EXAMPLES_MAX) return
     this.#examples.push({
       what: verdict.what.slice(0, TEXT_CHARS_MAX),
-      calls: verdict.calls.map((one) => this.#callOf(one)),
+      calls: verdict.calls.map((one) => owner.#callOf(one)),
     })
-    for (const { name } of verdict.calls) this.evidence.add(name)
+    for (const { name } of verdict.calls) owner.evidence.add(name)
   }
 
   /** Makes held rounds count as undecided until `endLastLook`. */

@@ -37,6 +37,12 @@ describe('a storage that lies breaks only the promises that it lies about', () =
     ['reads 500 ms late', 'files', ['read_after_write', 'delete_stays'], /found nothing after it had heard/],
     ['lists 500 ms late', 'objects', ['list_after_write'], /listing without the name/],
     ['keeps deleted names in listings', 'objects', ['delete_stays'], /still listed the name more than 3 s after/],
+    [
+      'lists deleted names that were replaced',
+      'objects',
+      ['delete_stays'],
+      /still listed the name more than 3 s after/,
+    ],
     ['brings deleted names back', 'objects', ['delete_stays'], /at the end of the stage/],
   ])('it %s', async (lie, storage, promises, what) => {
     const played = await play({

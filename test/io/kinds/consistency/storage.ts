@@ -16,6 +16,7 @@ export type Lie =
   | 'reads 500 ms late'
   | 'lists 500 ms late'
   | 'keeps deleted names in listings'
+  | 'lists deleted names that were replaced'
   | 'cuts reads at an old size'
   | 'brings deleted names back'
   | 'makes versions from sizes'
@@ -61,6 +62,8 @@ export class Storage {
   /** Every state of each name, oldest first. Undefined: deleted. */
   readonly #states = new Map<string, { at: number; contents: string | undefined }[]>()
   readonly #locks = new Map<string, { endpoint: string; until: number }>()
+  /** Names that stay in listings for ever. */
+  readonly #ghosts = new Set<string>()
   readonly #busy = new Set<string>()
   readonly #clock: Clock
   readonly #random: Random
@@ -193,6 +196,7 @@ export class Storage {
       replace: (name, contents) =>
         this.#call(async () => {
           if (lie === 'replaces in place') set(name, contents.slice(0, 4096) + get(name)?.slice(4096))
+          if (lie === 'lists deleted names that were replaced') this.#ghosts.add(keyOf(name))
           if (lie === 'deletes before it renames') set(name, undefined)
           await clock.sleep(1)
           return set(name, contents)
@@ -225,7 +229,10 @@ export class Storage {
           const prefix = keyOf(`${folder}/`)
           const inside = [...this.#states.keys()].filter((name) => name.startsWith(prefix))
           const isThere = (name: string) => this.#get(name, lie === 'lists 500 ms late' ? 500 : 0) !== undefined
-          const names = lie === 'keeps deleted names in listings' ? inside : inside.filter(isThere)
+          const names =
+            lie === 'keeps deleted names in listings'
+              ? inside
+              : inside.filter((name) => isThere(name) || this.#ghosts.has(name))
           return { is: 'done', value: names.map((name) => name.slice(prefix.length)) }
         }),
       remove: (name) => this.#call(() => remove(name), true),

@@ -1,12 +1,33 @@
 /** A deleted name is gone for whoever has heard of that, and it is still gone at the end of the stage. */
 
 import { AGAIN_MS, type Round, type Rule } from '../round.ts'
-import { broken, isAnswered, isDone, type Participant, type Reply } from '../verdict.ts'
+import { broken, isAnswered, isDone, type Participant, type Reply, type Verdict } from '../verdict.ts'
 
 /** At the end, a listing finds the names that have returned. Up to this many are also read, in case the listing is wrong. */
 const SAMPLES_MAX = 32
 /** A listing may be late. A name that no read finds only counts if listings keep it for this long. */
 const LISTED_MS = 3000
+const STILL_LISTED = `still listed the name more than ${LISTED_MS / 1000} s after its deletion`
+
+/**
+ * Looks for a name that the rounds of another promise have deleted, and that stays in the listing of its folder. Some servers only keep a
+ * name after puts have raced for it, which the rounds of `delete_stays` don't do. Returns the violation, or null.
+ */
+export async function findStillListed(round: Round, isDeleted: (name: string) => boolean): Promise<Verdict | null> {
+  const { clock } = round.table
+  const lookThrough = async (participant: Participant): Promise<Verdict | null> => {
+    const lateUntil = clock.now() + LISTED_MS
+    for (;;) {
+      const listing = await round.insist(participant, { op: 'list', name: '' })
+      const name = isDone(listing) ? listing.names?.find(isDeleted) : undefined
+      if (name === undefined) return null
+      if (listing.began >= lateUntil) return broken(`${participant.agent} ${STILL_LISTED}`, [{ ...listing, name }])
+      await clock.sleep(AGAIN_MS)
+    }
+  }
+  const verdicts = await Promise.all(round.participants.map(lookThrough))
+  return verdicts.find((verdict) => verdict !== null) ?? null
+}
 
 /**
  * Returns a new rule for the promise `delete_stays`. Each round deletes a name and checks that readers no longer find it. The rule
@@ -48,8 +69,7 @@ export function deleteStays(): Rule {
       listing = await list()
       if (!isDone(listing)) return listing
     }
-    for (const name of listed())
-      blame(round, { ...listing, name }, `still listed the name more than ${LISTED_MS / 1000} s after its deletion`)
+    for (const name of listed()) blame(round, { ...listing, name }, STILL_LISTED)
     return reads.find((read) => !isAnswered(read)) ?? null
   }
   return {
