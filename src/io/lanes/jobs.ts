@@ -146,7 +146,7 @@ export interface PutNotes {
 }
 
 /** What lanes on files may use. */
-export interface KeptFiles extends Pick<LaneSizes, 'hugePages' | 'isOnFuse' | 'isOnBucket'> {
+export interface KeptFiles extends Pick<LaneSizes, 'hugePages' | 'isOnFuse'> {
   /** Operations that are written ahead, and files that stay open, for each lane: powers of two. */
   readonly queueLength: number
   readonly files: number

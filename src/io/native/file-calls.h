@@ -28,7 +28,6 @@ typedef struct {
   uint64_t refuted; // a bit for each of them that the data doesn't have
   bool keeps_pages; // the buffer has asked for large pages, or must not
   bool is_on_fuse;  // some of its files are. A mounted bucket may ignore ftruncate
-  bool is_on_bucket; // some of them are on a FUSE mount that is known to be a bucket
   bool needs_padding; // a direct write of less than a page was refused there
   bool is_in_ring;
   bool at_once;     // the ring's thread makes the calls: opening or closing a file fails with -EAGAIN if it would have to wait

@@ -312,9 +312,15 @@ static bool ends_with_zeros(const Request *r, const char *name) {
   return got > 0 && memcmp(page, &(uint64_t){0}, got < (int64_t)sizeof *page ? (size_t)got : sizeof *page) == 0;
 }
 
-/** Blocks that were only reserved count as space, but as a hole too. Few FUSE programs report holes, so the contents decide there. */
+/**
+ * Blocks that were only reserved count as space, but as a hole too. NFSv3 and most FUSE programs report no holes, and cached pages hide
+ * them, so the contents decide as well.
+ */
 __attribute__((noinline)) static bool has_unwritten_blocks(const Files *io, const Request *r, const char *name) {
-  if (io->is_on_fuse && contents_of(r, r->form).filled > 0) return ends_with_zeros(r, name);
+  if (contents_of(r, r->form).filled > 0) {
+    if (ends_with_zeros(r, name)) return true;
+    if (io->is_on_fuse) return false;
+  }
   int fd = open_in(r->folder, name, O_RDONLY);
   if (fd < 0) return false;
   int64_t hole = call(SYS_lseek, fd, 0, SEEK_HOLE, 0, 0);
@@ -335,8 +341,7 @@ static bool is_there(Files *io, const Request *r, const char *name) {
 
   // The first piece of a large file reserves less than its size, and is followed by contents.
   if (r->flags & SPARSE && r->length == r->size) return true;
-  // A mounted bucket has no reserved blocks, and may download a file that is opened.
-  return r->size == 0 || io->is_on_bucket || !has_unwritten_blocks(io, r, name);
+  return r->size == 0 || !has_unwritten_blocks(io, r, name);
 }
 
 /** A mounted bucket only replaces a file if the open empties it. That leaves no time to check the open file, so this checks its name. */

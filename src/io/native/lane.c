@@ -54,7 +54,7 @@ Lane *new_lane(Sizes s, Load *load, Int index) {
   l->shared_bytes = shared, l->mapped_bytes = mapped, l->mask = s.queue_length - 1;
   l->io = (Files){.marks = l->marks, .origin = s.origin, .buffer = m + shared + -(uintptr_t)(m + shared) % alignment,
     .buffer_bytes = s.buffer_bytes, .held = (File *)(l + 1), .held_count = s.files, .expects_new = true,
-    .keeps_pages = s.keeps_pages || is_small, .is_on_fuse = s.is_on_fuse, .is_on_bucket = s.is_on_bucket};
+    .keeps_pages = s.keeps_pages || is_small, .is_on_fuse = s.is_on_fuse};
   for (uint32_t i = 0; i <= s.files; i++) l->io.held[i].fd = -1;
   if (load && !join_load(l, load, index)) return free_lane(l), (Lane *)0;
   if (s.has_filler && start_filler(&l->filler, l->io.buffer + buffer_room)) l->io.filler = &l->filler;

@@ -24,7 +24,7 @@ typedef struct {
   double origin;         // see ms_since
   bool has_filler;       // see filler.h
   enum Interface interface;
-  bool keeps_pages, is_on_fuse, is_on_bucket; // see Files
+  bool keeps_pages, is_on_fuse; // see Files
 } Sizes;
 
 typedef struct {

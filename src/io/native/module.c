@@ -70,14 +70,14 @@ static napi_value new_load(napi_env env, napi_callback_info info) {
 }
 
 /**
- * open(count, queueLength, files, bufferBytes, origin, fillers, interface, usualPages, onFuse, onBucket): the memory of lanes that share a
+ * open(count, queueLength, files, bufferBytes, origin, fillers, interface, usualPages, onFuse): the memory of lanes that share a
  * thread; none if the interface is denied.
  */
 static napi_value open_some(napi_env env, napi_callback_info info) {
   Arguments a = read_arguments(env, info);
   uint32_t count = a.number[0];
   Sizes sizes = {a.number[1], a.number[2], a.number[3], a.number[4], count == 1 && a.number[5] != 0, a.number[6],
-    .keeps_pages = a.number[7] != 0, .is_on_fuse = a.number[8] != 0, .is_on_bucket = a.number[9] != 0};
+    .keeps_pages = a.number[7] != 0, .is_on_fuse = a.number[8] != 0};
   Thread **more_threads = realloc(threads, (thread_count + 1) * sizeof *threads);
   if (more_threads) threads = more_threads;
   Lane **more_lanes = realloc(lanes, (lane_count + count) * sizeof *lanes);

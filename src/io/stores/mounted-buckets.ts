@@ -32,12 +32,6 @@ export function fuseFoldersOf(uris: readonly string[]): string[] {
   return [...new Set(uris)].flatMap((uri) => localPath(uri) ?? []).filter((folder) => isFuse(fileSystemOf(folder)))
 }
 
-/** Tells whether any of these URIs is on a FUSE mount, and whether any is on a mounted bucket, as with s3fs. The lanes must know both. */
-export function fuseFactsOf(uris: readonly string[]): { isOnFuse: boolean; isOnBucket: boolean } {
-  const folders = fuseFoldersOf(uris)
-  return { isOnFuse: folders.length > 0, isOnBucket: folders.some(isOnMountedBucket) }
-}
-
 /** Tells whether a folder is on a bucket that a program such as s3fs has mounted. */
 export function isOnMountedBucket(folder: string): boolean {
   return isBucket(mountOf(resolvePath(folder)))

@@ -21,7 +21,6 @@ export interface Native {
     kernelInterface: number,
     usualPages?: number,
     onFuse?: number,
-    onBucket?: number,
   ): ArrayBuffer[]
   close(): void
   poll(seen: number, ms: number): number
@@ -92,7 +91,7 @@ export function openLanes(sizes: LaneSizes): LaneThreads {
   const library = native()
   if (library === null) return openWorkers(sizes)
   const { lanes, queueLength, files, rings, transferBytes, hasFillers } = sizes
-  const { hugePages = true, isOnFuse = false, isOnBucket = false } = sizes
+  const { hugePages = true, isOnFuse = false } = sizes
   const origin = library.clock() - performance.now() * NS_PER_MS
   const open = (count: number, through: (typeof INTERFACES)[number]): RequestQueue[] =>
     library
@@ -106,7 +105,6 @@ export function openLanes(sizes: LaneSizes): LaneThreads {
         INTERFACES.indexOf(through),
         Number(!hugePages),
         Number(isOnFuse),
-        Number(isOnBucket),
       )
       .map((memory) => new RequestQueue(memory, queueLength, NAME_BYTES, through !== 'blocking'))
   const queues: RequestQueue[] = []

@@ -60,7 +60,7 @@ const NAP_MS = 100
 const TRIES_MAX = 100
 
 const { memory, queueLength, bell, schedule: shared }: QueueWorkerData = workerData
-const { files, transferBytes, isOnFuse, isOnBucket }: QueueWorkerData = workerData
+const { files, transferBytes, isOnFuse }: QueueWorkerData = workerData
 const schedule = shared === undefined ? null : new Schedule(shared)
 const queue = new RequestQueue(memory, queueLength, PATH_BYTES)
 const { words, times } = queue
@@ -505,7 +505,7 @@ function isThere(request: Request): boolean {
 
     // The first piece of a large file reserves less than its size, and is followed by contents.
     if (request.has(FLAG.SPARSE) && request.time(REQUEST.LENGTH) === size) return true
-    return isOnBucket || request.form.filled === 0 || !endsWithZeros(request.path, size, buffer)
+    return request.form.filled === 0 || !endsWithZeros(request.path, size, buffer)
   } catch {
     return false
   } finally {

@@ -13,7 +13,6 @@ export interface QueueWorkerData {
   readonly files: number
   readonly transferBytes: number
   readonly isOnFuse: boolean
-  readonly isOnBucket: boolean
   /** Int32 [0]: changes whenever a lane needs the thread that plans. */
   readonly bell: SharedArrayBuffer
   readonly clock: ClockLink
@@ -40,7 +39,6 @@ export function openWorkers({
   files,
   transferBytes,
   isOnFuse = false,
-  isOnBucket = false,
   schedules = [],
 }: LaneSizes): LaneThreads {
   const bell = new SharedArrayBuffer(4)
@@ -56,7 +54,6 @@ export function openWorkers({
       files,
       transferBytes,
       isOnFuse,
-      isOnBucket,
       bell,
       clock,
       schedule: schedules[lane],

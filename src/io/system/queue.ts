@@ -204,8 +204,6 @@ export interface LaneSizes {
   readonly hugePages?: boolean
   /** Some files may be on a mounted bucket, which can't change their sizes. Default: no. */
   readonly isOnFuse?: boolean
-  /** Some of the files are on a FUSE mount that is known to be a bucket. Default: no. */
-  readonly isOnBucket?: boolean
   /** Of each lane with a fixed rate. Only workers need them: the C module has them in its load. */
   readonly schedules?: readonly (SharedSchedule | undefined)[]
 }

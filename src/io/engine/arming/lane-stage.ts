@@ -24,7 +24,7 @@ import { type AgentJobs, keptFiles, laneLimit } from '../../lanes/lane-limit.ts'
 import { Launched, type LaunchedJob } from '../../lanes/launched.ts'
 import { ringsOf } from '../../lanes/rings.ts'
 import { storeUsesOf } from '../../lanes/tenants.ts'
-import { fuseFactsOf } from '../../stores/mounted-buckets.ts'
+import { fuseFoldersOf } from '../../stores/mounted-buckets.ts'
 import { connectionWarnings, RemoteProbe, type RemoteSettings, settingsFor } from '../../stores/remote.ts'
 import { announceStart, failedNow } from '../../system/begin.ts'
 import { now } from '../../system/clock.ts'
@@ -210,7 +210,7 @@ export class LaneStage {
         rings: ringsOf(work, lanes),
         hasFillers: getsFillers(work, this.context, host.cpus),
         hugePages: !('hugePages' in work) || work.hugePages,
-        ...fuseFactsOf(changedFolders(work)),
+        isOnFuse: fuseFoldersOf(changedFolders(work)).length > 0,
       },
       ...own(lanes.length),
     }

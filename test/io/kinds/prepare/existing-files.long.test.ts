@@ -32,6 +32,8 @@ describe.each(CHOOSERS)('with %s', (_, flags) => {
     for (const [at, file] of files.entries()) {
       truncateSync(file, 0)
       execFileSync('fallocate', ['--length', `${sizes[at]}`, file])
+      // Cached pages make the file system report data in place of a hole.
+      readFileSync(file)
     }
 
     expect(run(seenAs, flags, work)[0]?.objects).toMatchObject({ created: sizes.length, existed: sizes.length })
