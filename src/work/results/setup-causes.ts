@@ -30,6 +30,12 @@ export const SETUP_CAUSES = {
     shown: 'for_run',
     text: "The agent's log lacks lines, because it could not be written: {reason}. The figures are complete",
   },
+  DEVICE_TAKEN_AS_SHARED: {
+    severity: 'note',
+    text: '{device} is taken to be one device on several hosts, because it has the same {evidence} there. So the agents divide its blocks',
+    advice: 'If each host has its own disk, such as a clone, set distributed.shared_filesystem: false',
+    merge: { same: ['device'], total: (all) => ({ ...all[0] }) },
+  },
   DEVICE_NOT_SHARED: {
     severity: 'note',
     text: "{device} isn't known to be the same device on all hosts, so each host with its own uses all of its blocks",

@@ -120,6 +120,7 @@ export async function loadOnDevices(
       ...[...new Set(unwritten.map(({ path }) => path))].map((device) => causeOf('DEVICE_NOT_VERIFIED', { device })),
       ...(unfilledPaths.length === 0 ? [] : [causeOf('DEVICE_NOT_FILLED', { device: unfilledPaths.join(', ') })]),
       ...[...new Set(namesakes)].map((device) => causeOf('DEVICE_NOT_SHARED', { device })),
+      ...notesOnSharing(own, work, context, inventory),
       ...[...shares.values()].flatMap(({ causes }) => causes),
     ],
     readsMixedFiles: [...shares.values()].some(({ isSure }) => !isSure),
@@ -169,4 +170,21 @@ async function listingOf({ op, path, offset, bytes }: OpRegion, { run, plan }: S
   // What an earlier run wrote must not pass as this one's. A device that hosts share may have another name on each.
   const key = hashText(`${run} ${plan} ${op.device?.isShared === true ? '' : path}`)
   return { ...(await packNames([folder], [{ path: name, base: 0 }])), sizes, region: { offset, key } }
+}
+
+/** Says which devices the agents of several hosts divide without a word from the plan. Cloned disks have the same name and ID too. */
+function notesOnSharing(
+  own: readonly OpRegion[],
+  work: ExecuteWork,
+  context: StageContext,
+  inventory: Inventory,
+): AgentCause[] {
+  const divided = own.filter(({ op }) => {
+    const sharers = sharersIn(context, work.sharing, op.device?.sharers)
+    return op.device?.isShared !== true && sharers.length > (context.agentsOnHost ?? 1)
+  })
+  const evidence = inventory.commonDevices === undefined ? 'name' : 'ID'
+  return [...new Set(divided.map(({ path }) => path))].map((device) =>
+    causeOf('DEVICE_TAKEN_AS_SHARED', { device, evidence }),
+  )
 }
