@@ -132,3 +132,13 @@ it('deletes need no second marker if a prepare has found separate storages', asy
     counts: [13, 20, undefined, 8],
   })
 })
+
+it.each([1, 2])(
+  'a cleanup leaves nothing of a set on all endpoints beside one on the second (storages: %i)',
+  async (storages) => {
+    await using cluster = await Cluster.create()
+    const site = siteIn(cluster, storages)
+    const { code } = await site.run([prepareOf('a', { ...A, use_multi_endpoint: true }), prepareOf('b', B), CLEANUP])
+    expect({ code, files: site.files() }).toEqual({ code: 0, files: [] })
+  },
+)

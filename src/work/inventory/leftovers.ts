@@ -9,7 +9,7 @@ import type { CleanupWork, StageContext } from '../types.ts'
 import { setsInUse } from './choices.ts'
 import { isCommon } from './common-folders.ts'
 import { type Crew, type Inventory, isGone, type ObjectRange } from './inventory.ts'
-import { alsoIn, sharersIn } from './places.ts'
+import { alsoIn, foldersOfSet, sharersIn } from './places.ts'
 import { madeBy, withAssumedSets } from './preparing.ts'
 import type { Leftovers } from './sources.ts'
 import { withoutProvenTwins } from './twins.ts'
@@ -34,6 +34,7 @@ export function leftoversOf(
   )
   const bySet = rangesBySet(withoutProvenTwins(ranges, inventory), sets)
 
+  const overlapping = overlappingSets(sets)
   const own = sets.map((set): Leftovers => {
     const all = bySet.get(set) ?? []
     const agents = sharersIn({ ...crew, agents: makeUp?.began ?? crew.agents }, work.sharing, set.sharers)
@@ -50,11 +51,22 @@ export function leftoversOf(
     const there = numbersOf(shares.filter(({ state }) => state === 'there'))
     const unsure = numbersOf(shares.filter((range) => (isGone(range) ? range.mayRemain : range.state === 'unsure')))
     const ofThisRun = numbersOf(shares.filter(({ makers }) => makers.agents.length > 0 && !makers.arePresumed))
+    const namesakes = overlapping(set).map((at) => {
+      const common = shares.map((range) => alsoIn(sets[at] as PreparedSet, range))
+      return { set: at, numbers: common.reduce(union, NO_NUMBERS) }
+    })
 
     // Nobody knows how far the lost agents have come.
     if (makeUp !== undefined) {
       const left = union(there, unsure)
-      return { isShared, all: numbersOf(shares), there: NO_NUMBERS, unsure: left, tried: intersection(left, ofThisRun) }
+      return {
+        isShared,
+        all: numbersOf(shares),
+        there: NO_NUMBERS,
+        unsure: left,
+        tried: intersection(left, ofThisRun),
+        namesakes,
+      }
     }
 
     const copies = isShared ? NO_NUMBERS : copiesOf(all, crew.agent)
@@ -65,6 +77,7 @@ export function leftoversOf(
       there,
       unsure: union(unsure, without(copies, there)),
       tried: intersection(unsure, ofThisRun),
+      namesakes,
     }
   })
 
@@ -89,10 +102,22 @@ const NOTHING_LEFT: Leftovers = {
   there: NO_NUMBERS,
   unsure: NO_NUMBERS,
   tried: NO_NUMBERS,
+  namesakes: [],
 }
 
 const numbersOf = (ranges: readonly ObjectRange[]): Selection =>
   ranges.map(({ numbers }) => numbers).reduce(union, NO_NUMBERS)
+
+/** Returns a function that gives the positions of the sets which share some of a set's folders, but spread their objects otherwise. */
+function overlappingSets(sets: readonly PreparedSet[]): (set: PreparedSet) => number[] {
+  const places = sets.flatMap((set, at) => foldersOfSet(set).map((folder) => ({ folder, at })))
+  const byFolder = Map.groupBy(places, ({ folder }) => folder)
+
+  return (set) => {
+    const near = new Set(foldersOfSet(set).flatMap((folder) => byFolder.get(folder)?.map(({ at }) => at) ?? []))
+    return [...near].filter((at) => sets[at]?.baseUris.join() !== set.baseUris.join())
+  }
+}
 
 function copiesOf(ranges: readonly ObjectRange[], agent: string): Selection {
   const made = ranges.flatMap((range) => range.formerMakers.map((makers) => madeBy(agent, { ...range, makers })))

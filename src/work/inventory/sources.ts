@@ -52,6 +52,11 @@ export interface Leftovers {
   readonly unsure: Selection
   /** Those of `unsure` that this run has prepared, or tried to. */
   readonly tried: Selection
+  /**
+   * Other sets that have some of these names on other endpoints, by their positions among the sets. If the endpoints lead to separate
+   * storage systems after all, those are objects of their own.
+   */
+  readonly namesakes: readonly { readonly set: number; readonly numbers: Selection }[]
 }
 
 /** Where an op takes its objects from. The inventory decides this for all lanes. */

@@ -2,17 +2,19 @@
 
 import { describeReason } from '../../../shared/io-errors.ts'
 import { isRemote } from '../../../shared/uri.ts'
+import type { Leftovers } from '../../../work/inventory/sources.ts'
+import { type Collection, collectionsIn, setsIn } from '../../../work/objects/collections.ts'
 import { has, NO_NUMBERS } from '../../../work/objects/selection.ts'
 import { causeOf } from '../../../work/results/causes.ts'
 import { EXAMPLES_MAX } from '../../../work/results/put-check.ts'
 import type { CleanupWork } from '../../../work/types.ts'
 import { batchesOf } from '../../engine/listings/inquiry.ts'
 import { forEachConcurrently } from '../../lanes/bulk-work.ts'
-import { beat, isMissing, isStopped, type LaneContext, storesOf } from '../../lanes/lane.ts'
+import { beat, isMissing, isStopped, type LaneContext } from '../../lanes/lane.ts'
 import { FileStore } from '../../stores/file.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import { ObjectRef } from '../../stores/types.ts'
-import { preparedShareOf } from './prepared-share.ts'
+import { type PreparedShare, preparedShareOf } from './prepared-share.ts'
 
 export interface Address {
   readonly folder: string
@@ -60,21 +62,44 @@ async function remove(lane: LaneContext, folder: string, paths: readonly string[
 }
 
 /**
- * Yields this agent's share of the objects in buckets that the run has prepared, and that may be missing. The lanes have only deleted the
- * listed ones, so that their count is right.
+ * Yields the prepared objects of this agent's share that its lanes may have left. In buckets, they have only deleted the listed ones of
+ * those that may be missing, so that their count is right. And they have deleted each name through only one endpoint.
  */
-export function* unsurePrepared(lane: LaneContext, work: CleanupWork): Generator<Address> {
-  const { sections } = preparedShareOf(work, lane.job)
+export function* preparedLeft(lane: LaneContext, work: CleanupWork): Generator<Address> {
+  const { leftovers, context } = lane.job
+  const collections = collectionsIn(work, context)
+  const share = preparedShareOf(work, lane.job)
+  const setCount = setsIn(work).length
 
-  for (const { collection, index } of storesOf(lane)) {
-    const tried = lane.job.leftovers[index]?.tried ?? NO_NUMBERS
-    if (tried.count === 0 || !collection.bases.every(isRemote)) continue
+  for (const [index, collection] of collections.entries()) {
+    const { tried, namesakes } = leftovers[index] as Leftovers
+    const unsure = collection.bases.every(isRemote) ? tried : NO_NUMBERS
+    if (unsure.count === 0 && namesakes.every(({ numbers }) => numbers.count === 0)) continue
 
-    for (const { first, step, count } of sections[index]?.flatMap(({ shares }) => shares) ?? []) {
-      for (let number = first; number < first + count * step; number += step) {
-        if (has(tried, number))
-          yield { folder: collection.bases[collection.baseOf(number)] ?? '', path: collection.pathOf(number) }
+    for (const number of numbersIn(share, index)) {
+      const own = addressIn(collection, number)
+      if (has(unsure, number)) yield own
+
+      for (const { set, numbers } of namesakes) {
+        // An agent that cleans up for lost ones has all sets again for each of them.
+        const other = collections[index - (index % setCount) + set] as Collection
+        if (has(numbers, number) && addressIn(other, number).folder !== own.folder) yield addressIn(other, number)
       }
     }
   }
+}
+
+function* numbersIn({ sections, trees }: PreparedShare, collection: number): Generator<number> {
+  for (const { first, step, count } of sections[collection]?.flatMap(({ shares }) => shares) ?? []) {
+    for (let at = 0; at < count; at++) yield first + at * step
+  }
+  for (const { first, step, count, subtrees } of trees.filter((tree) => tree.collection === collection)) {
+    for (let at = 0; at < count; at++) {
+      for (let item = 0; item < subtrees.objects; item++) yield subtrees.numberOf(first + at * step, item)
+    }
+  }
+}
+
+function addressIn(collection: Collection, number: number): Address {
+  return { folder: collection.bases[collection.baseOf(number)] ?? '', path: collection.pathOf(number) }
 }
