@@ -611,12 +611,12 @@ export class AgentRuntime {
     engine.recall(stages)
   }
 
-  /** Stops the engine. Throws if it doesn't stop cleanly. */
-  async close(): Promise<void> {
+  /** Stops the engine: see `Engine.close`. Throws if it doesn't stop cleanly. */
+  async close(onRelease?: Parameters<Engine['close']>[0]): Promise<void> {
     this.#logFile.resolve(async () => null)
     // If preparing failed, the first stage has reported why.
     const prepared = await this.#prepared.catch(() => null)
-    await prepared?.engine.close()
+    await prepared?.engine.close(onRelease)
   }
 }
 

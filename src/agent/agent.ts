@@ -32,13 +32,16 @@ import {
   wholeReport,
 } from '../results/mod.ts'
 import { EXIT_INTERRUPTED, EXIT_OF_STATUS } from '../shared/exit-codes.ts'
+import { IoError } from '../shared/io-errors.ts'
 import { jsonIn } from '../shared/json-in.ts'
+import { atMost } from '../shared/system/at-most.ts'
 import { describeFailure } from '../shared/system/failure.ts'
 import type { CommandNews } from '../work/timed-command.ts'
-import type { Containment } from '../work/types.ts'
+import type { Containment, LeftFiles } from '../work/types.ts'
 import { AgentRuntime } from './agent-runtime.ts'
 import type { Wires } from './channel-end.ts'
 import { completeResults } from './complete-results.ts'
+import { type Closing, LEFT_FOLDERS_MAX } from './control/client-protocol.ts'
 import { observationOf } from './control/observations.ts'
 import { EditionExchange } from './editions/edition-exchange.ts'
 import { notePredecessors, watchFolder } from './editions/folder-heirs.ts'
@@ -47,6 +50,11 @@ import { firstWitnesses } from './editions/witnesses.ts'
 import type { BeforeReady, Observer } from './observer.ts'
 import { OwnKills } from './own-kills.ts'
 import { OwnStages } from './own-stages.ts'
+
+/** How often a client hears that the agent is still removing its lock files, ms. */
+const RELEASING_MS = 1000
+/** An agent whose lock files stay waits this long for a client to ask, ms. */
+const ASKED_MS = 10_000
 
 export interface AgentOptions {
   readonly mesh: Mesh
@@ -88,8 +96,11 @@ export interface Agent {
   stageEnded(): Promise<void>
   /** Returns the members that may still be working when the latest plan has ended like this. */
   stillWorking(end: Event<'plan_finished'>): Unreported[]
-  /** Resolves when the submission's plan has ended here: to true if its results are written. False at once if it isn't the latest plan. */
-  untilWritten(submission: string): Promise<boolean>
+  /**
+   * Resolves when the submission's plan has ended here, or to `releasing` each second while the agent removes its lock files. Null at once
+   * if it isn't the latest plan.
+   */
+  untilWritten(submission: string): Promise<Closing | null>
   /** Tells all members of the submission's plan what its submitter says about its commands. */
   passOn(submission: string, news: CommandNews): void
 }
@@ -159,7 +170,7 @@ export function startAgent(options: AgentOptions): Agent {
     passOn: (submission, news) => work?.passOn(submission, news),
     stageEnded: async () => await work?.stages.ended(),
     stillWorking: (end) => work?.stages.stillWorking(end) ?? [],
-    untilWritten: async (submission) => (await work?.untilWritten(submission)) ?? false,
+    untilWritten: async (submission) => (await work?.untilWritten(submission)) ?? null,
     handOver: async () => await work?.stages.handOver(describeEnding(LEFT)),
     leave: async (exit) => {
       await withdraw()
@@ -182,7 +193,11 @@ class PlanWork {
   readonly exchange: EditionExchange
   readonly #options: AgentOptions
   readonly #start: StartDecision
-  readonly #written = Promise.withResolvers<boolean>()
+  /** Resolves when a client has got `#written`. */
+  readonly #told = Promise.withResolvers<void>()
+  readonly #written = Promise.withResolvers<Closing>()
+  /** Resolves when the engine begins to remove its lock files. */
+  readonly #releasing = Promise.withResolvers<void>()
   readonly #runtime: AgentRuntime
   readonly #kills: OwnKills
   readonly #recorder = new Recorder<Journal>((what, error) => this.#warn(`Could not write ${what}`, error))
@@ -315,8 +330,15 @@ class PlanWork {
     this.#return?.resolve(isBack)
   }
 
-  async untilWritten(submission: string): Promise<boolean> {
-    return submission === this.#start.spec.submission && (await this.#written.promise)
+  async untilWritten(submission: string): Promise<Closing | null> {
+    if (submission !== this.#start.spec.submission) return null
+
+    await this.#releasing.promise
+    const closing = await atMost(RELEASING_MS, this.#written.promise)
+    if (closing === 'late') return { type: 'releasing' }
+
+    this.#told.resolve()
+    return closing
   }
 
   async stopped(): Promise<void> {
@@ -374,7 +396,7 @@ class PlanWork {
     }
     const verdict = results === null ? 'unfinished' : await completeResults(results, completion)
     const exit = end.exit === EXIT_INTERRUPTED && verdict !== 'data_lost' ? end.exit : exitOf(status, verdict)
-    await this.#runtime.close().catch((error) => this.#warn('Could not stop the engine', error))
+    const left = await this.#stopEngine()
     const plan = this.#start.plan.number
     const { log, planFinished } = this.#options.observers
     const mayStillWork = stillWorking?.map(({ peer: _, state: __, ...one }) => one) ?? []
@@ -383,11 +405,32 @@ class PlanWork {
       ...{ plan, status, exit, reason, unilateral, results: results?.folder.dir ?? '' },
       ...(mayStillWork.length > 0 && { mayStillWork }),
     })
-    if (this.#return === null) planFinished(exit)
-    else void this.#return.promise.then((isBack) => isBack || planFinished(exit))
+    const finish = (): void => {
+      if (this.#return === null) planFinished(exit)
+      else void this.#return.promise.then((isBack) => isBack || planFinished(exit))
+    }
+    // A node with `--once` then leaves. But no decision says which lock files stay, so the command must first get its answer.
+    if (left.length === 0) finish()
+    else void atMost(ASKED_MS, this.#told.promise).then(finish)
     // Last, because a client that learns of it may stop this peer.
-    this.#written.resolve(isWritten)
+    this.#written.resolve({ type: 'written', isWhole: isWritten, left })
+    this.#releasing.resolve()
     return exit
+  }
+
+  /** Stops the engine, and returns the lock files that stay. */
+  async #stopEngine(): Promise<LeftFiles[]> {
+    let release: Promise<readonly LeftFiles[]> = Promise.resolve([])
+    const onRelease = (begun: typeof release): void => {
+      release = begun
+      this.#releasing.resolve()
+    }
+    await this.#runtime.close(onRelease).catch((error) => this.#warn('Could not stop the engine', error))
+
+    const left = (await release).slice(0, LEFT_FOLDERS_MAX)
+    for (const { folder, names, reason } of left)
+      this.#warn(`Could not remove ${names.join(', ')} from ${folder}`, new IoError('CLEANUP_INCOMPLETE', reason))
+    return left
   }
 
   /** Returns the names of the plan's other members. */

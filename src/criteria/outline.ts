@@ -137,6 +137,8 @@ export const outlineSchema = z.object({
       needs: z.array(z.string()).optional(),
       /** The agents of that run in their order, if it has written to their hosts' own disks. */
       onOwnDisks: z.array(z.object({ name: z.string(), host: z.string() })).optional(),
+      /** Each agent of that run had its own prepared objects, in a folder with its name. */
+      hasAgentFolders: z.boolean().optional(),
       /** The hosts whose own disks have the data sets that it deletes. */
       hostsWithData: z.array(z.string()).optional(),
       /** The run's own plan file, if it has other objects than this plan. */
@@ -149,9 +151,14 @@ export const outlineSchema = z.object({
   isKillMissed: z.boolean().optional(),
   /** The decision logs of `one` and `other` differ at this barrier. Only the command that started the peers knows that. */
   disagreement: z.object({ sequence: number, one: text, other: text }).optional(),
+  /** What the run couldn't remove after its last barrier: lock files, or its own folder. Only the command knows that. */
+  left: z
+    .array(z.object({ folder: text, names: z.array(text), reason: text.optional(), agent: text.optional() }))
+    .optional(),
 })
 
 export type Outline = z.infer<typeof outlineSchema>
+export type Leftover = NonNullable<Outline['left']>[number]
 export type StageOutline = z.infer<typeof stageOutlineSchema>
 export type StepKind = NonNullable<StageOutline['stepKind']>
 export type IterationOutline = z.infer<typeof iterationSchema>

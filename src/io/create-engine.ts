@@ -470,7 +470,7 @@ class PlanEngine implements Engine {
     await armed?.disarm?.()
   }
 
-  async close(onLeft?: (left: readonly LeftFiles[]) => void): Promise<void> {
+  async close(onRelease?: (left: Promise<readonly LeftFiles[]>) => void): Promise<void> {
     const { states, pool, locks, opLog, devices } = this.#runtime
     this.#closing.abort()
     await this.#disarm()
@@ -480,8 +480,9 @@ class PlanEngine implements Engine {
     await this.#arming
     await this.#disarm()
     devices.releaseBefore(Number.POSITIVE_INFINITY)
-    const left = await locks.close(this.#hasEndedWell)
-    onLeft?.(left)
+    const left = locks.close(this.#hasEndedWell)
+    onRelease?.(left)
+    await left
     const unlogged = (await opLog?.close()) ?? null
     if (unlogged !== null) throw new IoError('FAILED', describeAgentCause(unlogged))
   }

@@ -32,6 +32,7 @@ export function removalOf(stages: readonly PlanStage[], facts: Facts): Pick<Outl
     removal: {
       ...(run !== undefined && { run }),
       ...(otherRuns !== undefined && { otherRuns: [...otherRuns] }),
+      ...(otherRuns !== undefined && stages.some(deletesAgentFolders) && { hasAgentFolders: true }),
       ...(needs.length > 0 && { needs }),
       ...(onOwnDisks !== undefined && { onOwnDisks: [...onOwnDisks] }),
       ...(hostsWithData !== undefined && { hostsWithData: [...hostsWithData] }),
@@ -39,4 +40,9 @@ export function removalOf(stages: readonly PlanStage[], facts: Facts): Pick<Outl
       ...(unnamed.length > 0 && { unnamed: [...unnamed] }),
     },
   }
+}
+
+function deletesAgentFolders({ workFor }: PlanStage): boolean {
+  const { cleans } = effectsOf(workFor(''))
+  return cleans?.sharing === 'isolated' && cleans.objects.length + cleans.trees.length > 0
 }

@@ -37,7 +37,7 @@ export { findingOf } from './finding/finding.ts'
 export { byRate } from './finding/growth.ts'
 export { isSamePart } from './finding/servers.ts'
 export type * from './finding/types.ts'
-export { damageCause, damageError, withDamage, withDisagreement, withUnwritten } from './folder/damage.ts'
+export { damageCause, damageError, withDamage, withDisagreement, withLeft, withUnwritten } from './folder/damage.ts'
 export { type ComparedLogs, compareDecisionLogs } from './folder/decision-logs.ts'
 export { DeferredFolder } from './folder/deferred-folder.ts'
 export { EditionJournal, readEditions, removeEditions, tornEditionFiles } from './folder/editions/edition-journal.ts'
@@ -71,6 +71,7 @@ export {
   readInspected,
   rebuildResults,
   rebuildWithDisagreement,
+  rebuildWithLeft,
   rebuildWithStopped,
   rewindResults,
 } from './folder/rebuild.ts'

@@ -658,8 +658,8 @@ export interface LeftFiles {
 export interface Engine {
   /** Gets a stage ready, so that only its start is missing. It replaces a stage that was armed and not run. */
   arm(work: StageWork, context: StageContext): Promise<ArmedStage>
-  /** Ends the engine's threads, and releases its locks and devices. `onLeft` gets the lock files that stay. */
-  close(onLeft?: (left: readonly LeftFiles[]) => void): Promise<void>
+  /** Ends the engine's threads, and releases its locks and devices. `onRelease` is called when it begins to remove its lock files. */
+  close(onRelease?: (left: Promise<readonly LeftFiles[]>) => void): Promise<void>
   /** Tells the engine of an agent that comes back which stages ran before. The next `arm` first learns what they have left. */
   recall(stages: readonly PastStage[]): void
   /** Checks ahead that `--allow` covers these stages. If it doesn't, every stage fails with NOT_ALLOWED. Call it before the first `arm`. */

@@ -29,7 +29,7 @@ export interface CommandRun {
 const COMMAND_MS = 300
 
 /** A run renews its lock file all the time. On a bucket, its first renewal asks whether that leaves versions. */
-const LOCK_RENEWAL = /\.paceline-in-use$|\?versioning=$/
+const LOCK_RENEWAL = /\.paceline-in-use(-run-\w+)?$|\?versioning=$/
 
 const CALL_NAMES = new Map<number, string>(Object.entries(CALL).map(([name, code]) => [code, name]))
 

@@ -1,68 +1,108 @@
-/** A run that is cut short says what it has left, and the command that it prints deletes all of it. */
+/** The last screen names what a run couldn't remove, with a command that does, and never what the run didn't write. */
 
-import { readdir, writeFile } from 'node:fs/promises'
-import path from 'node:path'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { Cluster, type Program } from './cluster.ts'
+import { freePort } from '../cli/launch/servers/real-servers.ts'
+import { isRoot, onCleanup } from '../io/helpers.ts'
+import { type Bucket, startBucket } from '../io/stores/bucket.ts'
+import { Cluster } from './cluster.ts'
 
-const planOf = (target: string, duration = '60s') => `
-target: ${target}
-duration: ${duration}
-concurrency: 1
-io_rate: { iops: 20 }
-prepare: { cleanup: true, ensure_objects: [{ base_uri: a/, count: 20, size: 4KiB }] }
-workload: [{ op: put, path: new/, size: 4KiB }]
-`
+const PUTS = '{ name: put, type: hybrid, expected_tasks: 2, workload: [{ op: put, path: new/, size: 1 }] }'
+const PREPARE = '{ type: prepare, ensure_objects: [{ base_uri: set/, count: 2, size: 1 }] }'
 
-async function filesOf({ folder }: Cluster): Promise<string[]> {
-  const entries = await readdir(path.join(folder, 'data'), { recursive: true, withFileTypes: true })
-  return entries.filter((entry) => entry.isFile()).map(({ name }) => name)
+async function paceline(cluster: Cluster, ...words: readonly string[]): Promise<{ code: unknown; text: string }> {
+  const program = cluster.command(words)
+  const { code } = await program.ended
+  return { code, text: program.stdout + program.stderr }
 }
 
-/** Runs the command that `program` printed. */
-async function followAdvice(cluster: Cluster, program: Program): Promise<void> {
-  const words = /^ {2}paceline (.* --cleanup-run .*)$/m.exec(program.stderr)?.[1]?.split(' ') ?? []
-  const cleanup = cluster.command(words)
-  expect((await cleanup.ended).code, cleanup.stderr).toBe(0)
-  expect(cleanup.stderr).not.toContain('has left')
+function run(cluster: Cluster, endpoint: string, stages: readonly string[], agents = 1): ReturnType<typeof paceline> {
+  writeFileSync(`${cluster.folder}/plan.yaml`, `target: s3://bucket/\nstages: [${stages.join()}]\n`)
+  return paceline(cluster, 'run', 'plan.yaml', '--agents', `${agents}`, '--endpoint', endpoint)
 }
 
-it.each([[[]], [['--no-cleanup']]])('after Ctrl-C, with %j', async (flags) => {
+async function bucketThatKeepsLocks(): ReturnType<typeof startBucket> {
+  const started = await startBucket()
+  started.bucket.keepsContents = () => true
+  started.bucket.keeps = (key) => key.includes('.paceline-in-use')
+  return started
+}
+
+/** From the first delete of an object on, `change` applies to the bucket. */
+function afterCleanup(bucket: Bucket, change: () => void): void {
+  bucket.hold = (asked) => void (asked === 'batch' && change())
+}
+
+const commandAfter = (sentence: RegExp, text: string): string[] =>
+  new RegExp(`${sentence.source}\\n +(.*)`).exec(text)?.[1]?.split(' ') ?? []
+
+it('a lock that stays makes the run doubtful, and the command on the last screen removes it', async () => {
   await using cluster = await Cluster.create()
-  await writeFile(path.join(cluster.folder, 'plan.yaml'), planOf(cluster.target))
-  const run = cluster.command(['run', 'plan.yaml', '--agents', '2', ...flags])
-  await run.says('(execute): started')
-  await expect.poll(async () => (await filesOf(cluster)).length, { timeout: 30_000 }).toBeGreaterThan(30)
-  run.kill('SIGINT')
-  expect((await run.ended).code).toBe(130)
-  expect(run.stderr).toContain(`This run has left about ${(await filesOf(cluster)).length} objects (`)
-  expect(run.stderr).toMatch(new RegExp(` (in|below) ${cluster.target}`))
-  await followAdvice(cluster, run)
-  expect(await filesOf(cluster)).toEqual([])
+  const { bucket, endpoint } = await bucketThatKeepsLocks()
+
+  const { code, text } = await run(cluster, endpoint, [PUTS, '{ type: cleanup }'], 2)
+  expect([code, text]).toEqual([0, expect.stringMatching(/^DOUBTFUL/m)])
+  expect(text).toContain(`The lock file s3://bucket/${[...bucket.objects.keys()].join()} stays`)
+  const [, ...words] = commandAfter(/To remove it:/, text)
+  const stored = await paceline(cluster, 'report', `${words[1]?.replace('/plan.yaml', '')}`, '--json')
+  expect(stored.text).toContain('OBJECTS_LEFT')
+
+  bucket.keeps = () => false
+  await paceline(cluster, ...words)
+  expect([...bucket.objects.keys()]).toEqual([])
 })
 
-it('after a lost agent, submit names a command for the nodes that are left', async () => {
-  await using cluster = await Cluster.of(['a', 'b', 'c'])
-  const submit = await cluster.submit(planOf(cluster.target), ['--agents', '3'])
-  await submit.says('(execute): started')
-  await cluster.kill('c')
-  expect((await submit.ended).code).toBe(1)
-  expect(submit.stderr).toMatch(/^This run has left at least \d+ objects/m)
-  await followAdvice(cluster, submit)
-  expect(await filesOf(cluster)).toEqual([])
+it('a plan that keeps its objects gets a command that only removes the lock', async () => {
+  await using cluster = await Cluster.create()
+  const { endpoint } = await bucketThatKeepsLocks()
+
+  const { text } = await run(cluster, endpoint, [PREPARE])
+  const command = `aws s3 rm s3://bucket/set/.paceline-in-use --endpoint-url ${endpoint}`
+  expect(commandAfter(/To remove it:/, text).join(' '), text).toBe(command)
 })
 
-it('submit --cleanup-run deletes the objects of a run with another ID', async () => {
-  await using cluster = await Cluster.of(['a'])
-  const plan = planOf(cluster.target, '300ms')
-  await writeFile(path.join(cluster.folder, 'plan.yaml'), plan)
-  const run = cluster.command(['run', 'plan.yaml', '--agents', '1', '--no-cleanup', '--run-id', 'earlier'])
-  expect((await run.ended).code).toBe(0)
-  expect(run.stderr).not.toContain('has left')
-  const { length } = await filesOf(cluster)
-  expect(length).toBeGreaterThan(20)
-  const submit = await cluster.submit(plan, ['--cleanup-run', 'earlier'])
-  expect((await submit.ended).code, submit.stderr).toBe(0)
-  expect(submit.stderr).toContain(`The cleanup has deleted ${length} prepared or put objects.`)
-  expect(await filesOf(cluster)).toEqual([])
+it('the command waits for its locks while a slow bucket answers', async () => {
+  await using cluster = await Cluster.create()
+  const { bucket, endpoint } = await bucketThatKeepsLocks()
+  afterCleanup(bucket, () => {
+    bucket.hold = (asked) => (asked === 'list' ? undefined : sleep(2000))
+  })
+
+  // A get, a delete and a put of the lock take longer together than the command waits for a silent agent.
+  expect((await run(cluster, endpoint, [PREPARE, '{ type: cleanup }'])).text).toContain('.paceline-in-use stays')
+})
+
+it.each([
+  ['prepares', PREPARE, 1],
+  ['prepares', PREPARE, 2],
+  ['puts', PUTS, 1],
+])('if the server of a plan that %s is down, nothing is said to stay (%#)', async (_, stage, agents) => {
+  await using cluster = await Cluster.create()
+  // It sets the credentials.
+  await startBucket()
+
+  const { text } = await run(cluster, `http://127.0.0.1:${await freePort()}`, [stage], agents)
+  expect(text).toContain('ECONNREFUSED')
+  expect(text).not.toMatch(/another run|data stays|left|--cleanup-run/)
+})
+
+it.skipIf(!isRoot)('the folder of a load that stays makes the run doubtful', async () => {
+  await using cluster = await Cluster.create()
+  const data = `${cluster.folder}/data`
+  mkdirSync(data, { recursive: true })
+  const mount = `cd ${data}/paceline-* && mkdir -p busy && mount -t tmpfs busy busy`
+  const unmount = (): unknown => spawnSync('sh', ['-c', `umount ${data}/paceline-*/busy`])
+  onCleanup(unmount)
+
+  const line = ['load', data, 'get', '--size', '4k', '--count', '16', '--once', '--before-each', mount]
+  const { text } = await paceline(cluster, ...line).finally(unmount)
+  const [own] = readdirSync(data)
+  expect(text.replace(/\s+/g, ' ')).toContain(`Could not remove ${own}/ from file://${data}/`)
+  expect(text).toMatch(/^DOUBTFUL/m)
+
+  const [program = '', ...words] = commandAfter(/To remove it:/, text)
+  execFileSync(program, words)
+  expect(existsSync(`${data}/${own}`)).toBe(false)
 })

@@ -164,7 +164,7 @@ class TestAgent implements Engine {
   checkAllowed: Engine['checkAllowed'] = (stages) => this.#engine.checkAllowed(stages)
   checkResumed: Engine['checkResumed'] = (...all) => this.#engine.checkResumed(...all)
   loadAfterMs: Engine['loadAfterMs'] = (work, context) => this.#engine.loadAfterMs(work, context)
-  close: Engine['close'] = (onLeft) => this.#engine.close(onLeft)
+  close: Engine['close'] = (onRelease) => this.#engine.close(onRelease)
 
   #addToPlan({ work, context: { agent, sequence } }: WorkInContext): void {
     this.#plan.join(agent, this.#channel)

@@ -189,6 +189,24 @@ const pathTrial: z.ZodType<PathTrial> = z.union([
   }),
 ])
 
+/** An agent names the lock files that stay in at most this many folders. */
+export const LEFT_FOLDERS_MAX = 20
+
+/** The answers to `written`. */
+const closing = z.discriminatedUnion('type', [
+  /** The agent is still removing its lock files, and the storage answers. */
+  z.object({ type: z.literal('releasing') }),
+  /** The plan has ended on this agent. `isWhole`: its result folder is complete. `left`: the lock files that stay. */
+  z.object({
+    type: z.literal('written'),
+    isWhole: z.boolean(),
+    left: z
+      .array(z.object({ folder: z.string(), names: z.array(z.string()).readonly(), reason: z.string() }))
+      .max(LEFT_FOLDERS_MAX),
+  }),
+])
+export type Closing = z.infer<typeof closing>
+
 const documentSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('outcome'), outcome: schemas.outcome }),
   z.object({ type: z.literal('decision'), decision: schemas.decision, unilateral: z.boolean(), waitedMs: z.number() }),
@@ -234,7 +252,7 @@ const documentSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('aborting'), plan: schemas.plan }),
   /** Answer to an abort while plans are only waiting for agents: they are cancelled. */
   z.object({ type: z.literal('withdrawn') }),
-  z.object({ type: z.literal('written') }),
+  ...closing.options,
   z.object({ type: z.literal('status'), status: peerStatus }),
   /** The node's time in Unix ms, and the leader's clock minus its own, if it knows that. */
   z.object({ type: z.literal('clock'), now: z.number().min(0).max(1e15), leaderOffsetMs: z.number().nullable() }),

@@ -12,6 +12,7 @@ import type { CommandNews } from '../../work/timed-command.ts'
 import {
   ALIVE_INTERVAL_MS,
   type ClientRequest,
+  type Closing,
   type NodeDocument,
   type PeerStatus,
   parseRequest,
@@ -26,8 +27,8 @@ export interface ServeOptions {
   readonly mesh: Mesh
   readonly feed: PlanFeed
   readonly turnedAway?: TurnedAwayList
-  /** Resolves when this peer has no results of the submission's plan left to write. */
-  readonly untilWritten: (submission: string) => Promise<unknown>
+  /** Resolves when this peer has no results of the submission's plan left to write: see `Agent.untilWritten`. */
+  readonly untilWritten: (submission: string) => Promise<Closing | null>
   readonly version: string
   readonly runtime: string
   /** The submitter of a plan has told about its commands. */
@@ -105,11 +106,8 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
       if (request.submission === undefined && request.uid === undefined)
         return await abort(channel, request.ending, options)
       return await abortOwn(channel, request, options)
-    case 'written': {
-      // The client may give up first.
-      const outcome = await Promise.race([options.untilWritten(request.submission), documents.next()])
-      return outcome === true ? await sendLast(channel, { type: 'written' }) : await channel.close()
-    }
+    case 'written':
+      return await tellClosing(channel, () => options.untilWritten(request.submission), documents.next())
     case 'ended':
       noteEnded(options.mesh, request.peer, request.ranMsAgo)
       return await channel.close()
@@ -275,6 +273,20 @@ function startsOf({ start, decisions }: KeptPlan): StageStarts[] {
 
 async function refuse(channel: ClientChannel, code: string, message: string): Promise<void> {
   await sendLast(channel, { type: 'error', code, message, exit: code === 'BUSY' ? 4 : 2 })
+}
+
+/** Sends the agent's news until its plan has ended. `hungUp`: the client may give up first. */
+async function tellClosing(
+  channel: ClientChannel,
+  next: () => Promise<Closing | null>,
+  hungUp: Promise<unknown>,
+): Promise<void> {
+  for (;;) {
+    const closing = await Promise.race([next(), hungUp.then(() => null)])
+    if (closing === null) return await channel.close()
+    if (closing.type === 'written') return await sendLast(channel, closing)
+    await send(channel, closing)
+  }
 }
 
 async function sendLast(channel: ClientChannel, document: NodeDocument): Promise<void> {

@@ -19,6 +19,7 @@ import { tellEnd, withMachineTable } from '../session/ending.ts'
 import { findPlan } from '../session/find-plan.ts'
 import { readLogsBeside } from '../session/kill-logs.ts'
 import { withFactsFromResults } from '../session/left-behind.ts'
+import { withLeftFiles } from '../session/left-files.ts'
 import { joinAsClient } from '../session/mesh-options.ts'
 import { checkAnswering, checkOut } from '../session/mounts.ts'
 import { checkFolderIsQuiet, checkNodes, tellUnknown } from '../session/resume/former-agents.ts'
@@ -95,7 +96,7 @@ async function followWhileJoined(
   if (typeof mesh === 'string') return tellQuit(mesh, command)
 
   try {
-    const end = await withLogsBeside(await follow(mesh))
+    const end = await withLeftFiles(await withLogsBeside(await follow(mesh)))
     tellEnd(await withMachineTable(end), command.runId, command)
     return end
   } finally {

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { constants } from 'node:fs'
 import { open, rm, statfs } from 'node:fs/promises'
 import path from 'node:path'
-import { checkMounted } from '../../io/mod.ts'
+import { checkMounted, hasSize } from '../../io/mod.ts'
 import { formatBytes } from '../../shared/format.ts'
 import { NO_SPACE, roomOf, type Safeguards, usableIn } from '../../work/safeguards.ts'
 
@@ -13,7 +13,7 @@ export interface Disk {
   readonly isMemory: boolean
   /** It supports O_DIRECT. */
   readonly hasDirect: boolean
-  /** What a load may take, without the reserve. Null if the file system doesn't say, as mounts of object storage often don't. */
+  /** What a load may take, without the reserve. Null if the file system has no size, like a mounted bucket. */
   readonly usableBytes: number | null
   readonly usableFiles: number | null
   /** The reserve of `keep_free`. */
@@ -43,7 +43,8 @@ export async function lookAtDisk(folder: string, safeguards?: Safeguards): Promi
     const { O_RDONLY, O_DIRECT } = constants
     const handle = O_DIRECT === undefined ? null : await open(file, O_RDONLY | O_DIRECT).catch(() => null)
     await handle?.close()
-    const room = stats && roomOf(stats, ('frsize' in stats && Number(stats.frsize)) || stats.bsize, safeguards)
+    const counts = stats !== null && hasSize(stats, folder) ? stats : null
+    const room = counts && roomOf(counts, ('frsize' in counts && Number(counts.frsize)) || counts.bsize, safeguards)
     const usable = room && usableIn(room)
     return {
       isMemory: MEMORY_TYPES.includes(stats?.type ?? 0),

@@ -2,6 +2,7 @@
 
 import { atMost } from '../../shared/system/at-most.ts'
 import { withMachineTable } from '../session/ending.ts'
+import { withLeftFiles } from '../session/left-files.ts'
 import type { Aftermath, SessionEnd } from '../session/session-end.ts'
 import { say } from '../terminal/say.ts'
 import type { LooseEnds } from './loose-ends.ts'
@@ -29,10 +30,13 @@ export async function leaveAndTell(
   tell: (end: SessionEnd) => void,
 ): Promise<SessionEnd> {
   const settled = left.catch(() => {})
-  const isLate = (await (end.status === 'completed' ? atMost(HOLD_RESULTS_MS, settled) : settled)) === 'late'
+  // A generated plan only passes once its own folder is gone.
+  const mayBeDoubted = end.left !== undefined || (end.isGenerated === true && end.summary?.verdict === 'passed')
+  const isFinal = end.status === 'completed' && !mayBeDoubted
+  const isLate = (await (isFinal ? atMost(HOLD_RESULTS_MS, settled) : settled)) === 'late'
 
   const whole = (await looseEnds?.complete(end, quit)) ?? end
-  const told = await withMachineTable(isLate ? whole : { ...whole, aftermath })
+  const told = await withMachineTable(isLate ? whole : await withLeftFiles({ ...whole, aftermath }))
   tell(told)
 
   await settled

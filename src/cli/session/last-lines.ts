@@ -10,7 +10,9 @@ import { sum } from '../../shared/numbers.ts'
 import { kindOf } from '../../shared/schemes.ts'
 import { printable } from '../../shared/width.ts'
 import { flagWords } from '../arguments/parse-arguments.ts'
+import { describeLeftFiles } from './left-files.ts'
 import { commandLine, describeLeftovers, type SavePlan, type Started } from './leftovers.ts'
+import { describeRenamed } from './renamed.ts'
 import { describeResuming } from './resume/offer.ts'
 import type { SessionEnd } from './session-end.ts'
 import { shortPath } from './short-path.ts'
@@ -71,7 +73,11 @@ export function lastLinesOf(
     asides,
     cause: printable(cause),
     step: hasOnlyStopped ? [START_OVER] : joinedToFix(fix, steps),
-    data: describeData(end, staysForResume ? [DATA_STAYS] : leftovers),
+    data: describeData(end, [
+      ...(staysForResume ? [DATA_STAYS] : leftovers),
+      ...describeLeftFiles(end, runId, command, leftovers.length > 0),
+      ...describeRenamed(end),
+    ]),
   }
 }
 

@@ -180,7 +180,7 @@ function amountLeft(plan: Plan, summary: RunSummary, isCompleted: boolean): stri
   if (!isCompleted || cleans) {
     const isFirstAttempt = plan.cleanupRun === undefined && plan.resumesAt === undefined
     const hasWorked = sinceCleanup.some(
-      (stage) => mayWriteObjects(plan, stage) && !(isFirstAttempt && wasRefused(stage)),
+      (stage) => mayWriteObjects(plan, stage) && !(isFirstAttempt && hasWrittenNothing(stage, summary)),
     )
     // Without a quorum, the stage that was running may be missing from the results.
     const mayHaveWorked = summary.status === 'quorum_lost' && summary.stages.length > 0
@@ -213,11 +213,29 @@ function mayWriteObjects({ stages }: Plan, { sequence }: StageSummary): boolean 
 
 /** A stage gets these errors before it writes. With IN_USE, the objects there are another run's, and a cleanup would delete them. */
 const BEFORE_WRITING = ['IN_USE', 'NOT_MOUNTED']
+/** After these, nobody knows what the lanes have done. */
+const WITHOUT_FIGURES = ['LANE_LOST', 'FAILED']
 
-function wasRefused(stage: StageSummary): boolean {
-  const { agents } = stage
-  const isRefused = agents.every(({ code = '', ops }) => BEFORE_WRITING.includes(code) && ops.length === 0)
-  return !lacksReports(stage) && agents.length > 0 && isRefused
+/** Tells whether each agent has failed before its first write, or has only had writes that never reached the storage. */
+function hasWrittenNothing(stage: StageSummary, { storage }: RunSummary): boolean {
+  const { agents, failures } = stage
+  if (lacksReports(stage) || agents.length === 0) return false
+
+  const wasRefused = agents.every(({ status, code = '', ops, lanes }) => {
+    const hadNoLanes = status === 'failed' && lanes === 0 && !WITHOUT_FIGURES.includes(code)
+    return ops.length === 0 && (BEFORE_WRITING.includes(code) || hadNoLanes)
+  })
+  if (wasRefused) return true
+
+  // On a file system, a write that fails may have created its file.
+  const isRemoteOnly = storage.every(({ uri }) => isRemote(uri))
+  const hasOnlyErrors = agents.every(
+    ({ ops, warmup }) => !warmup?.ops && ops.every(({ count, unanswered }) => count === 0 && !unanswered),
+  )
+  const wereTurnedAway = failures.every(({ classes }) =>
+    classes.every((one) => one === 'unreachable' || one === 'denied'),
+  )
+  return isRemoteOnly && hasOnlyErrors && failures.length > 0 && wereTurnedAway
 }
 
 /** What all agents have left in these iterations, also where an earlier attempt was interrupted in one. */

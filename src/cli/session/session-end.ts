@@ -1,6 +1,7 @@
 /** How a plan has ended for the command that followed it. */
 
 import { describeEnding, type Ending, type PlanStatus, type StopRequest } from '../../barrier/mod.ts'
+import type { Leftover } from '../../criteria/mod.ts'
 import type { Plan } from '../../plan/mod.ts'
 import type { ShownMachines } from '../../report/shown.ts'
 import type { PlanResults, RunSummary } from '../../results/mod.ts'
@@ -17,6 +18,8 @@ export interface Aftermath {
   readonly data: string[]
   /** That folder is gone. */
   isRemoved: boolean
+  /** The run's own folders whose removal has failed. */
+  left?: readonly Leftover[]
 }
 
 /** Returns an aftermath to which a launcher can add. */
@@ -42,6 +45,8 @@ export interface SessionEnd {
   readonly writtenBy?: readonly string[]
   /** The plan was aborted in its validation, which removes its own probes. */
   readonly hasWrittenNothing?: boolean
+  /** The lock files that the agents couldn't remove; missing if there are none. `withLeftFiles` brings them into the summary. */
+  readonly left?: readonly Leftover[]
   readonly aftermath?: Aftermath
   /** The agents are out of reach, so the plan may go on, or may have ended without this command. */
   readonly mayGoOn?: boolean

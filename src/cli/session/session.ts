@@ -206,8 +206,9 @@ class Session {
       this.#isClosing = true
       const own = await this.#close(end)
       const clock = await planClockFor(mesh, own.summary)
-      const writtenBy = (await Promise.race([ofMembers, signals.second.then(() => null)])) ?? []
-      const closed = { ...own, ...clock, ...(this.#whyUnwritten && { unwritten: this.#whyUnwritten, writtenBy }) }
+      const { writtenBy = [], left = [] } = (await Promise.race([ofMembers, signals.second.then(() => null)])) ?? {}
+      const ofFolder = this.#whyUnwritten && { unwritten: this.#whyUnwritten, writtenBy }
+      const closed = { ...own, ...clock, ...ofFolder, ...(left.length > 0 && { left }) }
       return abort.signal.aborted && closed.exit !== 0 ? { ...closed, exit: exitAfterSignal(closed.exit) } : closed
     } finally {
       hasEnded = true

@@ -62,7 +62,7 @@ export function lacksReports(stage: StageSummary | undefined): boolean {
 }
 
 /** Causes of a cleanup that another one may mend. */
-const LEFT_OVER = ['OBJECTS_LEFT', 'UPLOADS_LEFT', 'VERSIONS_LEFT']
+const LEFT_OVER = ['OBJECTS_LEFT', 'OBJECTS_NOT_DELETED', 'CLEANUP_UNCHECKED', 'UPLOADS_LEFT', 'VERSIONS_LEFT']
 
 /**
  * Tells whether a cleanup stage has done all its work: it left nothing over, and each agent finished without errors, or the others did its

@@ -37,6 +37,12 @@ export const REMOVAL_CAUSES = {
     text: "Data may be left, because the run had other objects than this plan has, as after --set. The run's own plan is {file}",
     advice: 'Run the command again with that file',
   },
+  REMOVAL_WITHOUT_RESULTS: {
+    ...wrongName,
+    text: "Data may be left, because the run kept it on each host's own disk or in each agent's own folder, and only its result folder knows its hosts and agents",
+    advice:
+      'Run the command again with the plan.yaml in that folder. If the folder is lost, check that these were all hosts and agents of the run',
+  },
   NO_SUCH_DATA_SET: {
     ...wrongName,
     when: 'No agent found the data set in {folders}',

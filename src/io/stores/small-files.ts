@@ -126,9 +126,13 @@ class OnFileSystem implements SmallFiles {
 
   async write(name: string, text: string, holder = ''): Promise<void> {
     await this.remove(name)
-    await writeFile(await this.#pathOf(name), contentOf(text, holder), { flag: 'wx' }).catch((error) => {
+    await writeFile(await this.#pathOf(name), contentOf(text, holder), { flag: 'wx' }).catch(async (error) => {
       // Somebody else is writing it at the same moment.
-      if (codeOf(error) !== 'EEXIST') throw error
+      if (codeOf(error) === 'EEXIST') return
+
+      // A full disk still creates the file. Without its text, no run would know it as its own.
+      if (['ENOSPC', 'EDQUOT'].includes(codeOf(error))) await this.remove(name)
+      throw error
     })
   }
 

@@ -10,9 +10,10 @@ import {
   resultOf,
   type StageSummary,
 } from '../../criteria/mod.ts'
+import { isOfOneHost } from '../../shared/file-systems.ts'
 import { listed } from '../../shared/format.ts'
 
-type Run = Pick<RunSummary, 'status' | 'outline' | 'agents' | 'machines' | 'stages'>
+type Run = Pick<RunSummary, 'status' | 'outline' | 'agents' | 'machines' | 'stages' | 'storage'>
 type Removal = NonNullable<Outline['removal']>
 
 const NAMED_MAX = 20
@@ -42,7 +43,16 @@ export function removalCauses(run: Run): Cause[] {
       : [causeOf('REMOVAL_LACKS_NAMES', { types: removal.unnamed.join(' and ') })]),
   ]
   // An agent that hasn't looked may have the data.
-  return isComplete && unseen.length === 0 ? [...mayBeLeft, ...wrongNames(removal, stages)] : mayBeLeft
+  if (!isComplete || unseen.length > 0) return mayBeLeft
+
+  const ofNames = wrongNames(removal, stages)
+  return [...mayBeLeft, ...(ofNames.length > 0 ? ofNames : unknownHosts(removal, run))]
+}
+
+/** Without a result folder, nothing tells that the cleanup had all hosts and agents of the run. That only matters if each had its own data. */
+function unknownHosts({ otherRuns, hasAgentFolders = false }: Removal, { storage }: Run): Cause[] {
+  const hasOwnData = hasAgentFolders || storage.some(({ fileSystem }) => isOfOneHost(fileSystem))
+  return otherRuns !== undefined && hasOwnData ? [causeOf('REMOVAL_WITHOUT_RESULTS', {})] : []
 }
 
 /** Returns the agents that a run which only deletes needs, and that aren't among `agents`. */

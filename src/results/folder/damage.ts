@@ -8,10 +8,12 @@ import {
   checksFrom,
   type Damage,
   describeDamage,
+  type Leftover,
   type RunSummary,
   verdictOf,
   worstOf,
 } from '../../criteria/mod.ts'
+import { leftCauses } from '../checks/left.ts'
 import type { Disagreement } from './decision-logs.ts'
 import { ResultsError } from './errors.ts'
 
@@ -30,7 +32,7 @@ export function damageCause(damaged: readonly Damage[]): Cause {
 
 /** Returns a copy of a summary that lists these damaged files, and has them as a cause in its check `complete` and its verdict. */
 export function withDamage(summary: RunSummary, damaged: readonly Damage[]): RunSummary {
-  return incomplete({ ...summary, damaged: [...damaged] }, damageCause(damaged))
+  return withRunCauses({ ...summary, damaged: [...damaged] }, 'complete', [damageCause(damaged)])
 }
 
 /**
@@ -38,7 +40,7 @@ export function withDamage(summary: RunSummary, damaged: readonly Damage[]): Run
  * that error.
  */
 export function withUnwritten(summary: RunSummary, why: string): RunSummary {
-  return incomplete(summary, causeOf('FOLDER_UNWRITTEN', { reason: why }))
+  return withRunCauses(summary, 'complete', [causeOf('FOLDER_UNWRITTEN', { reason: why })])
 }
 
 /**
@@ -46,13 +48,18 @@ export function withUnwritten(summary: RunSummary, why: string): RunSummary {
  * made again.
  */
 export function withDisagreement(summary: RunSummary, disagreement: Disagreement): RunSummary {
-  return incomplete(summary, causeOf('DECISIONS_DIFFER', disagreement))
+  return withRunCauses(summary, 'complete', [causeOf('DECISIONS_DIFFER', disagreement)])
 }
 
-/** Adds a cause to the check `complete` of the whole run. */
-function incomplete(summary: RunSummary, added: Cause): RunSummary {
-  const isOwn = ({ stage, name }: Check): boolean => stage === null && name === 'complete'
-  const joined = checksFrom(null, [added, ...summary.checks.filter(isOwn).flatMap(causesOfCheck)])
+/** Returns a copy of a summary whose check `cleaned_up` and verdict say what the run has left. It is for results without a whole folder. */
+export function withLeft(summary: RunSummary, left: Leftover[]): RunSummary {
+  return withRunCauses({ ...summary, outline: { ...summary.outline, left } }, 'cleaned_up', leftCauses({ left }))
+}
+
+/** Adds causes to a check of the whole run. */
+function withRunCauses(summary: RunSummary, check: string, added: readonly Cause[]): RunSummary {
+  const isOwn = ({ stage, name }: Check): boolean => stage === null && name === check
+  const joined = checksFrom(null, [...added, ...summary.checks.filter(isOwn).flatMap(causesOfCheck)])
   const checks = [...summary.checks.filter((one) => !isOwn(one)), ...joined]
   return { ...summary, checks, verdict: worstOf([summary.verdict, verdictOf(checks, summary.status)]) }
 }

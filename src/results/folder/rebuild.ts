@@ -3,11 +3,11 @@
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Decision, StageReport, StartDecision } from '../../barrier/mod.ts'
-import type { Damage, RunSummary } from '../../criteria/mod.ts'
+import type { Damage, Leftover, RunSummary } from '../../criteria/mod.ts'
 import type { Progress } from '../../shared/progress.ts'
 import { hasAddedWork } from './added-work.ts'
 import { readReports } from './agent-report.ts'
-import { damageError, withDamage, withDisagreement } from './damage.ts'
+import { damageError, withDamage, withDisagreement, withLeft } from './damage.ts'
 import type { Disagreement } from './decision-logs.ts'
 import { readEditions, removeEditions } from './editions/edition-journal.ts'
 import { readHeard } from './heard-log.ts'
@@ -70,6 +70,13 @@ export async function rebuildWithDisagreement(dir: string, disagreement: Disagre
   const found = await inspect(dir)
   if (found.lost.length > 0) return withDisagreement(await damagedSummary(dir, found), disagreement)
   return await shownSummary(dir, await rebuild(dir, { ...found, outline: { ...found.outline, disagreement } }))
+}
+
+/** Makes the results again, now that it is known what the run has left. The outline keeps that for later rebuilds. Throws ResultsError. */
+export async function rebuildWithLeft(dir: string, left: Leftover[]): Promise<RunSummary> {
+  const found = await inspect(dir)
+  if (found.lost.length > 0) return withLeft(await damagedSummary(dir, found), left)
+  return await shownSummary(dir, await rebuild(dir, { ...found, outline: { ...found.outline, left } }))
 }
 
 /**

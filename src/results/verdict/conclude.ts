@@ -22,6 +22,7 @@ import { appliesToEachStep, type Gaps, judgeExpectations, keyOf } from '../check
 import { hostCausesIn } from '../checks/hosts/causes.ts'
 import type { Checked } from '../checks/iteration.ts'
 import { wasRateHeldUp } from '../checks/lease-waits.ts'
+import { leftCauses } from '../checks/left.ts'
 import type { Scaled } from '../checks/limit-evidence.ts'
 import { lastLoadIfUnverified, measuredCauses, slowIn } from '../checks/measured.ts'
 import { nothingMeasured } from '../checks/nothing-measured.ts'
@@ -92,7 +93,11 @@ export function conclude(run: Omit<RunSummary, keyof Conclusions | 'verdict'>): 
   const concluded = planned.map((stage) => concludeStage(stage, hasLoad ? stage.metrics : USUAL_METRICS, whole))
 
   const ofStages = concluded.flatMap(({ checks }) => checks)
-  const ofRun = [...runCompletenessCauses({ ...run, stages }, ofStages), ...chaosCauses(run)]
+  const ofRun = [
+    ...runCompletenessCauses({ ...run, stages }, ofStages),
+    ...chaosCauses(run),
+    ...leftCauses(run.outline),
+  ]
   const checks = [...checksFrom(null, ofRun), ...ofStages]
   const answers = concluded.flatMap(({ answers }) => answers)
   const disturbances = concluded.flatMap((one) => one.disturbances).sort((a, b) => a.sequence - b.sequence)

@@ -6,7 +6,16 @@ const leftOver = { severity: 'warning', effect: 'degraded', checks: ['cleaned_up
 
 export const CLEANUP_CAUSES = {
   OBJECTS_NOT_DELETED: { ...leftOver, text: 'Could not delete {objects}' },
-  OBJECTS_LEFT: { ...leftOver, text: 'After the cleanup, {folder} still lists {count} of its objects: {examples}' },
+  OBJECTS_LEFT: {
+    ...leftOver,
+    when: 'The run could not remove {count} of its objects, lock files or folders from {folder}: {examples}',
+    text: 'Could not remove {examples}{total} from {folder}{why}',
+    // `count` may be a text, such as "at least 10000".
+    phrases: ({ count, reason }: { count: number | string; reason?: string }) => ({
+      total: count === 1 ? '' : ` (${count} in all)`,
+      why: reason === undefined ? '' : `: ${reason}`,
+    }),
+  },
   CLEANUP_UNCHECKED: {
     severity: 'warning',
     checks: ['cleaned_up'],

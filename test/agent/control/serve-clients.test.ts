@@ -21,7 +21,7 @@ it('a node stops sending to a client that has moved on to another peer', async (
   serveClients({
     mesh,
     feed,
-    untilWritten: async () => {},
+    untilWritten: async () => null,
     version: '',
     runtime: '',
     onCommands: note,

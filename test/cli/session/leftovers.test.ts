@@ -6,6 +6,7 @@ import type { RunSummary, StageSummary } from '../../../src/criteria/mod.ts'
 import { parsePlan, withLeftBehind } from '../../../src/plan/mod.ts'
 import { integrityFolder } from '../../../src/work/kinds/integrity/folder.ts'
 import { type AgentCause, causeOf, diagnosedWith } from '../../../src/work/results/causes.ts'
+import { plainResult } from '../../../src/work/results/result.ts'
 import { summaryOf } from '../../results/runs.ts'
 
 /** The last lines of a run that was aborted in the last of these stages. */
@@ -114,13 +115,22 @@ stages:
 const STOPPED = { status: 'aborted', last: { aborted: 'cancelled' }, agents: ['a', 'b'] } as const
 
 it.each([
-  ['IN_USE', false],
-  ['NOT_WRITABLE', true],
-] as const)('after IN_USE on one agent and %s on the other, offers the command: %s', (other, isOffered) => {
-  const works = ['IN_USE', other].map((code) => ({ seconds: 1, result: { status: 'failed', code } as const }))
-  const lines = linesOf(FILLS, summaryOf(FILLS, [works], STOPPED))
-  expect(lines.join().includes('--cleanup-run r')).toBe(isOffered)
-})
+  ['IN_USE', 0, false],
+  ['CONNECTION_LOST', 0, false],
+  ['NOT_WRITABLE', 2, true],
+  ['LANE_LOST', 0, true],
+] as const)(
+  'after IN_USE on one agent and %s with %i lanes on the other, offers the command: %s',
+  (other, lanes, isOffered) => {
+    const measuring = { ...plainResult({ startedAt: 0, endedAt: 0 }).measuring, lanes }
+    const works = ['IN_USE', other].map((code) => ({
+      seconds: 1,
+      result: { status: 'failed', code, measuring } as const,
+    }))
+    const lines = linesOf(FILLS, summaryOf(FILLS, [works], STOPPED))
+    expect(lines.join().includes('--cleanup-run r')).toBe(isOffered)
+  },
+)
 
 it.each([
   [true, 'about'],

@@ -14,7 +14,7 @@ const newSecret = () => normalizeSecret(new TextEncoder().encode(generateSecret(
 function serve({ mesh, name }: TestPeer): void {
   const turnedAway = new TurnedAwayList()
   mesh.onEvent((event) => turnedAway.note(event))
-  const unused = { untilWritten: async () => {}, onCommands: () => {}, onRefused: () => {}, onDefect: () => {} }
+  const unused = { untilWritten: async () => null, onCommands: () => {}, onRefused: () => {}, onDefect: () => {} }
   serveClients({ mesh, feed: new PlanFeed(name, () => null), turnedAway, version: '', runtime: '', ...unused })
 }
 

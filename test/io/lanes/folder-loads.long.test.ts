@@ -12,6 +12,7 @@ import {
   context,
   custom,
   execute,
+  isData,
   op,
   operations,
   prepare,
@@ -27,7 +28,8 @@ const AGENTS = ['a', 'b']
 
 const epoch = (ops: WorkloadOp[], more: Partial<ExecuteWork> = {}): ExecuteWork =>
   execute(ops, { durationMs: null, isEpoch: true, ...more })
-const namesIn = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort()
+const namesIn = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(isData).sort()
 const successes = ({ stats }: StageResult): number => stats.reduce((sum, { count }) => sum + count, 0)
 
 function phases(base: string, mkdir: Partial<WorkloadOp> = {}, more: Partial<ExecuteWork> = {}): ExecuteWork[] {

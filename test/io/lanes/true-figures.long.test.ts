@@ -1,11 +1,12 @@
 /** Compares results with the real state: contents of folders, sizes of devices, and counted calls. */
 
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import {
   allowing,
   countOf,
+  dataIn,
   execute,
   isRoot,
   MANY_LANES,
@@ -34,7 +35,7 @@ describe.each(LANES)('lanes on %s', (_name, concurrency) => {
       const { folder, base, engine } = onDiskToFill('file', 4 * MIB)
       const puts = await runStage(engine, operations([op('put', base, { size })], 60, { concurrency }))
       const { count, errors } = countOf(puts, 'put')
-      const left = readdirSync(`${folder}/data`)
+      const left = dataIn(`${folder}/data`)
       expect([count + errors, errors > 0, left.length]).toEqual([60, true, count])
       expect(new Set(left.map((name) => statSync(`${folder}/data/${name}`).size))).toEqual(new Set([size.bytes]))
       const gets = await runStage(engine, operations([op('get', `${base}*`)], 40, { concurrency }))

@@ -162,7 +162,7 @@ function askedBy(method: string | undefined, key: string, query: URLSearchParams
 /** `newEngine`: one for each agent. */
 export async function startBucket(
   service: Service = 's3',
-): Promise<{ bucket: Bucket; base: string; newEngine: () => Engine }> {
+): Promise<{ bucket: Bucket; base: string; endpoint: string; newEngine: () => Engine }> {
   const bucket = new Bucket(service)
   bucket.sparesLocks = true
   const base = BASES[service]
@@ -181,5 +181,5 @@ export async function startBucket(
     onCleanup(() => engine.close())
     return engine
   }
-  return { bucket, base, newEngine }
+  return { bucket, base, endpoint, newEngine }
 }

@@ -94,5 +94,6 @@ it.each(CASES)('after $name, the cleanup warns of $warns', async ({ keys, moreRi
   }
 
   expect(codes.filter((code) => code.endsWith('_LEFT'))).toEqual(wanted.warns)
+  await engine.close()
   expect([...service.objects.keys()]).toEqual([])
 })

@@ -49,5 +49,9 @@ export class LockFiles {
 /** Returns a listener that keeps the lock files itself, and passes all other requests to `serve`. */
 export function besideLocks(serve: RequestListener): RequestListener {
   const locks = new LockFiles()
-  return (request, response) => locks.answer(request, response) || serve(request, response)
+  return (request, response) => {
+    // The first renewal of a lock asks whether that leaves versions.
+    if (request.url?.endsWith('?versioning=') === true) response.end('<VersioningConfiguration/>')
+    else if (!locks.answer(request, response)) serve(request, response)
+  }
 }

@@ -11,14 +11,17 @@ import { crc32, zstdDecompressSync } from 'node:zlib'
 import { beforeEach, expect, it, vi } from 'vitest'
 import { AddressCounts } from '../../../src/io/lanes/counters/details.ts'
 import { allowPlan, resolveContainment } from '../../../src/io/mod.ts'
+import { payloadHashOf } from '../../../src/io/stores/http/parts.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../src/io/stores/types.ts'
 import { describePlan, parsePlan } from '../../../src/plan/mod.ts'
+import { CHUNK_BYTES } from '../../../src/work/limits.ts'
 import { summarize, summarizeTimes } from '../../../src/work/results/stats.ts'
 import type { StoreOptions } from '../../../src/work/store-options.ts'
 import { countOf, objectSet, onCleanup, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
 import { createTestEngine } from '../test-plan.ts'
 import { SERVICES, startBucket } from './bucket.ts'
+import { besideLocks } from './lock-files.ts'
 import { sendError, setEnvironment, startScript } from './s3-servers.ts'
 import { doing, hasProgram, hideClouds, listen, makeAuthority, planText, stepThrough } from './store-servers.ts'
 
@@ -111,11 +114,15 @@ it.each([
   [6_000_000, 2],
 ])('sign_payload sends the SHA-256 of each request of a put of %i bytes', async (size, parts) => {
   const matches: boolean[] = []
-  const server = createServer(async (request, response) => {
-    const sha256 = hash('sha256', await buffer(request))
-    if (request.method === 'PUT') matches.push(request.headers['x-amz-content-sha256'] === sha256)
-    response.setHeader('etag', 'a').end(request.url?.endsWith('uploads=') ? UPLOAD : '<CompleteMultipartUploadResult/>')
-  })
+  const server = createServer(
+    besideLocks(async (request, response) => {
+      const sha256 = hash('sha256', await buffer(request))
+      if (request.method === 'PUT') matches.push(request.headers['x-amz-content-sha256'] === sha256)
+      response
+        .setHeader('etag', 'a')
+        .end(request.url?.endsWith('uploads=') ? UPLOAD : '<CompleteMultipartUploadResult/>')
+    }),
+  )
   setEnvironment({ AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'secret' })
   const next = stepThrough(
     `http://127.0.0.1:${await listen(server)}`,
@@ -127,6 +134,24 @@ it.each([
     await next()
     expect(matches.splice(0)).toEqual(Array(parts).fill(isSigned))
   }
+})
+
+it('hashing a huge body is progress, so it is no pause of the storage', async () => {
+  const chunk = Buffer.alloc(1)
+  const clock = vi.spyOn(performance, 'now')
+  onCleanup(() => clock.mockRestore())
+  const notedAt: number[] = []
+  let at = 0
+  clock.mockImplementation(() => at)
+  const slice = (): Buffer => {
+    at += 100
+    return chunk
+  }
+  const progress = { addBytes: () => {}, note: () => notedAt.push(at) }
+  const call = { options: undefined, sentAt: 0, firstByteAt: 0, progress }
+
+  await payloadHashOf({ slice, crcOfPages: () => 0 }, 0, 5 * CHUNK_BYTES, { isCancelled: false }, call)
+  expect(notedAt).toEqual([200, 300, 400, 500])
 })
 
 it.each(SERVICES)('a listing on %s asks for page_size names at a time', async (service) => {

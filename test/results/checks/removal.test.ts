@@ -18,6 +18,12 @@ const ofRun = (facts: Partial<LeftBehind>, stages = ''): string =>
     ...facts,
   })
 
+const ISOLATED = `target: s3://bucket/
+cleanup_run: day
+distributed: { shared_filesystem: false }
+stages: [{ type: prepare, ensure_objects: [{ count: 1, size: 1 }] }, { type: cleanup }]
+`
+
 const folder = 's3://bucket/set/'
 const FOUND = causeOf('DATA_SET_FOUND', { folder })
 const MISSING = causeOf('DATA_SET_MISSING', { folder, others: 'sets, x' })
@@ -39,6 +45,20 @@ it.each([
   ['only an empty folder stays', OF_SET, [[FOUND, EMPTY_FOLDER], []], 'doubtful', /empty folder/],
   ['one agent has found the run', ofRun({}), [[], [RUN_FOUND]], 'passed', /found data/],
   ['no agent has found the run', ofRun({ otherRuns: ['dya'] }), [[], []], 'doubtful', /ID day.*folders: dya/],
+  [
+    'each agent had its own folder, and no result folder names them',
+    withLeftBehind(ISOLATED, { run: 'day', otherRuns: [] }),
+    [[RUN_FOUND], []],
+    'doubtful',
+    /only its result folder knows/,
+  ],
+  [
+    'a bucket is shared, and no result folder is needed',
+    ofRun({ otherRuns: [] }),
+    [[RUN_FOUND], []],
+    'passed',
+    /found data/,
+  ],
   ['a host has not answered', ofRun({ absent: ['c'] }), [[RUN_FOUND], []], 'failed', /c took no part/],
   ['that host is back', ofRun({ absent: ['b'], owners: ['a', 'b'] }), [[RUN_FOUND], []], 'passed', /found data/],
   [

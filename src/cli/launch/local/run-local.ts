@@ -18,6 +18,7 @@ import type { Options } from '../../arguments/command-table.ts'
 import { setEnvironment } from '../../session/env-file.ts'
 import { checkKills } from '../../session/kill-flags.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
+import { leftFolder } from '../../session/left-files.ts'
 import { commandLine } from '../../session/leftovers.ts'
 import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
 import { checkAllowedMounts } from '../../session/mounts.ts'
@@ -209,9 +210,12 @@ async function linesOnOwnResults(peers: LocalPeers, all: readonly string[]): Pro
 }
 
 async function removeOwnFolders(folders: readonly string[], { end, aftermath }: Leaving): Promise<void> {
-  const left = await removeHere(folders, end?.status === 'interrupted')
-  aftermath.data.push(...left)
-  aftermath.isRemoved = folders.length > 0 && left.length === 0
+  for (const folder of folders) {
+    const lines = await removeHere([folder], end?.status === 'interrupted')
+    aftermath.data.push(...lines)
+    if (lines.length > 0) aftermath.left = [...(aftermath.left ?? []), leftFolder(folder)]
+  }
+  aftermath.isRemoved = folders.length > 0 && aftermath.left === undefined
 }
 
 /** The peers stop together, and share one folder. */

@@ -5,6 +5,7 @@ import { isDecided } from '../../../agent/control/follow.ts'
 import { agentFolder } from '../../../results/mod.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import { placesOfDecisions } from '../../session/kill-logs.ts'
+import { leftFolder } from '../../session/left-files.ts'
 import { removalCommand } from '../../session/own-folders.ts'
 import { useKeptRows } from '../kept-rows.ts'
 import { type Leaving, leavePeers, type PeerToLeave } from '../leave.ts'
@@ -46,16 +47,20 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
   const silent = run.silent.filter((target) => !run.gone.includes(target))
   const stopped = new Set<string>()
   const cleared = new Set<string>()
+  const refused = new Set<string>()
   const warnings = new HostWarnings()
   // The results don't depend on this.
   const removeOwn = async (host: PeerFolder['host']): Promise<void> => {
-    try {
-      // One after the other, because they may be one folder on two mounts.
-      for (const folder of ownFolders) await removeFolder(host, folder)
-      cleared.add(host.target)
-    } catch (error) {
-      warnings.add(host.target, error)
+    // One after the other, because they may be one folder on two mounts.
+    for (const folder of ownFolders) {
+      try {
+        await removeFolder(host, folder)
+      } catch (error) {
+        refused.add(folder)
+        return warnings.add(host.target, error)
+      }
     }
+    cleared.add(host.target)
   }
   // An agent that still works would fail on the missing files, and create new ones. So it gets its chance to stop first.
   const removesLast = (leaving.looseEnds?.unconfirmed.size ?? 0) > 0
@@ -122,6 +127,7 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
         ? `The storage of ${names} may still have the test data. To remove it, run this there:`
         : `The other hosts have removed the test data. If ${names} left more, run this there:`
     aftermath.data.push(what, `  ${removal}`)
+    if (refused.size > 0) aftermath.left = [...refused].map(leftFolder)
   }
   await useKeptRows(leaving)
 }

@@ -48,7 +48,7 @@ import {
 
 /** How often a run shows that it is alive. */
 const RENEW_MS = 2000
-/** The second agent renews a lock that it has seen unchanged for this long. With two looks, that is within RENEWED_MS. */
+/** Another agent renews a lock that it has seen unchanged for this long. For the second agent, that is within RENEWED_MS. */
 const STAND_IN_MS = 3000
 /** Shortest wait for the write of another run that has found the lock free at the same moment. */
 const SETTLE_MS = 20
@@ -56,6 +56,14 @@ const SETTLE_MS = 20
 const TURNS_MAX = 4
 /** After a good last stage, the storage may be silent for this long before a lock is given up. */
 const RELEASE_MS = 15_000
+
+interface Watch {
+  /** This agent's position after the keeper. It looks in every `rank`th round, so 1,000 agents send four requests a second. */
+  readonly rank: number
+  readonly stamp: string
+  /** When it first saw that stamp. */
+  readonly since: number
+}
 
 type Wait = (waiting: Waiting) => Promise<unknown>
 
@@ -80,8 +88,10 @@ export class Locks {
   readonly #unwritable = new Set<Folder>()
   /** This plan has the lock, and has told readers that they may come. */
   readonly #shared = new Set<Folder>()
-  /** Only for the agent that stands in for a lost keeper: each lock's stamp, and when it first saw that. */
-  readonly #watched = new Map<Folder, { readonly stamp: string; readonly since: number }>()
+  /** The locks that another agent keeps, and that this one renews if that agent is lost. */
+  readonly #watched = new Map<Folder, Watch>()
+  /** The number of renewals so far. */
+  #rounds = 0
   #timer: NodeJS.Timeout | undefined
   #renewal: Promise<unknown> | null = null
   #isResumed = false
@@ -350,17 +360,19 @@ export class Locks {
   #keepAlive(): void {
     if (this.#signed.isClosed) return
     this.#timer ??= setInterval(() => {
+      if (this.#renewal === null) this.#rounds++
       this.#renewal ??= forEachFolder(this.#signed.folders.values(), (folder) => this.#renew(folder)).then(() => {
         this.#renewal = null
       })
     }, RENEW_MS).unref()
   }
 
-  /** A keeper may be lost long before the next stage, so the second agent watches its lock. */
+  /** A keeper may be lost long before the next stage, so the other agents watch its lock. */
   #watch(folder: Folder, context: StageContext): void {
-    if (!isOfAll(folder) || this.#signed.isKept(folder.base) || rankAmong(folder.sharers, context).agentIndex !== 1)
-      return
-    if (!this.#watched.has(folder)) this.#watched.set(folder, { stamp: '', since: now() })
+    const rank = rankAmong(folder.sharers, context).agentIndex
+    if (!isOfAll(folder) || this.#signed.isKept(folder.base) || rank < 1) return
+
+    this.#watched.set(folder, { stamp: '', since: now(), ...this.#watched.get(folder), rank })
     this.#keepAlive()
   }
 
@@ -368,7 +380,9 @@ export class Locks {
     const { files, own } = folder
     const lock = this.#names.get(folder)
     const watched = this.#watched.get(folder)
-    if (lock === undefined || (!own.has(lock) && watched === undefined)) return
+    const isTurnToLook = watched !== undefined && this.#rounds % watched.rank === 0
+    if (lock === undefined || (!own.has(lock) && !isTurnToLook)) return
+
     const file = await files.read(lock)
     if (this.#signed.isClosed) return
     if (file?.text !== this.#signed.signature) {
@@ -377,7 +391,8 @@ export class Locks {
       return
     }
 
-    if (watched && watched.stamp !== file.stamp) this.#watched.set(folder, { stamp: file.stamp, since: now() })
+    if (watched && watched.stamp !== file.stamp)
+      this.#watched.set(folder, { ...watched, stamp: file.stamp, since: now() })
     else if (watched && now() - watched.since >= STAND_IN_MS) own.add(lock)
     if (own.has(lock)) await this.#signed.renew(folder, lock)
   }
@@ -468,19 +483,25 @@ export class Locks {
 
     const wait: Wait = async (waiting) => {
       const { holder } = await untilFree(folder, lock, waiting)
-      if (holder === 'a killed run') await removeDead(folder, lock, waiting)
+      if (holder !== 'a killed run') return
+
+      // It goes now, so that the lanes can remove its folder. If that fails, the end of the plan tries again, and says that it stays.
+      await answerOf(folder.base, () => folder.files.remove(lock), waiting).catch(() => folder.own.add(ALL).add(lock))
     }
     return [wait]
   }
 
-  /** Returns a folder of prepared objects in which this plan's lock is missing now, so that another run could delete them. */
+  /** Returns a folder in which this plan's lock is missing now, so that another run could delete its objects. */
   async findUnheld(): Promise<string | undefined> {
     let unheld: string | undefined
     const look = async (folder: Folder): Promise<void> => {
       const name = this.#names.get(folder)
-      if (name === undefined || !(await this.#signed.finds(folder, name))) unheld ??= folder.base
+      const file = name === undefined ? null : await folder.files.read(name)
+      // Only a run with the same ID deletes puts. That is rare, so a lock that has vanished with them points to the storage.
+      const hasVanished = isRunLock(name) && file === null
+      if (file?.text !== this.#signed.signature && !hasVanished) unheld ??= folder.base
     }
-    const locked = [...this.#signed.folders.values()].filter(({ lock }) => lock !== null && !isRunLock(lock))
+    const locked = [...this.#signed.folders.values()].filter(({ lock }) => lock !== null)
     await this.#waitBriefly(forEachFolder(locked, look))
     return unheld
   }

@@ -106,6 +106,9 @@ export async function untilFree(folder: Folder, lock: string, waiting: Waiting):
 
       const run = runIn(file.text)
       const isOwnRun = run === runIn(signature)
+      // Only a run with this ID writes that lock. It may be unreadable for this user, or still be empty, but it has no other text.
+      if (isRunLock(lock) && file.text && !isOwnRun) return { lookedAt, holder: 'a killed run' }
+
       const finding = judgeHolder(file.holder, isOwnRun && waiting.continuesRun)
       if (silentMs >= finding.afterMs) {
         if (finding.is === 'free') return { lookedAt, holder: 'a killed run' }

@@ -6,29 +6,35 @@
 import { kindOf } from '../../../shared/schemes.ts'
 import { asFolder } from '../../../shared/uri.ts'
 import { effectsOf } from '../../../work/kinds/effects.ts'
+import { isOwnOp } from '../../../work/lanes/lane-plan.ts'
 import { patternsOf } from '../../../work/objects/glob.ts'
 import { type Claim, putPatternsOf } from '../../../work/objects/ownership.ts'
 import { OPERATIONS } from '../../../work/operations.ts'
 import { signedBy } from '../../../work/store-options.ts'
-import type { StageContext, StageWork, StoreOptions } from '../../../work/types.ts'
+import type { StageContext, StageWork, WorkloadOp } from '../../../work/types.ts'
 import type { Wanted } from './lock-rules.ts'
 import { runLockOf } from './signed-files.ts'
 
-/** Returns a lock for each folder into which a stage puts objects, or from which it deletes the run's puts. Throws IoError BAD_WORK. */
-export function runLocksOf(work: StageWork, { run }: StageContext): Wanted[] {
+/** Returns a lock for each folder into which this agent puts objects, or from which it deletes the run's puts. Throws IoError BAD_WORK. */
+export function runLocksOf(work: StageWork, context: StageContext): Wanted[] {
   const { owns } = effectsOf(work)
   if (owns === undefined) return []
 
-  return putPatternsOf(owns)
-    .filter(({ folder }) => kindOf(folder) !== 'nothing')
-    .map(({ folder }) => ({
+  return putPatternsOf(owns).flatMap(({ folder }): Wanted | [] => {
+    // Cleanups and traces have no entries.
+    const entries = entriesFor(folder, work)
+    const own = entries.find((op) => isOwnOp(op, context))
+    if (kindOf(folder) === 'nothing' || (entries.length > 0 && own === undefined)) return []
+
+    return {
       base: preparedFolderAround(folder, owns) ?? folder,
-      lock: runLockOf(run),
-      store: storeFor(folder, work),
+      lock: runLockOf(context.run),
+      store: signedBy('store' in work ? work.store : undefined, own?.credentials),
       needsOthers: false,
       isOptional: true,
       isCreated: true,
-    }))
+    }
+  })
 }
 
 /** A file in a subfolder of a prepared tree would keep a workload or the cleanup from removing that subfolder. */
@@ -37,10 +43,8 @@ function preparedFolderAround(folder: string, { objects, trees }: Claim): string
   return bases.map(asFolder).find((base) => folder.startsWith(base))
 }
 
-/** Returns the settings of the storage, with the credentials of the entry that puts into the folder. */
-function storeFor(folder: string, work: StageWork): StoreOptions | undefined {
-  const entry = ('ops' in work ? work.ops : []).find(
-    (op) => OPERATIONS[op.op].does === 'create' && patternsOf(op).some((one) => one.folder === folder),
-  )
-  return signedBy('store' in work ? work.store : undefined, entry?.credentials)
+/** Returns the entries of a workload that create objects in the folder. */
+function entriesFor(folder: string, work: StageWork): WorkloadOp[] {
+  const creating = ('ops' in work ? work.ops : []).filter(({ op }) => OPERATIONS[op].does === 'create')
+  return creating.filter((op) => patternsOf(op).some((one) => one.folder === folder))
 }

@@ -15,7 +15,7 @@ import { describeHolder, RELEASED } from './holders.ts'
 
 export const LOCK = '.paceline-in-use'
 const RUN_LOCK = `${LOCK}-run-`
-/** In `Folder.own`: every marker and lock of prepared objects of this run, whichever plans and agents it had. */
+/** In `Folder.own`: the folder's lock and markers are this plan's if they have its run ID, whichever plans and agents wrote them. */
 export const ALL = '*'
 /** The time between two looks at a file that another process may write. */
 export const LOOK_MS = 100
@@ -179,7 +179,8 @@ export class SignedFiles {
     const { files, own, present, levels } = folder
     const names = new Set(own)
     // A listing may lag, so it only adds names.
-    if (names.delete(ALL)) for (const name of await files.namesStartingWith(LOCK)) if (!isRunLock(name)) names.add(name)
+    const listed = names.delete(ALL) && !isRunLock(folder.lock) ? await files.namesStartingWith(LOCK) : []
+    for (const name of listed) if (!isRunLock(name)) names.add(name)
 
     let refusal: unknown
     for (const name of names) {

@@ -94,20 +94,30 @@ export async function sendParts<T>(upload: Upload, send: (part: UploadPart) => P
   return results
 }
 
-/** SHA-256 of a body, in hex. It is sent before the body, so the contents are made twice. Throws IoError CANCELLED. */
+/** Hashing that takes less is far from being a pause, ms. */
+const LONG_HASH_MS = 200
+
+/**
+ * SHA-256 of a body, in hex. It is sent before the body, so the contents are made twice. The storage isn't asked meanwhile, so
+ * hashing counts as progress of the `call`. Throws IoError CANCELLED.
+ */
 export async function payloadHashOf(
   content: Content,
   offset: number,
   length: number,
-  endpoint: Endpoint,
+  endpoint: Pick<Endpoint, 'isCancelled'>,
+  call: Call | undefined,
 ): Promise<string> {
   const hash = createHash('sha256')
+  const begunAt = performance.now()
   for (let at = 0; at < length; at += CHUNK_BYTES) {
     // Other lanes wait while a chunk is hashed.
     if (at > 0) await yieldToEventLoop()
     if (endpoint.isCancelled) throw new IoError('CANCELLED', 'the stage was cancelled')
 
     hash.update(content.slice(offset + at, Math.min(CHUNK_BYTES, length - at)))
+    // Small bodies take no time. Their progress would only hide a storage that fails each put at once.
+    if (performance.now() - begunAt >= LONG_HASH_MS) call?.progress?.note()
   }
   return hash.digest('hex')
 }

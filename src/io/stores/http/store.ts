@@ -283,7 +283,7 @@ export abstract class HttpStore implements Store {
     else {
       const checksum = await checksumOfPart(upload.checksum, content, 0, size)
       const request = this.putRequest(name, bodyOf(upload, 0, size), checksum, call)
-      const payloadHash = upload.signsPayload ? await payloadHashOf(content, 0, size, this.endpoint) : undefined
+      const payloadHash = upload.signsPayload ? await payloadHashOf(content, 0, size, this.endpoint, call) : undefined
       await this.endpoint.request(payloadHash === undefined ? request : { ...request, payloadHash })
     }
     return size

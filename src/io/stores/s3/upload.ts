@@ -48,7 +48,7 @@ export async function upload(
     const sent = await sendParts(parts, async ({ index, body, checksum }) => {
       const query = `partNumber=${index + 1}&uploadId=${id}`
       const payloadHash = parts.signsPayload
-        ? await payloadHashOf(parts.content, index * parts.partBytes, body.length, endpoint)
+        ? await payloadHashOf(parts.content, index * parts.partBytes, body.length, endpoint, call)
         : undefined
       const answer = await endpoint.request({
         ...common,

@@ -119,7 +119,8 @@ it('consent looks at the listing that a delete would use', async () => {
   const { folder, base } = filledFolder()
   const work = operations([op('put', `${base}old/`), op('delete', `${base}old/*`)], 10)
   const run = planOf(base, { ...allowing(folder), isDefault: true }, [work])
-  expect(await run(1)).toMatchObject({ code: 'NOT_ALLOWED', listed: 1, stats: [] })
+  // The listing has also passed the lock file of the puts.
+  expect(await run(1)).toMatchObject({ code: 'NOT_ALLOWED', listed: 2, stats: [] })
 })
 
 it.each([

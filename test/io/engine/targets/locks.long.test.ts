@@ -207,6 +207,20 @@ it('the second agent keeps the lock alive if the first one is lost within a stag
   expect(files()).toEqual([])
 })
 
+it('a later agent keeps the lock alive if the first two are lost', async () => {
+  vi.useRealTimers()
+  leave(`own ${hashHex('plan')}\n${endedHolder('spread')}\n`)
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] })
+  await claim(2, 'own', { isAlone: true }).made
+
+  for (let round = 0; round < 4; round++) {
+    vi.advanceTimersByTime(2000)
+    do await yieldToEventLoop()
+    while (process.getActiveResourcesInfo().some((kind) => /^(FSReq|CloseReq)/.test(kind)))
+  }
+  expect(readFileSync(mark(), 'utf8')).not.toContain(endedHolder('spread'))
+})
+
 it('the next agent takes over the files of a lost one, and leaves none', async () => {
   vi.useRealTimers()
   const [lost, heir] = [claim(0), claim(1)]

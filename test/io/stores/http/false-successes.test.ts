@@ -178,8 +178,8 @@ describe('stages', () => {
   it('name the objects that stay although their deletes were acknowledged', async () => {
     await fill({ keeps: /00000004|dir\/(?!prepared)/ })
     expect((await runStage(engine, work)).warnings).toEqual([
-      `After the cleanup, ${S3} still lists 1 of its objects: prepared-00000004.dat`,
-      expect.stringContaining('still lists 5 of its objects'),
+      `Could not remove prepared-00000004.dat from ${S3}`,
+      expect.stringContaining('(5 in all) from'),
     ])
   })
 

@@ -143,7 +143,7 @@ it('names what it could not delete', async () => {
   expect(countOf(cleaned, 'delete')).toMatchObject({ count: 19, errors: 1 })
   expect(cleaned.warnings).toEqual([
     `Could not delete ${base}prepared-00000004.dat`,
-    `After the cleanup, ${base} still lists 1 of its objects: prepared-00000004.dat`,
+    `Could not remove prepared-00000004.dat from ${base}`,
   ])
   expect(bucket.versions.map(({ key }) => key)).toEqual(['dir/prepared-00000004.dat'])
 })
