@@ -62,6 +62,7 @@ export function lastLinesOf(
   const staysForResume = resume.length > 0 && leftovers.length > 0
   const steps = [...(fix === '' ? [] : [fix]), ...advice, ...(resume.length > 0 ? resume : ofHosts)]
   const asides = [
+    ...(end.failedOutput ?? []),
     ...(ofPlan !== null && unwritten !== null ? [printable(`${unwritten.cause} ${unwritten.step}`)] : []),
     ...describeUnconfirmed(unconfirmedHere(end), Date.now()),
     ...(resume.length > 0 ? [...ofHosts, ...leftovers] : []),

@@ -73,6 +73,8 @@ export interface SessionEnd {
   readonly isDetached?: boolean
   /** Sentences about the end that only the command or its launcher knows, such as the time limit of a job. `reason` includes them. */
   readonly additions?: readonly string[]
+  /** Lines with the end of what failed commands have printed. They are private, so only the screen gets them. */
+  readonly failedOutput?: readonly string[]
   /** Only with `--servers`: see `withMachineTable`. */
   readonly machines?: ShownMachines | undefined
   /** Only with `--kill`. */

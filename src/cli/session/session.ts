@@ -62,6 +62,7 @@ import { printable } from '../../shared/width.ts'
 import { type ProgressDisplay, showProgress } from '../terminal/mod.ts'
 import { deviceLine } from '../terminal/notices.ts'
 import { canRedraw, say } from '../terminal/say.ts'
+import { describeFailedOutput } from './failed-output.ts'
 import { linesOnFinishedRow } from './finished-row.ts'
 import { longestRunMs } from './longest-run.ts'
 import { lostHostNotice } from './lost-host.ts'
@@ -97,7 +98,15 @@ export async function followSession(options: SessionOptions): Promise<SessionEnd
   const { plan } = options
   const isFirstAttempt = plan.cleanupRun === undefined && plan.resumesAt === undefined
   const hasWrittenNothing = isFirstAttempt && end.summary?.status === 'aborted' && !hasWorked(plan, end.summary)
-  return { ...end, source: plan, planId: session.planId, isGenerated: session.isGenerated, hasWrittenNothing }
+  const { failedOutput } = session
+  return {
+    ...end,
+    failedOutput,
+    source: plan,
+    planId: session.planId,
+    isGenerated: session.isGenerated,
+    hasWrittenNothing,
+  }
 }
 
 class Session {
@@ -471,6 +480,11 @@ class Session {
     const { out, runId, plan } = this.#options
     const start = this.#decisions[0]?.decision
     return start?.kind === 'start' ? { out, runId, start, outline: describedOutline(plan, start.members) } : null
+  }
+
+  get failedOutput(): string[] {
+    const decided = this.#decisions.flatMap(({ decision }) => (decision.kind === 'start' ? [] : decision.reports))
+    return describeFailedOutput([...decided, ...this.#undelivered()], this.#outline)
   }
 
   get planId(): string | undefined {
