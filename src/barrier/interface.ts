@@ -277,9 +277,7 @@ export interface CoreStatus {
 export type Evidence =
   /** A dial has found that nothing listens there. */
   | { readonly kind: 'refusal' }
-  /** Its launcher has seen that it no longer runs, or a successor listens at its address and port. */
-  | { readonly kind: 'gone' }
+  /** Its launcher has seen that it no longer runs, or a successor listens at its address and port. `msAgo`: it had ended by then. */
+  | { readonly kind: 'gone'; readonly msAgo?: number | undefined }
   /** This process has taken over its result folder, and with that its last editions. */
   | { readonly kind: 'folder' }
-  /** Its launcher or its host says that it may still have run at that time. */
-  | { readonly kind: 'running'; readonly msAgo: number }

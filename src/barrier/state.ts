@@ -303,8 +303,8 @@ export interface PlanState {
   digest: { readonly ballot: Ballot; readonly digest: ReadinessDigest } | null
 }
 
-/** Whether a process stopped with its newest edition. `late`: perhaps not. `presumed`: yes, unless it is known to have worked on. */
-export type EndProof = 'late' | 'presumed' | 'in_time'
+/** Whether a process stopped with its newest edition. `late`: perhaps not. */
+export type EndProof = 'late' | 'in_time'
 
 /** A plan that ended for this peer. It still sends the decisions to members that ask. */
 export interface ArchivedPlan {
@@ -465,8 +465,6 @@ export interface CoreState {
   connectedCount: number
   /** The processes that are known to have ended (leadership/ended.ts). */
   readonly ended: Map<string, EndProof>
-  /** The processes that still ran long after their last sign of life. */
-  readonly workedOn: Set<string>
   /** The processes that a minority needn't wait for, and when it learned that (leadership/proof.ts). */
   readonly proofs: Map<string, number>
   /** The processes whose host refuses connections, while that isn't proof yet: the first and the latest refusal. */
@@ -549,7 +547,6 @@ export function initialState(self: Member, now: number, dice: number): CoreState
     peers: new Map(),
     connectedCount: 0,
     ended: new Map(),
-    workedOn: new Set(),
     proofs: new Map(),
     refusals: new Map(),
     asked: new Set(),

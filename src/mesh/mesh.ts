@@ -73,8 +73,7 @@ export async function createMesh(options: MeshOptions): Promise<Mesh> {
   for (const address of listen) book.named.add(address)
 
   const node = await startNode({ ...options, listen }, secret, gate, book)
-  const { isAfterCutOff = false } = options
-  const mesh = new RunningMesh({ node, gate, book, secret, isAfterCutOff }, options)
+  const mesh = new RunningMesh({ node, gate, book, secret }, options)
   try {
     await mesh.open(warning)
     if ('file' in key) mesh.keep(key)

@@ -39,8 +39,6 @@ export interface MeshOptions {
    * By default it goes to all.
    */
   readonly watchesProgress?: boolean
-  /** A former process of this agent may have worked on without the others. So this one's start doesn't prove when that has ended. */
-  readonly isAfterCutOff?: boolean
   /** Used by `joinGroup`: this agent joins the run's group, or founds one with this plan. */
   readonly group?: PlanSpec
 }

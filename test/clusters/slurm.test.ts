@@ -225,6 +225,22 @@ describe.skipIf(noLab !== null)('Slurm', { timeout: 240_000 }, () => {
     expect(existsSync(path.join(lab.results(), 'agents/node1/events.jsonl'))).toBe(true)
   })
 
+  it("doesn't believe Slurm that the agent of a node which it has given up has ended", { tags: ['soak'] }, async () => {
+    const started = run(plan('1h', 'majority'), 'plan.yaml', '--slurm')
+    await hasStarted(started)
+    // From outside, this looks the same as a node that is only cut off.
+    await cutPower()
+    await vi.waitFor(
+      async () => expect(await lab.do('run', 'sinfo', '-h', '-n', 'node1', '-o', '%t')).toMatch(/^down/),
+      WAIT,
+    )
+    await lab.interrupt()
+
+    await endsWith(started, 130)
+    expect(started.stderr).toContain("node1 didn't confirm the abort, and may still be working")
+    expect(lab.summary().mayStillWork).toMatchObject([{ agent: 'node1' }])
+  })
+
   it('runs one agent with all CPUs on each node under srun', async () => {
     const srun = ['srun', '--nodes=3', '--exclusive', '--ntasks-per-node=2', lab.executable, 'run', 'plan.yaml']
     const started = lab.start(plan('3s'), ['salloc', '--nodes=3', '--exclusive', ...srun])

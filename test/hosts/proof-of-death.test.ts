@@ -2,8 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import { rendezvousDir } from '../../src/shared/system/user-folder.ts'
-import { Cluster, hasDeno, namedKey, type PeerOptions } from '../e2e/cluster.ts'
+import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { CountingBucket, counted, PUTS_PER_SECOND, putStage } from '../e2e/counted-puts.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -14,10 +13,10 @@ const PLAN = { target: 's3://bucket/', barrier: { type: 'majority', rejoin: '1m'
 const on = ({ namespace }: Host) => ({ prefix: ['ip', 'netns', 'exec', namespace] })
 
 /** Resolves after 3 s of the load. */
-async function startLoad(network: HostNetwork, cluster: Cluster, plan: object, h3: PeerOptions = {}) {
+async function startLoad(network: HostNetwork, cluster: Cluster, plan: object) {
   const bucket = await CountingBucket.start(cluster, network.hub.address, on(network.hub))
   for (const host of network.hosts.slice(0, 3))
-    cluster.start(host.name, { ...on(host), ...bucket.access(host.name, MESH), ...(host.name === 'h3' && h3) })
+    cluster.start(host.name, { ...on(host), ...bucket.access(host.name, MESH) })
   await cluster.met()
   const submitter = await cluster.submit(
     JSON.stringify(plan),
@@ -29,10 +28,10 @@ async function startLoad(network: HostNetwork, cluster: Cluster, plan: object, h
 }
 
 /** Resolves to the results of the limits, and the puts of h3 that the server has and the results don't. */
-async function replace(successorHas: 'nothing' | 'its address' | 'its folder', worksOn = false, h3: PeerOptions = {}) {
+async function replace(successorHas: 'nothing' | 'its address' | 'its folder', worksOn = false) {
   await using network = HostNetwork.create({ hosts: 4 })
   await using cluster = await Cluster.create()
-  const { bucket, submitter } = await startLoad(network, cluster, PLAN, h3)
+  const { bucket, submitter } = await startLoad(network, cluster, PLAN)
 
   const lost = network.host(2)
   let spare = network.host(3)
@@ -49,7 +48,9 @@ async function replace(successorHas: 'nothing' | 'its address' | 'its folder', w
   const { args = [], ...access } = bucket.access('h3', MESH)
   const out = cluster.outOf(successorHas === 'its folder' ? 'h3' : 'spare')
   const node = ['node', '--run-id', cluster.runId, '--name', 'h3', '--no-mdns', '--out', out]
-  cluster.command([...node, ...args], { ...on(spare), ...access, ...h3 })
+  // A reboot may wipe the temp folder.
+  const env = { ...access.env, TMPDIR: cluster.folder }
+  cluster.command([...node, ...args], { ...on(spare), ...access, env })
 
   await submitter.ended
   const { checks, stages } = (await cluster.summary()) as unknown as RunSummary
@@ -89,25 +90,35 @@ describe.skipIf(whyNoNamespaces() !== null)('a silent process', { timeout: 180_0
     expect(checks.find(({ name }) => name === 'max_below')?.result).toBe('unchecked')
   })
 
-  it('may have worked on if its successor has its address, and finds that it was cut off', async () => {
-    const { limits, missing } = await replace('its address', true)
+  it('may have worked on if it is killed only seconds after the cut', async () => {
+    await using network = HostNetwork.create({ hosts: 4 })
+    await using cluster = await Cluster.create()
+    const { bucket, submitter } = await startLoad(network, cluster, { ...PLAN, barrier: { type: 'majority' } })
+
+    network.split([network.host(2)], [network.host(0), network.host(1)])
+    const atCut = bucket.served('load').h3 ?? 0
+    await expect
+      .poll(() => bucket.served('load').h3 ?? 0, { timeout: 60_000 })
+      .toBeGreaterThan(atCut + 2 * PUTS_PER_SECOND)
+    network.reboot(network.host(2), network.host(3))
+    await cluster.kill('h3')
+    network.heal()
+
+    await submitter.ended
+    const { stages } = (await cluster.summary()) as unknown as RunSummary
+    expect(stages[0]?.unseen).toMatchObject([{ agent: 'h3', why: 'worked_on' }])
+  })
+
+  it('may have worked on if its successor has its address, but an empty folder', async () => {
+    const { limits, missing, unseen } = await replace('its address', true)
 
     expect(missing).toBeGreaterThan(5 * PUTS_PER_SECOND)
+    expect(unseen.find(({ why }) => why === 'worked_on')?.atMostOps).toBeGreaterThanOrEqual(missing)
     expect(limits).toEqual(['unchecked', 'held'])
   })
 
-  it.skipIf(!hasDeno).each([
-    ['finds that it was cut off', ['-A']],
-    ['may not use TMPDIR to find that out', ['-A', `--deny-write=${rendezvousDir()}`]],
-  ])('may have worked on if its successor on Deno %s', async (_, denoFlags) => {
-    const { limits, missing } = await replace('its address', true, { runtime: 'deno', denoFlags })
-
-    expect(missing).toBeGreaterThan(5 * PUTS_PER_SECOND)
-    expect(limits).toEqual(['unchecked', 'held'])
-  })
-
-  it.each(['its address', 'its folder'] as const)('has ended if its successor has %s', async (proof) => {
-    const { limits, missing } = await replace(proof)
+  it('has ended if its successor has its folder', async () => {
+    const { limits, missing } = await replace('its folder')
 
     expect(limits).toEqual(['held', 'held'])
     expect(missing).toBeGreaterThanOrEqual(0)

@@ -17,6 +17,22 @@ async function startLoad(set: SshHosts, duration: string): Promise<{ folder: str
   return { folder, load }
 }
 
+it.skipIf(whyNoSsh() !== null)(
+  'a command that hears the hosts, but reaches none, reports no lost quorum',
+  { timeout: 600_000 },
+  async () => {
+    await using set = await SshHosts.create(3)
+    const { load } = await startLoad(set, '3s')
+    for (const host of set.net.hosts) set.net.cut(set.net.hub, host)
+    await sleep(90_000)
+    set.net.heal()
+
+    const { code, text } = await load.ended
+    expect(code, text).toBe(0)
+    expect(text).not.toMatch(/too few agents|lost all peers/i)
+  },
+)
+
 describe.skipIf(whyNoSsh() !== null)('a host that is away', { timeout: 600_000 }, () => {
   it('for 30 s holds up the run, which then completes with all hosts', async () => {
     await using set = await SshHosts.create(3)

@@ -117,6 +117,7 @@ const ROWS: readonly Row[] = [
     config: 'Match host h1 exec "[[ 1 ]]"; ProxyJump jump',
     variables: 'SHELL=/bin/bash',
   },
+  { what: 'a key behind env -i', traits: ['jump'], config: 'Host h1; ProxyCommand env -i /usr/bin/ssh -W %h:%p jump' },
   { what: 'tcsh', traits: ['jump'], config: ROUTES.chain, variables: 'SHELL=/bin/tcsh' },
   {
     what: 'a temp folder with noexec',
@@ -193,6 +194,21 @@ async function compare({ traits, config, variables = '', before, refusal, wrongP
 describe.skipIf(whyNoSsh() !== null)('a login ends like that of plain ssh', () => {
   it.for(QUICK_ROWS)('with $what', compare)
   it.for(ROWS)('with $what', { tags: ['soak'] }, compare)
+})
+
+describe.skipIf(whyNoSsh() !== null)('a second ssh sends no empty password', { tags: ['soak'] }, () => {
+  it.for([
+    ['Host h1; ProxyCommand env -i /usr/bin/ssh -W %h:%p jump', DENIED],
+    ['Match originalhost h1 exec "ssh jump true"; ProxyJump jump', DENIED],
+    ['Match originalhost h1 exec "env -i /usr/bin/ssh jump true"; ProxyJump jump', /BatchMode=yes/],
+  ] as const)('with %s', async ([config, refusal]) => {
+    await using site = await siteWith(PAM, config)
+    await triesOn(site, 'jump')
+
+    expect((await site.run('laptop', `${LOG_IN} h1`)).text).toMatch(refusal)
+    expect(await triesOn(site, 'jump')).toMatchObject({ wrongPasswords: 0, counted: 0 })
+    await expectTidy(site)
+  })
 })
 
 describe.skipIf(whyNoSsh() !== null)('logins through a jump host', { tags: ['soak'] }, () => {

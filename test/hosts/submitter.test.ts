@@ -10,8 +10,8 @@ const WAIT_MS = 120_000
 
 const test = it.skipIf(whyNoNamespaces() !== null)
 
-/** Runs a plan that ends while its submitter is cut off, and checks what that submitter gets. `flags`: for the nodes. */
-async function finishWithoutSubmitter(network: HostNetwork, cluster: Cluster, flags: readonly string[]) {
+/** Runs a plan that ends while its submitter is cut off. `flags`: for the nodes. */
+async function cutOffSubmitter(network: HostNetwork, cluster: Cluster, flags: readonly string[]) {
   const [first, laptop] = [network.host(0), network.host(3)]
   const hosts = network.hosts.slice(0, 3)
   for (const { name, prefix, namespace } of hosts) {
@@ -36,9 +36,15 @@ async function finishWithoutSubmitter(network: HostNetwork, cluster: Cluster, fl
     const isAwaited = () => cluster.of('node.warning').some(({ code }) => code === 'CLIENT_AWAITED')
     await cluster.until('a node says why it stays', isAwaited, WAIT_MS)
   }
+  return { submitted, client, peer }
+}
+
+/** Connects the submitter again, and checks that it gets the results. */
+async function finishWithoutSubmitter(network: HostNetwork, cluster: Cluster, flags: readonly string[]) {
+  const { submitted, client, peer } = await cutOffSubmitter(network, cluster, flags)
   network.heal()
   expect(await submitted.ended).toEqual({ code: 0, signal: null })
-  const decisions = await cluster.decisions(first.name)
+  const decisions = await cluster.decisions(network.host(0).name)
   expect(await cluster.decisions()).toEqual(decisions)
 
   return { client, peer }
@@ -72,6 +78,22 @@ test(
     await finishWithoutSubmitter(network, cluster, ['--once'])
 
     for (const [name, node] of cluster.peers) expect((await node.ended).code, name).toBe(0)
+  },
+  3 * WAIT_MS,
+)
+
+test(
+  'a submitter whose nodes have ended out of its reach says so, and reports no lost quorum',
+  async () => {
+    await using network = HostNetwork.create({ hosts: 4 })
+    await using cluster = await Cluster.create()
+    const { submitted } = await cutOffSubmitter(network, cluster, ['--once'])
+    await Promise.all([...cluster.peers.keys()].map((name) => cluster.kill(name, 'SIGTERM')))
+    network.heal()
+
+    expect((await submitted.ended).code, submitted.stderr).toBe(6)
+    expect(submitted.stderr).toContain('the agents were out of reach, and have ended meanwhile')
+    expect(submitted.stderr).not.toMatch(/too few agents|--attach/i)
   },
   3 * WAIT_MS,
 )

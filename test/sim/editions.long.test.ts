@@ -235,21 +235,21 @@ it('a member that was ready keeps its last edition if the leader dies after it',
 const GONE = { kind: 'gone' } as const
 const FOLDER = { kind: 'folder' } as const
 const REFUSAL = { kind: 'refusal' } as const
-const ran = (msAgo: number) => ({ kind: 'running', msAgo }) as const
+const exited = (msAgo: number) => ({ kind: 'gone', msAgo }) as const
 
 function tell({ world, z }: Story, proc: Proc, ...all: readonly Evidence[]): void {
   for (const evidence of all) world.cluster.feed(proc, { type: 'evidence', ...z.member, evidence })
 }
 
 it.each([
-  ['it ran until the restart', { leader: [ran(0), GONE] }, true],
-  ['that is learned after the restart', { leader: [GONE, ran(0)] }, true],
-  ['a follower only knows of the restart', { leader: [ran(0)], follower: [GONE] }, true],
-  ['the successor only knows of the restart', { leader: [ran(0)], successor: [GONE] }, true],
-  ['only a follower knows that it ran', { follower: [ran(0), GONE] }, true],
-  ['it last ran as it fell silent', { leader: [ran(8000), GONE] }, undefined],
-  ['its host refuses connections after a reboot', { leader: [REFUSAL, GONE, REFUSAL] }, undefined],
-  ['the successor has its folder', { leader: [ran(0), GONE], successor: [FOLDER] }, undefined],
+  ['the leader learns of the restart', { leader: [GONE] }, true],
+  ['a follower learns of it', { follower: [GONE] }, true],
+  ['the successor only knows of the restart', { successor: [GONE] }, true],
+  ['its host refuses connections after a reboot', { leader: [REFUSAL, GONE, REFUSAL] }, true],
+  ['it exited 3 s after it fell silent', { leader: [exited(5000)] }, true],
+  ['only a follower knows that it exited after 3 s', { follower: [exited(5000)] }, true],
+  ['it exited as it fell silent', { leader: [exited(8000)] }, undefined],
+  ['the successor has its folder', { leader: [GONE], successor: [FOLDER] }, undefined],
 ])('a restart proves no end of work that has gone on unseen: %s', (_, known, isSilent) => {
   const story = new Story({ barrier: { rejoinMs: 60_000 }, stageMs: 30_000 })
   const { cluster } = story.world
@@ -270,7 +270,7 @@ it('the next leader also knows that a process has worked on', () => {
   story.kill(story.first)
   story.wait(500)
 
-  for (const proc of [story.w, story.x, story.y]) tell(story, proc, ran(1000), GONE)
+  for (const proc of [story.w, story.x, story.y]) tell(story, proc, exited(1000))
   expect(story.decision().excluded.find(({ peer }) => peer === story.z.member.peer)?.isSilent).toBe(true)
 })
 
@@ -280,7 +280,7 @@ it('an exit code that arrives late does not undo a refusal that came in time', (
   story.kill(story.z)
   story.wait(8000)
 
-  tell(story, story.first, ran(0), GONE)
+  tell(story, story.first, exited(0))
   expect(story.decision().excluded.map((one) => one.isSilent)).toEqual([undefined])
 })
 
@@ -296,7 +296,7 @@ it.each([
   story.wait(8000)
 
   const next = cluster.boot(story.z.host)
-  if (who === 'a follower') tell(story, story.w, GONE)
+  if (who === 'a follower') tell(story, story.w, exited(8000))
   if (who === 'its successor') tell(story, next, FOLDER)
   expect(story.decision().excluded.map((one) => [one.backAt !== undefined, one.isSilent])).toEqual([[true, isSilent]])
 })

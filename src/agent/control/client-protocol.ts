@@ -54,8 +54,8 @@ const requestSchema = z.discriminatedUnion('type', [
   }),
   /** The peer closes the stream when the submission's plan has ended there. Before, it answers `written` if its own results are. */
   z.object({ type: z.literal('written'), submission: z.string().max(128) }),
-  /** The launcher of this agent's process has seen it end. `ranMsAgo`: when it last saw it run. */
-  z.object({ type: z.literal('ended'), peer: name, ranMsAgo: z.number().nonnegative().optional() }),
+  /** The launcher of this agent's process has seen it end. `msAgo`: when it exited, if that is known. */
+  z.object({ type: z.literal('ended'), peer: name, msAgo: z.number().nonnegative().optional() }),
   /** On a separate stream, or on the stream that submitted or follows the plan. With a plan's `submission` or `uid`, it concerns no other plan. */
   z.object({
     type: z.literal('abort'),

@@ -11,8 +11,8 @@ export class EndedPeers {
   /** By agent: the peer ID of the process that the launcher has started. A spare host that takes the name later is another one. */
   readonly #started = new Map<string, string>()
   readonly #seen = new Set<string>()
-  /** By peer ID: when the launcher last saw it run. The agents compare that with its last sign of life. */
-  readonly #ranAt = new Map<string, number>()
+  /** By peer ID: when the launcher saw it exit. The agents compare that with its last sign of life. */
+  readonly #exitedAt = new Map<string, number>()
   #isRunning = false
 
   constructor(mesh: AskedMesh) {
@@ -38,33 +38,30 @@ export class EndedPeers {
     const peer = this.#started.get(agent)
     if (peer === undefined) return
 
-    this.#ranAt.set(peer, at)
+    this.#exitedAt.set(peer, at)
     await this.#tell(peer)
   }
 
-  /** Records that the launcher has just found this agent's peer at work on its host. */
-  foundWorking(agent: string): void {
-    const peer = this.#started.get(agent)
-    if (peer !== undefined) this.#ranAt.set(peer, performance.now())
-  }
-
-  /** Tells the other agents that this agent's peer has ended. Call it when the launcher has found it gone, and has started another one. */
-  async replaced(agent: string): Promise<void> {
+  /**
+   * Notes that the launcher has started another process for this agent. `hasEnded`: the host itself has said that the former one no longer
+   * runs, and the other agents are told so. A scheduler's word isn't enough.
+   */
+  async replaced(agent: string, hasEnded: boolean): Promise<void> {
     const peer = this.#started.get(agent)
     this.#started.delete(agent)
-    if (peer !== undefined) await this.#tell(peer)
+    if (peer !== undefined && hasEnded) await this.#tell(peer)
   }
 
   /** If no agent gets it, the results say that the process may have worked on. */
   async #tell(peer: string): Promise<void> {
     if (!this.#isRunning) return
 
-    const ranAt = this.#ranAt.get(peer)
-    const ranMsAgo = ranAt === undefined ? undefined : performance.now() - ranAt
+    const exitedAt = this.#exitedAt.get(peer)
+    const msAgo = exitedAt === undefined ? undefined : performance.now() - exitedAt
     const others = agentsOf(this.#mesh).filter(({ connected, peerId }) => connected && peerId !== peer)
     await Promise.allSettled(
       others.map((other) =>
-        askPeer(this.#mesh, other, { type: 'ended', peer, ranMsAgo }, AbortSignal.timeout(TELL_MS), () => null),
+        askPeer(this.#mesh, other, { type: 'ended', peer, msAgo }, AbortSignal.timeout(TELL_MS), () => null),
       ),
     )
   }

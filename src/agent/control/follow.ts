@@ -238,7 +238,10 @@ class PlanFollower {
       this.#options.onSilent(this.#triedAmong(silent))
     }
     if (isEndless) return true
-    const patienceMs = this.#accepted ? (this.#options.patienceMs ?? SILENT_MAX_MS) : SILENT_MAX_MS
+    // Several silent agents may still decide an abort. A single one only gets the time that the user was told.
+    const isLastWord = this.#options.abortPlan.aborted && this.#members.length === 1
+    const usualMs = isLastWord ? this.#stopPatienceMs() : SILENT_MAX_MS
+    const patienceMs = this.#accepted ? (this.#options.patienceMs ?? usualMs) : SILENT_MAX_MS
     // The agents that didn't answer the one that has stopped alone may only be starved, and still decide with the work of all.
     const mayDecide = this.#quorumLost !== null && hasStoppedAlone(this.#quorumLost)
     const lostAfterMs = mayDecide ? this.#stopPatienceMs() : LOST_AFTER_MS

@@ -109,7 +109,7 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
     case 'written':
       return await tellClosing(channel, () => options.untilWritten(request.submission), documents.next())
     case 'ended':
-      noteEnded(options.mesh, request.peer, request.ranMsAgo)
+      noteEnded(options.mesh, request.peer, request.msAgo)
       return await channel.close()
     case 'commands':
       return await refuse(channel, 'BAD_REQUEST', 'only a client that follows a plan can tell about its commands')
@@ -209,12 +209,9 @@ async function abort(channel: ClientChannel, ending: StopRequest, { mesh, feed }
   else await channel.close()
 }
 
-function noteEnded(mesh: Mesh, peer: string, ranMsAgo: number | undefined): void {
+function noteEnded(mesh: Mesh, peer: string, msAgo: number | undefined): void {
   const member = mesh.status().members.find((one) => one.peer === peer)
-  if (member === undefined) return
-
-  if (ranMsAgo !== undefined) mesh.noteEvidence?.(member, { kind: 'running', msAgo: ranMsAgo })
-  mesh.noteEvidence?.(member, { kind: 'gone' })
+  if (member !== undefined) mesh.noteEvidence?.(member, { kind: 'gone', msAgo })
 }
 
 /** Aborts only the plan that the request names. Also says how that plan has ended, if it is over here. */

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { barrierLimits, type Decision } from '../../barrier/mod.ts'
 import { SUBMITTER } from '../../criteria/mod.ts'
 import { LoadStart, now, runAction, runAtOnce, userEnvironment } from '../../io/mod.ts'
-import type { Plan } from '../../plan/mod.ts'
+import type { Plan, PlannedCommand } from '../../plan/mod.ts'
 import type { CommandNews, ToldAction } from '../../work/timed-command.ts'
 import type { StageProgress } from '../../work/types.ts'
 import { COMMAND_NEWS_MS } from './client-protocol.ts'
@@ -64,8 +64,8 @@ function timingNow({ start, ended }: CommandsOfStage): { start: LoadStart; ended
  * reports their outcomes to its watchers, which tell the agents.
  */
 export class TimedCommands {
-  /** Gets a sentence for the terminal with the output of a failed command, if the results hide a part of it. */
-  onHiddenOutput: (text: string) => void = () => {}
+  /** Gets sentences for the terminal: the output of a failed command that the results hide, and that a command starts unconfirmed. */
+  onNotice: (text: string) => void = () => {}
   readonly #plan: Plan
   readonly #runId: string
   readonly #contact: Pick<Contact, 'isCurrent' | 'confirm'>
@@ -129,7 +129,7 @@ export class TimedCommands {
       context: { ...where, agent: SUBMITTER, agentIndex: 0, agents, seed: 0 },
       containment: OWN_HOST,
       signal: this.#cancel.signal,
-      host: { inherited: userEnvironment(), onHiddenOutput: (text: string) => this.onHiddenOutput(text) },
+      host: { inherited: userEnvironment(), onHiddenOutput: (text: string) => this.onNotice(text) },
     }
     const note = (action: ToldAction, begunAt: number | null): void => {
       stage.told.set(action.name, { action, begunAt })
@@ -148,9 +148,7 @@ export class TimedCommands {
         begunAt = now()
         note({ name: own.name, atMs: own.atMs, ms: 0, exitCode: null, reason: '', hasEnded: false }, begunAt)
       }
-      const done = this.#untilDue(stage, own.atMs).then(() =>
-        runAction(own, { ...options, ...timingNow(stage), onBegun }),
-      )
+      const done = this.#untilDue(stage, own).then(() => runAction(own, { ...options, ...timingNow(stage), onBegun }))
       this.#actions.push(done.then((action) => note({ ...action, hasEnded: true }, begunAt)))
       this.#repeat()
     }
@@ -217,7 +215,7 @@ export class TimedCommands {
    * Waits until a command is due and its iteration is known to be running, or until that has ended. After a fault, this command may
    * be the one that brings the agents back. If none answers, it then starts within the iteration's duration.
    */
-  async #untilDue(stage: CommandsOfStage, atMs: number): Promise<void> {
+  async #untilDue(stage: CommandsOfStage, { name, atMs }: Pick<PlannedCommand, 'name' | 'atMs'>): Promise<void> {
     const { signal } = stage.ended
     const leftMs = (): number => stage.start.at + atMs - now()
     for (let ms = leftMs(); !signal.aborted && ms > 0; ms = leftMs()) {
@@ -231,7 +229,10 @@ export class TimedCommands {
       const isRunning = await this.#contact.confirm(stage.sequence)
       if (isRunning === 'yes') return
       if (isRunning === 'no') stage.reportedEnd = 0
-      if (timeOf(stage) === 'left' && this.#mayHaveFault(stage, atMs)) return
+      if (timeOf(stage) === 'left' && this.#mayHaveFault(stage, atMs)) {
+        const doubt = 'no agent confirms that the stage still runs, so the plan may have been aborted'
+        return this.onNotice(`starting the command ${name}, although ${doubt}; Ctrl-C stops the commands`)
+      }
       await sleep(CATCH_UP_MS, null, { signal }).catch(() => {})
     }
   }

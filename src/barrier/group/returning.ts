@@ -5,7 +5,7 @@
 
 import { decisionsFor, sendWelcome } from '../agreement/catchup.ts'
 import { faultOf, isNamed } from '../invariants.ts'
-import { endedNote, hasSurelyEndedInTime, noteEnded } from '../leadership/ended.ts'
+import { endedNote, hasEndedInTime, noteEnded } from '../leadership/ended.ts'
 import { loseLeader, pingPeer, stepDown } from '../leadership/following.ts'
 import { limits } from '../limits.ts'
 import { announcedStart, forSize, leftPlan, mayReturnAs, openPlan, samePlan } from '../membership.ts'
@@ -175,7 +175,7 @@ export function tickReturning(step: Step): void {
   returning.askAt = now + pauses * pauseMs(start)
   returning.tries = isBehind(returning) ? tries + 1 : 0
   const predecessor = (releases.at(-1) ?? start).members.filter(({ name }) => name === state.self.name)
-  const proofs = endedNote(predecessor.filter((one) => hasSurelyEndedInTime(state, one)))
+  const proofs = endedNote(predecessor.filter((one) => hasEndedInTime(state, one)))
   const note = { plan: start.plan, sequence: releases.length + 1, isArmed, ...proofs }
   step.send(source, { type: 'join', isFree: false, returning: note })
   // It needs the leader's clock for its first stage, even if it has promised a higher ballot and can't follow.

@@ -98,7 +98,7 @@ export function answerWithEditions(step: Step, input: Extract<Input, { type: 'ed
 function onEditions({ state, now }: Step, plan: PlanState, from: PeerId, message: Of<'editions'>): void {
   const { nonce, reports, ended } = message
   // The witness may not have heard yet that a process has worked on.
-  noteEnded(state, ended ?? [], 'presumed')
+  noteEnded(state, ended ?? [], 'in_time')
   keepEditions(plan, reports)
   if (from === state.self.peer && plan.lastQuestion?.nonce === nonce) plan.lastQuestion.until = now
 

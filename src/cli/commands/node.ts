@@ -1,13 +1,12 @@
 /** `paceline node`: one peer of a run. It runs until it is told to leave or, with --once, until its plan has ended. */
 
-import { hostname, tmpdir } from 'node:os'
+import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Agent, type AgentOptions, startAgent, warn } from '../../agent/agent.ts'
 import { PlanFeed } from '../../agent/control/feed.ts'
 import { isDecided } from '../../agent/control/follow.ts'
 import { peerStatus, serveClients } from '../../agent/control/serve-clients.ts'
 import { TurnedAwayList } from '../../agent/control/turned-away.ts'
-import { CutOffMark } from '../../agent/editions/cut-off-mark.ts'
 import { untilClientsLeft } from '../../agent/last-clients.ts'
 import type { HttpServer, openNodePages } from '../../agent/live/mod.ts'
 import { createLog } from '../../agent/log.ts'
@@ -23,7 +22,7 @@ import { EXIT_INTERRUPTED, EXIT_OF_STATUS, EXIT_TERMINATED } from '../../shared/
 import { wantsColor } from '../../shared/paint.ts'
 import { listenToParent, NO_PARENT, type Parent } from '../../shared/system/parent.ts'
 import { declareSinglePlan } from '../../shared/system/process-identity.ts'
-import { rendezvousDir, userFolderIn } from '../../shared/system/user-folder.ts'
+import { rendezvousDir } from '../../shared/system/user-folder.ts'
 import { ownVersion } from '../../shared/system/version.ts'
 import type { CommandNews } from '../../work/timed-command.ts'
 import type { Containment } from '../../work/types.ts'
@@ -39,7 +38,6 @@ const DRAIN_MS = 2000
 const LEAVE_MS = 3000
 /** After a signal, a local agent waits this long for its command to abort the plan. */
 const PARENT_ABORT_MS = 2000
-const CANNOT_MARK = 'Cannot note in TMPDIR whether this agent is cut off'
 
 /**
  * Runs `paceline node`: joins the run's mesh as an agent, and takes part in its plans until it is told to leave or, with `--once`, until
@@ -90,12 +88,7 @@ async function startAndTakePart(command: Options<'node'>, signals: StopSignals, 
   }
 
   const look = await startLook(command)
-  // No successor can have the address of a process without a fixed port.
-  const needsMark = command.listen.some((address) => /\/tcp\/[1-9]/.test(address))
-  const mark = needsMark ? await openMark(runId, name, observers) : null
-  const isAfterCutOff = needsMark && (mark === null || mark.wasLeft)
-  const mesh = await startMesh(command, name, isAfterCutOff)
-  mark?.follow(mesh, (error) => warn(observers, CANNOT_MARK, error))
+  const mesh = await startMesh(command, name)
   return await takePart({ command, mesh, observers, containment, signals, look, local }).finally(tracing.close)
 }
 
@@ -208,7 +201,9 @@ async function takePart({ command, mesh, observers, containment, signals, look, 
   const exit = typeof why === 'string' ? await leaveRun(why, { command, mesh, observers, stopped, agent }) : why
   if (typeof why === 'number') {
     await Promise.race([feed.drain(DRAIN_MS), signalled, parent.ended])
-    // A command that has started this node can read its result folder instead.
+    // After a stall of either process, the command on this machine may first have to connect again.
+    if (local !== undefined && command.workHere && hasDecidedEnd(feed)) await Promise.race([parent.ended, signalled])
+    // A command that has started this node on another host can read its result folder instead.
     if (!command.stopOnEof) await untilClientsLeft(mesh, feed.latest, stopped, log)
     await leaveAfterPlan(mesh, stopped)
     // A command that stops this peer removes the folders itself.
@@ -242,6 +237,10 @@ function parentOf(mesh: Mesh): Parent {
   return parent
 }
 
+function hasDecidedEnd({ latest }: PlanFeed): boolean {
+  return latest?.finished != null && isDecided(latest.finished)
+}
+
 /** Only after an end that the group has decided, and all have confirmed. After any other, the remaining agents may still work in these folders. */
 async function removeOwnFolders({ ownFolders }: Parent, { latest }: PlanFeed, runId: string): Promise<void> {
   if (latest?.finished == null || !isDecided(latest.finished) || latest.finished.stillWorking?.length) return
@@ -270,17 +269,7 @@ async function leaveRun(why: string, { command, mesh, observers, stopped, agent 
   return exit !== null && (command.once || (isByHand && isUnderWay)) ? exit : 0
 }
 
-/** Null if TMPDIR is read-only, or Deno may not use it. A former process couldn't leave a mark then, and counts as cut off. */
-async function openMark(runId: string, name: string, observers: Observers): Promise<CutOffMark | null> {
-  try {
-    return await CutOffMark.open(userFolderIn(tmpdir()), runId, name)
-  } catch (error) {
-    warn(observers, CANNOT_MARK, error)
-    return null
-  }
-}
-
-async function startMesh(command: Options<'node'>, name: string, isAfterCutOff: boolean): Promise<Mesh> {
+async function startMesh(command: Options<'node'>, name: string): Promise<Mesh> {
   return await createMesh({
     runId: command.runId,
     name,
@@ -291,7 +280,6 @@ async function startMesh(command: Options<'node'>, name: string, isAfterCutOff: 
     rendezvousDir: command.noRendezvous ? null : rendezvousDir(),
     role: 'agent',
     watchesProgress: command.http !== null,
-    isAfterCutOff,
     version: ownVersion(),
   })
 }

@@ -20,8 +20,8 @@ const TELL_AFTER_MS = 5000
 export interface PeerToLeave extends PeerWithWork {
   /** Its host, as messages name it. */
   readonly target: string
-  /** Rejects if the peer may still run. */
-  stop(): Promise<void>
+  /** Rejects if the peer can't be stopped. Resolves to false if only a scheduler says that it has ended. */
+  stop(): Promise<boolean>
   hasResults(): Promise<Answer>
   /** Copies what only this peer has into a result folder. Rejects unless all of it has arrived. */
   fetch(dir: string): Promise<void>
@@ -57,13 +57,14 @@ export async function leavePeers<Peer extends PeerToLeave>(peers: readonly Peer[
       try {
         const isHealthy = leaving.end?.status === 'completed' && !losses.has(peer.agent)
         const limit = isHealthy ? patience.long : usualLimit(peer, patience, losses.get(peer.agent) ?? 0)
-        if ((await Promise.race([peer.stop(), limit])) === 'late') {
+        const hasEnded = await Promise.race([peer.stop(), limit])
+        if (hasEnded === 'late') {
           // The last screen tells of a lost agent, and how to fetch its files.
           if (losses.has(peer.agent)) return
           throw new Error(`${peer.target} does not answer`)
         }
         patience.renew()
-        leaving.looseEnds?.noteStopped(peer.agent)
+        if (hasEnded) leaving.looseEnds?.noteStopped(peer.agent)
         if (await clearPeer(peer, leaving)) kept.delete(peer)
       } catch (error) {
         warnings.add(peer.target, error)

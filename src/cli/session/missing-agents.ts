@@ -42,6 +42,17 @@ const ADVICE_ON_FAILURES: Partial<Record<Failure['kind'], string>> = {
   large_packets: 'Give the hosts and the switches between them the same MTU',
 }
 
+/** Returns why the agents haven't accepted a plan, and the exit code for that. */
+export async function explainRejection(
+  submitted: Parameters<typeof explainRefusal>[0],
+  outcome: Exclude<SubmitOutcome, { status: 'accepted' }>,
+): Promise<{ readonly reason: string; readonly exit: number }> {
+  if (outcome.status === 'refused') return { reason: await explainRefusal(submitted, outcome), exit: 1 }
+
+  const what = outcome.plan === null ? outcome.detail : `busy with plan ${outcome.plan.number}`
+  return { reason: `the run is ${what}; see "paceline status", and submit again once it has ended`, exit: 4 }
+}
+
 /**
  * Returns why the leader has refused to start a plan. If agents were missing, it asks the connected agents what they know of those, and
  * adds that.

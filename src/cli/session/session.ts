@@ -27,7 +27,6 @@ import {
   type PeerId,
   type PlanStatus,
   type StageReport,
-  someOf,
 } from '../../barrier/mod.ts'
 import { exitAfterSignal, exitOf, type Outline } from '../../criteria/mod.ts'
 import { describedOutline } from '../../plan/mod.ts'
@@ -66,7 +65,8 @@ import { describeFailedOutput } from './failed-output.ts'
 import { linesOnFinishedRow } from './finished-row.ts'
 import { longestRunMs } from './longest-run.ts'
 import { lostHostNotice } from './lost-host.ts'
-import { explainRefusal } from './missing-agents.ts'
+import { explainRejection } from './missing-agents.ts'
+import { describeAborting, describeAccepted, describeOtherRelease, describeSilence } from './progress-notices.ts'
 import { ResumeCheck } from './resume/checking.ts'
 import { hasWorked } from './resume/resumed-run.ts'
 import { takeOverServerRows } from './server-reading.ts'
@@ -149,7 +149,7 @@ class Session {
     const isTerminal = canRedraw(process.stderr)
     const mode = options.quiet ? 'silent' : isTerminal ? 'live' : 'plain'
     this.#display = showProgress(process.stderr, this.#view, { mode, color: wantsColor(isTerminal, process.env) })
-    this.#commands.onHiddenOutput = (text) => this.#display.print(printable(text))
+    this.#commands.onNotice = (text) => this.#display.print(printable(text))
   }
 
   async run(): Promise<SessionEnd> {
@@ -158,8 +158,7 @@ class Session {
     let hasEnded = false
     void signals.first.then((reason) => {
       if (attachedTo !== null || hasEnded) return
-      const hurry = reason === 'SIGINT' ? 'press Ctrl-C again to quit at once' : 'a second signal quits at once'
-      if (!this.#isClosing) this.#display.print(`aborting the plan; ${hurry}`)
+      if (!this.#isClosing) this.#display.print(describeAborting(reason))
       this.#commands.cancel()
       abort.abort(stopRequest(reason))
       void this.#tellAwaited()
@@ -193,8 +192,7 @@ class Session {
       onOverruled: (sequence) => this.#goBack(sequence),
       onSilent: (names) => {
         this.#isOutOfReach = true
-        const why = children?.areAll ? 'stalled, or this machine is overloaded' : 'overloaded, or the network is down'
-        this.#display.print(`no answer from ${someOf(names)} (${why}); still trying`)
+        this.#display.print(describeSilence(this.#options, names))
       },
       onWaiting: (name) =>
         this.#display.print(`${name} is still running the plan; waiting for the results of its group`),
@@ -292,7 +290,7 @@ class Session {
       case 'members':
         return this.#show(withMembers(this.#view, document))
       case 'other_release':
-        return this.#tellRelease(document)
+        return this.#tellRelease(describeOtherRelease(document))
       case 'digest':
         return this.#show(withDigest(this.#view, document.digest))
       case 'progress':
@@ -320,14 +318,9 @@ class Session {
     return this.#options.names === undefined && !this.#options.detach
   }
 
-  /** On a terminal, the live block shows that a line has started. Only a run on hosts needs its ID, for `--attach`. */
   #tellAccepted(names: readonly string[] | undefined): void {
-    const { runId, noted } = this.#options
-    const { line, agentsOn } = noted?.note.origin ?? {}
-    if (line !== undefined && agentsOn === 'this machine' && canRedraw(process.stderr)) return
-
-    const where = names === undefined || agentsOn === 'this machine' ? '' : ` on ${someOf(names)}`
-    this.#display.print(`Started${where} (run ${runId}${this.#accepted === 1 ? '' : `, plan ${this.#accepted}`}).`)
+    const line = describeAccepted(this.#options, this.#accepted, names)
+    if (line !== null) this.#display.print(line)
   }
 
   #takeProgress({ peer, sequence, progress }: Extract<NodeDocument, { type: 'progress' }>): void {
@@ -365,8 +358,7 @@ class Session {
     if (lines.length > 0) this.#display.print(lines.join('\n'))
   }
 
-  #tellRelease({ name, version }: { readonly name: string; readonly version: string }): void {
-    const line = `${name} runs Paceline ${printable(version)}, so it can't come back: install the version of the other agents there`
+  #tellRelease(line: string): void {
     if (!this.#toldReleases.has(line)) this.#tell(line)
     this.#toldReleases.add(line)
   }
@@ -523,16 +515,8 @@ class Session {
     switch (end.kind) {
       case 'accepted':
         return { ...nothing, status: 'accepted', reason: '', exit: 0 }
-      case 'rejected': {
-        const { outcome } = end
-        if (outcome.status === 'refused') {
-          const reason = await explainRefusal(this.#options, outcome)
-          return { ...nothing, status: 'rejected', reason, exit: 1 }
-        }
-        const what = outcome.plan === null ? outcome.detail : `busy with plan ${outcome.plan.number}`
-        const reason = `the run is ${what}; see "paceline status", and submit again once it has ended`
-        return { ...nothing, status: 'rejected', reason, exit: 4 }
-      }
+      case 'rejected':
+        return { ...nothing, status: 'rejected', ...(await explainRejection(this.#options, end.outcome)) }
       case 'error':
         throw new PacelineError(end.code, end.message, { exitCode: end.exit })
       case 'lost': {

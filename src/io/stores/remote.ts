@@ -1,5 +1,6 @@
 /** The access to object storage. The code of a service is only loaded when needed, because most plans use files. */
 
+import { addAbortListener } from 'node:events'
 import { codeOf, IoError, messageOf, orElse } from '../../shared/io-errors.ts'
 import { type RemoteScheme, SERVICES, type ServiceTraits } from '../../shared/schemes.ts'
 import { isRemote } from '../../shared/uri.ts'
@@ -27,6 +28,8 @@ const CLIENTS: Readonly<Record<RemoteScheme, () => Promise<{ readonly service: S
 
 /** For one request of a validation. */
 const PROBE_MS = 10_000
+/** Less than the time for which an abort waits for an agent's report. */
+const CANCELLED_PROBE_MS = 3000
 
 /** One entry for each service and set of credentials. Plain data, which is only passed to lane threads. */
 export type RemoteSettings = readonly {
@@ -304,9 +307,16 @@ export class RemoteProbe {
     const { probeWrites } = await import('./http/probe.ts')
     await this.createBucket(folder)
     let probed: ProbedWrites = { kept: null, isVersioned: false }
-    await this.#visit(folder, async (store) => {
+    const probe = async (store: HttpStore): Promise<void> => {
+      this.#signal.throwIfAborted()
       if (probed.kept === null) probed = await probeWrites(store, name)
+    }
+    // No cleanup knows the probe, so a cancelled one gets time to delete itself.
+    const overdue = new AbortController()
+    using _listener = addAbortListener(this.#signal, () => {
+      setTimeout(() => overdue.abort(this.#signal.reason), CANCELLED_PROBE_MS).unref()
     })
+    await this.#visit(folder, probe, overdue.signal)
     return probed
   }
 
@@ -328,14 +338,14 @@ export class RemoteProbe {
     await this.#visit(folder, (store) => provideBucket(store, (note) => this.notes.push(note)))
   }
 
-  async #visit(folder: string, action: (store: HttpStore) => Promise<void>): Promise<void> {
+  async #visit(folder: string, action: (store: HttpStore) => Promise<void>, signal = this.#signal): Promise<void> {
     const key = JSON.stringify([remoteSchemeOf(folder), credentialsIn(this.#options, folder)])
     const reading = (): Promise<RemoteSettings> => settingsFor([folder], this.#access, this.#options)
     const settings = this.#settings.get(key) ?? (await within(Number.POSITIVE_INFINITY, reading(), this.#signal))
     this.#settings.set(key, settings)
     for (const one of settings) {
       const persistence = new Persistence({ limitMs: PROBE_MS, isLimitFixed: true })
-      const remote = await openRemote([one], { persistence, timeoutMs: this.#timeoutMs, signal: this.#signal })
+      const remote = await openRemote([one], { persistence, timeoutMs: this.#timeoutMs, signal })
       try {
         await action(remote.open(folder))
       } catch (error) {

@@ -44,6 +44,4 @@ export interface PeersParts {
   readonly gate: Gate
   readonly book: AddressBook
   readonly secret: Uint8Array
-  /** As in `MeshOptions`. */
-  readonly isAfterCutOff?: boolean
 }

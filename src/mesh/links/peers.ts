@@ -52,7 +52,6 @@ export class Peers {
   readonly #gate: Gate
   readonly where: Whereabouts
   readonly #self: SelfInfo
-  readonly #isAfterCutOff: boolean
   readonly #events: PeersEvents
   readonly #records = new Records()
   readonly #dialer: Dialer
@@ -69,12 +68,11 @@ export class Peers {
   fellows: ReadonlySet<string> = new Set()
   #closed = false
 
-  constructor({ node, gate, book, secret, isAfterCutOff = false }: PeersParts, self: SelfInfo, events: PeersEvents) {
+  constructor({ node, gate, book, secret }: PeersParts, self: SelfInfo, events: PeersEvents) {
     this.#node = node
     this.#gate = gate
     this.where = new Whereabouts({ node, book })
     this.#self = self
-    this.#isAfterCutOff = isAfterCutOff
     this.#events = events
     const onUnreached = ({ info }: PeerRecord, address: string, why: Unreached) =>
       events.onUnreached?.(address, why, info?.name)
@@ -411,7 +409,6 @@ export class Peers {
       type: 'hello',
       ...this.identity(),
       ...this.where.told(),
-      ...(this.#isAfterCutOff && { isAfterCutOff: true }),
     }
   }
 

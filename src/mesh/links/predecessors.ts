@@ -22,7 +22,6 @@ export async function dropPredecessors(record: PeerRecord, hello: Hello, parts: 
   const { records, where, onEvidence, reach, hangUp } = parts
   for (const old of [...records.all()]) {
     if (old === record || old.info === undefined || old.info.name !== hello.name) continue
-    if (hello.isAfterCutOff) onEvidence(old.info, { kind: 'running', msAgo: 0 })
     if (where.hasTakenOver(record, old.addrs)) onEvidence(old.info, { kind: 'gone' })
 
     if (!old.up || !where.areOnOneHost(old.id, record.id)) continue

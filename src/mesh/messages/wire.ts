@@ -47,8 +47,6 @@ const hello = z.strictObject({
   addrs: z.array(address).max(limits.addressesMax),
   /** Those of `addrs` on networks that the sender's --listen or --join has named. */
   named: z.array(address).max(limits.addressesMax).exactOptional(),
-  /** As in `MeshOptions`. */
-  isAfterCutOff: z.literal(true).exactOptional(),
 })
 
 export type Hello = z.infer<typeof hello>

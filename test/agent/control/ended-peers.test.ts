@@ -8,7 +8,7 @@ import { type AgentView, newPlanView } from '../../../src/agent/control/progress
 import { serveClients } from '../../../src/agent/control/serve-clients.ts'
 import { World } from '../../mesh/helpers.ts'
 
-it('agents hear of the end of a process that the launcher has started, and when it last ran', async () => {
+it('agents hear of the end of a process that the launcher has started, and when it exited', async () => {
   await using world = await World.create()
   const { mesh } = await world.peer('a')
   const client = await world.peer('client', { role: 'client', join: mesh.addrs() })
@@ -17,7 +17,8 @@ it('agents hear of the end of a process that the launcher has started, and when 
   vi.spyOn(mesh, 'status').mockReturnValue(status)
 
   const told: string[] = []
-  mesh.noteEvidence = ({ peer }, { kind }) => void told.push(`${peer} ${kind}`)
+  mesh.noteEvidence = ({ peer }, evidence) =>
+    void told.push(`${peer} ${evidence.kind === 'gone' && evidence.msAgo !== undefined ? 'exited' : evidence.kind}`)
   const unused = { untilWritten: vi.fn(), onCommands: vi.fn(), onRefused: vi.fn(), onDefect: vi.fn() }
   serveClients({ mesh, feed: new PlanFeed('a', () => null), version: '', runtime: '', ...unused })
   await waitForAgent(client.mesh, 60_000)
@@ -28,22 +29,20 @@ it('agents hear of the end of a process that the launcher has started, and when 
 
   see('exited', 'dead')
   await ended.exited('b')
-  expect(told.splice(0)).toEqual(['exited running', 'exited gone'])
-  await ended.replaced('b')
-  expect(told.splice(0)).toEqual(['exited running', 'exited gone'])
+  expect(told.splice(0)).toEqual(['exited exited'])
+  await ended.replaced('b', true)
+  expect(told.splice(0)).toEqual(['exited exited'])
 
-  // A new leader may call it working for a moment.
+  // Only a scheduler says that its pod is gone.
   see('working', 'dead')
-  ended.foundWorking('b')
-  see('working', 'working')
-  await ended.replaced('b')
-  expect(told.splice(0)).toEqual(['working running', 'working gone'])
+  await ended.replaced('b', false)
+  expect(told).toEqual([])
 
   see('b1', 'dead')
-  await ended.replaced('b')
+  await ended.replaced('b', true)
   expect(told.splice(0)).toEqual(['b1 gone'])
 
   for (const peer of ['b1', 'b2', 'spare']) see(peer, 'working')
   await ended.exited('b')
-  expect(told).toEqual(['b2 running', 'b2 gone'])
+  expect(told).toEqual(['b2 exited'])
 })

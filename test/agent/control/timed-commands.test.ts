@@ -84,6 +84,7 @@ it.each([
 ])('while no agent answers, a command %s', async (_, earlier, sleptMs, exitCode) => {
   const contact = contactThatSays('unknown')
   const { commands, outcome } = begun('100ms', "'true'", contact, earlier)
+  commands.onNotice = vi.fn()
   commands.progressed(1, { seconds: 0.2 })
   contact.isCurrent = false
   vi.setSystemTime(Date.now() + sleptMs)
@@ -91,6 +92,8 @@ it.each([
   await setImmediate()
   commands.viewed({ sequence: 1, agents: [] })
   expect(await outcome()).toMatchObject({ exitCode })
+  const notices = exitCode === null ? [] : [[expect.stringContaining('the plan may have been aborted')]]
+  expect(vi.mocked(commands.onNotice).mock.calls).toEqual(notices)
 })
 
 it('starts no command after its duration if a nap was too short to break the contact', async () => {

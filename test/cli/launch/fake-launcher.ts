@@ -19,6 +19,8 @@ export class FakeLauncher implements Launcher {
   readonly site = { kind: 'kubernetes', context: null, namespace: 'bench' } as const
   readonly #folder: string
   readonly #fault: Fault | null
+  readonly #hosts: FakeHost[] = []
+  readonly #cutOff = new Set<string>()
   steps = 0
   gone: readonly string[] = []
   why: string | null = null
@@ -55,7 +57,15 @@ export class FakeLauncher implements Launcher {
     if (this.gone.includes(target)) throw new Error(`${target} is gone`)
     mkdirSync(home, { recursive: true })
     if (target === TARGETS[0]) return new FakeHost(target, home, () => null)
-    return this.#answer(new FakeHost(target, home, () => this.#step()))
+    const host = new FakeHost(target, home, () => (this.#cutOff.has(target) ? 'silent' : this.#step()))
+    this.#hosts.push(host)
+    return this.#answer(host)
+  }
+
+  /** Breaks the connections to the second host, which answers no more. */
+  cutOff(target: string): void {
+    this.#cutOff.add(target)
+    for (const host of this.#hosts) if (host.target === target) host.breakConnections()
   }
 
   async goneOf(targets: readonly string[]): Promise<readonly string[]> {
@@ -81,6 +91,7 @@ export class FakeLauncher implements Launcher {
 const SHELLS = { whole: 'umask 022; exec "$@"', lost: '"$@" | head -c 12; exit 255', silent: 'exit 255' }
 
 export class FakeHost extends Host {
+  readonly #children: ChildProcess[] = []
   readonly #env: NodeJS.ProcessEnv
   readonly #fault: () => Fault['kind'] | null
 
@@ -91,7 +102,14 @@ export class FakeHost extends Host {
   }
 
   protected spawn(words: readonly string[]): ChildProcess {
-    return spawn('sh', ['-c', SHELLS[this.#fault() ?? 'whole'], 'sh', ...words], { env: this.#env })
+    const child = spawn('sh', ['-c', SHELLS[this.#fault() ?? 'whole'], 'sh', ...words], { env: this.#env })
+    this.#children.push(child)
+    return child
+  }
+
+  /** Ends all scripts without an exit code. */
+  breakConnections(): void {
+    for (const child of this.#children) child.kill('SIGKILL')
   }
 
   isDisconnect(code: number): boolean {

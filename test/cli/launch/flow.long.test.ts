@@ -19,6 +19,7 @@ import type { Options } from '../../../src/cli/arguments/command-table.ts'
 import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { runOnPeers } from '../../../src/cli/launch/flow.ts'
 import { sayAftermath } from '../../../src/cli/launch/leave-and-tell.ts'
+import { LooseEnds } from '../../../src/cli/launch/loose-ends.ts'
 import { attachWith } from '../../../src/cli/launch/remote/attach-hosts.ts'
 import { programFor } from '../../../src/cli/launch/remote/program.ts'
 import { findPeers } from '../../../src/cli/launch/remote/remote-peer.ts'
@@ -253,6 +254,21 @@ it('a host that is gone is not kept, and the end says why it is gone', async () 
   Object.assign(launcher, { why: 'The pod was evicted' })
   const end = await start(launcher, { end: LOST, meanwhile: () => Object.assign(launcher, { gone: ['agent-2'] }) })
   expect([end?.reason, launcher.kept]).toEqual(['lost all peers. The pod was evicted', ['agent-1']])
+})
+
+it('the agent of a pod that is gone may still be working, unlike one whose host has stopped it', async () => {
+  const launcher = new FakeLauncher(folder)
+  const mayStillWork = TARGETS.map((agent) => ({ agent, until: null }))
+  const summary = { ...(await readSummary(SAMPLE)), status: 'aborted', mayStillWork } as const
+  const noted = vi.spyOn(LooseEnds.prototype, 'noteStopped')
+  // As with `kubectl delete --force`: the connection breaks, and no exit code arrives.
+  const deletePod = () => {
+    launcher.gone = ['agent-2']
+    launcher.cutOff('agent-2')
+  }
+
+  await start(launcher, { end: { status: 'aborted', exit: 1, isWhole: true, summary }, meanwhile: deletePod })
+  expect(new Set(noted.mock.calls.flat())).toEqual(new Set(['agent-1']))
 })
 
 it('--attach removes and releases nothing while a silent host may still work on the plan', async () => {

@@ -14,7 +14,7 @@ it('hosts may stop one after another, and only a silent one is kept', async () =
     (seconds): PeerToLeave => ({
       target: `after-${seconds}`,
       agent: `after-${seconds}`,
-      stop: () => new Promise<void>((resolve) => setTimeout(resolve, 1000 * seconds)),
+      stop: () => new Promise<boolean>((resolve) => setTimeout(resolve, 1000 * seconds, true)),
       hasResults: async () => 'no',
       fetch: async () => {},
       resultFolders: async () => [],

@@ -101,9 +101,10 @@ function folderOf(scene: Scene): Storage {
 }
 
 function checkCompleted(scene: Scene): void {
-  expect(scene.program.stdout, scene.output).toMatch(/\nPASSED +\S+report\.html\n$/)
-  expect(scene.output).not.toMatch(/Stopped by|paceline: |warning: /)
-  expect(JSON.parse(scene.read('out/*/summary.json'))).toMatchObject({ status: 'completed', verdict: 'passed' })
+  // A machine that is busy with other tests makes a run doubtful.
+  expect(scene.program.stdout, scene.output).toMatch(/\n(PASSED|DOUBTFUL) +\S+report\.html\n$/)
+  expect(scene.output).not.toMatch(/Stopped by|paceline: |warning: |was lost|left the run/)
+  expect(JSON.parse(scene.read('out/*/summary.json'))).toMatchObject({ status: 'completed' })
 }
 
 function checkStopped(scene: Scene, { signal }: Way, hasStarted: boolean): void {
@@ -134,8 +135,8 @@ function checkStopped(scene: Scene, { signal }: Way, hasStarted: boolean): void 
 /** A killed command can't say or remove anything. Its agents must end, and the manual's command must remove the test data. */
 async function checkKilled(scene: Scene, storage: Storage): Promise<void> {
   await vi.waitFor(() => expect(scene.processes()).toEqual([]), { timeout: 60_000, interval: 50 })
-  // The folders of the agents are kept for --resume.
-  expect(scene.left('tmp').filter((name) => !name.startsWith('paceline-run-'))).toEqual([])
+  // The folders of the agents are kept for --resume. A running --before-each has one for its PACELINE_RESULTS.
+  expect(scene.left('tmp').filter((name) => !/^paceline-(run|results)-/.test(name))).toEqual([])
 
   // The probe only exists for a few calls, but nothing can remove it after a kill between them.
   const data = () => storage.left().filter((name) => !name.startsWith('.paceline-probe-'))

@@ -17,7 +17,8 @@ const inTurn = (shift: number) =>
   MOMENTS.map((moment, at) => ({ moment, way: CAUGHT[(at + shift) % CAUGHT.length] ?? WAYS[0] }))
 
 describe.skipIf(process.platform !== 'linux')('a load', () => {
-  it.skipIf(!hasDeno).each(inTurn(0))('on Deno: $way.name at $moment.name', async ({ moment, way }) => {
+  // Deno catches the signals itself, so nothing shows its first instruction.
+  it.skipIf(!hasDeno).each(inTurn(0).slice(1))('on Deno: $way.name at $moment.name', async ({ moment, way }) => {
     await using scene = new Scene(runtimeCommand({ runtime: 'deno' }))
     await stopAt(scene, moment, way)
   })
@@ -42,7 +43,7 @@ describe.skipIf(process.platform !== 'linux').each(hasDeno ? (['node', 'deno'] a
   'on %s',
   (runtime) => {
     const NODE_MOMENTS = {
-      'its first instruction': (scene: Scene) => scene.catchesSignals(),
+      ...(runtime === 'node' && { 'its first instruction': (scene: Scene) => scene.catchesSignals() }),
       'its check of --out': (scene: Scene) => scene.hasSeen('data/'),
       'its first event': (scene: Scene) => scene.output.includes('node.listening'),
     }

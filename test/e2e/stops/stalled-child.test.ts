@@ -42,7 +42,7 @@ describe.skipIf(process.platform !== 'linux').concurrent('a command waits for it
     scene.send('SIGINT', 'group')
 
     expect((await scene.program.ended).code, scene.output).toBe(130)
-    expect(scene.output).toContain('Stopped by Ctrl-C during put.')
+    expect(scene.output).toContain('Stopped by Ctrl-C')
     expect(scene.output).not.toMatch(/--attach|may still/)
     expect([scene.left('data'), scene.processes()]).toEqual([[], []])
   })

@@ -33,7 +33,13 @@ export const liesOfEnds: readonly Mutation[] = [
   },
   {
     name: "a minority ignores the launcher's word",
-    edits: [edit('leadership/ended.ts', "case 'gone':\n      noteProof(step, id)\n", "case 'gone':\n")],
+    edits: [
+      edit(
+        'leadership/ended.ts',
+        '  else noteProof(step, id)\n',
+        "  else if (evidence.kind === 'folder') noteProof(step, id)\n",
+      ),
+    ],
     withEnds: true,
   },
   {

@@ -223,7 +223,7 @@ function toLeave(peers: LocalPeers, name: string): PeerToLeave {
   return {
     target: name,
     agent: name,
-    stop: async () => {},
+    stop: async () => true,
     hasResults: async () => ((await peers.resultsOf(name)).length > 0 ? 'yes' : 'no'),
     fetch: (dir) =>
       copyOwnFiles(peers, name, dir).catch((error: unknown) => {

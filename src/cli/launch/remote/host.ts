@@ -50,8 +50,8 @@ export abstract class Host {
   /** Runs a program on the host, in its own session: the peers must be told about Ctrl-C before they end. */
   protected abstract spawn(words: readonly string[]): Script
 
-  /** Whether this exit code of `spawn` means that the connection failed, so that the program may still run. */
-  abstract isDisconnect(code: number): boolean
+  /** Whether this exit code of `spawn` means that the connection failed, so that the program may still run. `stderr`: its messages. */
+  abstract isDisconnect(code: number, stderr?: string): boolean
 
   /** A multiaddr at which this machine reaches that port of the host. */
   abstract reach(port: number): Promise<string>

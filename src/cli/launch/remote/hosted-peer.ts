@@ -1,5 +1,6 @@
 /** What a command knows about the peer of one agent, whichever command has started it. */
 
+import { EXIT_DATA_LOST, EXIT_EXPECTATION_NOT_MET, EXIT_OF_STATUS } from '../../../shared/exit-codes.ts'
 import { atMost } from '../../../shared/system/at-most.ts'
 import type { Launcher } from './launcher.ts'
 import type { Watched } from './lookout.ts'
@@ -8,6 +9,13 @@ import { lookAt, type PeerFolder, type PeerState, type RemotePeer, stopOnHost } 
 /** kubectl may wait forever for a server that has fallen silent. Slurm may need 40 s at the end of a job. */
 const LOOK_MS = 60_000
 const GONE_MS = 10_000
+/** The codes with which a node exits after an end that its group has decided. */
+const EXITS_AFTER_DECISION: readonly number[] = [
+  EXIT_OF_STATUS.completed,
+  EXIT_OF_STATUS.aborted,
+  EXIT_EXPECTATION_NOT_MET,
+  EXIT_DATA_LOST,
+]
 
 /** Tracks the state of one agent's process on a host, by looking at its folder there, and can stop that process. */
 export class HostedPeer implements Watched {
@@ -22,6 +30,7 @@ export class HostedPeer implements Watched {
   /** The last one that its host has told. */
   #pulse: number | null = null
   #hasSamePulse = false
+  #isEndedOnHost = false
 
   constructor(at: PeerFolder, launcher: Launcher, process: RemotePeer | null = null) {
     this.#at = at
@@ -38,10 +47,17 @@ export class HostedPeer implements Watched {
   }
 
   /**
-   * The peer's state at the last look. An exit code counts without an answer, because the nodes of a Slurm job that has ended give none.
+   * The peer's state at the last look. An exit code counts without an answer, because the nodes of a Slurm job that has ended give none. But
+   * if a connection only works toward this machine, the code of a finished plan arrives too, and only the host knows that plan's end.
    */
   get state(): PeerState {
-    return this.#answer === 'unknown' && this.#process?.hasEnded === true ? 'ended' : this.#answer
+    const code = this.#process?.exitCode ?? null
+    return this.#answer === 'unknown' && code !== null && !EXITS_AFTER_DECISION.includes(code) ? 'ended' : this.#answer
+  }
+
+  /** Whether its exit code or its host says that the process has ended. A pod that is gone may still run on a node that is cut off. */
+  get hasEnded(): boolean {
+    return this.#process?.hasEnded === true || this.#isEndedOnHost
   }
 
   /** Its host has answered the last look, and still had the folder. */
@@ -59,6 +75,7 @@ export class HostedPeer implements Watched {
     this.#process = process
     this.#answer = 'unknown'
     this.#wasSeen = false
+    this.#isEndedOnHost = false
   }
 
   async look(): Promise<PeerState> {
@@ -66,6 +83,7 @@ export class HostedPeer implements Watched {
     if (seen === 'late' || seen.state === 'unknown') this.#answer = (await this.#isHostGone()) ? 'gone' : 'unknown'
     else {
       this.#answer = seen.state
+      this.#isEndedOnHost = (seen.state === 'ended' && !seen.isPresumed) || seen.state === 'gone'
       this.#hasSamePulse = seen.pulse !== null && seen.pulse === this.#pulse
       this.#pulse = seen.pulse
     }
@@ -88,11 +106,13 @@ export class HostedPeer implements Watched {
     return this.#at.host.refusal !== null
   }
 
-  /** Stops the peer. Resolves to false if it may still run. */
+  /** Stops the peer. Resolves to false if that has failed. Only `hasEnded` says whether its end is proved. */
   async stop(): Promise<boolean> {
     // After a break, the connection of its start may hang without a word.
-    const isStopped = await (this.#process === null || this.#wasSeen ? stopOnHost(this.#at) : this.#process.stop())
+    const first = await (this.#process === null || this.#wasSeen ? stopOnHost(this.#at) : this.#process.stop())
     // The first attempt may have got a connection that was about to fail.
-    return isStopped || (await stopOnHost(this.#at))
+    const stopped = first === 'no' ? await stopOnHost(this.#at) : first
+    this.#isEndedOnHost ||= stopped === 'yes'
+    return stopped !== 'no'
   }
 }

@@ -139,16 +139,15 @@ export class HostedRun {
   keepPeers(agents: readonly HostedAgent[], options: Omit<RestartOptions, 'launcher' | 'isInTouch'>): void {
     const { launcher } = this.#options
     const isInTouch = () => this.#lookout.isInTouch
-    const onWorking = (agent: string) => this.#ended?.foundWorking(agent)
-    this.#restarts ??= new Restarts(agents, { ...options, launcher, isInTouch, onWorking }, (peer) => this.#adopt(peer))
+    this.#restarts ??= new Restarts(agents, { ...options, launcher, isInTouch }, this.#adopt.bind(this))
   }
 
-  #adopt(process: RemotePeer): void {
+  #adopt(process: RemotePeer, isOnSameHost: boolean): void {
     const known = this.#peers.find(({ at }) => at.name === process.at.name)
     if (known === undefined) this.#peers.push(new HostedPeer(process.at, this.#options.launcher, process))
     else known.replaceWith(process)
 
-    void this.#ended?.replaced(process.at.name)
+    void this.#ended?.replaced(process.at.name, isOnSameHost)
     void this.#tellExit(process)
   }
 
@@ -185,11 +184,7 @@ export class HostedRun {
     // A host without power is as silent as one that is cut off. `best_effort` waits for neither.
     const silent = heard.status === 'quorum_lost' ? this.#silent() : []
     const working = this.#peers.filter(({ state }) => state === 'working').map(({ target }) => target)
-    // If a connection only works toward this machine, an exit code may arrive without an answer. That peer may have finished the plan.
-    const unread = this.#peers
-      .filter(({ state, hasFiles }) => state === 'ended' && !hasFiles)
-      .map(({ target }) => target)
-    const others = [...working, ...silent, ...(silent.length > 0 ? unread : [])].sort()
+    const others = [...working, ...silent].sort()
     if (others.length < GROUP_MIN) return false
 
     const limit = `up to ${GIVE_UP_MS / 60_000} minutes without an answer`
@@ -276,8 +271,8 @@ export class HostedRun {
     const peers = this.#peers.filter((peer) => peer.isToLeave)
     const silent = this.#silent().filter((target) => !peers.some((peer) => peer.target === target))
     const vanished = this.#peers.filter(({ state }) => state === 'gone').map(({ at }) => at.folder)
-    for (const { at, state } of this.#peers) {
-      if (state === 'ended' || state === 'gone') leaving.looseEnds?.noteStopped(at.name)
+    for (const { at, hasEnded } of this.#peers) {
+      if (hasEnded) leaving.looseEnds?.noteStopped(at.name)
     }
     const { runId } = this.#options
     await forgetPeers(runId, vanished, [])

@@ -33,7 +33,9 @@ export interface RunOnHosts {
 
 export interface HostPeer {
   readonly at: PeerFolder
-  /** Resolves to false if it may still run. */
+  /** Its end is proved. */
+  readonly hasEnded: boolean
+  /** Resolves to false if that has failed. */
   stop(): Promise<boolean>
 }
 
@@ -77,6 +79,7 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
           )
         stopped.add(host.target)
         if (!removesLast) await removeOwn(host)
+        return peer.hasEnded
       },
       hasResults: () => hasResults(at),
       fetch: (dir) => twice(() => fetchOwnFiles(at, dir, leaving)),
@@ -95,9 +98,6 @@ export async function leaveHosts(all: readonly HostPeer[], run: RunOnHosts, leav
   }
   warnings.tell()
   const gone = left.length === 0 ? [] : await launcher.goneOf(left)
-  for (const { at } of all) {
-    if ([...gone, ...run.gone].includes(at.host.target)) leaving.looseEnds?.noteStopped(at.name)
-  }
   const kept = left.filter((target) => !gone.includes(target))
   const targets = peers.map(({ at }) => at.host.target)
   await launcher.release(kept)

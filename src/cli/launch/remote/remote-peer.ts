@@ -78,10 +78,25 @@ is_alive() {
 }
 `
 
-/** Asks the program to leave, then kills it, and prints "alive" if even that failed. */
+/** Defines `last_event`, which reads a log. A peer that was cut off may be accepted again after it has finished, so its last event counts. */
+export const LAST_EVENT = `
+last_event() { grep -E '"event":"(plan.accepted|run.finished)"' | tail -n 1; }
+`
+
+/**
+ * Defines `is_presumed FOLDER`, which tells whether only Slurm says that a working peer has ended. The script then runs on another machine,
+ * and the peer may still run on a node that is cut off.
+ */
+const IS_PRESUMED = `
+${LAST_EVENT}
+is_presumed() { [ -n "$every_host" ] && cat "$1/log.jsonl" 2> /dev/null | last_event | grep -q plan.accepted; }
+`
+
+/** Asks the program to leave, then kills it. Prints nothing if it has ended, and otherwise "presumed" or "alive". */
 const LEAVE = `
 ${IS_ALIVE}
-is_alive "$1" || exit 0
+${IS_PRESUMED}
+is_alive "$1" || { ! is_presumed "$1" || echo presumed; exit 0; }
 for signal in TERM KILL; do
   kill -s $signal "$pid" 2> /dev/null
   tries=0
@@ -100,23 +115,18 @@ ${IS_ALIVE}
 ! is_alive "$1" || kill -s ${KILLED_SIGNAL.replace('SIG', '')} "$pid"
 `
 
-/** Defines `last_event`, which reads a log. A peer that was cut off may be accepted again after it has finished, so its last event counts. */
-export const LAST_EVENT = `
-last_event() { grep -E '"event":"(plan.accepted|run.finished)"' | tail -n 1; }
-`
-
 /** The shell's pattern for the event of an end on which the group has agreed. */
 export const DECIDED = `*'"status":"completed"'*'"unilateral":false'* | *'"status":"aborted"'*'"unilateral":false'*`
 
 /** Prints a `Look`. */
 const STATE = `
 ${IS_ALIVE}
-${LAST_EVENT}
+${IS_PRESUMED}
 [ -d "$1" ] || { echo gone; exit; }
 if is_alive "$1"; then life=alive; else life=ended; fi
 case $life$(last_event < "$1/log.jsonl") in
   ${DECIDED}) echo decided;;
-  ended*) echo ended;;
+  ended*) if is_presumed "$1"; then echo ended presumed; else echo ended; fi;;
   *'"event":"plan.accepted"'*) echo working $(grep -s ^voluntary_ctxt_switches "/proc/$pid/status" | cut -f 2);;
   *) echo idle;;
 esac
@@ -261,19 +271,26 @@ export interface PeerInput {
   readonly ownFolders: readonly string[]
 }
 
+const COMPLAINT_CHARS_MAX = 1000
+
 /** Starts one agent's process on a host, sends it the key and signs of life through its standard input, and notices when it ends. */
 export class RemotePeer {
   readonly at: PeerFolder
   readonly #child: Script
   readonly #ended: Promise<number | null>
   readonly #signs: NodeJS.Timeout
-  #hasEnded = false
+  #exitCode: number | null = null
+  /** The end of what ssh, srun or kubectl has printed. The agent's own errors go into a file. */
+  #complaints = ''
 
   /** `words`: the program with its arguments. */
   constructor(at: PeerFolder, words: readonly string[], { secret, started, environment, ownFolders }: PeerInput) {
     this.at = at
     this.#child = at.host.start(START, [at.folder, ...words])
     this.#child.stdin?.on('error', () => {})
+    this.#child.stderr?.on('data', (text) => {
+      this.#complaints = `${this.#complaints}${text}`.slice(-COMPLAINT_CHARS_MAX)
+    })
     const settings = Object.entries(environment).map(([name, value = '']) => `${name}=${escapedLine(value)}\n`)
     this.#child.stdin?.write(`${secret}${started}\n${settings.join('')}\n${HERE}\n`)
     for (const folder of ownFolders) this.#child.stdin?.write(`${OWNS}${JSON.stringify(folder)}\n`)
@@ -282,15 +299,20 @@ export class RemotePeer {
       this.#child.once('error', () => resolve(null))
       this.#child.once('close', resolve)
     })
-    void this.isCutOff().then((isCutOff) => {
+    void this.isCutOff().then(async (isCutOff) => {
       clearInterval(this.#signs)
-      this.#hasEnded = !isCutOff
+      if (!isCutOff) this.#exitCode = await this.#ended
     })
   }
 
   /** Its exit code has arrived. */
   get hasEnded(): boolean {
-    return this.#hasEnded
+    return this.#exitCode !== null
+  }
+
+  /** Null while it runs, and if its connection has failed. */
+  get exitCode(): number | null {
+    return this.#exitCode
   }
 
   /** Resolves if it ends, with its error messages. */
@@ -307,7 +329,7 @@ export class RemotePeer {
   /** Resolves once it has ended: to true if that isn't known, because the connection failed. */
   async isCutOff(): Promise<boolean> {
     const code = await this.#ended
-    return code === null || this.at.host.isDisconnect(code)
+    return code === null || this.at.host.isDisconnect(code, this.#complaints)
   }
 
   /** For a peer that has ended: after a power cut, its connection may stay open without a word. */
@@ -316,17 +338,22 @@ export class RemotePeer {
     this.#child.kill()
   }
 
-  /** Asks it to leave. Resolves to false if it may still run. */
-  async stop(): Promise<boolean> {
+  /** Asks it to leave. */
+  async stop(): Promise<Stopped> {
     clearInterval(this.#signs)
     this.#child.stdin?.end(`${STOP}\n`)
-    return (await atMost(LEAVE_MS, this.isCutOff())) === false || (await stopOnHost(this.at))
+    return (await atMost(LEAVE_MS, this.isCutOff())) === false ? 'yes' : await stopOnHost(this.at)
   }
 }
 
-/** Stops a peer's process on its host with SIGTERM, and then SIGKILL. Returns false if it can't be ended, or its host can't be reached. */
-export async function stopOnHost({ host, folder }: PeerFolder): Promise<boolean> {
-  return (await ask(host, LEAVE, folder)) === ''
+/** Whether a peer has ended. `presumed`: only Slurm says so. `no`: it can't be ended, or its host can't be reached. */
+export type Stopped = 'yes' | 'presumed' | 'no'
+
+/** Stops a peer's process on its host with SIGTERM, and then SIGKILL. */
+export async function stopOnHost({ host, folder }: PeerFolder): Promise<Stopped> {
+  const answer = await ask(host, LEAVE, folder)
+  if (answer === '') return 'yes'
+  return answer === 'presumed' ? answer : 'no'
 }
 
 /**
@@ -349,12 +376,18 @@ export interface Look {
   readonly state: PeerState
   /** How often the main thread of a working peer has waited for an event. Null if the kernel doesn't count that. */
   readonly pulse: number | null
+  /** Only Slurm says that it has `ended`. */
+  readonly isPresumed: boolean
 }
 
 /** Asks a host for the state of its peer. The state is `unknown` if the host doesn't answer. */
 export async function lookAt({ host, folder }: PeerFolder): Promise<Look> {
-  const [word, pulse] = ((await ask(host, STATE, folder)) ?? '').split(' ')
-  return { state: PEER_STATES.find((state) => state === word) ?? 'unknown', pulse: Number(pulse) || null }
+  const [word, detail] = ((await ask(host, STATE, folder)) ?? '').split(' ')
+  return {
+    state: PEER_STATES.find((state) => state === word) ?? 'unknown',
+    pulse: Number(detail) || null,
+    isPresumed: detail === 'presumed',
+  }
 }
 
 /**

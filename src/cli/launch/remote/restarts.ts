@@ -53,14 +53,12 @@ export interface RestartOptions {
   readonly pauseMs?: number | null
   /** False while the command hears no agent. It is probably offline itself then, or the plan has ended. */
   readonly isInTouch: () => boolean
-  /** The mesh misses this agent's peer, but it works on its host. */
-  readonly onWorking?: (agent: string) => void
 }
 
 /** Watches the agents of a plan with `rejoin`, and starts a new peer for each lost one as soon as its host can run it again. */
 export class Restarts {
   readonly #options: RestartOptions
-  readonly #onPeer: (peer: RemotePeer) => void
+  readonly #onPeer: (peer: RemotePeer, isOnSameHost: boolean) => void
   readonly #needs: Needs
   /** By agent. The peers that started last come first, because the addresses of the others may be outdated. */
   #addresses: ReadonlyMap<string, readonly string[]>
@@ -73,8 +71,12 @@ export class Restarts {
   #listedAt = Number.NEGATIVE_INFINITY
   #isStopped = false
 
-  /** `onPeer` gets each new peer. It has the folder of the one that it replaces. */
-  constructor(agents: readonly HostedAgent[], options: RestartOptions, onPeer: (peer: RemotePeer) => void) {
+  /** `onPeer` gets each new peer. It has the folder of the one that it replaces. `isOnSameHost`: false for a new pod. */
+  constructor(
+    agents: readonly HostedAgent[],
+    options: RestartOptions,
+    onPeer: (peer: RemotePeer, isOnSameHost: boolean) => void,
+  ) {
     this.#options = options
     this.#onPeer = onPeer
     this.#addresses = new Map(agents.map(({ name, atStart }) => [name, atStart.addresses]))
@@ -125,8 +127,8 @@ export class Restarts {
     this.#addresses = new Map([[name, facts.addresses], ...others])
     const byPresence = others.toSorted(([a], [b]) => Number(this.#isThere(b)) - Number(this.#isThere(a)))
     const peer = startPeer(ready, settings, { folder, others: byPresence.slice(0, JOINED_HOSTS).map(([, ips]) => ips) })
-    this.#emptied.delete(target)
-    this.#onPeer(peer)
+    const isOnNewHost = this.#emptied.delete(target)
+    this.#onPeer(peer, !isOnNewHost)
     say(`${target} answers, so its peer starts again`)
     return peer
   }
@@ -206,7 +208,6 @@ export class Restarts {
 
   async #prepare({ target, name, folder, atStart }: HostedAgent, host: Host): Promise<ReadyHost | null> {
     const state = await stateOf({ host, name, folder })
-    if (state === 'working') this.#options.onWorking?.(name)
     // After a power cut the folder may be damaged or gone. The check of the port then shows whether the old peer runs.
     if (['working', 'idle', 'decided'].includes(state)) return null
     const ready = await checkHost({ target, name }, host, this.#needs)

@@ -346,9 +346,9 @@ class SlurmNode extends Host {
     return ['env', ...unset, 'sh', ...this.#shellArguments(this.words(script, args))]
   }
 
-  /** A step never outlives its srun. */
-  isDisconnect(): boolean {
-    return false
+  /** If srun gives up a node that doesn't answer, it prints an error, but exits with 0. */
+  isDisconnect(code: number, stderr = ''): boolean {
+    return code === 0 && /^srun: error: /m.test(stderr)
   }
 
   async reach(port: number): Promise<string> {

@@ -6,10 +6,11 @@ import { Host, type Output, printedBy, type Script } from '../remote/host.ts'
 import { inRanges } from '../remote/host-list.ts'
 import type { Launcher } from '../remote/launcher.ts'
 import { BRIDGE, UNTIL_LISTENING } from './bridge.ts'
+import { routeTo } from './configuration.ts'
 import { Connection, lastSession, newSocketPrefix } from './connection.ts'
 import { LoginError } from './login-error.ts'
 import { Logins } from './logins.ts'
-import { quoted, type Route, routeTo, type SshSettings } from './route.ts'
+import { quoted, type Route, type SshSettings } from './route.ts'
 import { type Request, Session, SSH_FAILED, type Tried } from './session.ts'
 
 export const USUAL_SSH: SshSettings = { user: null, keyFile: null, knownHosts: null }

@@ -9,6 +9,9 @@ import { quoted, type Route, usesAskpass } from './route.ts'
 /** What a login prints if it can't be made safe. */
 export const NO_HELPERS = 'no temp folder on this machine lets ssh run a script'
 
+/** What a login prints if the configuration starts an ssh that can't be made safe. */
+export const UNSAFE_MATCH = 'a Match exec starts ssh through sudo or env -i, where it could send empty passwords'
+
 /** In the folder of the helpers: why a question of ssh got no answer. */
 export const REFUSAL_FILE = 'refusal'
 
@@ -45,9 +48,19 @@ echo && kill -s KILL $PPID
 /**
  * ssh starts each ProxyJump and ProxyCommand as `$SHELL -c "exec COMMAND"`. If that is another ssh, it gets our flags, and loses a -q,
  * which would make a refusal look like a drop. The user's shell then runs it, unless that is the shell of a service account.
+ *
+ * `sudo` and `env -i` remove our variables, so their ssh gets BatchMode, unless it has a source of passwords. A `Match exec` of that kind
+ * is refused instead, because each session runs it again, without this shell.
  */
 const PROXY_SHELL = `#!/bin/sh
 shell=$PACELINE_SHELL
+if printf %s "$2" | grep -Eq '(^|[ /;&|(])(sudo|doas|env +(-i|-|--ignore-environment)) (.*[ /])?ssh '; then
+  case $2 in
+    *[Bb]atch[Mm]ode* | *ASKPASS* | *sshpass*) ;;
+    'exec '*) set -- "$1" "$(printf %s "$2" | sed 's#\\([ /]ssh\\) #\\1 -oBatchMode=yes #')";;
+    *) echo '${UNSAFE_MATCH}' >> "\${0%/*}/${REFUSAL_FILE}"; exit 1;;
+  esac
+fi
 case $2 in 'exec '*) ;; *) SHELL=$shell exec "$shell" "$@";; esac
 case $shell in */false | */nologin) shell=/bin/sh;; esac
 
@@ -66,7 +79,7 @@ exec "$shell" -c "exec $program $PACELINE_HOP_FLAGS$words"
  * noexec. The caller gives `$batch` to ssh, reads `REFUSAL_FILE` after it, and removes the folder once each ssh has ended.
  * With a `DISPLAY`, each version of ssh uses `SSH_ASKPASS`, but only without a terminal. So a ProxyCommand with sshpass still works.
  */
-export function unattendedFunction({ gateway, hopFlags }: Route): string {
+export function unattendedFunction({ gateway, hopFlags }: Pick<Route, 'gateway' | 'hopFlags'>): string {
   const askpass = usesAskpass() ? process.env.SSH_ASKPASS || 'ssh-askpass' : ''
   const isBatchEnough = gateway === null && !usesAskpass()
   return `

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { checkHosts } from '../../../../src/cli/launch/remote/check-hosts.ts'
+import { HostedPeer } from '../../../../src/cli/launch/remote/hosted-peer.ts'
 import { leaveHosts } from '../../../../src/cli/launch/remote/leave-hosts.ts'
 import { installProgram, programFor } from '../../../../src/cli/launch/remote/program.ts'
 import { Restarts } from '../../../../src/cli/launch/remote/restarts.ts'
@@ -93,7 +94,8 @@ stages: [{ type: execute, duration: 1s, workload: [{ op: put, path: a/, size: 1 
     const dir = `${top}/out`
     mkdirSync(dir)
     const run = { runId: 'run', launcher, out: dir, ownFolders: [], silent: [], gone: restarts.emptied() }
-    await leaveHosts(peers, run, {
+    const hosted = peers.map((peer) => new HostedPeer(peer.at, launcher, peer))
+    await leaveHosts(hosted, run, {
       started: 'yes',
       end: { ...quitBy('SIGINT'), results: { dir }, isWhole: true },
       quit: null,
