@@ -1,7 +1,7 @@
-import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { rmSync, statSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { describePlan, parsePlan, renderPlanDescription } from '../../../src/plan/mod.ts'
-import { countOf, tempFolder } from '../../io/helpers.ts'
+import { countOf, dataIn, tempFolder } from '../../io/helpers.ts'
 import { startScript } from '../../io/stores/s3-servers.ts'
 import { planOf, startAgents } from '../agents.ts'
 
@@ -11,7 +11,7 @@ function onFiles(keys: string, distributed = '') {
   const root = tempFolder()
   const plan = planOf(`file://${root}/`, [`type: checkpoint, ${keys}`, 'type: cleanup'], 'verify: true', distributed)
   const folder = `${root}/checkpoints`
-  return { folder, files: () => readdirSync(folder).map((name) => `${folder}/${name}`), next: startAgents(plan, NAMES) }
+  return { folder, files: () => dataIn(folder).map((name) => `${folder}/${name}`), next: startAgents(plan, NAMES) }
 }
 
 it('knows the size of llama3-8b, and checks the space for all checkpoints', () => {
@@ -55,7 +55,7 @@ it('writes and reads each part once, keeps the interval, and cleans up only its 
   expect(files().reduce((sum, file) => sum + statSync(file).size, 0)).toBe(2_000_006)
   writeFileSync(`${folder}/foreign`, '')
   await next()
-  expect(readdirSync(folder)).toEqual(['foreign'])
+  expect(dataIn(folder)).toEqual(['foreign'])
 })
 
 it.each([

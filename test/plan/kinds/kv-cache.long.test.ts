@@ -1,9 +1,10 @@
-import { readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { runLockOf } from '../../../src/io/engine/targets/signed-files.ts'
 import { scriptOfTrace } from '../../../src/io/kinds/kv-cache/operations.ts'
 import { readKvTrace } from '../../../src/io/kinds/kv-cache/trace.ts'
 import { plainResult } from '../../../src/work/results/result.ts'
-import { context, countOf, execute, tempFolder } from '../../io/helpers.ts'
+import { context, countOf, dataIn, execute, tempFolder } from '../../io/helpers.ts'
 import { startScript } from '../../io/stores/s3-servers.ts'
 import { outsideFiles } from '../../outside-files.ts'
 import { planOf, startAgents } from '../agents.ts'
@@ -71,9 +72,10 @@ it.each([[['a']], [['a', 'b', 'c']]])(
       hitShare: 7 / 12,
       prefixes: { count: 2 },
     })
-    expect([sum('put', 'bytes'), sum('get', 'bytes'), readdirSync(folder).length]).toEqual([5000, 4000, 5])
+    expect([sum('put', 'bytes'), sum('get', 'bytes'), dataIn(folder).length]).toEqual([5000, 4000, 5])
+    expect(existsSync(`${folder}/${runLockOf(context().run)}`)).toBe(true)
     await next()
-    expect(readdirSync(folder)).toEqual([])
+    expect(dataIn(folder)).toEqual([])
   },
 )
 

@@ -1,6 +1,5 @@
 /** Steps with two settings, over agents, and together with `repeat` and `expect`. */
 
-import { readdirSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { StepWatch } from '../../../src/agent/step-watch.ts'
 import type { ReleaseDecision } from '../../../src/barrier/mod.ts'
@@ -8,7 +7,7 @@ import { describePlan, localPeerNames, type Plan, parsePlan } from '../../../src
 import { stepLoadOf } from '../../../src/results/mod.ts'
 import { encodeReport } from '../../../src/results/reports/stage-report.ts'
 import { plainResult } from '../../../src/work/results/result.ts'
-import { tempFolder } from '../../io/helpers.ts'
+import { dataIn, tempFolder } from '../../io/helpers.ts'
 import { statsOf } from '../../results/samples.ts'
 import { planOf, startAgents } from '../agents.ts'
 import { refusal } from '../helpers.ts'
@@ -99,7 +98,7 @@ it('only the first agents work in a step, and they still use the objects that al
     [3, 3, 0],
     [2, 2, 0],
   ])
-  expect(readdirSync(`${folder}/new`)).toHaveLength(4)
+  expect(dataIn(`${folder}/new`)).toHaveLength(4)
 })
 
 it('a plan asks for as many agents as its steps need, and leaves out those that have too few', () => {

@@ -3,7 +3,6 @@
  * other's puts. Runs with other IDs have other locks, and may put into the same folder. Pure.
  */
 
-import { kindOf } from '../../../shared/schemes.ts'
 import { asFolder } from '../../../shared/uri.ts'
 import { effectsOf } from '../../../work/kinds/effects.ts'
 import { isOwnOp } from '../../../work/lanes/lane-plan.ts'
@@ -17,34 +16,35 @@ import { runLockOf } from './signed-files.ts'
 
 /** Returns a lock for each folder into which this agent puts objects, or from which it deletes the run's puts. Throws IoError BAD_WORK. */
 export function runLocksOf(work: StageWork, context: StageContext): Wanted[] {
+  const { cleans } = effectsOf(work)
+  if (cleans !== undefined) return putPatternsOf(cleans).map(({ folder }) => runLockIn(folder, work, context))
+
+  const entries = ('ops' in work ? work.ops : []).filter(
+    (op) => OPERATIONS[op.op].does === 'create' && isOwnOp(op, context),
+  )
+  return entries.flatMap((op) => patternsOf(op).map(({ folder }) => runLockIn(folder, work, context, op.credentials)))
+}
+
+/** Returns the lock for the puts of a stage into one folder. A replay asks for it itself, once it knows that its log is a trace. */
+export function runLockIn(
+  folder: string,
+  work: StageWork,
+  { run }: StageContext,
+  credentials?: WorkloadOp['credentials'],
+): Wanted {
   const { owns } = effectsOf(work)
-  if (owns === undefined) return []
-
-  return putPatternsOf(owns).flatMap(({ folder }): Wanted | [] => {
-    // Cleanups and traces have no entries.
-    const entries = entriesFor(folder, work)
-    const own = entries.find((op) => isOwnOp(op, context))
-    if (kindOf(folder) === 'nothing' || (entries.length > 0 && own === undefined)) return []
-
-    return {
-      base: preparedFolderAround(folder, owns) ?? folder,
-      lock: runLockOf(context.run),
-      store: signedBy('store' in work ? work.store : undefined, own?.credentials),
-      needsOthers: false,
-      isOptional: true,
-      isCreated: true,
-    }
-  })
+  return {
+    base: (owns && preparedFolderAround(folder, owns)) ?? folder,
+    lock: runLockOf(run),
+    store: signedBy('store' in work ? work.store : undefined, credentials),
+    needsOthers: false,
+    isOptional: true,
+    isCreated: true,
+  }
 }
 
 /** A file in a subfolder of a prepared tree would keep a workload or the cleanup from removing that subfolder. */
 function preparedFolderAround(folder: string, { objects, trees }: Claim): string | undefined {
   const bases = [...objects, ...trees].flatMap(({ baseUris, isKept }) => (isKept === true ? [] : baseUris))
   return bases.map(asFolder).find((base) => folder.startsWith(base))
-}
-
-/** Returns the entries of a workload that create objects in the folder. */
-function entriesFor(folder: string, work: StageWork): WorkloadOp[] {
-  const creating = ('ops' in work ? work.ops : []).filter(({ op }) => OPERATIONS[op].does === 'create')
-  return creating.filter((op) => patternsOf(op).some((one) => one.folder === folder))
 }

@@ -4,6 +4,7 @@
  */
 
 import { IoError } from '../../../shared/io-errors.ts'
+import { kindOf } from '../../../shared/schemes.ts'
 import type { KvCacheSpec } from '../../../work/kinds/kv-cache/data.ts'
 import { laneTag } from '../../../work/objects/collections.ts'
 import { OPS } from '../../../work/operations.ts'
@@ -15,6 +16,7 @@ import { forEachInSlices } from '../../engine/listings/listing.ts'
 import { ReplayRows } from '../../engine/scripts/log-rows.ts'
 import { ownLog } from '../../engine/scripts/schedule.ts'
 import { type Scripted, type TraceFormat, workOfLog } from '../../engine/scripts/scripts.ts'
+import { runLockIn } from '../../engine/targets/run-locks.ts'
 import { checkSpaceIn } from '../../engine/tasks/space.ts'
 import { checkAllowed } from '../../system/containment.ts'
 import { type Prefix, PrefixLoads } from './loads.ts'
@@ -36,9 +38,13 @@ export const kvCacheTraces: TraceFormat = {
     const arrivals = Float64Array.from(trace.requests, ({ at }) => at)
     return {
       arrivals,
-      script(work, { context, containment }) {
-        for (const uri of work.kvCache?.folders ?? []) checkAllowed(uri, containment)
-        return scriptOfTrace(work, trace, context, containment.safeguards)
+      async script(work, { context, containment, runtime }) {
+        const folders = work.kvCache?.folders ?? []
+        for (const uri of folders) checkAllowed(uri, containment)
+
+        const locks = folders.filter((uri) => kindOf(uri) !== 'nothing').map((uri) => runLockIn(uri, work, context))
+        await runtime.locks.takeFor(work, context, runtime.closing, locks)
+        return await scriptOfTrace(work, trace, context, containment.safeguards)
       },
     }
   },
