@@ -44,10 +44,10 @@ it('a mistyped run ID is doubtful although the prepared objects go, and the righ
   expect(wrong).toContain('DOUBTFUL')
   expect(filesIn(`${cluster.folder}/data`)).not.toEqual([])
 
-  // Its puts show that the ID is right, even without its result folder.
-  expect(await ended(start(cluster, 'run plan.yaml --agents 1 --cleanup-run monday --out other'), 0)).toContain(
-    'PASSED',
-  )
+  // Its puts show that the ID is right, even without its result folder. But other hosts may have had more on their own disks.
+  const right = await ended(start(cluster, 'run plan.yaml --agents 1 --cleanup-run monday --out other'), 0)
+  expect(right).not.toContain('found no data')
+  expect(right).toMatch(/only its result folder knows its hosts.*DOUBTFUL/)
   expect(filesIn(`${cluster.folder}/data`)).toEqual([])
 })
 
