@@ -501,9 +501,12 @@ export class AgentRuntime {
       const commands = planned.during?.filter(({ on }) => on === agent) ?? []
       const timed = planned.during?.length ? withCommands(armed, commands, { context, containment }) : armed
       const limited = withTimeLimit({ ...plain, run: timed.run }, planned.timeoutMs, this.lease)
-      if (!planned.validates) return limited
+      const run: ArmedStage['run'] = async (options) =>
+        await engine.countPuts(work, context, await limited.run(options), options.signal)
+      const counted = sequence === plan.stages.length ? { ...limited, run } : limited
+      if (!planned.validates) return counted
       const { leader, ballot } = start
-      return withSameVersion(limited, { name: leader, version: () => this.#options.versionOf(ballot.peer) })
+      return withSameVersion(counted, { name: leader, version: () => this.#options.versionOf(ballot.peer) })
     })
     stage.catch(() => {})
     this.#armed = { sequence, members: key, stage }

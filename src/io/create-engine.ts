@@ -31,6 +31,7 @@ import { checkServers } from './engine/arming/needed-objects.ts'
 import { NOT_BEGUN } from './engine/commands/during.ts'
 import { watchResultFolders } from './engine/meters/devices.ts'
 import { checkAllowedAhead } from './engine/plan/allowed-ahead.ts'
+import { withLastCount } from './engine/plan/last-count.ts'
 import { type Armed, type EngineOptions, PlanRuntime } from './engine/plan/runtime.ts'
 import { beforeLoad, withAmendedEditions, withEditions, withoutFigures } from './engine/running/editor.ts'
 import { onStageClock } from './engine/running/late-start.ts'
@@ -115,6 +116,10 @@ class PlanEngine implements Engine {
     }
     // If a preparation fails, the stage that needs it reports that.
     this.#arming = Promise.allSettled(options.works.map((work) => runnerOf(work).ahead?.(work, this.#runtime)))
+  }
+
+  countPuts(work: StageWork, context: StageContext, result: StageResult, signal: AbortSignal): Promise<StageResult> {
+    return this.#enqueue(() => withLastCount({ work, context, result }, this.#runtime, signal))
   }
 
   recall(stages: readonly PastStage[]): void {

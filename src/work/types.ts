@@ -658,6 +658,8 @@ export interface LeftFiles {
 export interface Engine {
   /** Gets a stage ready, so that only its start is missing. It replaces a stage that was armed and not run. */
   arm(work: StageWork, context: StageContext): Promise<ArmedStage>
+  /** Returns the result of the plan's last stage, with a count of the puts that no cleanup has looked for. Call it after that stage. */
+  countPuts(work: StageWork, context: StageContext, result: StageResult, signal: AbortSignal): Promise<StageResult>
   /** Ends the engine's threads, and releases its locks and devices. `onRelease` is called when it begins to remove its lock files. */
   close(onRelease?: (left: Promise<readonly LeftFiles[]>) => void): Promise<void>
   /** Tells the engine of an agent that comes back which stages ran before. The next `arm` first learns what they have left. */

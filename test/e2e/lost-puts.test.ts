@@ -21,6 +21,7 @@ const MIX = 'get:45,stat:30,put:15,delete:10 --count 60 --duration 2s --io-rate 
 const CLEANUP = { type: 'cleanup' }
 const COMMAND = { name: 'restart', type: 'custom', command: 'true' }
 const MANY_SHARDS = { prepare: { key_prefix_shards: 300 } }
+const CHECKPOINT = { name: 'save', type: 'checkpoint', size: 32_768, ranks: 4 }
 const preparing = (keys: object = {}) => ({
   type: 'prepare',
   ensure_objects: [{ base_uri: 'old/', count: 40, size: 8192 }],
@@ -342,6 +343,30 @@ describe('no false loss', { tags: ['soak'] }, () => {
   })
 })
 
+it('a cleanup deletes what no listing shows: puts, also failed ones, and checkpoints', async () => {
+  const { left, summary } = await runOnBucket(
+    [PUTS, CHECKPOINT, CLEANUP],
+    {
+      intercept(request, response, { objects }) {
+        const { method, url = '' } = request
+        if (method === 'GET' && url.includes('list-type')) {
+          response.end('<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>')
+          return true
+        }
+        if (method !== 'PUT' || !/\/new\/obj_.*_0$/.test(url)) return false
+        objects.set(url.replace('/bucket/', ''), Buffer.alloc(8192))
+        return refuse(response, 400, 'InvalidRequest')
+      },
+    },
+    { concurrency: 2, error_handling: { max_error_share: 1 } },
+  )
+  expect({ left, status: summary.status, verdict: summary.verdict }).toEqual({
+    left: [],
+    status: 'completed',
+    verdict: 'doubtful',
+  })
+})
+
 describe('puts are counted', () => {
   const textOf = ({ summary }: Outcome): string | undefined =>
     summary.checks.find(({ causes }) => causes.some(({ code }) => code === 'PUTS_MISSING'))?.text
@@ -356,6 +381,28 @@ describe('puts are counted', () => {
     it('with --before-each', async () => {
       const outcome = await loadOnBucket('put --once --count 20 --repeat 2 --before-each true', { fault: 'drop' })
       expect([outcome.summary.verdict, outcome.codes]).toEqual(['doubtful', ['PUTS_MISSING']])
+    })
+
+    it('if the plan has no cleanup', async () => {
+      const { summary, codes } = await runOnBucket([PUTS], { fault: 'drop', every: 10 })
+      expect([summary.verdict, codes]).toEqual(['data_lost', ['PUTS_LOST']])
+    })
+
+    it('if it ends with a command', async () => {
+      const outcome = await runOnBucket([PUTS, COMMAND], { fault: 'drop', every: 10 })
+      expect(textOf(outcome)).toMatch(/8 objects that the run had put are missing/)
+    })
+
+    it('if they are the parts of a checkpoint', async () => {
+      const outcome = await runOnBucket([CHECKPOINT, CLEANUP], {
+        intercept({ url = '' }, _, { objects }) {
+          if (url.includes('list-type'))
+            for (const key of objects.keys()) if (/rank-[01]$/.test(key)) objects.delete(key)
+          return false
+        },
+      })
+      expect(textOf(outcome)).toMatch(/^2 objects that the run had put are missing/)
+      expect(outcome.said).toContain('--cleanup-run')
     })
 
     it('before their announced date', async () => {

@@ -150,6 +150,10 @@ class TestAgent implements Engine {
     }
   }
 
+  countPuts(...args: Parameters<Engine['countPuts']>): ReturnType<Engine['countPuts']> {
+    return this.#engine.countPuts(...args)
+  }
+
   recall(stages: readonly PastStage[]): void {
     for (const past of stages) {
       const result = past.ownResult()

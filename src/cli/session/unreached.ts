@@ -64,12 +64,17 @@ export function lacksReports(stage: StageSummary | undefined): boolean {
 /** Causes of a cleanup that another one may mend. */
 const LEFT_OVER = ['OBJECTS_LEFT', 'OBJECTS_NOT_DELETED', 'CLEANUP_UNCHECKED', 'UPLOADS_LEFT', 'VERSIONS_LEFT']
 
+/** Missing puts without examples were only counted. They may still exist, and be listed later. */
+function mayLeaveObjects({ code, values }: StageSummary['causes'][number]): boolean {
+  return LEFT_OVER.includes(code) || (code === 'PUTS_MISSING' && values.examples === undefined)
+}
+
 /**
  * Tells whether a cleanup stage has done all its work: it left nothing over, and each agent finished without errors, or the others did its
  * share.
  */
 export function hasCleaned({ outcome, agents, missing, causes, madeUp = [] }: StageSummary): boolean {
-  if (outcome === 'aborted' || outcome === 'failed' || causes.some(({ code }) => LEFT_OVER.includes(code))) return false
+  if (outcome === 'aborted' || outcome === 'failed' || causes.some(mayLeaveObjects)) return false
 
   const unfinished = agents
     .filter(({ status, partial, ops }) => status !== 'ok' || partial || ops.some(({ errors }) => errors > 0))

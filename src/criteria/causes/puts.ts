@@ -11,7 +11,7 @@ const DOUBTS: Readonly<Record<string, string>> = {
   deletes: "a delete or a rename has failed, or its stage didn't finish",
   expiry: 'the objects have an expiry, so the storage may remove them',
   listing: "the cleanup's listing is incomplete",
-  renames: 'the last stage renames them, and no cleanup follows',
+  uncounted: 'only a cleanup can count them, and none follows',
   unreadable: "the objects can't be read",
   unseen: 'a workload deleted them before they could be read',
   // Only in the results of 0.12.0.

@@ -115,6 +115,18 @@ export interface GatewayLoads {
   readonly tickets: Int32Array
 }
 
+/** A stage of this process that has chosen its own names for its puts. */
+export interface ScriptPuts {
+  readonly sequence: number
+  /** The `laneTag` in all its names. */
+  readonly tag: string
+  readonly log: ReplayLog
+  /** See `LogPart`. */
+  readonly times: SharedArrayBuffer
+  /** A workload has deleted since, and may have taken them. */
+  readonly mayBeDeleted: boolean
+}
+
 /** What the lanes of a cleanup need to find all puts of the agent, whatever the listings show. */
 export interface PutRoll {
   readonly acknowledged: Acknowledged
@@ -123,6 +135,9 @@ export interface PutRoll {
   readonly orphans: readonly OrphanLane[]
   /** See `OrphanCall`. */
   readonly orphanMemory: Int32Array
+  readonly scripts: readonly ScriptPuts[]
+  /** See `ScriptCall`. */
+  readonly scriptMemory: Int32Array
   /** False with `check_puts: false`: the agent's own puts are only deleted. */
   readonly checks: boolean
   /** With the credentials of the writers, which may differ from those of the cleanup. */

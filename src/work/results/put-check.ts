@@ -17,9 +17,9 @@ export type Suspect = z.infer<typeof suspect>
 
 /**
  * Why some puts weren't checked. `agent`: their agent was lost or late. `deletes`: one has failed, so nobody knows how many must be left.
- * `expiry`: they are gone, and their date has passed. `listing`: the cleanup's listing didn't end. `renames`: the plan ends while other agents may rename them. `unseen`: a workload has deleted them before any request had read them.
+ * `expiry`: they are gone, and their date has passed. `listing`: the cleanup's listing didn't end. `uncounted`: only a cleanup can count them, and none follows. `unseen`: a workload has deleted them before any request had read them.
  */
-export type PutDoubt = 'agent' | 'deletes' | 'expiry' | 'listing' | 'renames' | 'unreadable' | 'unseen'
+export type PutDoubt = 'agent' | 'deletes' | 'expiry' | 'listing' | 'uncounted' | 'unreadable' | 'unseen'
 
 /** `count`: how many the agent has confirmed, each by several requests. */
 const confirmed = z.object({ count, examples: z.array(text(EXAMPLE_CHARS_MAX)).max(EXAMPLES_MAX) })

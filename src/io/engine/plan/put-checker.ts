@@ -1,6 +1,7 @@
 /** Remembers the puts that this process has seen succeed, and reads objects back for the stages that check them. */
 
 import { describeReason } from '../../../shared/io-errors.ts'
+import { sum } from '../../../shared/numbers.ts'
 import { kindOf } from '../../../shared/schemes.ts'
 import { isRemote } from '../../../shared/uri.ts'
 import type { Acknowledged, LanePuts, OrphanLane, OwnPuts } from '../../../work/inventory/acknowledged.ts'
@@ -14,6 +15,7 @@ import { doubtAmong, faultsAmong, type PutCheck, type ReadBack, type Suspect } f
 import { signedBy } from '../../../work/store-options.ts'
 import type { CleanupWork, Containment, ExecuteWork, StageContext } from '../../../work/types.ts'
 import { acknowledgedBy, hasRemovedOwn } from '../../lanes/counters/put-progress.ts'
+import type { ScriptPuts } from '../../lanes/jobs.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { profileOfLane } from '../../lanes/tenants.ts'
 import { type RemoteSettings, settingsFor } from '../../stores/remote.ts'
@@ -26,6 +28,10 @@ import type { KindState, PlanRuntime } from './runtime.ts'
 
 /** The most lanes whose puts are remembered, over all stages. The puts of the others are only counted, by the inventory. */
 const LANES_MAX = 8192
+
+/** No further log of a checkpoint or a KV cache is kept once those so far have this many operations. A short log counts as the minimum. */
+const SCRIPT_OPS_MAX = 2 ** 22
+const SCRIPT_OPS_MIN = 512
 
 /** A folder's listing has no sizes, so a sample asks for those of more files. */
 const SIZED_FILES = 256
@@ -51,6 +57,7 @@ export class PutChecker implements KindState {
   lastWork: ExecuteWork | null = null
   readonly #runtime: PlanRuntime
   #lanes: LanePuts[] = []
+  #scripts: ScriptPuts[] = []
   /** The `stageTag` of each stage whose puts this process has noted. */
   readonly #stages = new Set<string>()
   /** The last stage that has deleted its own puts without reading any; 0 if none has. */
@@ -70,6 +77,8 @@ export class PutChecker implements KindState {
   /** Notes the puts of a workload whose lanes have ended. */
   note(work: ExecuteWork, { job, assignments }: Launched): void {
     const { context, sources } = job
+    this.#noteScript(work, job)
+
     const readsOwnPuts = work.ops.some((op) => op.op === 'get' && op.weight > 0 && isFed(op, work))
     for (const [position, op] of work.ops.entries()) {
       if (op.op !== 'put' || sources[position]?.kind !== 'fresh' || op.uris.some((uri) => kindOf(uri) === 'nothing'))
@@ -99,6 +108,24 @@ export class PutChecker implements KindState {
       }
     }
     while (this.#lanes.length > LANES_MAX) this.#lanes = this.#lanes.filter((_, at) => at % 2 === 0)
+  }
+
+  #noteScript(work: ExecuteWork, { context, logPart }: Launched['job']): void {
+    const times = logPart?.times ?? null
+    if (logPart === null || times === null || !work.ops.some(({ op }) => op === 'put')) return
+    if (logPart.log.names.bases.some((uri) => kindOf(uri) === 'nothing')) return
+    if (sum(this.#scripts, ({ log }) => Math.max(log.count, SCRIPT_OPS_MIN)) >= SCRIPT_OPS_MAX) return
+
+    this.lifetimes.notePuts(stageTag(context), work.store?.headers ?? {})
+    const { sequence } = context
+    this.#scripts.push({ sequence, tag: laneTag(context, 0), log: logPart.log, times, mayBeDeleted: false })
+  }
+
+  /** Returns the stages since the last cleanup that have chosen their own names for their puts. It forgets earlier ones. */
+  scripts({ cleanedAt = 0, removals }: Inventory): ScriptPuts[] {
+    this.#scripts = this.#scripts.filter(({ sequence }) => sequence > cleanedAt)
+    const listedUpTo = Math.max(0, ...removals.map(({ putsUpTo }) => putsUpTo))
+    return this.#scripts.map((script) => ({ ...script, mayBeDeleted: script.sequence <= listedUpTo }))
   }
 
   /** Notes what a workload has done with these puts before its deletes. */
@@ -215,6 +242,7 @@ export class PutChecker implements KindState {
 
   async close(): Promise<void> {
     this.#lanes = []
+    this.#scripts = []
   }
 }
 

@@ -66,12 +66,17 @@ export function partOf(log: ReplayLog, agentIndex: number, agents: number): LogP
  */
 export function timedPartOf(log: ReplayLog): { readonly part: LogPart; readonly times: Times } {
   const memory = new SharedArrayBuffer(8 * NOTED_LENGTH * log.count)
-  const noted = new Float64Array(memory).fill(-1)
-  const times: Times = (position) => {
+  new Float64Array(memory).fill(-1)
+  return { part: { ...partOf(log, 0, 1), times: memory }, times: timesOf(memory) }
+}
+
+/** Returns the function that reads the memory of `LogPart.times`. */
+export function timesOf(memory: SharedArrayBuffer): Times {
+  const noted = new Float64Array(memory)
+  return (position) => {
     const [begunAt = -1, endedAt = -1, answered = -1] = noted.subarray(NOTED_LENGTH * position)
     return endedAt < 0 || answered < 0 ? null : { begunAt, endedAt, isAnswered: answered === 1 }
   }
-  return { part: { ...partOf(log, 0, 1), times: memory }, times }
 }
 
 /**

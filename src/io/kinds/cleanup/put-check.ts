@@ -20,6 +20,7 @@ import type { Launched } from '../../lanes/launched.ts'
 import { OrphanCall } from './orphan-call.ts'
 import { preparedSampleOf } from './prepared-sample.ts'
 import { inheritedBy } from './put-share.ts'
+import { ScriptCall } from './script-call.ts'
 
 /** The engine's side of the check. roll.ts has that of the lanes. */
 export class CleanupCheck {
@@ -40,7 +41,7 @@ export class CleanupCheck {
   /** Returns null if the cleanup has nothing to look for. */
   static of(stage: LaneStage, work: CleanupWork, inventory: Inventory): CleanupCheck | null {
     const check = new CleanupCheck(stage, work, inventory)
-    return storedPutsIn(inventory).length > 0 || (check.#checks && hasOwnPrepared(inventory)) ? check : null
+    return check.#hasPuts || (check.#checks && hasOwnPrepared(inventory)) ? check : null
   }
 
   constructor(stage: LaneStage, work: CleanupWork, inventory: Inventory) {
@@ -49,6 +50,10 @@ export class CleanupCheck {
     this.#inventory = inventory
     this.#checker = stage.runtime.stateOf(PutChecker)
     this.#checks = work.checksPuts !== false && stage.context.makeUp === undefined
+  }
+
+  get #hasPuts(): boolean {
+    return storedPutsIn(this.#inventory).length > 0 || this.#checker.scripts(this.#inventory).length > 0
   }
 
   /** Reads the sample, and returns what the lanes need for their part. Call it after the stage before has ended on all agents. */
@@ -62,7 +67,7 @@ export class CleanupCheck {
 
     const checking = { work, containment, signal }
     if (this.#checks) await this.#readPrepared(leftovers, checking)
-    if (storedPutsIn(inventory).length === 0) return undefined
+    if (!this.#hasPuts) return undefined
 
     // An agent that finishes the shares of lost agents has deleted its own puts before.
     const isHelper = context.makeUp !== undefined
@@ -70,6 +75,8 @@ export class CleanupCheck {
     const acknowledged = isHelper ? { ...all, lanes: [] } : all
     const owners = [...(isHelper ? [] : [context.agent]), ...inheritedBy(work, context)]
     const orphans = checker.orphans(owners, inventory, work, context)
+    const scripts = isHelper ? [] : checker.scripts(inventory)
+    const { runTag, agentTag } = putNames(context, context.agent)
 
     const puts = new OwnPuts(acknowledged)
     if (this.#checks) await this.#readPuts(acknowledged, puts, checking)
@@ -79,7 +86,9 @@ export class CleanupCheck {
       acknowledged,
       memory: this.#call.memory,
       orphans,
-      orphanMemory: new OrphanCall(orphans, putNames(context, '').runTag).memory,
+      orphanMemory: new OrphanCall(orphans, runTag).memory,
+      scripts,
+      scriptMemory: new ScriptCall(scripts, agentTag).memory,
       checks: this.#checks,
       // The sample has said why there are no credentials.
       remote: await checker.settingsOf([...acknowledged.lanes, ...orphans], work).catch(() => null),

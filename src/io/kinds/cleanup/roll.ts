@@ -17,7 +17,9 @@ import { ASKED_MAX, readBack } from '../../engine/listings/read-back.ts'
 import { RollCall } from '../../engine/listings/roll-call.ts'
 import type { Job, PutRoll } from '../../lanes/jobs.ts'
 import { isStopped, type LaneContext } from '../../lanes/lane.ts'
+import { deleteByName } from './by-name.ts'
 import { OrphanCall } from './orphan-call.ts'
+import { ScriptCall } from './script-call.ts'
 import { UnlistedPuts } from './unlisted-puts.ts'
 
 /** How often a thread that asks looks whether its stage was stopped, ms. */
@@ -40,6 +42,7 @@ class Roll {
   readonly #puts: OwnPuts
   readonly #call: RollCall
   readonly #orphans: OrphanCall
+  readonly #scripts: ScriptCall
   /** Some gateways list the size after their compression, so wrong sizes are only asked about once. */
   #asksAboutSizes: boolean
 
@@ -49,6 +52,7 @@ class Roll {
     this.#puts = new OwnPuts(given.acknowledged)
     this.#call = new RollCall(this.#puts, given.memory)
     this.#orphans = new OrphanCall(given.orphans, putNames(lane.job.context, '').runTag, given.orphanMemory)
+    this.#scripts = new ScriptCall(given.scripts, this.#puts.agentTag, given.scriptMemory)
     this.#asksAboutSizes = given.checks && !given.hasDamaged
   }
 
@@ -57,6 +61,7 @@ class Roll {
     const suspects: WrittenObject[] = []
     for (const [at, name] of names.entries()) {
       this.#orphans.note(name)
+      this.#scripts.note(name)
       const put = this.#call.note(name)
       if (put === null || sizes.length === 0 || !this.#asksAboutSizes || suspects.length === ASKED_MAX) continue
 
@@ -100,6 +105,11 @@ class Roll {
         }
       })
     }
+
+    const { count, addresses } = this.#scripts.unlisted()
+    const ownAddresses = addresses.filter(({ folder, path }) => owned.has(folder + path))
+    lane.putNotes.unlisted += count
+    await deleteByName(lane, ownAddresses)
     lane.putNotes.hasListedAll = !isStopped(lane)
   }
 
