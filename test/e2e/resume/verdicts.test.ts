@@ -27,7 +27,8 @@ function plant({ bucket }: Runs, fault: Fault, count = 1): void {
 it('DATA LOST stays after a kill, after a second interruption, and in a rebuilt folder', async () => {
   await using runs = await Runs.create()
   plant(runs, 'corrupt')
-  const first = runs.start(planOf([FILL, read(), CLEAN]))
+  // The cleanup would read a sample, which the bucket logs like the gets of the load.
+  const first = runs.start(`check_puts: false\n${planOf([FILL, read(), CLEAN])}`)
   await first.says('(read): started')
   await until(() => runs.bucket.served('get', 'data/').length > 100)
   // On a busy disk, the folder may lag by more than the rest of the load. A get that hangs keeps the stage open.

@@ -29,7 +29,7 @@ import type { KindState, PlanRuntime } from './runtime.ts'
 /** The most lanes whose puts are remembered, over all stages. The puts of the others are only counted, by the inventory. */
 const LANES_MAX = 8192
 
-/** No further log of a checkpoint or a KV cache is kept once those so far have this many operations. A short log counts as the minimum. */
+/** No further log of a script is kept once those so far have this many operations. A short log counts as the minimum. */
 const SCRIPT_OPS_MAX = 2 ** 22
 const SCRIPT_OPS_MIN = 512
 

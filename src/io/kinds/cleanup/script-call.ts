@@ -1,4 +1,4 @@
-/** Counts what a cleanup's listing shows of the puts of checkpoints and KV caches. Their names aren't numbered, but their logs have them. */
+/** Counts what a cleanup's listing shows of the puts of scripts: see engine/scripts. Their names aren't numbered, but their logs have them. */
 
 import { OPS } from '../../../work/operations.ts'
 import { timesOf } from '../../engine/scripts/scripts.ts'
