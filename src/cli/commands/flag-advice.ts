@@ -15,54 +15,36 @@ import { folderOf } from './own-target.ts'
 
 type Environment = Parameters<typeof parseCommandLine>[1]
 
-type Trial =
-  /** `settings`: one for each unknown flag of the line. */
-  | { readonly is: 'accepted'; readonly settings: readonly KeySetting[] }
-  | { readonly is: 'refused'; readonly why: string }
-  /** The plan is in a pipe, or there is no target to try it on. */
-  | { readonly is: 'unknown' }
-
 /** Each further flag multiplies the trials. */
 const FLAGS_MAX = 6
 
-/** Returns the refusal of an unknown flag: with the `--set` that the line accepts in its place, or with the reason why it accepts none. */
+/**
+ * Returns the refusal of an unknown flag, with the `--set` that the line accepts in its place. If it accepts none, the refusal stays as it
+ * is: the plan's own complaint may suggest further settings that nobody has tried.
+ */
 export async function withTriedAdvice(error: UnknownKeyFlag, env: Environment): Promise<PacelineError> {
-  const trial = await tryInstead(error, env, 1)
-  switch (trial.is) {
-    case 'accepted': {
-      const others = trial.settings.length > 1 ? ', in place of it and the other unknown flags' : ''
-      return usageError(`${error.fault}: use ${trial.settings.map(({ shown }) => shown).join(' ')}${others}`)
-    }
-    case 'refused':
-      return usageError(`${error.fault}. With the plan key in its place, the line is refused too:\n${trial.why}`)
-    case 'unknown':
-      return error
-  }
+  const settings = await tryInstead(error, env, 1)
+  if (settings === null) return error
+
+  const others = settings.length > 1 ? ', in place of it and the other unknown flags' : ''
+  return usageError(`${error.fault}: use ${settings.map(({ shown }) => shown).join(' ')}${others}`)
 }
 
-/** Tries the settings in turn. If all are refused, the reason is that of the first, which is the most likely. */
-async function tryInstead({ guesses }: UnknownKeyFlag, env: Environment, flags: number): Promise<Trial> {
-  let first: Trial | undefined
+/** Returns a setting for this unknown flag and for each later one, with which the line is accepted. Null if none are found. */
+async function tryInstead({ guesses }: UnknownKeyFlag, env: Environment, flags: number): Promise<KeySetting[] | null> {
   for (const { setting, argv } of guesses) {
-    const trial = await tryLine(argv, env, flags)
-    if (trial.is === 'accepted') return { is: 'accepted', settings: [setting, ...trial.settings] }
-
-    // The user hasn't typed that `--set`, and must not take it for advice.
-    first ??=
-      trial.is === 'refused'
-        ? { ...trial, why: trial.why.replaceAll(`--set ${setting.key}:`, `${setting.key}:`) }
-        : trial
+    const later = await tryLine(argv, env, flags)
+    if (later !== null) return [setting, ...later]
   }
-  return first ?? { is: 'unknown' }
+  return null
 }
 
-async function tryLine(argv: readonly string[], env: Environment, flags: number): Promise<Trial> {
+async function tryLine(argv: readonly string[], env: Environment, flags: number): Promise<KeySetting[] | null> {
   try {
-    return (await checkPlanOf(argv, env)) ? { is: 'accepted', settings: [] } : { is: 'unknown' }
+    return (await checkPlanOf(argv, env)) ? [] : null
   } catch (error) {
-    if (error instanceof UnknownKeyFlag)
-      return flags < FLAGS_MAX ? await tryInstead(error, env, flags + 1) : { is: 'unknown' }
-    if (error instanceof PacelineError) return { is: 'refused', why: error.message }
+    if (error instanceof UnknownKeyFlag && flags < FLAGS_MAX) return await tryInstead(error, env, flags + 1)
+    if (error instanceof PacelineError) return null
     throw error
   }
 }

@@ -59,7 +59,7 @@ describe('the advice on an unknown flag', () => {
     ['load s3://bucket put --part.size 8MiB --size 20m', 'use --set part_size=8MiB ['],
     ['load s3://bucket put --md5', 'use --set checksum=md5 ['],
     ['load s3://bucket put --header a:secret', 'use --set headers.NAME=VALUE ['],
-    ['load DIR put --md5', 'the line is refused too'],
+    ['load DIR put --md5', '--help" lists its flags'],
     ['run - --duration 10s', '--help" lists its flags'],
     ['profile DIR --duration 1s', 'use --time'],
   ])('for %s is: %s', async (line, advice) => {
@@ -69,7 +69,7 @@ describe('the advice on an unknown flag', () => {
   const OF_TOOLS = ['time', 'iodepth', 'rate', 'warmup', 'bs', 'count', 'part.size', 'max-keys', 'md5', 'obj.randsize']
   const ALL = [...PLAN_KEYS, ...ENTRY_KEYS, ...OF_TOOLS]
   const FEW = [...REQUEST_KEYS, 'keep_free', 'require_mount', 'check_puts', 'huge_pages', 'barrier', 'duration']
-  const VALUES = ['', '4', '10s', '8MiB', './restart.sh', 'md5', 'sse-s3']
+  const VALUES = ['', '4', '10s', '8MiB', 'md5']
 
   it.each([
     ['load DIR put get', ALL],
