@@ -2,8 +2,20 @@
 
 import { catchSignals, STOP_SIGNALS } from './session/signals.ts'
 
-/** These have something to say or to undo after a signal. It ends any other command, as it ends any program. */
-const STOPPABLE = ['run', 'submit', 'load', 'profile', 'check', 'diagnose', 'replay', 'accept', 'node', 'meet']
+/** These have something to say or to undo after a signal, or their own exit code. It ends any other command, as it ends any program. */
+const STOPPABLE = [
+  'run',
+  'submit',
+  'load',
+  'profile',
+  'check',
+  'diagnose',
+  'replay',
+  'accept',
+  'validate',
+  'node',
+  'meet',
+]
 
 const words = process.argv.slice(2)
 if (STOPPABLE.includes(words[0] ?? '')) {

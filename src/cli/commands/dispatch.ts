@@ -35,6 +35,7 @@ export async function runCommand(argv: readonly string[]): Promise<number> {
     repeatVerdict()
     return exit
   } catch (error) {
+    if (error instanceof StoppedEarly && argv[0] === 'validate') return EXIT_INTERRUPTED
     if (error instanceof StoppedEarly) return (await import('../session/ending.ts')).tellEarlyStop(error.reason, json)
 
     // With --json there is always a document.

@@ -82,7 +82,7 @@ describe.skipIf(process.platform !== 'linux').each(hasDeno ? (['node', 'deno'] a
 
     it('a command that has nothing to undo ends as any program does', async () => {
       await using scene = new Scene(runtimeCommand({ runtime }))
-      const { end } = await stopWhileReading(scene, ['validate', 'plan'])
+      const { end } = await stopWhileReading(scene, ['status', '--run-id', 'r', '--no-mdns', '--secret-file', 'plan'])
       expect(end).toEqual({ code: null, signal: 'SIGTERM' })
     })
   },
