@@ -82,6 +82,8 @@ export const GATE_SUITES = {
     'e2e/lost-puts',
     'e2e/private-texts',
     'e2e/free-space',
+    // Signals from the first instruction to the last screen.
+    'e2e/stops/example',
     // Short ones that mock a module. `npm test` lacks them, because Vitest has to transform the sources for them.
     'agent/channel-end',
     'cli/launch/quickstart',

@@ -1,13 +1,10 @@
 /** Checks which parts a process really loads when it imports one. tidy.test.ts only reads the imports. */
 
 import { execFile } from 'node:child_process'
-import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
-import path from 'node:path'
+import { globSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
-import { sha256 } from '../src/shared/sha256.ts'
 import { root } from './docs/pages.ts'
-import { tempFolder } from './io/helpers.ts'
 
 const programWith = (then: string): string => `
   import { registerHooks } from 'node:module'
@@ -46,13 +43,7 @@ describe.skipIf('Deno' in globalThis)('a process that imports', () => {
       `const { readResults } = await import(pathToFileURL('src/results/mod.ts'))
       await readResults(${JSON.stringify(dir)})`
 
-    // The sample is older than the hash of the shown plan, so its copy gets that.
-    const today = tempFolder()
-    cpSync(path.join(root, 'test/released/formats/12/puts'), today, { recursive: true })
-    const textOf = (name: string): string => readFileSync(path.join(today, name), 'utf8')
-    const summary = { ...JSON.parse(textOf('summary.json')), format: 13, hash: sha256(textOf('plan-shown.yaml')) }
-    writeFileSync(path.join(today, 'summary.json'), JSON.stringify(summary))
-
+    const today = 'test/released/formats/13/counted'
     expect(await partsLoadedBy('src/report/mod.ts', reading(today))).not.toContain('plan')
     expect(await partsLoadedBy('src/report/mod.ts', reading('test/released/formats/11/loads'))).toContain('plan')
   })

@@ -25,7 +25,7 @@ it('names every file and column', async () => {
   const files = (await readdir(results.dir, { recursive: true, withFileTypes: true })).filter((entry) => entry.isFile())
   const names = [...new Set(files.map(({ name }) => name.replace(/^01_read/, 'NN_<stage>')))]
   expect(names.length).toBeGreaterThan(9)
-  expect(names.filter((name) => !page.includes(name))).toEqual([])
+  expect(names.filter((name) => !page.includes(name.replace('_alpha.', '_<agent>.')))).toEqual([])
   for (const name of ['01_read_results.tsv', 'perf_log.tsv']) {
     const [head = ''] = (await readFile(path.join(results.dir, name), 'utf8')).split('\n')
     // Columns of one kind of operation are listed without its prefix.

@@ -100,9 +100,7 @@ it('a plan with failing commands is private, can be resumed, and has reports wit
   expect(JSON.parse(report.stdout)).toMatchObject({ hash: failed.hash, verdict: failed.verdict })
   const comparison = runs.command(['report', '--compare', one, other, '--out', path.join(sent, 'compare.html')])
   await expectExit(comparison, 0)
-  expect(comparison.stdout.replace(/\s+/g, ' ')).toMatch(
-    /can't tell whether the runs differ in .*plan\.yaml of A, B/,
-  )
+  expect(comparison.stdout.replace(/\s+/g, ' ')).toMatch(/can't tell whether the runs differ in .*plan\.yaml of A, B/)
   const ofOwner = runs.command(['report', '--compare', former, runs.newest, '--out', path.join(sent, 'own.html')])
   await expectExit(ofOwner, 0)
   expect(ofOwner.stdout).toMatch(/headers\.x-set.*<private \d+>/s)

@@ -1,6 +1,7 @@
 /** The sorts of messages that agents send each other during a stage, and the newest states among them. The channel is in src/io. */
 
 import type { z } from 'zod'
+import type { Life } from '../life.ts'
 import type { StageResult } from '../types.ts'
 
 export interface Topic<Message = unknown> {
@@ -30,12 +31,6 @@ export interface StateRule<Message = unknown> {
   readonly keptAs?: string
   /** failover.json only has that name if there is such a state. */
   readonly isRare?: boolean
-}
-
-/** From the start of a run to its last sign of life: Unix time, ms. */
-export interface Life {
-  readonly from: number
-  readonly until: number
 }
 
 /** A message as it travels, with the name of its topic. */

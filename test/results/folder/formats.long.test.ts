@@ -7,6 +7,7 @@
  * Format 6: an agent that is restarted, and one that is lost. Format 7: reads after deletes.
  * Format 8: a label, and the settings of a mount. Format 9: jobs. Format 10: a silence and a kill.
  * Format 11: two loads over time, and an event. Format 12: checked puts, and a private command.
+ * Format 13: puts that are counted after a command, and its private output.
  * Each plan.yaml has the command that made it.
  */
 
@@ -147,7 +148,7 @@ it.each([
 })
 
 const OF_FORMAT_4 = ['4/checks', '4/failover', '4/consistency', '4/curve']
-const LATER = ['5/fault', '6/lost', '7/deletes', '8/label', '9/jobs', '10/chaos', '11/loads', '12/puts']
+const LATER = ['5/fault', '6/lost', '7/deletes', '8/label', '9/jobs', '10/chaos', '11/loads', '12/puts', '13/counted']
 const WITH_CHECKS = [...OF_FORMAT_4, ...LATER]
 const ALL = ['1/quickstart', '1/majority', '2/mixed', '3/answers', ...WITH_CHECKS]
 

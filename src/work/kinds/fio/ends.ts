@@ -1,7 +1,7 @@
 /** What fio's files were like when fio ended. A file that has changed since then is somebody else's. Pure. */
 
 import { z } from 'zod'
-import type { Life } from '../../channel/topic.ts'
+import type { Life } from '../../life.ts'
 import type { Data } from '../../results/result-values.ts'
 
 const SIZES_MAX = 32
