@@ -204,8 +204,8 @@ describe('Google', () => {
     await next()
     expect(requests[0]?.headers.authorization).toMatch(/GOOG1\/\d+\/auto\/.*=host;x-amz-content-sha256;x-amz-date,/)
     expect(await next()).toMatchObject({ status: 'ok', objects: { deleted: 4 } })
-    // A plan with a cleanup also deletes a probe, to see that it may.
-    expect(requests.filter(({ method, url }) => method === 'DELETE' && !url.includes('.paceline-'))).toHaveLength(4)
+    // A plan with a cleanup also deletes a probe, to see that it may. The listing lacks the put, so that is deleted by name.
+    expect(requests.filter(({ method, url }) => method === 'DELETE' && !url.includes('.paceline-'))).toHaveLength(4 + 1)
   })
 
   it('runs a whole plan through the JSON API with a service account', async () => {

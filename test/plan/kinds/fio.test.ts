@@ -45,6 +45,7 @@ describe('a fio stage', () => {
       phase: 'run',
       silenceMs: 60_000,
       job: JOB.replace('[read]\nrw=randread\n', ''),
+      earlierNumjobs: ['1'],
       env: { DIR: '/mnt/x' },
     })
   })

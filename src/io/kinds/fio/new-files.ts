@@ -42,7 +42,7 @@ export function describeNewFiles(missing: readonly string[]): NewFiles[] {
   if (JSON.stringify(groups).length <= NOTE_CHARS_MAX) return groups
 
   const limit = "The names of fio's new files are too many to record, so a cleanup couldn't find them after a crash"
-  throw new IoError('BAD_JOB', `${limit}. Use fewer jobs with several files each, or divide the jobs among more agents`)
+  throw new IoError('BAD_JOB', `${limit}. Divide the jobs among several agents`)
 }
 
 /**

@@ -27,13 +27,13 @@ ${exec}`
 }
 
 it('a whole answer says that the peer has stopped', async () => {
-  expect(await stopOnHost(await peerWith('"$@"'))).toBe(true)
+  expect(await stopOnHost(await peerWith('"$@"'))).toBe('yes')
 })
 
 it.for(['exit 0', '"$@" | head -c 10'])('exit code 0 without a whole answer proves nothing: %s', async (exec) => {
   const peer = await peerWith(exec)
 
-  expect(await stopOnHost(peer)).toBe(false)
+  expect(await stopOnHost(peer)).toBe('no')
   await expect(removeFolder(peer.host, peer.folder)).rejects.toThrow('the connection ended')
 })
 
@@ -41,7 +41,7 @@ it('an expired single sign-on is a refusal with its cure', async () => {
   const said = 'Unable to connect to the server: getting credentials: exec: executable aws failed with exit code 255'
   const peer = await peerWith(`echo '${said}' >&2; exit 1`)
 
-  expect(await stopOnHost(peer)).toBe(false)
+  expect(await stopOnHost(peer)).toBe('no')
   expect(peer.host.refusal?.message).toContain('Log in to the cluster again')
 })
 
