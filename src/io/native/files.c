@@ -303,13 +303,14 @@ __attribute__((noinline)) static bool has_holes(const Request *r, const char *na
 /** Random contents never begin a page with zeros. The read is direct if possible, so that it leaves nothing in the cache. */
 static bool ends_with_zeros(const Request *r, const char *name) {
   _Alignas(PAGE) uint64_t page[PAGE / 8];
-  int64_t got = -EINVAL, last = (r->size - (int64_t)sizeof *page) / PAGE * PAGE;
+  int64_t got = -EINVAL, last = ((int64_t)r->size - (int64_t)sizeof *page) / PAGE * PAGE;
   for (int is_direct = 1; is_direct >= 0 && got == -EINVAL; is_direct--) {
     int fd = open_in(r->folder, name, O_RDONLY | (is_direct ? O_DIRECT : 0));
     got = fd < 0 ? fd : call(SYS_pread64, fd, (long)page, PAGE, last, 0);
     if (fd >= 0) close_file(fd);
   }
-  return got > 0 && memcmp(page, &(uint64_t){0}, got < (int64_t)sizeof *page ? (size_t)got : sizeof *page) == 0;
+  // Fewer bytes can be zero by chance.
+  return got >= (int64_t)sizeof *page && page[0] == 0;
 }
 
 /**
