@@ -92,7 +92,7 @@ export const GATE_SUITES = {
     'io/engine/running/editor',
     'io/kinds/fio/without-statx',
     'io/stores/stale-folders',
-    'io/system/free-space',
+    'io/stores/free-space',
     'mesh/discovery/addresses',
     'mesh/links/forgetting',
     'mesh/transport/echo',

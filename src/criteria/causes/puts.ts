@@ -36,7 +36,7 @@ const SUSPECTS: Readonly<Record<string, string>> = {
   age: "a lifecycle rule, which this service doesn't announce",
 }
 
-interface Missing {
+export interface Missing {
   readonly count: number
   readonly differing?: number
   /** Missing if only the number is known, or the storage didn't say whether it has the objects. */

@@ -33,7 +33,7 @@ describe.concurrent.each(['bucket', 'folder'] as const)('on a %s', (kind) => {
     expect(kinds).toContain('errors on healthy storage')
   })
 
-  it('a lost object of a put makes the run doubtful, also if only another agent reads', async () => {
+  it('a lost object of a put is lost data, also if only another agent reads, and no cleanup follows', async () => {
     const puts = tasksOf(5, { op: 'put', path: 'new/', size: 4096, agents: ['agent-1'] })
     const gets = tasksOf(5, { op: 'get', path: 'new/*', agents: ['agent-2'] })
     const run = await play(caseOf([puts, gets], kind), (site, sequence) => {
@@ -42,8 +42,8 @@ describe.concurrent.each(['bucket', 'folder'] as const)('on a %s', (kind) => {
     })
 
     expect(run).toMatchObject({
-      verdict: 'doubtful',
-      causes: expect.arrayContaining([expect.objectContaining({ code: 'OBJECTS_MISSING' })]),
+      verdict: 'data_lost',
+      causes: expect.arrayContaining(['OBJECTS_MISSING', 'PUTS_LOST'].map((code) => expect.objectContaining({ code }))),
     })
   })
 

@@ -7,7 +7,10 @@ import { inThread, newPool } from './run-task.ts'
  * Makes a folder's file system report the space of deleted files. Resolves to whether its free space is worth another reading, and never
  * rejects. It starts a thread of its own, because those of a stage may have lanes.
  */
-export async function reclaimSpaceIn(folder: string, signal = new AbortController().signal): Promise<boolean> {
+export async function reclaimSpaceIn(
+  folder: string,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<boolean> {
   if (freeingMsOf(folder) === undefined) return false
 
   const pool = newPool()
