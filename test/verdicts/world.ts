@@ -43,6 +43,8 @@ export interface Played {
 }
 
 const LEAD_MS = 25
+/** Real agents arm a stage before its barrier, and take their locks then. Here they arm after it, so the start leaves time for that, ms. */
+const ARMING_MS = 1025
 const MESSAGE_MS = 0.3
 
 /** Throws if the product refuses the plan, crashes or never ends. */
@@ -73,7 +75,7 @@ class World {
       ballot: { term: 1, peer: 'a' },
       sequence: 0,
       members,
-      startAt: engineNow() + LEAD_MS,
+      startAt: engineNow() + ARMING_MS,
       armMs: 10_000,
       spec: toPlanSpec(parsePlan(planOf(history)), 'simulated', members.length),
     }
@@ -216,6 +218,6 @@ class World {
     if (failed !== undefined)
       return { kind: 'abort', ...common, ending: { code: 'other', text: `${failed.name} failed` } }
     const ready = members.map(({ peer }) => peer)
-    return { kind: 'release', ...common, ...returns, ready, waitedMs: 0, startAt: engineNow() + LEAD_MS }
+    return { kind: 'release', ...common, ...returns, ready, waitedMs: 0, startAt: engineNow() + ARMING_MS }
   }
 }

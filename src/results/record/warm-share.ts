@@ -50,9 +50,13 @@ export class CacheHistory {
     const soFar = this.#iterations.filter((iteration) => iteration.sequence <= sequence)
     if (soFar.some(({ byCache }) => byCache.get(reader.cache)?.some((other) => dropsFor(other, reader)))) return false
 
-    const all = soFar.flatMap(({ byCache }) => [...byCache.values()].flat())
-    const writers = all.filter((other) => transferOf(other.op) === 'put' && hasCommonPrefix(other, reader))
-    return sum(writers, (other) => other.files * covered(other, other.passes)) < REACHED_MIN * reader.files
+    // Two iterations may have written the same files, so they aren't added up.
+    return soFar.every(({ byCache }) => {
+      const all = [...byCache.values()].flat()
+      const writers = all.filter((other) => transferOf(other.op) === 'put' && mayShareFiles(other, reader))
+      const written = sum(writers, (other) => other.files * covered(other, other.warmPasses + other.passes))
+      return written < REACHED_MIN * reader.files
+    })
   }
 }
 
@@ -78,13 +82,13 @@ function dropsFor(other: Touch, reader: Touch): boolean {
 /** Any operation leaves its name in a cache, but only a buffered transfer leaves data. */
 function mayWarm(other: Touch, reader: Touch): boolean {
   if (readsData(reader) && (other.skipsCache || transferOf(other.op) === undefined)) return false
-  if (!hasCommonPrefix(other, reader)) return false
-
-  return Object.entries(reader.pieces).every(([division, piece]) => (other.pieces[division] ?? piece) === piece)
+  return mayShareFiles(other, reader)
 }
 
-function hasCommonPrefix(one: Touch, other: Touch): boolean {
-  return one.prefix.startsWith(other.prefix) || other.prefix.startsWith(one.prefix)
+function mayShareFiles(other: Touch, reader: Touch): boolean {
+  if (!other.prefix.startsWith(reader.prefix) && !reader.prefix.startsWith(other.prefix)) return false
+
+  return Object.entries(reader.pieces).every(([division, piece]) => (other.pieces[division] ?? piece) === piece)
 }
 
 /** The share of the reader's operations on blocks or names that `other` may have used first. */

@@ -94,6 +94,20 @@ function warmShareOf(contract: CacheContract): number {
   return Math.max(...shares)
 }
 
+/** Tells whether an earlier run may have cached the files of the last load: this run has neither written them, nor dropped them. */
+function mayBeWarmFromBefore({ loads, fileSystem, isOneHost }: CacheContract): boolean {
+  const last = loads.at(-1) as Load
+  if (last.isDirect || SENT[fileSystem]?.includes(last.op)) return false
+
+  const near = loads.filter(({ folder }) => folder === last.folder)
+  const dropsThem = ({ op, drops, isDirect, shift }: Load): boolean =>
+    last.op === 'get' && op === 'get' && drops && !isDirect && (isOneHost || shift === last.shift)
+  // Three passes at random reach 95 % of the files.
+  const writesThem = ({ op, order, passes, warmPasses }: Load): boolean =>
+    op === 'put' && passes + warmPasses >= (order === 'random' ? 3 : 1)
+  return !near.some((load) => dropsThem(load) || writesThem(load))
+}
+
 function hasCounters({ fileSystem }: CacheContract, { op }: Load): boolean {
   return fileSystem === 'nfs4' || (op === 'get' && ['ext4', 'lustre', 'beegfs'].includes(fileSystem))
 }
@@ -169,13 +183,17 @@ function mistakeIn({ isAccepted, rows, runs }: AcceptanceRecord, contract: Cache
 
   // Chance moves the share of a random load. Two short loads may have used the same files, which the estimate counts twice.
   const isExact = loads.length < 3 && loads.every(({ order }) => order === 'sequential')
-  if (!isExact && warm > 0.04 && warm < 0.16) return null
+  const isUnknown = !isCounted && mayBeWarmFromBefore(contract)
+  if (!isUnknown && !isExact && warm > 0.04 && warm < 0.16) return null
 
-  const deserved = warm > 0.1 ? 'unchecked' : 'held'
+  const deserved = isUnknown || warm > 0.1 ? 'unchecked' : 'held'
   if (rows[0]?.result !== deserved)
     return `with ${Math.round(100 * warm)} % from a cache, its row is ${rows[0]?.result}`
   if (isAccepted !== (deserved === 'held')) return `it is ${isAccepted ? 'accepted' : 'refused'} wrongly`
 
-  const isNoted = /whether reads came from|from its cache/.test(runs[0]?.notes.join() ?? '')
-  return isAccepted && !isCounted && !isNoted ? 'it lacks the note about counters' : null
+  // A call on names is only accepted without counters if no cache can have answered it.
+  const needsNote = isAccepted && !isCounted && loads.at(-1)?.op === 'get'
+  return needsNote && !/whether reads came from/.test(runs[0]?.notes.join() ?? '')
+    ? 'it lacks the note about counters'
+    : null
 }
