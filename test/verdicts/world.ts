@@ -43,7 +43,7 @@ export interface Played {
 }
 
 const LEAD_MS = 25
-/** Real agents arm a stage before its barrier, and take their locks then. Here they arm after it, so the start leaves time for that, ms. */
+/** Real agents lock the folder of their puts before the barrier. Here they do so after it, so the start leaves time for that, ms. */
 const ARMING_MS = 1025
 const MESSAGE_MS = 0.3
 
@@ -62,11 +62,13 @@ class World {
   readonly #hits: Hit[][] = []
   #served: readonly Served[] = []
   /** The agreed start of the last iteration. */
+  readonly #leadMs: number
   #startAt = 0
 
   constructor(history: History) {
     const members = history.agents.map(({ name }): Member => ({ peer: name, name, incarnation: '1' }))
     this.#history = history
+    this.#leadMs = planOf(history).includes('"op":"put"') ? ARMING_MS : LEAD_MS
     this.#storage = new Storage(history)
     this.#start = {
       kind: 'start',
@@ -75,7 +77,7 @@ class World {
       ballot: { term: 1, peer: 'a' },
       sequence: 0,
       members,
-      startAt: engineNow() + ARMING_MS,
+      startAt: engineNow() + this.#leadMs,
       armMs: 10_000,
       spec: toPlanSpec(parsePlan(planOf(history)), 'simulated', members.length),
     }
@@ -218,6 +220,6 @@ class World {
     if (failed !== undefined)
       return { kind: 'abort', ...common, ending: { code: 'other', text: `${failed.name} failed` } }
     const ready = members.map(({ peer }) => peer)
-    return { kind: 'release', ...common, ...returns, ready, waitedMs: 0, startAt: engineNow() + ARMING_MS }
+    return { kind: 'release', ...common, ...returns, ready, waitedMs: 0, startAt: engineNow() + this.#leadMs }
   }
 }
