@@ -1,5 +1,6 @@
 /** Turns the arguments of .ci/run into jobs. The top of that script lists their forms. */
 
+import path from 'node:path'
 import { type Part, type Step, suites } from './parts.ts'
 
 export interface Job extends Step {
@@ -18,8 +19,8 @@ export function quoted(word: string): string {
   return /^[\w./=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 }
 
-/** Throws if the words name no part, or choose nothing. */
-export function chooseJobs(parts: readonly Part[], words: readonly string[]): Job[] {
+/** Throws if the words name no part, or choose nothing. `changed`: the rest of a part only runs if it guards one of these files. */
+export function chooseJobs(parts: readonly Part[], words: readonly string[], changed?: readonly string[]): Job[] {
   const [first = 'gate'] = words
   if (first.includes('/')) {
     const flags = words.map(quoted).join(' ')
@@ -48,5 +49,12 @@ export function chooseJobs(parts: readonly Part[], words: readonly string[]): Jo
 
   const jobs = [...jobsOf('gate'), ...jobsOf('rest')]
   if (jobs.length === 0) throw new Error(`The ${scope} has nothing of ${names.join(' or ')}. Leave out "${scope}".`)
-  return jobs
+  if (changed === undefined) return jobs
+
+  const unaffected = chosen.filter((part) => !changed.some((file) => isGuardedBy(part, file)))
+  return jobs.filter((job) => !unaffected.some(({ name }) => job.words === `rest ${name}`))
+}
+
+function isGuardedBy({ guards }: Part, file: string): boolean {
+  return guards.some((pattern) => path.matchesGlob(file, pattern))
 }

@@ -20,7 +20,7 @@ const GRACE_MS = 5000
 const CORES = 2
 
 /** Returns the exit code. After Ctrl-C, it still tells what has failed so far. */
-export async function runJobs(jobs: readonly Job[]): Promise<number> {
+export async function runJobs(jobs: readonly Job[], record?: (events: readonly TestEvent[]) => void): Promise<number> {
   const interrupt = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => interrupt.abort())
 
@@ -46,6 +46,7 @@ export async function runJobs(jobs: readonly Job[]): Promise<number> {
   }
   await Promise.all(running.values())
 
+  record?.(outcomes.flatMap(({ events }) => events))
   console.log(summaryOf(outcomes, performance.now() - began))
   return outcomes.flatMap(failuresOf).length === 0 ? 0 : 1
 }

@@ -19,7 +19,7 @@ export const ALLOWED_SKIPS: readonly AllowedSkip[] = [
     reason: "The traces are another project's files. PACELINE_TEST_FILES names their folder.",
   },
   {
-    file: 'test/io/stores/real-stores.long.test.ts',
+    file: 'test/io/stores/real-stores.long.gate.test.ts',
     test: 'the S3 server that the environment names',
     reason: 'It needs a server in PACELINE_TEST_S3_ENDPOINT. The same checks run on MinIO.',
   },

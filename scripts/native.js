@@ -1,4 +1,4 @@
-// npm run build:native [-- PLATFORM|FOLDER ...]: compiles the C sources that have changed. The results are in the repository, so
+// node scripts/native.js [-- PLATFORM|FOLDER ...]: compiles the C sources that have changed. The results are in the repository, so
 // nobody else needs a compiler. With --check, it compiles all of them into a temp folder, and compares the bytes.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -109,7 +109,7 @@ function check(binaries) {
   }
 
   if (wrong.length > 0) {
-    const repair = `rm -f ${wrong.join(' ')} && npm run build:native`
+    const repair = `rm -f ${wrong.join(' ')} && node scripts/native.js`
     throw new Error(`Not every binary is what its sources compile to. To build them again: ${repair}`)
   }
 }

@@ -1,5 +1,5 @@
 // node scripts/with-node.js FILE [ARG ...]: runs a script on a Node that is new enough.
-// After a setup, package.json starts this with `env node`, because the shell would remember the old Node.
+// A command on Deno builds the executable this way, because the Node in the PATH may be too old.
 import { become, findNode } from './runtime.cjs'
 
 const node = findNode()

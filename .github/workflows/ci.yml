@@ -22,8 +22,12 @@ concurrency:
 
 jobs:
   gate:
+    strategy:
+      fail-fast: false
+      matrix:
+        parts: [lint test deno, long, timed clusters chaos, compute]
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 30
     # .ci/run installs Debian's packages. Tests make network namespaces, mounts and loop devices, and need /tmp on a real disk.
     container:
       image: node:26-bookworm
@@ -35,6 +39,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          fetch-depth: 2
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -42,14 +47,15 @@ jobs:
         run: git config --system --add safe.directory '*'
       - name: Limit address randomization to what the sanitizers support
         run: echo 28 > /proc/sys/vm/mmap_rnd_bits
-      - run: bash .ci/run
+      - run: bash .ci/run gate ${{ matrix.parts }}
 
+  # Each night, all parts. For a pull request, only those whose files it has changed.
   rest:
-    if: github.event_name == 'schedule' || inputs.rest
+    if: github.event_name == 'schedule' || github.event_name == 'pull_request' || inputs.rest
     strategy:
       fail-fast: false
       matrix:
-        part: [test, long, timed, clusters, chaos, compute, slow]
+        parts: [test, long, timed, clusters, chaos, native, compute, slow]
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
@@ -62,6 +68,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          fetch-depth: 2
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
@@ -69,4 +76,4 @@ jobs:
         run: git config --system --add safe.directory '*'
       - name: Limit address randomization to what the sanitizers support
         run: echo 28 > /proc/sys/vm/mmap_rnd_bits
-      - run: bash .ci/run rest ${{ matrix.part }}
+      - run: bash .ci/run rest ${{ matrix.parts }} ${{ github.event_name == 'pull_request' && '--since HEAD^' || '' }}

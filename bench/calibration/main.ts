@@ -11,7 +11,7 @@ import { detailsOf, markdownOf } from './print.ts'
 import { type Case, nameOf, runCase, type Settings } from './run.ts'
 import { warmUpBucket } from './storage/bucket.ts'
 
-const USAGE = `Usage: npm run bench:calibration -- [FLAG...]
+const USAGE = `Usage: npm run bench -- calibration [FLAG...]
 
   --only PATTERN  only the cases whose name matches this regular expression
   --list          print the names of the cases, and run none

@@ -1,5 +1,5 @@
 /**
- * npm run chaos:leader -- [--agents 5] [--times 50] [--runtimes node,deno] [--fault kill|pause]
+ * npm run lab -- takeover [--agents 5] [--times 50] [--runtimes node,deno] [--fault kill|pause]
  *
  * All agents except the leader wait at a barrier (policy majority). Then the leader is killed or paused. Measures the
  * time from the signal to the last release that the agents logged. Exits with 1 if it is over the limit.

@@ -1,8 +1,8 @@
 /**
- * npm run chaos -- [--minutes 5] [--seed 1] [--rounds N] [--kind "split"] [--runtimes node,deno] [--logs DIR] [--verbose]
- * npm run chaos -- --outages does the same with five to seven hosts in network namespaces, whose connections are cut and
- * repaired. Every fifth seed of npm run chaos restarts agents under `rejoin`; --kind returns plays only those.
- * npm run chaos -- --groups plays histories of a group on five such hosts.
+ * npm run lab -- chaos [--minutes 5] [--seed 1] [--rounds N] [--kind "split"] [--runtimes node,deno] [--logs DIR] [--verbose]
+ * npm run lab -- chaos --outages does the same with five to seven hosts in network namespaces, whose connections are cut and
+ * repaired. Every fifth seed of npm run lab -- chaos restarts agents under `rejoin`; --kind returns plays only those.
+ * npm run lab -- chaos --groups plays histories of a group on five such hosts.
  *
  * Plays one history per seed on real processes, starting with `--seed`, for `--rounds` or `--minutes`, and checks what each of
  * them left behind. Exits with 1 after the first history that breaks a rule. It then keeps its timeline and files, and
@@ -99,7 +99,7 @@ async function keepFailure(
   }
   console.log(`${timeline}\n\n${describeHistory(history)}\n${verdict}\n`)
   const flags = options.outages ? '--outages ' : ''
-  console.log(`kept in ${kept}; again: npm run chaos -- ${flags}--seed ${history.seed} --rounds 1`)
+  console.log(`kept in ${kept}; again: npm run lab -- chaos ${flags}--seed ${history.seed} --rounds 1`)
 }
 
 async function playGroups({ minutes, seed: first, rounds, runtimes, verbose }: Options): Promise<number> {
@@ -110,7 +110,7 @@ async function playGroups({ minutes, seed: first, rounds, runtimes, verbose }: O
     if (verbose || broken.length > 0) console.log(timeline.join('\n'))
     console.log(`${seed}  a group: ${meetings} meetings; ${((performance.now() - began) / 1000).toFixed(1)} s`)
     if (broken.length === 0) continue
-    console.log(`BROKEN: ${broken.join('; ')}\nagain: npm run chaos -- --groups --seed ${seed} --rounds 1`)
+    console.log(`BROKEN: ${broken.join('; ')}\nagain: npm run lab -- chaos --groups --seed ${seed} --rounds 1`)
     return 1
   }
   return 0
@@ -122,7 +122,8 @@ async function playReturns(seed: number, { runtimes, verbose }: Options): Promis
   const { broken, acts, timeline } = await playReturnsRound(seed, runtimes)
   if (verbose || broken.length > 0) console.log(timeline)
   console.log(`${seed}  ${RETURNS}: ${acts.join(', ')}; ${((performance.now() - began) / 1000).toFixed(1)} s`)
-  if (broken.length > 0) console.log(`BROKEN: ${broken.join('; ')}\nagain: npm run chaos -- --seed ${seed} --rounds 1`)
+  if (broken.length > 0)
+    console.log(`BROKEN: ${broken.join('; ')}\nagain: npm run lab -- chaos --seed ${seed} --rounds 1`)
   return broken.length === 0
 }
 

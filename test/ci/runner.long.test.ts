@@ -26,6 +26,7 @@ function projectWith(tests: Record<string, string>, jobs: readonly Job[]): strin
   }
 
   cpSync(`${root}/.ci`, `${folder}/.ci`, { recursive: true })
+  cpSync(`${root}/test/suites.ts`, `${folder}/test/suites.ts`)
   symlinkSync(`${root}/node_modules`, `${folder}/node_modules`)
   write('.ci/run', `#!/bin/sh\nexec "${process.execPath}" .ci/main.ts "$@"`)
   write('jobs', `#!/bin/sh\nexec "${process.execPath}" jobs.ts`)
@@ -36,7 +37,7 @@ function projectWith(tests: Record<string, string>, jobs: readonly Job[]): strin
 
   const test = { name: 'two words', globals: true, cache: false, maxWorkers: 1, tags: [{ name: 'soak' }] }
   write('vitest.config.js', `export default ${JSON.stringify({ test })}`)
-  write('package.json', JSON.stringify({ type: 'module', scripts: { 'test:all': 'vitest run' } }))
+  write('package.json', JSON.stringify({ type: 'module' }))
   for (const [name, text] of Object.entries(tests)) write(`test/${name}.test.ts`, text)
   return folder
 }
@@ -120,7 +121,7 @@ it('a test may be left out by the list, by a filter, or outside CI', async () =>
     job('listed', suites("test/plan --tags-filter '!soak'")),
     job('by tag', suites('--tags-filter soak')),
     job('by name', suites('test/other -t good')),
-    job('outside CI', { command: 'CI= npm run test:all -- test/other', hasSuites: true }),
+    job('outside CI', { command: 'CI= npx vitest run test/other', hasSuites: true }),
   ])
 
   const run = start(folder, './jobs')
@@ -171,6 +172,17 @@ it('Ctrl-C ends the run as a failure, and names the suite that hung', async () =
   expect(code).toBe(1)
   expect(list).toMatch(/first: test\/hangs.test.ts.*It was interrupted/s)
   expect(existsSync(`${folder}/ran`)).toBe(false)
+})
+
+it('--record keeps the time of each slow suite, and forgets a suite that is gone', async () => {
+  const slow = "it('waits', () => new Promise((done) => setTimeout(done, 2000)))"
+  const folder = projectWith({ 'new/slow': slow, 'new/quick': GOOD, old: GOOD }, [])
+  writeFileSync(`${folder}/test/times.json`, JSON.stringify({ 'test/old.test.ts': 9, 'test/gone.test.ts': 9 }))
+
+  expect(await endOf(start(folder, '.ci/run --record test/new'))).toMatchObject({ code: 0 })
+  const times = JSON.parse(readFileSync(`${folder}/test/times.json`, 'utf8'))
+  expect(times).toMatchObject({ 'test/new/slow.test.ts': expect.any(Number), 'test/old.test.ts': 9 })
+  expect(times).not.toHaveProperty(['test/gone.test.ts'])
 })
 
 it('the end lists the twenty slowest suites, the slowest first', () => {

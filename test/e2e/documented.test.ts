@@ -38,7 +38,7 @@ interface Documented {
   readonly env: NodeJS.ProcessEnv
 }
 
-/** Lines that start `paceline`, and need no other host. test/hosts/watching.test.ts runs such lines. */
+/** Lines that start `paceline`, and need no other host. test/hosts/watching.logins.test.ts runs such lines. */
 function commandsOf(pages: readonly string[]): Documented[] {
   const lines = pages.flatMap((page) => shellLines(`docs/reference/${page}`))
   const own = [...new Set(lines)]

@@ -1,6 +1,6 @@
 /**
  * After an ordinary failure, the last six lines of a terminal have the cause, the next step, what became of the data, and the verdict.
- * Each test then takes that step. test/hosts/ssh-aborts.test.ts has the host that is cut off.
+ * Each test then takes that step. test/hosts/ssh-aborts.logins.test.ts has the host that is cut off.
  */
 
 import { spawnSync } from 'node:child_process'

@@ -24,7 +24,7 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: [WORDS, 'For more, raise'],
     planted: [GENERATED, 'a fixed rate'],
     lookAlike: [GENERATED, 'a missed rate, because of a core'],
-    taken: [['explanations/sweeps.long', 'are advised on a storage with free slots, and then reach more']],
+    taken: [['explanations/sweeps.timed', 'are advised on a storage with free slots, and then reach more']],
   },
   {
     sentence: [WORDS, 'so that no operation queues'],
@@ -72,14 +72,14 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: [WORDS, 'Use more hosts or faster links'],
     planted: [GENERATED, "the clients' links"],
     lookAlike: [GENERATED, 'busy parts with room, and few slots'],
-    taken: [['hosts/findings', 'and a faster one helps']],
+    taken: [['hosts/findings.alone', 'and a faster one helps']],
   },
   {
     sentence: [WORDS, 'the rate still grew with', 'Raise concurrency'],
     planted: [GENERATED, 'too little depth'],
     lookAlike: [GENERATED, 'slots that fill between the last two steps'],
     taken: [
-      ['explanations/sweeps.long', 'are advised on a storage with free slots, and then reach more'],
+      ['explanations/sweeps.timed', 'are advised on a storage with free slots, and then reach more'],
       ['explanations/peaks.long', 'of a profile rises with --concurrency'],
     ],
   },
@@ -92,19 +92,19 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: [WORDS, 'depth or more clients'],
     planted: [GENERATED, "a server's link"],
     lookAlike: [GENERATED, 'a fixed rate that nearly fills a server'],
-    taken: [['hosts/findings', "more depth or more clients don't help"]],
+    taken: [['hosts/findings.alone', "more depth or more clients don't help"]],
   },
   {
     sentence: [WORDS, 'the storage, or the network to it'],
     planted: [GENERATED, 'the storage as a whole'],
     lookAlike: [GENERATED, 'busy parts with room, and too little depth'],
-    taken: [['explanations/sweeps.long', "says that more depth won't help, and it doesn't"]],
+    taken: [['explanations/sweeps.timed', "says that more depth won't help, and it doesn't"]],
   },
   {
     sentence: [WORDS, 'A step with more depth would tell', 'A sweep would tell'],
     planted: [GENERATED, 'one step with few slots'],
     lookAlike: [GENERATED, 'the storage as a whole'],
-    taken: [['explanations/sweeps.long', "says that more depth won't help, and it doesn't"]],
+    taken: [['explanations/sweeps.timed', "says that more depth won't help, and it doesn't"]],
   },
   {
     sentence: [WORDS, 'delivered the rest'],
@@ -139,8 +139,8 @@ export const CATALOGUE: readonly Explanation[] = [
   },
   {
     sentence: ['work/results/causes.ts', 'not the storage: lanes spent only'],
-    planted: ['io/engine/measuring.long', 'name a slow engine'],
-    lookAlike: ['io/engine/measuring.long', 'call lanes idle that wait for the last slow answer'],
+    planted: ['io/engine/measuring.timed', 'name a slow engine'],
+    lookAlike: ['io/engine/measuring.timed', 'call lanes idle that wait for the last slow answer'],
   },
   {
     sentence: ['work/kinds/fio/data.ts', 'fio was the limit'],
@@ -174,13 +174,13 @@ export const CATALOGUE: readonly Explanation[] = [
   },
   {
     sentence: ['work/results/causes.ts', 'suspended or starved of CPU'],
-    planted: ['io/engine/measuring.long', 'name an agent that was stalled'],
-    lookAlike: ['io/engine/measuring.long', 'are empty if lanes were busy with the storage'],
+    planted: ['io/engine/measuring.timed', 'name an agent that was stalled'],
+    lookAlike: ['io/engine/measuring.timed', 'are empty if lanes were busy with the storage'],
   },
   {
     sentence: ['criteria/causes/client.ts', 'suspended or starved of CPU'],
-    planted: ['io/engine/measuring.long', 'name an agent that was stalled'],
-    lookAlike: ['io/engine/measuring.long', 'are empty if lanes were busy with the storage'],
+    planted: ['io/engine/measuring.timed', 'name an agent that was stalled'],
+    lookAlike: ['io/engine/measuring.timed', 'are empty if lanes were busy with the storage'],
   },
   {
     sentence: ['criteria/causes/client.ts', 'held the client back for'],
@@ -213,7 +213,7 @@ export const CATALOGUE: readonly Explanation[] = [
   {
     sentence: ['work/results/depth-causes.ts', 'a longer stage may be faster'],
     planted: ['explanations/client.long', 'lanes that ran out of work early'],
-    lookAlike: ['io/engine/measuring.long', 'blame the client only for the time in which lanes had work'],
+    lookAlike: ['io/engine/measuring.timed', 'blame the client only for the time in which lanes had work'],
     taken: [['explanations/client.long', 'lanes that ran out of work early']],
   },
   {
@@ -313,7 +313,7 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: ['results/diagnosis/sentences.ts', 'with a third host'],
     planted: ['explanations/figures', 'with a third host'],
     lookAlike: ['explanations/figures', 'with a third host'],
-    taken: [['hosts/diagnose', 'the advised third host can']],
+    taken: [['hosts/diagnose.alone', 'the advised third host can']],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'with one agent on each host'],
@@ -360,7 +360,7 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: ['criteria/causes/limits.ts', "' at least'"],
     planted: ['results/figures/curves', 'gives a lower bound if it was cut short'],
     lookAlike: ['results/figures/curves', 'has its answer if it needed all of its steps'],
-    taken: [['explanations/sweeps.long', 'and a higher step reaches more']],
+    taken: [['explanations/sweeps.timed', 'and a higher step reaches more']],
   },
   {
     sentence: ['criteria/causes/limits.ts', 'The limit may be higher'],
@@ -371,14 +371,14 @@ export const CATALOGUE: readonly Explanation[] = [
     sentence: ['report/compare/sentence/first-sentence.ts', 'gives the former load', 'restores it'],
     planted: ['report/compare/sentence', 'names the flag for the former load'],
     lookAlike: ['report/compare/sentence', 'names no flag for the former load'],
-    taken: [['explanations/sweeps.long', 'gives a line the load of an older release']],
+    taken: [['explanations/sweeps.timed', 'gives a line the load of an older release']],
   },
 
   // Loads side by side
   {
     sentence: ['report/load/beside.ts', 'the client was the limit'],
-    planted: ['lines/beside.long', 'blames the client if its CPUs were full'],
-    lookAlike: ['lines/beside.long', 'and not if only the storage was slow'],
+    planted: ['lines/beside.timed', 'blames the client if its CPUs were full'],
+    lookAlike: ['lines/beside.timed', 'and not if only the storage was slow'],
   },
 ]
 

@@ -10,7 +10,7 @@ export function tryInput(target: Target, seed: number, at: number): string | nul
     return null
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error)
-    const command = `npm run fuzz -- --seed ${seed} --only ${target.name} --at ${at}`
+    const command = `npm run lab -- fuzz --seed ${seed} --only ${target.name} --at ${at}`
     return `${target.name}: ${why}\n${target.last().slice(0, 4000)}\nagain: ${command}`
   }
 }

@@ -1,5 +1,5 @@
 /**
- * npm run fuzz -- [--minutes 10] [--seed N] [--only messages,plans] [--at I]
+ * npm run lab -- fuzz [--minutes 10] [--seed N] [--only messages,plans] [--at I]
  *
  * Feeds mutated samples to every decoder of outside data. On a failure it prints the input and the command to repeat it, and exits
  * with 1. `--at I` tries only that input.

@@ -1,4 +1,4 @@
-/** npm run plans -- --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses] [--before] [--fault F [--every N] | --forget | --zeroed-sets | --trouble | --odd KIND]: plays generated plans, by default through real nodes. */
+/** npm run lab -- plans --seed N | --from N --count N [--shrink] [--jobs N] [--pure] [--losses] [--before] [--fault F [--every N] | --forget | --zeroed-sets | --trouble | --odd KIND]: plays generated plans, by default through real nodes. */
 
 import { parseArgs } from 'node:util'
 import type { Case } from './case.ts'

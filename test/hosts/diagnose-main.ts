@@ -1,5 +1,5 @@
 /**
- * npm run hosts:diagnose -- [--runs 10] [--only link-in,path] [--out DIR] [--program EXECUTABLE] [--verbose]
+ * npm run lab -- diagnose [--runs 10] [--only link-in,path] [--out DIR] [--program EXECUTABLE] [--verbose]
  *
  * Plants each fault of faults.ts, runs `paceline diagnose`, and prints its answer. A run takes over a minute. Needs root.
  */

@@ -1,5 +1,5 @@
 /**
- * npm run hosts -- [--hosts 5] [--only "clean, IPv6"] [--runtimes node,deno]
+ * npm run lab -- hosts [--hosts 5] [--only "clean, IPv6"] [--runtimes node,deno]
  *
  * Runs a plan of five stages on hosts in network namespaces, in a private mesh, on good and bad networks, and prints the times.
  * If namespaces can't be made, it says why and exits with 0.

@@ -1,5 +1,5 @@
 /**
- * npm run model: checks the models with spin in several settings, and with each of the planted bugs. Exit code 1 if the model
+ * npm run lab -- model: checks the models with spin in several settings, and with each of the planted bugs. Exit code 1 if the model
  * fails or a bug isn't found. Without spin or a C compiler it says so, and passes unless CI=true. `--long` adds larger settings.
  * Each `--only TEXT` chooses the settings and bugs whose names contain that text.
  */

@@ -1,4 +1,4 @@
-/** How a history can fail. The exit codes of `npm run sim` name the kind. */
+/** How a history can fail. The exit codes of `npm run lab -- sim` name the kind. */
 
 export type FailureKind = 'crash' | 'liveness' | 'correctness'
 

@@ -1,4 +1,4 @@
-/** npm run sim: runs many histories, or one with its trace. See failure.ts for the exit codes. */
+/** npm run lab -- sim: runs many histories, one with its trace, or a set of every kind. See failure.ts for the exit codes. */
 
 import { execFileSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
@@ -11,18 +11,12 @@ import { type GroupHistory, rareInGroups, runGroupHistory } from './groups/histo
 import { pretendLarge } from './large-runs.ts'
 import { rareWithPaths, runPathHistory } from './paths.ts'
 import { rareWithRestarts } from './restarts.ts'
+import { SETS, TRAITS, type Trait } from './sets.ts'
 import { rareWithSilences } from './silences.ts'
 import { Tally } from './tally.ts'
 
 /** Histories of plans or of groups, with this many members or a random number. */
-interface Kind {
-  readonly isGroup: boolean
-  readonly restarts: boolean
-  readonly editions: boolean
-  readonly silences: boolean
-  readonly ends: boolean
-  readonly paths: boolean
-  readonly isLarge: boolean
+interface Kind extends Readonly<Record<Trait, boolean>> {
   readonly members: number | null
 }
 
@@ -69,10 +63,10 @@ function tryHistory(
   take: (history: GroupHistory) => void,
   trace?: (line: string) => void,
 ): Found | null {
-  if (kind.isLarge) pretendLarge()
+  if (kind.large) pretendLarge()
   try {
-    const { isGroup, members, restarts, editions, silences, ends } = kind
-    const run = isGroup ? runGroupHistory : kind.paths ? runPathHistory : runHistory
+    const { groups, members, restarts, editions, silences, ends } = kind
+    const run = groups ? runGroupHistory : kind.paths ? runPathHistory : runHistory
     const options = {
       restarts,
       editions,
@@ -98,6 +92,7 @@ async function main(): Promise<void> {
       from: { type: 'string', default: '1' },
       workers: { type: 'string', default: '2' },
       members: { type: 'string' },
+      set: { type: 'string' },
       groups: { type: 'boolean', default: false },
       restarts: { type: 'boolean', default: false },
       editions: { type: 'boolean', default: false },
@@ -111,27 +106,51 @@ async function main(): Promise<void> {
     },
   })
   const members = values.members === undefined ? null : wholeNumber('--members', values.members)
-  const { groups: isGroup, restarts, editions, silences, ends, paths } = values
-  const kind = { isGroup, restarts, editions, silences, ends, paths, members, isLarge: values.large }
+  const chosen = TRAITS.filter((trait) => values[trait])
+  const kind = kindOf(chosen, members)
   if (values.seed !== undefined) {
     one(wholeNumber('--seed', values.seed), kind, values.trace)
     return
   }
+
   const from = wholeNumber('--from', values.from)
-  const runs = wholeNumber('--runs', values.runs)
   const workers = Math.max(1, wholeNumber('--workers', values.workers))
-  const tally = await many(from, runs, workers, kind, values['keep-going'])
-  const missing = values.telling && process.exitCode === 0 ? tally.missing(rareIn(kind)) : []
-  if (missing.length === 0) return
-  process.stdout.write(`These histories prove little: none had ${missing.join(', ')}\n`)
-  process.exitCode = 1
+  const play = async (played: Kind, runs: number, mustTell: boolean): Promise<void> => {
+    const tally = await many(from, runs, workers, played, values['keep-going'])
+    const missing = mustTell && process.exitCode === 0 ? tally.missing(rareIn(played)) : []
+    if (missing.length === 0) return
+    process.stdout.write(`These histories prove little: none had ${missing.join(', ')}\n`)
+    process.exitCode = 1
+  }
+
+  const { set } = values
+  if (set === undefined) return await play(kind, wholeNumber('--runs', values.runs), values.telling)
+  if (set !== 'gate' && set !== 'night') refuse(`--set must be gate or night: got "${set}"`)
+
+  for (const row of SETS.filter((one) => one[set] > 0)) {
+    const played = kindOf(row.traits, members)
+    process.stdout.write(`== sim${flagsOf(played)}\n`)
+    // Only the night's sets without --large are big enough to have every rare case.
+    await play(played, row[set], set === 'night' && !played.large)
+    if (process.exitCode !== 0) return
+  }
 }
 
-function rareIn({ isGroup, restarts, editions, silences, ends, paths }: Kind): readonly string[] | undefined {
+function kindOf(traits: readonly Trait[], members: number | null): Kind {
+  const has = Object.fromEntries(TRAITS.map((trait) => [trait, traits.includes(trait)])) as Record<Trait, boolean>
+  return { ...has, members }
+}
+
+function flagsOf(kind: Kind): string {
+  const traits = TRAITS.filter((trait) => kind[trait]).map((trait) => ` --${trait}`)
+  return `${kind.members === null ? '' : ` --members ${kind.members}`}${traits.join('')}`
+}
+
+function rareIn({ groups, restarts, editions, silences, ends, paths }: Kind): readonly string[] | undefined {
   if (paths) return rareWithPaths
   if (ends) return editions ? [...rareWithEnds, 'editions in a unilateral release'] : rareWithEnds
   if (silences) return rareWithSilences
-  if (isGroup) return rareInGroups
+  if (groups) return rareInGroups
   if (editions) return restarts ? [...rareWithEditions, 'editions in a change'] : rareWithEditions
   return restarts ? rareWithRestarts : undefined
 }
@@ -139,7 +158,11 @@ function rareIn({ isGroup, restarts, editions, silences, ends, paths }: Kind): r
 function wholeNumber(flag: string, text: string): number {
   const number = Number(text)
   if (Number.isSafeInteger(number) && number >= 0) return number
-  process.stderr.write(`${flag} must be a whole number: got "${text}"\n`)
+  return refuse(`${flag} must be a whole number: got "${text}"`)
+}
+
+function refuse(why: string): never {
+  process.stderr.write(`${why}\n`)
   process.exit(2)
 }
 
@@ -196,12 +219,9 @@ async function many(from: number, runs: number, workers: number, kind: Kind, kee
   return tally
 }
 
-function tell(found: Found, { isGroup, restarts, editions, silences, ends, paths, members, isLarge }: Kind): void {
-  const size = members === null ? '' : ` --members ${members}`
-  const flag = isGroup ? ' --groups' : paths ? ' --paths' : restarts ? ' --restarts' : ''
+function tell(found: Found, kind: Kind): void {
   process.stdout.write(`FAILED ${found.kind} seed=${found.seed} git=${commit()}\n  ${found.message}\n`)
-  const more = `${editions ? ' --editions' : ''}${silences ? ' --silences' : ''}${ends ? ' --ends' : ''}${isLarge ? ' --large' : ''}`
-  process.stdout.write(`  replay: npm run sim -- --seed ${found.seed}${size}${flag}${more} --trace\n`)
+  process.stdout.write(`  replay: npm run lab -- sim --seed ${found.seed}${flagsOf(kind)} --trace\n`)
 }
 
 function commit(): string {

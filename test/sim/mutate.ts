@@ -1,5 +1,5 @@
 /**
- * npm run sim:mutations: puts a small bug into a copy of the core. The tests must find each one.
+ * npm run lab -- sim-bugs: puts a small bug into a copy of the core. The tests must find each one.
  * `--one-in 4 --turn N` tries every fourth bug; N chooses which.
  */
 

@@ -1,4 +1,4 @@
-/** Checks that all mutations still apply to the core. `npm run sim:mutations` tries them all. */
+/** Checks that all mutations still apply to the core. `npm run lab -- sim-bugs` tries them all. */
 
 import { expect, it } from 'vitest'
 import { mutated } from './mutate.ts'

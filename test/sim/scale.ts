@@ -1,4 +1,4 @@
-/** npm run sim:scale: messages, bytes and time of a barrier with up to 1,000 members, after a stage of one minute. */
+/** npm run lab -- sim-scale: messages, bytes and time of a barrier with up to 1,000 members, after a stage of one minute. */
 
 import { createCipheriv, randomBytes } from 'node:crypto'
 import { parseArgs } from 'node:util'

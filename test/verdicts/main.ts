@@ -1,4 +1,4 @@
-/** npm run verdicts: plays histories of a storage, and compares each verdict and longest pause with the truth. Exit code 1: one is wrong. */
+/** npm run lab -- verdicts: plays histories of a storage, and compares each verdict and longest pause with the truth. Exit code 1: one is wrong. */
 
 import console from 'node:console'
 import { parseArgs } from 'node:util'
@@ -156,6 +156,6 @@ async function many(): Promise<number> {
   const most = mostKnownIn(total.all)
   const areTooMany = total.known > most
   if (total.known > 0) say(`${areTooMany ? 'TOO MANY: ' : ''}${total.known} met a known limit; at most ${most} may`)
-  if (total.wrong + total.known > 0) say('Replay one with: npm run verdicts -- --seed SEED --trace')
+  if (total.wrong + total.known > 0) say('Replay one with: npm run lab -- verdicts --seed SEED --trace')
   return total.wrong + (areTooMany ? total.known : 0)
 }

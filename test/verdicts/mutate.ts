@@ -1,4 +1,4 @@
-/** npm run verdicts:mutations: puts a small bug into a copy of the sources. A history must find each one. */
+/** npm run lab -- verdict-bugs: puts a small bug into a copy of the sources. A history must find each one. */
 
 import { parseArgs } from 'node:util'
 import { inCopy, mutated, root, run } from '../sim/mutate.ts'

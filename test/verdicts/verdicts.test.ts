@@ -1,4 +1,4 @@
-/** A few histories, in a process of their own because they replace its clocks. `npm run verdicts` plays many more. */
+/** A few histories, in a process of their own because they replace its clocks. `npm run lab -- verdicts` plays many more. */
 
 import { expect, it } from 'vitest'
 import { mutated, root, run } from '../sim/mutate.ts'

@@ -1,5 +1,5 @@
 /**
- * npm run docs:record -- [--only NAME,...] [--saved]
+ * npm run lab -- outputs [--only NAME,...] [--saved]
  *
  * Makes the runs that the README and the guide show, and puts their outputs and pictures into the pages. It needs an idle machine,
  * root, and the programs that .ci/run installs. Whole outputs stay in artifacts/outputs; `--saved` only cuts the excerpts again.

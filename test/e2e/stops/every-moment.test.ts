@@ -1,4 +1,4 @@
-/** Each signal of the manual arrives at each moment of a command's life. `example.test.ts` has the gate's share. */
+/** Each signal of the manual arrives at each moment of a command's life. `example.gate.test.ts` has the gate's share. */
 
 import { describe, it } from 'vitest'
 import { runtimeCommand } from '../cluster.ts'

@@ -1,4 +1,4 @@
-/** A few generated plans for each fault. `npm run plans -- --fault`, `--forget` and `--trouble` play more. */
+/** A few generated plans for each fault. `npm run lab -- plans --fault`, `--forget` and `--trouble` play more. */
 
 import { beforeAll, describe, expect, it } from 'vitest'
 import { isBucket, yamlOf } from '../case.ts'

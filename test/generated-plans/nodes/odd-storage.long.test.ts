@@ -1,4 +1,4 @@
-/** A few generated plans for each oddity of healthy storage. `npm run plans -- --odd` plays more. */
+/** A few generated plans for each oddity of healthy storage. `npm run lab -- plans --odd` plays more. */
 
 import { beforeAll, describe, expect, it } from 'vitest'
 import { generate } from '../generator/generate.ts'

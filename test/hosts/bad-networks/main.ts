@@ -1,5 +1,5 @@
 /**
- * npm run hosts:networks: runs healthy plans on generated networks. `--seed N` also prints that run's screen and events. `--keep FOLDER`
+ * npm run lab -- networks: runs healthy plans on generated networks. `--seed N` also prints that run's screen and events. `--keep FOLDER`
  * saves what each run has recorded, and `--kept FOLDER` judges those records instead of running anything.
  */
 
@@ -76,7 +76,7 @@ for (const [at, one] of outcomes.entries()) {
 }
 
 for (const { seed } of outcomes.filter(({ isRight }) => !isRight)) {
-  process.stdout.write(`repeat: npm run hosts:networks -- --seed ${seed}\n`)
+  process.stdout.write(`repeat: npm run lab -- networks --seed ${seed}\n`)
 }
 const { line, isOk } = tally(outcomes)
 process.stdout.write(`${line}\n`)

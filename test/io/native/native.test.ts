@@ -29,7 +29,7 @@ const { parts, platforms, made, isCurrent } = await import(pathToFileURL(`${root
 
 describe.each<string>(platforms)('what is compiled for %s', (platform) => {
   it.each<string>(parts)('was made from the sources of today in %s', (part) => {
-    const advice = 'A source or a flag has changed: run "npm run build:native", and commit the results'
+    const advice = 'A source or a flag has changed: run "node scripts/native.js", and commit the results'
     expect(isCurrent(part, platform), advice).toBe(true)
   })
 

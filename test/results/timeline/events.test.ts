@@ -1,4 +1,4 @@
-/** A run has one list of events. events.long.test.ts has weeks, 1,000 agents, and the false alarms. */
+/** A run has one list of events. events.compute.test.ts has weeks, 1,000 agents, and the false alarms. */
 
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'

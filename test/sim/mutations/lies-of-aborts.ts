@@ -2,7 +2,7 @@
 
 import { edit, type Mutation } from '../mutation.ts'
 
-const file = 'aborts.long.test.ts'
+const file = 'aborts.compute.test.ts'
 
 export const liesOfAborts: readonly Mutation[] = [
   {

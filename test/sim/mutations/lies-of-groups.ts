@@ -51,12 +51,12 @@ const lies: readonly Mutation[] = [
   {
     name: 'a leader leaves before the members have its last decision',
     edits: [edit('core.ts', ' || awaitsFarewell(step)', '')],
-    test: { file: 'farewell.long.test.ts', name: 'group.*is cut off' },
+    test: { file: 'farewell.compute.test.ts', name: 'group.*is cut off' },
   },
   {
     name: 'a member gives up while a leader still holds the last decision for it',
     edits: [edit('plan/giving-up.ts', 'mayLackDecision(state, plan) ?', 'false ?')],
-    test: { file: 'farewell.long.test.ts', name: 'hears first' },
+    test: { file: 'farewell.compute.test.ts', name: 'hears first' },
   },
   {
     name: "a group is founded although a connected peer hasn't answered",

@@ -2,7 +2,7 @@
 
 import { edit, type Mutation } from '../mutation.ts'
 
-const outages = { file: 'outages.long.test.ts', name: 'nobody is lost' }
+const outages = { file: 'outages.compute.test.ts', name: 'nobody is lost' }
 
 export const liesOfLiveness: readonly Mutation[] = [
   {

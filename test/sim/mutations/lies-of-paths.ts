@@ -2,7 +2,7 @@
 
 import { edit, type Mutation } from '../mutation.ts'
 
-const file = 'paths.long.test.ts'
+const file = 'paths.compute.test.ts'
 const stuck = 'leadership/stuck.ts'
 
 export const liesOfPaths: readonly Mutation[] = [

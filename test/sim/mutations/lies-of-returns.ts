@@ -58,7 +58,7 @@ const lies: readonly Mutation[] = [
   {
     name: 'only the leader of the last decision waits for members that lack it',
     edits: [edit('plan/course.ts', 'if (isLast && plan.group === null) ', 'if (false) ')],
-    test: { file: 'farewell.long.test.ts', name: 'although its leader dies' },
+    test: { file: 'farewell.compute.test.ts', name: 'although its leader dies' },
   },
   {
     name: 'a release hides the changes of its stage',

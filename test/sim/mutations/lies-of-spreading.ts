@@ -2,7 +2,7 @@
 
 import { edit, type Mutation } from '../mutation.ts'
 
-const memberDies = { file: 'spreading.long.test.ts', name: 'a member dies' }
+const memberDies = { file: 'spreading.compute.test.ts', name: 'a member dies' }
 
 export const liesOfSpreading: readonly Mutation[] = [
   {

@@ -1,4 +1,4 @@
-/** npm run verdicts:records: makes contracts, and compares each acceptance record with the truth. Exit code 1: one is wrong. */
+/** npm run lab -- records: makes contracts, and compares each acceptance record with the truth. Exit code 1: one is wrong. */
 
 import { parseArgs } from 'node:util'
 import { recordInTerminal, shownRecord } from '../../../src/report/mod.ts'
@@ -46,5 +46,5 @@ while (total.all < runs && !(values.bail && total.wrong > 0)) {
 }
 
 say(`${total.all} contracts from seed ${from}: ${total.accepted} accepted, ${total.wrong} wrong`)
-if (total.wrong > 0) say('Replay one with: npm run verdicts:records -- --seed SEED')
+if (total.wrong > 0) say('Replay one with: npm run lab -- records --seed SEED')
 process.exitCode = total.wrong === 0 ? 0 : 1

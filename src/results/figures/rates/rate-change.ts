@@ -1,5 +1,5 @@
 /**
- * Finds out whether a series of counts or latencies has left its level for good, or only varies. test/results/figures/rates/rate-change.long.test.ts
+ * Finds out whether a series of counts or latencies has left its level for good, or only varies. test/results/figures/rates/rate-change.compute.test.ts
  * counts the false alarms and the misses of these limits. Pure.
  */
 

@@ -1,6 +1,6 @@
 /**
  * How much the rate of a load varies by itself. A dip must stand out from that, also if chance has 600,000 tries.
- * test/results/timeline/events.long.test.ts counts the false alarms and the misses of these limits. Pure.
+ * test/results/timeline/events.compute.test.ts counts the false alarms and the misses of these limits. Pure.
  */
 
 /** Depths are counted in steps of this size, up to that of a rate of 1 / 400 of its level. */

@@ -1,4 +1,4 @@
-/** Which logins are repeated, and how many are under way. test/hosts/site-traits.test.ts does the same with real servers. */
+/** Which logins are repeated, and how many are under way. test/hosts/site-traits.logins.test.ts does the same with real servers. */
 
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
 import { afterEach, describe, expect, it, vi } from 'vitest'

@@ -1,4 +1,4 @@
-/** A rate that doesn't hold gets a note, unless something else explains it. rate-change.long.test.ts has the statistics. */
+/** A rate that doesn't hold gets a note, unless something else explains it. rate-change.compute.test.ts has the statistics. */
 
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** One site with many untidy traits at once. site-traits.test.ts has them one by one. */
+/** One site with many untidy traits at once. site-traits.logins.test.ts has them one by one. */
 
 import { expect, it } from 'vitest'
 import { buildExecutable } from '../e2e/executable.ts'

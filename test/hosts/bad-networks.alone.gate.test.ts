@@ -1,4 +1,4 @@
-/** A few of the runs on generated networks. `npm run hosts:networks` plays 50. */
+/** A few of the runs on generated networks. `npm run lab -- networks` plays 50. */
 
 import { describe, it } from 'vitest'
 import { faultsOf } from './bad-networks/judge.ts'

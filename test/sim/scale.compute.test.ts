@@ -1,4 +1,4 @@
-/** Messages and bytes of a barrier grow linearly with its members. `npm run sim:scale` tries up to a thousand. */
+/** Messages and bytes of a barrier grow linearly with its members. `npm run lab -- sim-scale` tries up to a thousand. */
 
 import { expect, it } from 'vitest'
 import { describeEnding, judge } from '../../src/barrier/mod.ts'

@@ -6,13 +6,19 @@ import path from 'node:path'
 import { expect, it } from 'vitest'
 import { BENCHMARKS } from '../../bench/table.ts'
 import { pages, root, shellLines } from '../docs/pages.ts'
+import { LABS } from '../labs.ts'
 
 /** Including pages beside the code. */
 const PAGES = [...pages, ...['bench', 'test'].flatMap(pagesBelow)]
 /** Ends by itself within seconds. */
-const SHORT = /^npm run sim -- --seed \d+ --trace$/
+const SHORT = /^npm run lab -- sim --seed \d+ --trace$/
 /** No script has this option. A script that checks its options reports the first unknown one. */
 const UNKNOWN = '--no-such-option'
+
+const TABLES: Record<string, { folder: string; programs: typeof LABS }> = {
+  bench: { folder: 'bench', programs: BENCHMARKS },
+  lab: { folder: 'test', programs: LABS },
+}
 
 const { scripts }: { scripts: Record<string, string> } = JSON.parse(
   readFileSync(path.join(root, 'package.json'), 'utf8'),
@@ -33,15 +39,19 @@ function linesOf(page: string): string[] {
 function commandsOf(line: string): string[] {
   const [, name = '', flags = ''] = /^npm run ([\w:-]+)(?: -- (.*))?$/.exec(line) ?? []
   const [first, ...rest] = flags.split(' ')
-  const benchmark = name === 'bench' ? BENCHMARKS.find((one) => one.name === first) : undefined
-  if (benchmark !== undefined) return [`node scripts/with-node.js bench/${benchmark.file} ${rest.join(' ')}`]
+  const table = TABLES[name]
+  if (table !== undefined && /^[a-z]/.test(first ?? '')) {
+    const program = table.programs.find((one) => one.name === first)
+    if (program === undefined) throw new Error(`The documentation has "${line}", but there is no "${first}"`)
+    return [`node ${table.folder}/${program.file} ${rest.join(' ')}`]
+  }
 
   return `${scripts[name] ?? ''} ${flags}`.split(' && ')
 }
 
 /** Null unless it runs a script of this repository that reads options. */
 function wordsOf(command: string): string[] | null {
-  const script = /^(?:env )?node scripts\/with-node\.js (.*)$/.exec(command)?.[1]
+  const script = /^node (.*)$/.exec(command)?.[1]
   if (script === undefined) return null
   const words = [...script.matchAll(/(["'])(.*?)\1|\S+/g)].map((word) => word[2] ?? word[0])
   return readFileSync(path.join(root, words[0] ?? ''), 'utf8').includes('parseArgs') ? words : null

@@ -1,4 +1,4 @@
-/** A short share of `npm run fuzz`, with a seed of its own. */
+/** A short share of `npm run lab -- fuzz`, with a seed of its own. */
 
 import { describe, expect, it } from 'vitest'
 import { tryInput } from './attempt.ts'

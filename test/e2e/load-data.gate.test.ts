@@ -1,4 +1,4 @@
-/** Data that `paceline load` writes once: --data, and --existing with writes. test/hosts/load.test.ts does it over SSH. */
+/** Data that `paceline load` writes once: --data, and --existing with writes. test/hosts/load.logins.test.ts does it over SSH. */
 
 import { execFileSync } from 'node:child_process'
 import {

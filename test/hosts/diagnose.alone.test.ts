@@ -1,4 +1,4 @@
-/** `paceline diagnose` on three hosts and three gateways. `npm run hosts:diagnose` plants all faults. */
+/** `paceline diagnose` on three hosts and three gateways. `npm run lab -- diagnose` plants all faults. */
 
 import { expect, it } from 'vitest'
 import { buildExecutable } from '../e2e/executable.ts'
