@@ -11,10 +11,10 @@ import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import type { RunSummary } from '../../src/results/mod.ts'
 import { orElse } from '../../src/shared/io-errors.ts'
 import { promisesOn } from '../../src/work/kinds/consistency/data.ts'
+import { type Lies, LyingS3 } from '../bucket/lying-s3.ts'
 import { bindfs, hasBindfs } from '../io/kinds/consistency/bindfs.ts'
 import { AZURE_KEY, hasProgram, startAzurite } from '../io/stores/store-servers.ts'
 import { Cluster, hasDeno } from './cluster.ts'
-import { type Lies, LyingS3 } from './lying-s3.ts'
 
 const env = { AWS_ACCESS_KEY_ID: 'AKTEST', AWS_SECRET_ACCESS_KEY: 'a-secret', AWS_REGION: 'us-east-1' }
 const RACES = ['exclusive_create', 'compare_and_swap', 'upload_in_parts']

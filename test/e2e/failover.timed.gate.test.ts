@@ -6,9 +6,9 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { RunSummary } from '../../src/results/mod.ts'
+import { type Lies, LyingS3 } from '../bucket/lying-s3.ts'
 import { Cluster, type Program } from './cluster.ts'
 import { folderInMemory, untilCaughtUp, untilHeard } from './integrity.ts'
-import { type Lies, LyingS3 } from './lying-s3.ts'
 import { holdUntil } from './plans.ts'
 
 const CREDENTIALS = { AWS_ACCESS_KEY_ID: 'AKTEST', AWS_SECRET_ACCESS_KEY: 'a-secret', AWS_REGION: 'us-east-1' }

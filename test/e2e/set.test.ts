@@ -1,12 +1,9 @@
 /** `--set` reaches the agents, the stored plan, and every put of the commands that make their own plan. */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { Bucket } from '../io/stores/bucket.ts'
-import { CREDENTIALS, sendError } from '../io/stores/s3-servers.ts'
-import { listen } from '../io/stores/store-servers.ts'
+import { Bucket, CREDENTIALS } from '../bucket/bucket.ts'
 import { Cluster, hasDeno } from './cluster.ts'
 
 const STAGES = `stages:
@@ -37,26 +34,15 @@ it.each(hasDeno ? (['node', 'deno'] as const) : (['node'] as const))('%s works i
 
 it('accept names the cure for a denied put, sends it with each request, and records it', async () => {
   await using cluster = await Cluster.create()
-  const bucket = new Bucket('s3')
+  await using bucket = await Bucket.start()
   const lacking: string[] = []
-  // The bucket only keeps sizes, but the validation reads its probe.
-  const bodies = new Map<unknown, Buffer[]>()
-  const server = createServer((request, response) => {
-    const { method, url, headers } = request
+  bucket.faultOf = ({ method, url, headers }) => {
     const isDenied = method === 'PUT' && headers['x-amz-server-side-encryption'] === undefined
     if (isDenied || headers['x-team'] !== 'a') lacking.push(`${method} ${url}`)
-
-    if (isDenied) return sendError(response, 403, 'AccessDenied')
-    if (method === 'GET' && bodies.has(url)) return void response.end(Buffer.concat(bodies.get(url) ?? []))
-
-    if (method === 'PUT') {
-      bodies.set(url, [])
-      request.on('data', (chunk) => bodies.get(url)?.push(chunk))
-    }
-    void bucket.answer(request, response)
-  })
+    return isDenied ? 'denied' : null
+  }
   const env = {
-    AWS_ENDPOINT_URL: `http://127.0.0.1:${await listen(server)}`,
+    AWS_ENDPOINT_URL: bucket.endpoint,
     AWS_ACCESS_KEY_ID: CREDENTIALS.accessKeyId,
     AWS_SECRET_ACCESS_KEY: CREDENTIALS.secretAccessKey,
   }

@@ -7,7 +7,8 @@ import { afterAll, expect, it } from 'vitest'
 import { reportOf } from '../../src/report/data.ts'
 import { readResults } from '../../src/results/mod.ts'
 import { sum } from '../../src/shared/numbers.ts'
-import { startLoggedBucket } from '../io/stores/logged-bucket.ts'
+import { slowGets } from '../bucket/faults.ts'
+import { startS3 } from '../io/stores/s3-servers.ts'
 import { tableOf } from '../results/long-stage.ts'
 import { launcher, Program } from './cluster.ts'
 
@@ -24,7 +25,7 @@ it('three agents with a written interval have each stall once, at the time that 
   const gets: { readonly endsAt: number; readonly ms: number }[] = []
   const due = [...STALLS_AT_MS]
   let firstAt: number | undefined
-  const bucket = await startLoggedBucket((key) => {
+  const faultOf = slowGets((key) => {
     if (!key.includes('data/')) return 0
     firstAt ??= Date.now()
     const isStalled = Date.now() - firstAt >= (due[0] ?? Number.POSITIVE_INFINITY)
@@ -33,8 +34,9 @@ it('three agents with a written interval have each stall once, at the time that 
     gets.push({ endsAt: Date.now() + ms, ms })
     return ms
   })
+  const { base } = await startS3({ faultOf })
   const plan = path.join(out, 'plan.yaml')
-  await writeFile(plan, planOf(bucket.base))
+  await writeFile(plan, planOf(base))
   const command = new Program(
     [process.execPath, launcher, 'run', plan, '--agents', '3', '--out', path.join(out, 'results')],
     {

@@ -9,9 +9,9 @@ import { describe, expect, it } from 'vitest'
 import { readHeard } from '../../src/results/mod.ts'
 import type { Ledger } from '../../src/work/kinds/integrity/data.ts'
 import { ledgerTopic } from '../../src/work/kinds/integrity/topic.ts'
+import { LyingS3 } from '../bucket/lying-s3.ts'
 import { tempFolder } from '../io/helpers.ts'
 import { Cluster } from './cluster.ts'
-import { LyingS3 } from './lying-s3.ts'
 
 const CREDENTIALS = { AWS_ACCESS_KEY_ID: 'AKTEST', AWS_SECRET_ACCESS_KEY: 'a-secret', AWS_REGION: 'us-east-1' }
 const main = fileURLToPath(new URL('../../bin/paceline.js', import.meta.url))
@@ -50,8 +50,9 @@ it('finds the loss of the last write before a power cut, which failover.json doe
     server.isAway = false
     expect(await verify(results, '--endpoint', endpoint)).toMatchObject({ code: 0, verdict: 'doubtful' })
 
-    const [last] = [...server.objects.values()].filter(({ old }) => old !== undefined).sort((a, b) => b.at - a.at)
-    if (last?.old !== undefined) last.data = last.old
+    const overwrites = [...server.writes].flatMap(([key, { old, at }]) => (old === undefined ? [] : { key, old, at }))
+    const [last] = overwrites.sort((a, b) => b.at - a.at)
+    if (last !== undefined) server.objects.set(last.key, last.old)
     expect(await verify(results, '--endpoint', endpoint)).toMatchObject({ code: 8, integrity: { lost: 1 } })
   } finally {
     server.close()

@@ -1,16 +1,17 @@
 /** Real runs on a bucket and a host whose limits are known. */
 
 import { writeFile } from 'node:fs/promises'
-import { createServer } from 'node:http'
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'vitest'
 import type { RunSummary, StageSummary } from '../../src/criteria/mod.ts'
+import { BUSY } from '../bucket/answers.ts'
+import { Bucket, CREDENTIALS } from '../bucket/bucket.ts'
+import { Slots } from '../bucket/faults.ts'
+import { isBookkeeping } from '../bucket/request.ts'
+import { onCleanup } from '../cleanups.ts'
 import { Cluster } from '../e2e/cluster.ts'
-import { Bucket } from '../io/stores/bucket.ts'
-import { CREDENTIALS, sendError } from '../io/stores/s3-servers.ts'
-import { hideClouds, listen } from '../io/stores/store-servers.ts'
+import { hideClouds } from '../io/stores/store-servers.ts'
 
 export const TARGET = 's3://bucket/dir/'
 
@@ -56,39 +57,25 @@ export interface Ran {
 export async function startKnownBucket(known: KnownBucket): Promise<number> {
   hideClouds()
   const { ms, slots = 1000, refuses = false, hasVersions = false, deniesEveryMs } = known
-  const bucket = new Bucket('s3')
-  const freeAt: number[] = Array(slots).fill(0)
+  const queue = new Slots(slots)
   let count = 0
-  let isOfLoad = false
-
-  bucket.hasVersions = hasVersions
-  bucket.keepsContents = () => true
-  // The bucket asks both functions in one go, and only this one gets the key.
-  bucket.isBusy = (asked, key) => {
-    isOfLoad = (asked === 'look' || asked === 'put') && !key.includes('.paceline-')
-    return isOfLoad && refuses && asked === 'look' && freeAt.every((at) => at > performance.now())
-  }
-  bucket.hold = () => {
-    if (!isOfLoad) return undefined
-
-    const now = performance.now()
-    const earliest = Math.min(...freeAt)
-    const endsAt = Math.max(earliest, now) + (typeof ms === 'number' ? ms : ms(++count))
-    freeAt[freeAt.indexOf(earliest)] = endsAt
-    return sleep(endsAt - now)
-  }
-
   let [deniedAt, denials] = [Number.NEGATIVE_INFINITY, 0]
-  const server = createServer((request, response) => {
-    const isDeniable = /^(GET .*\/d|PUT .*\/new)\/[^?]+$/.test(`${request.method} ${request.url}`)
-    if (!isDeniable || deniesEveryMs === undefined || denials === 4 || performance.now() < deniedAt + deniesEveryMs) {
-      return bucket.answer(request, response)
+
+  const bucket = await Bucket.start({ hasVersions })
+  onCleanup(() => bucket.close())
+  bucket.faultOf = ({ op, key, method, url }) => {
+    const isDeniable = /^(GET .*\/d|PUT .*\/new)\/[^?]+$/.test(`${method} ${url}`)
+    if (isDeniable && deniesEveryMs !== undefined && denials < 4 && performance.now() >= deniedAt + deniesEveryMs) {
+      deniedAt = performance.now()
+      denials++
+      return 'denied'
     }
-    deniedAt = performance.now()
-    denials++
-    return sendError(response, 403, 'AccessDenied')
-  })
-  return await listen(server)
+
+    const isRead = op === 'get' || op === 'stat'
+    if (isBookkeeping(key) || !(isRead || op === 'put')) return null
+    return refuses && isRead && queue.areBusy ? BUSY.s3 : queue.use(typeof ms === 'number' ? ms : ms(++count))
+  }
+  return Number(new URL(bucket.endpoint).port)
 }
 
 /** Returns the variables with which a command's agents believe in this host. `port`: that of the bucket. */

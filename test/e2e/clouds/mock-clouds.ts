@@ -4,7 +4,8 @@ import { writeFileSync } from 'node:fs'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { FOUR_RIGHTS, rightFor } from '../../../bench/calibration/storage/aws-rules.ts'
-import { Bucket, type Service } from '../../io/stores/bucket.ts'
+import { Bucket } from '../../bucket/bucket.ts'
+import type { Service } from '../../bucket/request.ts'
 import { sendError } from '../../io/stores/s3-servers.ts'
 import { runtimeCommand } from '../cluster.ts'
 import { type ClosedNetwork, closedNetwork, type Outcome } from './closed-network.ts'
@@ -14,19 +15,8 @@ const AZURE_STORAGE = 'https://storage.azure.com/'
 /** What pods and containers show to prove who they are. */
 export const PROOF = 'proof-of-pod'
 
-/** A cleanup reads some of the puts back. */
-function bucketWithContents(service: Service): Bucket {
-  const bucket = new Bucket(service)
-  bucket.keepsContents = () => true
-  return bucket
-}
-
 export class MockClouds {
-  readonly buckets: Readonly<Record<Service, Bucket>> = {
-    s3: bucketWithContents('s3'),
-    az: bucketWithContents('az'),
-    gs: bucketWithContents('gs'),
-  }
+  readonly buckets: Readonly<Record<Service, Bucket>> = { s3: new Bucket(), az: new Bucket(), gs: new Bucket() }
   /** The URL of each request for an identity. */
   readonly asked: string[] = []
   /** The tokens that the buckets have accepted, such as `issued-ec2-1`. */
@@ -107,7 +97,7 @@ export class MockClouds {
       return sendError(response, 403, 'AccessDenied')
 
     this.used.add(token)
-    void this.buckets[service].answer(request, response)
+    this.buckets[service].answer(request, response)
   }
 
   async #identify(request: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -3,12 +3,12 @@
 import { expect, it } from 'vitest'
 import { resolveContainment } from '../../../src/io/mod.ts'
 import { countOf, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
-import { startLoggedBucket } from '../stores/logged-bucket.ts'
+import { startS3 } from '../stores/s3-servers.ts'
 
 it.each(['files', 'object storage'])(
   "on %s, one lane's times through all endpoints fit into the stage",
   async (kind) => {
-    const base = kind === 'files' ? `file://${tempFolder()}/` : (await startLoggedBucket()).base
+    const base = kind === 'files' ? `file://${tempFolder()}/` : (await startS3()).base
     const endpoints = [`${base}a/`, `${base}b/`]
     const puts = op('put', '', { uris: endpoints, size: { kind: 'fixed', bytes: 100 } })
     // All are due at once, so their latencies add up to about a hundred times the stage.

@@ -49,7 +49,7 @@ it('repeats only the part of an upload that was refused', async () => {
   const engine = newEngine()
   expect((await runStage(engine, prepare([set], { store: { partBytes } }))).status).toBe('ok')
   await engine.close()
-  expect([...bucket.objects.values()]).toEqual([partBytes + 1])
+  expect([...bucket.objects.values()].map(({ length }) => length)).toEqual([partBytes + 1])
 })
 
 it.each([

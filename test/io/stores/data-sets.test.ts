@@ -5,7 +5,7 @@ import { startBucket } from './bucket.ts'
 it('a cleanup names the data sets beside a missing one, without listing all their objects', async () => {
   const { bucket, base, newEngine } = await startBucket()
   for (const folder of ['a/kept-1KiB', 'photos', 'sets/kept-1MiB']) {
-    for (let at = 0; at < 3000; at++) bucket.objects.set(`${folder}/prepared-${`${at}`.padStart(8, '0')}.dat`, 1)
+    for (let at = 0; at < 3000; at++) bucket.add(`${folder}/prepared-${`${at}`.padStart(8, '0')}.dat`, 1)
   }
 
   const { diagnostics } = await runStage(newEngine(), cleanup([], { dataSets: [`${base}set/`] }))

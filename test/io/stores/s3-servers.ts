@@ -1,19 +1,19 @@
-/** S3 servers for tests: a real one in memory, and one whose answers the test writes. */
+/** S3 servers that an engine finds in the environment: fauxqs, the tests' own bucket, and one whose answers the test writes. */
 
 import { randomUUID } from 'node:crypto'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import type { AddressInfo, Socket } from 'node:net'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
 import { ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
 import { startFauxqs } from 'fauxqs'
 import { refusalOf } from '../../../bench/calibration/storage/aws-rules.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
 import type { Engine } from '../../../src/work/types.ts'
+import { failure } from '../../bucket/answers.ts'
+import { Bucket, CREDENTIALS, SECRETS } from '../../bucket/bucket.ts'
 import { onCleanup, startEngine } from '../helpers.ts'
-import { LockFiles } from './lock-files.ts'
+import { isAboutLocks, ONLY_LOCKS } from './lock-files.ts'
 
-export const CREDENTIALS = { accessKeyId: 'AKTESTKEY', secretAccessKey: 'a-secret-that-nobody-may-see' } as const
-
-export const SECRETS = { [CREDENTIALS.accessKeyId]: CREDENTIALS.secretAccessKey }
+export { CREDENTIALS, SECRETS }
 
 export const BUCKET = process.env.PACELINE_TEST_S3_BUCKET ?? 'bucket'
 
@@ -65,6 +65,14 @@ export async function startStorage(): Promise<Place> {
 
 function placeAt(endpoint: string, bucket: string, base: string): Place {
   return { endpoint, bucket, base }
+}
+
+/** The tests' own bucket, until the test ends. Its names are below the base. */
+export async function startS3(options: Partial<Bucket> = {}): Promise<{ bucket: Bucket; base: string }> {
+  const bucket = await Bucket.start({ folder: 'dir/', ...options })
+  onCleanup(() => bucket.close())
+  setEnvironment({ ...VARIABLES, AWS_ENDPOINT_URL: bucket.endpoint, AWS_ENDPOINT_URL_S3: undefined })
+  return { bucket, base: `s3://${BUCKET}/dir/` }
 }
 
 export function sdk({ endpoint }: Place): S3Client {
@@ -124,13 +132,12 @@ export interface ScriptedServer extends Place {
  */
 export async function startScript(answer: Answer, { seesLocks = false } = {}): Promise<ScriptedServer> {
   const requests: ScriptedServer['requests'][number][] = []
-  const sockets = new Set<Socket>()
-  const locks = new LockFiles()
   const forLocks = new Set<Socket>()
-  const server = createServer((request, response) => {
-    if (!seesLocks && locks.answer(request, response)) {
+  const { bucket, base } = await startS3(ONLY_LOCKS)
+  bucket.intercept = (request, response) => {
+    if (!seesLocks && isAboutLocks(request)) {
       forLocks.add(request.socket)
-      return
+      return false
     }
 
     const { method = '', url = '', headers } = request
@@ -144,32 +151,20 @@ export async function startScript(answer: Answer, { seesLocks = false } = {}): P
       if (refusal === null) answer(request, response, count)
       else sendError(response, refusal.status, refusal.code)
     })
-  })
-  let connections = 0
-  server.on('connection', (socket) => {
-    connections++
-    sockets.add(socket)
-    socket.on('close', () => sockets.delete(socket))
-    socket.on('error', () => {})
-  })
-  const kill = (): void => {
-    server.close()
-    for (const socket of sockets) socket.destroy()
+    return true
   }
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  onCleanup(kill)
-  const { port } = server.address() as AddressInfo
-  const endpoint = `http://127.0.0.1:${port}`
-  setEnvironment({ ...VARIABLES, AWS_ENDPOINT_URL: endpoint, AWS_ENDPOINT_URL_S3: undefined })
+
+  let connections = 0
+  bucket.servers[0]?.on('connection', () => connections++)
   return {
-    ...placeAt(endpoint, BUCKET, `s3://${BUCKET}/dir/`),
+    ...placeAt(bucket.endpoint, BUCKET, base),
     requests,
-    kill,
+    kill: () => bucket.close(),
     connections: () => connections - forLocks.size,
   }
 }
 
-export function sendError(response: ServerResponse, status: number, code: string, message = 'for a test'): void {
-  response.writeHead(status, { 'content-type': 'application/xml' })
-  response.end(`<?xml version="1.0" encoding="UTF-8"?><Error><Code>${code}</Code><Message>${message}</Message></Error>`)
+export function sendError(response: ServerResponse, status: number, code: string, message?: string): void {
+  const { body, headers } = failure(status, code, message)
+  response.writeHead(status, headers).end(body)
 }

@@ -156,7 +156,7 @@ it('hashing a huge body is progress, so it is no pause of the storage', async ()
 
 it.each(SERVICES)('a listing on %s asks for page_size names at a time', async (service) => {
   const { bucket, base, newEngine } = await startBucket(service)
-  for (let at = 0; at < 25; at++) bucket.objects.set(`a/${at}`, 1)
+  for (let at = 0; at < 25; at++) bucket.add(`a/${at}`, 1)
   const list = { ...op('list', base), options: { pageSize: 10 } }
 
   expect(countOf(await runStage(newEngine(), operations([list], 1)), 'list').count).toBe(1)

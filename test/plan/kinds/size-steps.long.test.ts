@@ -2,15 +2,15 @@
 
 import { readdirSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { countOf, tempFolder } from '../../io/helpers.ts'
-import { startLoggedBucket } from '../../io/stores/logged-bucket.ts'
+import { countOf, isData, tempFolder } from '../../io/helpers.ts'
+import { startS3 } from '../../io/stores/s3-servers.ts'
 import { planOf, startAgents } from '../agents.ts'
 
 const GET = '{ op: get, path: "data/*" }'
 const SET = 'ensure_objects: [{ base_uri: data/, count: 4, size: 7 }]'
 
 it('each step gets and puts objects of its size, and a later stage reads the set as it is written', async () => {
-  const { base, sizes, log } = await startLoggedBucket()
+  const { base, bucket } = await startS3()
   const mix = `workload: [${GET}, { op: stat, path: "data/prepared-0*.dat" }, { op: put, path: new/ }]`
   const stages = [
     `type: prepare, ${SET}`,
@@ -19,26 +19,33 @@ it('each step gets and puts objects of its size, and a later stage reads the set
   ]
   const next = startAgents(planOf(base, stages), ['a', 'b'])
   const seenInNext = async (): Promise<string[]> => {
-    log.length = 0
+    bucket.log.length = 0
     await next()
-    return [...new Set(log.map(({ op, key, bytes }) => `${op} ${key.replace(/[^/]*$/, '')} ${bytes}`))].sort()
+    return [
+      ...new Set(bucket.transfers().map(({ op, name, size }) => `${op} ${name.replace(/[^/]*$/, '')} ${size}`)),
+    ].sort()
   }
 
   expect(await seenInNext()).toEqual(['put data/ 7', 'put data/size-1KB/ 1000', 'put data/size-5KB/ 5000'])
-  expect(sizes.size).toBe(12)
+  expect(bucket.names().filter(isData)).toHaveLength(12)
   expect(await seenInNext()).toEqual(['get data/size-1KB/ 1000', 'put new/ 1000', 'stat data/size-1KB/ 0'])
   expect(await seenInNext()).toEqual(['get data/size-5KB/ 5000', 'put new/ 5000', 'stat data/size-5KB/ 0'])
   expect(await seenInNext()).toEqual(['get data/ 7'])
 })
 
 it('only steps above part_size upload in parts', async () => {
-  const { base, log } = await startLoggedBucket()
+  const { base, bucket } = await startS3()
   const keys =
     'type: hybrid, expected_tasks: 1, workload: [{ op: put, part_size: 5MiB }], steps: { size: [1MiB, 6MiB] }'
   const next = startAgents(planOf(base, [keys]), ['a'])
   await next()
   await next()
-  expect(log.map(({ op, bytes }) => `${op} ${bytes / 2 ** 20}`).sort()).toEqual(['part 1', 'part 5', 'put 1'])
+  expect(
+    bucket
+      .transfers()
+      .map(({ op, size }) => `${op} ${size / 2 ** 20}`)
+      .sort(),
+  ).toEqual(['part 1', 'part 5', 'put 1'])
 })
 
 it.each([

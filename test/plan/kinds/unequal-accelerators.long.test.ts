@@ -3,30 +3,31 @@ import { accelerators as findings } from '../../../src/criteria/kinds/accelerato
 import { stepLoadOf, stepRateOf } from '../../../src/results/mod.ts'
 import { weightedShare } from '../../../src/work/objects/shares.ts'
 import { countOf } from '../../io/helpers.ts'
-import { startLoggedBucket } from '../../io/stores/logged-bucket.ts'
+import { startS3 } from '../../io/stores/s3-servers.ts'
 import { planOf, startAgents } from '../agents.ts'
 
 const AGENTS = 'agents: [{ id: a }, { id: b }, { id: c, accelerators: 2 }]'
 const TRAIN = 'type: execute, epochs: 2, workload: [{ op: get }], pace: { batch: 1, compute: 1ms, accelerators: 4 }'
 
 async function startTraining(prepare = '') {
-  const { base, sizes, log } = await startLoggedBucket()
-  for (let number = 0; number < 60; number++) sizes.set(`prepared-${String(number).padStart(8, '0')}.dat`, 1)
-  return { log, next: startAgents(planOf(base, [TRAIN], prepare, AGENTS), ['a', 'b', 'c']) }
+  const { base, bucket } = await startS3()
+  for (let number = 0; number < 60; number++) bucket.add(`prepared-${String(number).padStart(8, '0')}.dat`, 1)
+  return { bucket, next: startAgents(planOf(base, [TRAIN], prepare, AGENTS), ['a', 'b', 'c']) }
 }
 
 it.each([
   ['prepared', 'prepare: { ensure_objects: [{ count: 60, size: 1 }] }'],
   ['listed', ''],
 ])('each accelerator gets the same share of %s samples, also after an agent is lost', async (_, prepare) => {
-  const { log, next } = await startTraining(prepare)
+  const { bucket, next } = await startTraining(prepare)
   const epochs = [
     { members: ['a', 'b', 'c'], count: 10, shares: [24, 24, 12] },
     { members: ['a', 'c'], count: 6, shares: [40, 20] },
   ]
   for (const { members, count, shares } of epochs) {
     const { results, accelerators } = await next(members)
-    const keys = log.splice(0).map(({ key }) => key)
+    const keys = bucket.transfers().map(({ name }) => name)
+    bucket.log.length = 0
     expect([keys.length, new Set(keys).size, accelerators?.count]).toEqual([60, 60, count])
     expect(results.map((result) => countOf(result, 'get').count)).toEqual(shares)
   }

@@ -59,7 +59,7 @@ function planOf(target: string, containment: Containment, stages: StageWork[], c
 
 async function filledBucket(service: Service = 's3'): ReturnType<typeof startBucket> {
   const started = await startBucket(service)
-  for (let at = 0; at < 2500; at++) started.bucket.objects.set(`old/f${String(at).padStart(4, '0')}`, 8192)
+  for (let at = 0; at < 2500; at++) started.bucket.add(`old/f${String(at).padStart(4, '0')}`, 8192)
   return started
 }
 
@@ -74,7 +74,7 @@ function filledFolder(): { folder: string; base: string } {
 
 it('entries and stages share one listing of the names with their start', async () => {
   const { bucket, base } = await filledBucket()
-  bucket.objects.set('old/f01/deep', 1)
+  bucket.add('old/f01/deep', 1)
   const stat = (path: string): WorkloadOp => op('stat', `${base}old/${path}`)
   const step = operations([stat('f012*'), stat('f01*'), op('put', `${base}new/`)], 10)
   const run = planOf(base, resolveContainment([base], false), [step, step, epoch(stat('f01*7'), stat('f01/*')), step])

@@ -21,8 +21,8 @@ it.each([
     const { bucket, base, newEngine } = await startBucket(service)
     for (let at = 0; at < 1200; at++) {
       const dir = shardFolder(at, putShards)
-      for (const agent of [...AGENTS, 'lost']) bucket.objects.set(dir + laneTag(context({ agent }), 0) + at, 1)
-      bucket.objects.set(dir + laneTag(context({ run: 'other' }), 0) + at, 2)
+      for (const agent of [...AGENTS, 'lost']) bucket.add(dir + laneTag(context({ agent }), 0) + at, 1)
+      bucket.add(dir + laneTag(context({ run: 'other' }), 0) + at, 2)
     }
 
     const engine = newEngine()
@@ -30,7 +30,7 @@ it.each([
     for (const at of [2, 1, 0])
       expect((await runStage(engine, work, agentOf(AGENTS, at, { isNewRun: true }))).status).toBe('ok')
 
-    expect([...bucket.objects.values()]).toEqual(Array(1200).fill(2))
+    expect([...bucket.objects.values()].map(({ length }) => length)).toEqual(Array(1200).fill(2))
     expect(bucket.asked.key).toBe(4800)
     // One agent looks at what stays.
     expect(bucket.listed).toBeLessThan(times * 4800 + 1200)
@@ -41,7 +41,7 @@ it('lists the versions of prepared objects in shards about once', async () => {
   const { bucket, base, newEngine } = await startBucket()
   const set = objectSet(base, { count: 12_000, prefixShards: 6 })
   const names = new FlatSet(set, '')
-  for (let number = 0; number < set.count; number++) bucket.objects.set(names.pathOf(number), 1)
+  for (let number = 0; number < set.count; number++) bucket.add(names.pathOf(number), 1)
   bucket.hasVersions = true
 
   const engine = newEngine()
@@ -53,7 +53,7 @@ it('lists the versions of prepared objects in shards about once', async () => {
 
 it('fails after the first batches if only deletes hang', { tags: ['soak'] }, async () => {
   const { bucket, base, newEngine } = await startBucket()
-  for (let at = 0; at < 6000; at++) bucket.objects.set(laneTag(context(), 0) + at, 1)
+  for (let at = 0; at < 6000; at++) bucket.add(laneTag(context(), 0) + at, 1)
   bucket.hold = (asked) => (asked === 'batch' ? new Promise(() => {}) : undefined)
 
   const result = await runStage(newEngine(), cleanup([], { putUris: [base], threads: 2, silenceMs: 1000 }))
@@ -64,7 +64,7 @@ it('fails after the first batches if only deletes hang', { tags: ['soak'] }, asy
 
 it('tells the listed names, and no percentage, while it deletes puts', async () => {
   const { bucket, base, newEngine } = await startBucket()
-  for (let at = 0; at < 50; at++) bucket.objects.set(laneTag(context(), 0) + at, 1)
+  for (let at = 0; at < 50; at++) bucket.add(laneTag(context(), 0) + at, 1)
 
   const told = Promise.withResolvers<StageProgress>()
   bucket.hold = (asked) => (asked === 'batch' ? told.promise : undefined)

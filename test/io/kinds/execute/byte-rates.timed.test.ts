@@ -4,9 +4,10 @@ import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { sum } from '../../../../src/shared/numbers.ts'
 import type { StageResult } from '../../../../src/work/types.ts'
+import { slowGets } from '../../../bucket/faults.ts'
 import { planOf, startAgents } from '../../../plan/agents.ts'
 import { tempFolder } from '../../helpers.ts'
-import { startLoggedBucket } from '../../stores/logged-bucket.ts'
+import { startS3 } from '../../stores/s3-servers.ts'
 
 const BYTES_PER_AGENT = 1_000_000
 const GET = '{ op: get, path: "*" }'
@@ -28,15 +29,15 @@ it.each([
   ['puts of many sizes, gets and stats', `${PUT}, ${GET}, ${STAT}`, 1],
   ['an entry with its own rate', `${GET}, { op: put, path: new/, size: 2KB, io_rate: 100KB/s }`, 1.2],
 ])('a server gets the rate of each agent with %s', async (_, entries, times) => {
-  const { base, sizes, log } = await startLoggedBucket()
-  for (const bytes of EXISTING) sizes.set(`old-${bytes}`, bytes)
+  const { base, bucket } = await startS3()
+  for (const bytes of EXISTING) bucket.add(`old-${bytes}`, bytes)
 
   await run(base, entries, ['a', 'b'])
   expectWithinTwoPercent(
-    sum(log, ({ bytes }) => bytes),
+    sum(bucket.transfers(), ({ size }) => size),
     2 * times * BYTES_PER_AGENT,
   )
-  expect(log.some(({ op }) => op === 'stat')).toBe(entries.includes('stat'))
+  expect(bucket.transfers().some(({ op }) => op === 'stat')).toBe(entries.includes('stat'))
 })
 
 it('puts of many sizes fill a folder at the rate', async () => {
@@ -67,8 +68,8 @@ it.each([
   ['3KB/s', /Only [01][\d.]* of 3 KB\/s were reached/],
   ['{ iops: 3, distribution: fixed }', /Only 1 of 3 ops\/s were reached/],
 ])('an entry that misses %s says so in that unit, beside a much faster one', async (rate, warning) => {
-  const { base, sizes } = await startLoggedBucket(() => 900)
-  sizes.set('old', 1000)
+  const { base, bucket } = await startS3({ faultOf: slowGets(() => 900) })
+  bucket.add('old', 1000)
 
   const [result] = await run(base, `${PUT}, { op: get, path: "*", concurrency: 1, io_rate: ${rate} }`)
   expect(result?.warnings.join()).toMatch(warning)
@@ -76,8 +77,8 @@ it.each([
 })
 
 it('empty objects miss any rate', async () => {
-  const { base, sizes } = await startLoggedBucket(() => 200)
-  sizes.set('empty', 0)
+  const { base, bucket } = await startS3({ faultOf: slowGets(() => 200) })
+  bucket.add('empty', 0)
   const [result] = await run(base, GET)
   expect(result?.warnings).toContain('Only 0 of 0.5 MB/s were reached')
 })

@@ -37,9 +37,9 @@ it.each([
 
   const wanted = objectsOf(work, base, agents)
   for (const [at, [key, bytes]] of [...wanted].entries()) {
-    if (at % 199 !== 0) bucket.objects.set(key, at % 199 === 1 ? bytes + 1 : bytes)
+    if (at % 199 !== 0) bucket.add(key, at % 199 === 1 ? bytes + 1 : bytes)
   }
-  const wrong = () => [...wanted].filter(([key, bytes]) => bucket.objects.get(key) !== bytes)
+  const wrong = () => [...wanted].filter(([key, bytes]) => bucket.objects.get(key)?.length !== bytes)
   const needed = wrong().length
 
   let existed = 0
@@ -56,10 +56,10 @@ it.each(['refused', 'outdated', 'long'])('asks for each object if the listing is
   const work = prepare([objectSet(base, { count: 20, size, prefixShards: 4 })])
   const wanted = [...objectsOf(work, base)]
 
-  for (const [key, bytes] of wanted.slice(5)) bucket.objects.set(key, bytes)
+  for (const [key, bytes] of wanted.slice(5)) bucket.add(key, bytes)
   bucket.mayList = listing !== 'refused'
   if (listing === 'outdated') for (const [key, bytes] of wanted.slice(0, 5)) bucket.ghosts.set(key, bytes)
-  if (listing === 'long') for (let at = 0; at < 10_000; at++) bucket.objects.set(`00/film-${at}`, 1)
+  if (listing === 'long') for (let at = 0; at < 10_000; at++) bucket.add(`00/film-${at}`, 1)
 
   expect(await runStage(newEngine(), work)).toMatchObject({ status: 'ok', objects: { created: 5, existed: 15 } })
   expect(bucket.asked.list).toBeLessThanOrEqual(3)

@@ -5,7 +5,7 @@ import type { HttpStore } from '../../../../src/io/stores/http/store.ts'
 import { openRemote, readSettings } from '../../../../src/io/stores/remote.ts'
 import { ObjectRef } from '../../../../src/io/stores/types.ts'
 import { classOf } from '../../../../src/shared/io-errors.ts'
-import { type Lies, LyingS3 } from '../../../e2e/lying-s3.ts'
+import { type Lies, LyingS3 } from '../../../bucket/lying-s3.ts'
 import {
   cleanup,
   context,

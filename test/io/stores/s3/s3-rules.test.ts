@@ -1,16 +1,22 @@
 /** Rules of S3 that servers rarely apply: errors in successful answers, lost answers, pauses, checksums. */
 
 import { createHash } from 'node:crypto'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { describe, expect, it } from 'vitest'
+import { LOCK } from '../../../../src/io/engine/targets/signed-files.ts'
 import { openRemote, readSettings } from '../../../../src/io/stores/remote.ts'
 import type { S3Store } from '../../../../src/io/stores/s3/store.ts'
 import { ObjectRef } from '../../../../src/io/stores/types.ts'
 import type { StageResult, WorkloadOp } from '../../../../src/work/types.ts'
 import { countOf, objectSet, onCleanup, op, operations, prepare, runStage } from '../../helpers.ts'
-import { LockFiles } from '../lock-files.ts'
-import { engineOfEachTest, type ScriptedServer, sendError, setEnvironment, startScript } from '../s3-servers.ts'
+import {
+  engineOfEachTest,
+  type ScriptedServer,
+  sendError,
+  setEnvironment,
+  startS3,
+  startScript,
+} from '../s3-servers.ts'
 
 const engine = engineOfEachTest()
 const MIB = 2 ** 20
@@ -188,32 +194,16 @@ async function startReceiver(
   confirm = (crc: string): string | null => crc,
 ): Promise<{ readonly received: Received[]; readonly base: string }> {
   const received: Received[] = []
-  const locks = new LockFiles()
-  const server = createServer((request, response) => {
-    if (locks.answer(request, response)) return
+  const { bucket, base } = await startS3()
+  bucket.faultOf = async ({ method, url, headers, body }, serve) => {
+    if (url.includes(LOCK)) return null
+    if (method === 'HEAD') return { status: 404 }
 
-    const parts: Buffer[] = []
-    request.on('data', (part) => parts.push(part))
-    request.on('end', () => {
-      const { method, url = '', headers } = request
-      if (method !== 'HEAD') received.push({ headers, url, body: Buffer.concat(parts) })
-
-      const crc = method === 'PUT' ? confirm(String(headers['x-amz-checksum-crc32'])) : null
-      if (crc !== null) response.setHeader('X-Amz-Checksum-Crc32', crc)
-
-      if (method === 'HEAD') response.writeHead(404).end()
-      else if (url.endsWith('?uploads=')) {
-        response.end('<InitiateMultipartUploadResult><UploadId>one</UploadId></InitiateMultipartUploadResult>')
-      } else response.writeHead(200, { etag: '"tag"' }).end(method === 'POST' ? '<CompleteMultipartUploadResult/>' : '')
-    })
-  })
-  const { base } = await startScript((_request, response) => response.end())
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  onCleanup(() => {
-    server.close()
-    server.closeAllConnections()
-  })
-  setEnvironment({ AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}` })
+    received.push({ headers, url, body })
+    const answer = await serve()
+    const crc = method === 'PUT' ? confirm(String(headers['x-amz-checksum-crc32'])) : null
+    return crc === null ? answer : { ...answer, headers: { ...answer.headers, 'X-Amz-Checksum-Crc32': crc } }
+  }
   return { received, base }
 }
 

@@ -1,0 +1,43 @@
+/** Parts for a bucket's `faultOf`. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Answer } from './answers.ts'
+import type { FaultOf, Serve } from './bucket.ts'
+import { isBookkeeping } from './request.ts'
+
+/** Performs the request at once, and answers this much later. */
+export async function answerAfter(ms: number, serve: Serve): Promise<Answer> {
+  const answer = await serve()
+  if (ms > 0) await sleep(ms)
+  return answer
+}
+
+/** Each get of data takes the time for its key. */
+export function slowGets(msOf: (key: string) => number): FaultOf {
+  return ({ op, key }, serve) => (op === 'get' && !isBookkeeping(key) ? answerAfter(msOf(key), serve) : null)
+}
+
+/** The request is neither performed nor answered. */
+export const never = (): Promise<never> => new Promise(() => {})
+
+/** A server that works on some requests at once, while the others wait in one queue. */
+export class Slots {
+  readonly #freeAt: number[]
+
+  constructor(count: number) {
+    this.#freeAt = Array(count).fill(0)
+  }
+
+  get areBusy(): boolean {
+    return this.#freeAt.every((at) => at > performance.now())
+  }
+
+  /** Resolves when a request has had a slot for this long. */
+  use(ms: number): Promise<undefined> {
+    const now = performance.now()
+    const earliest = Math.min(...this.#freeAt)
+    const endsAt = Math.max(earliest, now) + ms
+    this.#freeAt[this.#freeAt.indexOf(earliest)] = endsAt
+    return sleep(endsAt - now, undefined)
+  }
+}
