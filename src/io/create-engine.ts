@@ -17,6 +17,7 @@ import type {
   ArmingOptions,
   Containment,
   Engine,
+  Failure,
   LeftFiles,
   PastStage,
   RestoreStep,
@@ -119,7 +120,11 @@ class PlanEngine implements Engine {
   }
 
   countPuts(work: StageWork, context: StageContext, result: StageResult, signal: AbortSignal): Promise<StageResult> {
-    return this.#enqueue(() => withLastCount({ work, context, result }, this.#runtime, signal))
+    return this.#enqueue(async () => {
+      const counted = await withLastCount({ work, context, result }, this.#runtime, signal)
+      if (counted !== result && hasFaultyPuts(counted)) await this.#runtime.locks.findUnheld()
+      return { ...counted, ...this.#exposure() }
+    })
   }
 
   recall(stages: readonly PastStage[]): void {
@@ -166,6 +171,7 @@ class PlanEngine implements Engine {
     }
     // Restoring changes the objects of the interrupted stage before that stage is armed.
     for (const next of later.slice(0, 1)) await this.#lock(next.work, next.context, signal)
+    runtime.locks.expectFormer(resumption.cleanup, context)
     this.#restorer = new Restorer(runtime, this.#options, resumption, context)
     return await this.#restorer.check(signal)
   }
@@ -432,10 +438,10 @@ class PlanEngine implements Engine {
     const mayLook = usesObjects(stage) && locks.haveFirstKeeper && !isMountDead && !signal.aborted
     const seesLocks = mayLook && (await markers.findLocks(context))
     const mayTry = result.status === 'ok' && !signal.aborted
-    const missesObjects = effects.loads !== undefined && result.failures.some((one) => one.class === 'missing')
-    const unheld = missesObjects && !isMountDead ? await locks.findUnheld() : undefined
-    const warnings = [...stage.warnings, unheld === undefined ? null : causeOf('OBJECTS_NOT_HELD', { folder: unheld })]
-    const warned = withCauses(this.#restorer?.describeIn(result, context) ?? result, warnings)
+    const hasBadReads = effects.loads !== undefined && result.failures.some(isMissingOrChanged)
+    const unheld = (hasBadReads || hasFaultyPuts(result)) && !isMountDead ? await locks.findUnheld() : undefined
+    const notHeld = hasBadReads && unheld !== undefined ? causeOf('OBJECTS_NOT_HELD', { folder: unheld }) : null
+    const warned = withCauses(this.#restorer?.describeIn(result, context) ?? result, [...stage.warnings, notHeld])
     const proven = await withProofs(warned, stage.proving, { seesLocks, mayTry })
 
     if (effects.isUnknown && !isMountDead) knownMounts.noteCommand()
@@ -448,10 +454,19 @@ class PlanEngine implements Engine {
     return complete
   }
 
-  /** Adds this host's raw devices and mounts to a result, and what it knows about its result folders. */
+  /** Adds this host's raw devices and mounts to a result, and what it knows about its result folders and its locks. */
   #withHostFacts(result: StageResult, { isFinal }: { isFinal: boolean }): StageResult {
     const { devices, knownMounts } = this.#runtime
-    return { ...this.#markResults(result), ...devices.forResult(), ...knownMounts.forResult(isFinal) }
+    return {
+      ...this.#markResults(result),
+      ...devices.forResult(),
+      ...knownMounts.forResult(isFinal),
+      ...this.#exposure(),
+    }
+  }
+
+  #exposure(): Pick<StageResult, 'wasExposed'> {
+    return this.#runtime.locks.wasExposed ? { wasExposed: true } : {}
   }
 
   /**
@@ -508,6 +523,14 @@ function onClockOf({ lateByMs }: StageContext, stage: ArmedStage): ArmedStage {
 /** Tells whether a stage must wait for its mounts. It must, unless its kind's `mountWaitMs` returns null. */
 function needsMounts({ whole, context }: StageToArm): boolean {
   return runnerOf(whole).mountWaitMs?.(whole, context.lateByMs) !== null
+}
+
+function isMissingOrChanged(failure: Failure): boolean {
+  return failure.class === 'missing' || failure.class === 'wrong_data'
+}
+
+function hasFaultyPuts({ putCheck = {} }: StageResult): boolean {
+  return (putCheck.lost ?? putCheck.damaged) !== undefined || (putCheck.unlisted ?? 0) > 0
 }
 
 function usesObjects({ effects }: StageToArm): boolean {

@@ -362,8 +362,8 @@ export interface CleanupWork extends TimeLimits, OnStores {
   readonly putsAreLiteral?: boolean
   /** The number of folders over which puts are spread (`key_prefix_shards`). Default: none. */
   readonly putShards?: number
-  /** The plan puts into no other subfolders than these shards, so the others needn't be listed. Default: they are listed. */
-  readonly putsAreShallow?: boolean
+  /** Those of `putUris` below which a stage chooses subfolders itself. Default: none. */
+  readonly deepPutUris?: readonly string[]
   /** The run that may have begun multipart uploads of these objects. Default: none. */
   readonly uploadsBy?: 'this run' | 'an earlier run'
   /** The only stages whose puts are deleted, each named by `stageMark`. The folders of other puts stay. Default: all. */

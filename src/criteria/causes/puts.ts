@@ -34,6 +34,7 @@ const SUSPECTS: Readonly<Record<string, string>> = {
   agent: 'an agent that was lost or late',
   resume: 'the interruption of the run',
   age: "a lifecycle rule, which this service doesn't announce",
+  lock: "another run (this run had lost its lock file, or couldn't write it)",
 }
 
 export interface Missing {

@@ -3,7 +3,7 @@
 import { type Cause, causeOf } from '../../criteria/mod.ts'
 import { sum } from '../../shared/numbers.ts'
 import { EXAMPLES_MAX, type PutCheck } from '../../work/results/put-check.ts'
-import { newestProcesses, type StageRecord } from '../reports/plan-record.ts'
+import { newestProcesses, type StageRecord, wasExposedIn } from '../reports/plan-record.ts'
 
 interface AgentCheck extends PutCheck {
   readonly agent: string
@@ -14,11 +14,13 @@ export function putCheckIn(stage: StageRecord): Cause[] {
   const { decision, unilateral, members } = stage
   const excluded = decision?.kind === 'release' ? decision.excluded.filter(({ reason }) => reason !== 'failed') : []
 
+  const byLock = wasExposedIn(stage) ? { suspect: 'lock' as const } : {}
+
   const checks = newestProcesses(stage).flatMap(({ agent, late, result: { putCheck } }): AgentCheck[] => {
     if (putCheck === undefined) return []
     // The others went on without it, and may have deleted its objects while it looked for them.
     const wasLeft = unilateral || late || excluded.some(({ name }) => name === agent)
-    return [wasLeft ? { agent, doubt: 'agent' } : { ...putCheck, agent }]
+    return [wasLeft ? { agent, doubt: 'agent' } : { ...byLock, ...putCheck, agent }]
   })
 
   const faults = faultsIn(checks, members.length)

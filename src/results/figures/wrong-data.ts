@@ -5,7 +5,7 @@ import { sum } from '../../shared/numbers.ts'
 import { isRemote } from '../../shared/uri.ts'
 import type { Failure } from '../../work/results/result-schema.ts'
 import type { StageResult } from '../../work/types.ts'
-import { newestProcesses, type PlanRecord, type StageRecord } from '../reports/plan-record.ts'
+import { newestProcesses, type PlanRecord, type StageRecord, wasExposedIn } from '../reports/plan-record.ts'
 
 /**
  * Returns the causes for the wrong data that `verify` has read in an iteration: WRONG_DATA if it proves that the storage has changed the
@@ -18,8 +18,10 @@ export function wrongDataIn(stage: StageRecord, { stages }: PlanRecord): Cause[]
   if (reads.length === 0) return []
   const earlier = stages.filter(({ sequence }) => sequence < stage.sequence)
   const hasWrittenAll = [...earlier, stage].every(hasFinishedWrites)
+  const wasExposed = wasExposedIn(stage)
 
   const isProof = ({ origin, code, object = '' }: Failure): boolean => {
+    if (wasExposed) return false
     if (origin === 'written') return code !== 'TRUNCATED' || hasWrittenAll || isRemote(object)
     return origin === 'prepared' || origin === 'recognized'
   }

@@ -465,3 +465,8 @@ export function decisionLine(start: StartDecision, decision: Decision, unilatera
     ...(unilateral ? { unilateral } : {}),
   }
 }
+
+/** Tells whether another run may have changed the plan's objects by the end of this iteration. The agent that keeps a lock knows it for all. */
+export function wasExposedIn(stage: StageRecord): boolean {
+  return newestProcesses(stage).some(({ result }) => result.wasExposed === true)
+}

@@ -12,7 +12,7 @@ import { commonStart, numbersByPath } from './sections.ts'
 /** The data that a stage or a whole plan calls its own. The work of a cleanup is the claim of its plan. */
 export type Claim = Pick<
   CleanupWork,
-  'objects' | 'trees' | 'sharing' | 'putUris' | 'putsAreLiteral' | 'putShards' | 'onlyStages'
+  'objects' | 'trees' | 'sharing' | 'putUris' | 'deepPutUris' | 'putsAreLiteral' | 'putShards' | 'onlyStages'
 >
 
 /** The run that puts, and the agents that may have prepared objects in folders of their own. */
@@ -27,13 +27,18 @@ export interface Owned {
   hasFolder?(path: string): boolean
 }
 
-/** What the puts with one path have created, at any depth below their folder. */
+/**
+ * What the puts with one path have created: in their folder, its shards, and the folders of lanes. Other subfolders may have the puts of
+ * another run with the same ID, which only locks the folder that it puts into.
+ */
 export interface OwnedPuts extends Owned {
   readonly folder: string
   /** The plan's own start of the names, such as `new-` for the path `data/new-*`. */
   readonly prefix: string
   /** `prefix` and the tag of the run. The names of new objects and folders start with it. */
   readonly nameStart: string
+  /** They may be in any subfolder: see `deepPutUris`. */
+  readonly isDeep: boolean
 }
 
 /** Tells which objects and folders belong to a plan and its run, from their names alone. It joins the claims of the plan's stages. */
@@ -87,7 +92,7 @@ export class Ownership {
   isForeignIn(folder: string, path: string, aliases: readonly string[]): boolean {
     if (!this.isForeign(folder + path)) return false
 
-    const hasPutName = this.puts.some((puts) => puts.hasObject(path))
+    const hasPutName = this.puts.some(({ nameStart }) => hasNameStart(path, nameStart))
     return !hasPutName || !aliases.some((alias) => this.has(alias + path))
   }
 
@@ -155,10 +160,15 @@ function ownedPuts(claim: Claim, runTag: string): OwnedPuts[] {
   const shards = new Set(shardFolders(claim.putShards))
   return putPatternsOf(claim).map(({ folder, prefix }) => {
     const nameStart = prefix + runTag
+    const isDeep = claim.deepPutUris?.includes(folder + prefix) === true
+    const isInPlace = (path: string): boolean => {
+      const top = path.slice(0, path.indexOf('/') + 1)
+      return isDeep || path.startsWith(nameStart, shards.has(top) ? top.length : 0)
+    }
     // An agent that is killed leaves renamed files behind, and they may be somebody else's.
     const hasObject = (path: string): boolean =>
-      hasNameStart(path, nameStart) && !isRenamed(path) && isOfStages(path, nameStart, claim)
-    return { folder, prefix, nameStart, start: '', hasObject, hasFolder: (path) => shards.has(path) }
+      hasNameStart(path, nameStart) && isInPlace(path) && !isRenamed(path) && isOfStages(path, nameStart, claim)
+    return { folder, prefix, nameStart, isDeep, start: '', hasObject, hasFolder: (path) => shards.has(path) }
   })
 }
 

@@ -312,8 +312,8 @@ export const IO_CAUSES = {
   },
   OBJECTS_NOT_HELD: {
     severity: 'warning',
-    when: 'Objects were missing, and the run had no [lock](../guide/many-hosts.md#lock-files) in {folder}: it could write none, or its lock was removed or taken over',
-    text: 'This run had no lock in {folder}, so another run may have deleted the missing objects',
+    when: 'Objects were missing or changed, and the run had no [lock](../guide/many-hosts.md#lock-files) in {folder}: it could write none, or its lock was removed or taken over',
+    text: 'This run had no lock in {folder}, so another run may have deleted or changed objects there',
     advice: 'Run it again while nothing else uses this folder',
   },
   OBJECTS_RESTORED: {

@@ -9,9 +9,9 @@ export const EXAMPLE_CHARS_MAX = 1000
 
 /**
  * What may have removed or changed an object, besides a fault of the storage. `agent`: one that was lost or late. `age`: a lifecycle rule
- * that the service doesn't announce.
+ * that the service doesn't announce. `lock`: another run, which no lock has kept out.
  */
-const suspect = z.enum(['command', 'replay', 'agent', 'resume', 'age'])
+const suspect = z.enum(['command', 'replay', 'agent', 'resume', 'age', 'lock'])
 
 export type Suspect = z.infer<typeof suspect>
 

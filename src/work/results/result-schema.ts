@@ -277,6 +277,8 @@ export const resultSchema = z.object({
   verified: z.object({ reads: count, bytes: count }).exactOptional(),
   /** Only of a cleanup after puts, or if a workload has confirmed a lost or damaged object. From format 12. */
   putCheck: putCheckSchema.exactOptional(),
+  /** The plan has lost a lock or couldn't write it, so another run may have deleted or replaced its objects. */
+  wasExposed: z.literal(true).exactOptional(),
   /** Only if throttling is a result: the requests that object storage has answered, with retries, parts and the warm-up. */
   requests: z.object({ answered: count, throttled: count }).exactOptional(),
   /** Only with deletes: how many objects each op has taken, so that all agents know which ones are gone. */

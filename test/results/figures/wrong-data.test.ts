@@ -37,6 +37,12 @@ it.each<readonly [NonNullable<Failure['origin']>, number, string]>([
 
 const WRONG = { op: 'get', code: 'CORRUPT', class: 'wrong_data', reason: 'odd', origin: 'written', count: 1 } as const
 
+it("after the loss of a lock, wrong data may be another run's", () => {
+  expect(verdictAfter(0, { failures: [WRONG], warmup: { ops: 9, bytes: 9, errors: 1 }, wasExposed: true })).toBe(
+    'failed',
+  )
+})
+
 it("in format 7, a prepared object may be another run's if a prepare has kept any", () => {
   const result = { failures: [{ ...WRONG, origin: 'prepared' }], warmup: { ops: 9, bytes: 9, errors: 1 } } as const
   expect([0, 1].map((kept) => verdictAfter(kept, result, 7))).toEqual(['data_lost', 'failed'])

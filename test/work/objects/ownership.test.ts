@@ -11,11 +11,19 @@ function owning(claim: Partial<Claim>, owners = context()): Ownership {
 }
 
 describe('a plan that puts', () => {
-  const owned = owning({ putUris: [`${BASE}new-*`] })
+  const owned = owning({ putUris: [`${BASE}new-*`], putShards: 16 })
 
-  it.each([`new-${PUT}`, `0a/new-${PUT}`])('owns %s', (path) => {
+  it.each([`new-${PUT}`, `0a/new-${PUT}`, `new-${PUT}_d/0a/new-${PUT}`])('owns %s', (path) => {
     expect([owned.has(BASE + path), owned.isForeign(BASE + path)]).toEqual([true, false])
   })
+
+  it.each(['sub', '10', '0a/sub'])(
+    'only owns the names of its puts in %s/ if a stage chooses its subfolders',
+    (dir) => {
+      const deep = owning({ putUris: [`${BASE}new-`], deepPutUris: [`${BASE}new-`] })
+      expect([owned, deep].map((one) => one.has(`${BASE}${dir}/new-${PUT}`))).toEqual([false, true])
+    },
+  )
 
   it.each([
     ['a copy of its object', `${BASE}copy-of-new-${PUT}`],

@@ -14,6 +14,7 @@ import { rankAmong } from '../../../work/objects/shares.ts'
 import { patienceOf } from '../../../work/progress.ts'
 import { hashText } from '../../../work/random.ts'
 import type { CleanupWork, LeftFiles, StageContext, StageWork, ValidationWork } from '../../../work/types.ts'
+import type { SmallFile } from '../../stores/small-files.ts'
 import { now, sleep, within } from '../../system/clock.ts'
 import { RELEASED, RENEWED_MS } from './holders.ts'
 import type { LockRules, Wanted } from './lock-rules.ts'
@@ -90,12 +91,18 @@ export class Locks {
   readonly #shared = new Set<Folder>()
   /** The locks that another agent keeps, and that this one renews if that agent is lost. */
   readonly #watched = new Map<Folder, Watch>()
+  /** When this agent has last looked at each of the plan's locks, if it was there. */
+  readonly #foundAt = new Map<Folder, number>()
   /** The number of renewals so far. */
   #rounds = 0
   #timer: NodeJS.Timeout | undefined
   #renewal: Promise<unknown> | null = null
   #isResumed = false
   #isForgone = false
+  #former: { readonly wanted: readonly Wanted[]; readonly context: StageContext } | undefined
+  #wasExposed = false
+  /** Whether the run's ID was drawn at random, so that no other run has it. */
+  #isNewRun = false
   /** The IN_USE of the last validation. */
   #refusal: IoError | null = null
 
@@ -104,6 +111,11 @@ export class Locks {
     this.#signed = signed
     this.#rulesOf = rulesOf
     this.#stages = stages
+  }
+
+  /** Whether at some time no lock has kept other runs away from the objects that this plan has written. */
+  get wasExposed(): boolean {
+    return this.#wasExposed
   }
 
   #wantedBy(works: readonly StageWork[], context: StageContext): Wanted[] {
@@ -184,6 +196,7 @@ export class Locks {
       } catch (error) {
         if (isInUse(error)) throw error
         if (signal.aborted) return
+        this.#wasExposed ||= isRunLock(wanted.lock)
         if (!goesOnUnsure) throwIfUnknown(wanted.base, error)
         if (classOf(error) !== 'missing') this.#unlockable.add(keyOf(wanted))
       }
@@ -212,6 +225,23 @@ export class Locks {
     for (const folder of this.#signed.folders.values()) folder.own.add(markerOf(context.agent))
   }
 
+  /** For a resumed plan: its end also removes the locks of earlier attempts, in all folders of the whole plan's `cleanup`. */
+  expectFormer(cleanup: CleanupWork, context: StageContext): void {
+    this.#former = { wanted: this.#wantedBy([cleanup], context), context }
+  }
+
+  /** It opens the folders only now, because a stage may need them with other credentials. */
+  async #noteFormer(all: readonly Wanted[], context: StageContext): Promise<void> {
+    const note = async (wanted: Wanted): Promise<void> => {
+      const folder = await this.#signed.open(wanted, context)
+      const { lock } = folder
+      if (lock === null) return
+
+      folder.former = isRunLock(lock) ? [lock] : [lock, sharingNoteOf(lock), ...(await findReaders(folder, lock))]
+    }
+    await this.#waitBriefly(Promise.allSettled(all.map(note)))
+  }
+
   #waiting({ attempts = [], plan }: StageContext, signal: AbortSignal, answerMs?: number): Waiting {
     const continuesRun = attempts.length > 0 || plan > 1
     return { signature: this.#signed.signature, continuesRun, signal, answerMs, onWait: (base) => this.onWait(base) }
@@ -232,6 +262,7 @@ export class Locks {
     else name = await this.#lockToChange(folder, lock, context, waiting)
 
     if (name !== null) this.#names.set(folder, name)
+    else this.#wasExposed ||= !onlyReads
     if (name !== null || onlyReads) this.#ours.add(folder)
     this.#watch(folder, context)
     return folder
@@ -267,7 +298,7 @@ export class Locks {
         this.#unwritable.add(folder)
         return null
       }
-      await untilUnused()
+      if ((await untilUnused()).holder === 'this plan') this.#foundAt.set(folder, now())
     }
     this.#keepAlive()
     return lock
@@ -289,11 +320,12 @@ export class Locks {
 
     if (look.holder !== 'this plan') {
       await this.#write(folder, lock, look.lookedAt, waiting)
-      await untilFree(folder, lock, waiting)
+      look = await untilFree(folder, lock, waiting)
     } else if (isKeeper(folder, context) || (context.incarnation ?? 0) > 0) {
       folder.own.add(lock)
       this.#keepAlive()
     }
+    if (look.holder === 'this plan') this.#foundAt.set(folder, look.lookedAt)
     return lock
   }
 
@@ -377,13 +409,13 @@ export class Locks {
   }
 
   async #renew(folder: Folder): Promise<void> {
-    const { files, own } = folder
+    const { own } = folder
     const lock = this.#names.get(folder)
     const watched = this.#watched.get(folder)
     const isTurnToLook = watched !== undefined && this.#rounds % watched.rank === 0
     if (lock === undefined || (!own.has(lock) && !isTurnToLook)) return
 
-    const file = await files.read(lock)
+    const file = await this.#lookAt(folder, lock)
     if (this.#signed.isClosed) return
     if (file?.text !== this.#signed.signature) {
       // Another run may have taken over, so the next stage looks again.
@@ -397,8 +429,30 @@ export class Locks {
     if (own.has(lock)) await this.#signed.renew(folder, lock)
   }
 
+  /** Reads one of the plan's locks, and notes if another run may have got past it. */
+  async #lookAt(folder: Folder, name: string): Promise<SmallFile | null> {
+    const file = await folder.files.read(name)
+    if (file?.text === this.#signed.signature) this.#foundAt.set(folder, now())
+    else if (name === folder.lock) {
+      this.#wasExposed ||= Boolean(file?.text) || this.#mayBeTakenAway(folder, name)
+      this.#foundAt.delete(folder)
+    }
+    return file
+  }
+
+  /**
+   * Tells whether another run may have used the objects since their lock has vanished. Otherwise the storage has lost the lock too: a run
+   * only removes one that wasn't renewed, and only one with this ID has the names of the puts.
+   */
+  #mayBeTakenAway(folder: Folder, lock: string): boolean {
+    const foundAt = this.#foundAt.get(folder)
+    if (foundAt === undefined) return false
+    return (isRunLock(lock) && !this.#isNewRun) || (folder.own.has(lock) && now() - foundAt >= RENEWED_MS)
+  }
+
   /** Call it for each stage. Takes over the files of lost agents. */
   inherit(context: StageContext): void {
+    this.#isNewRun = context.isNewRun === true
     this.#signed.introduce(context)
     for (const folder of this.#signed.folders.values()) {
       for (const agent of context.heirOf ?? []) folder.own.add(markerOf(agent))
@@ -491,15 +545,14 @@ export class Locks {
     return [wait]
   }
 
-  /** Returns a folder in which this plan's lock is missing now, so that another run could delete its objects. */
+  /** Returns a folder in which this plan's lock is missing now, so that another run could delete its objects. It updates `wasExposed`. */
   async findUnheld(): Promise<string | undefined> {
     let unheld: string | undefined
     const look = async (folder: Folder): Promise<void> => {
       const name = this.#names.get(folder)
-      const file = name === undefined ? null : await folder.files.read(name)
-      // Only a run with the same ID deletes puts. That is rare, so a lock that has vanished with them points to the storage.
-      const hasVanished = isRunLock(name) && file === null
-      if (file?.text !== this.#signed.signature && !hasVanished) unheld ??= folder.base
+      const file = name === undefined ? null : await this.#lookAt(folder, name)
+      const isLostByStorage = isRunLock(name) && !this.#wasExposed
+      if (file?.text !== this.#signed.signature && !isLostByStorage) unheld ??= folder.base
     }
     const locked = [...this.#signed.folders.values()].filter(({ lock }) => lock !== null)
     await this.#waitBriefly(forEachFolder(locked, look))
@@ -537,6 +590,7 @@ export class Locks {
 
   /** Removes the plan's files, and returns those that stay. `isPatient`: nobody has stopped the plan, and its storage has worked so far. */
   async close(isPatient = false): Promise<LeftFiles[]> {
+    if (this.#former !== undefined) await this.#noteFormer(this.#former.wanted, this.#former.context)
     clearInterval(this.#timer)
     return await this.#signed.close(this.#renewal, isPatient ? RELEASE_MS : PATIENCE_MS)
   }

@@ -50,6 +50,8 @@ export interface Folder extends WantedFolder {
   readonly files: SmallFiles
   /** What this agent has written, or taken over from a lost one. */
   readonly own: Set<string>
+  /** The files that an interrupted attempt of this plan may have left. They go at the end, unless somebody has replaced them. */
+  former: readonly string[]
   /** The files of this plan that are known to be there. */
   readonly present: Set<string>
   /** After a cleanup: the levels of empty folders that only these files keep from being removed. */
@@ -92,7 +94,7 @@ export class SignedFiles {
     const known = this.folders.get(keyOf(wanted))
     if (known !== undefined) return known
     const files = await openSmallFiles(wanted.base, this.#access, wanted.store)
-    const folder = { lock: null, ...wanted, files, own: new Set<string>(), present: new Set<string>(), levels: 0 }
+    const folder: Folder = { lock: null, ...wanted, files, own: new Set(), former: [], present: new Set(), levels: 0 }
     this.folders.set(keyOf(wanted), folder)
     return folder
   }
@@ -176,17 +178,17 @@ export class SignedFiles {
 
   /** Goes on after a file that the storage refuses to delete, and throws that error at the end. */
   async #release(folder: Folder): Promise<void> {
-    const { files, own, present, levels } = folder
+    const { files, own, former, present, levels } = folder
     const names = new Set(own)
     // A listing may lag, so it only adds names.
     const listed = names.delete(ALL) && !isRunLock(folder.lock) ? await files.namesStartingWith(LOCK) : []
     for (const name of listed) if (!isRunLock(name)) names.add(name)
 
     let refusal: unknown
-    for (const name of names) {
+    for (const name of names.union(new Set(former))) {
       const text = (await files.read(name))?.text ?? ''
       const isOwn = own.has(ALL) ? runIn(text) === runIn(this.signature) : this.isOwn(text)
-      if (!isOwn) {
+      if (!isOwn || (text === this.signature && !names.has(name))) {
         present.delete(name)
         continue
       }

@@ -18,7 +18,7 @@ const SHARD = /^[0-9a-f]{2,}\//
 /**
  * - `own`: the tag of the agent, or of a lost one whose heir it is, in one folder or shard. For files, the whole folder: no part of it can be listed alone.
  * - `orphans`: the tags of agents that the plan doesn't know, such as those of an earlier run.
- * - `rest`: all other subfolders.
+ * - `rest`: shards that are too many for a listing each, and the subfolders that a stage chooses itself.
  */
 type RangeKind = 'own' | 'orphans' | 'rest'
 
@@ -137,10 +137,8 @@ export class PutShare {
    * Outside shards, the agent that lists such a range deletes the objects of all agents in it, unless they may have storage of their own.
    */
   #rest(puts: OwnedPuts): PutRange[] {
-    const { agent, plan, isNewRun, unfinished = [] } = this.#context
-    // Other plans of the same run may have put into any subfolder.
-    const isShallow = this.#work.putsAreShallow === true && isNewRun === true && plan === 1
-    const starts = [...(this.#hasManyShards ? HEX_DIGITS : []), ...(isShallow ? [] : [''])]
+    const { agent, unfinished = [] } = this.#context
+    const starts = [...(this.#hasManyShards ? HEX_DIGITS : []), ...(puts.isDeep ? [''] : [])]
 
     return starts.flatMap((start, group) => {
       const isDealt = this.isDealt(group)

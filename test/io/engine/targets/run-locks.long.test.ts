@@ -29,8 +29,10 @@ describe.each(['files', 'a bucket'])('on %s', (kind) => {
     const folder = tempFolder()
     const bucket = kind === 'files' ? null : await startStorage()
     const base = bucket?.base ?? `file://${folder}/`
-    const names = async (): Promise<string[]> => (bucket === null ? readdirSync(folder) : await keysBelow(bucket))
+    const names = async (): Promise<string[]> =>
+      bucket === null ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : await keysBelow(bucket)
     return {
+      base,
       names,
       objects: async () => (await names()).filter(isData),
       puts: operations([op('put', base)], 3),
@@ -53,6 +55,17 @@ describe.each(['files', 'a bucket'])('on %s', (kind) => {
     await Promise.all([first.close(), other.close()])
     expect(await names()).toHaveLength(3)
     expect((await runStage(engineOf(new TestPlan('third')), clean)).objects.deleted).toBe(3)
+  })
+
+  it('a run with the ID leaves the puts in a subfolder alone', async () => {
+    const { base, puts, clean, engineOf } = await start()
+    const [outer, inner] = [engineOf(new TestPlan('outer')), engineOf(new TestPlan('inner'))]
+    await runStage(inner, operations([op('put', `${base}sub/`)], 5))
+    await runStage(outer, puts)
+
+    expect(await runStage(outer, clean)).toMatchObject({ status: 'ok', objects: { deleted: 3 } })
+    const last = await runStage(inner, cleanup([], { putUris: [`${base}sub/`] }))
+    expect(last).toMatchObject({ status: 'ok', objects: { deleted: 5 } })
   })
 
   it('if two runs start at the same moment, only the agents of one put', async () => {

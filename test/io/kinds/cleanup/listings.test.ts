@@ -26,7 +26,7 @@ it.each([
     }
 
     const engine = newEngine()
-    const work = cleanup([], { putUris: [base], putShards, putsAreShallow: true, sharing, threads: 2, concurrency: 4 })
+    const work = cleanup([], { putUris: [base], putShards, sharing, threads: 2, concurrency: 4 })
     for (const at of [2, 1, 0])
       expect((await runStage(engine, work, agentOf(AGENTS, at, { isNewRun: true }))).status).toBe('ok')
 
