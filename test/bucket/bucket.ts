@@ -3,6 +3,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { refusalOf } from '../../bench/calibration/storage/aws-rules.ts'
 import { BUCKET_ENVIRONMENT } from '../../bench/calibration/storage/bucket.ts'
 import { type Answer, DENIED, failure } from './answers.ts'
@@ -26,8 +27,13 @@ const REFUSALS = {
   rejected: failure(400, 'InvalidToken'),
 } as const
 
-/** `corrupt`: the request is served, and its answer has wrong bytes. `hang up`: the connection closes without an answer. */
-export type Fault = Answer | keyof typeof REFUSALS | 'corrupt' | 'hang up' | null | undefined
+/**
+ * - `corrupt`: the request is performed, and its answer has wrong bytes.
+ * - `delayMs`: it is performed at once, and answered this much later.
+ * - `hang up`: the connection closes without an answer.
+ */
+export type Fault =
+  Answer | keyof typeof REFUSALS | 'corrupt' | { readonly delayMs: number } | 'hang up' | null | undefined
 
 /** Performs the request, or a changed one. */
 export type Serve = (changes?: Partial<BucketRequest>) => Promise<Answer>
@@ -83,7 +89,7 @@ export class Bucket extends BucketService implements AsyncDisposable {
     const chunks: Buffer[] = []
     incoming.on('data', (chunk: Buffer) => chunks.push(chunk))
     incoming.on('end', async () => {
-      const answer = await this.#answerTo(readRequest(incoming, Buffer.concat(chunks)))
+      const answer = await this.answerTo(readRequest(incoming, Buffer.concat(chunks)))
       if (answer === 'hang up') return void response.destroy()
 
       const { status, body = '', headers } = answer
@@ -91,16 +97,22 @@ export class Bucket extends BucketService implements AsyncDisposable {
     })
   }
 
-  async #answerTo(request: BucketRequest): Promise<Answer | 'hang up'> {
+  async answerTo(request: BucketRequest): Promise<Answer | 'hang up'> {
     const refusal = this.hasAwsRules && request.service === 's3' ? refusalOf(request, request.body, SECRETS) : null
     if (refusal !== null) return failure(refusal.status, refusal.code)
 
     const serve: Serve = (changes) => this.serve({ ...request, ...changes })
     const fault = (await this.faultOf(request, serve)) ?? (await serve())
-    if (typeof fault !== 'string' || fault === 'hang up') return fault
-    if (fault !== 'corrupt') return REFUSALS[fault]
+    if (fault === 'hang up') return fault
+    if (fault === 'corrupt') return corrupted(await serve())
+    if (typeof fault === 'string') return REFUSALS[fault]
+    if ('status' in fault) return fault
 
     const answer = await serve()
-    return { ...answer, body: Buffer.alloc(answer.body?.length ?? 0, 'wrong') }
+    return fault.delayMs > 0 ? await sleep(fault.delayMs, answer) : answer
   }
+}
+
+function corrupted(answer: Answer): Answer {
+  return { ...answer, body: Buffer.alloc(answer.body?.length ?? 0, 'wrong') }
 }

@@ -1,20 +1,12 @@
 /** Parts for a bucket's `faultOf`. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Answer } from './answers.ts'
-import type { FaultOf, Serve } from './bucket.ts'
+import type { FaultOf } from './bucket.ts'
 import { isBookkeeping } from './request.ts'
-
-/** Performs the request at once, and answers this much later. */
-export async function answerAfter(ms: number, serve: Serve): Promise<Answer> {
-  const answer = await serve()
-  if (ms > 0) await sleep(ms)
-  return answer
-}
 
 /** Each get of data takes the time for its key. */
 export function slowGets(msOf: (key: string) => number): FaultOf {
-  return ({ op, key }, serve) => (op === 'get' && !isBookkeeping(key) ? answerAfter(msOf(key), serve) : null)
+  return ({ op, key }) => (op === 'get' && !isBookkeeping(key) ? { delayMs: msOf(key) } : null)
 }
 
 /** The request is neither performed nor answered. */

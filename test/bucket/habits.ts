@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Bucket } from './bucket.ts'
-import { answerAfter, never, Slots } from './faults.ts'
+import { never, Slots } from './faults.ts'
 import { isBookkeeping } from './request.ts'
 
 export interface Gateways {
@@ -17,6 +17,7 @@ export interface Gateways {
 /** The slow agent is the one with the access key h3. */
 export type Habit =
   | { readonly is: 'steady'; readonly ms: number }
+  | { readonly is: 'working'; readonly cpuMs: number }
   | { readonly is: 'one queue' }
   | { readonly is: 'uneven'; readonly hangs: boolean }
   | { readonly is: 'slow agent'; readonly op: 'put' | 'delete'; readonly isApart: boolean }
@@ -26,6 +27,8 @@ export function adopt(bucket: Bucket, habit: Habit): void {
   switch (habit.is) {
     case 'steady':
       return beSteady(bucket, habit.ms)
+    case 'working':
+      return work(bucket, habit.cpuMs)
     case 'one queue':
       return haveOneQueue(bucket)
     case 'uneven':
@@ -40,6 +43,22 @@ export function adopt(bucket: Bucket, habit: Habit): void {
 /** Each get and put of data takes this long. */
 function beSteady(bucket: Bucket, ms: number): void {
   bucket.faultOf = ({ op, key }) => ((op === 'get' || op === 'put') && !isBookkeeping(key) ? sleep(ms, null) : null)
+}
+
+/** It has eight objects of 64 KiB in data/. Each request costs it this CPU time, and then takes 1 ms. */
+function work(bucket: Bucket, cpuMs: number): void {
+  const usedMs = (): number => {
+    const { user, system } = process.cpuUsage()
+    return (user + system) / 1000
+  }
+  for (let at = 0; at < 8; at++) bucket.store(`data/${at}`, Buffer.alloc(2 ** 16, 1))
+
+  beSteady(bucket, 1)
+  bucket.intercept = () => {
+    const until = usedMs() + cpuMs
+    while (usedMs() < until);
+    return false
+  }
 }
 
 /** It serves 50 objects a second, and takes 2 s to list the folder `listed`, which has one object. */
@@ -68,7 +87,7 @@ function beUneven(bucket: Bucket, hangs: boolean): void {
 
 /** The slow agent's puts take ten times as long as the others', or its deletes are only logged as `held`. */
 function slowOneAgent(bucket: Bucket, slowOp: 'put' | 'delete'): void {
-  bucket.faultOf = (request, serve) => {
+  bucket.faultOf = (request) => {
     const { op, key, accessKey, deletes, socket } = request
     if (slowOp === 'delete' && accessKey === 'h3' && deletes.length > 0 && !isBookkeeping(key)) {
       bucket.note(request, { op: 'held' })
@@ -78,7 +97,7 @@ function slowOneAgent(bucket: Bucket, slowOp: 'put' | 'delete'): void {
     if (socket.destroyed) return never()
 
     // Only the answer is slow. A lease limits when a put begins, so the others would repeat a put that is stored after it has expired.
-    return slowOp === 'put' ? answerAfter(accessKey === 'h3' ? 800 : 80, serve) : null
+    return slowOp === 'put' ? { delayMs: accessKey === 'h3' ? 800 : 80 } : null
   }
 }
 
@@ -90,9 +109,7 @@ function keepAgentsApart(bucket: Bucket, slowOp: 'put' | 'delete'): void {
     buckets.set(request.accessKey, own)
     own.onServed = bucket.onServed
     slowOneAgent(own, slowOp)
-
-    const serve = () => own.serve(request)
-    return own.faultOf(request, serve) ?? serve()
+    return own.answerTo(request)
   }
 }
 

@@ -1,8 +1,9 @@
 /** Compares the puts in a run's results with those in the log of its bucket. Each agent signs with its own name. */
 
-import { fileURLToPath } from 'node:url'
 import type { RunSummary } from '../../src/cli/mod.ts'
-import type { Cluster, PeerOptions, Program } from './cluster.ts'
+import { type BucketProcess, startBucketProcess } from '../bucket/process.ts'
+import { isBookkeeping } from '../bucket/request.ts'
+import type { Cluster, PeerOptions } from './cluster.ts'
 
 export const PUTS_PER_SECOND = 20
 
@@ -20,26 +21,22 @@ export function putStage(name: string, duration: string): object {
 }
 
 export class CountingBucket {
-  readonly #server: Program
-  readonly #endpoint: string
+  readonly #server: BucketProcess
 
-  private constructor(server: Program, endpoint: string) {
+  private constructor(server: BucketProcess) {
     this.#server = server
-    this.#endpoint = endpoint
   }
 
   /** It ends with the cluster. */
   static async start(cluster: Cluster, address = '127.0.0.1', options: PeerOptions = {}): Promise<CountingBucket> {
-    const script = fileURLToPath(new URL('counting-bucket.ts', import.meta.url))
-    const server = cluster.command([address], { ...options, script })
-    await server.says('is open')
-    return new CountingBucket(server, `http://${address}:${/port (\d+)/.exec(server.stderr)?.[1]}`)
+    const launch = (script: string, argument: string) => cluster.command([argument], { ...options, script }).process
+    return new CountingBucket(await startBucketProcess({ address }, launch))
   }
 
   /** For the node with this name. `args`: its other flags. */
   access(name: string, args: readonly string[] = []): PeerOptions {
     return {
-      args: ['--allow', 's3://bucket/', '--endpoint', this.#endpoint, ...args],
+      args: ['--allow', 's3://bucket/', '--endpoint', this.#server.endpoint, ...args],
       env: { AWS_ACCESS_KEY_ID: name, AWS_SECRET_ACCESS_KEY: 'made-up', AWS_EC2_METADATA_DISABLED: 'true' },
     }
   }
@@ -47,9 +44,9 @@ export class CountingBucket {
   /** The puts of a stage so far, by agent. */
   served(stage: string): Record<string, number> {
     const counts: Record<string, number> = {}
-    for (const line of this.#server.stdout.split('\n')) {
-      const [agent = '', path = ''] = line.split(' ')
-      if (path.includes(`/${stage}/`)) counts[agent] = (counts[agent] ?? 0) + 1
+    for (const { op, name, accessKey } of this.#server.log) {
+      const isCounted = op === 'put' && `/${name}`.includes(`/${stage}/`) && !isBookkeeping(name)
+      if (isCounted) counts[accessKey] = (counts[accessKey] ?? 0) + 1
     }
     return counts
   }

@@ -1,13 +1,12 @@
 /** Runs lines of `paceline load` on a bucket or a folder that doesn't keep all that is put. */
 
-import { once } from 'node:events'
 import { existsSync, globSync, mkdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import path from 'node:path'
-import { answerAsBucket, BUCKET_ENVIRONMENT } from '../../bench/calibration/storage/bucket.ts'
-import { Service } from '../../bench/calibration/storage/service.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
+import { success } from '../bucket/answers.ts'
+import { BUCKET_ENVIRONMENT, Bucket } from '../bucket/bucket.ts'
+import { isBookkeeping } from '../bucket/request.ts'
 import { Cluster } from './cluster.ts'
 
 export const FAULTS = ['drop', 'shorten', 'zero'] as const
@@ -23,7 +22,7 @@ export interface Storage {
   /** What an earlier run has left in the bucket, by key. */
   readonly before?: Readonly<Record<string, Buffer>>
   /** Sees each request to a bucket first. True if it has answered. */
-  readonly intercept?: (request: IncomingMessage, response: ServerResponse, service: Service) => boolean | undefined
+  readonly intercept?: (request: IncomingMessage, response: ServerResponse, bucket: Bucket) => boolean | undefined
 }
 
 export interface Outcome {
@@ -61,32 +60,24 @@ async function onBucket(
   { fault, every = 1, intercept, before = {} }: Storage,
   run: (cluster: Cluster, endpoint: string) => Promise<Ran>,
 ): Promise<Outcome> {
-  const service = new Service({ ms: 0 })
-  const { objects } = service
-  const keep = objects.set.bind(objects)
-  for (const [key, body] of Object.entries(before)) keep(key, body)
+  await using bucket = await Bucket.start()
+  for (const [key, body] of Object.entries(before)) bucket.store(key, body)
+
   let puts = 0
-  objects.set = (key, body) => {
-    if (fault === undefined || key.includes('.paceline') || ++puts % every !== 0) return keep(key, body)
-    if (fault === 'drop') return objects
-    return keep(key, fault === 'zero' ? Buffer.alloc(body.length) : body.subarray(0, body.length / 2))
+  bucket.faultOf = ({ op, key, body }, serve) => {
+    if (fault === undefined || op !== 'put' || isBookkeeping(key) || ++puts % every !== 0) return null
+    if (fault === 'drop') return success('', { etag: '"0"' })
+    return serve({ body: fault === 'zero' ? Buffer.alloc(body.length) : body.subarray(0, body.length / 2) })
   }
 
   const requests: string[] = []
-  const answer = answerAsBucket(service)
-  const server = createServer((request, response) => {
+  bucket.intercept = (request, response) => {
     requests.push(`${request.method} ${request.url}`)
-    if (intercept?.(request, response, service) !== true) answer(request, response)
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  try {
-    await using cluster = await Cluster.create()
-    const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-    const ran = await run(cluster, endpoint)
-    return { ...ran, left: [...objects.keys()], requests }
-  } finally {
-    server.close().closeAllConnections()
+    return intercept?.(request, response, bucket)
   }
+
+  await using cluster = await Cluster.create()
+  return { ...(await run(cluster, bucket.endpoint)), left: bucket.names(), requests }
 }
 
 /** A timer damages the files soon after they are complete. The start of the next phase leaves it time for the last ones. */

@@ -4,16 +4,13 @@
  */
 
 import { spawnSync } from 'node:child_process'
-import { once } from 'node:events'
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
-import { createServer, request as send } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { startBucket } from '../../bench/calibration/storage/bucket.ts'
-import { Service } from '../../bench/calibration/storage/service.ts'
 import { sum } from '../../src/shared/numbers.ts'
+import { tag } from '../bucket/answers.ts'
+import { Bucket } from '../bucket/bucket.ts'
 import { Cluster } from './cluster.ts'
 import { COLUMNS, hasScript, type Typed, typeLine } from './terminal.ts'
 
@@ -60,28 +57,15 @@ async function expectSuccess(folder: string, line: string): Promise<void> {
   expect(code, lines.join('\n')).toBe(0)
 }
 
-/** A bucket behind a server that gives `refusal`'s answer in its place, if there is one. Returns its host and port. */
+/** A bucket that gives `refusal`'s answer, if there is one. Returns its host and port. */
 async function refusingBucket(refusal: (method: string, url: string) => [number, string] | null): Promise<string> {
-  const bucket = await startBucket(new Service({ ms: 0 }))
-  const server = createServer((request, response) => {
-    const { method = '', url = '', headers } = request
-    const refused = refusal(method, url)
-    if (refused !== null) {
-      request.resume()
-      response.writeHead(refused[0]).end(refused[1] && `<Error><Code>${refused[1]}</Code></Error>`)
-      return
-    }
-    const passed = send(bucket.endpoint + url, { method, headers }, (answer) => {
-      answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers))
-    })
-    request.pipe(passed)
-  }).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  onTestFinished(async () => {
-    server.close().closeAllConnections()
-    await bucket.close()
-  })
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`
+  const bucket = await Bucket.start()
+  onTestFinished(() => bucket.close())
+  bucket.faultOf = ({ method, url }) => {
+    const [status, code] = refusal(method, url) ?? []
+    return status === undefined ? null : { status, body: code ? tag('Error', tag('Code', code)) : '' }
+  }
+  return new URL(bucket.endpoint).host
 }
 
 describe.skipIf(!hasScript)('in a terminal', { timeout: 300_000 }, () => {

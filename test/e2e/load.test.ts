@@ -1,14 +1,13 @@
 /** `paceline load` as people see it. test/lines judges its requests. */
 
-import { once } from 'node:events'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { BUCKET_ENVIRONMENT, startBucket } from '../../bench/calibration/storage/bucket.ts'
 import { mountFolder } from '../../bench/calibration/storage/folder.ts'
 import { Service } from '../../bench/calibration/storage/service.ts'
+import { failure } from '../bucket/answers.ts'
+import { Bucket } from '../bucket/bucket.ts'
 import { pacelineArguments } from '../docs/pages.ts'
 import { isRoot, startDisk } from '../io/helpers.ts'
 import { Cluster, hasDeno, type PeerOptions, type Program } from './cluster.ts'
@@ -64,13 +63,11 @@ it('several targets have a row each, and a slow one is named and holds no other 
   expect(services.flatMap(({ log }) => log)).toHaveLength(3 * 80 + 16)
 })
 
-it('a wrong key gets no advice about a policy', async ({ onTestFinished }) => {
+it('a wrong key gets no advice about a policy', async () => {
   await using cluster = await Cluster.create()
   let code = ''
-  const server = createServer((_, response) => response.writeHead(403).end(`<Error><Code>${code}</Code></Error>`))
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  onTestFinished(() => void server.close())
-  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  await using bucket = await Bucket.start({ faultOf: () => failure(403, code) })
+  const { endpoint } = bucket
 
   for (code of ['AccessDenied', 'SignatureDoesNotMatch']) {
     const program = cluster.command(['load', 's3://bucket', 'put', '--endpoint', endpoint], { env: BUCKET_ENVIRONMENT })

@@ -9,8 +9,7 @@ import { sha256 } from '../../src/shared/sha256.ts'
 import { hasFio } from '../io/kinds/fio/fio-program.ts'
 import { filesWith } from '../results/marks.ts'
 import type { Program } from './cluster.ts'
-import { TARGET } from './resume/bucket.ts'
-import { expectRefusal, Runs } from './resume/runs.ts'
+import { expectRefusal, Runs, TARGET } from './resume/runs.ts'
 
 const PATIENT = { timeout: 120_000 }
 const MARK = 'm4rk'

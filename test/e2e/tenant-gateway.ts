@@ -1,9 +1,9 @@
-/** An S3 server that notes which key has signed each request, and refuses what that key may not do. */
+/** A gateway in front of fauxqs that notes which key has signed each request, and refuses what that key may not do. */
 
-import { once } from 'node:events'
-import { createServer, request } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { request } from 'node:http'
 import { startFauxqs } from 'fauxqs'
+import { Bucket } from '../bucket/bucket.ts'
+import { sendError } from '../io/stores/s3-servers.ts'
 
 export interface Signed {
   readonly profile: string
@@ -33,7 +33,8 @@ export async function startGateway(allows: (request: Signed) => boolean = () => 
   const served: Signed[] = []
   const refused: Signed[] = []
 
-  const server = createServer((incoming, response) => {
+  const gateway = await Bucket.start()
+  gateway.intercept = (incoming, response) => {
     const { method = '', url = '', headers } = incoming
     const { pathname, searchParams } = new URL(url, behind)
     const prefix = searchParams.get('prefix')
@@ -47,8 +48,8 @@ export async function startGateway(allows: (request: Signed) => boolean = () => 
     if (!allows(signed)) {
       refused.push(signed)
       const message = `KEY-${signed.profile} with SECRET-${signed.profile} may not do this`
-      response.writeHead(403).end(`<Error><Code>AccessDenied</Code><Message>${message}</Message></Error>`)
-      return
+      sendError(response, 403, 'AccessDenied', message)
+      return true
     }
 
     served.push(signed)
@@ -56,11 +57,11 @@ export async function startGateway(allows: (request: Signed) => boolean = () => 
       answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers))
     })
     incoming.pipe(passed).on('error', () => response.destroy())
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
+    return true
+  }
 
   return {
-    endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    endpoint: gateway.endpoint,
     served,
     refused,
     async keysIn(bucket) {
@@ -68,7 +69,7 @@ export async function startGateway(allows: (request: Signed) => boolean = () => 
       return [...listing.matchAll(/<Key>(.*?)</g)].map(([, key = '']) => key)
     },
     async [Symbol.asyncDispose]() {
-      server.close().closeAllConnections()
+      gateway.close()
       await storage.stop()
     },
   }

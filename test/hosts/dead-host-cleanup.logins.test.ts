@@ -2,34 +2,27 @@
 
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { createInterface } from 'node:readline'
-import type { Readable } from 'node:stream'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { startBucketOnHub } from '../bucket/process.ts'
 import { pacelineArguments } from '../docs/pages.ts'
 import { buildExecutable } from '../e2e/executable.ts'
-import { KEYS, type Served } from '../e2e/resume/bucket.ts'
+import { KEYS } from '../e2e/resume/runs.ts'
 import { SshHosts, whyNoSsh } from './ssh-hosts.ts'
-import { root } from './stage-set.ts'
 
-/** Writes s3.env. Returns the test objects that the bucket has now. */
-async function startBucket({ net, folder }: SshHosts): Promise<Set<string>> {
-  const words = [path.join(root, 'test/e2e/resume/bucket.ts'), net.hub.address]
-  const server = net.spawn(net.hub, process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] })
-  onTestFinished(() => void server.kill())
-
-  const objects = new Set<string>()
-  const note = ({ op, name }: Served): void => {
-    if (op === 'put' && !name.includes('.paceline-')) objects.add(name)
-    if (op === 'delete') objects.delete(name)
-  }
-  const endpoint = await new Promise<string>((resolve) => {
-    const lines = createInterface(server.stdout as Readable)
-    lines.on('line', (line) => (line.startsWith('{') ? note(JSON.parse(line)) : resolve(line)))
-  })
-
+/** Writes s3.env. Returns a function that gives the test objects that the bucket has now. */
+async function startBucket({ net, folder }: SshHosts): Promise<() => string[]> {
+  const { endpoint, log } = await startBucketOnHub(net, { folder: 'bench/' })
   const keys = Object.entries({ ...KEYS, AWS_ENDPOINT_URL: endpoint }).map(([name, value]) => `${name}=${value}\n`)
   writeFileSync(path.join(folder, 's3.env'), keys.join(''), { mode: 0o600 })
-  return objects
+
+  return () => {
+    const objects = new Set<string>()
+    for (const { op, name } of log) {
+      if (op === 'put' && !name.includes('.paceline-')) objects.add(name)
+      if (op === 'delete') objects.delete(name)
+    }
+    return [...objects]
+  }
 }
 
 const oneLine = (text: string): string => text.replace(/\s+/g, ' ')
@@ -43,11 +36,11 @@ describe.skipIf(whyNoSsh() !== null)('deletions on hosts', { timeout: 600_000 },
 
     const line = 'load s3://bucket/bench put --size 4k --io-rate 5 --duration 10m --hosts h1,h2,h3 --env-file s3.env'
     const load = set.start(program, line.split(' '))
-    await expect.poll(() => objects.size, { timeout: 200_000 }).toBeGreaterThan(30)
+    await expect.poll(() => objects().length, { timeout: 200_000 }).toBeGreaterThan(30)
     set.powerOff(dead)
     const { text } = await load.ended
 
-    expect([...objects], text).toEqual([])
+    expect(objects(), text).toEqual([])
     expect(oneLine(text)).toContain('but h2 may still write there')
 
     const printed = pacelineArguments(/(?<=^ {2})paceline run .*--cleanup-run.*/m.exec(text)?.[0] ?? '') ?? []

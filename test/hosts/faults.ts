@@ -1,12 +1,12 @@
 /** Plants a fault among three hosts and three gateways, and runs `paceline diagnose` on them. */
 
 import { execFileSync } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Bottleneck, RunSummary } from '../../src/criteria/mod.ts'
+import type { Gateways } from '../bucket/habits.ts'
+import { startBucketOnHub } from '../bucket/process.ts'
 import { cpuGroup, IS_V1 } from './cpu-group.ts'
-import type { Gateways } from './gateways.ts'
 import type { Host } from './netns.ts'
 import { SshHosts } from './ssh-hosts.ts'
 
@@ -94,17 +94,13 @@ export async function diagnoseWith(
     await using set = await SshHosts.create(3)
     const { net, folder } = set
     net.hosts.forEach(showCgroups)
-    const settings = JSON.stringify({ ms: [MS, MS, MS], ...fault.gateways })
-    const script = path.join(import.meta.dirname ?? 'test/hosts', 'gateways.ts')
-    const gateways = net.spawn(net.hub, process.execPath, [script, HUB, settings], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    })
-    if (gateways.stdout !== null) await once(gateways.stdout, 'data')
+    const ports = [9001, 9002, 9003]
+    await startBucketOnHub(net, { ports, habit: { is: 'gateways', ms: [MS, MS, MS], ...fault.gateways } })
     writeFileSync(
       path.join(folder, 'keys'),
       `AWS_ACCESS_KEY_ID=made\nAWS_SECRET_ACCESS_KEY=up\nAWS_EC2_METADATA_DISABLED=true\n`,
     )
-    const targets = [9001, 9002, 9003].map((port) => `s3://${HUB}:${port}/bucket`)
+    const targets = ports.map((port) => `s3://${HUB}:${port}/bucket`)
     const usual = `--hosts ${hosts} --env-file keys --endpoint http://${HUB}:9001 --block-size 128KiB --concurrency 4`
     const run = set.start(
       [program],

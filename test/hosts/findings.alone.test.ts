@@ -7,11 +7,11 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { type RunSummary, readingIn } from '../../src/criteria/mod.ts'
 import { overviewOf, readShownMachines, renderPhases } from '../../src/report/mod.ts'
 import type { Finding } from '../../src/results/mod.ts'
+import { startBucketProcess } from '../bucket/process.ts'
 import { hasExporter } from '../cli/launch/servers/real-servers.ts'
 import { Cluster } from '../e2e/cluster.ts'
 import { knownEnv } from '../explanations/known.ts'
@@ -46,8 +46,10 @@ async function twoHosts(cpuMs = 0) {
     })
     return child
   }
-  const script = fileURLToPath(new URL('working-bucket.ts', import.meta.url))
-  const bucket = await serve(process.execPath, [script, `${BUCKET_PORT}`, `${cpuMs}`])
+  const { child: bucket } = await startBucketProcess(
+    { address: '0.0.0.0', ports: [BUCKET_PORT], habit: { is: 'working', cpuMs } },
+    (...args) => net.spawn(server, process.execPath, args),
+  )
 
   /** All hosts share this machine's CPUs, so the exporter leaves them out. */
   const exportLink = async (mbit: number): Promise<string> => {

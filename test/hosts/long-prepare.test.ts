@@ -4,8 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
+import { startBucketOnHub } from '../bucket/process.ts'
 import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { COMPLETED } from '../e2e/outputs.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
@@ -13,15 +13,13 @@ import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 const MINUTE = 60_000
 const OBJECTS = 300
 
-async function begin(network: HostNetwork, cluster: Cluster, policy: string, mode = 'answers') {
+async function begin(network: HostNetwork, cluster: Cluster, policy: string, hangs = false) {
   const on = ({ namespace }: Host) => ({ prefix: ['ip', 'netns', 'exec', namespace] })
-  const script = fileURLToPath(new URL('uneven-bucket.ts', import.meta.url))
-  const bucket = cluster.command([network.hub.address, '9000', mode], { ...on(network.hub), script })
-  await bucket.says('listening')
+  const bucket = await startBucketOnHub(network, { habit: { is: 'uneven', hangs } })
 
   for (const host of network.hosts) {
     const mesh = [...namedKey(), '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
-    const storage = ['--allow', 's3://bucket/', '--endpoint', `http://${network.hub.address}:9000`]
+    const storage = ['--allow', 's3://bucket/', '--endpoint', bucket.endpoint]
     const env = { AWS_ACCESS_KEY_ID: host.name, AWS_SECRET_ACCESS_KEY: 'made-up', AWS_REGION: 'us-east-1' }
     cluster.start(host.name, { ...on(host), args: [...mesh, ...storage], env })
   }
@@ -56,7 +54,8 @@ describe.skipIf(whyNoNamespaces() !== null).concurrent('a long prepare', { timeo
       await submitter.ended
       expect(submitter.stdout, submitter.stderr).toMatch(COMPLETED)
       expect(submitter.stderr).toMatch(/ left, waiting for h3/)
-      expect(new Set(bucket.stdout.trim().split('\n')).size).toBe(OBJECTS)
+      const puts = bucket.log.filter(({ op, name }) => op === 'put' && name.includes('prepared-'))
+      expect(new Set(puts.map(({ name }) => name)).size).toBe(OBJECTS)
       expect(cluster.of('stage.finished').filter(({ sequence }) => sequence === 2)).toHaveLength(3)
       expect(cluster.of('barrier.released').filter(({ unilateral }) => unilateral)).toEqual([])
     },
@@ -65,7 +64,7 @@ describe.skipIf(whyNoNamespaces() !== null).concurrent('a long prepare', { timeo
   it('fails on an agent whose storage hangs, before the others are done', async () => {
     await using network = HostNetwork.create({ hosts: 3 })
     await using cluster = await Cluster.create()
-    const { submitter } = await begin(network, cluster, 'majority', 'hangs')
+    const { submitter } = await begin(network, cluster, 'majority', true)
     await submitter.ended
     const reason = expect.stringContaining('op_timeout')
     expect(cluster.of('stage.finished')[0]).toMatchObject({ peer: 'h3', status: 'failed', reason })

@@ -1,8 +1,8 @@
 /** The host h3 is lost in a prepare or a cleanup, and the others finish its share. The server's log shows what they have done. */
 
-import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
+import { startBucketOnHub } from '../bucket/process.ts'
 import { Cluster, namedKey } from '../e2e/cluster.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
 
@@ -27,15 +27,13 @@ interface Setting {
 
 /** Resolves when h3 is in the middle of its share. */
 async function begin(network: HostNetwork, cluster: Cluster, setting: Setting) {
-  const { op, plan, flags = [], isApart, hosts = network.hosts } = setting
+  const { op, plan, flags = [], isApart = false, hosts = network.hosts } = setting
   const on = ({ namespace }: Host) => ({ prefix: ['ip', 'netns', 'exec', namespace] })
-  const script = fileURLToPath(new URL('slow-agent-bucket.ts', import.meta.url))
-  const bucket = cluster.command([network.hub.address, op, isApart ? 'apart' : ''], { ...on(network.hub), script })
-  await bucket.says('listening')
+  const bucket = await startBucketOnHub(network, { habit: { is: 'slow agent', op, isApart } })
 
   for (const host of hosts) {
     const mesh = [...namedKey(), '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
-    const storage = ['--allow', 's3://bucket/', '--endpoint', `http://${network.hub.address}:9000`]
+    const storage = ['--allow', 's3://bucket/', '--endpoint', bucket.endpoint]
     const env = { AWS_ACCESS_KEY_ID: host.name, AWS_SECRET_ACCESS_KEY: 'made-up', AWS_EC2_METADATA_DISABLED: 'true' }
     cluster.start(host.name, { ...on(host), args: [...mesh, ...storage], env })
   }
@@ -46,11 +44,9 @@ async function begin(network: HostNetwork, cluster: Cluster, setting: Setting) {
   const submitter = await cluster.submit(JSON.stringify({ ...usual, ...plan }), args, on(network.host(0)))
 
   const log = () =>
-    bucket.stdout
-      .split('\n')
-      .filter((line) => line !== '' && !line.includes('.paceline'))
-      .map((line) => line.split(' '))
-      .map(([agent = '', op = '', key = '']) => ({ agent, op, key }))
+    bucket.log
+      .filter(({ op, name }) => ['put', 'get', 'delete', 'held'].includes(op) && !name.includes('.paceline'))
+      .map(({ accessKey, op, name, found }) => ({ agent: accessKey, op: found ? op : 'miss', key: name }))
   const keys = (op: string, start = '', agent?: string): string[] =>
     log()
       .filter((one) => one.op === op && one.key.startsWith(start) && one.agent === (agent ?? one.agent))

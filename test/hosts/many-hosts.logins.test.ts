@@ -2,18 +2,17 @@
 
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect, it, vi } from 'vitest'
 import { BUCKET_ENVIRONMENT } from '../../bench/calibration/storage/bucket.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
 import { sum } from '../../src/shared/numbers.ts'
+import { startBucketProcess } from '../bucket/process.ts'
+import { isBookkeeping } from '../bucket/request.ts'
 import { buildExecutable } from '../e2e/executable.ts'
 import { Site } from './site.ts'
-import type { BucketLog } from './site-bucket.ts'
 import { whyNoSsh } from './ssh-hosts.ts'
 
 const HOSTS = Number(process.env.PACELINE_TEST_HOSTS ?? 12)
-const BUCKET = fileURLToPath(new URL('site-bucket.ts', import.meta.url))
 const ENDPOINT = 'http://10.1.0.250:9000'
 const WITHIN_MS = 300_000 + 20_000 * HOSTS
 /** All hosts share this machine's cores, so their timers grow with their number. */
@@ -39,8 +38,10 @@ it.skipIf(whyNoSsh() !== null)(
     const executable = buildExecutable()
     const others = Array.from({ length: HOSTS - 1 }, (_, at) => `h${at + 2}`)
     await using site = await Site.create(HOSTS, [`home=shared@${others.join(',')}`])
-    const store = site.startOn('store', [process.execPath, BUCKET, '9000'])
-    await vi.waitFor(() => expect(store.text()).toContain('listening'), { timeout: 60_000, interval: 200 })
+    const { log } = await startBucketProcess(
+      { address: '0.0.0.0', ports: [9000], habit: { is: 'steady', ms: 5 } },
+      (...args) => site.startOn('store', [process.execPath, ...args]).child,
+    )
     const variables = Object.entries(BUCKET_ENVIRONMENT).map(([name, value]) => `${name}=${value}\n`)
     writeFileSync(path.join(site.folder, 'bucket.env'), variables.join(''))
 
@@ -56,14 +57,10 @@ it.skipIf(whyNoSsh() !== null)(
       ...settings.flatMap((setting) => ['--set', setting]),
       ...KILLS.flatMap((kill) => ['--kill', kill]),
     ])
-    const bucketLog = async (): Promise<BucketLog> => {
-      const script = `fetch("${ENDPOINT}/log").then((answer) => answer.text()).then(console.log)`
-      return JSON.parse((await site.run('store', `${process.execPath} -e '${script}'`)).text)
-    }
+    const clients = (): number => new Set(log.map(({ from }) => from)).size
 
     // Once all hosts use the bucket, the start is over, and only the lasting processes are left.
-    const haveAllBegun = async (): Promise<boolean> =>
-      running.child.exitCode !== null || (await bucketLog()).clients.length >= HOSTS
+    const haveAllBegun = (): boolean => running.child.exitCode !== null || clients() >= HOSTS
     await vi.waitUntil(haveAllBegun, { timeout: WITHIN_MS, interval: 2000 })
     const processes = await processesOfCommand(site)
     const { code, text } = await running.ended
@@ -81,21 +78,21 @@ it.skipIf(whyNoSsh() !== null)(
     expect(summary.stages.flatMap(({ excluded }) => excluded)).toHaveLength(KILLS.length)
     expect(summary.stages.at(-1)?.members).toHaveLength(HOSTS - KILLS.length)
 
-    const log = await bucketLog()
+    const served = (op: string) => log.filter((one) => one.op === op && one.found && !isBookkeeping(one.name))
     const rowsOf = (op: string) => summary.stages.flatMap(({ ops }) => ops.filter((row) => row.op === op))
     for (const op of ['put', 'get']) {
-      expect(log.counts[op], op).toBeGreaterThan(HOSTS)
+      expect(served(op).length, op).toBeGreaterThan(HOSTS)
       expect(
         sum(rowsOf(op), ({ count }) => count),
         op,
-      ).toBe(log.counts[op])
+      ).toBe(served(op).length)
       expect(
         sum(rowsOf(op), ({ bytes }) => bytes),
         op,
-      ).toBe(log.bytes[op])
+      ).toBe(sum(served(op), ({ size }) => size))
     }
-    expect(sum(rowsOf('delete'), ({ count }) => count)).toBe(log.counts.put)
-    expect(log.clients).toHaveLength(HOSTS)
-    expect(log.left).toEqual([])
+    expect(sum(rowsOf('delete'), ({ count }) => count)).toBe(served('put').length)
+    expect(clients()).toBe(HOSTS)
+    expect([log.at(-1)?.stored, served('part')]).toEqual([0, []])
   },
 )

@@ -1,9 +1,11 @@
 /** Hosts lose each other, but not their storage. The server's own log shows who worked when. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished } from 'vitest'
 import type { RunSummary } from '../../src/cli/mod.ts'
+import { startBucketOnHub } from '../bucket/process.ts'
+import { isBookkeeping } from '../bucket/request.ts'
+import type { Served } from '../bucket/service.ts'
 import { Cluster, namedKey, type PeerOptions, type Program } from '../e2e/cluster.ts'
 import { putStage } from '../e2e/counted-puts.ts'
 import { type Host, HostNetwork, whyNoNamespaces } from './netns.ts'
@@ -14,17 +16,11 @@ const TIMEOUT_MS = 180_000
 const OUTAGE_MS = 30_000
 const barrier = { type: 'majority' }
 
-interface Served {
-  readonly agent: string
-  readonly name: string
-  readonly at: number
-}
-
 interface Lab {
   readonly network: HostNetwork
   readonly cluster: Cluster
   readonly submitter: Program
-  served(method: string, agent?: string): Served[]
+  served(op: string, agent?: string): Served[]
   /** Waits for the end of the plan. */
   summary(): Promise<RunSummary>
 }
@@ -38,10 +34,7 @@ async function start(hosts: number, plan: object): Promise<Lab> {
   const cluster = await Cluster.create()
   onTestFinished(() => cluster[Symbol.asyncDispose]())
 
-  const script = fileURLToPath(new URL('timing-bucket.ts', import.meta.url))
-  const server = cluster.command([network.hub.address], { ...on(network.hub), script })
-  await server.says('is open')
-  const endpoint = `http://${network.hub.address}:${/port (\d+)/.exec(server.stderr)?.[1]}`
+  const { endpoint, log } = await startBucketOnHub(network, { habit: { is: 'one queue' } })
 
   const mesh = [...namedKey(), '--no-rendezvous', '--listen', '0.0.0.0:4001', '--join', 'host1:4001']
   for (const host of network.hosts) {
@@ -53,10 +46,7 @@ async function start(hosts: number, plan: object): Promise<Lab> {
   const text = JSON.stringify({ target: 's3://bucket/', concurrency: 2, ...plan })
   const submitter = await cluster.submit(text, ['--peer', 'host1:4001', '--agents', `${hosts}`], on(network.host(0)))
   const served = (wanted: string, by?: string): Served[] =>
-    server.stdout.split('\n').flatMap((line) => {
-      const [agent = '', method, name = '', at] = line.split(' ')
-      return method === wanted && agent === (by ?? agent) ? { agent, name, at: Number(at) } : []
-    })
+    log.filter(({ op, name, accessKey }) => op === wanted && accessKey === (by ?? accessKey) && !isBookkeeping(name))
   const summary = async (): Promise<RunSummary> => {
     await submitter.ended
     return (await cluster.summary()) as unknown as RunSummary
@@ -65,7 +55,7 @@ async function start(hosts: number, plan: object): Promise<Lab> {
 }
 
 async function untilAllPut({ network, served }: Lab): Promise<void> {
-  await expect.poll(() => network.hosts.every(({ name }) => served('PUT', name).length > 5), WAIT).toBe(true)
+  await expect.poll(() => network.hosts.every(({ name }) => served('put', name).length > 5), WAIT).toBe(true)
 }
 
 /** Returns when it began. */
@@ -104,15 +94,15 @@ test(
     const { network, cluster, served, summary } = await start(3, { barrier, stages: [wait, read] })
     await cluster.until('h3 lists', () => cluster.of('barrier.released', 'h3').some(({ sequence }) => sequence === 1))
     network.split([network.host(2)], network.hosts.slice(0, 2))
-    await expect.poll(() => served('GET').length, WAIT).toBeGreaterThan(150)
-    expect(served('GET', 'h3')).toEqual([])
+    await expect.poll(() => served('get').length, WAIT).toBeGreaterThan(150)
+    expect(served('get', 'h3')).toEqual([])
     network.heal()
 
     const run = await summary()
-    const times = timesOf(served('GET'))
+    const times = timesOf(served('get'))
     const loggedRate = (1000 * times.length) / (Math.max(...times) - Math.min(...times))
     const [total] = run.stages[1]?.ops ?? []
-    expect(served('GET', 'h3').length).toBeGreaterThan(0)
+    expect(served('get', 'h3').length).toBeGreaterThan(0)
     expect(total?.count).toBe(times.length)
     expect(Math.abs((total?.opsPerSecond ?? 0) / loggedRate - 1)).toBeLessThan(0.02)
     expect(codesIn(run, 'read')).toContain('START_MISSED')
@@ -132,9 +122,9 @@ test(
 
     const run = await lab.summary()
     expect(run.status).toBe('completed')
-    expect(run.stages[0]?.ops[0]?.count).toBe(lab.served('PUT').length)
+    expect(run.stages[0]?.ops[0]?.count).toBe(lab.served('put').length)
     for (const { name } of lab.network.hosts) {
-      const times = timesOf(lab.served('PUT', name))
+      const times = timesOf(lab.served('put', name))
       expect(times.length).toBeGreaterThan(390)
       expect(Math.max(...times.map((at, index) => at - (times[index - 1] ?? at)))).toBeLessThan(2000)
     }
@@ -156,7 +146,7 @@ test.each([
     const from = await failMesh(lab)
 
     const run = await lab.summary()
-    const puts = lab.served('PUT').filter(({ name }) => name.startsWith('data/'))
+    const puts = lab.served('put').filter(({ name }) => name.startsWith('data/'))
     expect(puts.filter(({ at }) => at > from + 12_000 && at < from + OUTAGE_MS)).toEqual([])
     expect([puts.length, new Set(puts.map(({ name }) => name)).size]).toEqual([900, 900])
     expect(codesIn(run, 'fill')).toContain('WAITED_FOR_LEASE')
@@ -172,12 +162,12 @@ test(
     const slow = { op: 'put', path: 'slow/', size: 16, agents: ['h3'] }
     const first = { name: 'first', type: 'hybrid', expected_tasks: 100_000, workload: [slow] }
     const { network, served, summary } = await start(3, { barrier, stages: [first, putStage('next', '2s')] })
-    await expect.poll(() => served('PUT', 'h3').length, WAIT).toBeGreaterThan(50)
+    await expect.poll(() => served('put', 'h3').length, WAIT).toBeGreaterThan(50)
     network.split([network.host(2)], network.hosts.slice(0, 2))
 
     const run = await summary()
     expect(run.status).toBe('completed')
-    expect(Math.max(...timesOf(served('PUT', 'h3')))).toBeLessThan(served('PUT', 'h1')[0]?.at ?? 0)
+    expect(Math.max(...timesOf(served('put', 'h3')))).toBeLessThan(served('put', 'h1')[0]?.at ?? 0)
     expect(codesIn(run, 'first')).toContain('MAY_HAVE_GONE_ON')
   },
   TIMEOUT_MS,
@@ -221,7 +211,7 @@ test.each([
     // On a busy machine, the command needs seconds to start.
     const askedAt = typedAt + (word === 'abort' ? startMs : 0)
     await sleep(Math.max(0, askedAt + 6000 - Date.now()))
-    expect(Math.max(...timesOf(served('PUT', 'h1'))) - askedAt).toBeLessThan(5000)
+    expect(Math.max(...timesOf(served('put', 'h1'))) - askedAt).toBeLessThan(5000)
   },
   TIMEOUT_MS,
 )

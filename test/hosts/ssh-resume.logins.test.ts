@@ -2,34 +2,18 @@
 
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { createInterface } from 'node:readline'
-import type { Readable } from 'node:stream'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { readSummary } from '../../src/results/mod.ts'
+import { startBucketOnHub } from '../bucket/process.ts'
 import { buildExecutable } from '../e2e/executable.ts'
-import { KEYS, type Served } from '../e2e/resume/bucket.ts'
-import { CURVE, expectWholeCurve, filesIn, isInStep, offeredIn, until } from '../e2e/resume/runs.ts'
+import { CURVE, expectWholeCurve, filesIn, isInStep, KEYS, offeredIn, until } from '../e2e/resume/runs.ts'
 import { SshHosts, whyNoSsh } from './ssh-hosts.ts'
-import { root } from './stage-set.ts'
-
-async function startBucket({ net }: SshHosts): Promise<{ endpoint: string; log: Served[] }> {
-  const words = [path.join(root, 'test/e2e/resume/bucket.ts'), net.hub.address]
-  const server = net.spawn(net.hub, process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] })
-  onTestFinished(() => void server.kill())
-
-  const log: Served[] = []
-  const endpoint = await new Promise<string>((resolve) => {
-    const lines = createInterface(server.stdout as Readable)
-    lines.on('line', (line) => (line.startsWith('{') ? log.push(JSON.parse(line)) : resolve(line)))
-  })
-  return { endpoint, log }
-}
 
 describe.skipIf(whyNoSsh() !== null)('run --resume --hosts', { timeout: 600_000 }, () => {
   it('goes on with step 7 after a power cut, and again after Ctrl-C with the printed command', async () => {
     const program = [buildExecutable()]
     await using set = await SshHosts.create(2)
-    const { endpoint, log } = await startBucket(set)
+    const { endpoint, log } = await startBucketOnHub(set.net, { folder: 'bench/' })
     const out = path.join(set.folder, 'results')
     const newest = (): string => path.join(out, readdirSync(out).sort().at(-1) ?? '')
     const putsOfStep = (): number => log.filter((one) => isInStep(7, one)).length

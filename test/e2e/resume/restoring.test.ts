@@ -6,8 +6,19 @@ import path from 'node:path'
 import { expect, it } from 'vitest'
 import type { RunSummary } from '../../../src/results/mod.ts'
 import { hasDeno, type Program } from '../cluster.ts'
-import { TARGET } from './bucket.ts'
-import { CLEAN, expectRefusal, FILL, filesIn, killAll, objections, offeredIn, planOf, Runs, until } from './runs.ts'
+import {
+  CLEAN,
+  expectRefusal,
+  FILL,
+  filesIn,
+  killAll,
+  objections,
+  offeredIn,
+  planOf,
+  Runs,
+  TARGET,
+  until,
+} from './runs.ts'
 
 const MANY = FILL.replace('count: 20', 'count: 200')
 const PUT = '{ op: put, path: new/, size: 4KiB }'
@@ -140,7 +151,7 @@ it.each([
   [[], 0, 'No later stage uses it'],
 ])("with puts that can't be deleted and the later stages %j, it ends with %i", async (later, exit, words) => {
   await using runs = await Runs.create()
-  runs.bucket.faultOf = (method) => (method === 'DELETE' || method === 'POST' ? 'denied' : null)
+  runs.bucket.faultOf = ({ method }) => (method === 'DELETE' || method === 'POST' ? 'denied' : null)
   const first = runs.start(planOf([slow('write', PUT), ...later]))
   await interrupt(runs, first, 'Ctrl-C', 1, () => namesIn(runs, 'new').length > 5)
 
@@ -191,7 +202,7 @@ it.each([
   const name = `${folder}/prepared-00000003.dat`
   const file = site === 'files' ? path.join(runs.cluster.folder, 'data', name) : '/dev/null'
   const spoil = `{ type: custom, command: dd, args: [if=/dev/zero, of=${file}, bs=4k, count=1, conv=notrunc] }`
-  runs.bucket.faultOf = (method, url) => (method === 'GET' && url.endsWith(name) ? 'corrupt' : null)
+  runs.bucket.faultOf = ({ method, url }) => (method === 'GET' && url.endsWith(name) ? 'corrupt' : null)
 
   const run = runs.start(
     planOf([both, spoil, back(folder), '{ name: stop, type: custom, command: "false" }'], targetOf(runs, site)),

@@ -5,8 +5,12 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'n
 import path from 'node:path'
 import { expect, vi } from 'vitest'
 import { type ReadAttempt, type RunSummary, readAttempt, readSummary } from '../../../src/results/mod.ts'
+import { BUCKET_ENVIRONMENT, Bucket } from '../../bucket/bucket.ts'
+import type { Served } from '../../bucket/service.ts'
 import { Cluster, type PeerOptions, type Program } from '../cluster.ts'
-import { Bucket, KEYS, type Served, TARGET } from './bucket.ts'
+
+export const TARGET = 's3://bucket/bench/'
+export const KEYS = { ...BUCKET_ENVIRONMENT, AWS_REGION: 'us-east-1' }
 
 export const FILL = '{ name: fill, type: prepare, ensure_objects: [{ base_uri: data/, count: 20, size: 4KiB }] }'
 export const CLEAN = '{ name: clean, type: cleanup }'
@@ -105,7 +109,11 @@ export class Runs implements AsyncDisposable {
   }
 
   static async create(): Promise<Runs> {
-    return new Runs(await Cluster.create(), await Bucket.start(), await Bucket.start())
+    return new Runs(
+      await Cluster.create(),
+      await Bucket.start({ folder: 'bench/' }),
+      await Bucket.start({ folder: 'bench/' }),
+    )
   }
 
   command(words: readonly string[], options: PeerOptions = {}): Program {

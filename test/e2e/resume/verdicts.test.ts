@@ -7,7 +7,7 @@ import { nextAttempt, readUnfinished, withNewsOf } from '../../../src/cli/sessio
 import { toPlanSpec } from '../../../src/plan/mod.ts'
 import { startOf } from '../../../src/results/folder/restored.ts'
 import { inWholeRun, packPast, ResultsSoFar, withNote, withoutFigures } from '../../../src/results/mod.ts'
-import type { Fault } from './bucket.ts'
+import type { Fault } from '../../bucket/bucket.ts'
 import { CLEAN, FILL, killAll, objections, offeredIn, planOf, Runs, until } from './runs.ts'
 
 const read = (more = ''): string =>
@@ -20,7 +20,7 @@ const back = (folder: string): string =>
 /** For the next gets of objects. */
 function plant({ bucket }: Runs, fault: Fault, count = 1): void {
   let left = count
-  bucket.faultOf = (method, url) =>
+  bucket.faultOf = ({ method, url }) =>
     method === 'GET' && /\/(prepared|obj_)[^?]*$/.test(url) && left-- > 0 ? fault : null
 }
 
@@ -139,7 +139,7 @@ it('finds lost and changed puts of the first attempt', async () => {
 
   const second = runs.resume()
   runs.bucket.onServed = ({ op, name }) => op === 'put' && name.startsWith('new/obj_') && runs.bucket.lose(lost ?? '')
-  runs.bucket.faultOf = (method, url) => (method === 'GET' && url.endsWith(`/${changed}`) ? 'corrupt' : null)
+  runs.bucket.faultOf = ({ method, url }) => (method === 'GET' && url.endsWith(`/${changed}`) ? 'corrupt' : null)
   expect(objections(await runs.end(second, 8))).toEqual(expect.arrayContaining(['OBJECTS_MISSING', 'WRONG_DATA']))
 })
 

@@ -6,7 +6,8 @@ import { createServer as createTlsServer } from 'node:https'
 import { connect } from 'node:net'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
-import { tempFolder } from '../../io/helpers.ts'
+import { Bucket } from '../../bucket/bucket.ts'
+import { onCleanup, tempFolder } from '../../io/helpers.ts'
 import { listen, makeAuthority } from '../../io/stores/store-servers.ts'
 
 export interface Cloud {
@@ -115,15 +116,21 @@ export async function startCloud(): Promise<Cloud> {
     if (tunnels.has(request.socket.remotePort)) void answer(request, response)
     else response.writeHead(403).end('not through the proxy')
   })
-  const buckets = createServer((request, response) => {
-    seen.push(`${request.headers.authorization} ${request.url}`)
-    const isRead = request.method === 'GET' || request.method === 'HEAD'
-    request.resume().on('end', () => response.writeHead(isRead ? 404 : 200, { etag: '"1"' }).end('{"name":"any"}'))
-  })
+  // It takes all writes, and has no objects.
+  const buckets = await Bucket.start({ hasAwsRules: false })
+  onCleanup(() => buckets.close())
+  buckets.faultOf = ({ method, url, headers }) => {
+    seen.push(`${headers.authorization} ${url}`)
+    return {
+      status: method === 'GET' || method === 'HEAD' ? 404 : 200,
+      headers: { etag: '"1"' },
+      body: '{"name":"any"}',
+    }
+  }
 
   const issuer = `https://127.0.0.1:${await listen(issuers)}`
   const metadata = `http://127.0.0.1:${await listen(createServer(answer))}`
-  const storage = `http://127.0.0.1:${await listen(buckets)}`
+  const storage = buckets.endpoint
   const env = {
     HOME: home,
     TMPDIR: home,

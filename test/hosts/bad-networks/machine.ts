@@ -12,7 +12,7 @@ export class Probe implements Disposable {
   })
   readonly #printed = text(this.#child.stdout)
 
-  watch(name: string, program: Program): void {
+  watch(name: string, program: Pick<Program, 'process'>): void {
     this.#child.stdin.write(`${name} ${program.process.pid}\n`)
   }
 

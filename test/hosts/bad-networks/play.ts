@@ -1,10 +1,11 @@
 /** Runs a story on hosts of its own. Outages cut a host off from the other hosts, and not from the bucket. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import type { RunSummary } from '../../../src/cli/mod.ts'
+import { startBucketOnHub } from '../../bucket/process.ts'
+import type { Served } from '../../bucket/service.ts'
 import { Cluster, namedKey, type PeerOptions, type Program } from '../../e2e/cluster.ts'
-import { KEYS, type Served } from '../../e2e/resume/bucket.ts'
+import { KEYS } from '../../e2e/resume/runs.ts'
 import { layCable } from '../cables.ts'
 import { type Host, HostNetwork } from '../netns.ts'
 import { Probe } from './machine.ts'
@@ -32,7 +33,7 @@ export interface Played {
   /** By agent, and for the submitter. */
   readonly exits: Readonly<Record<string, number | null>>
   readonly decisions: Readonly<Record<string, unknown>>
-  readonly served: readonly Served[]
+  readonly served: readonly Pick<Served, 'op' | 'name' | 'size' | 'stored'>[]
   readonly cuts: readonly Cut[]
   /** How the machine has treated the agents and the bucket. */
   readonly readings: readonly Reading[]
@@ -58,15 +59,13 @@ export async function play(story: Story): Promise<Played> {
   for (const [at, cable] of story.cables.entries()) await layCable(network, network.host(at), cable, cluster.folder)
   network.setLoss(story.lossShare)
 
-  const script = fileURLToPath(new URL('../../e2e/resume/bucket.ts', import.meta.url))
-  const bucket = cluster.command([network.hub.address], { ...on(network.hub), script })
-  while (!bucket.stdout.includes('\n') && bucket.end === null) await sleep(20)
+  const bucket = await startBucketOnHub(network, { folder: 'bench/' })
 
-  probe.watch('bucket', bucket)
+  probe.watch('bucket', { process: bucket.child })
   const captures = new Map<Host, () => Segment[]>()
   for (const host of agents) captures.set(host, await capture(network, host, cluster.folder))
 
-  const storage = ['--allow', 's3://bucket/', '--endpoint', bucket.stdout.trim()]
+  const storage = ['--allow', 's3://bucket/', '--endpoint', bucket.endpoint]
   const args = [
     ...storage,
     '--once',
@@ -101,11 +100,7 @@ export async function play(story: Story): Promise<Played> {
     })) as unknown as RunSummary,
     exits: Object.fromEntries([...programs].map(([name, { end }]) => [name, end?.code ?? null])),
     decisions,
-    served: bucket.stdout
-      .trim()
-      .split('\n')
-      .slice(1)
-      .map((line) => JSON.parse(line)),
+    served: bucket.log,
     cuts,
     readings: await probe.finish(),
     ...trafficOf(captures, network.hub),

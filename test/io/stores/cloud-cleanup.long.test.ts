@@ -1,16 +1,16 @@
 /** A cleanup leaves nothing behind that listings hide, or says that it may have. */
 
 import { execFileSync } from 'node:child_process'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import { text } from 'node:stream/consumers'
 import { CreateMultipartUploadCommand, ListMultipartUploadsCommand } from '@aws-sdk/client-s3'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { textOf } from '../../../src/io/stores/http/xml.ts'
 import { openRemote, readSettings } from '../../../src/io/stores/remote.ts'
 import { putNames } from '../../../src/work/objects/collections.ts'
+import { failure, success } from '../../bucket/answers.ts'
+import { Bucket, type FaultOf } from '../../bucket/bucket.ts'
 import { context, onCleanup } from '../helpers.ts'
-import { CREDENTIALS, sdk, sendError, setEnvironment } from './s3-servers.ts'
-import { AZURE_KEY, doing, hasProgram, hideClouds, listen, startMinio, stepThrough } from './store-servers.ts'
+import { CREDENTIALS, sdk, setEnvironment } from './s3-servers.ts'
+import { AZURE_KEY, doing, hasProgram, hideClouds, startMinio, stepThrough } from './store-servers.ts'
 
 beforeEach(hideClouds)
 
@@ -20,13 +20,11 @@ const prepare = { ensure_objects: [{ base_uri: 'set/', count: 3, size: 1 }] }
 const OWN = 'dir/set/prepared-00000001.dat'
 const FOREIGN = 'dir/set/prepared-00000003.dat'
 
-type Handler = (request: IncomingMessage, url: URL, body: string, response: ServerResponse) => unknown
-
-async function serve(handle: Handler): Promise<string> {
-  const server = createServer(async (request, response) =>
-    handle(request, new URL(request.url ?? '', 'http://x'), await text(request), response),
-  )
-  return `http://127.0.0.1:${await listen(server)}`
+/** Returns the bucket's endpoint. */
+async function serve(faultOf: FaultOf): Promise<string> {
+  const bucket = await Bucket.start({ faultOf })
+  onCleanup(() => bucket.close())
+  return bucket.endpoint
 }
 
 interface Entry {
@@ -54,16 +52,14 @@ describe('Azure', () => {
   async function start(first: Entry[]) {
     const state = { entries: first }
     setEnvironment({ AZURE_STORAGE_KEY: AZURE_KEY })
-    const endpoint = await serve(({ method }, { pathname, searchParams: query }, _body, response) => {
-      const name = pathname.slice('/account/container/'.length)
-      if (method === 'POST') return sendError(response, 400, 'FeatureNotSupported')
+    const endpoint = await serve(({ method, key: name, query }) => {
+      if (method === 'POST') return failure(400, 'FeatureNotSupported')
       if (method === 'DELETE') {
-        if (state.entries.some((one) => one.name.startsWith(`${name}/`)))
-          return sendError(response, 409, 'DirectoryIsNotEmpty')
+        if (state.entries.some((one) => one.name.startsWith(`${name}/`))) return failure(409, 'DirectoryIsNotEmpty')
         state.entries = without(state.entries, name, query.get('versionid'))
-        return response.writeHead(202).end()
+        return { status: 202 }
       }
-      if (query.get('comp') !== 'list') return sendError(response, 404, 'BlobNotFound')
+      if (query.get('comp') !== 'list') return failure(404, 'BlobNotFound')
       const include = query.get('include') ?? ''
       const shown = {
         current: true,
@@ -80,7 +76,7 @@ describe('Azure', () => {
           kind === 'uncommitted' ? '' : '<Last-Modified>today</Last-Modified>',
           kind === 'folder' ? '<ResourceType>directory</ResourceType></Blob>' : '</Blob>',
         ])
-      return response.end(`<EnumerationResults>${blobs.flat().join('')}</EnumerationResults>`)
+      return success(`<EnumerationResults>${blobs.flat().join('')}</EnumerationResults>`)
     })
     return { state, endpoint }
   }
@@ -107,9 +103,9 @@ describe('Azure', () => {
 
   it('gives a blob in blocks the content type of the plan', async () => {
     const types: unknown[] = []
-    const endpoint = await serve(({ headers }, { search }, _body, response) => {
-      if (search.includes('blocklist')) types.push(headers['x-ms-blob-content-type'])
-      response.writeHead(201, { etag: '"tag"' }).end()
+    const endpoint = await serve(({ headers, url }) => {
+      if (url.includes('blocklist')) types.push(headers['x-ms-blob-content-type'])
+      return { status: 201, headers: { etag: '"tag"' } }
     })
     setEnvironment({ AZURE_STORAGE_KEY: AZURE_KEY })
     const keys = { target, part_size: '4KiB', headers: { 'Content-Type': 'text/plain' } }
@@ -123,29 +119,29 @@ describe('Google', () => {
 
   it.each(['JSON', 'XML'])('deletes the generations of its own objects through the %s API', async (api) => {
     let entries = versioned()
-    const endpoint = await serve(({ method, headers }, { pathname, searchParams: query }, _body, response) => {
-      if (method === 'POST') return sendError(response, 400, 'NotImplemented')
+    const endpoint = await serve(({ method, headers, key, query }) => {
+      if (method === 'POST') return failure(400, 'NotImplemented')
       if (method === 'DELETE') {
-        entries = without(entries, decodeURIComponent(pathname).replace(/^.*?dir/, 'dir'), query.get('generation'))
-        return response.writeHead(204).end()
+        entries = without(entries, key, query.get('generation'))
+        return { status: 204 }
       }
-      if (pathname.includes('paceline')) return sendError(response, 404, 'NoSuchKey')
+      if (key.includes('paceline')) return failure(404, 'NoSuchKey')
       if (query.has('versioning'))
-        return response.end('<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>')
+        return success('<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>')
       if (api === 'JSON') {
         const items = entries.map(({ name, id, kind }) => ({
           name,
           generation: id,
           timeDeleted: kind === 'old' ? 'today' : undefined,
         }))
-        return response.end(JSON.stringify({ items }))
+        return success(JSON.stringify({ items }))
       }
-      if (headers['x-amz-interop-list-objects-format'] !== 'enabled') return response.end('<ListBucketResult/>')
+      if (headers['x-amz-interop-list-objects-format'] !== 'enabled') return success('<ListBucketResult/>')
       const versions = entries.map(
         ({ name, id, kind }) =>
           `<Version><Key>${name}</Key><VersionId>${id}</VersionId><IsLatest>${kind === 'current'}</IsLatest></Version>`,
       )
-      return response.end(`<ListVersionsResult>${versions.join('')}</ListVersionsResult>`)
+      return success(`<ListVersionsResult>${versions.join('')}</ListVersionsResult>`)
     })
     setEnvironment(
       api === 'JSON' ? { STORAGE_EMULATOR_HOST: endpoint } : { GS_ACCESS_KEY_ID: 'G', GS_SECRET_ACCESS_KEY: 'secret' },
@@ -158,9 +154,9 @@ describe('Google', () => {
 
   it('creates buckets without soft delete', async () => {
     const buckets: unknown[] = []
-    const endpoint = await serve((_request, { pathname }, body, response) => {
-      if (pathname === '/storage/v1/b') buckets.push(JSON.parse(body))
-      response.writeHead(buckets.length === 0 ? 404 : 200).end('{}')
+    const endpoint = await serve(({ url, body }) => {
+      if (url.split('?')[0] === '/storage/v1/b') buckets.push(JSON.parse(`${body}`))
+      return { status: buckets.length === 0 ? 404 : 200, body: '{}' }
     })
     setEnvironment({ STORAGE_EMULATOR_HOST: endpoint })
     await stepThrough(endpoint, { target, create_bucket: true }, [doing('put', 1, { op: 'put', size: 1 })])()
@@ -170,9 +166,9 @@ describe('Google', () => {
 
 it('a new S3 bucket allows SSE-C if the plan uses it', async () => {
   const settings: string[] = []
-  const endpoint = await serve(({ method }, { search }, body, response) => {
-    if (search === '?encryption=') settings.push(body)
-    return method === 'GET' ? sendError(response, 404, 'NoSuchBucket') : response.setHeader('etag', '"tag"').end()
+  const endpoint = await serve(({ method, url, body }) => {
+    if (url.endsWith('?encryption=')) settings.push(`${body}`)
+    return method === 'GET' ? failure(404, 'NoSuchBucket') : success('', { etag: '"tag"' })
   })
   setEnvironment({
     AWS_ACCESS_KEY_ID: 'A',

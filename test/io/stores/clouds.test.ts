@@ -2,15 +2,16 @@
 
 import { generateKeyPairSync, verify } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
-import { buffer } from 'node:stream/consumers'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { impliedClouds } from '../../../src/io/mod.ts'
 import { readSettings, serversOf } from '../../../src/io/stores/remote.ts'
+import { success } from '../../bucket/answers.ts'
+import { Bucket } from '../../bucket/bucket.ts'
+import { onCleanup } from '../../cleanups.ts'
 import { countOf, isData, tempFolder } from '../helpers.ts'
 import { sendError, setEnvironment, startScript } from './s3-servers.ts'
-import { AZURE_KEY, doing, hideClouds, listen, stepThrough } from './store-servers.ts'
+import { AZURE_KEY, doing, hideClouds, stepThrough } from './store-servers.ts'
 
 beforeEach(hideClouds)
 
@@ -139,51 +140,44 @@ describe('Azure', () => {
 /** Google's token service and JSON API, with two objects on each page. It keeps only a part of the first chunk of an upload. */
 async function startGoogle(): Promise<{ endpoint: string; objects: Map<string, Buffer> }> {
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
-  const objects = new Map<string, Buffer>()
-  const server = createServer(async (request, response) => {
-    const body = await buffer(request)
-    const { pathname: path, searchParams: query } = new URL(request.url ?? '', endpoint)
-    const json = (value: unknown, status = 200) => response.writeHead(status).end(JSON.stringify(value))
+  const bucket = await Bucket.start({ hasAwsRules: false })
+  onCleanup(() => bucket.close())
+  const { endpoint, objects } = bucket
+  const json = (value: unknown, status = 200) => ({ status, body: JSON.stringify(value) })
+
+  bucket.faultOf = ({ op, key, url, query, headers, body }, serve) => {
+    const [path = ''] = url.split('?')
     if (path === '/token') {
       const [head, claims, signature = ''] = new URLSearchParams(`${body}`).get('assertion')?.split('.') ?? []
       const isGood = verify('sha256', Buffer.from(`${head}.${claims}`), publicKey, Buffer.from(signature, 'base64url'))
       return json(isGood ? { access_token: 'token', expires_in: 3600 } : {})
     }
-    if (request.headers.authorization !== 'Bearer token') return json({}, 401)
-    if (query.get('uploadType') === 'media')
-      return json(objects.set(query.get('name') ?? '', body) && { size: `${body.length}` })
-    if (query.has('uploadType'))
-      return response.setHeader('location', `${endpoint}${path}?upload_id=${JSON.parse(`${body}`).name}`).end()
+    if (headers.authorization !== 'Bearer token') return json({}, 401)
+    if (query.get('uploadType') === 'resumable')
+      return success('', { location: `${endpoint}${path}?upload_id=${JSON.parse(`${body}`).name}` })
+
     const upload = query.get('upload_id')
     if (upload !== null) {
-      const [from, , size] = request.headers['content-range']?.match(/\d+/g)?.map(Number) ?? []
+      const [from, , size] = headers['content-range']?.match(/\d+/g)?.map(Number) ?? []
       const before = objects.get(upload) ?? Buffer.alloc(0)
       if (from !== before.length) return json({}, 400)
       const kept = Buffer.concat([before, from === 0 ? body.subarray(0, 300_001) : body])
       objects.set(upload, kept)
       return kept.length === size
         ? json({ size: `${size}` })
-        : response.writeHead(308, { range: `bytes=0-${kept.length - 1}` }).end()
+        : { status: 308, headers: { range: `bytes=0-${kept.length - 1}` } }
     }
-    const namesIn = (text: string) =>
-      [...text.matchAll(/\/o\/([^/ ]+)/g)].map(([, name = '']) => decodeURIComponent(name))
-    if (path === '/batch/storage/v1')
-      return response.end(batchAnswer(namesIn(`${body}`).map((name) => (objects.delete(name) ? 204 : 404))))
-    const [name, copy] = namesIn(path)
-    if (name === undefined) {
-      const names = [...objects.keys()]
-        .sort()
-        .filter((one) => one.startsWith(query.get('prefix') ?? '') && one > (query.get('pageToken') ?? ''))
-      return json({ items: names.slice(0, 2).map((one) => ({ name: one })), nextPageToken: names[1] })
-    }
-    const data = objects.get(name)
-    if (data === undefined) return json({ error: { message: 'No such object' } }, 404)
-    if (copy !== undefined)
+
+    // A copy takes two requests.
+    const [, source = '', copy] = /(.*)\/rewriteTo\/b\/[^/]+\/o\/(.*)/.exec(key) ?? []
+    const data = objects.get(source)
+    if (copy !== undefined && data === undefined) return json({ error: { message: 'No such object' } }, 404)
+    if (copy !== undefined && data !== undefined)
       return json({ done: query.has('rewriteToken') && objects.set(copy, data).has(copy), rewriteToken: 'more' })
-    if (request.method === 'DELETE') return json(objects.delete(name))
-    return query.get('alt') === 'media' ? response.end(data) : json({ size: `${data.length}` })
-  })
-  const endpoint: string = `http://127.0.0.1:${await listen(server)}`
+
+    if (op === 'list' || op === 'versions') query.set('maxResults', '2')
+    return serve({ query })
+  }
   const file = `${tempFolder()}/account.json`
   const private_key = privateKey.export({ type: 'pkcs8', format: 'pem' })
   writeFileSync(

@@ -1,17 +1,16 @@
 /** A cleanup that may not list versions and uploads only warns if the run may have left some. */
 
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { expect, it } from 'vitest'
-import { FOUR_RIGHTS } from '../../../bench/calibration/storage/aws-rules.ts'
-import { answerAsBucket, BUCKET_ENVIRONMENT } from '../../../bench/calibration/storage/bucket.ts'
-import { Service } from '../../../bench/calibration/storage/service.ts'
+import { FOUR_RIGHTS, rightFor } from '../../../bench/calibration/storage/aws-rules.ts'
 import { resolveContainment } from '../../../src/io/mod.ts'
 import { parsePlan } from '../../../src/plan/mod.ts'
 import type { StageContext } from '../../../src/work/types.ts'
+import { BUCKET_ENVIRONMENT, Bucket } from '../../bucket/bucket.ts'
 import { context, onCleanup, runStage } from '../helpers.ts'
 import { createTestEngine } from '../test-plan.ts'
 import { sendError, setEnvironment } from './s3-servers.ts'
-import { doing, hideClouds, listen, planText } from './store-servers.ts'
+import { doing, hideClouds, planText } from './store-servers.ts'
 
 interface Case {
   readonly name: string
@@ -69,16 +68,16 @@ const CASES: readonly Case[] = [
 it.each(CASES)('after $name, the cleanup warns of $warns', async ({ keys, moreRights = [], disturb, ...wanted }) => {
   hideClouds()
   setEnvironment(BUCKET_ENVIRONMENT)
-  const service = new Service({ ms: 0, rights: [...FOUR_RIGHTS, ...moreRights] })
-  const server = createServer((request, response) => {
+  const rights = [...FOUR_RIGHTS, ...moreRights]
+  await using bucket = await Bucket.start()
+  bucket.faultOf = (request) => (rights.includes(rightFor(request, request.key)) ? null : 'denied')
+  bucket.intercept = (request, response) => {
     disturb?.(request, response)
-    if (!response.writableEnded && !response.destroyed) answerAsBucket(service)(request, response)
-  })
+    return response.writableEnded || response.destroyed
+  }
 
   const target = 's3://bucket/'
-  const engine = createTestEngine(resolveContainment([target], false), {
-    endpoint: `http://127.0.0.1:${await listen(server)}`,
-  })
+  const engine = createTestEngine(resolveContainment([target], false), { endpoint: bucket.endpoint })
   onCleanup(() => engine.close())
 
   const stages = [doing('put', 1, { op: 'put', path: 'new/', size: '6MiB' }), { name: 'cleanup', type: 'cleanup' }]
@@ -95,5 +94,5 @@ it.each(CASES)('after $name, the cleanup warns of $warns', async ({ keys, moreRi
 
   expect(codes.filter((code) => code.endsWith('_LEFT'))).toEqual(wanted.warns)
   await engine.close()
-  expect([...service.objects.keys()]).toEqual([])
+  expect(bucket.names()).toEqual([])
 })

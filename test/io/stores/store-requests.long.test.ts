@@ -5,10 +5,10 @@ import dns from 'node:dns'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
-import { buffer } from 'node:stream/consumers'
 import type { TLSSocket } from 'node:tls'
 import { crc32, zstdDecompressSync } from 'node:zlib'
 import { beforeEach, expect, it, vi } from 'vitest'
+import { LOCK } from '../../../src/io/engine/targets/signed-files.ts'
 import { AddressCounts } from '../../../src/io/lanes/counters/details.ts'
 import { allowPlan, resolveContainment } from '../../../src/io/mod.ts'
 import { payloadHashOf } from '../../../src/io/stores/http/parts.ts'
@@ -18,10 +18,10 @@ import { describePlan, parsePlan } from '../../../src/plan/mod.ts'
 import { CHUNK_BYTES } from '../../../src/work/limits.ts'
 import { summarize, summarizeTimes } from '../../../src/work/results/stats.ts'
 import type { StoreOptions } from '../../../src/work/store-options.ts'
+import { Bucket } from '../../bucket/bucket.ts'
 import { countOf, objectSet, onCleanup, op, operations, runStage, startEngine, tempFolder } from '../helpers.ts'
 import { createTestEngine } from '../test-plan.ts'
 import { SERVICES, startBucket } from './bucket.ts'
-import { besideLocks } from './lock-files.ts'
 import { sendError, setEnvironment, startScript } from './s3-servers.ts'
 import { doing, hasProgram, hideClouds, listen, makeAuthority, planText, stepThrough } from './store-servers.ts'
 
@@ -114,21 +114,16 @@ it.each([
   [6_000_000, 2],
 ])('sign_payload sends the SHA-256 of each request of a put of %i bytes', async (size, parts) => {
   const matches: boolean[] = []
-  const server = createServer(
-    besideLocks(async (request, response) => {
-      const sha256 = hash('sha256', await buffer(request))
-      if (request.method === 'PUT') matches.push(request.headers['x-amz-content-sha256'] === sha256)
-      response
-        .setHeader('etag', 'a')
-        .end(request.url?.endsWith('uploads=') ? UPLOAD : '<CompleteMultipartUploadResult/>')
-    }),
-  )
+  await using bucket = await Bucket.start()
+  bucket.faultOf = ({ method, url, headers, body }) => {
+    if (method === 'PUT' && !url.includes(LOCK)) matches.push(headers['x-amz-content-sha256'] === hash('sha256', body))
+    return null
+  }
   setEnvironment({ AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'secret' })
-  const next = stepThrough(
-    `http://127.0.0.1:${await listen(server)}`,
-    { target, sign_payload: true, part_size: '5MiB' },
-    [doing('signed', 1, { op: 'put', size }), doing('unsigned', 1, { op: 'put', size, sign_payload: false })],
-  )
+  const next = stepThrough(bucket.endpoint, { target, sign_payload: true, part_size: '5MiB' }, [
+    doing('signed', 1, { op: 'put', size }),
+    doing('unsigned', 1, { op: 'put', size, sign_payload: false }),
+  ])
 
   for (const isSigned of [true, false]) {
     await next()

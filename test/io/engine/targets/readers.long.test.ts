@@ -2,7 +2,7 @@
 
 import { mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { Bucket, KEYS, TARGET } from '../../../e2e/resume/bucket.ts'
+import { BUCKET_ENVIRONMENT, Bucket } from '../../../bucket/bucket.ts'
 import { onCleanup, tempFolder } from '../../helpers.ts'
 import { type SteppedPlan, startPlan } from '../../stepped-plan.ts'
 import { setEnvironment } from '../../stores/s3-servers.ts'
@@ -23,13 +23,13 @@ const DESTROYERS = [
 
 async function startSite(kind: string) {
   const folder = realpathSync(tempFolder())
-  const bucket = kind === 'files' ? null : await Bucket.start()
-  onCleanup(async () => await bucket?.[Symbol.asyncDispose]())
-  setEnvironment(KEYS)
+  const bucket = kind === 'files' ? null : await Bucket.start({ folder: 'bench/' })
+  onCleanup(() => bucket?.close())
+  setEnvironment(BUCKET_ENVIRONMENT)
 
   let runs = 0
   const start = (plan: object, agents = 1): SteppedPlan => {
-    const target = bucket === null ? `file://${folder}/` : TARGET
+    const target = bucket === null ? `file://${folder}/` : 's3://bucket/bench/'
     const started = startPlan(`run-${++runs}`, { target, ...plan }, { agents, endpoint: bucket?.endpoint ?? null })
     onCleanup(async () => await started[Symbol.asyncDispose]())
     return started
@@ -91,14 +91,14 @@ it('a plan without a validation locks a folder that it creates', async () => {
 it("a reader that can't write goes on without a lock, and tries only once", async () => {
   const { bucket, run, locks } = await startSite('a bucket')
   let writes = 0
-  if (bucket !== null) bucket.faultOf = (method) => (method === 'PUT' && ++writes > 0 ? 'denied' : null)
+  if (bucket !== null) bucket.faultOf = ({ method }) => (method === 'PUT' && ++writes > 0 ? 'denied' : null)
   expect(await run({ ...READER, stages: [VALIDATE, prepare(), READ, READ] })).toBe('ok')
   expect([writes, locks()]).toEqual([1, []])
 })
 
 it("a reader that may put but not delete doesn't delay the next cleanup", async () => {
   const { bucket, run, names, locks } = await startSite('a bucket')
-  if (bucket !== null) bucket.faultOf = (method) => (method === 'DELETE' ? 'denied' : null)
+  if (bucket !== null) bucket.faultOf = ({ method }) => (method === 'DELETE' ? 'denied' : null)
   expect(await run({ ...READER, stages: [prepare(), READ] })).toBe('ok')
   expect(locks()).toHaveLength(1)
 
@@ -111,7 +111,7 @@ it("a reader that may put but not delete doesn't delay the next cleanup", async 
 
 it("nothing is destroyed while the storage doesn't tell who holds the objects, but readers go on", async () => {
   const { bucket, run, names } = await startSite('a bucket')
-  if (bucket !== null) bucket.faultOf = (_, url) => (url.includes('.paceline-in-use') ? 'error' : null)
+  if (bucket !== null) bucket.faultOf = ({ url }) => (url.includes('.paceline-in-use') ? 'error' : null)
   for (const plan of DESTROYERS) expect(await run(plan)).not.toBe('ok')
   expect(names()).toHaveLength(6)
   expect(await run({ ...READER, stages: [prepare(), READ] })).toBe('ok')
@@ -119,7 +119,7 @@ it("nothing is destroyed while the storage doesn't tell who holds the objects, b
 
 it("a plan that can't write its lock prepares, and looks for other runs again before it deletes", async () => {
   const { bucket, start, names } = await startSite('a bucket')
-  if (bucket !== null) bucket.faultOf = (_, url) => (url.includes('.paceline-in-use') ? 'denied' : null)
+  if (bucket !== null) bucket.faultOf = ({ url }) => (url.includes('.paceline-in-use') ? 'denied' : null)
   const unlocked = start({ stages: [prepare(200), onceEach('delete')] })
   expect(await unlocked.step()).toMatchObject([{ status: 'ok' }])
 
@@ -143,7 +143,7 @@ it.each([true, false])('a reader that misses objects says whether its lock has g
 it('a cleanup finds readers if it may not list the bucket', async () => {
   const { bucket, start, run } = await startSite('a bucket')
   await start(READER).step()
-  if (bucket !== null) bucket.faultOf = (_, url) => (url.includes('prefix=') ? 'denied' : null)
+  if (bucket !== null) bucket.faultOf = ({ url }) => (url.includes('prefix=') ? 'denied' : null)
   expect(await run({ stages: [prepare(), CLEAN], cleanup_run: 'maker' })).toBe('IN_USE')
 })
 

@@ -1,15 +1,15 @@
-/** Buckets that keep what is written, on a server that speaks just enough of S3, Azure and Google. */
+/** Buckets of S3, Azure and Google that keep what is written. */
 
-import { createServer } from 'node:http'
-import { text } from 'node:stream/consumers'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { resolveContainment } from '../../../../src/io/mod.ts'
 import { openSmallFiles } from '../../../../src/io/stores/small-files.ts'
 import { parsePlan } from '../../../../src/plan/mod.ts'
 import type { StageResult } from '../../../../src/work/types.ts'
+import { failure } from '../../../bucket/answers.ts'
+import { Bucket } from '../../../bucket/bucket.ts'
 import { context, onCleanup, runStage } from '../../helpers.ts'
-import { sendError, setEnvironment } from '../../stores/s3-servers.ts'
-import { AZURE_KEY, doing, hideClouds, listen, planText } from '../../stores/store-servers.ts'
+import { setEnvironment } from '../../stores/s3-servers.ts'
+import { AZURE_KEY, doing, hideClouds, planText } from '../../stores/store-servers.ts'
 import { createTestEngine } from '../../test-plan.ts'
 
 beforeEach(hideClouds)
@@ -28,43 +28,23 @@ interface Quirks {
 
 /** A bucket with versions. `refuses`: which deletes. */
 async function startBucket(target: string, refuses: 'objects' | 'versions' | 'nothing', { fails }: Quirks = {}) {
-  const versions: { name: string; id: string; body: string; isCurrent: boolean }[] = []
-  const held = new Set<string | null>()
-  let writes = 0
-  const server = createServer(async (request, response) => {
-    const { pathname, searchParams: query } = new URL(request.url ?? '', 'http://x')
-    const body = await text(request)
-    const name = query.get('name') ?? /dir\/.*/.exec(decodeURIComponent(pathname))?.[0]
-    const current = versions.find((one) => one.name === name && one.isCurrent)
-    if (name === undefined) {
-      if (request.method !== 'GET') return sendError(response, 400, 'NotImplemented')
-      if (!target.startsWith('gs:')) return sendError(response, 403, 'AccessDenied')
-      const items = versions.map((one) => ({
-        ...one,
-        generation: one.id,
-        timeDeleted: one.isCurrent ? undefined : 'x',
-      }))
-      return response.end(JSON.stringify({ items }))
-    }
-    const status = fails?.(request.method ?? '', query.has('versionId')) ?? null
-    if (status !== null) return sendError(response, status, 'Refused')
-    if (request.method === 'GET' || request.method === 'HEAD') {
-      return current === undefined ? sendError(response, 404, 'NoSuchKey') : response.end(current.body)
-    }
-    const id = query.get('versionId') ?? query.get('versionid') ?? query.get('generation')
-    if (request.method === 'DELETE' && (held.has(id) || refuses === (id === null ? 'objects' : 'versions'))) {
-      return sendError(response, 403, 'AccessDenied')
-    }
-    if (id !== null) versions.splice(0, Number.POSITIVE_INFINITY, ...versions.filter((one) => one.id !== id))
-    else if (current !== undefined) current.isCurrent = false
-    if (request.method === 'DELETE') return response.writeHead(204).end()
-    versions.push({ name, id: `${++writes}`, body, isCurrent: true })
-    if (request.headers['x-amz-object-lock-legal-hold'] === 'ON') held.add(`${writes}`)
-    if (!target.startsWith('gs:'))
-      response.setHeader(target.startsWith('s3:') ? 'x-amz-version-id' : 'x-ms-version-id', writes)
-    return response.setHeader('etag', '"tag"').end(target.startsWith('gs:') ? JSON.stringify({ name }) : '')
-  })
-  const endpoint = `http://127.0.0.1:${await listen(server)}`
+  const bucket = await Bucket.start({ hasVersions: true })
+  onCleanup(() => bucket.close())
+  const held = new Set<unknown>()
+  bucket.faultOf = async ({ service, op, key, method, version, headers }, serve) => {
+    if (op === 'batch') return failure(400, 'NotImplemented')
+    if (key === '') return service === 'gs' ? null : 'denied'
+
+    const status = fails?.(method, version !== null) ?? null
+    if (status !== null) return failure(status, 'Refused')
+    if (op === 'delete' && (held.has(version) || refuses === (version === null ? 'objects' : 'versions')))
+      return 'denied'
+
+    const answer = await serve()
+    if (headers['x-amz-object-lock-legal-hold'] === 'ON') held.add(answer.headers?.['x-amz-version-id'])
+    return answer
+  }
+  const { endpoint } = bucket
   setEnvironment({
     ...{ AWS_ACCESS_KEY_ID: 'A', AWS_SECRET_ACCESS_KEY: 'secret' },
     ...{ AZURE_STORAGE_KEY: AZURE_KEY, STORAGE_EMULATOR_HOST: endpoint },
@@ -86,7 +66,11 @@ async function startBucket(target: string, refuses: 'objects' | 'versions' | 'no
     }
     return results
   }
-  const names = (): string[] => versions.map(({ name }) => name.replace(/^.*\/|-[\da-f]+(\.dat)?$/g, '')).sort()
+  const names = (): string[] =>
+    bucket
+      .versions()
+      .map(({ key }) => key.replace(/^.*\/|-[\da-f]+(\.dat)?$/g, ''))
+      .sort()
   return { run, names, access: { containment, endpoint } }
 }
 

@@ -1,10 +1,7 @@
 /** What only real folders and real requests show: a folder that has vanished, and uploads in parts. */
 
 import { readdirSync, rmSync } from 'node:fs'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import path from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { parsePlan } from '../../../../src/cli/mod.ts'
@@ -13,6 +10,8 @@ import { openPlace } from '../../../../src/io/kinds/integrity/access.ts'
 import { contentsOf } from '../../../../src/io/kinds/integrity/sectors.ts'
 import { now } from '../../../../src/io/mod.ts'
 import { resolveContainment } from '../../../../src/io/system/containment.ts'
+import { success } from '../../../bucket/answers.ts'
+import { Bucket } from '../../../bucket/bucket.ts'
 import { allowing, context, tempFolder } from '../../helpers.ts'
 import { createTestEngine } from '../../test-plan.ts'
 
@@ -48,31 +47,25 @@ it('an upload in parts is only acknowledged by the answer to its last request', 
   const parts: Buffer[] = []
   const checksums: boolean[] = []
   let answers = true
-  const server = createServer(async (request, response) => {
-    const { method, url = '', headers } = request
-    const body = await buffer(request)
-    if (method === 'PUT') {
+  await using bucket = await Bucket.start()
+  bucket.faultOf = ({ op, headers, body }) => {
+    if (op === 'part') {
       parts.push(body)
       checksums.push(Buffer.from(String(headers['x-amz-checksum-crc32']), 'base64').readUInt32BE() === crc32(body))
     }
     // The older version has the same size and the same number of parts.
-    if (method === 'HEAD') response.writeHead(200, { etag: '"a-2"', 'content-length': data.length }).end()
-    else if (url.includes('uploads'))
-      response.end('<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>')
-    else if (method === 'POST' && !answers) response.destroy()
-    else response.writeHead(200, { etag: '"a"' }).end('<CompleteMultipartUploadResult/>')
-  })
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+    if (op === 'stat') return success('', { etag: '"a-2"', 'content-length': data.length })
+    return op === 'complete' && !answers ? 'hang up' : null
+  }
   vi.stubEnv('AWS_ACCESS_KEY_ID', 'AKTEST').stubEnv('AWS_SECRET_ACCESS_KEY', 'a-secret')
   const bases = ['s3://bucket/test/']
   const place = await openPlace({
     ...{ bases, lanes: 1, size: data.length, syncs: true, timeoutMs: 30_000, store: { partBytes, checksum: 'crc32' } },
     containment: resolveContainment(bases, false),
-    endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    endpoint: bucket.endpoint,
   })
   onTestFinished(() => {
     place.close()
-    server.close().closeAllConnections()
     vi.unstubAllEnvs()
   })
   const write = async (): Promise<void> => await place.lanes[0]?.write('s3://bucket/test/run/', object, false)

@@ -1,36 +1,32 @@
 /** A lane checks what it reads in memory that it reuses. All that isn't right must reach the judge as the storage returned it. */
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import path from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type Access, openPlace } from '../../../../src/io/kinds/integrity/access.ts'
 import { contentsOf } from '../../../../src/io/kinds/integrity/sectors.ts'
 import { resolveContainment } from '../../../../src/io/system/containment.ts'
+import { failure } from '../../../bucket/answers.ts'
+import { Bucket } from '../../../bucket/bucket.ts'
 import { tempFolder } from '../../helpers.ts'
-import { sendError } from '../../stores/s3-servers.ts'
 
 /** Serves the files of a folder as a bucket, and returns its endpoint. Without the folder, the bucket is missing. */
 async function serveBucket(dir: string): Promise<string> {
-  const server = createServer(async (request, response) => {
-    const { pathname, searchParams } = new URL(request.url ?? '', 'http://localhost')
-    const file = path.join(dir, path.basename(pathname))
-    const body = await buffer(request)
-    if (!existsSync(dir)) return sendError(response, 404, 'NoSuchBucket')
-    if (searchParams.has('list-type')) return void response.end('<ListBucketResult></ListBucketResult>')
-    if (request.method === 'PUT') writeFileSync(file, body)
-    if (!existsSync(file)) return sendError(response, 404, 'NoSuchKey')
-    response.writeHead(200, { etag: '"a"' }).end(request.method === 'GET' ? readFileSync(file) : undefined)
-  })
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const bucket = await Bucket.start()
+  bucket.faultOf = ({ op, key, body }) => {
+    const file = path.join(dir, path.basename(key))
+    if (!existsSync(dir)) return failure(404, 'NoSuchBucket')
+    if (op === 'put') writeFileSync(file, body)
+    else if (key !== '' && existsSync(file)) bucket.store(key, readFileSync(file))
+    else bucket.lose(key)
+    return null
+  }
   vi.stubEnv('AWS_ACCESS_KEY_ID', 'AKTEST').stubEnv('AWS_SECRET_ACCESS_KEY', 'a-secret')
   onTestFinished(() => {
-    server.close().closeAllConnections()
+    bucket.close()
     vi.unstubAllEnvs()
   })
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  return bucket.endpoint
 }
 
 describe.each([
