@@ -9,6 +9,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
+import { root } from '../planted-bugs.ts'
+import { checkPlace, modelOf } from './places.ts'
 import { lies, longLies, longSettings, type Setting, settings } from './settings.ts'
 
 interface Outcome {
@@ -58,7 +60,7 @@ async function check({ name, setting, lie }: Job): Promise<Outcome> {
   const folder = mkdtempSync(path.join(tmpdir(), 'paceline-model-'))
   const started = performance.now()
   try {
-    const model = path.join(import.meta.dirname ?? 'test/promela', setting.file ?? 'agreement.pml')
+    const model = path.join(root, modelOf(setting))
     const defines = Object.entries(setting.defines).map(([key, value]) => `-D${key}=${value}`)
     await mustRun('spin', ['-a', ...defines, ...(lie === null ? [] : [`-D${lie}`]), model], folder)
     const mode = [...(setting.bits === undefined ? [] : ['-DBITSTATE']), ...(setting.hasLongPaths ? ['-DBFS'] : [])]
@@ -121,8 +123,10 @@ async function main(): Promise<void> {
   const jobs: Job[] = [...settings, ...(values.long ? longSettings : [])].map((setting) => {
     return { name: setting.name, setting, lie: null }
   })
-  for (const { name, define, setting } of [...lies, ...(values.long ? longLies : [])])
-    jobs.push({ name: `bug: ${name}`, setting, lie: define })
+  for (const lie of [...lies, ...(values.long ? longLies : [])]) {
+    checkPlace(lie)
+    jobs.push({ name: `bug: ${lie.name}`, setting: lie.setting, lie: lie.define })
+  }
 
   const unknown = values.only.find((text) => !jobs.some(({ name }) => name.includes(text)))
   if (unknown !== undefined) throw new Error(`--only: no setting or bug has "${unknown}" in its name`)

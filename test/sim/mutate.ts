@@ -8,7 +8,8 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, wri
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import type { Mutation } from './mutation.ts'
+import { type ChangedFile, plant, root } from '../planted-bugs.ts'
+import { CORE_BUGS, finderOf, type Mutation } from './mutation.ts'
 import { mutations } from './mutations.ts'
 
 export interface Verdict {
@@ -19,7 +20,7 @@ export interface Verdict {
   readonly ms: number
 }
 
-export const root = path.resolve(import.meta.dirname ?? 'test/sim', '../..')
+export { root }
 
 /**
  * Applies `mutation` to a copy of the core and runs the simulator until a history fails, or runs the test that finds it. Null:
@@ -27,13 +28,16 @@ export const root = path.resolve(import.meta.dirname ?? 'test/sim', '../..')
  */
 export async function hunt(mutation: Mutation | null, runs: number, workers: number): Promise<Verdict> {
   const parts = ['src/barrier', 'src/mesh', 'test/sim', 'test/barrier']
-  return await inCopy(parts, mutation === null ? [] : mutated(mutation), async (folder) => {
+  return await inCopy(parts, mutation === null ? [] : plant(mutation, CORE_BUGS), async (folder) => {
     const started = performance.now()
-    const { story, test } = mutation ?? {}
-    if (story !== undefined || test !== undefined) {
-      const file = test !== undefined ? `test/sim/${test.file}` : 'test/barrier/scenarios.test.ts'
-      const { hasFailed, text } = await runTest(folder, file, story ?? test?.name ?? '')
-      return { by: hasFailed ? (story ?? path.basename(file)) : null, text, ms: performance.now() - started }
+    const finder = mutation && finderOf(mutation)
+    if (finder !== null) {
+      const { hasFailed, text } = await runTest(folder, finder.file, finder.test)
+      return {
+        by: hasFailed ? (mutation?.story ?? path.basename(finder.file)) : null,
+        text,
+        ms: performance.now() - started,
+      }
     }
     const { code, text } = await simulate(folder, mutation, runs, workers)
     const ms = performance.now() - started
@@ -47,7 +51,7 @@ export async function hunt(mutation: Mutation | null, runs: number, workers: num
 /** Calls `use` with a folder that has copies of these parts of the repository, and the `changed` files. */
 export async function inCopy<T>(
   parts: readonly string[],
-  changed: ReturnType<typeof mutated>,
+  changed: readonly ChangedFile[],
   use: (folder: string) => Promise<T>,
 ): Promise<T> {
   const folder = mkdtempSync(path.join(tmpdir(), 'paceline-mutation-'))
@@ -61,20 +65,6 @@ export async function inCopy<T>(
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
-}
-
-/** The files that `mutation` changes, with the change. Throws if it no longer fits the sources. */
-export function mutated(mutation: Mutation, below = 'src/barrier'): { file: string; text: string }[] {
-  const texts = new Map<string, string>()
-  for (const { file, find, replace } of mutation.edits) {
-    const name = path.join(below, file)
-    const parts = (texts.get(name) ?? readFileSync(path.join(root, name), 'utf8')).split(find)
-    if (parts.length !== 2) {
-      throw new Error(`Cannot apply "${mutation.name}": ${file} has the text ${parts.length - 1} times:\n${find}`)
-    }
-    texts.set(name, parts.join(replace))
-  }
-  return [...texts].map(([file, text]) => ({ file, text }))
 }
 
 interface Played {

@@ -1,18 +1,12 @@
-/**
- * Small bugs for a copy of the core, which the simulator or a scenario must find. A mutation replaces exact text, and fails if that
- * text doesn't occur exactly once, so outdated mutations show.
- */
+/** Small bugs for a copy of the core, which the simulator or a scenario must find. */
 
-export interface Edit {
-  /** In src/barrier, unless `mutated` gets another folder. */
-  readonly file: string
-  readonly find: string
-  readonly replace: string
-}
+import { type BugList, lostPlace, type PlantedBug, textOf } from '../planted-bugs.ts'
 
-export interface Mutation {
-  readonly name: string
-  readonly edits: readonly Edit[]
+export { edit } from '../planted-bugs.ts'
+
+export const CORE_BUGS: BugList = { folder: 'src/barrier', definedIn: 'test/sim/mutations/*.ts', lab: 'sim-bugs' }
+
+export interface Mutation extends PlantedBug {
   /** First seed, for a bug that shows only once in thousands of histories: shortly before one that found it. Default: 1. */
   readonly from?: number
   /** Histories of groups find it, instead of histories of plans. */
@@ -33,6 +27,13 @@ export interface Mutation {
   readonly test?: { readonly file: string; readonly name: string }
 }
 
-export function edit(file: string, find: string, replace: string): Edit {
-  return { file, find, replace }
+/** The suite and the test that find the bug; null if histories do. Throws if that suite is gone. */
+export function finderOf({ name, story, test }: Mutation): { file: string; test: string } | null {
+  const title = story ?? test?.name
+  if (title === undefined) return null
+
+  const file = test === undefined ? 'test/barrier/scenarios.test.ts' : `test/sim/${test.file}`
+  if (textOf(file) === null)
+    throw lostPlace(name, CORE_BUGS, `${file} doesn't exist. It had the test that finds the bug`, title)
+  return { file, test: title }
 }

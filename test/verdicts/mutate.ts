@@ -1,8 +1,9 @@
 /** npm run lab -- verdict-bugs: puts a small bug into a copy of the sources. A history must find each one. */
 
 import { parseArgs } from 'node:util'
-import { inCopy, mutated, root, run } from '../sim/mutate.ts'
-import { mutations, RECORDS, type VerdictMutation } from './mutations.ts'
+import { plant } from '../planted-bugs.ts'
+import { inCopy, root, run } from '../sim/mutate.ts'
+import { mutations, RECORDS, VERDICT_BUGS, type VerdictMutation } from './mutations.ts'
 
 const { values } = parseArgs({
   options: { runs: { type: 'string', default: '200' }, only: { type: 'string', default: '' } },
@@ -29,7 +30,7 @@ if (chosen.length === 0) throw new Error(`--only: no bug has "${values.only}" in
 let found = 0
 for (const mutation of chosen) {
   const parts = ['src', 'test/sim', 'test/verdicts', 'test/results/samples.ts', 'test/barrier/plans.ts']
-  const line = await inCopy(parts, mutated(mutation, 'src'), (folder) => hunt(mutation, folder))
+  const line = await inCopy(parts, plant(mutation, VERDICT_BUGS), (folder) => hunt(mutation, folder))
   if (line !== null) found++
   process.stdout.write(line === null ? `NOT FOUND  ${mutation.name}\n` : `found      ${mutation.name}\n  ${line}\n`)
 }

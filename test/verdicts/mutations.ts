@@ -1,8 +1,10 @@
-/** Small bugs that must lead to a wrong verdict. Their files are in src. */
+/** Small bugs that must lead to a wrong verdict. */
 
-import { edit, type Mutation } from '../sim/mutation.ts'
+import { type BugList, edit, type PlantedBug } from '../planted-bugs.ts'
 
-export interface VerdictMutation extends Pick<Mutation, 'name' | 'edits'> {
+export const VERDICT_BUGS: BugList = { folder: 'src', definedIn: 'test/verdicts/mutations.ts', lab: 'verdict-bugs' }
+
+export interface VerdictMutation extends PlantedBug {
   /** The kind of history that finds it soonest: see `--only`. */
   readonly only: string
 }
