@@ -31,7 +31,7 @@ describe.concurrent('a bucket lacks the puts', () => {
 
   it('and has refused the lock: the same', async () => {
     await using runs = await Runs.create()
-    runs.bucket.faultOf = (method, url) => (method === 'PUT' && url.includes('.paceline-in-use') ? 'denied' : null)
+    runs.bucket.faultOf = ({ method, url }) => (method === 'PUT' && url.includes('.paceline-in-use') ? 'denied' : null)
     expect(await wipe(runs, 0)).toEqual(DOUBTFUL)
   })
 
