@@ -353,7 +353,7 @@ export class AgentRuntime {
     if (this.reasonToSkip(sequence) !== undefined) return null
 
     const { work, context } = this.#partIn(plan, sequence, release.members, this.#incarnationsAt.get(sequence))
-    return { work, context, receipts: release.receipts, late: release.late }
+    return { work, context, receipts: release.receipts, lostTotals: release.lostTotals, late: release.late }
   }
 
   /** Records the processes that have come back, and keeps the reports of those that they replace. Call it for each change of members. */
@@ -483,7 +483,7 @@ export class AgentRuntime {
   arm(sequence: number, members: readonly Member[], lateByMs?: number): Promise<ArmedStage> {
     if (this.#makeUp?.sequence === sequence) return Promise.resolve(this.#makeUp.stage)
     this.#steps.noteMembers(sequence, members.length)
-    if (this.reasonToSkip(sequence) !== undefined) return Promise.resolve(skippedStage)
+    if (this.reasonToSkip(sequence) !== undefined) return this.#skip(sequence, members)
     if (this.#steps.rateOf(sequence) === null) return Promise.reject(new Error('The rate of this step is not decided'))
     if (this.#turns.agentIn(sequence) === null) return Promise.reject(new Error('The agent of this step is not chosen'))
     const unfinished = this.#unfinished.get(sequence - 1) ?? []
@@ -501,9 +501,8 @@ export class AgentRuntime {
       const commands = planned.during?.filter(({ on }) => on === agent) ?? []
       const timed = planned.during?.length ? withCommands(armed, commands, { context, containment }) : armed
       const limited = withTimeLimit({ ...plain, run: timed.run }, planned.timeoutMs, this.lease)
-      const run: ArmedStage['run'] = async (options) =>
-        await engine.countPuts(work, context, await limited.run(options), options.signal)
-      const counted = sequence === plan.stages.length ? { ...limited, run } : limited
+      const counted =
+        sequence === plan.stages.length ? withLastCount(limited, { planned, work, context }, engine) : limited
       if (!planned.validates) return counted
       const { leader, ballot } = start
       return withSameVersion(counted, { name: leader, version: () => this.#options.versionOf(ballot.peer) })
@@ -511,6 +510,18 @@ export class AgentRuntime {
     stage.catch(() => {})
     this.#armed = { sequence, members: key, stage }
     return stage
+  }
+
+  /** Returns a stage that is left out. If it is the plan's last, it still counts the puts. */
+  async #skip(sequence: number, members: readonly Member[]): Promise<ArmedStage> {
+    const prepared = await this.#prepared.catch(() => null)
+    if (sequence !== prepared?.plan.stages.length) return skippedStage
+
+    return withLastCount(
+      skippedStage,
+      this.#partIn(prepared.plan, sequence, members, this.#incarnations),
+      prepared.engine,
+    )
   }
 
   /**
@@ -641,4 +652,14 @@ function unfinishedIn({ sequence, members, ready, reports, returned = [] }: Rele
       : ready.includes(peer) && !failed.includes(name)
     return isDone ? [] : [name]
   })
+}
+
+/** Makes the plan's last stage count the puts when it ends, unless it has failed the run. */
+function withLastCount(stage: ArmedStage, { planned, work, context }: OwnStage, engine: Engine): ArmedStage {
+  const run: ArmedStage['run'] = async (options) => {
+    const result = await stage.run(options)
+    const hasFailedRun = result.status !== 'ok' && !planned.spec.optional
+    return hasFailedRun ? result : await engine.countPuts(work, context, result, options.signal)
+  }
+  return { ...stage, run }
 }

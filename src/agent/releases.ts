@@ -2,9 +2,9 @@
 
 import { isFinal, type Member, type ReleaseDecision, type StartDecision } from '../barrier/mod.ts'
 import type { ReleasedStage } from '../io/mod.ts'
-import { receiptIn } from '../results/reports/stage-report.ts'
+import { decodeReport, ifReadable, receiptIn } from '../results/reports/stage-report.ts'
 
-interface Release extends Pick<ReleasedStage, 'receipts' | 'late'> {
+interface Release extends Pick<ReleasedStage, 'receipts' | 'lostTotals' | 'late'> {
   /** Those that began the stage. */
   readonly members: readonly Member[]
 }
@@ -31,9 +31,20 @@ export class Releases {
       return receipt ? [[report.name, receipt] as const] : []
     })
 
+    const ofLost = reports.filter((report) => report.sequence === sequence && !names.has(report.name))
+    const totals = ofLost.flatMap(({ name, payload }) => {
+      const told = ifReadable(decodeReport, payload)?.result.forInventory?.totals
+      return told ? [[name, told] as const] : []
+    })
+
     const done = new Set([...ready, ...finals.map(({ peer }) => peer)])
     const late = members.filter(({ peer }) => !done.has(peer)).map(({ name }) => name)
-    this.#bySequence.set(sequence, { members: this.#members, receipts: new Map(receipts), late })
+    this.#bySequence.set(sequence, {
+      members: this.#members,
+      receipts: new Map(receipts),
+      lostTotals: new Map(totals),
+      late,
+    })
     this.#members = next
   }
 

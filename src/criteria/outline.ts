@@ -143,6 +143,8 @@ export const outlineSchema = z.object({
       hostsWithData: z.array(z.string()).optional(),
       /** The run's own plan file, if it has other objects than this plan. */
       otherPlan: z.string().optional(),
+      /** Where that run may have created files whose names nobody has recorded. */
+      untold: z.array(z.string()).optional(),
       /** The types of the stages whose data it can't find. */
       unnamed: z.array(z.string()).optional(),
     })

@@ -121,7 +121,9 @@ class PlanEngine implements Engine {
 
   countPuts(work: StageWork, context: StageContext, result: StageResult, signal: AbortSignal): Promise<StageResult> {
     return this.#enqueue(async () => {
-      const counted = await withLastCount({ work, context, result }, this.#runtime, signal)
+      // A step may have been armed before it was left out.
+      await this.#disarm()
+      const counted = await withLastCount({ work, context, result }, this.#options.stages, this.#runtime, signal)
       if (counted !== result && hasFaultyPuts(counted)) await this.#runtime.locks.findUnheld()
       return { ...counted, ...this.#exposure() }
     })

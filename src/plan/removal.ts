@@ -26,7 +26,7 @@ export function removalOf(stages: readonly PlanStage[], facts: Facts): Pick<Outl
   const hasDataSets = stages.some(({ workFor }) => effectsOf(workFor('')).cleans?.dataSets !== undefined)
   if (!isOfRun && left === undefined && !hasDataSets) return {}
 
-  const { run, otherRuns, otherPlan, onOwnDisks, hostsWithData, owners = [], absent = [] } = left ?? {}
+  const { run, otherRuns, otherPlan, onOwnDisks, hostsWithData, untold, owners = [], absent = [] } = left ?? {}
   const needs = [...new Set([...(wanted.kind === 'names' ? wanted.names : []), ...owners, ...absent])]
   return {
     removal: {
@@ -37,6 +37,7 @@ export function removalOf(stages: readonly PlanStage[], facts: Facts): Pick<Outl
       ...(onOwnDisks !== undefined && { onOwnDisks: [...onOwnDisks] }),
       ...(hostsWithData !== undefined && { hostsWithData: [...hostsWithData] }),
       ...(otherPlan !== undefined && { otherPlan }),
+      ...(untold !== undefined && { untold: [...untold] }),
       ...(unnamed.length > 0 && { unnamed: [...unnamed] }),
     },
   }

@@ -1,11 +1,12 @@
 /** The commands in the last lines delete the data that stages name themselves, and nothing else. */
 
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
+import type { RunSummary } from '../../src/cli/mod.ts'
 import type { Program } from './cluster.ts'
-import { CLEAN, FILL, filesIn, killAll, planOf, Runs, until } from './resume/runs.ts'
+import { CLEAN, FILL, filesIn, killAll, objections, planOf, Runs, until } from './resume/runs.ts'
 
 const INTEGRITY = '{ type: integrity, duration: 1s, objects: 4, size: 4KiB, concurrency: 2, io_rate: { iops: 40 } }'
 const FAIL = '{ type: custom, command: "false" }'
@@ -109,6 +110,45 @@ it.skipIf(spawnSync('fio', ['--version']).status !== 0)(
     expect([readdirSync(data), readFileSync(theirs, 'utf8')]).toEqual([['theirs'], 'my only copy'])
   },
 )
+
+it.skipIf(spawnSync('fio', ['--version']).status !== 0).each([
+  { how: '--cleanup-run', code: 'REMOVAL_WITHOUT_RECORD' },
+  { how: '--resume', code: 'FIO_FILES_LEFT' },
+])("$how says that fio's files may stay if their names were lost with all agents", async ({ how, code }) => {
+  await using runs = await Runs.create()
+  const data = path.join(runs.cluster.folder, 'data')
+  const bin = path.join(runs.cluster.folder, 'bin')
+  mkdirSync(bin)
+  // This fio creates its file, and never reaches the start.
+  const script = [
+    '#!/bin/sh',
+    `case "$*" in *--eta=never*) ;; *) PATH='${process.env.PATH}' exec fio "$@" ;; esac`,
+    `head -c 65536 /dev/zero > ${data}/part && mv ${data}/part ${data}/new`,
+    'while kill -0 $PPID; do sleep 0.1; done',
+  ]
+  writeFileSync(path.join(bin, 'fio'), script.join('\n'), { mode: 0o755 })
+
+  const job = JSON.stringify(`[read]\nfilename=${data}/new\nsize=64k\n`)
+  writeFileSync(
+    path.join(runs.cluster.folder, 'plan.yaml'),
+    planOf([`{ type: fio, job: ${job} }`, CLEAN], `file://${data}/`),
+  )
+  const env = { PATH: `${bin}:${process.env.PATH}` }
+  const run = runs.command(['run', 'plan.yaml', '--agents', '1', '--run-id', 'killed'], { env })
+  await until(async () => existsSync(`${data}/new`) && (await runs.soFar())?.past.releases.length === 1)
+  killAll(run)
+  await run.ended
+
+  const folder = runs.newest
+  for (const file of globSync(`${folder}/**/failover*`)) rmSync(file)
+  const words = how === '--resume' ? [how, folder] : [path.join(folder, 'plan.yaml'), how, 'killed']
+  const command = runs.command(['run', ...words, '--json'])
+  await command.ended
+
+  const { summary }: { summary: RunSummary } = JSON.parse(command.stdout)
+  expect(objections(summary), command.stderr).toContain(code)
+  expect(existsSync(`${data}/new`)).toBe(true)
+})
 
 it.skipIf(process.getuid?.() !== 0)('deletes nothing on another volume, unless the user insists', async () => {
   await using runs = await Runs.create()

@@ -3,6 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { sentenceOf } from '../../criteria/mod.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { printable } from '../../shared/width.ts'
 import { type Options, PORT_DEFAULT, run as runCommand } from '../arguments/command-table.ts'
@@ -76,17 +77,25 @@ function hasEvidence({ source: plan, summary }: SessionEnd): boolean {
 }
 
 /**
- * Returns lines about what the hosts that didn't answer in the cleanup may have left; none if all is gone. Null if the cleanup has failed in
- * another way, so that the run's own lines hold.
+ * Returns lines about what the cleanup may have left, because hosts didn't answer or a listing may lag; none if all is gone. Null if the
+ * cleanup has failed in another way, so that the run's own lines hold.
  */
 function describeRest(cleaned: SessionEnd, { end, started }: Untidy, runId: string): string[] | null {
   const { exit, source: plan, summary } = cleaned
-  if (exit === 0) return []
+  const causes = summary?.stages.flatMap((stage) => stage.causes) ?? []
+  const sentencesOf = (code: string): string[] =>
+    causes
+      .filter((cause) => cause.code === code)
+      .map((cause) => `${sentenceOf(cause).text}.`)
+      .slice(0, 1)
+
+  if (exit === 0) return sentencesOf('LISTING_UNTESTED').map(printable)
   if (plan === undefined || summary?.status !== 'completed' || end.results === null) return null
 
-  const isIncomplete = summary.stages.some(({ causes }) => causes.some(({ code }) => code === 'REMOVAL_INCOMPLETE'))
-  const sentences = leftByAbsent(plan, summary).map(({ sentence }) => sentence)
-  if (sentences.length === 0 || isIncomplete) return null
+  const lags = sentencesOf('LISTING_LAGS')
+  const sentences = [...lags, ...leftByAbsent(plan, summary).map(({ sentence }) => sentence)]
+  const hasFailed = lags.length === 0 && causes.some(({ code }) => code === 'REMOVAL_INCOMPLETE')
+  if (sentences.length === 0 || hasFailed) return null
 
   const what = printable(`${sentences.join(' ')} To delete such objects later:`)
   return [what, cleanupLine(end.results.dir, end, runId, started)]

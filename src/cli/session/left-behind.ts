@@ -11,8 +11,9 @@ import { PacelineError, usageError } from '../../shared/errors.ts'
 import { describeFailure } from '../../shared/system/failure.ts'
 import { shellWord } from '../../shared/width.ts'
 import type { Topic } from '../../work/channel/topic.ts'
+import { isLayout } from '../../work/kinds/fio/effects.ts'
 import { endsByFolder } from '../../work/kinds/fio/ends.ts'
-import { fileEndsTopic, newFilesTopic } from '../../work/kinds/fio/topic.ts'
+import { fileEndsTopic, isTold, newFilesTopic } from '../../work/kinds/fio/topic.ts'
 import type { LeftBehind } from '../../work/kinds/table.ts'
 import { OUT_DEFAULT } from '../arguments/common-flags.ts'
 import { say } from '../terminal/say.ts'
@@ -163,20 +164,39 @@ function withFacts(plan: Plan, file: string, facts: Facts): Plan {
   return facts.lacksNames === false ? known : { ...known, notices: plan.notices }
 }
 
-function namesOf({ plan: { stages }, summary, start, past }: EarlierRun): LeftBehind {
+function namesOf(run: EarlierRun): LeftBehind {
+  const { plan, summary, start, past } = run
+  const { stages } = plan
   if (start.id === undefined || stages.every((stage) => leavesOf(stage, null) === undefined)) return NO_NAMES
 
   // Without an agreed end, the agents may have come further than the folder knows.
   const begun = summary.status === 'aborted' && !summary.unilateral ? stages.slice(0, summary.stages.length) : stages
   const folders = begun.flatMap((stage) => foldersOf(stage, { summary, planId: start.id }))
-  return { folders, ...filesOfFio(past) }
+  const untold = untoldPlacesOf(run)
+  return { folders, ...filesOfFio(past), ...(untold.length > 0 && { untold }) }
 }
 
-function filesOfFio({ states }: EarlierRun['past']): Pick<LeftBehind, 'files' | 'fileEnds'> {
-  const statesOf = <Message>({ name, schema }: Topic<Message>): Message[] =>
-    states.flatMap(({ topic, message }) => (topic === name ? [schema.parse(message)] : []))
+/** Returns the places of a fio job that was laying out its files when the run ended, if an agent has left neither a report nor their names. */
+function untoldPlacesOf({ plan, summary, past }: EarlierRun): string[] {
+  const stage = plan.stages[past.releases.at(-1)?.line.sequence ?? 0]
+  if (stage === undefined) return []
 
-  const notes = statesOf(newFilesTopic).filter(({ groups }) => groups.length > 0)
+  const { position } = stage
+  const { agents, stages } = summary
+  const notes = statesIn(past, newFilesTopic)
+  const reporters = stages[position - 1]?.agents.filter(({ partial }) => !partial).map(({ name }) => name) ?? []
+  const silent = agents.filter((agent) => !reporters.includes(agent) && !isTold(notes, agent, position))
+
+  const layouts = silent.map((agent) => stage.workFor(agent, agents)).filter(isLayout)
+  return [...new Set(layouts.flatMap((work) => leavesOf(stage, summary)?.places(work) ?? []))]
+}
+
+function statesIn<Message>({ states }: EarlierRun['past'], { name, schema }: Topic<Message>): Message[] {
+  return states.flatMap(({ topic, message }) => (topic === name ? [schema.parse(message)] : []))
+}
+
+function filesOfFio(past: EarlierRun['past']): Pick<LeftBehind, 'files' | 'fileEnds'> {
+  const notes = statesIn(past, newFilesTopic).filter(({ groups }) => groups.length > 0)
   const cut = notes.find(({ isCut }) => isCut)
   if (cut !== undefined)
     say(
@@ -191,6 +211,6 @@ function filesOfFio({ states }: EarlierRun['past']): Pick<LeftBehind, 'files' | 
     const newestAt = Math.max(...groups.map((group) => group.newestAt ?? Number.POSITIVE_INFINITY))
     return groups.map(({ newestAt: _, ...group }) => (Number.isFinite(newestAt) ? { ...group, newestAt } : group))
   })
-  const fileEnds = [...endsByFolder(statesOf(fileEndsTopic))].map(([folder, end]) => ({ folder, end }))
+  const fileEnds = [...endsByFolder(statesIn(past, fileEndsTopic))].map(([folder, end]) => ({ folder, end }))
   return files.length === 0 ? { files } : { files, fileEnds }
 }

@@ -62,7 +62,14 @@ export function lacksReports(stage: StageSummary | undefined): boolean {
 }
 
 /** Causes of a cleanup that another one may mend. */
-const LEFT_OVER = ['OBJECTS_LEFT', 'OBJECTS_NOT_DELETED', 'CLEANUP_UNCHECKED', 'UPLOADS_LEFT', 'VERSIONS_LEFT']
+const LEFT_OVER = [
+  'OBJECTS_LEFT',
+  'OBJECTS_NOT_DELETED',
+  'CLEANUP_UNCHECKED',
+  'LISTING_LAGS',
+  'UPLOADS_LEFT',
+  'VERSIONS_LEFT',
+]
 
 /** Missing puts without examples were only counted. They may still exist, and be listed later. */
 function mayLeaveObjects({ code, values }: StageSummary['causes'][number]): boolean {

@@ -8,6 +8,7 @@ const ofData = rowsAbout('no_loss', 'no_corruption')
 /** Why some puts weren't checked. */
 const DOUBTS: Readonly<Record<string, string>> = {
   agent: 'an agent was lost or late',
+  failed: 'an agent has failed',
   deletes: "a delete or a rename has failed, or its stage didn't finish",
   expiry: 'the objects have an expiry, so the storage may remove them',
   listing: "the cleanup's listing is incomplete",
@@ -110,6 +111,11 @@ export const PUT_CAUSES = {
     }),
   },
 } as const satisfies CauseRows
+
+/** Tells whether a cause comes from a check of the puts. */
+export function isAboutPuts({ code }: { readonly code: string }): boolean {
+  return Object.hasOwn(PUT_CAUSES, code)
+}
 
 /** Tells whether a cause comes from the check that each cleanup makes unasked, and shows no fault. */
 export function isRoutinePutCheck({ code }: { readonly code: string }): boolean {

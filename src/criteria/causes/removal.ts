@@ -43,6 +43,11 @@ export const REMOVAL_CAUSES = {
     advice:
       'Run the command again with the plan.yaml in that folder. If the folder is lost, check that these were all hosts and agents of the run',
   },
+  REMOVAL_WITHOUT_RECORD: {
+    ...wrongName,
+    text: "The run's agents died before they could record which files fio creates, so these may be left: {places}",
+    advice: 'Look there, and delete such files yourself',
+  },
   NO_SUCH_DATA_SET: {
     ...wrongName,
     when: 'No agent found the data set in {folders}',

@@ -76,9 +76,6 @@ export interface LogPart {
   readonly times: SharedArrayBuffer | null
 }
 
-/** Numbers for each operation in `LogPart.times`. */
-export const NOTED_LENGTH = 3
-
 /** What one lane does in a stage, and where it counts. */
 export interface LaneAssignment extends BoardMemory {
   /** Undefined without a limit of operations. */
@@ -120,6 +117,8 @@ export interface ScriptPuts {
   readonly sequence: number
   /** The `laneTag` in all its names. */
   readonly tag: string
+  /** Credentials that see them; null for the agent's usual ones. */
+  readonly profile: string | null
   readonly log: ReplayLog
   /** See `LogPart`. */
   readonly times: SharedArrayBuffer

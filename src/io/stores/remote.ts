@@ -13,6 +13,7 @@ import { within } from '../system/clock.ts'
 import type { ServiceClient } from './http/client.ts'
 import type { Access, Watch } from './http/endpoint.ts'
 import { type Keeper, keeperForRenewal, keeperForStart } from './http/kept-credentials.ts'
+import type { LagTest } from './http/listing-lag.ts'
 import { Persistence } from './http/persistence.ts'
 import type { ProbedWrites } from './http/probe.ts'
 import { namesProxy, proxyVariable, readProxySettings } from './http/proxy.ts'
@@ -311,13 +312,19 @@ export class RemoteProbe {
       this.#signal.throwIfAborted()
       if (probed.kept === null) probed = await probeWrites(store, name)
     }
-    // No cleanup knows the probe, so a cancelled one gets time to delete itself.
-    const overdue = new AbortController()
-    using _listener = addAbortListener(this.#signal, () => {
-      setTimeout(() => overdue.abort(this.#signal.reason), CANCELLED_PROBE_MS).unref()
-    })
-    await this.#visit(folder, probe, overdue.signal)
+    await this.#visitToWrite(folder, probe)
     return probed
+  }
+
+  /** Waits until the folder's listing has caught up with its puts, and tells whether it has: see `catchesUp`. */
+  async catchesUp(folder: string, test: Omit<LagTest, 'signal'>): Promise<boolean> {
+    const { catchesUp } = await import('./http/listing-lag.ts')
+    let isFresh = true
+    await this.#visitToWrite(folder, async (store) => {
+      this.#signal.throwIfAborted()
+      isFresh &&= await catchesUp(store, { ...test, signal: this.#signal })
+    })
+    return isFresh
   }
 
   /** Returns the bytes of the object at `path` below the folder. Throws IoError, such as NOT_FOUND. */
@@ -336,6 +343,15 @@ export class RemoteProbe {
     if (this.#options.createBucket === undefined) return
     const { provideBucket } = await import('./http/probe.ts')
     await this.#visit(folder, (store) => provideBucket(store, (note) => this.notes.push(note)))
+  }
+
+  /** No cleanup knows the objects of a probe, so a cancelled one gets time to delete them. */
+  async #visitToWrite(folder: string, action: (store: HttpStore) => Promise<void>): Promise<void> {
+    const overdue = new AbortController()
+    using _listener = addAbortListener(this.#signal, () => {
+      setTimeout(() => overdue.abort(this.#signal.reason), CANCELLED_PROBE_MS).unref()
+    })
+    await this.#visit(folder, action, overdue.signal)
   }
 
   async #visit(folder: string, action: (store: HttpStore) => Promise<void>, signal = this.#signal): Promise<void> {

@@ -38,6 +38,9 @@ export function removalCauses(run: Run): Cause[] {
     ...(isComplete ? [] : [causeOf('REMOVAL_INCOMPLETE', {})]),
     ...unseen,
     ...(removal.otherPlan === undefined ? [] : [causeOf('REMOVAL_OF_OTHER_PLAN', { file: removal.otherPlan })]),
+    ...(removal.untold === undefined
+      ? []
+      : [causeOf('REMOVAL_WITHOUT_RECORD', { places: listed(removal.untold, NAMED_MAX) })]),
     ...(removal.unnamed === undefined
       ? []
       : [causeOf('REMOVAL_LACKS_NAMES', { types: removal.unnamed.join(' and ') })]),

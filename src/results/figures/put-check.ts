@@ -24,10 +24,15 @@ export function putCheckIn(stage: StageRecord): Cause[] {
   })
 
   const faults = faultsIn(checks, members.length)
-  if (faults.length > 0 || checks.every(({ expected, doubt }) => (expected ?? doubt) === undefined)) return faults
+  if (faults.length > 0 || checks.every(({ expected, balance, doubt }) => (expected ?? balance ?? doubt) === undefined))
+    return faults
 
-  const { doubt = excluded.length > 0 ? 'agent' : undefined, error } =
-    checks.find((one) => one.doubt !== undefined) ?? {}
+  // An agent that fails in the plan's last stage doesn't count its puts.
+  const hasFailedUnchecked = newestProcesses(stage).some(
+    ({ result }) => result.status === 'failed' && result.putCheck === undefined,
+  )
+  const ofAgents = excluded.length > 0 ? 'agent' : hasFailedUnchecked ? 'failed' : undefined
+  const { doubt = ofAgents, error } = checks.find((one) => one.doubt !== undefined) ?? {}
   if (doubt !== undefined) return [causeOf('PUTS_UNCHECKED', { doubt, ...(error !== undefined && { error }) })]
 
   // OBJECTS_MISSING contradicts the claim, and the end of the run says why an agent has no result.

@@ -1,5 +1,6 @@
 /** From the figures and timelines of a run to its verdict. `concludeStage` has the steps, in their order. Pure. */
 
+import { isAboutPuts } from '../../criteria/causes/puts.ts'
 import {
   type Cause,
   causeOf,
@@ -160,8 +161,11 @@ function concludeStage(stage: StageOutline, metrics: string[], run: Run): Conclu
   for (const point of points) addCausesOfPoint(point, stage, run)
   const expected = judgeInto(results, stage, points, gaps)
 
-  // 3. Excuse what the user asked for. An agent can also be lost at the barrier of a step that was left out.
-  const eventful = iterations.filter(({ result }) => result.skipped === '' || result.outcome !== 'complete')
+  // 3. Excuse what the user asked for. An agent can also be lost at the barrier of a step that was left out,
+  // and the plan's last step counts the puts in any case.
+  const eventful = iterations.filter(
+    ({ result }) => result.skipped === '' || result.outcome !== 'complete' || result.causes.some(isAboutPuts),
+  )
   // A storage that refuses everything shows no limit.
   const acceptsBusy = stage.acceptsBusy === true && results.some(({ ops }) => ops.some(({ count }) => count > 0))
   const answered = { stage, points, acceptsBusy, limits: metLimits(stage, expected) }

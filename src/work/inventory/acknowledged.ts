@@ -60,6 +60,11 @@ export interface WrittenObject {
   readonly mayBeDeleted: boolean
 }
 
+export interface Address {
+  readonly folder: string
+  readonly path: string
+}
+
 /** One put: its lane, and the last number in its name. */
 export interface NumberedPut {
   readonly lane: CheckedPuts
@@ -80,7 +85,7 @@ export function stretchesOf(total: number, most: number): { first: number; count
 }
 
 /** Returns the folder and the path of a lane's put. */
-export function addressOf({ op, lane, tag }: OrphanLane, number: number): { folder: string; path: string } {
+export function addressOf({ op, lane, tag }: OrphanLane, number: number): Address {
   const places = patternsOf(op)
   const { folder = '', prefix = '' } = places[(lane + number) % places.length] ?? {}
   return { folder, path: putPath(prefix + tag, number, op) }

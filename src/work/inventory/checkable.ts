@@ -54,9 +54,9 @@ export function suspectIn({ suspect }: Inventory, context: StageContext): Suspec
   return suspect ?? (gone.length > 0 || unfinished.length > 0 || hasSuccessor ? 'agent' : null)
 }
 
-/** Returns how many objects of this agent's puts must exist at least. The deletes of all agents may have taken this one's. */
-export function putsLeftOf(inventory: Inventory, { agent }: StageContext): number {
-  const counts = storedPutsIn(inventory).map(({ tally }) => (tally.made.get(agent) ?? 0) - tally.deletedMax)
+/** Returns how many objects of an agent's puts with these entries must exist at least. The deletes of all agents may have taken them. */
+export function putsLeftOf(entries: readonly Written[], agent: string): number {
+  const counts = entries.map(({ tally }) => (tally.made.get(agent) ?? 0) - tally.deletedMax)
   return counts.reduce((sum, count) => sum + Math.max(0, count), 0)
 }
 

@@ -65,6 +65,11 @@ export function receiptOf(result: StageResult): Receipt {
   }
 }
 
+/** Tells whether some deletes or renames of an agent may have failed. True without a receipt. */
+export function mayHaveFailedToTake(receipt: Receipt | undefined): boolean {
+  return receipt?.isFinished !== true || (receipt.hasErrors === true && receipt.hasOnlyOtherErrors !== true)
+}
+
 /** The operations that leave each object under its name. */
 const KEEPING_OPS = Object.entries(OPERATIONS).flatMap(([op, { does }]) =>
   does === 'remove' || does === 'rename' ? [] : op,
@@ -79,6 +84,8 @@ export interface Outcome {
   readonly crew: Crew
   /** By agent. One that has none was lost or late, and may have done any part of its work. */
   readonly receipts: ReadonlyMap<string, Receipt>
+  /** By lost agent: the `totals` of its last report or edition. It has done at least that much. */
+  readonly lostTotals?: ReadonlyMap<string, readonly number[]> | undefined
   /** See `Inventory`. */
   readonly late: readonly string[]
   /** The variant that the agents used if the stage wrote each byte once. */

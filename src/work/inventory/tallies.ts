@@ -1,13 +1,13 @@
 /** Counts the objects of puts, so that a listing shows if the storage has lost some. In doubt, it expects fewer. Pure. */
 
 import { kindOf } from '../../shared/schemes.ts'
-import { asFolder, placeOf } from '../../shared/uri.ts'
+import { asFolder, isRemote, placeOf } from '../../shared/uri.ts'
 import { pathsOf, patternsOf, stateIn } from '../objects/glob.ts'
 import { effectOf } from '../operations.ts'
 import type { ExecuteWork, WorkloadOp } from '../types.ts'
 import { mayAffect } from './changes.ts'
 import { type Choice, takesAway } from './choices.ts'
-import { type Outcome, troubledAmong } from './effects.ts'
+import { mayHaveFailedToTake, type Outcome } from './effects.ts'
 import { type CountsByAgent, type Crew, type Inventory, NO_TALLY, type Tally, type Written } from './inventory.ts'
 import { foldersOfSet, performersAmong, sharersIn } from './places.ts'
 import { isFed, keyOf } from './puts.ts'
@@ -57,12 +57,15 @@ export function tallyAfter(
   choices: readonly (readonly Choice[])[],
   outcome: Outcome,
 ): Tally {
-  const { crew, receipts } = outcome
+  const { crew, receipts, lostTotals } = outcome
   const agents = sharersIn(crew, work.sharing, undefined)
 
   const entries = work.ops.map((op, at) => ({ op, at }))
   const countsOf = ({ op, at }: (typeof entries)[number], ifUntold: number): CountsByAgent => {
-    const totalBy = (agent: string): number => receipts.get(agent)?.forInventory?.totals?.[at] ?? ifUntold
+    // A lost host may take its files with it, but not its objects.
+    const lost = op.op === 'put' && op.uris.every(isRemote) ? lostTotals : undefined
+    const totalBy = (agent: string): number =>
+      (receipts.get(agent)?.forInventory?.totals ?? lost?.get(agent))?.[at] ?? ifUntold
     return new Map(performersAmong(agents, op).map((agent) => [agent, totalBy(agent)]))
   }
 
@@ -95,12 +98,8 @@ function hasFailedTaker(
   outcome: Outcome,
 ): boolean {
   const agents = sharersIn(outcome.crew, work.sharing, undefined)
-  const mayHaveFailed = (agent: string): boolean => {
-    const receipt = outcome.receipts.get(agent)
-    return receipt?.isFinished !== true || receipt.hasOnlyOtherErrors !== true
-  }
   return takersOf(put, work, choices, outcome.crew).some(({ op }) =>
-    troubledAmong(performersAmong(agents, op), outcome).some(mayHaveFailed),
+    performersAmong(agents, op).some((agent) => mayHaveFailedToTake(outcome.receipts.get(agent))),
   )
 }
 

@@ -54,6 +54,8 @@ export const leftBehindSchema = z.object({
   files: z.array(groupSchema.extend({ agent: text(256), lives: livesSchema.default([]) })),
   /** How fio has left its files in each folder. A folder in which it was killed has no entry. */
   fileEnds: z.array(z.object({ folder: z.string(), end: endSchema })).exactOptional(),
+  /** Where fio may have created files that `files` lacks, because their agents died before they could tell. */
+  untold: z.array(z.string()).exactOptional(),
   /** Where each agent had its folders. Missing if no result folder says so. */
   mounts: z.array(z.object({ agent: z.string(), host: z.string(), all: z.array(mountSchema) })).exactOptional(),
   /** The run's ID, as the user has typed it. */

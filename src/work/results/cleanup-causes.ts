@@ -23,6 +23,20 @@ export const CLEANUP_CAUSES = {
     verdict: 'doubtful',
     text: 'Objects may be left, because the listing after the cleanup failed: {reason}',
   },
+  LISTING_LAGS: {
+    severity: 'warning',
+    checks: ['cleaned_up'],
+    result: 'unchecked',
+    verdict: 'doubtful',
+    when: "Objects may be left, because the cleanup didn't know all names, and [the bucket's listing lags](../guide/plans.md#listings-that-lag) by over {seconds} s",
+    text: 'Objects may be left in {folder}, because its listing lags by over {seconds} s',
+    advice: 'Run the cleanup again later. It waits longer if the plan has a longer op_timeout',
+  },
+  LISTING_UNTESTED: {
+    severity: 'warning',
+    when: "The cleanup couldn't test whether [the bucket's listing lags](../guide/plans.md#listings-that-lag), for example because it may not put objects",
+    text: "The cleanup has deleted what {folder} lists, but couldn't test whether that listing lags: {reason}",
+  },
   DELETES_UNSURE: {
     severity: 'warning',
     when: 'Without permission to list, Paceline also counts deletes of objects that were already gone',

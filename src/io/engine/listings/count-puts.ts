@@ -4,9 +4,11 @@ import { isRemote } from '../../../shared/uri.ts'
 import { type Acknowledged, type OrphanLane, OwnPuts } from '../../../work/inventory/acknowledged.ts'
 import { isPutFolder, putNames, shardFolders } from '../../../work/objects/collections.ts'
 import { patternsOf } from '../../../work/objects/glob.ts'
-import { Inquiry, type Unlisted } from './inquiry.ts'
-import { type ListAccess, openReader, pagesIn, withProfile } from './listing.ts'
+import type { ScriptPuts } from '../../lanes/jobs.ts'
+import { Inquiry, type InquiryOptions, type Unlisted } from './inquiry.ts'
+import { type ListAccess, openReader, pagesIn, type Reader, withProfile } from './listing.ts'
 import { RollCall } from './roll-call.ts'
+import { acknowledgedIn } from './script-call.ts'
 
 /** More shards than this aren't worth a listing each. */
 export const LISTED_SHARDS_MAX = 256
@@ -28,8 +30,13 @@ interface Place {
   readonly shards: number
 }
 
-/** Lists where these entries have put, and asks for the agent's puts that are absent. */
-export async function countPuts(all: Acknowledged, makers: readonly Maker[], access: ListAccess): Promise<CountedPuts> {
+/** Lists where these entries and scripts have put, and asks for the agent's puts that are absent. */
+export async function countPuts(
+  all: Acknowledged,
+  makers: readonly Maker[],
+  scripts: readonly ScriptPuts[],
+  access: ListAccess,
+): Promise<CountedPuts> {
   const { runTag, agentTag } = putNames(all.context, all.context.agent)
   const puts = new OwnPuts(all)
   const call = new RollCall(puts)
@@ -46,10 +53,31 @@ export async function countPuts(all: Acknowledged, makers: readonly Maker[], acc
     const options = { concurrency: QUESTIONS_AT_ONCE, isStopped: () => false, onAnswer: reader.beat }
     const absent = call.unlisted().map((put) => puts.objectOf(put))
     await new Inquiry(reader, found, options).askAll(absent, async () => {})
+    for (const script of scripts) found.unlisted += await countMissing(script, reader, options)
     return { ...found, listed: call.listed }
   } finally {
     reader.close()
   }
+}
+
+/** Returns how many of a script's successful puts neither a listing has, nor a request for their names finds. */
+async function countMissing(script: ScriptPuts, reader: Reader, options: InquiryOptions): Promise<number> {
+  const { tag, profile } = script
+  const absent = new Map(acknowledgedIn(script).map((one) => [one.folder + one.path, one]))
+  const starts = absent.values().map(({ folder, path }) => folder + path.slice(0, path.indexOf(tag)))
+
+  for (const folder of new Set(starts)) {
+    for await (const { names } of pagesIn(folder, withProfile(reader, profile), { start: tag, enters: () => false })) {
+      for (const name of names) absent.delete(folder + name)
+    }
+  }
+
+  // A script may put one name with several sizes, so only its existence is asked for.
+  const unsized = { profile, size: 0, contents: null, mayBeDeleted: true }
+  const found: Unlisted = { reads: [], foundByName: 0, unlisted: 0 }
+  const objects = absent.values().map(({ folder, path }) => ({ ...unsized, folders: [folder], path }))
+  await new Inquiry(reader, found, options).askAll(objects, async () => {})
+  return absent.size - found.foundByName
 }
 
 /** Returns each listing once. */

@@ -22,7 +22,7 @@ export interface Unlisted {
   unlisted: number
 }
 
-interface InquiryOptions {
+export interface InquiryOptions {
   readonly concurrency: number
   isStopped(): boolean
   onAnswer(): void

@@ -6,7 +6,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import { type Receipt, receiptOf } from '../../../work/inventory/effects.ts'
+import { type Outcome, type Receipt, receiptOf } from '../../../work/inventory/effects.ts'
 import type { StageContext, StageResult, StageWork } from '../../../work/types.ts'
 
 export interface WorkInContext {
@@ -19,6 +19,8 @@ export interface WorkInContext {
 export interface ReleasedStage extends WorkInContext {
   /** By agent. One that has none was lost or late. */
   readonly receipts: ReadonlyMap<string, Receipt>
+  /** See `Outcome`. */
+  readonly lostTotals?: Outcome['lostTotals']
   /** The members that were still working at the release. */
   readonly late: readonly string[]
 }

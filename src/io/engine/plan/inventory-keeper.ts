@@ -138,11 +138,12 @@ export class InventoryKeeper {
     return hasCommand ? { ...effects, isUnknown: true } : effects
   }
 
-  #outcomeOf({ context, receipts, late }: ReleasedStage): Outcome {
+  #outcomeOf({ context, receipts, lostTotals, late }: ReleasedStage): Outcome {
     const isMadeUp = this.#madeUp.has(context.sequence)
     return {
       crew: crewOf(context),
       receipts: isMadeUp ? new Map([[context.agent, ONLY_FINISHED]]) : receipts,
+      lostTotals,
       late,
       variant: this.#host.variants.of(context),
     }

@@ -6,14 +6,15 @@ import { kindOf } from '../../../shared/schemes.ts'
 import { isRemote } from '../../../shared/uri.ts'
 import type { Acknowledged, LanePuts, OrphanLane, OwnPuts } from '../../../work/inventory/acknowledged.ts'
 import { checkablePuts, orphanLanesOf, suspectIn } from '../../../work/inventory/checkable.ts'
+import { mayHaveFailedToTake, receiptOf } from '../../../work/inventory/effects.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
 import { isFed } from '../../../work/inventory/puts.ts'
 import type { LaneWork } from '../../../work/lanes/lane-plan.ts'
 import { laneTag, stageTag } from '../../../work/objects/collections.ts'
 import { placesOf } from '../../../work/objects/glob.ts'
 import { doubtAmong, faultsAmong, type PutCheck, type ReadBack, type Suspect } from '../../../work/results/put-check.ts'
-import { signedBy } from '../../../work/store-options.ts'
-import type { CleanupWork, Containment, ExecuteWork, StageContext } from '../../../work/types.ts'
+import { credentialsIn, signedBy } from '../../../work/store-options.ts'
+import type { CleanupWork, Containment, ExecuteWork, StageContext, StageResult } from '../../../work/types.ts'
 import { acknowledgedBy, hasRemovedOwn } from '../../lanes/counters/put-progress.ts'
 import type { ScriptPuts } from '../../lanes/jobs.ts'
 import type { Launched } from '../../lanes/launched.ts'
@@ -53,8 +54,6 @@ type Place = Pick<Question['object'], 'folders' | 'profile'>
 /** One for each plan: see `PlanRuntime.stateOf`. Its memory is bounded, however much and in however many stages the plan puts. */
 export class PutChecker implements KindState {
   readonly lifetimes: Lifetimes
-  /** The latest workload, whose settings reach the puts. Null before the first. */
-  lastWork: ExecuteWork | null = null
   readonly #runtime: PlanRuntime
   #lanes: LanePuts[] = []
   #scripts: ScriptPuts[] = []
@@ -62,6 +61,8 @@ export class PutChecker implements KindState {
   readonly #stages = new Set<string>()
   /** The last stage that has deleted its own puts without reading any; 0 if none has. */
   #unreadIn = 0
+  /** The last stage that may have left puts whose names this process doesn't keep; 0 if none has. */
+  #unnamedIn = 0
 
   constructor(runtime: PlanRuntime) {
     this.#runtime = runtime
@@ -70,13 +71,13 @@ export class PutChecker implements KindState {
 
   /** Call it before a workload is armed. */
   begin(work: ExecuteWork): void {
-    this.lastWork = work
     this.lifetimes.beginStage(work.store?.headers)
   }
 
   /** Notes the puts of a workload whose lanes have ended. */
-  note(work: ExecuteWork, { job, assignments }: Launched): void {
+  note(work: ExecuteWork, { job, assignments }: Launched, result: StageResult): void {
     const { context, sources } = job
+    const mayHaveFailedDeletes = mayHaveFailedToTake(receiptOf(result))
     this.#noteScript(work, job)
 
     const readsOwnPuts = work.ops.some((op) => op.op === 'get' && op.weight > 0 && isFed(op, work))
@@ -89,7 +90,11 @@ export class PutChecker implements KindState {
       this.lifetimes.notePuts(stageTag(context), { ...work.store?.headers, ...op.options?.headers })
 
       for (const assignment of assignments.filter(({ ops }) => ops.includes(position))) {
-        if (!readsOwnPuts && hasRemovedOwn({ job, assignment }, position)) this.#unreadIn = context.sequence
+        if (hasRemovedOwn({ job, assignment }, position)) {
+          if (!readsOwnPuts) this.#unreadIn = context.sequence
+          // A lane forgets each object that it has tried to delete.
+          if (mayHaveFailedDeletes) this.#unnamedIn = context.sequence
+        }
 
         const numbers = acknowledgedBy({ job, assignment }, position, op.versions)
         if (numbers === null) continue
@@ -107,6 +112,7 @@ export class PutChecker implements KindState {
         })
       }
     }
+    if (this.#lanes.length > LANES_MAX) this.#unnamedIn = context.sequence
     while (this.#lanes.length > LANES_MAX) this.#lanes = this.#lanes.filter((_, at) => at % 2 === 0)
   }
 
@@ -114,11 +120,15 @@ export class PutChecker implements KindState {
     const times = logPart?.times ?? null
     if (logPart === null || times === null || !work.ops.some(({ op }) => op === 'put')) return
     if (logPart.log.names.bases.some((uri) => kindOf(uri) === 'nothing')) return
-    if (sum(this.#scripts, ({ log }) => Math.max(log.count, SCRIPT_OPS_MIN)) >= SCRIPT_OPS_MAX) return
+    if (sum(this.#scripts, ({ log }) => Math.max(log.count, SCRIPT_OPS_MIN)) >= SCRIPT_OPS_MAX) {
+      this.#unnamedIn = context.sequence
+      return
+    }
 
     this.lifetimes.notePuts(stageTag(context), work.store?.headers ?? {})
     const { sequence } = context
-    this.#scripts.push({ sequence, tag: laneTag(context, 0), log: logPart.log, times, mayBeDeleted: false })
+    const profile = credentialsIn(work.store, logPart.log.names.bases[0] ?? '')?.[0] ?? null
+    this.#scripts.push({ sequence, tag: laneTag(context, 0), profile, log: logPart.log, times, mayBeDeleted: false })
   }
 
   /** Returns the stages since the last cleanup that have chosen their own names for their puts. It forgets earlier ones. */
@@ -137,6 +147,11 @@ export class PutChecker implements KindState {
   /** Tells whether a workload since the last cleanup may have deleted puts of this process that no sample could have. */
   hasUnseen({ lanes }: Acknowledged, { cleanedAt = 0 }: Inventory): boolean {
     return this.#unreadIn > cleanedAt || lanes.some(({ mayBeDeleted, wasSampled }) => mayBeDeleted && !wasSampled)
+  }
+
+  /** Tells whether a stage since the last cleanup may have left puts of this process that only a listing can name. */
+  hasUnnamed({ cleanedAt = 0 }: Inventory): boolean {
+    return this.#unnamedIn > cleanedAt
   }
 
   /**
@@ -201,16 +216,19 @@ export class PutChecker implements KindState {
     )
   }
 
-  /** Lists where these entries have put, in a thread of the pool. If that fails, it only returns the error as a read. */
+  /** Lists where these entries and scripts have put, in a thread of the pool. If that fails, it only returns the error as a read. */
   async count(
     all: Acknowledged,
     makers: readonly Maker[],
+    scripts: readonly ScriptPuts[],
     checking: Checking,
   ): Promise<CountedPuts | { reads: ReadBack[] }> {
-    if (makers.length === 0) return { reads: [], listed: 0, foundByName: 0, unlisted: 0 }
+    if (makers.length + scripts.length === 0) return { reads: [], listed: 0, foundByName: 0, unlisted: 0 }
 
-    const counted = await this.#watch(placesIn([...makers, ...all.lanes]), checking, ({ watched, access }) =>
-      inThread(this.#runtime.pool, watched, 'countPuts', all, makers, access),
+    const ofScripts = scripts.map(({ log, profile }) => ({ folders: log.names.bases, profile }))
+    const places = [...placesIn([...makers, ...all.lanes]), ...ofScripts]
+    const counted = await this.#watch(places, checking, ({ watched, access }) =>
+      inThread(this.#runtime.pool, watched, 'countPuts', all, makers, scripts, access),
     )
     return Array.isArray(counted) ? { reads: counted } : counted
   }

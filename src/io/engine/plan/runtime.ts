@@ -9,7 +9,15 @@ import type { Inventory } from '../../../work/inventory/inventory.ts'
 import { effectsOf } from '../../../work/kinds/effects.ts'
 import { type Claim, type Owners, Ownership } from '../../../work/objects/ownership.ts'
 import type { Removed } from '../../../work/results/result.ts'
-import type { ArmedStage, CleanupWork, Containment, PastStage, StageContext, StageWork } from '../../../work/types.ts'
+import type {
+  ArmedStage,
+  CleanupWork,
+  Containment,
+  PastStage,
+  StageContext,
+  StageWork,
+  StoreOptions,
+} from '../../../work/types.ts'
 import { OpLog } from '../../lanes/op-log.ts'
 import { keepCredentialsUntil } from '../../stores/http/kept-credentials.ts'
 import { now, sleep } from '../../system/clock.ts'
@@ -88,10 +96,18 @@ export interface Runner<Work extends StageWork = StageWork> extends LockRules<Wo
   arm(work: Work, context: StageContext, runtime: PlanRuntime, inventory: Inventory): Armed | Promise<Armed>
 }
 
+/** Folders, and the settings that reach them. */
+export interface ListedFolders {
+  readonly bases: readonly string[]
+  readonly store?: StoreOptions | undefined
+}
+
 /** What one kind keeps from stage to stage. See `PlanRuntime.stateOf`. */
 export interface KindState {
   /** Deletes the data whose names only this kind knows. Called by a cleanup stage. */
   remove?(signal: AbortSignal, context: StageContext): Removed | Promise<Removed>
+  /** Returns the folders below which `remove` finds its data by a listing. The cleanup first waits until that listing has caught up. */
+  onlyListed?(): readonly ListedFolders[]
   /** Frees what the kind holds. Called when the plan is over. */
   close?(): Promise<void>
 }

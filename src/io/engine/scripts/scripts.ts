@@ -2,13 +2,9 @@
 
 import { OPS } from '../../../work/operations.ts'
 import type { ExecuteWork, OpName, StageResult, WorkloadOp } from '../../../work/types.ts'
-import { type LogPart, NOTED_LENGTH, type ReplayLog } from '../../lanes/jobs.ts'
+import { NOTED_LENGTH, type Times, timesOf } from '../../lanes/counters/script-times.ts'
+import type { LogPart, ReplayLog } from '../../lanes/jobs.ts'
 import type { LaneStage } from '../arming/lane-stage.ts'
-
-/** When the operation at a position of the log began and ended, in ms since the start. Null unless it succeeded, or ended without an answer. */
-export type Times = (
-  position: number,
-) => { readonly begunAt: number; readonly endedAt: number; readonly isAnswered: boolean } | null
 
 /** A stage whose operations on this agent are chosen before its start. */
 export interface Scripted {
@@ -68,15 +64,6 @@ export function timedPartOf(log: ReplayLog): { readonly part: LogPart; readonly 
   const memory = new SharedArrayBuffer(8 * NOTED_LENGTH * log.count)
   new Float64Array(memory).fill(-1)
   return { part: { ...partOf(log, 0, 1), times: memory }, times: timesOf(memory) }
-}
-
-/** Returns the function that reads the memory of `LogPart.times`. */
-export function timesOf(memory: SharedArrayBuffer): Times {
-  const noted = new Float64Array(memory)
-  return (position) => {
-    const [begunAt = -1, endedAt = -1, answered = -1] = noted.subarray(NOTED_LENGTH * position)
-    return endedAt < 0 || answered < 0 ? null : { begunAt, endedAt, isAnswered: answered === 1 }
-  }
 }
 
 /**

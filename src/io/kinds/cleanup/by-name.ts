@@ -2,6 +2,7 @@
 
 import { describeReason } from '../../../shared/io-errors.ts'
 import { isRemote } from '../../../shared/uri.ts'
+import type { Address } from '../../../work/inventory/acknowledged.ts'
 import type { Leftovers } from '../../../work/inventory/sources.ts'
 import { type Collection, collectionsIn, setsIn } from '../../../work/objects/collections.ts'
 import { has, NO_NUMBERS } from '../../../work/objects/selection.ts'
@@ -15,11 +16,6 @@ import { FileStore } from '../../stores/file.ts'
 import type { HttpStore } from '../../stores/http/store.ts'
 import { ObjectRef } from '../../stores/types.ts'
 import { type PreparedShare, preparedShareOf } from './prepared-share.ts'
-
-export interface Address {
-  readonly folder: string
-  readonly path: string
-}
 
 /** Deletes objects that may not exist, and warns of those that stay. No row counts these deletes. */
 export async function deleteByName(lane: LaneContext, addresses: Iterable<Address>): Promise<void> {

@@ -30,8 +30,14 @@ export async function mayHideVersions(error: unknown, store: Store, context: Sta
   return isUnversioned !== true
 }
 
-/** Each process counts its own open uploads, so nobody knows those of a lost one. */
-function hasLostProcess({ gone = [], incarnation = 0, incarnations = {}, attempts, makeUp }: StageContext): boolean {
+/** Tells whether the plan has lost a process. Only that process knew its open uploads, and the names of all its puts. */
+export function hasLostProcess({
+  gone = [],
+  incarnation = 0,
+  incarnations = {},
+  attempts,
+  makeUp,
+}: StageContext): boolean {
   const hasSuccessor = [incarnation, ...Object.values(incarnations)].some((number) => number > 0)
   return gone.length > 0 || hasSuccessor || attempts !== undefined || makeUp !== undefined
 }

@@ -1,9 +1,10 @@
 /** Notes what a cleanup's listing shows of lanes whose process can't tell how many objects it has put. */
 
+import { sum } from '../../../shared/numbers.ts'
 import { type OrphanLane, parsePutName } from '../../../work/inventory/acknowledged.ts'
 
-/** The two numbers of each lane in the memory: how many names were listed, and the highest of their numbers plus 1. */
-const AT = { COUNT: 0, END: 1, LENGTH: 2 } as const
+/** The numbers of each lane in the memory: how many names were listed, the highest of their numbers plus 1, and how many were found by name. */
+const AT = { COUNT: 0, END: 1, BY_NAME: 2, LENGTH: 3 } as const
 
 /** What the listing had of one lane. */
 export interface ListedOrphans {
@@ -45,6 +46,17 @@ export class OrphanCall {
       const found = Atomics.compareExchange(this.memory, start + AT.END, end, number + 1)
       end = found === end ? number + 1 : found
     }
+  }
+
+  /** Notes that a request has found a put of this lane that no listing had. */
+  noteByName({ tag }: OrphanLane): void {
+    Atomics.add(this.memory, (this.#starts.get(tag) ?? 0) + AT.BY_NAME, 1)
+  }
+
+  /** Returns how many puts of the agent with this tag were found. Call it after the lanes have ended. */
+  foundOf(agentTag: string): number {
+    const starts = [...this.#starts].flatMap(([tag, start]) => (tag.startsWith(agentTag) ? start : []))
+    return sum(starts, (start) => (this.memory[start + AT.COUNT] ?? 0) + (this.memory[start + AT.BY_NAME] ?? 0))
   }
 
   /** Call it after all listings have ended. */

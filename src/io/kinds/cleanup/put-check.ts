@@ -4,8 +4,9 @@
  */
 
 import { sum } from '../../../shared/numbers.ts'
+import { isRemote } from '../../../shared/uri.ts'
 import { type Acknowledged, OwnPuts } from '../../../work/inventory/acknowledged.ts'
-import { balanceOf, hasOwnPrepared, putsLeftOf, storedPutsIn } from '../../../work/inventory/checkable.ts'
+import { balanceOf, hasOwnPrepared, profileFor, putsLeftOf, storedPutsIn } from '../../../work/inventory/checkable.ts'
 import type { Inventory } from '../../../work/inventory/inventory.ts'
 import type { Leftovers } from '../../../work/inventory/sources.ts'
 import { putNames } from '../../../work/objects/collections.ts'
@@ -14,13 +15,13 @@ import type { CleanupWork, RunOptions, StageResult } from '../../../work/types.t
 import type { LaneStage } from '../../engine/arming/lane-stage.ts'
 import type { Question } from '../../engine/listings/read-back.ts'
 import { RollCall } from '../../engine/listings/roll-call.ts'
+import { ScriptCall } from '../../engine/listings/script-call.ts'
 import { type Checking, PutChecker, sampleOf } from '../../engine/plan/put-checker.ts'
 import type { PutRoll } from '../../lanes/jobs.ts'
 import type { Launched } from '../../lanes/launched.ts'
 import { OrphanCall } from './orphan-call.ts'
 import { preparedSampleOf } from './prepared-sample.ts'
 import { inheritedBy } from './put-share.ts'
-import { ScriptCall } from './script-call.ts'
 
 /** The engine's side of the check. roll.ts has that of the lanes. */
 export class CleanupCheck {
@@ -35,6 +36,7 @@ export class CleanupCheck {
   #expected = 0
   /** Null if the run has no puts to look for. */
   #call: RollCall | null = null
+  #orphans: OrphanCall | null = null
   #sample: readonly ReadBack[] = []
   #prepared: readonly ReadBack[] = []
 
@@ -81,12 +83,13 @@ export class CleanupCheck {
     const puts = new OwnPuts(acknowledged)
     if (this.#checks) await this.#readPuts(acknowledged, puts, checking)
     this.#call = new RollCall(puts)
+    this.#orphans = new OrphanCall(orphans, runTag)
 
     return {
       acknowledged,
       memory: this.#call.memory,
       orphans,
-      orphanMemory: new OrphanCall(orphans, runTag).memory,
+      orphanMemory: this.#orphans.memory,
       scripts,
       scriptMemory: new ScriptCall(scripts, agentTag).memory,
       checks: this.#checks,
@@ -107,7 +110,7 @@ export class CleanupCheck {
 
   async #readPuts(acknowledged: Acknowledged, puts: OwnPuts, checking: Checking): Promise<void> {
     const named = sum(puts.sure, ({ first, end, failed }) => end - first - failed.filter((one) => one >= first).length)
-    this.#expected = Math.max(named, putsLeftOf(this.#inventory, this.#stage.context))
+    this.#expected = Math.max(named, putsLeftOf(storedPutsIn(this.#inventory), this.#stage.context.agent))
     this.#doubt = this.#doubtAbout(acknowledged)
 
     const questions = sampleOf(puts)
@@ -118,15 +121,33 @@ export class CleanupCheck {
   }
 
   #doubtAbout(acknowledged: Acknowledged): PutDoubt | null {
-    const { agent, gone = [] } = this.#stage.context
+    const { agent, gone = [], lateByMs } = this.#stage.context
     const entries = storedPutsIn(this.#inventory)
-    if (entries.some(({ agents }) => agents.some((one) => gone.includes(one)))) return 'agent'
+    if (lateByMs !== undefined || entries.some(({ agents }) => agents.some((one) => gone.includes(one)))) return 'agent'
     if (this.#checker.hasUnseen(acknowledged, this.#inventory)) return 'unseen'
 
     // A delete that fails makes the inventory forget its counts.
     const isCounted = entries.some(({ tally }) => tally.made.has(agent))
     const needsCount = acknowledged.lanes.some(({ mayBeDeleted, op }) => mayBeDeleted && op.versions === undefined)
     return needsCount && !isCounted ? 'deletes' : null
+  }
+
+  /**
+   * Returns how many objects are missing that the lost agents had reported, of whose puts this agent takes care. It only counts on object
+   * storage that this agent is known to share with them, and with the same credentials.
+   */
+  #missingOfLost(): number {
+    const work = this.#work
+    const { context } = this.#stage
+    const entries = storedPutsIn(this.#inventory).filter(({ op }) => op.uris.every(isRemote))
+    const hasTenants = entries.some(({ op }) => profileFor(op, work.store) !== null)
+    if (hasTenants || work.putSharers !== undefined) return 0
+
+    return sum(inheritedBy(work, context), (agent) => {
+      const found = this.#orphans?.foundOf(putNames(context, agent).agentTag) ?? 0
+      // One URI may lead to another server on each host.
+      return found > 0 || work.isShared === true ? Math.max(0, putsLeftOf(entries, agent) - found) : 0
+    })
   }
 
   /** Returns the cleanup's result with the outcome of the check. */
@@ -142,12 +163,13 @@ export class CleanupCheck {
     const hasListedAll =
       putNotes.some((notes) => notes.hasListedAll) &&
       result.stats.every(({ op, errors }) => op !== 'list' || errors === 0)
+    // The process before this one may have deleted some already.
     const counts =
-      call !== null && hasListedAll
+      call !== null && hasListedAll && context.lateByMs === undefined
         ? {
             listed: call.listed,
             foundByName: sum(putNotes, (notes) => notes.foundByName),
-            unlisted: sum(putNotes, (notes) => notes.unlisted),
+            unlisted: sum(putNotes, (notes) => notes.unlisted) + this.#missingOfLost(),
             balance: balanceOf(this.#inventory, context),
           }
         : null

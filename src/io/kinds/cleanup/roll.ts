@@ -15,11 +15,11 @@ import { limitsOfUnmeasuredWork } from '../../../work/progress.ts'
 import { COUNTER, type ListAccess, openReader } from '../../engine/listings/listing.ts'
 import { ASKED_MAX, readBack } from '../../engine/listings/read-back.ts'
 import { RollCall } from '../../engine/listings/roll-call.ts'
+import { ScriptCall } from '../../engine/listings/script-call.ts'
 import type { Job, PutRoll } from '../../lanes/jobs.ts'
 import { isStopped, type LaneContext } from '../../lanes/lane.ts'
 import { deleteByName } from './by-name.ts'
 import { OrphanCall } from './orphan-call.ts'
-import { ScriptCall } from './script-call.ts'
 import { UnlistedPuts } from './unlisted-puts.ts'
 
 /** How often a thread that asks looks whether its stage was stopped, ms. */
@@ -98,7 +98,7 @@ class Roll {
         try {
           const unlisted = new UnlistedPuts(lane, reader)
           await unlisted.deleteOwn(this.#unlistedOf(wanted), { asks: this.#given.checks })
-          await unlisted.deleteOrphans(orphans)
+          await unlisted.deleteOrphans(orphans, this.#orphans)
           await unlisted.confirmDeletes()
         } finally {
           reader.close()

@@ -17,6 +17,7 @@ import { compute } from '../../engine/tasks/run-task.ts'
 import { failedNow } from '../../system/begin.ts'
 import { checkAllowed, narrowed } from '../../system/containment.ts'
 import { checkFormerMounts } from './former-mounts.ts'
+import { untilListingsAreFresh } from './fresh-listings.ts'
 import { cursorsFor } from './listing.ts'
 import { preparedShareOf } from './prepared-share.ts'
 import { CleanupCheck } from './put-check.ts'
@@ -56,6 +57,7 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
           // After a cancellation, the stage itself says so.
           if (!options.signal.aborted) return await disarm().then(() => failedNow(error))
         }
+        const lags = await untilListingsAreFresh({ work: own, context, runtime, inventory, signal: options.signal })
         const dataSets = await lookForDataSets(own, runtime, options.signal)
         // They come first, so that the lanes find the target empty and can remove it.
         const removed = await Promise.all(
@@ -69,7 +71,7 @@ export const cleanupWith = (removers: readonly RemoveLeft[]): Runner<CleanupWork
 
         const complete = (result: StageResult): StageResult => removed.reduce(withRemoved, result)
         const cleaned = complete(await run(withAmendedEditions(options, complete)))
-        const result = withCauses(cleaned, [...dataSets, runFoundBy(work, cleaned)])
+        const result = withCauses(cleaned, [...lags, ...dataSets, runFoundBy(work, cleaned)])
         return context.makeUp === undefined ? result : asMadeUp(result, context.makeUp, context.makeUp.lost)
       },
     }

@@ -1,14 +1,14 @@
 /** Deletes the puts that a cleanup's listing has lacked. */
 
-import { addressOf, type WrittenObject } from '../../../work/inventory/acknowledged.ts'
+import { type Address, addressOf, type WrittenObject } from '../../../work/inventory/acknowledged.ts'
 import { exists, Inquiry } from '../../engine/listings/inquiry.ts'
 import type { Reader } from '../../engine/listings/listing.ts'
 import { WAITS_MS } from '../../engine/listings/read-back.ts'
 import { forEachConcurrently } from '../../lanes/bulk-work.ts'
 import { beat, isStopped, type LaneContext } from '../../lanes/lane.ts'
 import { sleep } from '../../system/clock.ts'
-import { type Address, deleteByName, warnOfLeft } from './by-name.ts'
-import type { ListedOrphans } from './orphan-call.ts'
+import { deleteByName, warnOfLeft } from './by-name.ts'
+import type { ListedOrphans, OrphanCall } from './orphan-call.ts'
 
 /** A lost lane is taken to have ended before this many missing numbers in a row. Fewer may be failed puts. */
 const MISSES_IN_A_ROW = 8
@@ -38,10 +38,10 @@ export class UnlistedPuts {
    * Deletes the puts of processes that can't name them. A lane numbers its puts, so they are below the highest number that was listed, or
    * follow it closely.
    */
-  async deleteOrphans(all: readonly ListedOrphans[]): Promise<void> {
+  async deleteOrphans(all: readonly ListedOrphans[], call: OrphanCall): Promise<void> {
     const ranges: { listed: ListedOrphans; end: number }[] = []
     await forEachConcurrently(this.#lane, all, this.#lane.job.lanes, async (listed) => {
-      ranges.push({ listed, end: await this.#findEnd(listed) })
+      ranges.push({ listed, end: await this.#findEnd(listed, call) })
     })
 
     function* addresses(): Generator<Address> {
@@ -53,7 +53,7 @@ export class UnlistedPuts {
   }
 
   /** Returns the number after the lane's last put that may exist. */
-  async #findEnd({ lane, end: listedEnd }: ListedOrphans): Promise<number> {
+  async #findEnd({ lane, end: listedEnd }: ListedOrphans, call: OrphanCall): Promise<number> {
     let end = listedEnd
     for (let number = end; number < end + MISSES_IN_A_ROW; number++) {
       const { folder, path } = addressOf(lane, number)
@@ -64,6 +64,7 @@ export class UnlistedPuts {
 
       end = number + 1
       this.#inquiry.noteFound(object)
+      call.noteByName(lane)
     }
     return end
   }

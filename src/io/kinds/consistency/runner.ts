@@ -197,6 +197,10 @@ class ConsistencyStages {
     return failResult(result, new IoError('NOT_WRITABLE', `No write was acknowledged, so nothing was tested: ${why}`))
   }
 
+  onlyListed(): ConsistencyWork[] {
+    return [...this.#removable.values()]
+  }
+
   remove(signal: AbortSignal): Promise<Removed> {
     const folders = [...this.#removable].map(([run, work]) => ({ ...work, folder: folderOf(run) }))
     this.#removable.clear()

@@ -97,7 +97,7 @@ export class LaunchedLoad {
 
     const result = await this.#watch(options)
     await untilComputed(result, options.signal)
-    if (workload.kind === 'objects' || workload.kind === 'script') await missed.afterLoad(launched, options)
+    if (workload.kind === 'objects' || workload.kind === 'script') await missed.afterLoad(launched, result, options)
     return withReached(withEndWarnings(result, work, job), writeLayouts, work, job)
   }
 

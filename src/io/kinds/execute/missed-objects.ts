@@ -77,8 +77,8 @@ export class MissedObjects {
   }
 
   /** Notes the puts of the load, and asks again for the objects that its gets found missing or of a wrong size. */
-  async afterLoad(launched: Launched, { signal }: RunOptions): Promise<void> {
-    this.#checker.note(this.#work, launched)
+  async afterLoad(launched: Launched, result: StageResult, { signal }: RunOptions): Promise<void> {
+    this.#checker.note(this.#work, launched, result)
 
     const suspects = launched.putNotes.flatMap((notes) => notes.suspects)
     const hasLost = this.#reads.some(({ outcome }) => outcome === 'lost')

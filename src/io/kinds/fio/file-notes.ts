@@ -5,7 +5,7 @@ import { type Stats, statSync } from 'node:fs'
 import { orElse } from '../../../shared/io-errors.ts'
 import { isOutsideOf } from '../../../work/kinds/fio/ends.ts'
 import { optionOf } from '../../../work/kinds/fio/job-file.ts'
-import { type NewFilesNote, newFilesTopic } from '../../../work/kinds/fio/topic.ts'
+import { isTold, type NewFilesNote, newFilesTopic } from '../../../work/kinds/fio/topic.ts'
 import type { Life } from '../../../work/life.ts'
 import { causeOf } from '../../../work/results/causes.ts'
 import type { Removed } from '../../../work/results/result.ts'
@@ -31,14 +31,22 @@ export class FileNotes {
     this.#containment = containment
   }
 
-  /** Tells which files fio will create. Throws IoError BAD_JOB if their names are too many. */
-  tellNew(missing: readonly string[], agent: string): void {
+  /** Tells which files fio will create, also if there are none. Throws IoError BAD_JOB if their names are too many. */
+  tellNew(missing: readonly string[], { agent, sequence }: StageContext): void {
     this.#last = { id: randomUUID(), at: Date.now() }
-    if (missing.length === 0) return
 
     const { id } = this.#last
-    this.#channel.send(newFilesTopic, { agent, id, groups: describeNewFiles(missing) })
+    this.#channel.send(newFilesTopic, { agent, id, sequence, groups: describeNewFiles(missing) })
     this.#settled.add(id)
+  }
+
+  /** Tells whether a former process or attempt has sent a note for this layout. */
+  wasTold({ agent, sequence }: StageContext): boolean {
+    return isTold(
+      this.#all().filter(({ id }) => !this.#settled.has(id)),
+      agent,
+      sequence,
+    )
   }
 
   /** Adds the times of the files to this agent's notes. Call it when the layout has ended. */

@@ -8,6 +8,7 @@ import { asFolder } from '../../../shared/uri.ts'
 import { datalessEngine } from '../../../work/kinds/fio/engines.ts'
 import { isReported, optionOf, writes } from '../../../work/kinds/fio/job-file.ts'
 import { patienceOf } from '../../../work/progress.ts'
+import { causeOf } from '../../../work/results/causes.ts'
 import { failResult, type Removed } from '../../../work/results/result.ts'
 import type { Containment, FioWork, RunOptions, StageContext, StageResult } from '../../../work/types.ts'
 import type { HostMeter } from '../../engine/meters/host.ts'
@@ -49,6 +50,8 @@ export class FioStages {
   readonly #madeFolders = new Set<string>()
   /** Files that the user has named, and that fio has created in this run or an earlier one. */
   readonly #named = new Set<string>()
+  /** The layouts that a former process or attempt may have begun, and hasn't reported. */
+  readonly #unreported: { readonly work: FioWork; readonly context: StageContext }[] = []
   readonly #ends: FileEnds
   readonly #clock = new JobClock()
   #atGate: FioRun | null = null
@@ -163,6 +166,11 @@ export class FioStages {
     for (const file of unknown) if (!overwritten.has(file)) this.#made.add(file)
   }
 
+  /** Notes that a former process or attempt may have begun this layout, and hasn't reported its end. */
+  noteUnreported(work: FioWork, context: StageContext): void {
+    this.#unreported.push({ work, context })
+  }
+
   /** Tells the user fio's working folder, which only the agent knows. */
   tellFolder({ agent }: StageContext): void {
     const folder = workingFolder(this.#containment)
@@ -185,7 +193,7 @@ export class FioStages {
       await holdDevicesOf(job, context, this.#devices)
       this.#devices.tell(context.agent)
       const missing = missingFilesOf(job)
-      this.notes.tellNew(missing, context.agent)
+      this.notes.tellNew(missing, context)
       for (const file of missing) this.#made.add(file)
       this.#beginRecord(job, context)
       // fio creates them for names with a slash.
@@ -322,12 +330,31 @@ export class FioStages {
   remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
     const removal = new FileRemoval(this.#containment, this.#lease, this.watchOf(signal), this.#ends.known)
     const folders = [...this.#made].map((file) => path.dirname(file))
-    return removal.watched(folders, async () => {
+    const untold = this.#takeUntoldFiles()
+    return removal.watched([...folders, ...untold.map((file) => path.dirname(file))], async () => {
       const failure = await removal.remove([...this.#made], [...this.#madeFolders])
       this.#made.clear()
       this.#madeFolders.clear()
-      return await this.notes.removeInherited(removal, context, failure)
+      const inherited = await this.notes.removeInherited(removal, context, failure)
+
+      for (const file of untold) {
+        if ((await removal.look(file)) === null) continue
+        return {
+          ...inherited,
+          notes: [...(inherited.notes ?? []), causeOf('FIO_FILES_LEFT', { owner: context.agent })],
+        }
+      }
+      return inherited
     })
+  }
+
+  /** Returns the files of the layouts whose notes may have been lost with their processes. Nobody knows whether fio has created them. */
+  #takeUntoldFiles(): string[] {
+    const untold = this.#unreported.splice(0).filter(({ context }) => !this.notes.wasTold(context))
+    const sections = untold.flatMap(({ work, context }) =>
+      orElse(() => placeJob(work, context, this.#containment).sections, []),
+    )
+    return sections.flatMap(({ files }) => files).filter((file) => !namesDevice(file))
   }
 
   /** Ends a job that created its files but was never started, and waits for one that still writes its logs. */

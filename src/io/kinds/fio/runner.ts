@@ -50,8 +50,8 @@ export const fio: Runner<FioWork> = {
     if (work.phase !== 'layout') return
     const jobs = runtime.stateOf(FioStages)
     const own = ownResult()
-    if (own !== null)
-      orElse(() => jobs.adopt(placeJob(work, context, runtime.containment), own.objects.created, context), undefined)
+    if (own === null) jobs.noteUnreported(work, context)
+    else orElse(() => jobs.adopt(placeJob(work, context, runtime.containment), own.objects.created, context), undefined)
     // The former process had the consent for the files that the job writes. They are older than this one, but not foreign.
     const sections = own?.status === 'ok' ? orElse(() => placeJob(work, context, runtime.containment).sections, []) : []
     const written = new Set(sections.filter(writes).flatMap(({ files }) => files))
@@ -61,6 +61,9 @@ export const fio: Runner<FioWork> = {
     if (later.length > 1) return
     await runtime.checkConsent(work, context, false)
     await jobs.startAgain(work, context, runtime.closing)
+  },
+  noteInterrupted(work, context, runtime) {
+    if (work.phase === 'layout') runtime.stateOf(FioStages).noteUnreported(work, context)
   },
   takeUp: (work, lateByMs) => (work.phase === 'run' ? forTimeLeft(work, lateByMs) : null),
   timeLeft: (work, missedMs) =>

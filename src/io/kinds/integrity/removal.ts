@@ -37,6 +37,11 @@ export class Removal {
     this.#open = open
   }
 
+  /** The loads whose objects a cleanup may have to delete. */
+  get works(): IntegrityWork[] {
+    return [...this.#missed.values(), ...[...this.#removable.values()].map(({ work }) => work)]
+  }
+
   /** Remembers what an audit has checked, and tells the other agents. */
   add(found: Checked, work: IntegrityWork, context: StageContext): void {
     // A cleanup leaves a device as it is.

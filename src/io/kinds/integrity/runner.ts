@@ -398,6 +398,10 @@ class IntegrityStages {
     return { ...resultSince(startedAt), audit: audited }
   }
 
+  onlyListed(): IntegrityWork[] {
+    return this.#removal.works
+  }
+
   remove(signal: AbortSignal, context: StageContext): Promise<Removed> {
     return this.#removal.remove(signal, context)
   }

@@ -1,7 +1,7 @@
 /** Measures how long requests took to load their prefixes from the storage. Pure. */
 
 import { encodeRounded, HISTOGRAM_LENGTH, HISTOGRAM_MAX_NS, histogramIndex } from '../../../work/results/histogram.ts'
-import type { Times } from '../../engine/scripts/scripts.ts'
+import type { Times } from '../../lanes/counters/script-times.ts'
 
 /** The gets of one request, as positions in the agent's log. */
 export interface Prefix {

@@ -11,6 +11,8 @@ const noteSchema = z.object({
   agent: text(256),
   id: text(64),
   serial: z.number().int().exactOptional(),
+  /** The iteration that lays the files out. Missing up to format 12, in which a layout without new files has no note. */
+  sequence: z.number().int().exactOptional(),
   groups: z.array(groupSchema).max(NOTE_CHARS_MAX),
   /** When the run's earlier attempts were alive, by the clock of the agent's host. Missing in a note of the running attempt. */
   lives: livesSchema.exactOptional(),
@@ -19,6 +21,11 @@ const noteSchema = z.object({
 })
 
 export type NewFilesNote = Data<typeof noteSchema>
+
+/** Tells whether an agent has said which files fio creates in an iteration. If it died just as fio began, that may have been lost. */
+export function isTold(notes: readonly NewFilesNote[], agent: string, sequence: number): boolean {
+  return notes.some((note) => note.agent === agent && (note.sequence ?? sequence) === sequence)
+}
 
 export const newFilesTopic: Topic<NewFilesNote> = {
   name: 'fioFiles',

@@ -1,10 +1,10 @@
-/** Counts what a cleanup's listing shows of the puts of scripts: see engine/scripts. Their names aren't numbered, but their logs have them. */
+/** Counts what a listing shows of the puts of scripts: see engine/scripts. Their names aren't numbered, but their logs have them. */
 
+import type { Address } from '../../../work/inventory/acknowledged.ts'
 import { OPS } from '../../../work/operations.ts'
-import { timesOf } from '../../engine/scripts/scripts.ts'
+import { timesOf } from '../../lanes/counters/script-times.ts'
 import type { ScriptPuts } from '../../lanes/jobs.ts'
 import { ListedNames } from '../../lanes/load/parts.ts'
-import type { Address } from './by-name.ts'
 
 const PUT = OPS.indexOf('put')
 /** What follows the tag of the agent in a `laneTag`. */
@@ -46,15 +46,20 @@ export class ScriptCall {
       const { tried, succeeded } = objectsOf(script)
       const listed = this.memory[at] ?? 0
       if (!script.mayBeDeleted) count += Math.max(0, succeeded.size - listed)
-      if (listed >= tried.size) continue
-
-      const { names: listing } = script.log
-      const names = new ListedNames(listing)
-      for (const name of tried)
-        addresses.push({ folder: listing.bases[names.baseOf(name)] ?? '', path: names.pathOf(name) })
+      if (listed < tried.size) for (const address of addressesOf(script, tried)) addresses.push(address)
     }
     return { count, addresses }
   }
+}
+
+/** Yields the objects of a script's successful puts. */
+export function acknowledgedIn(script: ScriptPuts): Generator<Address> {
+  return addressesOf(script, objectsOf(script).succeeded)
+}
+
+function* addressesOf({ log: { names: listing } }: ScriptPuts, numbers: Iterable<number>): Generator<Address> {
+  const names = new ListedNames(listing)
+  for (const number of numbers) yield { folder: listing.bases[names.baseOf(number)] ?? '', path: names.pathOf(number) }
 }
 
 /** Returns the numbers of the names that a script has put, or was to. It may put one several times. */
