@@ -30,17 +30,18 @@ const loadedNatively = {
   server: { deps: { external: [/^(?!.*\/node_modules\/|.*\.test\.ts$|.*\/test\/setup\.ts$).*\.ts$/] } },
 }
 
+const sharing = {
+  // Loading the sources takes longer than most of these suites run. test/setup.ts undoes what one of them has replaced.
+  isolate: false,
+  // See test/results/reworded.ts.
+  env: { PACELINE_TEST_REWORD: process.env.PACELINE_TEST_REWORD ?? 'samples' },
+}
+
 function projectsOf(suites: readonly string[]): TestProjectInlineConfiguration[] {
   const ofKind = (kind: Kind) => ({ name: kind, include: suites.filter((file) => kindOf(file) === kind) })
   const natively = [
-    {
-      ...ofKind('short'),
-      ...group(0, 3),
-      // Loading the sources takes longer than most of these suites run. test/setup.ts undoes what one of them has replaced.
-      isolate: false,
-      // See test/results/reworded.ts.
-      env: { PACELINE_TEST_REWORD: process.env.PACELINE_TEST_REWORD ?? 'samples' },
-    },
+    { ...ofKind('short'), ...group(0, 3), ...sharing },
+    { ...ofKind('medium'), ...group(0, 3), ...sharing },
     // For two cores: a third suite computes while another one waits, and more would starve each other.
     { ...ofKind('long'), ...group(1, 3) },
     { ...ofKind('timed'), ...group(2, 2) },

@@ -67,9 +67,15 @@ export function partsWith(seed: number): Part[] {
     },
     {
       name: 'test',
-      gate: [{ command: 'npm test --', hasSuites: true }],
+      gate: [{ command: 'npm test --', hasSuites: true }, suites(`--project medium ${WITHOUT_SOAK}`)],
       // Made-up runs are then summarized three times: see test/results/reworded.ts.
-      rest: [{ command: 'PACELINE_TEST_REWORD=all npm test --', hasSuites: true, again: '.ci/run rest test' }],
+      rest: [
+        {
+          command: 'PACELINE_TEST_REWORD=all npm test -- --project medium',
+          hasSuites: true,
+          again: '.ci/run rest test',
+        },
+      ],
       guards: [...MEASURING, 'test/results/**'],
     },
     {
@@ -105,11 +111,11 @@ export function partsWith(seed: number): Part[] {
     },
     {
       name: 'chaos',
-      gate: [lab('chaos --seed 2 --rounds 2'), lab('chaos --outages --seed 5 --rounds 1')],
+      gate: [lab('chaos --seed 2 --rounds 1')],
       rest: [
         lab('chaos --seed 1 --rounds 1'),
-        lab('chaos --seed 4 --rounds 6'),
-        lab('chaos --outages --seed 1 --rounds 4'),
+        lab('chaos --seed 3 --rounds 7'),
+        lab('chaos --outages --seed 1 --rounds 5'),
         lab('chaos --groups --seed 1 --rounds 1'),
         lab(`chaos --seed ${seed} --rounds 2`),
         lab(`chaos --outages --seed ${seed} --rounds 1`),
@@ -135,24 +141,23 @@ export function partsWith(seed: number): Part[] {
         // The longest come first, so that both cores finish together.
         ...[
           'sim --set gate --workers 1',
-          'plans --pure --count 500',
-          'verdicts --runs 150',
-          'sim-bugs --one-in 20 --workers 1',
-          'records --runs 500',
-          "verdict-bugs --only 'a failed request for a success'",
+          'verdicts --runs 100',
+          'plans --pure --count 200',
+          'records --runs 200',
+          'sim-bugs --one-in 60 --workers 1',
         ].map((words) => onOneCore(lab(words))),
         lab("model --only '1 restart' --only 'a quorum is one too small' --only 'votes before it is admitted'"),
-        lab('plans --count 12'),
+        lab('plans --count 4'),
         compute.gate,
       ],
       rest: [
         compute.rest,
-        lab('verdicts --from 151 --runs 450'),
+        lab('verdicts --from 101 --runs 500'),
         lab("verdicts --only 'a small share' --from 601 --runs 40"),
-        lab('records --from 501'),
+        lab('records --from 201 --runs 3300'),
         lab('verdict-bugs'),
-        lab('plans --pure --from 501 --count 9500'),
-        lab('plans --from 13 --count 262'),
+        lab('plans --pure --from 201 --count 9800'),
+        lab('plans --from 5 --count 270'),
         lab('sim --set night'),
         lab('sim-scale'),
         lab('model'),

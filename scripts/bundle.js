@@ -2,7 +2,6 @@
 // time. scripts/setup.cjs makes the bundle, and bin/paceline.js uses it until a source changes. The package and the
 // executable contain one too.
 import { spawnSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
 import {
   chmodSync,
   existsSync,
@@ -10,42 +9,55 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { fingerprint, stateOf } from './fingerprint.js'
 import { cacheFolder, findNode, root } from './runtime.cjs'
 
 const PREFIX = 'bundle-'
 
-/** The file to start instead of src/cli/main.ts of `project`; undefined if there is no current bundle. */
+/**
+ * The file to start instead of src/cli/main.ts of `project`; undefined if there is no current bundle. A bundle is named after the contents
+ * of the sources. Reading them would delay each start, so a link that is named after their dates and sizes leads to it too.
+ */
 export function freshBundle(project = root) {
-  const main = path.join(cacheFolder(project), PREFIX + fingerprint(project), 'main.js')
-  return existsSync(main) ? main : undefined
+  const folder = cacheFolder(project)
+  const link = path.join(folder, PREFIX + stateOf(project))
+  if (existsSync(link)) return path.join(realpathSync(link), 'main.js')
+
+  const name = PREFIX + fingerprint(project)
+  if (!existsSync(path.join(folder, name))) return undefined
+  try {
+    // If a source has changed meanwhile, the link's name may not stand for what was read.
+    if (link.endsWith(stateOf(project))) symlinkSync(name, link)
+  } catch {
+    // Another process was faster, or the clone is read-only.
+  }
+  return path.join(realpathSync(folder), name, 'main.js')
 }
 
-/**
- * Makes the bundle if it is missing. Does nothing without the bundler, a development dependency. Several processes may do
- * this at once: each makes its own draft, and the first one to finish wins.
- */
+/** Makes the bundle if it is missing. Several processes may do this at once: each makes its own draft, and the first one to finish wins. */
 export async function makeBundle(project = root) {
   if (freshBundle(project) !== undefined) return
-  const bundler = await import('rolldown').catch(() => undefined)
-  if (bundler === undefined) return
+  const { importBundler } = await import('./packages.js')
+  const bundler = await importBundler('rolldown')
   const folder = cacheFolder(project)
   const name = PREFIX + fingerprint(project)
   mkdirSync(folder, { recursive: true })
   const draft = mkdtempSync(path.join(folder, 'draft-'))
   // A temp folder is private, and other users of this clone would then start from the sources, which is slower.
   chmodSync(draft, statSync(folder).mode)
-  const home = path.join(folder, name)
+  const fromBundle = (file) => path.relative(realpathSync(draft), file)
   await writeBundle(bundler, project, draft, {
-    source: (file) => JSON.stringify(pathToFileURL(file).href),
-    inBundle: (file) => JSON.stringify(pathToFileURL(path.join(home, file)).href),
-    loader: path.join(root, 'scripts/compiled.js'),
+    source: fromBundle,
+    loader: fromBundle(path.join(root, 'scripts/compiled.js')),
   })
   try {
     renameSync(draft, path.join(folder, name))
@@ -62,10 +74,8 @@ export async function makeBundle(project = root) {
 export async function makePackageBundle(dist) {
   const { importBundler } = await import('./packages.js')
   const dir = path.join(dist, 'bundle')
-  const urlOf = (file) => `require('node:url').pathToFileURL(__dirname + ${JSON.stringify(`/${file}`)}).href`
   const modules = await writeBundle(await importBundler('rolldown'), root, dir, {
-    source: (file) => urlOf(path.join('..', path.relative(path.join(root, 'src'), file).replace(/\.ts$/, '.js'))),
-    inBundle: urlOf,
+    source: (file) => path.join('..', path.relative(path.join(root, 'src'), file).replace(/\.ts$/, '.js')),
     loader: '../../scripts/compiled.js',
   })
   writeFileSync(path.join(dir, 'LICENSES.txt'), licensesOf(modules))
@@ -84,8 +94,8 @@ function licensesOf(modules) {
 }
 
 /**
- * Returns the files that it has bundled. `places.source` and `places.inBundle` return JavaScript for the URL of a source file and
- * of a file in the finished bundle. `places.loader` is the path from the bundle to scripts/compiled.js.
+ * Returns the files that it has bundled. `places.source` returns the path from the bundle to a source file, and `places.loader` is that to
+ * scripts/compiled.js. No path is absolute, so the bundle works wherever its folder is moved.
  */
 async function writeBundle(bundler, project, dir, places) {
   const modules = await makeProgram(bundler, project, dir, places)
@@ -154,20 +164,23 @@ async function makeThread({ name, entry }, bundler, project, home, places) {
   changeAll(home, made.output, (code) => inAscii(exportLive(code)))
   const file = path.join(home, `${entry}.js`)
   const up = path.relative(path.dirname(file), home) || '.'
-  const loader = path.isAbsolute(places.loader) ? places.loader : `${up}/${places.loader}`
+  const loader = `${up}/${places.loader}`
   mkdirSync(path.dirname(file), { recursive: true })
   writeFileSync(file, `require(${JSON.stringify(loader)}).runCompiled(__dirname + '/${up}/${name}.js')\n`)
 }
 
 /** Sources still find the files beside them; threads are started from the bundle. */
-const ownPlaces = ({ source, inBundle }) => ({
+const ownPlaces = ({ source }) => ({
   name: 'own-places',
   transform(code, id) {
     if (!code.includes('import.meta.url')) return undefined
     const thread = THREADS.find(({ starter }) => id.endsWith(path.normalize(`src/io/${starter}.ts`)))
-    return code.replaceAll('import.meta.url', thread === undefined ? source(id) : inBundle(`${thread.starter}.js`))
+    return code.replaceAll('import.meta.url', urlOf(thread === undefined ? source(id) : `${thread.starter}.js`))
   },
 })
+
+/** JavaScript for the URL of a file, by its path from the bundle. */
+const urlOf = (file) => `require('node:url').pathToFileURL(__dirname + ${JSON.stringify(`/${file}`)}).href`
 
 function changeAll(folder, chunks, change) {
   for (const { fileName } of chunks) {
@@ -179,25 +192,3 @@ function changeAll(folder, chunks, change) {
 /** ASCII files load faster. Without comments, other characters only occur in strings and regular expressions. */
 const inAscii = (code) =>
   code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
-
-/** Scripts that determine the content of a bundle. */
-const makers = ['bundle.js', 'late.js'].map((name) => path.join(root, 'scripts', name))
-
-/** Changes with the sources, the scripts that make the bundle, and the installed packages. */
-export function fingerprint(project = root) {
-  const installed = path.join(project, 'node_modules', '.package-lock.json')
-  const states = [installed, ...makers, ...sourcesIn(path.join(project, 'src')).sort()].map((file) => {
-    const { mtimeMs, size } = statSync(file, { throwIfNoEntry: false }) ?? {}
-    return `${file} ${mtimeMs} ${size}\n`
-  })
-  return createHash('sha256').update(states.join('')).digest('hex').slice(0, 32)
-}
-
-/** Runs at each start. `readdirSync` with `recursive` would take ten times as long, and `path.join` twice. */
-function sourcesIn(folder) {
-  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
-    const name = `${folder}${path.sep}${entry.name}`
-    if (entry.isDirectory()) return sourcesIn(name)
-    return name.endsWith('.ts') ? [name] : []
-  })
-}

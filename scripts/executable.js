@@ -18,8 +18,9 @@ import {
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { fingerprint, makePackageBundle } from './bundle.js'
+import { makePackageBundle } from './bundle.js'
 import { installedMain } from './dist.js'
+import { stateOf } from './fingerprint.js'
 import { made, parts as nativeParts, platforms as PLATFORMS } from './native.js'
 import { fetchPackages } from './packages.js'
 import { cacheFolder, isInstalled, LOCAL_HOME, LOCAL_NODE, root } from './runtime.cjs'
@@ -205,7 +206,7 @@ function stateFor(platform) {
   const packed = bundle === undefined ? '' : String(statSync(bundle).ctimeMs)
   const scripts = [START, ...SCRIPTS].map((script) => path.join(root, script))
   const files = [...scripts, ...nativeParts.map((part) => made(part, platform))]
-  return hashOf([fingerprint(), node, packed, ...files.map((file) => readFileSync(file))])
+  return hashOf([stateOf(root), node, packed, ...files.map((file) => readFileSync(file))])
 }
 
 /** The state that an executable was made from is in a hidden file beside it. */
@@ -221,6 +222,8 @@ if (process.argv[1] === import.meta.filename) {
   const named = words.filter((word) => word !== '--if-changed' && word !== '--where')
   const all = named.length === 0 ? [`${process.platform}-${process.arch}`] : named
   const platforms = words.includes('--if-changed') ? all.filter((platform) => !isFresh(platform)) : all
+  // A run on other hosts shows this line.
+  if (platforms.length > 0) process.stdout.write(`Building the program for ${platforms.join(' and ')} ...\n`)
   try {
     for (const file of platforms.length === 0 ? [] : await makeExecutables(platforms)) {
       process.stdout.write(`${path.relative(root, file)}: ${(statSync(file).size / 2 ** 20).toFixed(0)} MiB\n`)

@@ -3,14 +3,15 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { makeDist } from './dist.js'
 import { root, run } from './runtime.cjs'
-import { speedUp } from './warm-up.js'
+import { bundle, speedUp } from './warm-up.js'
 
 const lock = path.join(root, 'package-lock.json')
 const manifest = path.join(root, 'package.json')
 const PREPARE = 'node scripts/package.js prepare'
 
 const steps = {
-  // The last step of scripts/setup.cjs.
+  // The last step of scripts/setup.cjs, with and without --to-run.
+  bundle,
   'speed-up': speedUp,
   prepare: async () => {
     // A checkout runs its sources: it needs no dist/ for itself.

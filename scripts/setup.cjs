@@ -1,8 +1,9 @@
 // Prepares a checkout: gets a local Node if this machine's is unfit, and then installs the dependencies from the lock file.
+// With --to-run, it leaves out what only developers need, and what only makes later starts faster.
 // An installed package only gets the Node. Does nothing if everything is there.
 // Node 12.0 runs this file, so it has no `import`, `?.` or `??`.
 const { spawnSync } = require('child_process')
-const { existsSync, openSync, statSync } = require('fs')
+const { existsSync, openSync, readFileSync } = require('fs')
 const path = require('path')
 const { linkLocalNode, QUIET, withNewNode } = require('./local-node.cjs')
 const {
@@ -17,6 +18,7 @@ const {
 } = require('./runtime.cjs')
 
 const isPackage = isInstalled() && !existsSync(path.join(root, 'package-lock.json'))
+const isToRun = process.argv.includes('--to-run')
 
 try {
   waitForOtherSetups()
@@ -43,7 +45,7 @@ function setUpCheckout() {
   if (existsSync(LOCAL_NODE)) linkLocalNode()
 
   const node = findNode()
-  run(node, [path.join(__dirname, 'package.js'), 'speed-up'], { env: environmentFor(node) })
+  run(node, [path.join(__dirname, 'package.js'), isToRun ? 'bundle' : 'speed-up'], { env: environmentFor(node) })
 }
 
 /** Locks this folder until the process ends, however it ends. On a system without such locks, the setup goes on unprotected. */
@@ -56,14 +58,25 @@ function waitForOtherSetups() {
   spawnSync('flock', ['0'], options)
 }
 
+/** Compares versions, because the dates of files change when a clone is copied. */
 function hasDependencies() {
-  const installed = path.join(root, 'node_modules', '.package-lock.json')
-  const lock = path.join(root, 'package-lock.json')
-  if (!existsSync(installed)) return false
-  return !existsSync(lock) || statSync(lock).mtimeMs <= statSync(installed).mtimeMs
+  const installed = packagesOf('node_modules/.package-lock.json')
+  if (installed === undefined) return false
+
+  return Object.entries(packagesOf('package-lock.json') || {}).every(([place, locked]) => {
+    if (place in installed) return installed[place].version === locked.version
+    return place === '' || locked.optional || locked.devOptional || (isToRun && locked.dev)
+  })
+}
+
+/** Undefined if there is no such lock file. */
+function packagesOf(name) {
+  const file = path.join(root, name)
+  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')).packages : undefined
 }
 
 function installDependencies(env) {
-  process.stderr.write('Installing dependencies ...\n')
-  run('npm', ['ci', '--include=dev', ...QUIET], { env })
+  process.stderr.write(isToRun ? 'Installing dependencies ...\n' : 'Installing dependencies and tools ...\n')
+  const which = isToRun ? ['--omit=dev', '--ignore-scripts'] : ['--include=dev']
+  run('npm', ['ci', ...which, ...QUIET], { env })
 }

@@ -16,7 +16,16 @@ if (installed === undefined) setUp()
 const bundle = installed === undefined ? freshBundle() : installedMain('bundle')
 if (bundle !== undefined && !isModules) runCommand(bundle, installed === undefined ? null : cache, cache !== null)
 else if (installed !== undefined) await import(pathToFileURL(installed).href)
-else await import('../src/cli/main.ts')
+else await startSources()
+
+/** Says why the start is slow. Processes that this one starts don't say it again. */
+async function startSources() {
+  if (process.env.PACELINE_FROM_SOURCES === undefined && process.versions.deno === undefined) {
+    process.stderr.write(`Starting slowly, from the sources. To start quickly, run "npm run setup" in ${root}\n`)
+  }
+  process.env.PACELINE_FROM_SOURCES = '1'
+  await import('../src/cli/main.ts')
+}
 
 /**
  * Caches compiled sources, if this Node can: that saves half the CPU time of a start, and of starting a thread. Has no effect
@@ -41,7 +50,7 @@ function setUp() {
     import.meta.resolve('libp2p')
   } catch {
     // Standard output is for the command itself.
-    const { status, signal } = spawnSync(process.execPath, [path.join(root, 'scripts', 'setup.cjs')], {
+    const { status, signal } = spawnSync(process.execPath, [path.join(root, 'scripts', 'setup.cjs'), '--to-run'], {
       stdio: ['ignore', 2, 2],
     })
     if (status !== 0) process.exit(signal === null ? 2 : 130)

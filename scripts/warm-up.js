@@ -10,13 +10,21 @@ import { findNode, root } from './runtime.cjs'
 const TIMEOUT_MS = 60_000
 const PLAN = 'target: null://warm-up/\nduration: 1s\nworkload: [{ op: put, path: x, size: 4KiB }]\n'
 
-/** Makes the bundle of a checkout and its compiled code. Never throws. */
-export async function speedUp() {
+/** Makes the bundle of a checkout, if it is missing. Never throws. */
+export async function bundle() {
+  if (freshBundle() !== undefined) return
+
+  process.stderr.write('Bundling the sources ...\n')
   await makeBundle().catch((error) => {
     process.stderr.write(
       `Could not make a bundle (${error.message}). Everything works without it, but starting takes longer.\n`,
     )
   })
+}
+
+/** Makes the bundle and its compiled code. Never throws. */
+export async function speedUp() {
+  await bundle()
   try {
     warmUp()
   } catch (error) {
@@ -27,8 +35,10 @@ export async function speedUp() {
 /** Does nothing without a bundle, or if compiled code is already saved. Throws if the run fails. */
 function warmUp() {
   const node = findNode()
-  const bundle = freshBundle()
-  if (node === undefined || bundle === undefined || isKept(bundle)) return
+  const main = freshBundle()
+  if (node === undefined || main === undefined || isKept(main)) return
+
+  process.stderr.write('Compiling the bundle with two small runs, so that commands start faster ...\n')
   const folder = mkdtempSync(path.join(tmpdir(), 'paceline-warm-up-'))
   try {
     const plan = path.join(folder, 'plan.yaml')

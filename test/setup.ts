@@ -13,7 +13,7 @@ afterEach(cleanUp)
 
 const [variables, folder] = [{ ...process.env }, process.cwd()]
 
-// Short suites share their processes, so each leaves everything as it has found it.
+// Short and medium suites share their processes, so each leaves everything as it has found it.
 afterAll(() => {
   vi.useRealTimers().restoreAllMocks().unstubAllGlobals().unstubAllEnvs()
   module.syncBuiltinESMExports()

@@ -4,7 +4,7 @@ import { globSync } from 'node:fs'
 import path from 'node:path'
 
 /** Each kind is a project of Vitest, and a suite has one kind. */
-export const KINDS = ['short', 'long', 'mocks', 'timed', 'compute', 'alone', 'logins'] as const
+export const KINDS = ['short', 'medium', 'long', 'mocks', 'timed', 'compute', 'alone', 'logins'] as const
 export const MARKS = [...KINDS, 'gate', 'no-addons'] as const
 
 export type Kind = (typeof KINDS)[number]
@@ -24,4 +24,4 @@ export function kindOf(file: string): Kind {
   return KINDS.find((kind) => hasMark(file, kind)) ?? (LONG_FOLDERS.test(file) ? 'long' : 'short')
 }
 
-export const isInGate = (file: string): boolean => kindOf(file) === 'short' || hasMark(file, 'gate')
+export const isInGate = (file: string): boolean => ['short', 'medium'].includes(kindOf(file)) || hasMark(file, 'gate')

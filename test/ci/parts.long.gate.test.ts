@@ -14,7 +14,7 @@ const commandsOf = (words: readonly string[], seed = 1): string[] =>
   chooseJobs(partsWith(seed), words).map(({ command }) => command)
 const filesLike = (pattern: string): string[] => globSync(pattern, { cwd: root }).sort()
 
-/** Rows such as "[long] test/e2e/kill.gate.test.ts". */
+/** Rows such as "[long] test/e2e/kill.test.ts". */
 function listed(flags: string): string[] {
   const command = `"$0" node_modules/vitest/vitest.mjs list ${flags} --filesOnly`
   return execFileSync('bash', ['-c', command, process.execPath], { cwd: root, encoding: 'utf8' }).trim().split('\n')

@@ -1,10 +1,11 @@
 /** The bundle, which makes starting faster. It is used only while it matches the sources, and behaves like them. */
 
 import { spawnSync } from 'node:child_process'
-import { appendFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { appendFile, cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, it } from 'vitest'
+import { tempFolder } from '../io/helpers.ts'
 
 interface LateLoading {
   loadLate(code: string): string
@@ -49,10 +50,43 @@ it('a bundle is made once per state of the sources, and finds their files', asyn
     expect(freshBundle(project)).toBeUndefined()
     await Promise.all([makeBundle(project), makeBundle(project)])
     expect(run(freshBundle(project) ?? '')).toContain('and more')
-    expect(await readdir(path.join(project, 'node_modules/.cache/paceline'))).toHaveLength(1)
+    const kept = await readdir(path.join(project, 'node_modules/.cache/paceline'), { withFileTypes: true })
+    expect(kept.filter((entry) => entry.isDirectory())).toHaveLength(1)
   } finally {
     await rm(project, { recursive: true, force: true })
   }
+})
+
+it('a copy of a clone has its bundle at once, which finds the files of the copy', async () => {
+  const [clone, copy] = [path.join(tempFolder(), 'clone'), path.join(tempFolder(), 'deeper/copy')]
+  await mkdir(`${clone}/src/cli`, { recursive: true })
+  await writeFile(`${clone}/src/cli/main.ts`, "console.log(new URL('./word.txt', import.meta.url).pathname)\n")
+  await makeBundle(clone)
+  expect(freshBundle(clone)).toBeDefined()
+
+  // The files get new dates.
+  await cp(clone, copy, { recursive: true, verbatimSymlinks: true })
+  await rm(clone, { recursive: true })
+  expect(run(freshBundle(copy) ?? 'no bundle')).toBe(`${copy}/src/cli/word.txt\n`)
+})
+
+it('a start from the sources says so once, with the command that makes it quick again', async () => {
+  const clone = tempFolder()
+  for (const part of ['bin', 'scripts', 'package.json'])
+    await cp(`${root}/${part}`, `${clone}/${part}`, { recursive: true })
+  await mkdir(`${clone}/node_modules`)
+  await symlink(`${root}/node_modules/libp2p`, `${clone}/node_modules/libp2p`)
+  await mkdir(`${clone}/src/cli`, { recursive: true })
+  const startsItself = `import { spawnSync } from 'node:child_process'
+    if (process.argv[2] === 'run') spawnSync(process.execPath, [process.argv[1], 'node'], { stdio: 'inherit' })
+    console.log(process.argv[2])`
+  await writeFile(`${clone}/src/cli/main.ts`, startsItself)
+
+  const env = { ...process.env, PACELINE_FROM_SOURCES: undefined }
+  expect(spawnSync(process.execPath, [`${clone}/bin/paceline.js`, 'run'], { env, encoding: 'utf8' })).toMatchObject({
+    stdout: 'node\nrun\n',
+    stderr: `Starting slowly, from the sources. To start quickly, run "npm run setup" in ${clone}\n`,
+  })
 })
 
 it('a bundle uses code compiled by an earlier process, and ignores it if it does not fit', async () => {

@@ -61,7 +61,7 @@ it("the README's three nodes finish their plan without the one that is killed", 
 
 it('npm start includes the setup', () => {
   const { scripts } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
-  expect(scripts.start.split(' && ')[0]).toBe(scripts.setup)
+  expect(scripts.start.split(' && ')[0]).toBe(`${scripts.setup} --to-run`)
 })
 
 it.each([

@@ -15,7 +15,7 @@ export interface Explanation {
 }
 
 const WORDS = 'report/finding/words.ts'
-/** Not a suite itself: findings.test.ts runs each of its families. */
+/** Not a suite itself: findings.medium.test.ts runs each of its families. */
 const GENERATED = 'explanations/planted.ts'
 
 export const CATALOGUE: readonly Explanation[] = [
@@ -29,13 +29,13 @@ export const CATALOGUE: readonly Explanation[] = [
   {
     sentence: [WORDS, 'so that no operation queues'],
     planted: ['explanations/fixed-rates.long', 'gets that queue behind a slow one'],
-    lookAlike: ['explanations/figures', 'only gives its figures beside'],
+    lookAlike: ['explanations/figures.medium', 'only gives its figures beside'],
     taken: [['explanations/fixed-rates.long', 'gets that queue behind a slow one']],
   },
   {
     sentence: [WORDS, "If that doesn't help, lower"],
     planted: ['explanations/fixed-rates.long', 'is reached with more lanes, if they were too few'],
-    lookAlike: ['explanations/figures', 'only gives its figures beside'],
+    lookAlike: ['explanations/figures.medium', 'only gives its figures beside'],
     taken: [
       ['explanations/fixed-rates.long', 'is reached with more lanes, if they were too few'],
       ['explanations/fixed-rates.long', 'reaches a lower one'],
@@ -144,8 +144,8 @@ export const CATALOGUE: readonly Explanation[] = [
   },
   {
     sentence: ['work/kinds/fio/data.ts', 'fio was the limit'],
-    planted: ['explanations/figures', 'a busy thread of fio'],
-    lookAlike: ['explanations/figures', 'a busy thread of fio'],
+    planted: ['explanations/figures.medium', 'a busy thread of fio'],
+    lookAlike: ['explanations/figures.medium', 'a busy thread of fio'],
   },
   {
     sentence: ['work/results/causes.ts', 'held up other lanes'],
@@ -154,8 +154,8 @@ export const CATALOGUE: readonly Explanation[] = [
   },
   {
     sentence: ['work/results/causes.ts', 'Some lanes were starved'],
-    planted: ['explanations/figures', 'a lane with few operations is starved'],
-    lookAlike: ['explanations/figures', 'a lane with few operations is starved'],
+    planted: ['explanations/figures.medium', 'a lane with few operations is starved'],
+    lookAlike: ['explanations/figures.medium', 'a lane with few operations is starved'],
   },
   {
     sentence: ['work/results/causes.ts', 'Client CPU was saturated; the storage'],
@@ -164,8 +164,8 @@ export const CATALOGUE: readonly Explanation[] = [
   },
   {
     sentence: ['work/results/causes.ts', 'mostly the page cache was measured'],
-    planted: ['explanations/figures', 'saturated CPUs are put down to the page cache'],
-    lookAlike: ['explanations/figures', 'saturated CPUs are put down to the page cache'],
+    planted: ['explanations/figures.medium', 'saturated CPUs are put down to the page cache'],
+    lookAlike: ['explanations/figures.medium', 'saturated CPUs are put down to the page cache'],
   },
   {
     sentence: ['work/results/causes.ts', 'A CPU quota held the client back'],
@@ -202,8 +202,8 @@ export const CATALOGUE: readonly Explanation[] = [
   },
   {
     sentence: ['criteria/causes/client.ts', "The client's lanes spent only"],
-    planted: ['explanations/figures', 'idle lanes are told as a limit of the client'],
-    lookAlike: ['explanations/figures', 'idle lanes are told as a limit of the client'],
+    planted: ['explanations/figures.medium', 'idle lanes are told as a limit of the client'],
+    lookAlike: ['explanations/figures.medium', 'idle lanes are told as a limit of the client'],
   },
   {
     sentence: ['criteria/causes/client.ts', 'A thread of the client was busy', 'so the storage may be faster'],
@@ -238,97 +238,97 @@ export const CATALOGUE: readonly Explanation[] = [
   // Diagnoses
   {
     sentence: ['results/diagnosis/sentences.ts', 'is limited by its CPU quota'],
-    planted: ['explanations/figures', 'is limited by its CPU quota'],
-    lookAlike: ['explanations/figures', 'is limited by its CPU quota'],
+    planted: ['explanations/figures.medium', 'is limited by its CPU quota'],
+    lookAlike: ['explanations/figures.medium', 'is limited by its CPU quota'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'is short of CPU time'],
-    planted: ['explanations/figures', 'is short of CPU time'],
-    lookAlike: ['explanations/figures', 'is short of CPU time'],
+    planted: ['explanations/figures.medium', 'is short of CPU time'],
+    lookAlike: ['explanations/figures.medium', 'is short of CPU time'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'is full with'],
-    planted: ['explanations/figures', 'is full with'],
-    lookAlike: ['explanations/figures', 'is full with'],
+    planted: ['explanations/figures.medium', 'is full with'],
+    lookAlike: ['explanations/figures.medium', 'is full with'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'Check its cable'],
-    planted: ['explanations/figures', 'Check its cable'],
-    lookAlike: ['explanations/figures', 'Check its cable'],
+    planted: ['explanations/figures.medium', 'Check its cable'],
+    lookAlike: ['explanations/figures.medium', 'Check its cable'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'although it has CPU time to spare'],
-    planted: ['explanations/figures', 'although it has CPU time to spare'],
-    lookAlike: ['explanations/figures', 'although it has CPU time to spare'],
+    planted: ['explanations/figures.medium', 'although it has CPU time to spare'],
+    lookAlike: ['explanations/figures.medium', 'although it has CPU time to spare'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'times as slow as the other endpoints'],
-    planted: ['explanations/figures', 'times as slow as the other endpoints'],
-    lookAlike: ['explanations/figures', 'times as slow as the other endpoints'],
+    planted: ['explanations/figures.medium', 'times as slow as the other endpoints'],
+    lookAlike: ['explanations/figures.medium', 'times as slow as the other endpoints'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'its other endpoints are fine'],
-    planted: ['explanations/figures', 'its other endpoints are fine'],
-    lookAlike: ['explanations/figures', 'its other endpoints are fine'],
+    planted: ['explanations/figures.medium', 'its other endpoints are fine'],
+    lookAlike: ['explanations/figures.medium', 'its other endpoints are fine'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'or a network that all hosts share, ends there'],
-    planted: ['explanations/figures', 'or a network that all hosts share, ends there'],
-    lookAlike: ['explanations/figures', 'or a network that all hosts share, ends there'],
+    planted: ['explanations/figures.medium', 'or a network that all hosts share, ends there'],
+    lookAlike: ['explanations/figures.medium', 'or a network that all hosts share, ends there'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'The storage ends there'],
-    planted: ['explanations/figures', 'The storage ends there'],
-    lookAlike: ['explanations/figures', 'The storage ends there'],
+    planted: ['explanations/figures.medium', 'The storage ends there'],
+    lookAlike: ['explanations/figures.medium', 'The storage ends there'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'may have been short of CPU time'],
-    planted: ['explanations/figures', 'may have been short of CPU time'],
-    lookAlike: ['explanations/figures', 'may have been short of CPU time'],
+    planted: ['explanations/figures.medium', 'may have been short of CPU time'],
+    lookAlike: ['explanations/figures.medium', 'may have been short of CPU time'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'Add hosts or raise --concurrency'],
-    planted: ['explanations/figures', 'Add hosts or raise --concurrency'],
-    lookAlike: ['explanations/figures', 'Add hosts or raise --concurrency'],
+    planted: ['explanations/figures.medium', 'Add hosts or raise --concurrency'],
+    lookAlike: ['explanations/figures.medium', 'Add hosts or raise --concurrency'],
     taken: [['explanations/peaks.long', 'whose rates add up gets more']],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'may be close to its limit'],
-    planted: ['explanations/figures', 'may be close to its limit'],
-    lookAlike: ['explanations/figures', 'may be close to its limit'],
+    planted: ['explanations/figures.medium', 'may be close to its limit'],
+    lookAlike: ['explanations/figures.medium', 'may be close to its limit'],
     taken: [['explanations/peaks.long', 'that is unsure finds the limit']],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'with three or more --hosts'],
-    planted: ['explanations/figures', 'with three or more --hosts'],
-    lookAlike: ['explanations/figures', 'with three or more --hosts'],
+    planted: ['explanations/figures.medium', 'with three or more --hosts'],
+    lookAlike: ['explanations/figures.medium', 'with three or more --hosts'],
     taken: [['explanations/peaks.long', 'that is unsure finds the limit']],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'with three or more hosts'],
-    planted: ['explanations/figures', 'with three or more hosts'],
-    lookAlike: ['explanations/figures', 'with three or more hosts'],
+    planted: ['explanations/figures.medium', 'with three or more hosts'],
+    lookAlike: ['explanations/figures.medium', 'with three or more hosts'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'with a third host'],
-    planted: ['explanations/figures', 'with a third host'],
-    lookAlike: ['explanations/figures', 'with a third host'],
+    planted: ['explanations/figures.medium', 'with a third host'],
+    lookAlike: ['explanations/figures.medium', 'with a third host'],
     taken: [['hosts/diagnose.alone', 'the advised third host can']],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'with one agent on each host'],
-    planted: ['explanations/figures', 'with one agent on each host'],
-    lookAlike: ['explanations/figures', 'with one agent on each host'],
+    planted: ['explanations/figures.medium', 'with one agent on each host'],
+    lookAlike: ['explanations/figures.medium', 'with one agent on each host'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'more of the faster hosts'],
-    planted: ['explanations/figures', 'more of the faster hosts'],
-    lookAlike: ['explanations/figures', 'more of the faster hosts'],
+    planted: ['explanations/figures.medium', 'more of the faster hosts'],
+    lookAlike: ['explanations/figures.medium', 'more of the faster hosts'],
   },
   {
     sentence: ['results/diagnosis/sentences.ts', 'these and a few healthy hosts'],
-    planted: ['explanations/figures', 'these and a few healthy hosts'],
-    lookAlike: ['explanations/figures', 'these and a few healthy hosts'],
+    planted: ['explanations/figures.medium', 'these and a few healthy hosts'],
+    lookAlike: ['explanations/figures.medium', 'these and a few healthy hosts'],
   },
 
   // Jobs

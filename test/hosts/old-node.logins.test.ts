@@ -11,7 +11,8 @@ async function followReadme(machine: Machine): Promise<void> {
   expect(demo).not.toContain('Could not')
 
   const tests = await type(machine, 'npm test -- test/work/results/histogram.test.ts')
-  expect(tests).not.toMatch(/Installing|npm warn/i)
+  expect(tests).not.toMatch(/npm warn/i)
+  expect(await type(machine, 'npm run setup')).not.toContain('Installing')
   expect(await type(machine, 'git status --porcelain')).toBe('')
   // The library is really missing.
   expect(await type(machine, '! node_modules/node/bin/node --version')).toContain('libatomic')
@@ -42,7 +43,8 @@ describe.skipIf(whyNoSsh() !== null || !hasMicromamba)('a fresh clone', { timeou
     const outputs = await Promise.all([type(machine, 'npm run setup'), type(machine, 'node scripts/setup.cjs')])
     expect(outputs.filter((text) => text.includes('Installing dependencies'))).toHaveLength(1)
 
-    expect(await type(machine, 'touch package-lock.json && npm run setup')).toContain('Installing dependencies')
+    const outdate = `sed -i 's/"version": "/&0/' node_modules/.package-lock.json`
+    expect(await type(machine, `${outdate} && npm run setup`)).toContain('Installing dependencies')
     await followReadme(machine)
   })
 })

@@ -1,4 +1,4 @@
-/** A measurement knows its load. studies.compute.gate.test.ts compares loops with lists. */
+/** A measurement knows its load. studies.compute.test.ts compares loops with lists. */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

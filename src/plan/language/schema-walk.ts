@@ -5,39 +5,41 @@ import { z } from 'zod'
 type Schema = z.core.$ZodType
 export type Path = readonly PropertyKey[]
 
+/** Computes its answer once for each schema. A check asks for the same few schemas thousands of times. */
+function cached<T>(compute: (schema: Schema) => T): (schema: Schema) => T {
+  const known = new WeakMap<Schema, T>()
+  return (schema) => known.getOrInsertComputed(schema, compute)
+}
+
 /** A schema with its wrappers (optional, default, transformation), outermost first. */
-function layers(schema: Schema): Schema[] {
+const layers = cached((schema): readonly Schema[] => {
   if (schema instanceof z.ZodOptional || schema instanceof z.ZodPrefault) {
     return [schema, ...layers(schema._zod.def.innerType)]
   }
   return schema instanceof z.ZodPipe ? [schema, ...layers(schema._zod.def.in)] : [schema]
-}
+})
 
 function bare(schema: Schema): Schema {
   return layers(schema).at(-1) ?? schema
 }
 
 /** The metadata of all layers. */
-function metaOf(schema: Schema): z.core.GlobalMeta {
-  return Object.assign(
-    {},
-    ...layers(schema)
-      .toReversed()
-      .map((layer) => z.globalRegistry.get(layer)),
-  )
-}
+const metaOf = cached((schema): Readonly<z.core.GlobalMeta> => {
+  const innermostFirst = layers(schema).toReversed()
+  return Object.assign({}, ...innermostFirst.map((layer) => z.globalRegistry.get(layer)))
+})
 
 /** The kind of quantity that a schema takes, also as one alternative of several. */
-function quantityOf(schema: Schema): unknown {
+const quantityOf = cached((schema): unknown => {
   const inner = bare(schema)
   const options = inner instanceof z.ZodUnion ? inner._zod.def.options : []
   return metaOf(schema).kind ?? options.map(quantityOf).find((kind) => kind !== undefined)
-}
+})
 
-function alternatives(schema: Schema): readonly Schema[] {
+const alternatives = cached((schema): readonly Schema[] => {
   const inner = bare(schema)
   return inner instanceof z.ZodUnion ? inner._zod.def.options.flatMap(alternatives) : [inner]
-}
+})
 
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)

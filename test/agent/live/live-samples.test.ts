@@ -5,6 +5,7 @@ import { doneShare, newPlanView, timeShare, totalsOf, withProgress } from '../..
 import { StageSamples } from '../../../src/agent/live/live-samples.ts'
 import { ProgressReports } from '../../../src/agent/progress-reports.ts'
 import { sum } from '../../../src/shared/numbers.ts'
+import type { PerfSample } from '../../../src/work/results/rows.ts'
 import { sampleInLine } from '../../../src/work/results/sample-cells.ts'
 import type { StageProgress } from '../../../src/work/types.ts'
 import { History } from '../../results/histories.ts'
@@ -12,9 +13,12 @@ import { sampleOf } from '../../results/operations.ts'
 
 const OPS = 5000
 
+/** By their latency. Making one takes much longer than adding it. */
+const singleOperations = new Map<number, PerfSample>()
+
 /** A report with a row of its last second, in which each operation took `ns`. */
 function progress(seconds: number, ops: number, ns = 1e6, opsInRow = OPS): StageProgress {
-  const one = sampleOf(seconds, [ns])
+  const one = { ...singleOperations.getOrInsertComputed(ns, () => sampleOf(0, [ns])), second: seconds }
   const get = { ...one.get, ops: opsInRow, bytes: opsInRow * 4096 }
   const histogram = one.histogram && { ...one.histogram, counts: [opsInRow] }
   const row = { ...one, ...get, get, histogram, from: Math.max(0, seconds - 1) }

@@ -57,7 +57,7 @@ export const UNUSED_KEYS: readonly UnusedKeys[] = [
     keys: { execute: 'files_per_job', hybrid: 'files_per_job' },
   },
   {
-    reason: 'They are about the data of earlier runs. test/e2e/load-data.gate.test.ts has them.',
+    reason: 'They are about the data of earlier runs. test/e2e/load-data.test.ts has them.',
     keys: {
       plan: 'only_own_files',
       prepare: 'keep',

@@ -1,4 +1,4 @@
-/** The user's own key: where it is kept, and which folders and files it doesn't trust. test/hosts/two-users.logins.gate.test.ts has real users. */
+/** The user's own key: where it is kept, and which folders and files it doesn't trust. test/hosts/two-users.logins.test.ts has real users. */
 
 import {
   chmodSync,

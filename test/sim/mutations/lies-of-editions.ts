@@ -2,7 +2,7 @@
 
 import { edit, type Mutation } from '../mutation.ts'
 
-const file = 'editions.compute.gate.test.ts'
+const file = 'editions.compute.test.ts'
 
 export const liesOfEditions: readonly Mutation[] = [
   {

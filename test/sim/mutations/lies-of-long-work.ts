@@ -2,7 +2,7 @@
 
 import { edit, type Mutation } from '../mutation.ts'
 
-const file = 'long-work.test.ts'
+const file = 'long-work.medium.test.ts'
 
 export const liesOfLongWork: readonly Mutation[] = [
   {

@@ -2,7 +2,7 @@
 
 import { edit, type Mutation } from '../mutation.ts'
 
-const file = 'returns.test.ts'
+const file = 'returns.medium.test.ts'
 
 /** The members with a name if its holder stays beside the new process. */
 const BOTH =

@@ -2,7 +2,7 @@
 
 import { edit, type Mutation } from '../mutation.ts'
 
-const file = 'silence.compute.gate.test.ts'
+const file = 'silence.compute.test.ts'
 const SILENCE = 'leadership/silence.ts'
 
 export const liesOfSilence: readonly Mutation[] = [

@@ -12,6 +12,7 @@ import { PacelineError } from '../../../shared/errors.ts'
 import { describeFailure } from '../../../shared/system/failure.ts'
 import { HostError } from '../../../shared/system/host-error.ts'
 import { ownVersion } from '../../../shared/system/version.ts'
+import { say } from '../../terminal/say.ts'
 import type { Home } from './home.ts'
 import { type Host, whyFailed } from './host.ts'
 import type { HostFacts } from './survey.ts'
@@ -77,7 +78,11 @@ async function builtFor(platform: string): Promise<string> {
   // The Node in the PATH may be too old.
   const [node, ...before] = process.versions.deno === undefined ? [process.execPath] : ['node', script('with-node.js')]
   try {
-    const { stdout } = await run(node, [...before, script('executable.js'), '--if-changed', '--where', platform])
+    const build = run(node, [...before, script('executable.js'), '--if-changed', '--where', platform])
+    build.child.stdout?.once('data', (text: string) => {
+      if (text.startsWith('Building')) say(`Building the program for ${platform}. Later runs use it again.`)
+    })
+    const { stdout } = await build
     return path.join(stdout.trimEnd().split('\n').at(-1) ?? '', `paceline-${platform}`)
   } catch (error) {
     // The first line only repeats the command.

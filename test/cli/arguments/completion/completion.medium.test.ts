@@ -73,8 +73,8 @@ describe.skipIf(!has('bash'))('bash', () => {
     expect(inBash('run', '--set', 'ta')).toEqual(['tags', 'target'])
     expect(inBash('check', '--set', 'ta')).toEqual(['tags'])
     expect(inBash('completion', 'z')).toEqual(['zsh'])
-    expect(inBash('run', 'completion')).toEqual(['completion.test.ts'])
-    expect(inBash('submit', '--secret-file', 'completion')).toEqual(['completion.test.ts'])
+    expect(inBash('run', 'completion')).toEqual(['completion.medium.test.ts'])
+    expect(inBash('submit', '--secret-file', 'completion')).toEqual(['completion.medium.test.ts'])
     expect(inBash('run', '--out', 'completion')).toEqual([])
     expect(inBash('node', '--name', '')).toEqual([])
     expect(inBash('status', 'x')).toEqual([])
@@ -102,7 +102,7 @@ describe.skipIf(!has('fish'))('fish', () => {
     }
     expect(inFish('node', '--log', "''")).toEqual(['json', 'pretty'])
     expect(inFish('check', '--set', 'encr')).toEqual(['encryption='])
-    expect(inFish('run', 'completion.t')).toEqual(['completion.test.ts'])
+    expect(inFish('run', 'completion.m')).toEqual(['completion.medium.test.ts'])
   })
 })
 
