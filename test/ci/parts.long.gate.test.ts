@@ -65,6 +65,18 @@ describe('suites', () => {
     expect(mocking).toEqual(allSuites().filter((file) => kindOf(file) === 'mocks'))
   })
 
+  it('exist wherever a comment or a page names them', () => {
+    const suites = allSuites()
+    const exists = (name: string) => suites.some((file) => `/${file}`.endsWith(`/${name}`))
+    const texts = filesLike('{*.md,{src,test,bench,docs,scripts,.ci}/**/*.{md,ts}}')
+    const missing = texts
+      .filter((file) => !/^test\/(ci\/|planted-bugs)/.test(file))
+      .flatMap((file) =>
+        (read(file).match(/(?<![\w.*/{}-])\w[\w./-]*\.test\.ts/g) ?? []).map((name) => ({ file, name })),
+      )
+    expect(missing.filter(({ name }) => !exists(name))).toEqual([])
+  })
+
   it('run their slow variants in `all`', () => {
     const slow = commandsOf(['all']).find((command) => command.includes('--tags-filter soak'))
     expect(slow).toContain('test/e2e/release.test.ts')

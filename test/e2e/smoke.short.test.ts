@@ -1,8 +1,9 @@
 /** All parts work together: three agents run a plan, and go on without their leader. */
 
 import { spawnSync } from 'node:child_process'
-import { readdirSync, writeFileSync } from 'node:fs'
+import { globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import type { RunSummary } from '../../src/results/mod.ts'
 import { tempFolder } from '../io/helpers.ts'
 import { runtimeCommand } from './cluster.ts'
 
@@ -22,12 +23,13 @@ it('a plan completes although its leader is killed at a barrier, and leaves no d
   writeFileSync(`${folder}/plan.yaml`, `target: file://${target}/${PLAN}`)
 
   const [program = '', ...before] = runtimeCommand({})
-  const words = ['run', 'plan.yaml', '--agents', '3', '--kill', 'leader@read', '--json']
-  const { status, stdout, stderr } = spawnSync(program, [...before, ...words], { cwd: folder, encoding: 'utf8' })
+  const words = ['run', 'plan.yaml', '--agents', '3', '--kill', 'leader@read']
+  const { status, stderr } = spawnSync(program, [...before, ...words], { cwd: folder, encoding: 'utf8' })
 
   expect(status, stderr).toBe(0)
-  const { stages, ...summary } = JSON.parse(stdout)
+  const [file] = globSync(`${folder}/results/*/summary.json`)
+  const summary: RunSummary = JSON.parse(readFileSync(file ?? 'no summary', 'utf8'))
   expect(summary.status).toBe('completed')
-  expect(stages.map((stage: { counted: string[] }) => stage.counted.length)).toEqual([3, 3, 2])
+  expect(summary.stages.map(({ counted }) => counted.length)).toEqual([3, 3, 2])
   expect(readdirSync(target, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())).toEqual([])
 })
