@@ -1,40 +1,81 @@
-/** S3 servers on loopback. Each agent has a port of its own, so the log knows who has asked, except through a gateway. */
+/** A bucket for each place. Each agent has a port of its own, so the log knows who has asked, except through a gateway. */
 
 import { EventEmitter, once } from 'node:events'
-import { createServer, type Server } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type Answer, DENIED, failure } from '../../bucket/answers.ts'
+import { Bucket, type Serve } from '../../bucket/bucket.ts'
+import { addressIn, type BucketRequest } from '../../bucket/request.ts'
+import type { Served } from '../../bucket/service.ts'
 import { agentsOf, type Case, GATEWAYS, placesOf } from '../case.ts'
 import { isBookkeeping } from '../names.ts'
 import type { Span } from '../oracle/evidence.ts'
-import { keyOf, MemoryStorage, objectsBefore } from '../storage.ts'
-import { type Origin, S3 } from './s3.ts'
-import { damaged, type Site } from './site.ts'
+import { keyOf, MemoryStorage, objectsBefore, type Request } from '../storage.ts'
+import { damaged, type Site, type Trouble } from './site.ts'
 
+const FOLDER = 'bench/'
 const REQUESTS_UNDER_WAY = 10
 /** Each answer waits this long. Otherwise the server would never have two requests at once. */
 const ANSWER_MS = 1
+/** Paceline has its own time limits for lock files and probes, so only those wait long. Otherwise a plan would take an hour. */
+const SLOW_MS = { bookkeeping: 1200, other: 20 }
+const FAILING_EVERY = 7
+const UNLISTED_EVERY = 4
+const DAY_MS = 86_400_000
+
+/** What the port of a request says about it. */
+type Origin = Pick<Request, 'place' | 'agent'>
 
 export async function startBucketSite(given: Case): Promise<Site> {
   const storage = new MemoryStorage(objectsBefore(given))
-  const s3 = new S3(storage)
+  const troubles = new Troubles()
   const events = new EventEmitter()
-
   const spans: Span[] = []
-  const servers = new Map<string, Server>()
-  for (const [name, origin] of originsOf(given)) {
-    const server = await serve(s3, origin)
-    server.on('request', ({ url = '' }, response) => {
-      events.emit('request')
-      if (!isForObject(url)) return
+  const underWay = new WeakMap<Socket, Omit<Span, 'until'>>()
+  const origins = new Map<number | undefined, Origin>()
+  const buckets = new Map<string, Bucket>()
 
-      const span = { iteration: storage.iteration, agent: origin.agent, from: performance.now() }
-      response.on('answered', () => spans.push({ ...span, until: performance.now() }))
-    })
-    servers.set(name, server)
+  function newBucket(place: string): Bucket {
+    const bucket = new Bucket()
+    bucket.folder = FOLDER
+    for (const { name, size } of storage.list(place, '')) bucket.add(name, size)
+
+    bucket.isListed = (key) => !troubles.unlisted.has(keyOf({ place, name: key }))
+    bucket.intercept = ({ url = '', socket }) => {
+      const span = {
+        iteration: storage.iteration,
+        agent: origins.get(socket.localPort)?.agent,
+        from: performance.now(),
+      }
+      events.emit('request')
+      if (isForObject(url)) underWay.set(socket, span)
+      return false
+    }
+    bucket.faultOf = async (request, serve) => {
+      const { op, key, socket } = request
+      if ((op === 'put' || op === 'copy') && !bucket.objects.has(key)) troubles.noteNew(keyOf({ place, name: key }))
+      const answer = await troubles.answer(request, serve)
+
+      const span = underWay.get(socket)
+      underWay.delete(socket)
+      if (span !== undefined) spans.push({ ...span, until: performance.now() })
+      return answer
+    }
+    bucket.onServed = (served, request) => {
+      const logged = loggedAs(served, request)
+      const agent = origins.get(request.socket.localPort)?.agent
+      if (logged !== null) storage.perform({ ...logged, place, agent, tenant: served.accessKey || undefined })
+    }
+    return bucket
   }
-  const hosts = new Map(
-    [...servers].map(([name, server]) => [name, `127.0.0.1:${(server.address() as AddressInfo).port}`]),
-  )
+
+  const bucketAt = (place: string): Bucket => buckets.getOrInsertComputed(place, newBucket)
+  const hosts = new Map<string, string>()
+  for (const [name, origin] of originsOf(given)) {
+    const { host, port } = new URL(await bucketAt(origin.place).listen())
+    hosts.set(name, host)
+    origins.set(Number(port), origin)
+  }
 
   return {
     localize: (yaml) => GATEWAYS.reduce((text, gateway) => text.replaceAll(gateway, `${hosts.get(gateway)}`), yaml),
@@ -49,21 +90,88 @@ export async function startBucketSite(given: Case): Promise<Site> {
     readLog: () => storage.log,
     readSpans: () => spans,
     damage(object, fault) {
-      if (fault === 'lose') return void storage.objects.delete(keyOf(object))
+      const bucket = bucketAt(object.place)
+      if (fault === 'lose') {
+        bucket.lose(object.name)
+        return void storage.objects.delete(keyOf(object))
+      }
 
-      const contents = damaged(s3.contentsOf(object), fault)
-      s3.setContents(object, contents)
+      const key = FOLDER + object.name
+      const contents = damaged(bucket.objects.get(key) ?? Buffer.alloc(object.size), fault)
+      bucket.store(key, contents)
       storage.objects.set(keyOf(object), { ...object, size: contents.length })
     },
     makeTrouble(trouble) {
-      s3.trouble = trouble
+      troubles.now = trouble
     },
     async close() {
-      for (const server of servers.values()) {
-        server.close().closeAllConnections()
-        await once(server, 'close')
-      }
+      for (const bucket of buckets.values()) bucket.close()
     },
+  }
+}
+
+/** Null for what the oracle's log leaves out. */
+function loggedAs({ op, name, size }: Served, { headers, query }: BucketRequest): Omit<Request, 'place'> | null {
+  switch (op) {
+    case 'get':
+    case 'stat':
+      // A get in ranges is one operation, so the log only has its first range.
+      return 'if-match' in headers ? null : { op, name }
+    case 'put':
+      return { op, name, size }
+    case 'tag':
+    case 'delete':
+      return { op, name }
+    case 'copy':
+      return { op, name: addressIn(`${headers['x-amz-copy-source']}`, 's3').key.slice(FOLDER.length), copyName: name }
+    case 'list':
+    case 'versions':
+      return { op, name: `${query.get('prefix')?.slice(FOLDER.length) ?? ''}*` }
+    default:
+      return null
+  }
+}
+
+/** What all buckets of a site do wrong, without losing anything. */
+class Troubles {
+  now: Trouble | null = null
+  /** The objects that no listing shows yet. Swift takes minutes for that, which is longer than a run. */
+  readonly unlisted = new Set<string>()
+  #created = 0
+  #requests = 0
+
+  noteNew(object: string): void {
+    if (this.now !== 'lagging listings') return
+
+    if (++this.#created % UNLISTED_EVERY === 0) this.unlisted.add(object)
+    else this.unlisted.delete(object)
+  }
+
+  async answer(request: BucketRequest, serve: Serve): Promise<Answer> {
+    const trouble = this.now
+    const answer = await this.#serveOrFail(request, serve)
+    const slowMs = isBookkeeping(request.url) ? SLOW_MS.bookkeeping : SLOW_MS.other
+    await sleep(trouble === 'slow answers' ? slowMs : ANSWER_MS)
+    if (trouble === '500 for missing keys' && answer.status === 404) return failure(500, 'InternalError')
+
+    const headers = { ...answer.headers }
+    // A plan may overwrite an object between two ranges of a get, which is no error here.
+    if ('range' in request.headers) headers.etag = '"1"'
+    if (trouble === 'lifecycle rule') {
+      headers['x-amz-expiration'] = `expiry-date="${new Date(Date.now() + DAY_MS).toUTCString()}", rule-id="all"`
+    }
+    return { ...answer, headers }
+  }
+
+  async #serveOrFail({ op, url }: BucketRequest, serve: Serve): Promise<Answer> {
+    const isForData = /\/(obj_|prepared-)[^?]*$/.test(url) || op === 'batch'
+    if (!isForData) return await serve()
+    if (this.now === 'write only' && (op === 'get' || op === 'stat')) return DENIED
+    if (this.now !== 'errors' || ++this.#requests % FAILING_EVERY !== 0) return await serve()
+
+    // Every second failure comes after the work was done. Clients don't repeat such a request.
+    if (this.#requests % (2 * FAILING_EVERY) === 0) await serve()
+    return url.includes('prepared-') ? failure(500, 'InternalError') : failure(400, 'InvalidRequest')
   }
 }
 
@@ -80,20 +188,4 @@ function originsOf(given: Case): Map<string, Origin> {
   const places = placesOf(given.site, 'agent-1')
   for (const [at, gateway] of GATEWAYS.entries()) origins.set(gateway, { place: places[at % places.length] ?? '' })
   return origins
-}
-
-async function serve(s3: S3, origin: Origin): Promise<Server> {
-  const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => {
-    const chunks: Buffer[] = []
-    request.on('data', (chunk) => chunks.push(chunk))
-    request.on('end', () => {
-      const { status, body = '', headers, delayMs = ANSWER_MS } = s3.answer(request, Buffer.concat(chunks), origin)
-      setTimeout(() => {
-        response.emit('answered')
-        response.writeHead(status, { etag: '"1"', 'content-length': body.length, ...headers }).end(body)
-      }, delayMs)
-    })
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  return server
 }
