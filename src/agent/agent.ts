@@ -42,6 +42,7 @@ import { AgentRuntime } from './agent-runtime.ts'
 import type { Wires } from './channel-end.ts'
 import { completeResults } from './complete-results.ts'
 import { type Closing, LEFT_FOLDERS_MAX } from './control/client-protocol.ts'
+import { RELEASING_MS } from './control/members-written.ts'
 import { observationOf } from './control/observations.ts'
 import { EditionExchange } from './editions/edition-exchange.ts'
 import { notePredecessors, watchFolder } from './editions/folder-heirs.ts'
@@ -51,8 +52,6 @@ import type { BeforeReady, Observer } from './observer.ts'
 import { OwnKills } from './own-kills.ts'
 import { OwnStages } from './own-stages.ts'
 
-/** How often a client hears that the agent is still removing its lock files, ms. */
-const RELEASING_MS = 1000
 /** An agent whose lock files stay waits this long for a client to ask, ms. */
 const ASKED_MS = 10_000
 

@@ -213,7 +213,7 @@ export interface Mesh {
   /** Role agent: called for each client stream. */
   onClient(handler: (channel: ClientChannel) => void): void
   /**
-   * Role client: opens a request to one peer; `addrs` tells where it is if this mesh hasn't met it. Throws MeshError with code
+   * Opens a client's request to one peer; `addrs` tells where it is if this mesh hasn't met it. Throws MeshError with code
    * `MESH_CHANNEL` if it can't be reached.
    */
   openClient(peerId: string, signal: AbortSignal, addrs?: readonly string[]): Promise<ClientChannel>

@@ -54,6 +54,12 @@ const requestSchema = z.discriminatedUnion('type', [
   }),
   /** The peer closes the stream when the submission's plan has ended there. Before, it answers `written` if its own results are. */
   z.object({ type: z.literal('written'), submission: z.string().max(128) }),
+  /** The node asks these peers for `written`, because the client has no route to them. It answers `releasing`, and then `left`. */
+  z.object({
+    type: z.literal('left_by'),
+    submission: z.string().max(128),
+    peers: z.array(name).max(barrierLimits.membersMax),
+  }),
   /** The launcher of this agent's process has seen it end. `msAgo`: when it exited, if that is known. */
   z.object({ type: z.literal('ended'), peer: name, msAgo: z.number().nonnegative().optional() }),
   /** On a separate stream, or on the stream that submitted or follows the plan. With a plan's `submission` or `uid`, it concerns no other plan. */
@@ -192,6 +198,8 @@ const pathTrial: z.ZodType<PathTrial> = z.union([
 /** An agent names the lock files that stay in at most this many folders. */
 export const LEFT_FOLDERS_MAX = 20
 
+const leftFiles = z.object({ folder: z.string(), names: z.array(z.string()).readonly(), reason: z.string() })
+
 /** The answers to `written`. */
 const closing = z.discriminatedUnion('type', [
   /** The agent is still removing its lock files, and the storage answers. */
@@ -200,9 +208,7 @@ const closing = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('written'),
     isWhole: z.boolean(),
-    left: z
-      .array(z.object({ folder: z.string(), names: z.array(z.string()).readonly(), reason: z.string() }))
-      .max(LEFT_FOLDERS_MAX),
+    left: z.array(leftFiles).max(LEFT_FOLDERS_MAX),
   }),
 ])
 export type Closing = z.infer<typeof closing>
@@ -253,6 +259,7 @@ const documentSchema = z.discriminatedUnion('type', [
   /** Answer to an abort while plans are only waiting for agents: they are cancelled. */
   z.object({ type: z.literal('withdrawn') }),
   ...closing.options,
+  z.object({ type: z.literal('left'), left: z.array(leftFiles.extend({ names: z.array(z.string()), agent: name })) }),
   z.object({ type: z.literal('status'), status: peerStatus }),
   /** The node's time in Unix ms, and the leader's clock minus its own, if it knows that. */
   z.object({ type: z.literal('clock'), now: z.number().min(0).max(1e15), leaderOffsetMs: z.number().nullable() }),

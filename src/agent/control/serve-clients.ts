@@ -20,6 +20,7 @@ import {
 } from './client-protocol.ts'
 import type { KeptPlan, PlanFeed } from './feed.ts'
 import { gatheringOf } from './gathering.ts'
+import { askMembers, type MembersEnd, RELEASING_MS } from './members-written.ts'
 import { parseSubmitted } from './submitted-plan.ts'
 import type { TurnedAwayList } from './turned-away.ts'
 
@@ -108,6 +109,8 @@ async function serve(channel: ClientChannel, options: ServeOptions): Promise<voi
       return await abortOwn(channel, request, options)
     case 'written':
       return await tellClosing(channel, () => options.untilWritten(request.submission), documents.next())
+    case 'left_by':
+      return await tellLeft(channel, askMembers(options.mesh, request.submission, new Set(request.peers)))
     case 'ended':
       noteEnded(options.mesh, request.peer, request.msAgo)
       return await channel.close()
@@ -284,6 +287,12 @@ async function tellClosing(
     if (closing.type === 'written') return await sendLast(channel, closing)
     await send(channel, closing)
   }
+}
+
+/** Sends the lock files that other members have left, once all have answered. */
+async function tellLeft(channel: ClientChannel, asked: Promise<MembersEnd>): Promise<void> {
+  while ((await atMost(RELEASING_MS, asked)) === 'late') await send(channel, { type: 'releasing' })
+  await sendLast(channel, { type: 'left', left: (await asked).left })
 }
 
 async function sendLast(channel: ClientChannel, document: NodeDocument): Promise<void> {
