@@ -18,6 +18,7 @@ const PROGRAMS = {
   // A user who presses Ctrl-C at the first question.
   'ctrl-c': 'kill $PPID',
   proxy: 'ssh -W "$1:22" jump',
+  'bare-proxy': 'env -i /usr/bin/ssh -W "$1:22" jump',
 }
 
 const asking = (program: keyof typeof PROGRAMS, when = 'force'): string =>
@@ -201,6 +202,7 @@ describe.skipIf(whyNoSsh() !== null)('a second ssh sends no empty password', { t
     ['Host h1; ProxyCommand env -i /usr/bin/ssh -W %h:%p jump', DENIED],
     ['Match originalhost h1 exec "ssh jump true"; ProxyJump jump', DENIED],
     ['Match originalhost h1 exec "env -i /usr/bin/ssh jump true"; ProxyJump jump', /BatchMode=yes/],
+    ['Host h1; ProxyCommand ./bare-proxy %h', /the script .*bare-proxy.*BatchMode=yes/s],
   ] as const)('with %s', async ([config, refusal]) => {
     await using site = await siteWith(PAM, config)
     await triesOn(site, 'jump')

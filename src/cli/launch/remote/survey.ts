@@ -16,7 +16,7 @@ export interface HostFacts {
   /** The number of the user there. */
   readonly uid: string
   readonly isPortTaken: boolean
-  /** A process of this user works in the folder of a peer. */
+  /** A process of this user works in the folder of a peer, or one of another user is named like a peer. */
   readonly hasPeer: boolean
   readonly hasFio: boolean
   readonly hasGzip: boolean
@@ -48,6 +48,7 @@ echo "uid $(grep ^Uid: /proc/self/status | cut -f 3)"
 for ip in $(echo "$SSH_CONNECTION" | cut -d' ' -f3) $(hostname -I 2> /dev/null); do echo "address $ip"; done
 is_listening "$port" && echo 'taken yes'
 ls -ln /proc/[0-9]*/cwd 2> /dev/null | grep -q '/runs/.*@.*Z@' && echo 'peer yes'
+for name in $(grep -lsE 'MainThread|paceline|^node' /proc/[0-9]*/comm); do [ -e $name ] && [ ! -O $name ] && echo 'peer yes'; done
 for tool in cat chmod cut df grep head ls mkdir mv rm sleep tail touch uname wc; do command -v $tool > /dev/null || echo "lacks $tool"; done
 command -v fio > /dev/null && echo 'fio yes'
 command -v gzip > /dev/null && echo 'gzip yes'

@@ -2,7 +2,7 @@
 
 import { HostError } from '../../../shared/system/host-error.ts'
 import { type Route, sshCommand } from './route.ts'
-import { NO_HELPERS, UNSAFE_MATCH } from './unattended.ts'
+import { NO_HELPERS, UNSAFE_SSH } from './unattended.ts'
 
 /** `refused`: another try could lock the account. `dropped`: the server hung up without refusing anything. */
 type Outcome = 'refused' | 'dropped' | 'failed'
@@ -29,7 +29,7 @@ const DROPPED: Cause = {
 /** The first match counts: after any failure of a jump host, ssh also says that the server hung up. A site's banner must match none. */
 const CAUSES: readonly Cause[] = [
   { line: new RegExp(NO_HELPERS), outcome: 'failed', cure: "set TMPDIR to a folder that isn't mounted with noexec" },
-  { line: new RegExp(UNSAFE_MATCH), outcome: 'refused', cure: 'give that ssh "-o BatchMode=yes" in ~/.ssh/config' },
+  { line: new RegExp(UNSAFE_SSH), outcome: 'refused', cure: 'give that ssh "-o BatchMode=yes"' },
   {
     line: /Permission denied \(.*SSH_ASKPASS/,
     outcome: 'refused',

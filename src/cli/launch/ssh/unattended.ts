@@ -10,7 +10,7 @@ import { quoted, type Route, usesAskpass } from './route.ts'
 export const NO_HELPERS = 'no temp folder on this machine lets ssh run a script'
 
 /** What a login prints if the configuration starts an ssh that can't be made safe. */
-export const UNSAFE_MATCH = 'a Match exec starts ssh through sudo or env -i, where it could send empty passwords'
+export const UNSAFE_SSH = 'starts ssh through sudo or env -i, where it could send empty passwords'
 
 /** In the folder of the helpers: why a question of ssh got no answer. */
 export const REFUSAL_FILE = 'refusal'
@@ -50,15 +50,26 @@ echo && kill -s KILL $PPID
  * which would make a refusal look like a drop. The user's shell then runs it, unless that is the shell of a service account.
  *
  * `sudo` and `env -i` remove our variables, so their ssh gets BatchMode, unless it has a source of passwords. A `Match exec` of that kind
- * is refused instead, because each session runs it again, without this shell.
+ * is refused instead, because each session runs it again, without this shell. So is a command that names a script with such an ssh.
  */
 const PROXY_SHELL = `#!/bin/sh
 shell=$PACELINE_SHELL
-if printf %s "$2" | grep -Eq '(^|[ /;&|(])(sudo|doas|env +(-i|-|--ignore-environment)) (.*[ /])?ssh '; then
+unsafe='(^|[[:space:]/;&|(])(sudo|doas|env +(-i|-|--ignore-environment)) (.*[ /])?ssh '
+refuse() { echo "$1 ${UNSAFE_SSH}" >> "\${0%/*}/${REFUSAL_FILE}"; exit 1; }
+set -f
+for word in $(printf %s "$2" | tr '\\042\\047;&|()' ' '); do
+  case $word in '~/'*) word=$HOME\${word#?};; esac
+  [ -f "$word" ] || word=$(command -v -- "$word")
+  [ -f "$word" ] && [ "$(head -c 2 "$word" 2> /dev/null)" = '#!' ] || continue
+  code=$(grep -v '^[[:space:]]*#' "$word")
+  printf %s "$code" | grep -Eqi 'BatchMode|ASKPASS|sshpass' && continue
+  printf %s "$code" | grep -Eq "$unsafe" && refuse "the script $word"
+done
+if printf %s "$2" | grep -Eq "$unsafe"; then
   case $2 in
     *[Bb]atch[Mm]ode* | *ASKPASS* | *sshpass*) ;;
     'exec '*) set -- "$1" "$(printf %s "$2" | sed 's#\\([ /]ssh\\) #\\1 -oBatchMode=yes #')";;
-    *) echo '${UNSAFE_MATCH}' >> "\${0%/*}/${REFUSAL_FILE}"; exit 1;;
+    *) refuse 'a Match exec';;
   esac
 fi
 case $2 in 'exec '*) ;; *) SHELL=$shell exec "$shell" "$@";; esac
