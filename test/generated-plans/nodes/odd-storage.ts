@@ -4,7 +4,9 @@ import { type SteppedPlan, startPlan } from '../../io/stepped-plan.ts'
 import { agentsOf, type Case, isBucket, placesOf } from '../case.ts'
 import { isBookkeeping } from '../names.ts'
 import { type Evidence, type Finding, findingFor, type Run } from '../oracle/evidence.ts'
+import { judge } from '../oracle/judge.ts'
 import { keyOf, objectsBefore, type StoredObject } from '../storage.ts'
+import { mountVolume, ODD_VOLUMES, type OddVolume } from './odd-volumes.ts'
 import { play } from './play.ts'
 
 export const ODDITIES = [
@@ -13,6 +15,7 @@ export const ODDITIES = [
   'slow answers',
   '500 for missing keys',
   'same ID',
+  ...ODD_VOLUMES,
 ] as const
 export type Oddity = (typeof ODDITIES)[number]
 
@@ -24,9 +27,12 @@ const SAYING_MISSING = ['OBJECTS_MISSING', 'PUTS_MISSING']
 /** Nobody can compute the name of a copy, so it is enough to say that it stays. */
 const isCopy = ({ name }: StoredObject): boolean => /obj_[^/]*_of[0-9a-f]+$/.test(name)
 
+export const isVolume = (oddity: Oddity): oddity is OddVolume => ODD_VOLUMES.some((one) => one === oddity)
+
 /** Whether the case can run on such a storage. */
 export function fitsOddity(given: Case, oddity: Oddity): boolean {
   if (given.impossibleStage !== undefined) return false
+  if (isVolume(oddity)) return !isBucket(given.site)
   if (oddity !== 'same ID') return isBucket(given.site)
   return ['folder', 'bucket'].includes(given.site) && given.loss === undefined && firstPutPath(given) !== undefined
 }
@@ -34,6 +40,7 @@ export function fitsOddity(given: Case, oddity: Oddity): boolean {
 /** The run must complete, lose no data, and leave nothing without saying so. */
 export async function playOnOddStorage(given: Case, oddity: Oddity): Promise<Finding[]> {
   if (oddity === 'same ID') return await playAsSecondRun(given)
+  if (isVolume(oddity)) return await playOnVolume(given, oddity)
 
   const run = await play(given, undefined, async (_target, _endpoint, { site }) => site.makeTrouble(oddity))
   if ('problems' in run) return [{ kind: 'a possible plan was refused', detail: run.problems[0]?.message ?? '' }]
@@ -50,6 +57,13 @@ export async function playOnOddStorage(given: Case, oddity: Oddity): Promise<Fin
     ...findingFor('an object with a known name was left', left.filter((one) => !isCopy(one)).map(keyOf)),
     ...findingFor('objects were called missing', missing),
   ]
+}
+
+/** The run must be as right as on any other folder. */
+async function playOnVolume(given: Case, kind: OddVolume): Promise<Finding[]> {
+  using volume = mountVolume(kind)
+  const reserving = { ...given, plan: { ...given.plan, keep_free: volume.keepFree } }
+  return judge(reserving, await play(reserving, undefined, async () => volume.understate(), volume.folder))
 }
 
 /** Returns the objects that the run has created, and that are still there after one of its cleanups. Lock files only count at the end. */

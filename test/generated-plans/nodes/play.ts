@@ -29,11 +29,12 @@ export type SetUp = (
   run: { readonly site: Site; readonly runId: string },
 ) => Promise<void>
 
-export async function play(given: Case, tamper?: Tamper, setUp?: SetUp): Promise<Evidence> {
+/** `parent`: of a site of folders. Default: a temp folder. */
+export async function play(given: Case, tamper?: Tamper, setUp?: SetUp, parent?: string): Promise<Evidence> {
   const world = await World.create()
   const site = isBucket(given.site)
     ? await startBucketSite(given)
-    : createFolderSite(given, path.join(world.folder, 'site'))
+    : createFolderSite(given, path.join(parent ?? world.folder, 'site'))
   try {
     const plan = validate(given, site.localize(yamlOf(given.plan)))
     if ('problems' in plan) return plan
