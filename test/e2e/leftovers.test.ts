@@ -88,21 +88,31 @@ it.each([
   expect(text).not.toMatch(/another run|data stays|left|--cleanup-run/)
 })
 
-it.skipIf(!isRoot)('the folder of a load that stays makes the run doubtful', async () => {
-  await using cluster = await Cluster.create()
-  const data = `${cluster.folder}/data`
-  mkdirSync(data, { recursive: true })
-  const mount = `cd ${data}/paceline-* && mkdir -p busy && mount -t tmpfs busy busy`
-  const unmount = (): unknown => spawnSync('sh', ['-c', `umount ${data}/paceline-*/busy`])
-  onCleanup(unmount)
+const STEP = { SLURM_JOB_ID: '1', SLURM_STEP_ID: '0', SLURM_STEP_NODELIST: 'localhost' }
+const TASK_OF_SRUN = { ...STEP, SLURM_NODEID: '0', SLURM_LOCALID: '0', SLURM_PROCID: '0' }
 
-  const line = ['load', data, 'get', '--size', '4k', '--count', '16', '--once', '--before-each', mount]
-  const { text } = await paceline(cluster, ...line).finally(unmount)
-  const [own] = readdirSync(data)
-  expect(text.replace(/\s+/g, ' ')).toContain(`Could not remove ${own}/ from file://${data}/`)
-  expect(text).toMatch(/^DOUBTFUL/m)
+it.skipIf(!isRoot).each(['here', 'under srun'])(
+  'the folder of a load %s that stays makes the run doubtful',
+  async (where) => {
+    await using cluster = await Cluster.create()
+    const data = `${cluster.folder}/data`
+    mkdirSync(data, { recursive: true })
+    const mount = `cd ${data}/paceline-* && mkdir -p busy && mount -t tmpfs busy busy`
+    const unmount = (): unknown => spawnSync('sh', ['-c', `umount ${data}/paceline-*/busy`])
+    onCleanup(unmount)
 
-  const [program = '', ...words] = commandAfter(/To remove it:/, text)
-  execFileSync(program, words)
-  expect(existsSync(`${data}/${own}`)).toBe(false)
-})
+    const line = ['load', data, 'get', '--size', '4k', '--count', '16', '--once', '--before-each', mount]
+    const env = { ...TASK_OF_SRUN, XDG_CACHE_HOME: `${cluster.folder}/cache` }
+    const load =
+      where === 'here' ? cluster.command(line) : cluster.command([...line, '--port', `${await freePort()}`], { env })
+    await load.ended.finally(unmount)
+    const text = load.stdout + load.stderr
+    const [own] = readdirSync(data)
+    expect(text.replace(/\s+/g, ' ')).toContain(`Could not remove ${own}/ from file://${data}/`)
+    expect(text).toMatch(/^DOUBTFUL/m)
+
+    const [program = '', ...words] = commandAfter(/To remove it:/, text)
+    execFileSync(program, words)
+    expect(existsSync(`${data}/${own}`)).toBe(false)
+  },
+)

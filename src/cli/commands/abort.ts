@@ -78,7 +78,11 @@ async function abortByLogin(command: Options<'abort'>): Promise<AbortOutcome | n
     return { kind: 'ended', plan: end.plan, status: end.status, reason: end.reason, ...unconfirmedOf(stillWorking) }
   }
   const alone = events.find(({ status }) => status !== '')
-  if (alone !== undefined) return { kind: 'stopped', plan: alone.plan, mayGoOn }
+  if (alone !== undefined) {
+    // No scheduler lists a deleted pod, so only the other agents know of it.
+    const unconfirmed = alone.mayStillWork.map(({ name }) => name).filter((name) => !stopped.includes(name))
+    return { kind: 'stopped', plan: alone.plan, mayGoOn: mayGoOn.length > 0 ? mayGoOn : unconfirmed }
+  }
   return events.length + mayGoOn.length === 0 ? { kind: 'idle' } : { kind: 'unknown', silent: mayGoOn }
 }
 
@@ -108,7 +112,9 @@ async function abortOnHosts(command: Options<'abort'>): Promise<AbortOutcome | n
   const told = isSlow ? [...reached] : []
   const early = isSlow ? await abortOn(told, finding).catch(() => null) : null
 
-  const { hosts, peers, silent } = await finding
+  const { hosts, peers, silent: unanswered, gone } = await finding
+  // A pod that is gone may still run on a node that is cut off.
+  const silent = [...unanswered, ...gone]
   try {
     const alive = peers.filter(({ state }) => state === 'working' || state === 'idle').map(({ at }) => at)
     if (early?.kind === 'ended' || early?.kind === 'withdrawn') return early

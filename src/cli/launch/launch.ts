@@ -37,7 +37,7 @@ export interface MadePlan extends Pick<Launch, 'announcement'> {
 }
 
 interface Generated extends MadePlan {
-  /** Folders that only this run uses. The hosts of a launcher remove them at the end. */
+  /** Folders that only this run uses. The hosts of a launcher, or the tasks of srun, remove them at the end. */
   readonly ownFolders: readonly string[]
   /** `--resume` may go on with it, although the command has made it. */
   readonly isResumable: boolean
@@ -127,8 +127,8 @@ export async function launchPlan(
   launched: Launch,
   ownFolders: readonly string[] = [],
 ): Promise<number> {
-  if (isSlurmTask(command)) return await (await import('./slurm/slurm-task.ts')).runAsTask(command, launched)
-  return await runWithLauncher(command, launched, ownFolders)
+  if (!isSlurmTask(command)) return await runWithLauncher(command, launched, ownFolders)
+  return await (await import('./slurm/slurm-task.ts')).runAsTask(command, launched, ownFolders)
 }
 
 /** Users of other benchmarks name the storage where a plan belongs. */

@@ -6,7 +6,7 @@
 import path from 'node:path'
 import { isSlurmTask } from '../arguments/where.ts'
 import { tellEnd } from '../session/ending.ts'
-import { ownFolderIn, removalCommand, removeHere } from '../session/own-folders.ts'
+import { ownFolderIn, removalCommand } from '../session/own-folders.ts'
 import type { SessionEnd } from '../session/session.ts'
 import { say } from '../terminal/say.ts'
 import { adviceOnDenial } from './denial-advice.ts'
@@ -51,31 +51,11 @@ export async function launchInOwnFolder(
 /** Chooses who removes the folders: the agents in a second run, the tasks of srun, or the launcher. */
 async function launchAndRemove(run: OwnRun): Promise<number> {
   const { command, made, folders } = run
-  const isTask = isSlurmTask(command)
   stopOnRareSignals()
-  if (isTask && Number(process.env.SLURM_PROCID) === 0) warnOfSecondInterrupt(folders)
+  if (isSlurmTask(command) && Number(process.env.SLURM_PROCID) === 0) warnOfSecondInterrupt(folders)
 
   if (!areOnFiles(folders)) return await launchOnObjects(run)
-  if (isTask) return await launchAsTask(run)
   return await launch(command, { ...made, tell: withoutCleanupOffer(run.tell), ownFolders: folders })
-}
-
-/** Runs the plan as one task of srun. No launcher reaches the other nodes, so the first task on each node removes the folders there. */
-async function launchAsTask({ command, made, folders, tell }: OwnRun): Promise<number> {
-  let isHurried = false
-  const noteAndTell: typeof tellEnd = (end, runId, started) => {
-    isHurried = end.status === 'interrupted'
-    tell(end, runId, started)
-  }
-
-  try {
-    return await launch(command, { ...made, tell: withoutCleanupOffer(noteAndTell) })
-  } finally {
-    // Further tasks on a node start no peer, and end while the plan runs. Tasks on other nodes may still write; the last removes the rest.
-    if (Number(process.env.SLURM_LOCALID) === 0) {
-      for (const line of await removeHere(folders, isHurried)) say(line)
-    }
-  }
 }
 
 /** The folders are removed as a whole, so the last screen must not offer `--cleanup-run`. */

@@ -76,7 +76,8 @@ export async function rebuildWithDisagreement(dir: string, disagreement: Disagre
 export async function rebuildWithLeft(dir: string, left: Leftover[]): Promise<RunSummary> {
   const found = await inspect(dir)
   if (found.lost.length > 0) return withLeft(await damagedSummary(dir, found), left)
-  return await shownSummary(dir, await rebuild(dir, { ...found, outline: { ...found.outline, left } }))
+  const outline = { ...found.outline, left: [...(found.outline?.left ?? []), ...left] }
+  return await shownSummary(dir, await rebuild(dir, { ...found, outline }))
 }
 
 /**

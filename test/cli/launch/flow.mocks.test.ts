@@ -20,6 +20,7 @@ import { parseCommandLine } from '../../../src/cli/arguments/parse-arguments.ts'
 import { runOnPeers } from '../../../src/cli/launch/flow.ts'
 import { sayAftermath } from '../../../src/cli/launch/leave-and-tell.ts'
 import { LooseEnds } from '../../../src/cli/launch/loose-ends.ts'
+import { abortRun } from '../../../src/cli/launch/remote/abort-run.ts'
 import { attachWith } from '../../../src/cli/launch/remote/attach-hosts.ts'
 import { programFor } from '../../../src/cli/launch/remote/program.ts'
 import { findPeers } from '../../../src/cli/launch/remote/remote-peer.ts'
@@ -269,6 +270,12 @@ it('the agent of a pod that is gone may still be working, unlike one whose host 
 
   await start(launcher, { end: { status: 'aborted', exit: 1, isWhole: true, summary }, meanwhile: deletePod })
   expect(new Set(noted.mock.calls.flat())).toEqual(new Set(['agent-1']))
+})
+
+it('an abort by login says that a pod that is gone may go on', async () => {
+  await abandon({ decisions: 2 })
+  const launcher = Object.assign(new FakeLauncher(folder), { gone: ['agent-2'] })
+  expect((await abortRun(launcher, 'sample', 'enough')).mayGoOn).toEqual(['agent-2'])
 })
 
 it('--attach removes and releases nothing while a silent host may still work on the plan', async () => {

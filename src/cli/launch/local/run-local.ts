@@ -24,7 +24,7 @@ import { joinAsClient, readSecret } from '../../session/mesh-options.ts'
 import { checkAllowedMounts } from '../../session/mounts.ts'
 import { removeHere } from '../../session/own-folders.ts'
 import type { SessionEnd } from '../../session/session.ts'
-import { newAftermath } from '../../session/session-end.ts'
+import { type Aftermath, newAftermath } from '../../session/session-end.ts'
 import { checkCommandsHaveAgents } from '../../session/unrun-commands.ts'
 import { showSpinner } from '../../terminal/mod.ts'
 import { tellDevices, tellImpliedClouds, tellNotices, tellWorkingFolder } from '../../terminal/notices.ts'
@@ -112,10 +112,10 @@ export async function runOnLocalPeers(
   command: Options<'run'>,
   plan: Plan,
   secret: Uint8Array | null,
-  caller: Caller & { readonly task?: SlurmTask },
+  { ownFolders = [], ...caller }: Caller & Pick<LocalRun, 'ownFolders'> & { readonly task?: SlurmTask },
 ): Promise<SessionEnd> {
   const runId = command.cleanupRun ?? command.runId ?? `local-${randomBytes(4).toString('hex')}`
-  const run = { command, runId, plan: withAgents(plan, caller.task?.all ?? namesFor({ command, plan })) }
+  const run = { command, runId, ownFolders, plan: withAgents(plan, caller.task?.all ?? namesFor({ command, plan })) }
   return await runOnPeers(localPeerSet(run, secret, caller.task), run, caller)
 }
 
@@ -155,7 +155,13 @@ function localPeerSet(run: LocalRun, secret: Uint8Array | null, task?: SlurmTask
       const [start] = await Promise.allSettled([starting])
       if (start.status === 'rejected') return peers.kill()
 
-      await leave(peers, names, leaving).finally(() => removeOwnFolders(run.ownFolders ?? [], leaving))
+      const { ownFolders = [] } = run
+      const { end, aftermath } = leaving
+      await leave(peers, names, leaving).finally(async () => {
+        await removeOwnFolders(ownFolders, aftermath, end?.status === 'interrupted')
+        // The other tasks of srun may have their own disks.
+        aftermath.isRemoved = task === undefined && ownFolders.length > 0 && aftermath.left === undefined
+      })
     },
   }
 }
@@ -209,13 +215,17 @@ async function linesOnOwnResults(peers: LocalPeers, all: readonly string[]): Pro
     : [`An agent's copy ${has} the results:`, commandLine(['paceline', 'report', fullest])]
 }
 
-async function removeOwnFolders(folders: readonly string[], { end, aftermath }: Leaving): Promise<void> {
+/** Removes the run's own folders from this machine, and notes those that stay. `isHurried`: the user has asked to quit at once. */
+export async function removeOwnFolders(
+  folders: readonly string[],
+  aftermath: Aftermath,
+  isHurried: boolean,
+): Promise<void> {
   for (const folder of folders) {
-    const lines = await removeHere([folder], end?.status === 'interrupted')
+    const lines = await removeHere([folder], isHurried)
     aftermath.data.push(...lines)
     if (lines.length > 0) aftermath.left = [...(aftermath.left ?? []), leftFolder(folder)]
   }
-  aftermath.isRemoved = folders.length > 0 && aftermath.left === undefined
 }
 
 /** The peers stop together, and share one folder. */

@@ -100,11 +100,11 @@ export async function abortRun(launcher: Launcher, runId: string, reason: string
     say(`waiting for the agents on ${nameHosts([...awaited])} to stop`)
   const listing = joinListings(await listings)
   warnings.tell()
-  const gone = listing.silent.length === 0 ? [] : await launcher.goneOf(listing.silent)
-  const silent = listing.silent.filter((target) => !gone.includes(target))
 
   const own = listing.peers.filter((peer) => peer.runId === runId)
   if (own.length === 0) {
+    const gone = listing.silent.length === 0 ? [] : await launcher.goneOf(listing.silent)
+    const silent = listing.silent.filter((target) => !gone.includes(target))
     const others = joinListings([{ ...listing, silent: [] }, await listScheduled(launcher)])
     const again = abortCommand(runId, launcher.flagsFor(targets))
     throw withLines(nothingFound(runId, { targets, silent }, again), nameRuns(others, launcher))
@@ -117,5 +117,6 @@ export async function abortRun(launcher: Launcher, runId: string, reason: string
     .sort()
     .at(-1)
   stopped.push(...own.flatMap(({ isAlive, startedAt, at }) => (!isAlive && startedAt === lastStart ? at.name : [])))
-  return { events, stopped, mayGoOn: [...new Set([...unstopped, ...silent, ...unasked])] }
+  // A pod that is gone may still run on a node that is cut off.
+  return { events, stopped, mayGoOn: [...new Set([...unstopped, ...listing.silent, ...unasked])] }
 }

@@ -16,15 +16,18 @@ import { checkAgentsFit } from '../../session/agent-flags.ts'
 import { endOfFolder, folderOfSamePlan } from '../../session/earlier-results.ts'
 import type { Launch } from '../../session/ending.ts'
 import { setEnvironment } from '../../session/env-file.ts'
+import { withLeftFiles } from '../../session/left-files.ts'
 import { readSecret } from '../../session/mesh-options.ts'
 import { checkOut } from '../../session/mounts.ts'
 import { agreedIn } from '../../session/partial-results.ts'
 import type { SessionEnd } from '../../session/session.ts'
+import { type Aftermath, newAftermath } from '../../session/session-end.ts'
 import { watchSignals } from '../../session/signals.ts'
 import { tellNotices } from '../../terminal/notices.ts'
 import { say } from '../../terminal/say.ts'
+import { sayAftermath } from '../leave-and-tell.ts'
 import { LocalPeers, type SlurmTask } from '../local/local-peers.ts'
-import { keepLogs, runOnLocalPeers } from '../local/run-local.ts'
+import { keepLogs, removeOwnFolders, runOnLocalPeers } from '../local/run-local.ts'
 import { lackingFinalReport } from '../loose-ends.ts'
 import { multiaddrOf } from '../remote/host.ts'
 import { JOINED_HOSTS, planHosts, readHostList } from '../remote/host-list.ts'
@@ -43,9 +46,13 @@ const RESULTS_POLL_MS = 500
 
 /**
  * Does the part of one srun task in `srun paceline run`: starts this node's peer, and returns the task's exit code. The first task also
- * submits the plan and writes the results.
+ * submits the plan and writes the results. No launcher reaches the other nodes, so each task removes `ownFolders` on its own node.
  */
-export async function runAsTask(given: Options<'run'>, { tell, announcement, ...launched }: Launch): Promise<number> {
+export async function runAsTask(
+  given: Options<'run'>,
+  { tell, announcement, ...launched }: Launch,
+  ownFolders: readonly string[],
+): Promise<number> {
   const { SLURM_JOB_ID = '', SLURM_STEP_ID, SLURM_STEP_NODELIST = '', SLURM_NODEID, SLURM_LOCALID } = process.env
   // One agent on each node, however many tasks it has.
   if (Number(SLURM_LOCALID) !== 0) return 0
@@ -83,7 +90,7 @@ export async function runAsTask(given: Options<'run'>, { tell, announcement, ...
   const removeKey = () => (removed ??= rm(keyFile, { force: true }))
   try {
     if (own !== agents[0]) {
-      const { exit, isFirstLost } = await takePart(command, { plan, tell }, task)
+      const { exit, isFirstLost } = await takePart(command, { plan, tell }, task, ownFolders)
       if (isFirstLost && job !== null && batch !== null) await removeKey().then(() => endIfOrphaned(job, batch))
       return exit
     }
@@ -93,7 +100,7 @@ export async function runAsTask(given: Options<'run'>, { tell, announcement, ...
     if (notice !== null) say(notice)
     await checkOut(command.out)
     const end = await runOnLocalPeers(command, plan, await readSecret(command.secretFile), {
-      ...{ signals: watchSignals(), task, noted: launched.noted },
+      ...{ signals: watchSignals(), task, ownFolders, noted: launched.noted },
       // All peers have read the key by then, and srun answers Ctrl-C with SIGKILL.
       onView: (view) => void (view.plan > 0 && removeKey().catch(() => {})),
       onEnd: (end, run) => tell(end, run, given),
@@ -120,6 +127,7 @@ async function takePart(
   command: Options<'run'> & { runId: string; secretFile: string },
   { plan, tell }: Pick<Launch, 'plan' | 'tell'>,
   task: SlurmTask,
+  ownFolders: readonly string[],
 ): Promise<{ readonly exit: number; readonly isFirstLost: boolean }> {
   const runId = command.cleanupRun ?? command.runId
   await keyIsThere(command.secretFile)
@@ -137,6 +145,10 @@ async function takePart(
     await atMost(abortWaitMs(task.all.length), Promise.race([peers.ended, signals.second]))
   }
   await peers.stop()
+  // Tasks on other nodes may still write there. The last one removes the rest.
+  const aftermath = newAftermath()
+  await removeOwnFolders(ownFolders, aftermath, false)
+  sayAftermath(aftermath)
   let isNeeded = false
   try {
     if (typeof failure === 'object') throw new PacelineError('PEER_NOT_STARTED', failure.words, failure)
@@ -153,15 +165,20 @@ async function takePart(
     if (isWriter) {
       dir ??= await newFolder(path.resolve(command.out, path.basename(folder)))
       await cp(folder, dir, { recursive: true })
-      tell({ ...end, results: { dir } }, runId, command)
+      tell(await withLeftFolders(end, dir, aftermath), runId, command)
     }
     const { status, unilateral } = end.summary ?? end
     const hasLogs = dir !== null && (await keepLogs(peers, [task.name], { ...end, results: { dir } }))
 
     // Without a sign of an end, the others may go on without this agent for hours.
     const isAborted = typeof failure === 'string' || status === 'aborted' || (await hasAbort(dir))
-    const waitMs = isAborted && status !== 'completed' ? stopPatienceMs(task.all.length) : 0
+    const addsLeft = !isWriter && aftermath.left !== undefined && isDecided({ status, unilateral })
+    const waitMs = addsLeft || (isAborted && status !== 'completed') ? stopPatienceMs(task.all.length) : 0
     const isComplete = dir !== null && (await untilComplete(dir, waitMs, signals.second))
+    if (addsLeft) {
+      if (isComplete && dir !== null) await withLeftFolders(end, dir, aftermath)
+      say(`The run is DOUBTFUL at best, because its folder stays on the node of ${task.name}`)
+    }
 
     const own = await agreedIn(folder).catch(() => 0)
     const first = dir === null ? 0 : await agreedIn(dir).catch(() => 0)
@@ -174,6 +191,11 @@ async function takePart(
     if (isNeeded) say(`The results and the log of ${task.name} stay on its node, in ${peers.scratch}`)
     else await peers.removeScratch()
   }
+}
+
+/** Adds the folders that stay on this node to the complete results in `dir`, and returns the end with those results. */
+function withLeftFolders(end: SessionEnd, dir: string, aftermath: Aftermath): Promise<SessionEnd> {
+  return withLeftFiles({ ...end, results: { dir }, isWhole: true, aftermath: { ...aftermath, data: [] } })
 }
 
 /** Whether this task's agent has ended without a decision that has its final report. */
