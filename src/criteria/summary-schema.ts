@@ -152,7 +152,7 @@ export const summarySchema = z.object({
     .array(storageSchema)
     .default([])
     .describe(
-      'file system, device and mount point of each target. `settings` has `mountOptions`, `scheduler`, `readAhead` and `writeCache`',
+      'file system, device and mount point of each target. `settings` has `mountOptions`, `scheduler`, `diskSchedulers` (below LVM or RAID), `readAhead` and `writeCache`',
     ),
   outline: outlineSchema.default({ name: '', stages: [] }).describe('as in `outline.json`'),
   damaged: z

@@ -1,6 +1,6 @@
 /** Reads how this host has set up its access to a target: the options of its mount, and the queue of its device. It needs no root. */
 
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { orElse } from '../../shared/io-errors.ts'
 import type { Mount } from '../../shared/mount-table.ts'
 import type { TargetStorage } from '../../work/types.ts'
@@ -21,12 +21,11 @@ const PLAIN_OPTION = /^[\w.-]{1,40}(=[\w.:+%-]{0,32})?$/
  * device, as `8:1`. `mount`: null for a raw device. What the system doesn't say is left out.
  */
 export function hostSettingsOf(number: string | null, mount: Mount | null, sys = '/sys'): HostSettings {
-  // A partition has the queue of its disk.
-  const ofQueue = (name: string): string | null =>
-    textOf(`${sys}/dev/block/${number}/queue/${name}`) ?? textOf(`${sys}/dev/block/${number}/../queue/${name}`)
+  const device = `${sys}/dev/block/${number}`
+  const ofQueue = (name: string): string | null => queueSettingOf(device, name)
 
-  // The file lists all schedulers, as in "none [mq-deadline] bfq".
-  const scheduler = ofQueue('scheduler')?.replace(/^.*\[(.*)\].*$/, '$1')
+  const scheduler = schedulerOf(device)
+  const diskSchedulers = [...new Set(disksBelow(device).flatMap((disk) => schedulerOf(disk) ?? []))].sort().join(' + ')
   // NFS and FUSE have no queue, but they do read ahead.
   const readAhead = ofQueue('read_ahead_kb') ?? textOf(`${sys}/class/bdi/${number}/read_ahead_kb`)
   const writeCache = ofQueue('write_cache')
@@ -34,9 +33,28 @@ export function hostSettingsOf(number: string | null, mount: Mount | null, sys =
   return {
     ...(mount && { mountOptions: tuningOptionsOf(mount).join(',').slice(0, TEXT_MAX) }),
     ...(scheduler && { scheduler }),
+    ...(diskSchedulers && { diskSchedulers }),
     ...(readAhead && { readAhead: `${readAhead}KiB` }),
     ...(writeCache && { writeCache }),
   }
+}
+
+/** `device`: its folder in /sys. A partition has the queue of its disk. */
+function queueSettingOf(device: string, name: string): string | null {
+  return textOf(`${device}/queue/${name}`) ?? textOf(`${device}/../queue/${name}`)
+}
+
+/** The file lists all schedulers, as in "none [mq-deadline] bfq". */
+function schedulerOf(device: string): string | undefined {
+  return queueSettingOf(device, 'scheduler')?.replace(/^.*\[(.*)\].*$/, '$1')
+}
+
+/** Returns the folders of the lowest disks below an LVM volume or a RAID. Their schedulers count, but the read-ahead of the top does. */
+function disksBelow(device: string): string[] {
+  return orElse(() => readdirSync(`${device}/slaves`), []).flatMap((name) => {
+    const lower = disksBelow(`${device}/slaves/${name}`)
+    return lower.length > 0 ? lower : `${device}/slaves/${name}`
+  })
 }
 
 function tuningOptionsOf({ flags = [], options }: Mount): string[] {

@@ -126,6 +126,8 @@ const traffic = z.object({
 export const hostSettingsSchema = z.object({
   mountOptions: text(2000).optional(),
   scheduler: text(256).optional(),
+  /** Of the disks below an LVM volume or a RAID. */
+  diskSchedulers: text(256).optional(),
   readAhead: text(256).optional(),
   writeCache: text(256).optional(),
 })

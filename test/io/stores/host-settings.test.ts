@@ -34,6 +34,16 @@ it('a partition has the settings of its disk', () => {
   expect(hostSettingsOf('8:2', null, sys)).toEqual({})
 })
 
+it('a volume on a RAID has the schedulers of the lowest disks', () => {
+  const raid = 'dev/block/253:0/slaves/md0'
+  const sys = sysWith({
+    [`${raid}/queue/scheduler`]: 'none',
+    [`${raid}/slaves/sda/queue/scheduler`]: 'none [mq-deadline] bfq',
+    [`${raid}/slaves/sdb/queue/scheduler`]: 'none mq-deadline [bfq]',
+  })
+  expect(hostSettingsOf('253:0', null, sys)).toEqual({ diskSchedulers: 'bfq + mq-deadline' })
+})
+
 it('mount options lose logins, addresses and paths', () => {
   const options =
     'rw,vers=4.2,password=a,username=b,secret=c,clientaddr=10.0.0.7,url=https://d:e@f,user_xattr,nconnect=8'

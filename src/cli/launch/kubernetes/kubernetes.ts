@@ -151,8 +151,23 @@ export class KubernetesLauncher implements Launcher {
     const nodes = new Set(this.#pods.map(({ node }) => node)).size
     if (nodes < agents && !isOnOneNode)
       say(`warning: ${agents} pods run on ${plural(nodes, 'node')}, so some share processors and network`)
+    await this.#warnOfOtherRuns()
     await Promise.all(this.#pods.map(async ({ name }) => await copyTo(await this.connect(name), inputsToCopy(pods))))
     return all
+  }
+
+  /** A pod can't see the processes of other pods, so only the cluster knows of another run on the same nodes. */
+  async #warnOfOtherRuns(): Promise<void> {
+    const ofOthers = `--selector=${RUN_LABEL},${RUN_LABEL}!=${runLabel(this.#options.runId)}`
+    const listed = this.#kubectl('list the pods', ['get', 'pods', ofOthers, '-o', 'json'])
+    const others = await listed.then(readPods).catch(() => [])
+
+    const nodes = new Set(this.#pods.flatMap(({ node }) => node ?? []))
+    const near = others
+      .filter(({ state, node }) => state === 'running' && nodes.has(node ?? ''))
+      .map(({ name }) => name)
+    if (near.length > 0)
+      say(`warning: the same nodes have another run, whose load may change your figures: ${nameHosts(near)}`)
   }
 
   /** Pods on a second node would wait forever for a volume that only one node can attach. */

@@ -19,7 +19,7 @@ export interface DifferingSetting {
 export const NOT_SET = 'not set'
 const MOUNT_OPTIONS = 'mount_options'
 /** A device may have another name after a reboot, so that is no other storage. */
-const OF_HOSTS = ['device', 'kernel', MOUNT_OPTIONS, 'scheduler', 'read_ahead', 'write_cache']
+const OF_HOSTS = ['device', 'kernel', MOUNT_OPTIONS, 'scheduler', 'disk_schedulers', 'read_ahead', 'write_cache']
 const GENERATED_FOLDER = /\/paceline-[a-z]+-([0-9a-f]{8}|\d+-\d+)(?=\/|$)/g
 
 /**
@@ -47,6 +47,7 @@ export function settingsOf({ run, agents, storage, machines }: RunSummary, plan:
     kernel: machines.map(({ system }) => system.split(' ').slice(1, -1).join(' ')),
     [MOUNT_OPTIONS]: onFiles.map(({ settings }) => settings?.mountOptions && withoutPort(settings.mountOptions)),
     scheduler: onFiles.map(({ settings }) => settings?.scheduler),
+    disk_schedulers: onFiles.map(({ settings }) => settings?.diskSchedulers),
     read_ahead: onFiles.map(({ settings }) => settings?.readAhead),
     write_cache: onFiles.map(({ settings }) => settings?.writeCache),
   }

@@ -75,3 +75,23 @@ esac`
   await launcher.release([])
   expect(noted('deleted')).toContain('metadata.name!=paceline-run-2')
 })
+
+it("warns of another run's pod on the same node, and only of that", async () => {
+  const folder = tempFolder()
+  const podOn = (nodeName: string, name: string) => ({ ...POD, metadata: { name }, spec: { nodeName } })
+  const listing = (...items: readonly object[]): string => `echo '${JSON.stringify({ items })}'`
+  const script = `#!/bin/sh
+case $* in
+  create*) cat > "$0.created";;
+  get*!=run*) ${listing(podOn('one', 'near'), podOn('two', 'far'))};;
+  get*) if [ -e "$0.created" ]; then ${listing(podOn('one', 'paceline-run-1'))}; else ${listing()}; fi;;
+esac`
+  writeFileSync(path.join(folder, 'kubectl'), script, { mode: 0o755 })
+  vi.stubEnv('PATH', `${folder}:${process.env.PATH}`)
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => void [vi.unstubAllEnvs(), write.mockRestore()])
+
+  const pods = { agents: 1, image: null, user: null, template: {}, volume: null, inputs: [] }
+  await new KubernetesLauncher({ runId: 'run', pods, context: null, namespace: null }).acquire()
+  expect(write.mock.calls.map(([text]) => text).join('')).toMatch(/may change your figures: near\n/)
+})
