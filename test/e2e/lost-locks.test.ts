@@ -1,7 +1,7 @@
 /** Without its lock, a run can't blame the storage for missing puts. A resumed run removes the locks of its killed attempt. */
 
 import { describe, expect, it } from 'vitest'
-import { objections, Runs } from './resume/runs.ts'
+import { objections, Runs, until } from './resume/runs.ts'
 
 const putting = (name: string, path: string): string =>
   `{ name: ${name}, type: hybrid, expected_tasks: 4, concurrency: 1, workload: [{ op: put, path: ${path}, size: 1KiB }] }`
@@ -43,10 +43,16 @@ describe.concurrent('a bucket lacks the puts', () => {
 
 it("a resumed run removes the killed attempt's lock from a folder that it no longer uses", async () => {
   await using runs = await Runs.create()
+  // The agents may be faster than the result folder, which the resume needs.
+  runs.bucket.faultOf = async ({ key }) => {
+    if (key.includes('later/obj_')) await until(async () => ((await runs.soFar())?.past.releases.length ?? 0) > 0)
+    return null
+  }
   const first = runs.start(planOf(putting('first', 'new/'), putting('second', 'later/')))
   await runs.killAt(first, ({ name }) => name.startsWith('later/obj_'))
   expect(runs.bucket.names('new/.paceline-in-use-run-')).toHaveLength(1)
 
+  runs.bucket.faultOf = () => null
   await runs.end(runs.resume(), 0)
   expect(runs.bucket.names().filter((name) => name.includes('.paceline'))).toEqual([])
 })
