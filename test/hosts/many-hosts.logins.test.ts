@@ -21,6 +21,8 @@ const HEARTBEAT_SECONDS = Math.ceil(HOSTS / 8)
 const KILLS = ['leader@put', 'random@put', 'random@put', 'random@get', 'random@get', 'random@get']
 /** The command, the keeper of its connections, and the watcher that stops the agents if it is killed. */
 const OTHER_PROCESSES = 3
+/** In the cleanup, each remaining agent reads 16 objects to check their contents. No row has these gets. */
+const SAMPLED_GETS = 16 * (HOSTS - KILLS.length)
 
 /** The processes on the laptop that were started by the command, or are it. */
 async function processesOfCommand(site: Site): Promise<number> {
@@ -81,15 +83,16 @@ it.skipIf(whyNoSsh() !== null)(
     const served = (op: string) => log.filter((one) => one.op === op && one.found && !isBookkeeping(one.name))
     const rowsOf = (op: string) => summary.stages.flatMap(({ ops }) => ops.filter((row) => row.op === op))
     for (const op of ['put', 'get']) {
-      expect(served(op).length, op).toBeGreaterThan(HOSTS)
+      const measured = op === 'get' ? served(op).slice(0, -SAMPLED_GETS) : served(op)
+      expect(measured.length, op).toBeGreaterThan(HOSTS)
       expect(
         sum(rowsOf(op), ({ count }) => count),
         op,
-      ).toBe(served(op).length)
+      ).toBe(measured.length)
       expect(
         sum(rowsOf(op), ({ bytes }) => bytes),
         op,
-      ).toBe(sum(served(op), ({ size }) => size))
+      ).toBe(sum(measured, ({ size }) => size))
     }
     expect(sum(rowsOf('delete'), ({ count }) => count)).toBe(served('put').length)
     expect(clients()).toBe(HOSTS)
