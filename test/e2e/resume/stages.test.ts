@@ -32,7 +32,9 @@ it('a prepare and a strict cleanup do what is left, and deletes start again', as
 
   expect(objections(await runs.end(runs.resume(), 0))).toEqual([])
   // Each of the three other lanes may have had a delete under way at the kill.
-  const [puts, gets, deletes] = ['put', 'get', 'delete'].map((op) => bucket.served(op, 'data/').length)
+  const [puts, gets] = ['put', 'get'].map((op) => bucket.served(op, 'data/').length)
+  // The resumed cleanup also deletes by name what may be left, in case the listing lags.
+  const deletes = bucket.served('delete', 'data/').filter(({ found }) => found).length
   expect(puts).toBeOneOf([220, 221, 222, 223])
   expect([gets, deletes]).toEqual([160, puts])
   expect(bucket.names()).toEqual([])

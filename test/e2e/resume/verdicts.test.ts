@@ -157,14 +157,15 @@ it.each([
 
   const dir = path.join(runs.cluster.folder, 'data', folder)
   const file = path.join(dir, readdirSync(dir).find((name) => !name.startsWith('.')) ?? '')
-  writeFileSync(file, readFileSync(file).fill(0))
+  // A prepared file whose last page begins with zeros counts as unfinished, and is prepared again.
+  writeFileSync(file, readFileSync(file).fill(0, 512))
   const { checks } = await runs.end(runs.resume(), cause === 'WRONG_DATA' ? 8 : 1)
   expect(checks.find(({ name }) => name === 'no_corruption')?.causes[0]?.code).toBe(cause)
 })
 
 it('a broken promise stays, also in a folder that lacks the earlier figures', async () => {
   await using runs = await Runs.create()
-  // This bucket ignores conditions.
+  runs.bucket.meetsCondition = () => true
   const first = runs.start(
     planOf([FILL, '{ name: race, type: consistency, duration: 60s, promises: [exclusive_create] }']),
   )
