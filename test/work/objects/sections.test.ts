@@ -57,7 +57,8 @@ it.each([1, 16, 256, 65_536])(
 )
 
 it.each([1, 4, 256, 1000])('gives each put in %i shards to one agent, and nothing else to any', (putShards) => {
-  const work = cleanup([], { putUris: [`${BASE}c-`, `${BASE}sub/c-`], putsAreLiteral: true, putShards })
+  const putUris = [`${BASE}c-`, `${BASE}sub/c-`, `${BASE}deep/c-`]
+  const work = cleanup([], { putUris, deepPutUris: [`${BASE}deep/c-`], putsAreLiteral: true, putShards })
   const places = AGENTS.flatMap((_, at) => new PutShare(work, { ...agentOf(AGENTS, at), gone: ['lost'] }).places)
   const deletersOf = (path: string): number =>
     places
@@ -74,5 +75,7 @@ it.each([1, 4, 256, 1000])('gives each put in %i shards to one agent, and nothin
       expect(deletersOf(`${dir}c-${laneTag(context({ agent }), 0)}7/film.mkv`)).toBe(0)
     }
   }
+  // Another run with the same ID may put there.
+  expect(deletersOf(`other/c-${laneTag(context(), 0)}7`)).toBe(0)
   expect(deletersOf(`c-${putNames(context(), '').runTag}odd`)).toBe(1)
 })
