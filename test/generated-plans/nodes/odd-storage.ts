@@ -20,7 +20,7 @@ export const ODDITIES = [
 export type Oddity = (typeof ODDITIES)[number]
 
 /** The causes with which a run says that objects may stay. */
-const SAYING_LEFT = ['OBJECTS_LEFT', 'CLEANUP_UNCHECKED', 'PUTS_MISSING']
+const SAYING_LEFT = ['OBJECTS_LEFT', 'CLEANUP_UNCHECKED', 'LISTING_LAGS', 'PUTS_MISSING']
 /** The causes with which it says that objects are missing. Only a listing that lags makes that true. */
 const SAYING_MISSING = ['OBJECTS_MISSING', 'PUTS_MISSING']
 
