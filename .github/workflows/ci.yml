@@ -55,7 +55,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: [test, long, timed, clusters, chaos, native, compute, slow]
+        parts: [test, long, timed, clusters, chaos, deno native, compute, slow]
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:

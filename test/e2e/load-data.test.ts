@@ -25,7 +25,7 @@ import { Cluster, hasDeno, type PeerOptions, type Program } from './cluster.ts'
 
 const MIB = 2 ** 20
 const LONG = { timeout: 600_000 }
-/** The gate keeps the short tests that guard other people's data. */
+/** The part `long` keeps the short tests that guard other people's data. */
 const SOAK = { ...LONG, tags: ['soak'] }
 const canMount = isRoot && existsSync('/dev/fuse')
 

@@ -93,6 +93,7 @@ describe('programs of docs/reference/library.md', () => {
 
   it.each(hasDeno ? (['node', 'deno'] as const) : (['node'] as const))(
     'run on %s',
+    { tags: ['soak'], timeout: 240_000 },
     async (runtime) => {
       const parts = (await together(runtime, 'nightly.ts')).filter((line) => line !== '')
       expect(parts.map((line) => line.split(' ')[0])).toEqual(['users', 'orders', 'invoices'])
@@ -104,7 +105,6 @@ describe('programs of docs/reference/library.md', () => {
       const [program = '', ...flags] = runtimes[runtime]
       expect(run(project, 'env', 'NO_COLOR=1', program, ...flags, 'benchmark.ts')).toMatch(/^execute put [\d.]+\n$/)
     },
-    240_000,
   )
 })
 

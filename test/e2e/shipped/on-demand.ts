@@ -118,6 +118,7 @@ export const USES: readonly Use[] = [
       ...commands('check'),
       'io/kinds/consistency/access/objects.ts',
       'io/stores/http/client.ts',
+      'io/stores/http/listing-lag.ts',
       'io/stores/http/probe.ts',
     ],
   },

@@ -11,5 +11,6 @@ it('a cleanup names the data sets beside a missing one, without listing all thei
   const { diagnostics } = await runStage(newEngine(), cleanup([], { dataSets: [`${base}set/`] }))
 
   expect(diagnostics).toEqual([{ code: 'DATA_SET_MISSING', values: { folder: `${base}set/`, others: 'a, sets' } }])
-  expect(bucket.listed).toBeLessThanOrEqual(3000)
+  // Eight markers show that the listing doesn't lag.
+  expect(bucket.listed).toBeLessThanOrEqual(3000 + 8)
 })

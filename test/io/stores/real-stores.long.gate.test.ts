@@ -101,7 +101,8 @@ async function checkAll(server: string, root: string, more: object = {}): Promis
   good(await next())
   expect(logged(/DELETE/)).toHaveLength(1)
   expect(good(await next()).warnings.join()).not.toContain('may be left')
-  expect(logged(/DELETE/)).toEqual([])
+  // After copies, the cleanup tests the listing with markers.
+  expect(logged(/DELETE(?!.*paceline-probe)/)).toEqual([])
   expect(await store.list('', true)).toBe(1)
   expect(await store.stat(foreign)).toBe(5)
 }

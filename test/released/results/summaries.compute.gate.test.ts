@@ -96,7 +96,13 @@ it('each release has a sample of each of its features, and each format has a fol
   expect(new Set(formats).size).toBe(FORMAT)
 })
 
-it.each(ALL)('%s opens as it was stored, also after it has lost tables', async (name) => {
+/** Tests each folder. The gate has every third one from `first` on, and the part `slow` the others. */
+function itOfEach(title: string, first: number, test: (name: string) => Promise<void>): void {
+  for (const [at, name] of ALL.entries())
+    it(`${name} ${title}`, { tags: at % 3 === first ? [] : ['soak'] }, () => test(name))
+}
+
+itOfEach('opens as it was stored, also after it has lost tables', 0, async (name) => {
   const { dir, files, stored } = copyOf(name)
 
   const opened = await rebuildResults(dir)
@@ -126,7 +132,7 @@ it.each(ALL)('%s opens as it was stored, also after it has lost tables', async (
   expect(await readSummary(dir)).toEqual(opened)
 })
 
-it.each(ALL)("%s without its summary is judged by today's rules, and says so", async (name) => {
+itOfEach("without its summary is judged by today's rules, and says so", 1, async (name) => {
   const { dir, stored } = copyOf(name)
   const { verdict } = await readSummary(dir)
   remove(dir, ['summary.json'])

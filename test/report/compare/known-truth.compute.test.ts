@@ -23,7 +23,7 @@ import {
   noisyGroups,
 } from './known-truth.ts'
 
-/** Each of these takes hundreds of comparisons. The gate keeps the worst mistake: a real difference that is called the same. */
+/** Each of these takes hundreds of comparisons. The part `compute` keeps the worst mistake: a real difference that is called the same. */
 const SOAK = { tags: ['soak'] }
 
 it.each([

@@ -1,4 +1,4 @@
-/** How often comparisons of generated runs are right. The gate bounds these shares, and `npm run bench -- groups` prints them. */
+/** How often comparisons of generated runs are right. A suite bounds these shares, and `npm run bench -- groups` prints them. */
 
 import { type Comparison, compareMany, judge, type MeasuredRun, verdictOfJudgement } from '../../../src/report/mod.ts'
 import { Prng } from '../../sim/prng.ts'

@@ -77,5 +77,5 @@ it.each([1, 4, 256, 1000])('gives each put in %i shards to one agent, and nothin
   }
   // Another run with the same ID may put there.
   expect(deletersOf(`other/c-${laneTag(context(), 0)}7`)).toBe(0)
-  expect(deletersOf(`c-${putNames(context(), '').runTag}odd`)).toBe(1)
+  expect(deletersOf(`deep/c-${putNames(context(), '').runTag}odd`)).toBe(1)
 })

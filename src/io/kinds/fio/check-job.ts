@@ -104,9 +104,10 @@ export async function checkJob(
   work: FioWork,
   context: StageContext,
   { containment, logFile }: Pick<PlanRuntime, 'containment' | 'logFile'>,
+  signal: AbortSignal,
 ): Promise<{ version: string; warnings: AgentCause[] }> {
   const job = await withOwnLogs(placeJob(work, context, containment), work, context, logFile)
-  const version = await versionOf(job.env)
+  const version = await versionOf(job.env, signal)
   for (const section of job.sections) {
     const { name, folders, files } = section
     const folder = folders.find((one) => !existsSync(one))
@@ -132,14 +133,14 @@ export async function checkJob(
   const warnings = [...checkSpaceOfJob(job, context, containment), ...sharedFileNotes(job, context)]
   // These throw if the job's files can't be recorded.
   describeNewFiles(missingFilesOf(job))
-  await checkOptions(job)
+  await checkOptions(job, signal)
   return { version, warnings }
 }
 
-async function versionOf(env: PlacedJob['env']): Promise<string> {
+async function versionOf(env: PlacedJob['env'], signal: AbortSignal): Promise<string> {
   let version: string
   try {
-    version = (await run('fio', ['--version'], { env })).stdout.trim()
+    version = (await run('fio', ['--version'], { env, signal })).stdout.trim()
   } catch (error) {
     const missing = codeOf(error) === 'ENOENT'
     const text = missing
@@ -223,13 +224,13 @@ function checkSpace(
 const UNKNOWN_OPTION = 'end_of_check'
 
 /** fio checks the options of the job, also those that contradict each other. */
-async function checkOptions(job: PlacedJob): Promise<void> {
+async function checkOptions(job: PlacedJob, signal: AbortSignal): Promise<void> {
   const { text, sections, folder } = job
   const own = mkdtempSync(path.join(tmpdir(), 'paceline-fio-'))
   try {
     const file = path.join(own, 'job.fio')
     writeFileSync(file, `${gatedJob(text, sections)}\n[end]\n${UNKNOWN_OPTION}=1\n`)
-    await run('fio', ['--output-format=json', file], { env: gateVariables(own, job), cwd: folder })
+    await run('fio', ['--output-format=json', file], { env: gateVariables(own, job), cwd: folder, signal })
   } catch (error) {
     const output = ['stderr', 'stdout'].map((name) => String((error as Record<string, unknown>)[name] ?? '')).join('\n')
     if (output.includes(UNKNOWN_OPTION)) return

@@ -119,7 +119,7 @@ async function validate(
   for (const job of jobs) {
     await attempt(async () => {
       await holdDevicesOf(placeJob(job, context, containment), context, runtime.devices)
-      const checked = await checkJob(job, context, runtime)
+      const checked = await checkJob(job, context, runtime, signal)
       fioVersion = checked.version
       warnings.push(...checked.warnings)
     })

@@ -376,12 +376,25 @@ runtime=1h
       job: string | readonly string[],
       containment = allowed().containment,
       env: FioWork['env'] = {},
+      signal = new AbortController().signal,
     ): Promise<StageResult> => {
       const jobs = [job].flat().map((text) => ({ type: 'fio', phase: 'layout', job: text, env }) as const)
       const work = { type: 'validation', targets: [], bytesNeeded: 0, commands: [], jobs } as const
       const stage = await startEngine(containment).arm(work, context())
-      return await stage.run({ startAt: now(), signal: new AbortController().signal })
+      return await stage.run({ startAt: now(), signal })
     }
+
+    it.each(['--version', '--output-format=json'])('a stop ends a fio that hangs in %s', async (flag) => {
+      const [file, stop] = [`${tempFolder()}/pid`, new AbortController()]
+      const env = { PATH: pathWith(`[ "$1" = ${flag} ] || exec "$FIO" "$@"; echo $$ > ${file}; exec sleep 600`) }
+      const checked = check('[a]\nrw=read\nsize=1m\n', undefined, env, stop.signal)
+      await expect.poll(() => readFileSync(file, 'utf8'), { timeout: 60_000 }).toMatch(/\d\n/)
+
+      stop.abort()
+      expect((await checked).status).toBe('cancelled')
+      const pid = readFileSync(file, 'utf8').trim()
+      await expect.poll(() => existsSync(`/proc/${pid}`), { timeout: 60_000 }).toBe(false)
+    })
 
     it('a good job passes and names the version of fio', async () => {
       const result = await check('[a]\nrw=read\nsize=1m\n')

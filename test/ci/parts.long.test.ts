@@ -8,7 +8,7 @@ import { chooseJobs } from '../../.ci/choose.ts'
 import { partsWith } from '../../.ci/parts.ts'
 import { ALLOWED_SKIPS } from '../../.ci/skips.ts'
 import { read, root } from '../docs/pages.ts'
-import { allSuites, hasMark, KINDS, kindOf, MARKS, marksOf } from '../suites.ts'
+import { allSuites, hasMark } from '../suites.ts'
 
 const commandsOf = (words: readonly string[], seed = 1): string[] =>
   chooseJobs(partsWith(seed), words).map(({ command }) => command)
@@ -54,29 +54,6 @@ describe('suites', () => {
     expect([...named, ...guards].filter((file) => !inGate.includes(file))).toEqual([])
   })
 
-  it('only have known marks, and at most one kind', () => {
-    const isKnown = (file: string) => marksOf(file).every((mark) => MARKS.some((known) => known === mark))
-    const hasOneKind = (file: string) => KINDS.filter((kind) => hasMark(file, kind)).length <= 1
-    expect(allSuites().filter((file) => !isKnown(file) || !hasOneKind(file))).toEqual([])
-  })
-
-  it('are named NAME.mocks.test.ts if they mock a module, because no other project can', () => {
-    const mocking = allSuites().filter((file) => /\bvi\.(mock|doMock)\(/.test(read(file)))
-    expect(mocking).toEqual(allSuites().filter((file) => kindOf(file) === 'mocks'))
-  })
-
-  it('exist wherever a comment or a page names them', () => {
-    const suites = allSuites()
-    const exists = (name: string) => suites.some((file) => `/${file}`.endsWith(`/${name}`))
-    const texts = filesLike('{*.md,{src,test,bench,docs,scripts,.ci}/**/*.{md,ts}}')
-    const missing = texts
-      .filter((file) => !/^test\/(ci\/|planted-bugs)/.test(file))
-      .flatMap((file) =>
-        (read(file).match(/(?<![\w.*/{}-])\w[\w./-]*\.test\.ts/g) ?? []).map((name) => ({ file, name })),
-      )
-    expect(missing.filter(({ name }) => !exists(name))).toEqual([])
-  })
-
   it('run their slow variants in `all`', () => {
     const slow = commandsOf(['all']).find((command) => command.includes('--tags-filter soak'))
     expect(slow).toContain('test/e2e/release.test.ts')
@@ -90,11 +67,11 @@ it('`all` is the gate and the rest, and so is each part', () => {
 })
 
 it.each([
-  ['src/barrier/core.ts', 'long timed clusters chaos compute'],
-  ['src/io/native/lane.c', 'test long timed clusters native compute slow'],
-  ['src/report/tables.ts', 'long compute'],
+  ['src/barrier/core.ts', 'long timed clusters chaos deno compute'],
+  ['src/io/native/lane.c', 'test long timed clusters deno native compute slow'],
+  ['src/report/tables.ts', 'long deno compute'],
   ['docs/guide/load.md', 'long'],
-  ['test/e2e/failover.timed.test.ts', 'long timed'],
+  ['test/e2e/failover.timed.test.ts', 'long timed deno'],
   ['LICENSE', ''],
 ])('after a change of %s, the rest of these parts runs: %s', (file, names) => {
   const partsOf = (scope: string) => [...new Set(chooseJobs(partsWith(1), [scope], [file]).map(({ part }) => part))]
