@@ -22,12 +22,12 @@ stages:
   - { name: prepare, type: prepare }
   - name: read
     type: execute
-    duration: 5s
+    duration: 3s
     workload:
       - { op: get, path: "data/*", weight: 100 }
   - name: mixed
     type: execute
-    duration: 5s
+    duration: 3s
     barrier: { type: majority } # the plan continues if an agent dies here
     workload:
       - { op: get, path: "data/*", weight: 60 }

@@ -1,7 +1,7 @@
 // Bundles all sources and dependencies into a few files. Starting from these instead of nine hundred takes a third of the CPU
 // time. scripts/setup.cjs makes the bundle, and bin/paceline.js uses it until a source changes. The package and the
 // executable contain one too.
-import { spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import {
   chmodSync,
   existsSync,
@@ -18,6 +18,7 @@ import {
 } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
 import { fingerprint, stateOf } from './fingerprint.js'
 import { cacheFolder, findNode, root } from './runtime.cjs'
 
@@ -98,15 +99,17 @@ function licensesOf(modules) {
  * scripts/compiled.js. No path is absolute, so the bundle works wherever its folder is moved.
  */
 async function writeBundle(bundler, project, dir, places) {
-  const modules = await makeProgram(bundler, project, dir, places)
-  for (const thread of THREADS) await makeThread(thread, bundler, project, dir, places)
+  const [modules] = await Promise.all([
+    makeProgram(bundler, project, dir, places),
+    ...THREADS.map((thread) => makeThread(thread, bundler, project, dir, places)),
+  ])
   writeFileSync(path.join(dir, 'package.json'), '{ "type": "commonjs" }')
   return modules
 }
 
 /** Code that a start doesn't need is in separate files and loaded later. */
 async function makeProgram(bundler, project, dir, places) {
-  const { exportLive, loadLate } = await import('./late.js')
+  const { loadLate } = await import('./late.js')
   const { output } = await bundler.build({
     input: path.join(project, 'src/cli/main.ts'),
     platform: 'node',
@@ -116,20 +119,20 @@ async function makeProgram(bundler, project, dir, places) {
     // Otherwise main.js would get the table of commands and all that it imports, and even --version would have to build that.
     experimental: { chunkOptimization: { mergeCommonChunks: false } },
     plugins: [ownPlaces(places)],
-    transform: withPageScript(project),
+    transform: await withPageScript(project),
     output: { dir, format: 'cjs', comments: false, codeSplitting: { groups: groupsOf(project) } },
   })
-  changeAll(dir, output, (code) => inAscii(loadLate(exportLive(code))))
+  changeAll(dir, output, (code) => inAscii(loadLate(code)))
   return output.flatMap(({ moduleIds = [] }) => moduleIds)
 }
 
 /** Joins the script of the report page now, which would take each run 0.15 s. It needs a Node that can run the sources. */
-function withPageScript(project) {
+async function withPageScript(project) {
   const [node, joiner] = [findNode(), path.join(project, 'src/report/bundle.ts')]
   if (node === undefined || !existsSync(joiner)) return {}
   const code = `import(process.argv[1]).then(({ bundle }) => process.stdout.write(bundle('main')))`
-  const { status, stdout } = spawnSync(node, ['-e', code, pathToFileURL(joiner).href], { encoding: 'utf8' })
-  return status === 0 ? { define: { JOINED_MAIN: JSON.stringify(stdout) } } : {}
+  const joined = await promisify(execFile)(node, ['-e', code, pathToFileURL(joiner).href]).catch(() => undefined)
+  return joined === undefined ? {} : { define: { JOINED_MAIN: JSON.stringify(joined.stdout) } }
 }
 
 /** Code that is only needed once there is a plan. */

@@ -7,8 +7,9 @@ const { parseAst } = await importBundler('rolldown/parseAst')
 /** Prefixes of the names that the bundler gives to imported modules, and to nothing else. */
 const GIVEN = /^(?:require|node|dns)_/
 
-/** Turns each top-level `const name = require(...)` into a function, and each use of `name` into a call. */
+/** Turns each top-level `const name = require(...)` into a function, and each use of `name` into a call. It also does `exportLive`. */
 export function loadLate(code) {
+  // Parsing takes most of the time of a build, so both changes share it.
   const { body } = parseAst(code)
   const loads = new Map()
   for (const statement of body) noteLoad(statement, loads)
@@ -16,7 +17,7 @@ export function loadLate(code) {
   for (const statement of body) {
     if (!isOfLoad(statement, loads)) walk(statement, undefined, (node, parent) => noteUse(node, parent, uses))
   }
-  const edits = []
+  const edits = liveExportsIn(body)
   for (const [name, { statements, expression }] of loads) {
     const [first, ...others] = statements
     edits.push({ ...placeOf(first), text: lateLoad(name, expression(code)) })
@@ -31,11 +32,14 @@ export function loadLate(code) {
  * CommonJS package requires an ES module of another file of the bundle.
  */
 export function exportLive(code) {
-  const { body } = parseAst(code)
+  return edited(code, liveExportsIn(parseAst(code).body))
+}
+
+function liveExportsIn(body) {
   const declarations = body.flatMap((statement) => statement.declarations ?? [])
   const late = new Set(declarations.filter(({ init }) => !init).map(({ id }) => id.name))
 
-  const edits = body.flatMap((statement) => {
+  return body.flatMap((statement) => {
     const { left, right } = statement.expression ?? {}
     if (left?.object?.name !== 'exports' || right.type !== 'Identifier' || !late.has(right.name)) return []
 
@@ -43,7 +47,6 @@ export function exportLive(code) {
     const text = `Object.defineProperty(exports, ${name}, { enumerable: true, get: () => ${right.name} });`
     return { ...placeOf(statement), text }
   })
-  return edited(code, edits)
 }
 
 const placeOf = ({ start, end }) => ({ start, end })
@@ -85,10 +88,10 @@ function noteUse(node, parent, uses) {
 
 function walk(node, parent, visit) {
   visit(node, parent)
-  for (const value of Object.values(node)) {
-    for (const one of Array.isArray(value) ? value : [value]) {
-      if (typeof one?.type === 'string') walk(one, node, visit)
-    }
+  for (const key in node) {
+    const value = node[key]
+    if (typeof value?.type === 'string') walk(value, node, visit)
+    else if (Array.isArray(value)) for (const one of value) if (one !== null) walk(one, node, visit)
   }
 }
 

@@ -12,7 +12,7 @@ describe('suites', () => {
     expect(allSuites().filter((file) => !isKnown(file) || !hasOneKind(file))).toEqual([])
   })
 
-  it('are named NAME.mocks.test.ts if they mock a module, because no other project can', () => {
+  it('have the mark `mocks` if they mock a module, because no other project can', () => {
     const mocking = allSuites().filter((file) => /\bvi\.(mock|doMock)\(/.test(read(file)))
     expect(mocking).toEqual(allSuites().filter((file) => kindOf(file) === 'mocks'))
   })

@@ -391,7 +391,7 @@ runtime=1h
       await expect.poll(() => readFileSync(file, 'utf8'), { timeout: 60_000 }).toMatch(/\d\n/)
 
       stop.abort()
-      expect((await checked).status).toBe('cancelled')
+      expect((await checked).reason).toContain('cancelled')
       const pid = readFileSync(file, 'utf8').trim()
       await expect.poll(() => existsSync(`/proc/${pid}`), { timeout: 60_000 }).toBe(false)
     })
