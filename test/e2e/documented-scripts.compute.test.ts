@@ -53,7 +53,7 @@ function commandsOf(line: string): string[] {
 function wordsOf(command: string): string[] | null {
   const script = /^node (.*)$/.exec(command)?.[1]
   if (script === undefined) return null
-  const words = [...script.matchAll(/(["'])(.*?)\1|\S+/g)].map((word) => word[2] ?? word[0])
+  const words = (script.match(/(?:(["']).*?\1|\S)+/g) ?? []).map((word) => word.replace(/(["'])(.*?)\1/g, '$2'))
   return readFileSync(path.join(root, words[0] ?? ''), 'utf8').includes('parseArgs') ? words : null
 }
 

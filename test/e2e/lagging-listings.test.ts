@@ -128,7 +128,9 @@ describe('with a listing that lags', { tags: ['soak'] }, () => {
   it('load says that objects may be left if only some are listed in time', async () => {
     await using bucket = await LaggingBucket.start()
     bucket.hides = (key) => /[-_][13]$/.test(key)
-    expect(await interruptLoad(bucket)).toMatch(/its listing lags by over 10 s\. To delete .* --cleanup-run /)
+    expect(await interruptLoad(bucket)).toMatch(
+      /its listing lags by over 10 s\. To delete .* --cleanup-run .*op_timeout=100s/,
+    )
     expect(bucket.keys.filter((key) => MARKER.test(key))).toEqual([])
   })
 
@@ -139,6 +141,20 @@ describe('with a listing that lags', { tags: ['soak'] }, () => {
     const { summary, codes, said } = await bucket.run({ stages }, '--agents', '1')
     expect([summary.verdict, codes]).toEqual(['doubtful', expect.arrayContaining(['LISTING_LAGS'])])
     expect(said).toContain('--cleanup-run')
+  })
+
+  it('the command that a failed --cleanup-run prints waits longer, and then succeeds', async () => {
+    await using bucket = await withEarlierRun()
+    bucket.hides = () => true
+    const failed = await bucket.run({ stages: [PUTS] }, '--cleanup-run', 'earlier')
+    expect([failed.code, bucket.keys.length]).toEqual([1, 20])
+
+    // Longer than the first cleanup has waited.
+    const listedAt = performance.now() + 14_000
+    bucket.hides = () => performance.now() < listedAt
+    const [, line = ''] = /paceline (run .*--cleanup-run .*)/.exec(failed.said) ?? []
+    const again = bucket.command(...line.replace(/ --endpoint \S+/, '').split(' '))
+    expect([(await again.ended).code, bucket.keys], again.stderr).toEqual([0, []])
   })
 
   it('credentials that may not put can still clean up', async () => {

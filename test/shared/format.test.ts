@@ -4,6 +4,7 @@ import { expect, it } from 'vitest'
 import {
   formatAxisTime,
   formatMicroseconds,
+  formatPercent,
   formatRate,
   formatSeconds,
   formatShare,
@@ -41,4 +42,8 @@ it('a share above zero never looks like zero, and one below 100 % never like 100
   expect([0, 0.000001, 0.003, 0.184, 0.99999, 1].map(formatShare).join()).toBe(
     '0 %,under 0.1 %,0.3 %,18.4 %,99.9 %,100 %',
   )
+})
+
+it('a percentage is rounded to the nearest whole number', () => {
+  expect([0, 0.004, 0.006, 0.999, 1.5].map(formatPercent)).toEqual(['0 %', '0 %', '1 %', '100 %', '150 %'])
 })

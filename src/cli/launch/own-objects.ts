@@ -98,7 +98,7 @@ function describeRest(cleaned: SessionEnd, { end, started }: Untidy, runId: stri
   if (sentences.length === 0 || hasFailed) return null
 
   const what = printable(`${sentences.join(' ')} To delete such objects later:`)
-  return [what, cleanupLine(end.results.dir, end, runId, started)]
+  return [what, cleanupLine(end.results.dir, end, runId, started, cleaned)]
 }
 
 /** Runs only the cleanup of a plan, on the hosts that answer, and returns its end. Null if it couldn't start. */

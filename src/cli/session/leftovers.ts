@@ -63,7 +63,8 @@ export function describeLeftovers(end: SessionEnd, runId: string, command: Start
   const folder = end.results?.dir ?? command.resume
   const copy = folder === null ? (save?.(withOwnFolders(plan.yaml, end)) ?? null) : path.join(folder, 'plan.yaml')
   const unsaved = copy === null ? 'The plan could not be saved, so put its file in place of PLAN.yaml. ' : ''
-  const cleanup = commandLine(cleanupWords(copy ?? 'PLAN.yaml', end, runId, command, away.length > 0))
+  const words = cleanupWords(copy ?? 'PLAN.yaml', end, runId, command, away.length > 0)
+  const cleanup = commandLine([...words, ...longerWaitAfter(end)])
   if (folder === null || !own.some(({ isEvidence }) => isEvidence))
     return [printable(`${what} ${unsaved}${how}`), cleanup]
 
@@ -80,9 +81,16 @@ export function commandLine(words: readonly string[]): string {
   return `  ${words.map(shellWord).join(' ')}`
 }
 
-/** The command that deletes what a run has kept on purpose. `folder`: its results. */
-export function cleanupLine(folder: string, end: SessionEnd, runId: string, command: Started): string {
-  return commandLine(cleanupWords(path.join(folder, 'plan.yaml'), end, runId, command, false))
+/** The command that deletes what a run has left. `folder`: its results. `cleaned`: the end of its cleanup, if that was a run of its own. */
+export function cleanupLine(folder: string, end: SessionEnd, runId: string, command: Started, cleaned = end): string {
+  const words = cleanupWords(path.join(folder, 'plan.yaml'), end, runId, command, false)
+  return commandLine([...words, ...longerWaitAfter(cleaned)])
+}
+
+/** If a cleanup has given up on a listing that lags, returns the flag with which the next one waits ten times as long. */
+function longerWaitAfter({ summary }: SessionEnd): string[] {
+  const lag = summary?.stages.flatMap(({ causes }) => causes).find(({ code }) => code === 'LISTING_LAGS')
+  return lag === undefined ? [] : ['--set', `op_timeout=${10 * Number(lag.values.seconds)}s`]
 }
 
 /**

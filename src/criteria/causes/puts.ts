@@ -89,7 +89,7 @@ export const PUT_CAUSES = {
     verdict: 'doubtful',
     when: '{count} objects that the run had put [are missing](../guide/plans.md#lost-and-truncated-objects), but nothing proves that the storage has lost them. A command of the plan may have removed them, for example',
     text: describeMissing,
-    advice: 'If the plan removes or changes objects on purpose, set check_puts: false',
+    advice: 'If the plan removes or changes objects on purpose, set check_puts: false, or add --set check_puts=false',
   },
   PUTS_UNCHECKED: {
     ...ofData.unchecked,

@@ -30,7 +30,7 @@ export const CLEANUP_CAUSES = {
     verdict: 'doubtful',
     when: "Objects may be left, because the cleanup didn't know all names, and [the bucket's listing lags](../guide/plans.md#listings-that-lag) by over {seconds} s",
     text: 'Objects may be left in {folder}, because its listing lags by over {seconds} s',
-    advice: 'Run the cleanup again later. It waits longer if the plan has a longer op_timeout',
+    advice: 'Run the cleanup again with a longer op_timeout, so that it waits longer for the listing',
   },
   LISTING_UNTESTED: {
     severity: 'warning',
