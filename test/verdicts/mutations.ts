@@ -171,7 +171,7 @@ export const mutations: readonly VerdictMutation[] = [
     'a command that failed counts as done',
     'execute: the command fails',
     'io/engine/commands/during.ts',
-    "result.status === 'ok' ? ''",
-    "result.exitCode !== null ? ''",
+    'reason: result.reason.slice(0, 1000),',
+    "reason: result.exitCode !== null ? '' : result.reason,",
   ),
 ]
