@@ -265,7 +265,9 @@ class Session {
     return new Promise((resolve) => {
       void this.#options.signals.first.then((signal) => {
         const { quitBeforeStart, attachedTo } = this.#options
-        if (attachedTo !== null || (quitBeforeStart && this.#view.plan === 0)) resolve(signal)
+        // An accepted plan runs, although its first decision may still be on its way. A resume first only checks.
+        const hasStarted = this.#view.plan !== 0 || (this.#accepted !== 0 && this.#view.isResuming !== true)
+        if (attachedTo !== null || (quitBeforeStart && !hasStarted)) resolve(signal)
       })
     })
   }
