@@ -127,8 +127,8 @@ export function partsWith(seed: number): Part[] {
     },
     {
       name: 'deno',
-      gate: [{ command: '.ci/deno node_modules/deno/deno' }, { command: 'deno check --quiet src' }].map(onOneCore),
-      rest: [{ command: 'deno check --quiet test' }],
+      gate: [onOneCore({ command: '.ci/deno node_modules/deno/deno' })],
+      rest: [{ command: 'deno check --quiet src test' }],
       guards: ['{src,test}/**'],
     },
     {

@@ -1,4 +1,4 @@
-/** A suite's name says where it runs: `NAME[.MARK...].test.ts`, such as `failover.timed.gate.test.ts`. test/README.md has the marks. */
+/** A suite's name says where it runs: `NAME[.MARK...].test.ts`, such as `error-limits.timed.gate.test.ts`. test/README.md has the marks. */
 
 import { globSync } from 'node:fs'
 import path from 'node:path'

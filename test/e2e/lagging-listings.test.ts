@@ -1,15 +1,12 @@
 /** A cleanup that doesn't know all names waits for a listing that lags, or says that objects may be left. */
 
-import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { createServer, type IncomingMessage } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { IncomingMessage } from 'node:http'
 import path from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
-import { answerAsBucket, BUCKET_ENVIRONMENT } from '../../bench/calibration/storage/bucket.ts'
-import { Service } from '../../bench/calibration/storage/service.ts'
 import type { RunSummary } from '../../src/cli/mod.ts'
 import { putNames } from '../../src/work/objects/collections.ts'
+import { BUCKET_ENVIRONMENT, Bucket } from '../bucket/bucket.ts'
 import { Cluster, type Program } from './cluster.ts'
 
 const PUT = { op: 'put', path: 'new/', size: 1024 }
@@ -20,16 +17,8 @@ const MARKER = /\.paceline-probe-\w+-/
 
 /** Its listing only catches up when a client has looked for its markers twice. */
 class LaggingBucket implements AsyncDisposable {
-  readonly #service = new Service({ ms: 0 })
-  readonly #listed = new Service({ ms: 0 })
-  readonly #server = createServer((request, response) => {
-    this.requests.push(`${request.method} ${request.url}`)
-    if (this.refuses(request)) return void response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>')
-
-    const isListing = request.url?.includes('list-type') === true
-    if (isListing) this.#updateListing(request.url ?? '')
-    answerAsBucket(isListing ? this.#listed : this.#service)(request, response)
-  })
+  readonly #bucket = new Bucket()
+  readonly #listed = new Set<string>()
   readonly cluster: Cluster
   readonly requests: string[] = []
   refuses: (request: IncomingMessage) => boolean = () => false
@@ -39,34 +28,40 @@ class LaggingBucket implements AsyncDisposable {
 
   constructor(cluster: Cluster) {
     this.cluster = cluster
+    this.#bucket.isListed = (key) => this.#listed.has(key)
+    this.#bucket.intercept = (request, response) => {
+      this.requests.push(`${request.method} ${request.url}`)
+      if (request.url?.includes('list-type')) this.#updateListing(request.url)
+
+      const isRefused = this.refuses(request)
+      if (isRefused) response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>')
+      return isRefused
+    }
   }
 
   static async start(): Promise<LaggingBucket> {
     const bucket = new LaggingBucket(await Cluster.create())
-    await once(bucket.#server.listen(0, '127.0.0.1'), 'listening')
+    await bucket.#bucket.listen()
     return bucket
   }
 
   get keys(): string[] {
-    return [...this.#service.objects.keys()]
+    return this.#bucket.names()
   }
 
   lose(isLost: (key: string) => boolean): void {
-    for (const key of this.keys.filter(isLost)) this.#service.objects.delete(key)
+    for (const key of this.keys.filter(isLost)) this.#bucket.lose(key)
   }
 
   #updateListing(url: string): void {
-    const { objects } = this.#service
     const seeksMarker = MARKER.test(url) && this.keys.some((key) => MARKER.test(key))
     if (seeksMarker && ++this.#looks % 2 === 0) {
-      for (const [key, body] of objects) if (!this.hides(key)) this.#listed.objects.set(key, body)
+      for (const key of this.keys) if (!this.hides(key)) this.#listed.add(key)
     }
-    for (const key of this.#listed.objects.keys()) if (!objects.has(key)) this.#listed.objects.delete(key)
   }
 
   command(...words: readonly string[]): Program {
-    const endpoint = `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`
-    return this.cluster.command([...words, '--endpoint', endpoint], { env: BUCKET_ENVIRONMENT })
+    return this.cluster.command([...words, '--endpoint', this.#bucket.endpoint], { env: BUCKET_ENVIRONMENT })
   }
 
   async run(plan: object, ...flags: readonly string[]) {
@@ -83,7 +78,7 @@ class LaggingBucket implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.cluster[Symbol.asyncDispose]()
-    this.#server.close().closeAllConnections()
+    this.#bucket.close()
   }
 }
 
