@@ -61,6 +61,8 @@ export async function makeBundle(project = root) {
     loader: fromBundle(path.join(root, 'scripts/compiled.js')),
   })
   try {
+    // Otherwise the bundle would have the name of other contents, and be used when those come back.
+    if (name !== PREFIX + fingerprint(project)) throw new Error('a source has changed meanwhile')
     renameSync(draft, path.join(folder, name))
   } catch (error) {
     rmSync(draft, { recursive: true, force: true })

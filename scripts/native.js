@@ -1,4 +1,4 @@
-// node scripts/native.js [-- PLATFORM|FOLDER ...]: compiles the C sources that have changed. The results are in the repository, so
+// node scripts/native.js [PLATFORM|FOLDER ...]: compiles the C sources that have changed. The results are in the repository, so
 // nobody else needs a compiler. With --check, it compiles all of them into a temp folder, and compares the bytes.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'

@@ -101,7 +101,7 @@ describe.skipIf(!hasLoopDevices).each([
     const { code, text, summary, stage, codesIn } = await besideWriter(disk, paceline(line))
 
     expect([code, summary?.verdict], text).toEqual([0, 'doubtful'])
-    expect(text).toMatch(/^put .*\n(?: .*\n)*? +The load ended early, after [\d.]+ of 60 s/m)
+    expect(text).toMatch(/^put .*\n +The load ended early, after [\d.]+ of 60 s/m)
     expect(codesIn('put')).toContain('SPACE_ENDS_LOAD')
     expect(shareFree(disk)).toBeGreaterThanOrEqual(0.05)
 

@@ -98,9 +98,7 @@ describe('faulty storage', { tags: ['soak'] }, () => {
         return true
       },
     })
-    // Of the puts that deletes have left, the cleanup only knows how many are missing.
-    const codes = outcome.codes.filter((code) => code !== 'PUTS_MISSING' || !line.includes('delete'))
-    expectLoss({ ...outcome, codes }, 'PUTS_LOST')
+    expectLoss(outcome, 'PUTS_LOST')
   })
 
   it.each([

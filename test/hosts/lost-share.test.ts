@@ -46,7 +46,7 @@ async function begin(network: HostNetwork, cluster: Cluster, setting: Setting) {
   const log = () =>
     bucket.log
       .filter(({ op, name }) => ['put', 'get', 'delete', 'held'].includes(op) && !name.includes('.paceline'))
-      .map(({ accessKey, op, name, found }) => ({ agent: accessKey, op: found ? op : `missed ${op}`, key: name }))
+      .map(({ accessKey, op, name, found }) => ({ agent: accessKey, op: found ? op : 'miss', key: name }))
   const keys = (op: string, start = '', agent?: string): string[] =>
     log()
       .filter((one) => one.op === op && one.key.startsWith(start) && one.agent === (agent ?? one.agent))
@@ -70,10 +70,7 @@ async function expectFinishedJob(cluster: Cluster, { submitter, log, keys }: Run
   expect(log().findLastIndex(({ op, key }) => op === 'put' && key.startsWith('data/'))).toBeLessThan(loadAt)
   expect(new Set(keys('put', 'data/')).size).toBe(OBJECTS)
   expect(keys('delete')).toEqual(keys('put'))
-  expect(keys('missed get')).toEqual([])
-  // A listing may lag, so the others also delete a lost host's share by name. No row counts those requests.
-  expect(keys('missed delete', 'data/').length).toBeLessThanOrEqual(OBJECTS / 2)
-  expect(new Set(keys('missed delete')).size).toBe(keys('missed delete').length)
+  expect(keys('miss')).toEqual([])
   expect(said).not.toContain('--cleanup-run')
 
   const { stages, verdict } = (await cluster.summary()) as unknown as RunSummary
