@@ -58,7 +58,8 @@ export function formatBounds({ lower, upper }: Bounds, format: (value: number) =
   const to = format(upper)
   if (from === to) return from
 
-  const [number, unit] = from.split(' ')
-  const sharesUnit = to.split(' ').slice(1).join(' ') === unit && from === `${number} ${unit}`
+  // "1m 05s" has no unit that could be left out.
+  const [, number, unit] = /^([\d.,]+)( .+)$/.exec(from) ?? []
+  const sharesUnit = unit !== undefined && to.endsWith(unit)
   return `${sharesUnit ? number : from} to ${to}`
 }
