@@ -389,6 +389,16 @@ const SCENARIOS: readonly Scenario[] = [
     since: 'e5441bd4',
     plan: planOf([FILL, load('put', { workload: [PUT] }), custom('restart', 'true'), CLEAN]),
   },
+  {
+    // The answer is the knee, and a later step is faster.
+    name: 'knee',
+    since: 'e5441bd4',
+    agents: 1,
+    plan: planOf(
+      [FILL, load('read', { steps: { concurrency: [1, 2, 32, 64] }, duration: '2s', expect: { p99_below: '10s' } })],
+      { ...ON_S3, io_rate: undefined },
+    ),
+  },
 ]
 
 export function scenariosOf(release: Release): Scenario[] {
